@@ -15,8 +15,8 @@ func TestMemoryLimit(t *testing.T) {
 	start := func() *Process {
 		p := l.start(alice, "grow", "55")
 		l.Run(l.Now() + time.Second/2)
-		if p.Running() {
-			p.instance.CheckMemory(p.allowance()) // as World.CheckMemory does while it runs
+		for i := 0; i < 1000 && p.Running(); i++ { // some of these come while a killed process gives its memory back
+			p.instance.CheckMemory(p.allowance())
 		}
 		l.Run(l.Now() + 2*time.Second)
 		return p

@@ -19,6 +19,9 @@ func (p *instance) CheckMemory(allowed machine.Allowance) {
 	c := &p.child
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.resident.Load() > allowed.Memory {
+		return // it was killed, and the figure that explains why must stay
+	}
 	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/statm", c.pid))
 	var size, resident, mapped int64 // in pages
 	if _, err := fmt.Sscan(string(text), &size, &resident, &mapped); err != nil {
