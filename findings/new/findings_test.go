@@ -10,6 +10,8 @@ import (
 	"testing"
 )
 
+const hasNativeMachines = runtime.GOOS == "linux" && runtime.GOARCH == "amd64"
+
 // TestFindings checks that each suite still fails as docs/findings.md says. When a new version of a
 // library corrects a bug, say so there, and remove the suite. A run may miss its bug by chance,
 // so the test tries many seeds. integration/servers runs the suites whose programs are servers.
@@ -29,7 +31,7 @@ func TestFindings(t *testing.T) {
 	} {
 		t.Run(tt.suite, func(t *testing.T) {
 			t.Parallel()
-			realDisk := tt.flags == processes || tt.suite == "seaweedfs/full.lab"
+			realDisk := tt.flags == processes || tt.suite == "seaweedfs/full.lab" && !hasNativeMachines
 			if realDisk && (runtime.GOOS != "linux" || os.Geteuid() != 0) {
 				t.Skip("a real disk that is full needs root on Linux")
 			}
