@@ -21,16 +21,17 @@ type SyncFaults struct {
 // FaultySyncs counts the syncs that SyncFaults have hit.
 type FaultySyncs struct{ Failed, Delayed int }
 
-// spared reports whether an inode is safe from SyncFaults and from corruption.
+// spared reports whether an inode is safe from SyncFaults and from corruption. Loggers sync standard output, which
+// is not on the disk.
 func (n *inode) spared() bool {
 	d := n.disk
-	return d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
+	return n.kind == terminal || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
 }
 
 // SyncDelay returns the time for which an engine must let its caller wait before it syncs a file. The data is
 // not durable meanwhile.
 func (p *Process) SyncDelay(f *File) time.Duration {
-	if !f.stored() || f.kind == terminal || f.disk.Delay == 0 || f.spared() {
+	if !f.stored() || f.disk.Delay == 0 || f.spared() {
 		return 0
 	}
 	p.Machine.FaultySyncs.Delayed++

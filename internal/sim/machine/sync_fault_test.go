@@ -116,7 +116,7 @@ func TestEachOpenFileLearnsOfALossOnce(t *testing.T) {
 	}
 }
 
-func TestSparedFolderHasNoFaults(t *testing.T) {
+func TestSparedFilesHaveNoFaults(t *testing.T) {
 	p := newProcess(t, 1)
 	d := p.Machine.Disk
 	d.Spared, d.SyncFaults = "/tmp", SyncFaults{Failing: true, Delay: time.Second}
@@ -124,5 +124,8 @@ func TestSparedFolderHasNoFaults(t *testing.T) {
 	p.Write(f, []byte("data"), nil)
 	if p.SyncDelay(f) != 0 || p.Sync(f) != 0 || p.Machine.Corrupt(1, isWritten) != nil {
 		t.Error("a fault has reached the folder")
+	}
+	if stdout := p.File(1); p.SyncDelay(stdout) != 0 || p.Sync(stdout) != 0 || p.Machine.FaultySyncs != (FaultySyncs{}) {
+		t.Error("a fault has reached standard output")
 	}
 }
