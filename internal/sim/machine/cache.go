@@ -87,7 +87,12 @@ func (n *inode) sync(r blockRange) {
 
 // syncError returns why a file cannot be synced, or 0. Only here can a program learn that a disk has
 // refused a write to a mapping.
-func (n *inode) syncError() Errno { return n.fails(cmp.Or(n.mappedFault, Broken)) }
+func (n *inode) syncError() Errno {
+	if n.mappedFault == Full && n.disk.used.blocks > n.disk.blocks {
+		return ENOSPC
+	}
+	return n.fails(cmp.Or(n.mappedFault, Broken))
+}
 
 // Sync is fsync.
 func (p *Process) Sync(f *File) Errno { return p.SyncRange(f, 0, MaxFileSize) }

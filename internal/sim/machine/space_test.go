@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -125,5 +126,22 @@ func TestDiskHoldsLimitedData(t *testing.T) {
 	got := fmt.Sprint(reserve, writeZeros, first, second, exceeded)
 	if want := "0 0 0 28 [the files of alice hold more than 1 MiB]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestSyncFailsWhileAMappingOverfillsTheDisk(t *testing.T) {
+	p := newProcess(t, 1)
+	other, f, page := p.mustOpen(t, "other"), p.mustOpen(t, "mapped"), []byte(strings.Repeat("x", PageSize))
+	p.Write(other, page, nil)
+	p.Resize(f, 2*PageSize)
+	d, m := p.Machine.Disk, &Mapping{File: f, Size: 2 * PageSize}
+	d.SetSize((d.used.blocks + 1) * blockSize)
+	p.Store(m, 0, page)
+	fits := p.Sync(f)
+	p.Store(m, PageSize, page)
+	overfills := p.Sync(f)
+	p.Resize(other, 0)
+	if got, want := [...]Errno{fits, overfills, p.Sync(f)}, [...]Errno{0, ENOSPC, 0}; got != want {
+		t.Errorf("got %v, want %v", got, want)
 	}
 }
