@@ -19,6 +19,8 @@ import (
 
 const (
 	windowSize = 16 * machine.PageSize
+	// With maxWindows open, the next window is a whole region. A fault costs as much as thousands of writes,
+	// so a program that scatters writes over a large table must not keep faulting.
 	maxWindows = 1024
 )
 
@@ -43,27 +45,36 @@ func (p *instance) sysFault(a args) int64 {
 // openWindows makes a range writable as far as the program may write it. It reports whether it has
 // opened a window.
 func (p *instance) openWindows(at, size uint64) (opened bool) {
-	if p.regionAt(at) < 0 {
-		return false
-	}
-	if len(p.windows) >= maxWindows {
-		p.closeWindows(0, ^uint64(0))
-	}
 	for end := at + size; at < end && !p.OverLimit(); {
-		i := p.regionAt(at)
-		if i < 0 || p.regions[i].protection&unix.PROT_WRITE == 0 {
+		r := p.regionAt(at)
+		if r < 0 || p.regions[r].protection&unix.PROT_WRITE == 0 {
 			break
 		}
-		r, w := p.regions[i], p.regions[i]
-		w.at, w.end = max(r.at, at&^(windowSize-1)), min(r.end, at&^(windowSize-1)+windowSize)
-		w.offset = uint64(r.offsetOf(w.at))
-		if !slices.Contains(p.windows, w) {
-			p.windows, opened = append(p.windows, w), true
-			p.protect(w, w.protection)
+		i := slices.IndexFunc(p.windows, func(w window) bool { return w.at <= at && at < w.end })
+		if i < 0 {
+			p.openWindow(p.windowAt(p.regions[r], at))
+			i, opened = len(p.windows)-1, true
 		}
-		at = w.end
+		at = p.windows[i].end
 	}
 	return opened
+}
+
+// windowAt returns the window to open for an address in a region.
+func (p *instance) windowAt(r region, at uint64) window {
+	w := r
+	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows {
+		w.at, w.end = max(r.at, first), min(r.end, first+windowSize)
+		w.offset = uint64(r.offsetOf(w.at))
+	}
+	return w
+}
+
+// openWindow opens a window, which replaces those within it.
+func (p *instance) openWindow(w window) {
+	p.windows = slices.DeleteFunc(p.windows, func(old window) bool { return w.at <= old.at && old.end <= w.end })
+	p.windows = append(p.windows, w)
+	p.protect(w, w.protection)
 }
 
 func (p *instance) protect(w window, protection uint64) {
@@ -78,18 +89,26 @@ func (p *instance) protect(w window, protection uint64) {
 	c.Next = next
 }
 
-// storeWindow copies the changes in a window to its file, and reports whether there were any.
+// storeWindow copies the changes in a window to its file, and reports whether there were any. It skips the
+// holes of the share, which the guest has never touched.
 func (p *instance) storeWindow(w window) (changed bool) {
 	c := &p.child
 	c.pages = slices.Grow(c.pages[:0], windowSize) // scratch may hold the result of the current call
-	m, at, pages := p.mapping(w.share), int64(w.offset), c.pages[:w.end-w.at]
-	_, err := unix.Pread(c.shared, pages, int64(w.share)+at)
-	if p.must("read a mapped file", err); err != nil {
-		return false
-	}
-	for page := range slices.Chunk(pages, machine.PageSize) {
-		changed = p.Store(m, at, page) || changed
-		at += machine.PageSize
+	m, share := p.mapping(w.share), int64(w.share)
+	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
+		var err error
+		if at, err = unix.Seek(c.shared, at, unix.SEEK_DATA); err != nil || at >= end {
+			break
+		}
+		pages := c.pages[:min(windowSize, end-at)]
+		if _, err := unix.Pread(c.shared, pages, at); err != nil {
+			p.must("read a mapped file", err)
+			break
+		}
+		for page := range slices.Chunk(pages, machine.PageSize) {
+			changed = p.Store(m, at-share, page) || changed
+			at += machine.PageSize
+		}
 	}
 	return changed
 }
@@ -106,11 +125,11 @@ func (p *instance) closeWindows(at, end uint64) {
 	})
 }
 
-// storeShare copies the changes of a share to its file. A window with changes stays open, because the
-// next record of a log probably goes there, too.
+// storeShare copies the changes of a share to its file. A small window with changes stays open, because
+// the next record of a log probably goes there, too.
 func (p *instance) storeShare(share uint64) {
 	p.windows = slices.DeleteFunc(p.windows, func(w window) bool {
-		if w.share != share || p.storeWindow(w) {
+		if w.share != share || p.storeWindow(w) && w.end-w.at <= windowSize {
 			return false
 		}
 		p.protect(w, readOnly(w.protection))

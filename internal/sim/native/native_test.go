@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -177,6 +178,19 @@ func TestSyncsReadFewPages(t *testing.T) {
 		}
 	}
 	l.want(t, "unexpected fault address .*main.appendMapped.*")
+}
+
+// TestScatteredWritesStopFaulting checks that one window covers the mapping, and only until its next use.
+func TestScatteredWritesStopFaulting(t *testing.T) {
+	p := &spy{Program: build(t, "tools")}
+	l := start(t, p, nil, "scatter")
+	l.Run(time.Second / 2)
+	if !slices.Equal(p.latest.windows, p.latest.regions) {
+		t.Errorf("got %d windows, want the whole region", len(p.latest.windows))
+	}
+	if l.want(t, "4096"); len(p.latest.windows) > 0 {
+		t.Error("each sync would still read the whole region")
+	}
 }
 
 func TestC(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 func main() {
 	map[string]func(){
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
-		"append": appendMapped, "features": features, "block": block,
+		"append": appendMapped, "scatter": scatter, "features": features, "block": block,
 	}[os.Args[1]]()
 }
 
@@ -65,6 +65,25 @@ func appendMapped() {
 	time.Sleep(time.Minute)
 	syscall.Mprotect(b, syscall.PROT_READ)
 	b[size-1] = 1
+}
+
+// scatter adds to bytes all over a large mapped file, twice. After a second, it prints their sum in the file.
+func scatter() {
+	const size, step = 1 << 30, 1 << 19
+	f, _ := os.Create("table")
+	f.Truncate(size)
+	b, _ := syscall.Mmap(int(f.Fd()), 0, size, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+	for i := 0; i < 2*size; i += step {
+		b[i%size]++
+	}
+	time.Sleep(time.Second)
+	sum, one := 0, []byte{0}
+	for i := int64(0); i < size; i += step {
+		f.ReadAt(one, i)
+		sum += int(one[0])
+	}
+	fmt.Println(sum)
+	time.Sleep(2 * time.Hour)
 }
 
 func show() {
