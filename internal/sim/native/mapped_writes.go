@@ -16,6 +16,9 @@ import (
 //
 // Outside of its windows, a share equals what machine.Mapping has shown or stored. Faults take no
 // virtual time, so a program cannot tell which windows are open.
+//
+// A program with its own handler for SIGSEGV would take such a fault for a crash. So all its regions are
+// open whenever it runs, and a sync compares all pages that it has touched.
 
 const (
 	windowSize = 16 * machine.PageSize
@@ -60,10 +63,20 @@ func (p *instance) openWindows(at, size uint64) (opened bool) {
 	return opened
 }
 
+// preventFaults opens all regions of a program that handles SIGSEGV.
+func (p *instance) preventFaults() {
+	if !p.handlesFaults {
+		return
+	}
+	for _, r := range p.regions {
+		p.openWindows(r.at, r.end-r.at)
+	}
+}
+
 // windowAt returns the window to open for an address in a region.
 func (p *instance) windowAt(r region, at uint64) window {
 	w := r
-	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows {
+	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows && !p.handlesFaults {
 		w.at, w.end = max(r.at, first), min(r.end, first+windowSize)
 		w.offset = uint64(r.offsetOf(w.at))
 	}
@@ -82,11 +95,11 @@ func (p *instance) protect(w window, protection uint64) {
 	if c.pid == 0 {
 		return
 	}
-	next := c.Next // the answer to the current call
+	next, arg := c.Next, c.Arg // the answer to the current call
 	if r := c.kernel(unix.SYS_MPROTECT, args{w.at, w.end - w.at, protection}); r != status(unix.ESRCH) {
 		p.must("protect a mapped file", errorOf(r))
 	}
-	c.Next = next
+	c.Next, c.Arg = next, arg
 }
 
 // storeWindow copies the changes in a window to its file, and reports whether there were any. It skips the

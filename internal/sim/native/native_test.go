@@ -199,6 +199,8 @@ func TestC(t *testing.T) {
 		fmt.Sprintf("(lacks clone3?\n)+early -1 -1 -1, file -1, time %d, thread 0", machine.DefaultEpoch.Unix()+60))
 	start(t, p, nil, "wait").want(t, "0 1s\n-1 11s")
 	start(t, p, nil, "fill").want(t, "200000 1s <nil>")
+	start(t, p, nil, "handle").want(t, "1 abc\ncrashed")
+	start(t, p, map[string]string{"EARLY": "1"}, "handle").want(t, "1 abc\ncrashed")
 	start(t, p, nil, "callbacks").want(t, `\[0 1 2 3 4\]`)
 
 	l := start(t, p, nil, "save")

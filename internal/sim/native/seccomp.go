@@ -76,6 +76,7 @@ func guestFilter(trusted uint32) filter {
 			onCalls(allow, unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX)), // C must not block SIGSYS
 		onCalls(ifBits(argFields+24, kinds, []uint32{unix.MAP_ANONYMOUS}, allow), unix.SYS_MMAP),
 		onCalls(slices.Concat(inMappedFile, allow), unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE),
+		onCalls(ifField(argFields, uint32(unix.SIGSEGV), toHost), unix.SYS_RT_SIGACTION), // see preventFaults
 		onCalls(allow, unix.SYS_BRK, unix.SYS_SCHED_YIELD, unix.SYS_EXIT_GROUP,
 			unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK, unix.SYS_RESTART_SYSCALL),
 		toHost), refuse...)

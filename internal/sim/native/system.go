@@ -77,7 +77,11 @@ func (p *instance) exitGroup(a args) int64 {
 }
 
 func (p *instance) sigaction(a args) int64 {
-	action, oldAction := a[1], a[2]
+	signal, action, oldAction := unix.Signal(int32(a[0])), a[1], a[2]
+	if signal == unix.SIGSEGV { // it comes from the real kernel
+		p.handlesFaults = p.handlesFaults || action != 0
+		return p.child.kernel(unix.SYS_RT_SIGACTION, a)
+	}
 	if action != 0 {
 		p.ignores("")
 	}

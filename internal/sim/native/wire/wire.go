@@ -78,7 +78,7 @@ const (
 
 // The system calls that Linux does not have.
 const (
-	SysBegin     = 1000 + iota // the address of the only code that may call the kernel; whether there is C
+	SysBegin     = 1000 + iota // the address of the only code that may call the kernel; whether there is C; whether C handles SIGSEGV
 	SysWait                    // nanoseconds, or -1; goroutines; bytes of memory
 	SysSleep                   // nanoseconds, for which the whole process stands still
 	SysNothing                 // empties Waits

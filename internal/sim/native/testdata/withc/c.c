@@ -1,8 +1,10 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
@@ -10,7 +12,13 @@
 
 static int early[3];
 
+static void report(int signal) {
+	dprintf(1, "crashed\n");
+	_exit(1);
+}
+
 __attribute__((constructor)) static void construct(void) {
+	if (getenv("EARLY")) signal(SIGSEGV, report);
 	if (getenv("REAL")) {
 		early[0] = open(getenv("REAL"), O_WRONLY | O_TRUNC);
 		early[1] = unlink(getenv("REAL"));
@@ -33,6 +41,22 @@ void save(void) {
 	dprintf(1, "written\n");
 	fsync(fd);
 	dprintf(1, "synced\n");
+}
+
+// handle writes to a mapping between syncs, while it has a handler for SIGSEGV. Then it really crashes.
+void handle(void) {
+	int fd = open("mapped", O_RDWR | O_CREAT | O_SYNC, 0600);
+	char text[4] = "";
+	ftruncate(fd, 1 << 20);
+	volatile char *mapped = mmap(NULL, 1 << 20, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (!getenv("EARLY")) signal(SIGSEGV, report);
+	mapped[0] = 'a';
+	long written = pwrite(fd, "b", 1, 1);
+	mapped[2] = 'c';
+	read(fd, text, 3);
+	dprintf(1, "%ld %s\n", written, text);
+	mprotect((char *)mapped, 1, PROT_READ);
+	mapped[0] = 'd';
 }
 
 int call(int n) {

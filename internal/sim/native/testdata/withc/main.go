@@ -2,6 +2,7 @@
 package main
 
 // void look(void); void save(void); int call(int); void post(void); int await(void); long fill(int);
+// void handle(void);
 import "C"
 
 import (
@@ -19,6 +20,8 @@ func main() {
 		C.look()
 	case "save":
 		C.save()
+	case "handle":
+		C.handle()
 	case "wait":
 		begin := time.Now()
 		time.AfterFunc(time.Second, func() { runtime.GC(); C.post() })
