@@ -109,6 +109,7 @@ func (c *Crew) Corrupt(name string, what Corruption) (*Damage, error) {
 	if damage != nil {
 		c.mu.Lock()
 		defer c.mu.Unlock()
+		c.peers[name].corrupted = true
 		c.addInstant(c.peers[name], event.Corrupt, "("+damage.String()+")")
 	}
 	return damage, nil

@@ -15,7 +15,8 @@ import (
 )
 
 // respawning is a Process that starts its program again when it ends by itself, as a service manager does. The
-// peer counts as up meanwhile, so its commands fail as those of real clients would.
+// peer counts as up meanwhile, so its commands fail as those of real clients would. It gives up only on corrupted
+// data: see stay_down.go.
 type respawning struct {
 	crew  *Crew
 	of    *instance
@@ -78,7 +79,11 @@ func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start st
 // ended records the end of one start.
 func (r *respawning) ended(p Process) {
 	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
-	if died {
+	switch {
+	case !died:
+	case r.loops(now) && r.crew.leaveDown(r.of, p):
+		r.ask() // cancels the next start
+	default:
 		kind := r.crew.crashKind(p)
 		gap := record.Respawned.At([]string{r.of.Peer}, "%s exited on its own at %s (%s); restarting after %s",
 			r.of.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
@@ -94,6 +99,12 @@ func (r *respawning) ended(p Process) {
 	if died {
 		h.deaths, h.last, h.dead = h.deaths+1, status, p
 	}
+}
+
+// loops reports whether the latest start is a respawn that has not stayed up yet.
+func (r *respawning) loops(now time.Duration) bool {
+	_, h := r.state()
+	return h.deaths > 0 && h.uptime(now) < steady
 }
 
 // record records the begin or the end of the pause after a death.

@@ -110,7 +110,7 @@ func (c *Crew) switchOn(ctx context.Context, name string) (i *instance, err erro
 	return i, nil
 }
 
-// awaitStart waits until an instance takes commands, or has ended.
+// awaitStart waits until an instance takes commands, or has ended. An end is an error, unless the peer may stay down.
 func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -122,10 +122,13 @@ func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 		}
 	})
 	err := c.awaitReady(ctx, i)
-	if err != nil && isClosed(i.ended) {
-		return errors.New(i.peer.Name + " " + i.outcome)
+	switch {
+	case err == nil || !isClosed(i.ended):
+		return err
+	case i.endedBy == staysDown:
+		return nil
 	}
-	return err
+	return errors.New(i.peer.Name + " " + i.outcome)
 }
 
 // awaitReady waits until an instance takes commands.

@@ -32,7 +32,9 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	if ctx.Err() != nil {
 		return
 	}
-	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return errs[c.Number(name)-1] == nil })
+	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		return errs[c.Number(name)-1] == nil || c.downAndCorrupted(name)
+	})
 	c.problems(unsteady, func(n int) (Failure, time.Duration) {
 		name := unsteady[n]
 		h, err := c.historyOf(name), errs[c.Number(name)-1]
@@ -52,14 +54,14 @@ func (c *Crew) NoteVersion(names []string, version string) {
 }
 
 // historyOf adds up the histories of all instances of a peer. The uptime of one version does not excuse the
-// deaths of a later one.
+// deaths of a later one. Deaths that corruption has explained do not count.
 func (c *Crew) historyOf(name string) (sum history) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	longest := map[string]time.Duration{} // by version
 	for _, i := range c.peers[name].lives {
 		r, ok := i.process.(*respawning)
-		if !ok {
+		if !ok || i.endedBy == staysDown {
 			continue
 		}
 		_, h := r.state()

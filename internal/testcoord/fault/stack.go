@@ -150,7 +150,7 @@ func (t *Table) restoreClock(ctx context.Context, name string) error {
 	of := thing{chaos.Clock, name}
 	s := t.lock(of)
 	defer func() { <-s.turn }()
-	if len(s.layers) == 0 {
+	if len(s.layers) == 0 || !t.crew.Runs(name) { // a corrupted peer may stay down
 		return nil
 	}
 	return t.apply(ctx, of, intact, top(s.layers))
