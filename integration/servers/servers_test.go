@@ -91,6 +91,16 @@ func TestFindings(t *testing.T) {
 		{"a late return to serf", "run --runner sim --seed 1 --set down=5s serf/tags.lab", "\nPASS ", 0},
 		{"an empty log of badger", "run --fast --seed 1 --until-failure --repeat 20 badger/badger.lab", "Create a new file", 1},
 		{"a second Open of badger", "run --fast --seed 1 --repeat 3 --set retry=true badger/badger.lab", "\nPASS ", 0},
+		{"a hole in the log of badger", "run --fast --seed 1 badger/failing.lab", `output "[milk]"`, 1},
+		{"one failed sync of badger", "run --fast --seed 1 --set failures=1 badger/failing.lab", "\nPASS ", 0},
+		{"a lost meta page of bbolt", "run --fast --seed 1 bbolt/failing.lab", "invalid freelist page", 1},
+		{"lost data pages of bbolt", "run --fast --seed 1 --set after=500ms bbolt/failing.lab", "\nPASS ", 0},
+		{"a hole in the log of etcd", "run --fast --seed 1 --until-failure --repeat 5 etcd/failing.lab", "wanted  within 5s  output ~ /warm/", 1},
+		{"a sound disk of etcd", "run --fast --seed 1 --set disk=ok etcd/failing.lab", "\nPASS ", 0},
+		{"a quick stop of VictoriaLogs", "run --fast --seed 1 victorialogs/stop.lab", "wanted  within 30s  output ~ /eggs/", 1},
+		{"a late stop of VictoriaLogs", "run --fast --seed 1 --set pause=2s victorialogs/stop.lab", "\nPASS ", 0},
+		{"concurrent messages to mochi", "run --fast --seed 1 --until-failure --repeat 10 mochi/retained.lab", "seen    alice  output ", 1},
+		{"consecutive messages to mochi", "run --fast --seed 1 --set gap=1s mochi/retained.lab", "\nPASS ", 0},
 	})
 }
 
