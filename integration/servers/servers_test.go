@@ -65,6 +65,10 @@ func TestCrashesOnFaultyDisks(t *testing.T) {
 	runTrials(t, "../../examples/crashes", trials)
 }
 
+func TestRefusalOfCorruptedData(t *testing.T) {
+	runTrials(t, "testdata", []trial{{"native", "run --fast --seed 1 refusal.lab", "alice stays down from ", 0}})
+}
+
 func TestSQLite(t *testing.T) {
 	need.Programs(t, "gcc")
 	search := "explore sqlite.lab --fast --jobs 1 --seeds 1..20 --until-failure --shrink 0 --out " + t.TempDir()
