@@ -96,7 +96,7 @@ func (c *closure) run(l *line, t reflect.Type, args []value) []value {
 	f.calls, l.depth = f.calls+1, l.depth+1
 	defer func() { f.calls, l.depth = f.calls-1, l.depth-1 }()
 	if f.calls > maxCalls || l.depth > maxDepth {
-		panic(f.errorf(c.literal, "too many calls are running; is the recursion endless?"))
+		panic(f.runtimeErrorf(c.literal, "too many calls are running; is the recursion endless?"))
 	}
 	for i, p := range inputsOf(c.literal) {
 		f.define(p.name, args[i])

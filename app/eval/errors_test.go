@@ -63,6 +63,7 @@ func TestKindsOfFailures(t *testing.T) {
 		`[]int{}[item.N]`:                 failed,
 		`[]int{}[item.N-1]`:               failed,
 		`1 / item.N`:                      failed,
+		`f := func() { f() }; f()`:        failed,
 		`boom()`:                          panicked,
 		`for range booms {}`:              panicked,
 		`_ = update(func(tx) { boom() })`: panicked,

@@ -29,7 +29,7 @@ var idioms = []row{
 
 	{name: "eval", header: two, steps: `all eval c := make(chan string);t := after("1ms", func() { c <- $SELF + " #$x" }); ` +
 		`all eval n.Write("data", <-c); b p read data; expect b output = 'b #$x'; expect all agree on eval len(n.Read("data"))`},
-	{name: "eval-recursion", steps: "! a eval f := func() { f() };f(); a eval x := 1" + kill + "! a eval x"},
+	{name: "eval-recursion", steps: "! a eval f := func() { f() };f(); a eval x := 1" + kill + "a eval x", fails: `^a eval x: undefined: x`},
 
 	{name: "signal", steps: "a p signal"},
 	{name: "idle-listener", steps: "a p listen"},
