@@ -41,7 +41,7 @@ func TestSeeded(t *testing.T) { labtest.RunSeeded(t, os.Getenv("SUITE"), newStal
 // TestIdleConnection leaves a real connection in the pool of http.DefaultTransport.
 func TestIdleConnection(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer server.Close()
+	defer server.Config.Close() // server.Close would use the channels of that connection outside of their bubble
 	get := func() error {
 		response, err := http.Get(server.URL)
 		if err != nil {
