@@ -110,6 +110,7 @@ func TestMissingFeaturesAreNamed(t *testing.T) {
 		"lacks ioctl with SIOCGIFMTU", "inappropriate ioctl for device",
 		"lacks sendmsg with MSG_MORE", "lacks sendmsg with SCM_RIGHTS", "<nil>",
 		"<nil>", "<nil>", "lacks sendto with IP_MTU_DISCOVER and a packet above the MTU", "<nil>",
+		"<nil>", "lacks prlimit64 with RLIMIT_FSIZE", "<nil>",
 	}, "\n"))
 }
 

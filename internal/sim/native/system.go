@@ -92,7 +92,12 @@ const limitCount = unix.RLIMIT_RTTIME + 1
 
 func initialLimits() (all [limitCount]unix.Rlimit) {
 	for i := range all {
-		all[i] = unix.Rlimit{Cur: 1 << 30, Max: 1 << 30}
+		all[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
+	}
+	const large = 1 << 30 // programs compute with these limits, which are finite on Linux
+	all[unix.RLIMIT_NOFILE].Max = large
+	for _, resource := range []int{unix.RLIMIT_NOFILE, unix.RLIMIT_NPROC, unix.RLIMIT_STACK, unix.RLIMIT_MEMLOCK} {
+		all[resource].Cur = large
 	}
 	return all
 }

@@ -104,6 +104,11 @@ func features() {
 	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_IP, syscall.IP_MTU_DISCOVER, syscall.IP_PMTUDISC_DO))
 	fmt.Println(syscall.Sendto(fd, make([]byte, 1472), 0, to))
 	fmt.Println(syscall.Sendto(fd, make([]byte, 1473), 0, to))
+	var limit syscall.Rlimit
+	syscall.Getrlimit(syscall.RLIMIT_FSIZE, &limit)
+	for _, limit.Cur = range []uint64{1<<64 - 1, 2 << 30} {
+		fmt.Println(syscall.Setrlimit(syscall.RLIMIT_FSIZE, &limit))
+	}
 }
 
 // block waits in a call for a packet, and prints whether it notices that at once.
