@@ -14,7 +14,7 @@ type LackedCall struct{ Peer, Call, Errno string }
 // the one that it needs. Call it only for a failed run, because many programs try a call and can do without it.
 func addLacked(book *record.Book, lacked []LackedCall) {
 	const peersShown = 5
-	const text = "%s called %s, which %s on native machines; if the program needs it, use --runner process or netns"
+	const text = "%s called %s, which %s on simulated machines; if the program needs it, use --runner process or netns"
 	var calls []LackedCall
 	peers := map[string][]string{}
 	for _, l := range slices.Backward(lacked) {

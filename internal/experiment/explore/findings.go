@@ -212,7 +212,7 @@ func withMissing(r *record.Run, details []string) []string {
 		return details
 	}
 	calls := phrase.Each(r.Unsupported(), func(g record.Gap) string { return g.Topic })
-	return append([]string{"missing on native machines, the latest first: " + strings.Join(calls, "; ")}, details...)
+	return append([]string{"missing on simulated machines, the latest first: " + strings.Join(calls, "; ")}, details...)
 }
 
 func newGroup(r *record.Run, s record.Step, file string) *Group {

@@ -24,6 +24,13 @@ var unixFunctions = map[string]function{
 	"want":        {"ii", (*instance).wantSignal},
 	"pid":         {"", (*instance).pid},
 	"kill":        {"ii", (*instance).kill},
+	"lacks":       {"iiii", (*instance).lacks},
+}
+
+func (p *instance) lacks(arg []uint64) uint64 {
+	call, errno := p.bytes(arg[0], arg[1]), p.bytes(arg[2], arg[3])
+	p.Lacks(machine.Feature{Call: string(call), Errno: string(errno)})
+	return 0
 }
 
 func (p *instance) mkdir(arg []uint64) uint64 {

@@ -77,20 +77,23 @@ func (ffd *fakeNetFD) writeMsg(p, oob []byte, sa syscall.Sockaddr) (n, oobn int,
 	if len(oob) > 0 && ffd.fd.family == syscall.AF_UNIX { // files cannot be passed
 		return 0, 0, os.NewSyscallError("sendmsg", syscall.ENOTSUP)
 	}
+	if len(oob) > 0 {
+		syscall.MachineIgnores("sendmsg with a control message")
+	}
 	n, err = ffd.writeTo(p, sa)
 	return n, 0, err
 }
 
-func (ffd *fakeNetFD) writeMsgInet4(p, _ []byte, sa *syscall.SockaddrInet4) (n, oobn int, err error) {
+func (ffd *fakeNetFD) writeMsgInet4(p, oob []byte, sa *syscall.SockaddrInet4) (n, oobn int, err error) {
 	if sa == nil {
-		return ffd.writeMsg(p, nil, nil)
+		return ffd.writeMsg(p, oob, nil)
 	}
-	return ffd.writeMsg(p, nil, sa)
+	return ffd.writeMsg(p, oob, sa)
 }
 
-func (ffd *fakeNetFD) writeMsgInet6(p, _ []byte, sa *syscall.SockaddrInet6) (n, oobn int, err error) {
+func (ffd *fakeNetFD) writeMsgInet6(p, oob []byte, sa *syscall.SockaddrInet6) (n, oobn int, err error) {
 	if sa == nil {
-		return ffd.writeMsg(p, nil, nil)
+		return ffd.writeMsg(p, oob, nil)
 	}
-	return ffd.writeMsg(p, nil, sa)
+	return ffd.writeMsg(p, oob, sa)
 }

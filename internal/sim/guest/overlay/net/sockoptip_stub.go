@@ -12,8 +12,11 @@ func setIPv4MulticastLoopback(fd *netFD, on bool) error {
 	return setOption(fd, syscall.IPPROTO_IP, syscall.IP_MULTICAST_LOOP, boolint(on))
 }
 
-func joinIPv4Group(fd *netFD, _ *Interface, ip IP) error {
+func joinIPv4Group(fd *netFD, ifi *Interface, ip IP) error {
 	group := syscall.IPMreq{Multiaddr: [4]byte(ip.To4())}
+	if ifi != nil && ifi.Flags&FlagLoopback != 0 {
+		group.Interface = [4]byte{127, 0, 0, 1}
+	}
 	return withSocket(fd, func(s int) error {
 		return syscall.SetsockoptIPMreq(s, syscall.IPPROTO_IP, syscall.IP_ADD_MEMBERSHIP, &group)
 	})

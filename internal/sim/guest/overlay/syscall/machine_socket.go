@@ -88,14 +88,18 @@ func hostSend(fd int32, buf unsafe.Pointer, size int32, to unsafe.Pointer) int32
 func GetsockoptInt(fd, level, opt int) (int, error) {
 	var value int32
 	errno := hostGetOption(int32(fd), int32(level), int32(opt), unsafe.Pointer(&value))
-	return int(value), errnoErr(errno)
+	return int(value), optionResult("getsockopt", level, opt, errno)
 }
 
 func SetsockoptInt(fd, level, opt, value int) error {
 	if level == SOL_SOCKET && opt == SO_LINGER {
 		return EINVAL
 	}
-	return errnoErr(hostSetOption(int32(fd), int32(level), int32(opt), int32(value)))
+	const longestPath = 32 // routers do not count hops
+	if level == SOL_IP && opt == IP_TTL && 0 < value && value < longestPath {
+		MachineIgnores("setsockopt with a low IP_TTL")
+	}
+	return optionResult("setsockopt", level, opt, hostSetOption(int32(fd), int32(level), int32(opt), int32(value)))
 }
 
 func SetsockoptByte(fd, level, opt int, value byte) error {
@@ -107,6 +111,8 @@ func SetsockoptLinger(fd, level, opt int, l *Linger) error {
 	var resets int32
 	if l.Onoff != 0 && l.Linger == 0 {
 		resets = 1
+	} else if l.Onoff != 0 {
+		MachineIgnores("setsockopt with SO_LINGER and a timeout")
 	}
 	return errnoErr(hostSetOption(int32(fd), int32(level), int32(opt), resets))
 }
@@ -114,11 +120,14 @@ func SetsockoptLinger(fd, level, opt int, l *Linger) error {
 // SetsockoptIPMreq joins or leaves a multicast group, on all interfaces.
 func SetsockoptIPMreq(fd, level, opt int, mreq *IPMreq) error {
 	if level != IPPROTO_IP || opt != IP_ADD_MEMBERSHIP && opt != IP_DROP_MEMBERSHIP {
-		return ENOPROTOOPT
+		return optionResult("setsockopt", level, opt, ENOPROTOOPT)
 	}
 	var member int32
 	if opt == IP_ADD_MEMBERSHIP {
 		member = 1
+	}
+	if mreq.Interface[0] == 127 {
+		MachineIgnores("setsockopt with a group on the loopback interface")
 	}
 	return errnoErr(hostJoin(int32(fd), unsafe.Pointer(&mreq.Multiaddr), member))
 }

@@ -61,4 +61,7 @@ func Fdatasync(fd int) error { return Fsync(fd) }
 func Setrlimit(which int, limit *Rlimit) error { return ENOSYS }
 
 // UnixRights returns nothing, because machines cannot send files through sockets.
-func UnixRights(fds ...int) []byte { return nil }
+func UnixRights(fds ...int) []byte {
+	MachineIgnores("sendmsg with SCM_RIGHTS")
+	return nil
+}

@@ -36,7 +36,7 @@ func main() {
 		"lives": lives, "host": host, "signals": signals, "spin": spin, "echo": echo, "idle": idle, "control": control,
 		"ask": ask, "answer": answer, "order": order, "save": save, "found": found,
 		"watchFile": watchFile, "writeAt": writeAt, "lock": lock, "system": system,
-		"loop": loop, "work": work, "repeat": repeat, "hoard": hoard, "grow": grow, "syncs": syncs,
+		"loop": loop, "work": work, "repeat": repeat, "hoard": hoard, "grow": grow, "syncs": syncs, "lack": lack,
 	}[os.Args[1]]()
 }
 
