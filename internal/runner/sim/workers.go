@@ -73,6 +73,10 @@ func ignoresRaceFlag() bool {
 	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace) && gobuild.Self().Setting("-race") != "true"
 }
 
+// loopAfterInTest is sim.Pool.LoopAfter for WebAssembly in go test. Earlier releases have no limit there, so
+// tests that compute for long must keep passing.
+const loopAfterInTest = 2 * time.Minute
+
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buildKey) (workers, error) {
 	b, err := gobuild.UserBuilder(setup.Say)
 	if err != nil {
@@ -89,6 +93,9 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 	}
 	s.hold(setup, g)
 	pool := machinePool(g, setup.Itself)
+	if s.inTest() && !key.native {
+		pool.LoopAfter = loopAfterInTest
+	}
 	pool.Compiling = func(waited time.Duration) { setup.Say("still compiling after %s", waited) }
 	return workers{pool, g}, nil
 }
