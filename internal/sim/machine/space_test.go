@@ -83,7 +83,7 @@ func TestSyncedWriteSavesOnlyItsBlocks(t *testing.T) {
 func TestSeedOrdersDirectory(t *testing.T) {
 	list := func(seed uint64) string {
 		m := newProcess(t, seed).Machine
-		return fmt.Sprint(m.listNames(play("file a; file b; file c").root))
+		return fmt.Sprint(m.shuffleNames(play("file a; file b; file c").root.childNames(false)))
 	}
 	seen := map[string]bool{}
 	for seed := range uint64(100) {

@@ -33,11 +33,14 @@ func (n *inode) Stat() Stat {
 	switch n.kind {
 	case folder:
 		s.Type = TypeDir
-		if n.links > 0 {
+		if n.links > 0 && n.real == nil && n.mounted == nil { // 1 tells find(1) that the number is unknown
 			s.Links += 1 + uint64(n.subfolders) // its own "." and their ".."
 		}
 	case regular:
 		s.Type = TypeRegular
+		if n.real != nil {
+			s.Sectors = (s.Size + sectorSize - 1) / sectorSize
+		}
 	case symlink:
 		s.Type, s.Size = TypeSymlink, int64(len(n.target))
 	case socketFile:
