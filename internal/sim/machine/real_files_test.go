@@ -31,7 +31,7 @@ func newViewer(t *testing.T, more ...Mount) *viewer {
 	v.write("private/key", "secret", 0o644)
 	v.must(os.Chmod(filepath.Join(v.dir, "private"), 0o700))
 	v.must(os.Symlink("lib/public", filepath.Join(v.dir, "link")))
-	v.must(os.Symlink(filepath.Join(v.dir, "lib/public"), filepath.Join(v.dir, "outside")))
+	v.must(os.Symlink(filepath.Join(v.dir, "lib", "public"), filepath.Join(v.dir, "outside")))
 	for i, m := range more {
 		more[i].From = filepath.Join(v.dir, m.From)
 	}
@@ -94,7 +94,7 @@ func TestRealFilesAreVisibleIfPublicOrNamed(t *testing.T) {
 	if diff := cmp.Diff([]string{"lib", "link", "outside"}, v.ls("/opt/app")); diff != "" {
 		t.Error(diff)
 	}
-	want := []string{"/opt/app/lib/token", "/opt/app/private/key", filepath.Join(v.dir, "lib/public")}
+	want := []string{"/opt/app/lib/token", "/opt/app/private/key", filepath.Join(v.dir, "lib", "public")}
 	if diff := cmp.Diff(slices.Sorted(slices.Values(want)), slices.Sorted(slices.Values(v.missed))); diff != "" {
 		t.Error("missed files:", diff)
 	}
