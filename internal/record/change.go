@@ -46,6 +46,8 @@ type Change struct {
 	Graph   *Graph   `json:",omitempty"`
 	// Gap belongs to no step or invariant. People who watch the run get it as a note.
 	Gap *Gap `json:",omitempty"`
+	// RealFiles replaces Run.RealFiles.
+	RealFiles map[string]string `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
 	Say  string `json:",omitempty"`
 	Note string `json:",omitempty"`
@@ -217,6 +219,8 @@ func (r *Run) apply(c Change) {
 		if c.Gap.Topic == NotDeterministic {
 			r.Settings.Deterministic = false
 		}
+	case c.RealFiles != nil:
+		r.RealFiles = c.RealFiles
 	case c.End != nil:
 		r.Duration, r.Ready, r.Interrupted, r.Missed = c.End.Duration, c.End.Ready, c.End.Interrupted, c.End.Missed
 		r.Running, r.Phase, r.Simulated, r.Over = nil, "", 0, true

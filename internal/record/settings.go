@@ -3,6 +3,7 @@ package record
 import (
 	"maps"
 	"slices"
+	"strings"
 )
 
 // Settings are the choices, besides suite, runner and seed, on which a result is based.
@@ -12,6 +13,9 @@ type Settings struct {
 	Latency string `json:"latency,omitempty"`
 	// Engine is NativeMachines, or empty for the usual engine of the mode.
 	Engine string `json:"engine,omitempty"`
+	// Rebuilt and Unmodified are the programs of the suite, by how NativeMachines have run them.
+	Rebuilt    []string `json:"rebuilt,omitempty"`
+	Unmodified []string `json:"unmodified,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
 	Deterministic bool `json:"deterministic,omitempty"`
 	// Params has the values of the suite's parameters, including defaults.
@@ -27,6 +31,12 @@ const NotDeterministic = "determinism"
 // Setting is a setting as people read it.
 type Setting struct{ Name, Value string }
 
+// OfEngine returns an engine that the suite has chosen, and how it has run the programs.
+func (s Settings) OfEngine() []Setting {
+	all := []Setting{{"engine", s.Engine}, {"rebuilt", strings.Join(s.Rebuilt, ", ")}, {"unmodified", strings.Join(s.Unmodified, ", ")}}
+	return slices.DeleteFunc(all, func(s Setting) bool { return s.Value == "" })
+}
+
 // List returns the settings for a page or a report.
 func (s Settings) List() (all []Setting) {
 	if mode := s.Mode; mode != "" {
@@ -35,9 +45,7 @@ func (s Settings) List() (all []Setting) {
 		}
 		all = []Setting{{"mode", mode}, {"latency", s.Latency}}
 	}
-	if s.Engine != "" {
-		all = append(all, Setting{"engine", s.Engine})
-	} else if s.Mode == "fast" {
+	if all = append(all, s.OfEngine()...); s.Engine == "" && s.Mode == "fast" {
 		all = append(all, Setting{"limits", "shared package variables, no power loss"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Params)) {

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -13,6 +15,11 @@ import (
 
 // Diff describes the first difference between two runs. It returns "" if they are equal.
 func Diff(a, b *record.Run) string {
+	for _, file := range slices.Sorted(maps.Keys(a.RealFiles)) {
+		if sum, read := b.RealFiles[file]; read && sum != a.RealFiles[file] {
+			return file + " has changed on this computer between them"
+		}
+	}
 	for i := range min(len(a.Events), len(b.Events)) {
 		x, y := a.Events[i], b.Events[i]
 		if x.At != y.At || x.Life != y.Life || !proto.Equal(x.Event, y.Event) {

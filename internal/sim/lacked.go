@@ -10,26 +10,53 @@ import (
 // LackedCall is a machine.Feature that a peer has asked for.
 type LackedCall struct{ Peer, Call, Errno string }
 
+// HiddenFile is a file of this computer that an unmodified program has looked for in vain.
+type HiddenFile struct {
+	Peer string
+	Name string // see Unmodified.VisibleName
+}
+
+const peersShown = 5
+
 // addLacked adds a gap for each call. The latest comes first, because a program often gives up right after
 // the one that it needs. Call it only for a failed run, because many programs try a call and can do without it.
 func addLacked(book *record.Book, lacked []LackedCall) {
-	const peersShown = 5
 	const text = "%s called %s, which %s on simulated machines; if the program needs it, use --runner process or netns"
-	var calls []LackedCall
-	peers := map[string][]string{}
-	for _, l := range slices.Backward(lacked) {
-		if peers[l.Call] == nil {
-			calls = append(calls, l)
-		}
-		peers[l.Call] = append(peers[l.Call], l.Peer)
-	}
+	calls, peers := latestFirst(lacked, func(l LackedCall) (string, string) { return l.Call, l.Peer })
 	for _, l := range calls {
 		result := "is ignored"
 		if l.Errno != "" {
 			result = "fails with " + l.Errno
 		}
-		who := slices.Compact(slices.Sorted(slices.Values(peers[l.Call])))
+		who := peers[l.Call]
 		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), l.Call, result)
 		book.Write(record.Change{Gap: new(gap.About(l.Call))})
 	}
+}
+
+// addHidden is like addLacked, but only for the latest files, because runtimes look for many optional ones.
+func addHidden(book *record.Book, hidden []HiddenFile) {
+	const filesShown = 3
+	const text = `%s looked for %s, which simulated machines do not see; if the program needs it, add the line "visible %[2]s"`
+	files, peers := latestFirst(hidden, func(f HiddenFile) (string, string) { return f.Name, f.Peer })
+	for _, f := range files[:min(len(files), filesShown)] {
+		who, name := peers[f.Name], phrase.Clean(f.Name)
+		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), name)
+		book.Write(record.Change{Gap: new(gap.About(name))})
+	}
+}
+
+// latestFirst returns the last request of each topic, and the sorted peers of each topic.
+func latestFirst[T any](requests []T, split func(T) (topic, peer string)) (latest []T, peers map[string][]string) {
+	peers = map[string][]string{}
+	for _, r := range slices.Backward(requests) {
+		topic, peer := split(r)
+		if peers[topic] == nil {
+			latest = append(latest, r)
+		}
+		if i, found := slices.BinarySearch(peers[topic], peer); !found {
+			peers[topic] = slices.Insert(peers[topic], i, peer)
+		}
+	}
+	return latest, peers
 }

@@ -39,7 +39,11 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 // The error is a BrokenError if it ended before its run was complete.
 func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
 	logs, err = r.outcome(end)
-	if len(end.Lacked) > 0 && (err != nil || !r.book.Run().OK()) {
+	if len(end.RealFiles) > 0 {
+		r.book.Write(record.Change{RealFiles: end.RealFiles})
+	}
+	if len(end.Lacked)+len(end.Hidden) > 0 && (err != nil || !r.book.Run().OK()) {
+		addHidden(r.book, end.Hidden)
 		addLacked(r.book, end.Lacked)
 	}
 	return logs, err

@@ -25,7 +25,10 @@ type Ended struct {
 	Err     string       // why the worker could not do the task; that says nothing about the suite
 	Stalled bool         // the run stands still forever; Stderr is like message.Stuck
 	Lacked  []LackedCall // in the order of their latest use
-	Seen    *Seen        // the result of a Look; a fast run always has its field End
+	Hidden  []HiddenFile // likewise
+	// RealFiles is record.Run.RealFiles.
+	RealFiles map[string]string
+	Seen      *Seen // the result of a Look; a fast run always has its field End
 }
 
 // ready is the line with which a worker begins. Messages follow it.

@@ -75,8 +75,12 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // describeChecked returns the line for a suite without errors.
 func describeChecked(r placing, s *suite.Suite) string {
 	line := fmt.Sprintf("%s: %s, %s", s.File, phrase.Counted(len(s.Peers), "peer"), phrase.Counted(s.Lines, "step"))
-	if engine := settingsOf(r, s).Engine; engine != "" {
-		line += ", on " + engine
+	settings := settingsOf(r, s)
+	if settings.Engine != "" {
+		line += ", on " + settings.Engine
+	}
+	if len(settings.Unmodified) > 0 {
+		line += "; unmodified: " + phrase.Clean(strings.Join(settings.Unmodified, ", "))
 	}
 	return line
 }

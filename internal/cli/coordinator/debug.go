@@ -97,7 +97,7 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 // debugAgain returns a line with the command that replays a run under Delve, or no line if the runner
 // cannot do that.
 func debugAgain(r placing, s *lab.Setup, of *suite.Suite, seed uint64) []string {
-	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() {
+	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() || len(settingsOf(r, of).Unmodified) > 0 {
 		return nil
 	}
 	own, _ := r.Again()

@@ -183,7 +183,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 
 // reproduce returns the lines with the commands that repeat and debug the run of a job.
 func (r *runs) reproduce(job *lab.Job, run *record.Run) []string {
-	lines := reproduce(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime())
+	lines := reproduce(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
 	if again := r.flags.again; again != nil {
 		lines[0] = "to repeat the random choices: " + again(job.Seed)
 	}

@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -83,7 +84,9 @@ func (f *searching) specs() (all []sim.Spec) {
 // Most params change neither.
 func (f *searching) builds() (distinct []sim.Spec, indexes []int) {
 	for _, spec := range f.specs() {
-		i := slices.IndexFunc(distinct, func(other sim.Spec) bool { return slices.Equal(other.Named, spec.Named) })
+		i := slices.IndexFunc(distinct, func(other sim.Spec) bool {
+			return slices.Equal(other.Named, spec.Named) && reflect.DeepEqual(other.Unmodified, spec.Unmodified)
+		})
 		if i < 0 {
 			i, distinct = len(distinct), append(distinct, spec)
 		}
@@ -129,10 +132,10 @@ func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func
 	return f.timed(ctx, std, work)
 }
 
-// printEngine names an engine that the suite has chosen.
+// printEngine names an engine that the suite has chosen, and how it has run the programs.
 func (f *searching) printEngine(s record.Settings) {
-	if s.Engine != "" {
-		f.print([]string{"engine: " + s.Engine})
+	for _, setting := range s.OfEngine() {
+		f.print([]string{setting.Name + ": " + setting.Value})
 	}
 }
 

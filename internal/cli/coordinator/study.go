@@ -172,11 +172,13 @@ func (f *studyFlags) debugAgain(point int, seed uint64) []string {
 	return debugAgain(f.chosenRunner(), &setup, p.Suite, seed)
 }
 
-// commonSettings returns the settings that all points have.
+// commonSettings returns the settings that all points have, and the programs of any.
 func (f *studyFlags) commonSettings() record.Settings {
 	common := settingsOf(f.chosenRunner(), f.grid.Points[0].Suite)
 	for _, point := range f.grid.Points {
 		own := settingsOf(f.chosenRunner(), point.Suite)
+		common.Rebuilt = append(common.Rebuilt, phrase.Without(own.Rebuilt, common.Rebuilt)...)
+		common.Unmodified = append(common.Unmodified, phrase.Without(own.Unmodified, common.Unmodified)...)
 		maps.DeleteFunc(common.Params, func(name, value string) bool { return own.Params[name] != value })
 	}
 	return common

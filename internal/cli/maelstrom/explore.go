@@ -15,7 +15,6 @@ import (
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // exploreCommand is the command "maelstrom explore", which explores the suite of "maelstrom test".
@@ -25,15 +24,15 @@ type exploreCommand struct {
 }
 
 // searchFlags are the flags of "coordinator explore" that also work here. Maelstrom has its own --latency.
-var searchFlags = []string{"seeds", "for", "shrink", "until-failure", "jobs", "out", "guest"}
+var searchFlags = []string{"seeds", "for", "shrink", "until-failure", "jobs", "out", "fast", "guest"}
 
 func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	e := &exploreCommand{test: testCommand{std: std, apps: apps}}
 	cmd := &cobra.Command{
 		Use:   "explore --bin FILE [-- ARGUMENT…]",
-		Short: "search for seeds that make a Go node fail",
+		Short: "search for seeds that make a node fail",
 		Long: "Simulates \"maelstrom test\" once for each seed, with the faults of --nemesis. It shrinks the fault\n" +
-			"schedule of a failure, and writes a suite that reproduces it.\n\n" +
+			"schedule of a failure, and writes a suite that reproduces it. A node that is not in Go needs --fast.\n\n" +
 			"Exit codes: 0 all runs are valid, 1 otherwise, 254 invalid flag.",
 		Example:     "  peerlab maelstrom explore -w broadcast --bin . --time-limit 20 --rate 10 --nemesis partition",
 		Annotations: map[string]string{cmdline.UsageCode: strconv.Itoa(exitUsage)},
@@ -77,23 +76,14 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 		e.search.IgnoreOut() // without faults, there is nothing to write
 	}
 	again := func(seed uint64) string { return e.again(cmd, args, seed) }
-	err = e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
-	if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage {
-		if _, noSource := gobuild.Find(cmd.Context(), t.bin, "."); noSource != nil {
-			cmdline.Say(t.std.Err)("%s", realNodes)
-		}
-	}
-	return err
+	return e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
 }
-
-// realNodes is the advice for a node that cannot be simulated. This command has no --runner.
-const realNodes = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: coordinator explore --runner process nodes.lab"
 
 // again returns the command "maelstrom test" that repeats the run of a seed.
 func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) string {
 	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
-		if !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
+		if f.Name == "fast" || !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
 			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
 		}
 	})

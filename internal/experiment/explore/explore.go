@@ -82,6 +82,8 @@ type explorer struct {
 	begun     uint64    // guarded by mu; the number of seeds that have begun
 	found     Findings  // guarded by mu
 	durations []*pooled // guarded by mu; from the runs that passed
+	// realFiles is guarded by mu. It has the first checksum of each file in record.Run.RealFiles.
+	realFiles map[string]string
 }
 
 // errFound ends a search that needs only one failure.
@@ -304,6 +306,16 @@ func (e *explorer) count(o outcome) {
 	if run != nil {
 		e.found.count(run)
 		e.found.Virtual += run.Duration
+		e.addRealFiles(run.RealFiles)
+	}
+}
+
+func (e *explorer) addRealFiles(sums map[string]string) {
+	if e.realFiles == nil {
+		e.realFiles = map[string]string{}
+	}
+	for file, sum := range sums {
+		e.realFiles[file] = cmp.Or(e.realFiles[file], sum)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"sync"
 
@@ -90,6 +91,9 @@ func (j *Journal) read(m *merging) (size int64, err error) {
 			}
 			j.first = s.First
 		case !j.done[s.Reached]:
+			if err := m.checkRealFiles(&s); err != nil {
+				return 0, err
+			}
 			j.done[s.Reached] = true
 			m.add(&s)
 		}
@@ -144,6 +148,7 @@ func (e *explorer) save(o outcome) error {
 	alone.count(o)
 	line := alone.shard()
 	line.Reached = o.seed
+	maps.DeleteFunc(line.RealFiles, func(file, sum string) bool { return e.realFiles[file] == sum })
 	if j.err == nil {
 		j.err = errors.Join(json.NewEncoder(j.file).Encode(line), j.file.Sync())
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -109,6 +110,19 @@ func (m *merging) checkOrigin(s *shardFile) error {
 	case s.Origin.Build != m.want.Build:
 		return errors.New("written by a different build; use the same peerlab, Go and programs for all runs")
 	}
+	return m.checkRealFiles(s)
+}
+
+// checkRealFiles returns an error if unmodified programs have read files that are different now.
+func (m *merging) checkRealFiles(s *shardFile) error {
+	const shown = 3
+	if m.want.ChangedFiles == nil || len(s.RealFiles) == 0 {
+		return nil
+	}
+	if changed := m.want.ChangedFiles(s.RealFiles); len(changed) > 0 {
+		const text = "written with another version of %s; use the same programs and libraries for all runs"
+		return fmt.Errorf(text, phrase.Clean(phrase.JoinFirst(changed, shown, ", ")))
+	}
 	return nil
 }
 
@@ -152,6 +166,7 @@ func (m *merging) add(s *shardFile) {
 	f := &m.found
 	f.Runs, f.void, f.Virtual = f.Runs+s.Runs, f.void+s.Void, f.Virtual+s.Virtual
 	f.Totals.add(s.Totals)
+	m.addRealFiles(s.RealFiles)
 	if s.Runs > 0 {
 		f.First, f.Last = min(f.First, s.First), max(f.Last, s.Reached)
 	}

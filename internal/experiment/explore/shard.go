@@ -34,6 +34,8 @@ func (s Share) Count(first, last uint64) uint64 {
 type Origin struct {
 	Suite string `json:"suite"` // with its path, params and flags
 	Build string `json:"build"`
+	// ChangedFiles returns those of record.Run.RealFiles that are different on this computer. It may be nil.
+	ChangedFiles func(sums map[string]string) []string `json:"-"`
 }
 
 // shardFormat grows when a field of shardFile changes its meaning or is removed.
@@ -59,6 +61,8 @@ type shardFile struct {
 	Durations []*pooled     `json:"durations"`
 	Totals    Totals        `json:"totals"`
 	Summaries []Summary     `json:"summaries,omitempty"`
+	// RealFiles has record.Run.RealFiles of all runs. A line of a journal has only those that are new.
+	RealFiles map[string]string `json:"real_files,omitempty"`
 }
 
 // shardGroup is a Group in a shardFile.
@@ -98,7 +102,7 @@ func (e *explorer) shard() *shardFile {
 	s := &shardFile{
 		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
-		Totals: f.Totals, Summaries: f.Summaries,
+		Totals: f.Totals, Summaries: f.Summaries, RealFiles: e.realFiles,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
 		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})

@@ -140,8 +140,8 @@ func (s *Screen) Summary(r *record.Run) {
 	s.measures(r)
 	clear(s.warned)
 	s.prototype(r)
-	if r.Settings.Engine != "" {
-		s.line("%s", s.paint(dim, "engine: "+phrase.Clean(r.Settings.Engine)))
+	for _, setting := range r.Settings.OfEngine() {
+		s.line("%s", s.paint(dim, setting.Name+": "+phrase.Clean(setting.Value)))
 	}
 	word, code := "PASS", green
 	if !r.OK() {

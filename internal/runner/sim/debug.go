@@ -36,6 +36,10 @@ func NewDebugger() *Debugger {
 // Command returns the command that runs a job under Delve, in the terminal of this process. It keeps its
 // files in dir. Call Close after use.
 func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.Cmd, error) {
+	if d.RunsUnmodified(j.Suite) {
+		const text = `%s has unmodified programs, which a debugger cannot follow; see their output with "run --fast --logs DIR"`
+		return nil, &runner.UsageError{Err: fmt.Errorf(text, j.Suite.File)}
+	}
 	dlv, err := exec.LookPath("dlv")
 	if err != nil {
 		const advice = "dlv is not in PATH; install Delve: go install github.com/go-delve/delve/cmd/dlv@latest"

@@ -30,7 +30,7 @@ func moved(t *testing.T, file, header string) *sim.Spec {
 		t.Fatal(err)
 	}
 	spec := &sim.Spec{}
-	move(spec, of)
+	new(Simulator).move(spec, of)
 	return spec
 }
 

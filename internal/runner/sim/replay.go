@@ -36,7 +36,8 @@ func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
 	spec := &sim.Spec{Engine: s.EngineFor(of)}
-	move(spec, of)
+	s.move(spec, of)
+	programs.Write([]byte(spec.Unmodified.Layout()))
 	own, err := s.ownFile(spec)
 	errs := []error{err, addFile(programs, own)}
 	s.opening.Lock()

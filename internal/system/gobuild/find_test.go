@@ -39,7 +39,7 @@ func TestFind(t *testing.T) {
 		{"a suite above the module", far, filepath.Dir(root), ofBinary, ""},
 		{"a binary from a file", filepath.Join(outside, "loose"), ".", Source{Dir: in("many"), Package: "a.go"}, ""},
 		{"a binary without source", far, ".", Source{}, "no module provides package tiny.example/tiny/cmd/kv"},
-		{"a script", in("script"), ".", Source{}, "--runner process"},
+		{"a script", in("script"), ".", Source{}, "not a Go program"},
 		{"a library", in("lib"), ".", Source{}, "no Go main package in"},
 		{"a file of a library", in("lib/lib.go"), ".", Source{}, "not in a main package"},
 		{"nothing", in("lib/none"), ".", Source{}, "none not found"},

@@ -28,14 +28,14 @@ func Locate(path string) (string, error) {
 // Command is like exec.Command for the result of Locate. It runs a script without #! with /bin/sh, as
 // shells and Java do.
 func Command(file string, args ...string) *exec.Cmd {
-	if runtime.GOOS != "windows" && isBareScript(file) {
+	if runtime.GOOS != "windows" && IsBareScript(file) {
 		file, args = "/bin/sh", append([]string{file}, args...)
 	}
 	return exec.Command(file, args...) //nolint:gosec // the user's program
 }
 
-// isBareScript reports whether a file begins with text, but not with #!.
-func isBareScript(file string) bool {
+// IsBareScript reports whether a file begins with text, but not with #!.
+func IsBareScript(file string) bool {
 	f, err := os.Open(file)
 	if err != nil {
 		return false

@@ -1,0 +1,128 @@
+package sim
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"peerlab.example/peerlab/internal/system/proctree"
+)
+
+// executable is a program of this computer that machines can run unmodified.
+type executable struct {
+	file   string // an absolute path, perhaps of a link
+	inPath bool   // whether it was found by its name
+	// interpreter is the program that the first line of a script names, or nil.
+	interpreter *executable
+}
+
+// findExecutable finds a program for a suite in the folder near.
+func findExecutable(name, near string) (*executable, error) {
+	const mostInterpreters = 4 // as on Linux
+	var first *executable
+	for next, depth := &first, 0; name != ""; depth++ {
+		file, err := proctree.Locate(name)
+		switch {
+		case err != nil && first != nil:
+			return nil, fmt.Errorf("%s: its first line needs %s: %w", first.file, name, err)
+		case err != nil:
+			return nil, err
+		case depth > mostInterpreters:
+			return nil, fmt.Errorf("%s: the interpreters in its first line form a loop", first.file)
+		}
+		e := &executable{file: behindShim(file, near), inPath: filepath.Base(name) == name}
+		if name, err = interpreterOf(e.file); err != nil {
+			return nil, proctree.Explain(e.file, err)
+		}
+		*next, next = e, &e.interpreter
+	}
+	return first, nil
+}
+
+// behindShim returns the program that a script such as ~/.pyenv/shims/python3 would start in a folder. The script
+// itself reads the user's settings, and takes hundreds of processes. pyenv, rbenv, nodenv, asdf and mise
+// all have the command "which". Any other file is returned as it is.
+func behindShim(file, dir string) string {
+	shims := filepath.Dir(file)
+	if filepath.Base(shims) != "shims" {
+		return file
+	}
+	root := filepath.Dir(shims)
+	manager := strings.TrimPrefix(filepath.Base(root), ".")
+	if !slices.Contains([]string{"pyenv", "rbenv", "nodenv", "asdf", "mise"}, manager) {
+		return file
+	}
+	for _, tool := range []string{filepath.Join(root, "bin", manager), manager} {
+		which := exec.Command(tool, "which", filepath.Base(file)) //nolint:gosec // the shim would run it, too
+		which.Dir = dir
+		if out, err := which.Output(); err == nil && bytes.HasPrefix(out, []byte("/")) {
+			return string(bytes.TrimSpace(out))
+		}
+	}
+	return file
+}
+
+// interpreterOf returns the program that runs a script, or "" for a binary. For "#!/usr/bin/env python3", that is python3.
+func interpreterOf(file string) (string, error) {
+	f, err := os.Open(file)
+	if err != nil {
+		return "", err
+	}
+	defer func() { _ = f.Close() }()
+	head := make([]byte, 256)
+	n, _ := f.Read(head) // 0 after an error
+	line, _, _ := strings.Cut(string(head[:n]), "\n")
+	switch words := strings.Fields(strings.TrimPrefix(line, "#!")); {
+	case isAMD64(head) || proctree.IsBareScript(file):
+		return "", nil
+	case !strings.HasPrefix(line, "#!") || len(words) == 0:
+		return "", syscall.ENOEXEC
+	case strings.HasSuffix(line, "\r"):
+		return "", errors.New(file + ": its first line ends with a carriage return; save it with Unix line endings")
+	case filepath.Base(words[0]) != "env":
+		return words[0], nil
+	default:
+		isProgram := func(word string) bool { return word[0] != '-' && !strings.Contains(word, "=") }
+		return words[1+slices.IndexFunc(words[1:], isProgram)], nil // without one, env itself
+	}
+}
+
+// isAMD64 reports whether a file begins like a program for linux/amd64.
+func isAMD64(head []byte) bool {
+	const machineAt, amd64 = 18, 62
+	return bytes.HasPrefix(head, []byte("\x7fELF\x02")) && head[machineAt] == amd64
+}
+
+// installationMarks are patterns. A directory with such a file has a whole runtime, which needs its files.
+var installationMarks = []string{
+	"conda-meta",        // conda, mamba and pixi
+	"pyvenv.cfg",        // a virtual environment
+	"lib/python*/os.py", // pyenv and uv
+	"lib/ruby/[0-9]*",   // rbenv
+	"include/node",      // nvm
+	"lib/modules",       // a JDK
+}
+
+// installationParts are what machines see of such a directory. It may also be a checkout, or a home.
+var installationParts = []string{"bin", "conf", "etc", "lib", "lib64", "libexec", "pyvenv.cfg", "share", "ssl"}
+
+// installationOf returns the directory of the runtime in whose "bin" a file is, or "".
+func installationOf(file string) string {
+	bin := filepath.Dir(file)
+	dir := filepath.Dir(bin)
+	has := func(pattern string) bool {
+		found, _ := fs.Glob(os.DirFS(dir), pattern) // fails only for a wrong pattern
+		return len(found) > 0
+	}
+	if filepath.Base(bin) != "bin" || isSystem(file) || !slices.ContainsFunc(installationMarks, has) {
+		return ""
+	}
+	return dir
+}

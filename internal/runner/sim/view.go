@@ -1,0 +1,223 @@
+package sim
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// view collects what the unmodified programs of a suite see of this computer.
+//
+// The files of the checkout keep their places relative to each other, so that a program finds ../lib, but they
+// are below sim.SuiteFolder. System directories and installed runtimes keep their paths, which are written into
+// their files.
+type view struct {
+	sim.Unmodified
+	searched []string // the directories that precede standardPath
+}
+
+// standardPath is the rest of PATH. That of the user would make runs differ.
+const standardPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" + sim.ProgramsFolder
+
+var systemMounts = sync.OnceValue(machine.SystemMounts)
+
+func isSystem(file string) bool {
+	return slices.ContainsFunc(systemMounts(), func(m machine.Mount) bool { return isInside(file, m.Path) })
+}
+
+// newView returns a view with the system directories, and with the lines "visible".
+func newView(of *suite.Suite) *view {
+	v := &view{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.Near()), Root: rootOf(of)}}
+	v.Mounts = phrase.Each(systemMounts(), func(m machine.Mount) sim.Mount { return sim.Mount(m) })
+	for _, named := range of.Visible {
+		switch {
+		case named.Near:
+			v.mount(v.inSuite(named.Name), named.Name)
+		case !named.IsProgram():
+			v.mount(named.Name, named.Name)
+		}
+	}
+	for _, named := range of.Visible {
+		if !named.IsProgram() {
+			continue
+		}
+		if e, err := findExecutable(named.Name, of.Near()); err == nil { // Parse reports the error
+			v.addProgram(e)
+		}
+	}
+	return v
+}
+
+// rootOf returns the lowest directory that has a suite, and all that the suite names relative to itself.
+func rootOf(of *suite.Suite) string {
+	root := absolute(of.Near())
+	include := func(file string) {
+		for root != filepath.Dir(root) && !isInside(absolute(file), root) {
+			root = filepath.Dir(root)
+		}
+	}
+	for _, f := range of.Files() {
+		if f.Near || !f.Program {
+			include(f.Name)
+		}
+	}
+	for _, named := range of.Visible {
+		if named.Near {
+			include(named.Name)
+		}
+	}
+	return root
+}
+
+// inSuite returns the path on machines for a file below Root, or else "".
+func (v *view) inSuite(file string) string {
+	for _, root := range []string{v.Root, withoutLinks(v.Root)} {
+		if name, err := filepath.Rel(root, file); err == nil && filepath.IsLocal(name) {
+			return path.Join(sim.SuiteFolder, name)
+		}
+	}
+	return ""
+}
+
+// pathOf returns the path on machines for a program that has files around it, or else "".
+func (v *view) pathOf(file string) string {
+	switch {
+	case isSystem(file) && !isSystem(v.Root): // a suite may be in /, or in /usr/src
+		return file
+	case v.inSuite(file) != "":
+		return v.inSuite(file)
+	case v.shows(file) || installationOf(file) != "":
+		return file
+	}
+	return ""
+}
+
+// shows reports whether a path on machines is in a directory of the mounts so far.
+func (v *view) shows(at string) bool {
+	return slices.ContainsFunc(v.Mounts, func(m sim.Mount) bool { return isInside(path.Dir(at), m.Path) })
+}
+
+func (v *view) mount(at, file string) { v.add(sim.Mount{Path: at, From: file}) }
+
+func (v *view) add(m sim.Mount) {
+	if !slices.Contains(v.Mounts, m) {
+		v.Mounts = append(v.Mounts, m)
+	}
+}
+
+// addCommand adds a program that the suite starts under a key of Commands.
+func (v *view) addCommand(of *suite.Suite, key string, e *executable) {
+	at := v.addProgram(e)
+	if v.Commands[key] = []string{at}; !e.inPath && !isSystem(at) {
+		v.addModules(of, at, e.file)
+	}
+	if proctree.IsBareScript(e.file) {
+		v.Commands[key] = slices.Insert(v.Commands[key], 0, "/bin/sh")
+	}
+}
+
+// addProgram adds a program with its interpreters, and returns its path on machines.
+func (v *view) addProgram(e *executable) string {
+	at := cmp.Or(v.pathOf(e.file), e.file)
+	if e.inPath {
+		at = cmp.Or(v.pathOf(e.file), path.Join(sim.ProgramsFolder, filepath.Base(e.file)))
+		v.search(path.Dir(at))
+	}
+	v.addFile(at, e.file)
+	if i := e.interpreter; i != nil && v.addProgram(i) != i.file && !i.inPath {
+		v.addFile(i.file, i.file) // the script has this path
+	}
+	return at
+}
+
+// search adds a directory to PATH.
+func (v *view) search(dir string) {
+	isStandard := dir != sim.ProgramsFolder && slices.Contains(strings.Split(standardPath, ":"), dir)
+	if !isStandard && !slices.Contains(v.searched, dir) {
+		v.searched = append(v.searched, dir)
+	}
+}
+
+// addFile shows an executable at a path, with the runtime that it belongs to. If it is a link, its target
+// gets the same. The chain ends, because findExecutable has opened it.
+func (v *view) addFile(at, file string) {
+	v.addInstallation(at, file)
+	target, err := os.Readlink(file)
+	if err != nil {
+		v.mount(at, file)
+		return
+	}
+	next, nextAt := target, target
+	if !filepath.IsAbs(target) {
+		next, nextAt = filepath.Join(withoutLinks(filepath.Dir(file)), target), path.Join(path.Dir(at), target)
+	}
+	switch {
+	case v.shows(at) && at == file: // the machine follows the real link
+		nextAt = next
+	case v.shows(at):
+	case v.pathOf(next) != "":
+		nextAt = v.pathOf(next)
+		v.add(sim.Mount{Path: at, Link: nextAt})
+	default: // the target takes the place of the link
+		nextAt = at
+	}
+	v.addFile(nextAt, next)
+}
+
+func (v *view) addInstallation(at, file string) {
+	dir := installationOf(file)
+	if dir == "" {
+		return
+	}
+	for _, part := range installationParts {
+		v.mount(path.Join(path.Dir(at), "..", part), filepath.Join(dir, part))
+		v.mount(path.Join(dir, part), filepath.Join(dir, part)) // even in a checkout, its files have this path
+	}
+}
+
+// addModules adds what a script at a path on machines loads from its surroundings.
+func (v *view) addModules(of *suite.Suite, at, script string) {
+	for _, module := range of.Modules(script) {
+		name, _ := filepath.Rel(filepath.Dir(script), module) // both are absolute
+		if info, err := os.Stat(module); err == nil && machine.IsPublic(info.Mode()) {
+			v.mount(path.Join(path.Dir(at), name), module)
+		}
+	}
+}
+
+func (v *view) result() *sim.Unmodified {
+	v.Path = strings.Join(append(v.searched, standardPath), ":")
+	return &v.Unmodified
+}
+
+// withoutLinks resolves the symbolic links of a path, if it exists.
+func withoutLinks(file string) string {
+	resolved, _ := filepath.EvalSymlinks(file)
+	return cmp.Or(resolved, file)
+}
+
+// ChangedFiles returns those real files of earlier runs that none of the specs would see in the same way now.
+// For sums, see record.Run.RealFiles.
+func ChangedFiles(specs []sim.Spec, sums map[string]string) []string {
+	changed := slices.Sorted(maps.Keys(sums))
+	for _, spec := range specs {
+		if spec.Unmodified == nil || len(changed) == 0 {
+			continue
+		}
+		mounts := sim.MountsFor[machine.Mount](spec.Unmodified)
+		differs := phrase.In(machine.NewRealFiles(mounts).Changed(sums))
+		changed = slices.DeleteFunc(changed, func(file string) bool { return !differs(file) })
+	}
+	return changed
+}

@@ -1,0 +1,58 @@
+package host
+
+import (
+	"maps"
+	"slices"
+
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// unmodified has what a lab needs for the programs that are not rebuilt.
+type unmodified struct {
+	*sim.Unmodified
+	// engine executes the file at the path Args[0] of a machine.
+	engine machine.Program
+	files  *machine.RealFiles
+}
+
+// newUnmodified returns nil for nil.
+func newUnmodified(u *sim.Unmodified) *unmodified {
+	if u == nil {
+		return nil
+	}
+	return &unmodified{Unmodified: u, files: machine.NewRealFiles(sim.MountsFor[machine.Mount](u))}
+}
+
+// has reports whether a program of the suite runs unmodified. u may be nil.
+func (u *unmodified) has(program string) bool { return u != nil && u.Commands[program] != nil }
+
+// adapt completes the command for such a program. The suite's own variables take precedence.
+func (u *unmodified) adapt(c *machine.Command) {
+	env := map[string]string{
+		"PATH":             u.Path,
+		"PYTHONUNBUFFERED": "1", // as with real processes
+	}
+	maps.Copy(env, c.Env)
+	c.Args, c.Env, c.SeesRealFiles = slices.Concat(u.Commands[c.Args[0]], c.Args[1:]), env, true
+}
+
+// missedFile is a path at which a program of a peer has found nothing.
+type missedFile struct{ peer, path string }
+
+// noteMissed numbers the files that programs have not found, by their latest use.
+func (l *lab) noteMissed(_ *machine.World, from *machine.Process, path string) {
+	l.misses++
+	l.missed[missedFile{from.Machine.Name, path}] = l.misses
+}
+
+// hiddenFiles returns those of the missed files that this computer has, the latest last.
+func (l *lab) hiddenFiles() (hidden []sim.HiddenFile) {
+	byUse := func(a, b missedFile) int { return l.missed[a] - l.missed[b] }
+	for _, f := range slices.SortedFunc(maps.Keys(l.missed), byUse) {
+		if name := l.unmodified.VisibleName(f.path); name != "" {
+			hidden = append(hidden, sim.HiddenFile{Peer: f.peer, Name: name})
+		}
+	}
+	return hidden
+}
