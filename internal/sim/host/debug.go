@@ -6,7 +6,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
-	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/rebuilt"
 )
 
 // Debug runs a spec on native machines, for a debugger that follows the children of this process. It
@@ -16,7 +16,7 @@ func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *re
 	if err != nil {
 		return err
 	}
-	h.debugger = &native.Debugger{}
+	h.debugger = &rebuilt.Debugger{}
 	defer h.debugger.Close()
 	_, err = h.Run(ctx, spec, book)
 	return err
@@ -24,8 +24,8 @@ func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *re
 
 // debugged returns the program of a peer, which a debugger may follow.
 func (l *lab) debugged(p machine.Program) machine.Program {
-	if plain, ok := p.(*native.Program); ok && l.debugger != nil {
-		return &native.Program{File: plain.File, Debugger: l.debugger}
+	if plain, ok := p.(*rebuilt.Program); ok && l.debugger != nil {
+		return &rebuilt.Program{File: plain.File, Debugger: l.debugger}
 	}
 	return p
 }

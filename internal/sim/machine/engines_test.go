@@ -11,7 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/machine"
-	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/rebuilt"
 	"peerlab.example/peerlab/internal/sim/wasi"
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
@@ -24,7 +24,7 @@ func TestMain(m *testing.M) {
 	})
 	if runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
 		code |= runWith(m, "native", func(dir string) machine.Program {
-			p := &native.Program{File: filepath.Join(tmp, filepath.Base(dir))}
+			p := &rebuilt.Program{File: filepath.Join(tmp, filepath.Base(dir))}
 			return must(p, gobuild.Builder{}.Build(ctx, must(gobuild.Find(ctx, dir, ".")), guest.NativeTarget(), p.File))
 		})
 	}

@@ -11,6 +11,7 @@ const (
 	EAGAIN        Errno = 11
 	EBADF         Errno = 9
 	EBUSY         Errno = 16
+	ECHILD        Errno = 10
 	ECONNREFUSED  Errno = 111
 	ECONNRESET    Errno = 104
 	EDESTADDRREQ  Errno = 89

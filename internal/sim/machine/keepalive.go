@@ -1,10 +1,6 @@
 package machine
 
-import (
-	"maps"
-	"slices"
-	"time"
-)
+import "time"
 
 // never is the deadline of a connection that cannot time out.
 const never = 1 << 62
@@ -23,10 +19,8 @@ type liveness struct {
 
 // watchAll looks at all connections after the faults have changed.
 func (w *World) watchAll() {
-	for _, p := range w.Processes() {
-		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
-			p.sockets[fd].watch()
-		}
+	for _, s := range w.openSockets() {
+		s.watch()
 	}
 }
 

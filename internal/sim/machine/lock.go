@@ -2,7 +2,7 @@ package machine
 
 import "math"
 
-// Only open files store locks, so they end when a file is closed or its process ends.
+// Only open files store locks, so they end when the last process closes a file.
 
 // The families of locks. A lock of flock never conflicts with a lock of fcntl.
 const (
@@ -23,6 +23,19 @@ const (
 type Lock struct {
 	Family, Type uint64
 	Start, End   int64
+}
+
+// heldLock is a lock that an open file stores.
+type heldLock struct {
+	Lock
+	pid int32 // its owner, or -1 unless the family is OfProcess
+}
+
+func (p *Process) asOwner(l Lock) heldLock {
+	if l.Family == OfProcess {
+		return heldLock{l, p.PID()}
+	}
+	return heldLock{l, -1}
 }
 
 // WholeFile returns a lock on all bytes that a file can have.
@@ -48,7 +61,7 @@ func (p *Process) Lock(f *File, want Lock) Errno {
 		return EAGAIN
 	}
 	if p.unlock(f, want); want.Type != NoLock {
-		f.locks = append(f.locks, want)
+		f.locks = append(f.locks, p.asOwner(want))
 	}
 	return 0
 }
@@ -67,17 +80,17 @@ func (p *Process) unlock(f *File, gap Lock) {
 		if open == nil || open.inode != f.inode || open != f && gap.Family != OfProcess {
 			continue
 		}
-		var kept []Lock
+		var kept []heldLock
 		for _, l := range open.locks {
-			if l.Family != gap.Family || !l.overlaps(gap) {
+			if l.Family != gap.Family || l.pid != p.asOwner(gap).pid || !l.overlaps(gap) {
 				kept = append(kept, l)
 				continue
 			}
 			if l.Start < gap.Start {
-				kept = append(kept, Lock{l.Family, l.Type, l.Start, gap.Start})
+				kept = append(kept, heldLock{Lock{l.Family, l.Type, l.Start, gap.Start}, l.pid})
 			}
 			if gap.End < l.End {
-				kept = append(kept, Lock{l.Family, l.Type, gap.End, l.End})
+				kept = append(kept, heldLock{Lock{l.Family, l.Type, gap.End, l.End}, l.pid})
 			}
 		}
 		open.locks = kept
@@ -95,19 +108,15 @@ func (p *Process) FindLock(f *File, want Lock) (found Lock, pid int32, errno Err
 }
 
 func (p *Process) inTheWay(f *File, want Lock) (found Lock, pid int32) {
-	for _, q := range p.world.Processes() {
+	for _, q := range p.Machine.processes {
 		for _, other := range q.files {
 			if other == nil || other.inode != f.inode {
 				continue
 			}
 			for _, l := range other.locks {
-				own := l.Family == want.Family && (other == f || l.Family == OfProcess && q == p)
-				switch {
-				case own || !l.conflicts(want):
-				case l.Family == OfProcess:
-					return l, q.PID()
-				default:
-					return l, -1
+				own := l.Family == want.Family && (l.pid == p.PID() || l.Family != OfProcess && other == f)
+				if !own && l.conflicts(want) {
+					return l.Lock, l.pid
 				}
 			}
 		}

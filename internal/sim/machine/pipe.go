@@ -2,11 +2,17 @@ package machine
 
 import "slices"
 
-// Both ends of a pipe are in one process. That process looks at its pipes whenever it begins to
-// wait, so a pipe never has to wake it.
-
 // PipeSize is how many bytes a pipe holds, as on Linux.
 const PipeSize = 64 << 10
+
+// pipeAtom is PIPE_BUF. A write of no more bytes is never split, so the lines of several writers do not mix.
+const pipeAtom = 4096
+
+// pipeState is the part of an inode that only a pipe uses.
+type pipeState struct {
+	piped            string // what it holds
+	readers, writers int    // the numbers that its ends have in all processes
+}
 
 // Pipe opens a pipe, and returns its ends for reading and for writing.
 func (p *Process) Pipe() (r, w int32) {
@@ -15,36 +21,55 @@ func (p *Process) Pipe() (r, w int32) {
 	return p.openFile(&File{inode: n, Flags: Read}), p.openFile(&File{inode: n, Flags: Write})
 }
 
-// alone reports whether the other end of a pipe is closed.
-func (p *Process) alone(f *File) bool {
-	return !slices.ContainsFunc(p.files, func(other *File) bool { return other != nil && other != f && other.inode == f.inode })
+// countEnd notes that a process has got or lost an end of a pipe.
+func (f *File) countEnd(by int) {
+	switch {
+	case f.kind != pipe:
+	case f.Flags&Read != 0:
+		f.readers += by
+	default:
+		f.writers += by
+	}
 }
 
-// pipeReady reports whether an end of a pipe can be used without waiting.
-func (p *Process) pipeReady(f *File) bool {
+// pipeEvents is Poll for an end of a pipe.
+func (f *File) pipeEvents() Events {
 	if f.Flags&Read != 0 {
-		return f.piped != "" || p.alone(f)
+		return Readable.when(f.piped != "") | Hangup.when(f.writers == 0)
 	}
-	return len(f.piped) < PipeSize || p.alone(f)
+	return Writable.when(len(f.piped) <= PipeSize-pipeAtom) | Failed.when(f.readers == 0)
 }
 
 func (p *Process) readPipe(f *File, b []byte) (int, Errno) {
-	if !p.pipeReady(f) {
+	if f.pipeEvents() == 0 {
 		return 0, EAGAIN
 	}
 	n := copy(b, f.piped)
 	f.piped = f.piped[n:]
+	p.WakeHolders(f)
 	return n, 0
 }
 
 func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
+	n := min(len(b), PipeSize-len(f.piped))
 	switch {
-	case p.alone(f):
+	case f.readers == 0:
 		return 0, EPIPE
-	case !p.pipeReady(f):
+	case n < len(b) && (n == 0 || len(b) <= pipeAtom):
 		return 0, EAGAIN
 	}
-	b = b[:min(len(b), PipeSize-len(f.piped))]
-	f.piped += string(b)
-	return len(b), 0
+	f.piped += string(b[:n])
+	p.WakeHolders(f)
+	return n, 0
+}
+
+// WakeHolders makes the other processes that have a file open look at it again. p itself does that
+// whenever it begins to wait.
+func (p *Process) WakeHolders(f *File) {
+	same := func(other *File) bool { return other != nil && other.inode == f.inode }
+	for _, q := range p.Machine.processes {
+		if q != p && slices.ContainsFunc(q.files, same) {
+			q.poke()
+		}
+	}
 }

@@ -10,7 +10,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return false
 	}
 	if f := p.File(fd); f != nil && f.kind == pipe {
-		return p.pipeReady(f)
+		return f.pipeEvents() != 0
 	}
 	if fd < 2 {
 		fd = p.stdio
@@ -36,13 +36,15 @@ func (p *Process) isDrained(fd int32) bool {
 
 // changed notes that a socket may have something to read now: data, a connection, an end or an error.
 func (s *Socket) changed() {
-	if s.fd > firstSocket { // it has no number before it is accepted
-		s.process.drained[s.fd-firstSocket-1] = false
+	for _, h := range s.holders {
+		h.process.drained[h.fd-firstSocket-1] = false
 	}
 }
 
-// poke is like changed, and also wakes the socket's process.
+// poke is like changed, and also wakes the processes that have the socket open.
 func (s *Socket) poke() {
 	s.changed()
-	s.process.poke()
+	for _, h := range s.holders {
+		h.process.poke()
+	}
 }

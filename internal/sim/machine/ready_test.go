@@ -25,9 +25,13 @@ func TestPollsMissNothing(t *testing.T) {
 		sockets := []*Socket{client, listener, sender, receiver}
 		poll := func() {
 			for i, s := range sockets {
-				got := s.process.Ready(s.fd, true)
+				if s.closed {
+					continue
+				}
+				fd := s.holders[0].fd
+				got := s.process.Ready(fd, true)
 				s.changed()
-				if want := s.process.Ready(s.fd, true); got != want {
+				if want := s.process.Ready(fd, true); got != want {
 					r.Fatalf("at %s, a poll of socket %d says %t, want %t", l.Now(), i, got, want)
 				}
 			}
@@ -50,7 +54,7 @@ func TestPollsMissNothing(t *testing.T) {
 			},
 			"stop reading": func(s *Socket) { s.Shutdown(true, false) },
 			"stop writing": func(s *Socket) { s.Shutdown(false, true) },
-			"close":        (*Socket).close,
+			"close":        func(s *Socket) { s.process.Close(s.holders[0].fd) },
 			"time out": func(s *Socket) {
 				if s.other != nil {
 					s.die(ETIMEDOUT)

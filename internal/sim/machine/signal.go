@@ -3,35 +3,46 @@ package machine
 // Signals, with the numbers of Linux.
 const (
 	sighup, sigint, sigquit, sigill, sigtrap, sigabrt, sigbus, sigfpe = 1, 2, 3, 4, 5, 6, 7, 8
-	sigsegv, sigterm, sigcont, sigstop, sigsys                        = 11, 15, 18, 19, 31
+	sigkill, sigsegv, sigterm, sigchld, sigcont, sigstop, sigsys      = 9, 11, 15, 17, 18, 19, 31
 
-	lastSignal = 64
+	// LastSignal is the highest number of a signal.
+	LastSignal = 64
 )
 
 // What a program does with a signal; it ignores the signal for any other value.
 const byDefault, notify = 0, 1
 
-// firstPID avoids low IDs such as 1, which programs may treat as special.
-const firstPID = 100
+// SignalInfo is a signal, and its cause as in siginfo_t.
+type SignalInfo struct {
+	Number, Code int32
+	PID          int32 // of the sender, or of the child that has changed
+	Status       int32 // the exit code of that child, or its signal
+}
 
-// PID returns the ID that the program sees.
-func (p *Process) PID() int32 { return firstPID + p.ID }
-
-// Signal sends a signal, such as 15 for SIGTERM. Without a handler, it ends the program or is
+// Signal sends a signal to a tree, such as 15 for SIGTERM. Without a handler, it ends a process or is
 // ignored, as for a Go program on Linux.
 func (p *Process) Signal(s int32) {
-	switch s {
-	case sigstop:
-		p.Freeze()
-		return
-	case sigcont:
-		p.Thaw()
+	p.terminated = p.terminated || s == sigterm
+	for _, q := range p.Tree() {
+		q.signal(SignalInfo{Number: s})
+	}
+}
+
+func (p *Process) signal(info SignalInfo) {
+	s := info.Number
+	if s == sigcont && p.frozen && !p.ended {
+		p.frozen = false
+		p.poke()
+		p.tellParent(ChildContinued, s)
 	}
 	switch {
+	case p.ended || s == 0: // 0 only asks whether the process exists
+	case s == sigstop:
+		p.Suspend(s)
 	case p.diesOf(s):
-		p.kill(s)
+		p.Die(s)
 	case p.wants[s] == notify:
-		p.signals = append(p.signals, s)
+		p.signals = append(p.signals, info)
 		p.poke()
 	}
 }
@@ -44,31 +55,37 @@ func (p *Process) diesOf(s int32) bool {
 	return s == sigkill
 }
 
-// SendSignal sends a signal to a process on the same machine. Each process is alone in its group.
-// If the signal is fatal to the sender, the engine must end it with KilledBy.
+// SendSignal is kill. If the signal is fatal to the sender, the engine must end it with KilledBy.
 func (p *Process) SendSignal(pid, s int32) (fatal bool, errno Errno) {
-	to := p
-	if pid != 0 {
-		to = p.world.Process(max(pid, -pid) - firstPID)
-	}
-	switch {
-	case s > lastSignal:
+	if s < 0 || s > LastSignal {
 		return false, EINVAL
-	case to == nil || to.Machine != p.Machine:
-		return false, ESRCH
-	case to == p && p.diesOf(s):
-		return true, 0
-	case s != 0: // 0 only asks whether the process exists
-		to.Signal(s)
 	}
-	return false, 0
+	errno = ESRCH
+	for _, to := range p.Machine.Processes() {
+		if p.selects(pid, to) {
+			to.signal(SignalInfo{Number: s, PID: p.PID()})
+			errno = 0
+		}
+	}
+	return p.Dying(), errno
 }
+
+// Suspend stops one process because of a signal, until it gets SIGCONT.
+func (p *Process) Suspend(signal int32) {
+	if !p.frozen {
+		p.frozen = true
+		p.tellParent(ChildStopped, signal)
+	}
+}
+
+// Suspended reports whether a running process will not continue after its next Pause.
+func (p *Process) Suspended() bool { return p.frozen }
 
 // WantSignal notes what the program does with a signal: 0 is the default, 1 receives it, and 2 ignores it.
 func (p *Process) WantSignal(s, how int32) { p.wants[s] = how }
 
-// NextSignal returns the oldest signal that the program has not received, or 0.
-func (p *Process) NextSignal() (s int32) {
+// NextSignal returns the oldest signal that the program has not received. Its Number is 0 if there is none.
+func (p *Process) NextSignal() (s SignalInfo) {
 	if len(p.signals) > 0 {
 		s, p.signals = p.signals[0], p.signals[1:]
 	}

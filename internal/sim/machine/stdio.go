@@ -6,8 +6,7 @@ import "net/netip"
 // program waits for it as for any other connection.
 func (p *Process) plugStdio() {
 	s := &Socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.addr, 1), remote: p.Stdio}
-	p.open(s)
-	p.stdio = s.fd
+	p.stdio = p.open(s)
 	for _, f := range p.files[:2] {
 		f.Flags |= Nonblock
 	}

@@ -65,7 +65,7 @@ func (m *Machine) noteLoss(n *inode) {
 			f.unreportedLoss = true
 		}
 	}
-	for _, p := range m.world.processes {
+	for _, p := range m.processes {
 		for _, f := range p.files {
 			note(f)
 		}

@@ -26,7 +26,7 @@ func (l *lab) bare(p Protocol, local netip.AddrPort) *Socket {
 	m := l.at(local.Addr())
 	l.lastID++
 	owner := &Process{ID: l.lastID, Machine: m, world: l.World, sockets: map[int32]*Socket{}, lastFD: firstSocket}
-	l.processes[owner.ID] = owner
+	owner.first, m.processes, l.processes[owner.ID] = owner, append(m.processes, owner), owner
 	s := &Socket{machine: m, protocol: p, options: initialOptions()}
 	owner.open(s)
 	s.takePort(local)

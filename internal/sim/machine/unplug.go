@@ -1,9 +1,6 @@
 package machine
 
-import (
-	"maps"
-	"slices"
-)
+import "slices"
 
 // Unplug makes a machine die without a word: it forgets its connections to other machines, and nothing
 // reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them in good order.
@@ -26,10 +23,8 @@ func (m *Machine) allSockets() (sockets []*Socket) {
 			sockets = append(sockets, t.socket)
 		}
 	}
-	for _, p := range m.world.Processes() {
-		for _, fd := range slices.Sorted(maps.Keys(p.sockets)) {
-			sockets = append(append(sockets, p.sockets[fd]), p.sockets[fd].waiting...)
-		}
+	for _, s := range m.world.openSockets() {
+		sockets = append(append(sockets, s), s.waiting...)
 	}
 	return slices.DeleteFunc(sockets, func(s *Socket) bool { return s.machine != m })
 }

@@ -13,15 +13,15 @@ import (
 )
 
 // readAddr reads a struct sockaddr_in or sockaddr_in6. The address 0 gives the zero value.
-func (p *instance) readAddr(at, size uint64) netip.AddrPort {
+func (p *Process) readAddr(at, size uint64) netip.AddrPort {
 	if at == 0 {
 		return netip.AddrPort{}
 	}
 	var b [unix.SizeofSockaddrInet6]byte
-	p.peek(at, b[:min(int(uint32(size)), len(b))])
+	p.Peek(at, b[:min(int(uint32(size)), len(b))])
 	if b[0] != unix.AF_INET && b[0] != unix.AF_INET6 {
-		p.lacks(familyNames.of(uint64(b[0])), unix.EAFNOSUPPORT)
-		check(unix.EAFNOSUPPORT)
+		p.Lacks(familyNames.of(uint64(b[0])), unix.EAFNOSUPPORT)
+		FailOn(unix.EAFNOSUPPORT)
 	}
 	return decodeAddr(b)
 }
@@ -35,7 +35,7 @@ func decodeAddr(b [unix.SizeofSockaddrInet6]byte) netip.AddrPort {
 }
 
 // writeAddr writes a struct sockaddr and its size, unless at is 0. Other families have a path instead of addr.
-func (p *instance) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPort, path string) int64 {
+func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPort, path string) int64 {
 	if at == 0 {
 		return 0
 	}
@@ -51,15 +51,15 @@ func (p *instance) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPo
 	default:
 		b = append(b[:2], path...)
 	}
-	p.poke(at, b[:min(len(b), int(load[uint32](p, sizeAt)))])
-	return store(p, sizeAt, uint32(len(b)))
+	p.Poke(at, b[:min(len(b), int(Load[uint32](p, sizeAt)))])
+	return Store(p, sizeAt, uint32(len(b)))
 }
 
 // readUnixAddr reads a struct sockaddr_un. Machines know only addresses with ports. So a listener creates
 // a file, and its inode gives it a loopback address whose port the machine would not pick.
-func (p *instance) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
-	require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
-	name := p.bytes(at+2, size-2)
+func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
+	Require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
+	name := p.Bytes(at+2, size-2)
 	path, n := string(name), 1<<32|uint64(crc32.ChecksumIEEE(name))
 	if isAbstract := name[0] == 0; !isAbstract {
 		path = unix.ByteSliceToString(name)
@@ -69,13 +69,13 @@ func (p *instance) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPo
 	return netip.AddrPortFrom(ip, uint16(n%(1<<15))+1), path
 }
 
-func (p *instance) socketFile(path machine.Path, create bool) (inode uint64) {
+func (p *Process) socketFile(path machine.Path, create bool) (inode uint64) {
 	if create {
 		errno := p.MakeSocket(path, 0o777&^p.umask)
-		require(errno != machine.EEXIST, unix.EADDRINUSE)
-		check(errno)
+		Require(errno != machine.EEXIST, unix.EADDRINUSE)
+		FailOn(errno)
 	}
 	f, errno := p.Find(path, true)
-	check(errno)
+	FailOn(errno)
 	return f.Stat().Inode
 }

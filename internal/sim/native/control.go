@@ -24,19 +24,19 @@ func (c controlMessage) String() string {
 	return c.option.String()
 }
 
-func (p *instance) readControl(at, size uint64) (all []controlMessage) {
+func (p *Process) readControl(at, size uint64) (all []controlMessage) {
 	const most = 1 << 17 // net.core.optmem_max
-	require(size <= most, unix.ENOBUFS)
-	for b := bytes.Clone(p.bytes(at, size)); len(b) >= unix.SizeofCmsghdr; {
+	Require(size <= most, unix.ENOBUFS)
+	for b := bytes.Clone(p.Bytes(at, size)); len(b) >= unix.SizeofCmsghdr; {
 		h, data, rest, err := unix.ParseOneSocketControlMessage(b)
-		require(err == nil, unix.EINVAL)
+		Require(err == nil, unix.EINVAL)
 		all, b = append(all, controlMessage{option{h.Level, h.Type}, data}), rest
 	}
 	return all
 }
 
 // writeControl returns the bytes that it has used, and MSG_CTRUNC if it had too little room.
-func (p *instance) writeControl(at, room uint64, all []controlMessage) (size, flags uint64) {
+func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, flags uint64) {
 	var b []byte
 	for _, c := range all {
 		left := int(min(room-uint64(len(b)), transferMost))
@@ -51,12 +51,12 @@ func (p *instance) writeControl(at, room uint64, all []controlMessage) (size, fl
 		copy(entry[unix.SizeofCmsghdr:], c.data)
 		b = append(b, entry...)
 	}
-	p.poke(at, b)
+	p.Poke(at, b)
 	return uint64(len(b)), flags
 }
 
 // controlOf returns the control messages that the options of a socket ask for, in the order of Linux.
-func (p *instance) controlOf(s socket, packet machine.Packet) (all []controlMessage) {
+func (p *Process) controlOf(s socket, packet machine.Packet) (all []controlMessage) {
 	to := packet.To.Addr()
 	if len(s.options) == 0 || !to.IsValid() {
 		return nil
@@ -82,7 +82,7 @@ func (p *instance) controlOf(s socket, packet machine.Packet) (all []controlMess
 
 // applyControl changes a packet that a program sends. Like Linux, it skips the messages for the other
 // version of IP.
-func (p *instance) applyControl(c controlMessage, packet *machine.Packet) {
+func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 	isIPv6, value := packet.To.Addr().Is6(), decode[int32](c.data)
 	switch c.option {
 	case option{unix.SOL_IPV6, unix.IPV6_PKTINFO}:
@@ -102,17 +102,17 @@ func (p *instance) applyControl(c controlMessage, packet *machine.Packet) {
 			p.noteHops(c.option, value)
 		}
 	default:
-		p.ignores(c.String())
+		p.Ignores(c.String())
 	}
 }
 
 // chooseSource sets the address and the interface from which a packet leaves, unless they are 0.
-func (p *instance) chooseSource(packet *machine.Packet, from netip.Addr, index uint32) {
+func (p *Process) chooseSource(packet *machine.Packet, from netip.Addr, index uint32) {
 	if index != 0 {
 		packet.Interface = interfaceAt(index)
 	}
 	if !from.IsUnspecified() {
-		require(p.Machine.InterfaceOf(from) != 0, unix.ENETUNREACH)
+		Require(p.Machine.InterfaceOf(from) != 0, unix.ENETUNREACH)
 		packet.From = netip.AddrPortFrom(from, packet.From.Port())
 	}
 }

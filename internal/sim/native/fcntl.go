@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-func (p *instance) fcntl(a args) int64 {
+func (p *Process) fcntl(a Args) int64 {
 	fd, command, arg := a[0], int32(a[1]), a[2]
 	switch f := p.File(p.handle(fd)); command {
 	case unix.F_GETFD:
@@ -19,9 +19,9 @@ func (p *instance) fcntl(a args) int64 {
 		p.closeOnExec[int32(fd)] = arg&unix.FD_CLOEXEC != 0
 		return 0
 	case unix.F_DUPFD:
-		return p.dupFrom(fd, arg)
+		return p.dupFrom(fd, arg, 0)
 	case unix.F_DUPFD_CLOEXEC:
-		return p.noteCloseOnExec(p.dupFrom(fd, arg), unix.O_CLOEXEC)
+		return p.dupFrom(fd, arg, unix.O_CLOEXEC)
 	case unix.F_GETFL:
 		return p.statusFlags(fd, f)
 	case unix.F_SETFL:
@@ -29,19 +29,19 @@ func (p *instance) fcntl(a args) int64 {
 	case unix.F_GETPIPE_SZ:
 		return machine.PipeSize
 	case unix.F_SETPIPE_SZ: // as for a user whose pipes have reached their limit; Go tries it for each splice
-		require(arg <= machine.PipeSize, unix.EPERM)
+		Require(arg <= machine.PipeSize, unix.EPERM)
 		return machine.PipeSize
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW:
 		return p.recordLock(p.file(fd), machine.OfProcess, command, arg)
 	case unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
 		return p.recordLock(p.file(fd), machine.OfOpenFile, command-unix.F_OFD_GETLK+unix.F_GETLK, arg)
 	default:
-		return p.lacks(fcntlNames.of(uint64(command)), unix.EINVAL)
+		return p.Lacks(fcntlNames.of(uint64(command)), unix.EINVAL)
 	}
 }
 
 // statusFlags is F_GETFL. f is nil for a socket.
-func (p *instance) statusFlags(fd uint64, f *machine.File) (flags int64) {
+func (p *Process) statusFlags(fd uint64, f *machine.File) (flags int64) {
 	if p.opened(fd).nonblock {
 		flags = unix.O_NONBLOCK
 	}
@@ -58,15 +58,15 @@ func (p *instance) statusFlags(fd uint64, f *machine.File) (flags int64) {
 }
 
 // setStatusFlags is F_SETFL. f is nil for a socket.
-func (p *instance) setStatusFlags(fd uint64, f *machine.File, flags uint64) int64 {
+func (p *Process) setStatusFlags(fd uint64, f *machine.File, flags uint64) int64 {
 	changeable, lacked := machine.Append|machine.Direct, flags&unix.O_ASYNC
 	if !p.isRegular(fd) {
 		changeable, lacked = machine.Append, flags&(unix.O_ASYNC|unix.O_DIRECT)
 	}
 	if lacked != 0 {
-		p.ignores(openFlagNames.ofBits(lacked))
+		p.Ignores(openFlagNames.ofBits(lacked))
 	}
-	p.update(fd, func(f *openFile) { f.nonblock = flags&unix.O_NONBLOCK != 0 })
+	p.opened(fd).nonblock = flags&unix.O_NONBLOCK != 0
 	if f != nil {
 		f.Flags = f.Flags&^changeable | flagsOf(flags)&changeable
 	}
@@ -76,26 +76,26 @@ func (p *instance) setStatusFlags(fd uint64, f *machine.File, flags uint64) int6
 // The requests of ioctl that package unix lacks, or knows only by the names for terminals.
 const fionread, siocoutq, fionbio, fionclex, fioclex, fioasync = unix.TIOCINQ, unix.TIOCOUTQ, 0x5421, 0x5450, 0x5451, 0x5452
 
-func (p *instance) ioctl(a args) int64 {
+func (p *Process) ioctl(a Args) int64 {
 	fd, request, arg := a[0], uint64(uint32(a[1])), a[2]
 	switch handle := p.handle(fd); {
 	case request == fionread:
-		require(!p.isSocket(fd) || !p.socket(fd).Listens(), unix.EINVAL)
+		Require(!p.isSocket(fd) || !p.socket(fd).Listens(), unix.EINVAL)
 		n, ok := p.Unread(handle)
-		require(ok, unix.ENOTTY)
-		return store(p, arg, int32(n))
+		Require(ok, unix.ENOTTY)
+		return Store(p, arg, int32(n))
 	case request == siocoutq && p.isSocket(fd):
-		return store(p, arg, int32(p.socket(fd).Info().Unacked))
+		return Store(p, arg, int32(p.socket(fd).Info().Unacked))
 	case request == fionbio:
-		p.update(fd, func(f *openFile) { f.nonblock = load[int32](p, arg) != 0 })
+		p.opened(fd).nonblock = Load[int32](p, arg) != 0
 		return 0
 	case request == fioclex || request == fionclex:
 		p.closeOnExec[int32(fd)] = request == fioclex
 		return 0
 	case request == fioasync:
-		return p.lacks("FIOASYNC", unix.ENOTTY)
+		return p.Lacks("FIOASYNC", unix.ENOTTY)
 	case uint8(request>>8) == 'T': // for terminals, which a server does not have on Linux either
-		return status(unix.ENOTTY)
+		return Status(unix.ENOTTY)
 	}
-	return p.lacks(ioctlNames.of(request), unix.ENOTTY)
+	return p.Lacks(ioctlNames.of(request), unix.ENOTTY)
 }

@@ -111,17 +111,30 @@ var supportTexts = map[support]string{
 	optionalCall:    "These fail, as they may on Linux, so a failed run does not name them",
 }
 
-func TestSystemCallsPageIsUpToDate(t *testing.T) {
-	t.Parallel()
-	var ofCalls, ofOptions []pageEntry
-	for trap, r := range calls[:wire.SysBegin] {
-		ofCalls = append(ofCalls, pageEntry{callNames.of(uint64(trap)), r.support, r.limit})
-	}
+// CheckPage compares docs/reference/syscalls.md with the tables. Its test is in another package, which can
+// import the forms.
+func CheckPage(t *testing.T, rebuilt *Form) {
+	t.Helper()
+	var ofOptions []pageEntry
 	for o, r := range socketOptions {
 		ofOptions = append(ofOptions, pageEntry{o.String(), r.support, r.limit})
 	}
-	page := pageHead + pageSection("Calls", ofCalls) + pageSection("Socket options", ofOptions)
+	page := pageHead + pageSection("Calls", callEntries(rebuilt)) + pageSection("Socket options", ofOptions)
 	testfile.Golden(t, "../../../docs/reference/syscalls.md", page, *update)
+}
+
+func callEntries(f *Form) (all []pageEntry) {
+	for trap, r := range f.Calls[:wire.SysBegin] {
+		all = append(all, pageEntry{callNames.of(uint64(trap)), r.support, r.limit})
+	}
+	return all
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
 }
 
 type pageEntry struct {

@@ -12,30 +12,30 @@ import (
 
 var flockTypes = map[uint32]uint64{unix.LOCK_SH: machine.ReadLock, unix.LOCK_EX: machine.WriteLock, unix.LOCK_UN: machine.NoLock}
 
-func (p *instance) flock(a args) int64 {
+func (p *Process) flock(a Args) int64 {
 	fd, operation := a[0], uint32(a[1])
 	lockType, ok := flockTypes[operation&^unix.LOCK_NB]
-	require(ok, unix.EINVAL)
+	Require(ok, unix.EINVAL)
 	return p.lock(p.file(fd), machine.WholeFile(machine.OfFlock, lockType), operation&unix.LOCK_NB == 0)
 }
 
-func (p *instance) lock(f *machine.File, want machine.Lock, waits bool) int64 {
+func (p *Process) lock(f *machine.File, want machine.Lock, waits bool) int64 {
 	errno := p.Lock(f, want)
 	if errno == machine.EAGAIN && waits {
-		return p.retry()
+		return p.Retry()
 	}
-	return status(errno)
+	return Status(errno)
 }
 
 // recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW.
-func (p *instance) recordLock(f *machine.File, family uint64, command int32, at uint64) int64 {
-	l := load[unix.Flock_t](p, at)
+func (p *Process) recordLock(f *machine.File, family uint64, command int32, at uint64) int64 {
+	l := Load[unix.Flock_t](p, at)
 	want := machine.WholeFile(family, uint64(l.Type))
 	start, errno := new(*f).SetOffset(l.Start, uint64(l.Whence))
-	check(errno)
+	FailOn(errno)
 	l.Len = min(l.Len, math.MaxInt64-start)
 	want.Start = min(start, start+l.Len)
-	require(want.Start >= 0, unix.EINVAL)
+	Require(want.Start >= 0, unix.EINVAL)
 	if l.Len != 0 {
 		want.End = max(start, start+l.Len)
 	}
@@ -43,12 +43,12 @@ func (p *instance) recordLock(f *machine.File, family uint64, command int32, at 
 		return p.lock(f, want, command == unix.F_SETLKW)
 	}
 	found, pid, errno := p.FindLock(f, want)
-	if check(errno); found.Type == machine.NoLock {
-		return store(p, at, int16(found.Type))
+	if FailOn(errno); found.Type == machine.NoLock {
+		return Store(p, at, int16(found.Type))
 	}
 	l = unix.Flock_t{Type: int16(found.Type), Start: found.Start, Pid: pid}
 	if found.End < math.MaxInt64 {
 		l.Len = found.End - found.Start
 	}
-	return store(p, at, l)
+	return Store(p, at, l)
 }

@@ -17,7 +17,7 @@ import (
 // Outside of its windows, a share equals what machine.Mapping has shown or stored. Faults take no
 // virtual time, so a program cannot tell which windows are open.
 //
-// A program with its own handler for SIGSEGV would take such a fault for a crash. So all its regions are
+// A rebuilt program with its own handler for SIGSEGV would take such a fault for a crash. So all its regions are
 // open whenever it runs, and a sync compares all pages that it has touched.
 
 const (
@@ -38,16 +38,9 @@ func readOnly(protection uint64) uint64 {
 	return protection
 }
 
-// sysFault gets the address of a SIGSEGV. It returns 0 if the guest can repeat its instruction.
-func (p *instance) sysFault(a args) int64 {
-	address := a[0]
-	require(p.openWindows(address, 1), unix.EFAULT)
-	return 0
-}
-
-// openWindows makes a range writable as far as the program may write it. It reports whether it has
+// OpenWindows makes a range writable as far as the program may write it. It reports whether it has
 // opened a window.
-func (p *instance) openWindows(at, size uint64) (opened bool) {
+func (p *Process) OpenWindows(at, size uint64) (opened bool) {
 	for end := at + size; at < end && !p.OverLimit(); {
 		r := p.regionAt(at)
 		if r < 0 || p.regions[r].protection&unix.PROT_WRITE == 0 {
@@ -63,20 +56,28 @@ func (p *instance) openWindows(at, size uint64) (opened bool) {
 	return opened
 }
 
-// preventFaults opens all regions of a program that handles SIGSEGV.
-func (p *instance) preventFaults() {
-	if !p.handlesFaults {
+// WindowSizes returns the bytes of each open window, which a sync must read. It is for tests.
+func (p *Process) WindowSizes() (sizes []uint64) {
+	for _, w := range p.windows {
+		sizes = append(sizes, w.end-w.at)
+	}
+	return sizes
+}
+
+// PreventFaults opens all regions of a program that handles SIGSEGV.
+func (p *Process) PreventFaults() {
+	if !p.HandlesFaults {
 		return
 	}
 	for _, r := range p.regions {
-		p.openWindows(r.at, r.end-r.at)
+		p.OpenWindows(r.at, r.end-r.at)
 	}
 }
 
 // windowAt returns the window to open for an address in a region.
-func (p *instance) windowAt(r region, at uint64) window {
+func (p *Process) windowAt(r region, at uint64) window {
 	w := r
-	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows && !p.handlesFaults {
+	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows && !p.HandlesFaults {
 		w.at, w.end = max(r.at, first), min(r.end, first+windowSize)
 		w.offset = uint64(r.offsetOf(w.at))
 	}
@@ -84,38 +85,31 @@ func (p *instance) windowAt(r region, at uint64) window {
 }
 
 // openWindow opens a window, which replaces those within it.
-func (p *instance) openWindow(w window) {
+func (p *Process) openWindow(w window) {
 	p.windows = slices.DeleteFunc(p.windows, func(old window) bool { return w.at <= old.at && old.end <= w.end })
 	p.windows = append(p.windows, w)
 	p.protect(w, w.protection)
 }
 
-func (p *instance) protect(w window, protection uint64) {
-	c := &p.child
-	if c.pid == 0 {
-		return
+func (p *Process) protect(w window, protection uint64) {
+	if r := p.Guest.Kernel(unix.SYS_MPROTECT, Args{w.at, w.end - w.at, protection}); r != Status(unix.ESRCH) {
+		p.Must("protect a mapped file", ErrorOf(r))
 	}
-	next, arg := c.Next, c.Arg // the answer to the current call
-	if r := c.kernel(unix.SYS_MPROTECT, args{w.at, w.end - w.at, protection}); r != status(unix.ESRCH) {
-		p.must("protect a mapped file", errorOf(r))
-	}
-	c.Next, c.Arg = next, arg
 }
 
 // storeWindow copies the changes in a window to its file, and reports whether there were any. It skips the
 // holes of the share, which the guest has never touched.
-func (p *instance) storeWindow(w window) (changed bool) {
-	c := &p.child
-	c.pages = slices.Grow(c.pages[:0], windowSize) // scratch may hold the result of the current call
+func (p *Process) storeWindow(w window) (changed bool) {
+	p.pages = slices.Grow(p.pages[:0], windowSize) // scratch may hold the result of the current call
 	m, share := p.mapping(w.share), int64(w.share)
 	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
 		var err error
-		if at, err = unix.Seek(c.shared, at, unix.SEEK_DATA); err != nil || at >= end {
+		if at, err = unix.Seek(p.Shared.FD, at, unix.SEEK_DATA); err != nil || at >= end {
 			break
 		}
-		pages := c.pages[:min(windowSize, end-at)]
-		if _, err := unix.Pread(c.shared, pages, at); err != nil {
-			p.must("read a mapped file", err)
+		pages := p.pages[:min(windowSize, end-at)]
+		if _, err := unix.Pread(p.Shared.FD, pages, at); err != nil {
+			p.Must("read a mapped file", err)
 			break
 		}
 		for page := range slices.Chunk(pages, machine.PageSize) {
@@ -127,7 +121,7 @@ func (p *instance) storeWindow(w window) (changed bool) {
 }
 
 // closeWindows stores and closes the windows that overlap a range.
-func (p *instance) closeWindows(at, end uint64) {
+func (p *Process) closeWindows(at, end uint64) {
 	p.windows = slices.DeleteFunc(p.windows, func(w window) bool {
 		if w.end <= at || end <= w.at {
 			return false
@@ -140,7 +134,7 @@ func (p *instance) closeWindows(at, end uint64) {
 
 // storeShare copies the changes of a share to its file. A small window with changes stays open, because
 // the next record of a log probably goes there, too.
-func (p *instance) storeShare(share uint64) {
+func (p *Process) storeShare(share uint64) {
 	p.windows = slices.DeleteFunc(p.windows, func(w window) bool {
 		if w.share != share || p.storeWindow(w) && w.end-w.at <= windowSize {
 			return false
@@ -151,13 +145,14 @@ func (p *instance) storeShare(share uint64) {
 }
 
 // storeFile is like storeShare, for any file.
-func (p *instance) storeFile(f *machine.File) {
+func (p *Process) storeFile(f *machine.File) {
 	if len(p.windows) > 0 {
 		p.storeShare(p.shareOf(f))
 	}
 }
 
-func (p *instance) Flush() {
+// Flush implements machine.Instance.
+func (p *Process) Flush() {
 	for _, m := range p.Mappings() {
 		p.storeShare(m.At)
 	}

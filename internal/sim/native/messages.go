@@ -21,36 +21,36 @@ type outgoing struct {
 	control []controlMessage
 }
 
-func (p *instance) send(s socket, m outgoing, flags uint64) int64 {
+func (p *Process) send(s socket, m outgoing, flags uint64) int64 {
 	lacked := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
 	if s.Protocol() == machine.UDP {
 		lacked |= flags & unix.MSG_MORE // for a stream, it only saves packets
 	}
 	if lacked != 0 {
-		p.ignores(messageFlagNames.ofBits(lacked))
+		p.Ignores(messageFlagNames.ofBits(lacked))
 	}
 	if s.family == unix.AF_NETLINK {
-		return p.lacks("AF_NETLINK", unix.ENOSYS)
+		return p.Lacks("AF_NETLINK", unix.ENOSYS)
 	}
 	s.bindAny()
 	const most = 256 << 10 // a socket takes no more at once
-	rest := m.data.after(p.current.done)
-	b := rest.each(p.scratch(min(rest.size(), most)), p.peek)
+	rest := m.data.after(p.Call.done)
+	b := rest.each(p.scratch(min(rest.size(), most)), p.Peek)
 	if s.Protocol() == machine.UDP {
 		return result(len(b), p.sendPackets(s, s.NewPacket(b, m.to), m.control))
 	}
 	for _, c := range m.control {
 		if s.Protocol() == machine.Unix {
-			return p.lacks(c.String(), unix.ENOSYS)
+			return p.Lacks(c.String(), unix.ENOSYS)
 		}
-		p.ignores(c.String())
+		p.Ignores(c.String())
 	}
 	n, errno := s.Send(b, m.to)
 	return p.finishWrite(s.fd, m.data, flags, n, errno)
 }
 
 // sendPackets sends a packet, or its parts if the program has asked for UDP_SEGMENT.
-func (p *instance) sendPackets(s socket, whole machine.Packet, control []controlMessage) machine.Errno {
+func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlMessage) machine.Errno {
 	const segmentsMost = 128
 	p.chooseInterface(s, &whole)
 	size := int(s.options.number(udpSegment))
@@ -76,10 +76,10 @@ func (p *instance) sendPackets(s socket, whole machine.Packet, control []control
 	return 0
 }
 
-func (p *instance) sendPacket(s socket, packet machine.Packet) machine.Errno {
+func (p *Process) sendPacket(s socket, packet machine.Packet) machine.Errno {
 	const unfragmentedMost = ethernetMTU - 28
 	if len(packet.Data) > unfragmentedMost && s.options.forbidsFragments() && p.Machine.InterfaceOf(packet.To.Addr()) == 0 {
-		p.ignores("IP_MTU_DISCOVER and a packet above the MTU")
+		p.Ignores("IP_MTU_DISCOVER and a packet above the MTU")
 	}
 	return s.SendPacket(packet)
 }
@@ -91,26 +91,26 @@ type incoming struct {
 	cut    bool           // whether the packet did not fit
 }
 
-func (p *instance) receive(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
 	const waitingPeek = unix.MSG_PEEK | unix.MSG_WAITALL
 	switch {
 	case flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE) != 0:
-		return incoming{result: p.lacks(messageFlagNames.ofBits(flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE)), unix.ENOSYS)}
+		return incoming{result: p.Lacks(messageFlagNames.ofBits(flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE)), unix.ENOSYS)}
 	case s.Protocol() == machine.UDP:
 		return p.receivePacket(s, to, flags)
 	case flags&waitingPeek == waitingPeek:
-		return incoming{result: p.lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
+		return incoming{result: p.Lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
 	}
 	return incoming{result: p.receiveStream(s, to, flags)}
 }
 
-func (p *instance) receivePacket(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
 	packet, errno := s.NextPacket(flags&unix.MSG_PEEK != 0)
 	if errno == machine.EAGAIN {
 		p.await(s.fd, machine.Readable, flags)
 	}
 	n := int(min(uint64(len(packet.Data)), to.size()))
-	to.each(packet.Data[:n], p.poke)
+	to.each(packet.Data[:n], p.Poke)
 	cut := n < len(packet.Data)
 	if flags&unix.MSG_TRUNC != 0 {
 		n = len(packet.Data)
@@ -118,17 +118,17 @@ func (p *instance) receivePacket(s socket, to buffers, flags uint64) incoming {
 	return incoming{result(n, errno), packet, cut}
 }
 
-func (p *instance) receiveStream(s socket, to buffers, flags uint64) int64 {
-	if p.current.done > 0 && s.Status() != 0 { // the next call gets that error
+func (p *Process) receiveStream(s socket, to buffers, flags uint64) int64 {
+	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
 		return p.transferred(0)
 	}
-	rest := to.after(p.current.done)
+	rest := to.after(p.Call.done)
 	b := p.scratch(rest.size())
 	n, errno := s.ReadStream(b, flags&unix.MSG_PEEK != 0)
 	if discards := flags&unix.MSG_TRUNC != 0 && s.Protocol() == machine.TCP; !discards {
-		rest.each(b[:n], p.poke)
+		rest.each(b[:n], p.Poke)
 	}
-	p.current.done += uint64(n)
+	p.Call.done += uint64(n)
 	wantsMore := flags&unix.MSG_WAITALL != 0 && 0 < n && n < len(b)
 	if errno == machine.EAGAIN || wantsMore {
 		p.await(s.fd, machine.Readable, flags)
@@ -137,20 +137,20 @@ func (p *instance) receiveStream(s socket, to buffers, flags uint64) int64 {
 }
 
 // writeSender writes the address from which a packet has come. For a stream, its size is 0.
-func (p *instance) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
+func (p *Process) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
 	if from := got.packet.From; from.IsValid() {
 		p.writeAddr(addr, addrSizeAt, s.family, from, "")
 	} else if addr != 0 && got.result >= 0 {
-		store(p, addrSizeAt, uint32(0))
+		Store(p, addrSizeAt, uint32(0))
 	}
 }
 
-func (p *instance) sendto(a args) int64 {
+func (p *Process) sendto(a Args) int64 {
 	s, data, flags, addr, addrSize := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
 	return p.send(s, outgoing{data: data, to: p.readAddr(addr, addrSize)}, flags)
 }
 
-func (p *instance) recvfrom(a args) int64 {
+func (p *Process) recvfrom(a Args) int64 {
 	s, to, flags, addr, addrSizeAt := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
 	got := p.receive(s, to, flags)
 	p.writeSender(s, got, addr, addrSizeAt)
@@ -160,15 +160,15 @@ func (p *instance) recvfrom(a args) int64 {
 // messageHeader is struct msghdr.
 type messageHeader struct{ addr, addrSize, buffers, count, control, controlSize, _ uint64 }
 
-func (p *instance) sendmsg(a args) int64 {
-	s, h, flags := p.socket(a[0]), load[messageHeader](p, a[1]), a[2]
+func (p *Process) sendmsg(a Args) int64 {
+	s, h, flags := p.socket(a[0]), Load[messageHeader](p, a[1]), a[2]
 	m := outgoing{p.buffers(h.buffers, h.count), p.readAddr(h.addr, h.addrSize), p.readControl(h.control, h.controlSize)}
 	return p.send(s, m, flags)
 }
 
-func (p *instance) recvmsg(a args) int64 {
+func (p *Process) recvmsg(a Args) int64 {
 	s, at, flags := p.socket(a[0]), a[1], a[2]
-	h := load[messageHeader](p, at)
+	h := Load[messageHeader](p, at)
 	got := p.receive(s, p.buffers(h.buffers, h.count), flags)
 	if got.result < 0 {
 		return got.result
@@ -179,11 +179,11 @@ func (p *instance) recvmsg(a args) int64 {
 	if got.cut {
 		out.flags |= unix.MSG_TRUNC
 	}
-	store(p, at+uint64(unsafe.Offsetof(h.controlSize)), out)
+	Store(p, at+uint64(unsafe.Offsetof(h.controlSize)), out)
 	return got.result
 }
 
-func (p *instance) sendmmsg(a args) int64 {
+func (p *Process) sendmmsg(a Args) int64 {
 	s, entries, count, flags := p.socket(a[0]), a[1], uint32(a[2]), a[3]
 	if s.Protocol() != machine.UDP { // the call may end after any message, and must end after a short write
 		count = min(count, 1)
@@ -191,28 +191,28 @@ func (p *instance) sendmmsg(a args) int64 {
 	return p.eachMessage(s, entries, count, flags, p.sendmsg)
 }
 
-func (p *instance) recvmmsg(a args) int64 {
+func (p *Process) recvmmsg(a Args) int64 {
 	s, entries, count, flags := p.socket(a[0]), a[1], uint32(a[2]), a[3]
 	n := p.eachMessage(s, entries, count, flags, p.recvmsg)
 	if waitsForAll := !s.nonblock && flags&(unix.MSG_DONTWAIT|unix.MSG_WAITFORONE) == 0; waitsForAll && 0 < n && n < int64(count) {
-		p.ignores("a wait for all messages")
+		p.Ignores("a wait for all messages")
 	}
 	return n
 }
 
 // eachMessage calls sendmsg or recvmsg for an array of struct mmsghdr. Only the first message can wait or
 // fail. An error of the socket stays for the next call.
-func (p *instance) eachMessage(s socket, at uint64, count uint32, flags uint64, transfer func(args) int64) (done int64) {
+func (p *Process) eachMessage(s socket, at uint64, count uint32, flags uint64, transfer func(Args) int64) (done int64) {
 	const entrySize = unix.SizeofMsghdr + 8
 	for ; done < int64(count) && (done == 0 || s.Status() == 0); done++ {
-		n := transfer(args{s.fd, at, flags})
+		n := transfer(Args{s.fd, at, flags})
 		if n < 0 && done == 0 {
 			return n
 		} else if n < 0 {
 			break
 		}
-		store(p, at+unix.SizeofMsghdr, uint32(n))
-		at, flags, p.current.done = at+entrySize, flags|unix.MSG_DONTWAIT, 0
+		Store(p, at+unix.SizeofMsghdr, uint32(n))
+		at, flags, p.Call.done = at+entrySize, flags|unix.MSG_DONTWAIT, 0
 	}
 	return done
 }

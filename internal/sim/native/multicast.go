@@ -15,23 +15,23 @@ var multicastInterface = option{unix.SOL_IP, unix.IP_MULTICAST_IF}
 
 // interfaceAt returns the interface with an index, which may be 0.
 func interfaceAt(index uint32) machine.Interface {
-	require(index <= uint32(machine.Ethernet), unix.ENODEV)
+	Require(index <= uint32(machine.Ethernet), unix.ENODEV)
 	return machine.Interface(index)
 }
 
 // interfaceIn returns the interface that a request names by its index or its address, or 0 if it names none.
-func (p *instance) interfaceIn(r unix.IPMreqn, unknown unix.Errno) machine.Interface {
+func (p *Process) interfaceIn(r unix.IPMreqn, unknown unix.Errno) machine.Interface {
 	if r.Ifindex != 0 || r.Address == [4]byte{} {
-		require(uint32(r.Ifindex) <= uint32(machine.Ethernet), unknown)
+		Require(uint32(r.Ifindex) <= uint32(machine.Ethernet), unknown)
 		return machine.Interface(r.Ifindex)
 	}
 	found := p.Machine.InterfaceOf(netip.AddrFrom4(r.Address))
-	require(found != 0, unknown)
+	Require(found != 0, unknown)
 	return found
 }
 
 // setMembership handles all options that join or leave a group.
-func (p *instance) setMembership(s socket, o option, value []byte) int64 {
+func (p *Process) setMembership(s socket, o option, value []byte) int64 {
 	var group netip.Addr
 	var on machine.Interface
 	switch {
@@ -41,7 +41,7 @@ func (p *instance) setMembership(s socket, o option, value []byte) int64 {
 			group    [unix.SizeofSockaddrInet6]byte
 		}](value)
 		group, on = decodeAddr(r.group).Addr(), interfaceAt(r.index)
-		require(group.Is6() == (o.level == unix.SOL_IPV6), unix.EADDRNOTAVAIL)
+		Require(group.Is6() == (o.level == unix.SOL_IPV6), unix.EADDRNOTAVAIL)
 	case o.level == unix.SOL_IPV6:
 		r := decode[unix.IPv6Mreq](value)
 		group, on = netip.AddrFrom16(r.Multiaddr), interfaceAt(r.Interface)
@@ -50,27 +50,27 @@ func (p *instance) setMembership(s socket, o option, value []byte) int64 {
 		group, on = netip.AddrFrom4(r.Multiaddr), p.interfaceIn(r, unix.ENODEV)
 	}
 	// Without an interface, Linux looks for a route. IPv6 has none, which makes mDNS libraries use IPv4.
-	require(on != 0 || group.Is4(), unix.ENODEV)
+	Require(on != 0 || group.Is4(), unix.ENODEV)
 	joins := o.name == unix.MCAST_JOIN_GROUP || o.name == unix.IP_ADD_MEMBERSHIP || o.name == unix.IPV6_JOIN_GROUP
-	return status(s.Join(group, cmp.Or(on, machine.Ethernet), joins))
+	return Status(s.Join(group, cmp.Or(on, machine.Ethernet), joins))
 }
 
 // setMulticastInterface stores a struct ip_mreqn. Programs may also pass only an address.
-func (p *instance) setMulticastInterface(s socket, o option, value []byte) int64 {
+func (p *Process) setMulticastInterface(s socket, o option, value []byte) int64 {
 	r := decode[unix.IPMreqn](value)
 	if len(value) < unix.SizeofIPMreq {
 		r = unix.IPMreqn{Address: decode[[4]byte](value)}
 	}
 	r.Ifindex = int32(p.interfaceIn(r, unix.EADDRNOTAVAIL))
-	return p.keepOption(s, o, encode(r))
+	return s.keepOption(o, encode(r))
 }
 
-func (*instance) getMulticastInterface(s socket, o option) []byte {
+func (*Process) getMulticastInterface(s socket, o option) []byte {
 	return encode(decode[unix.IPMreqn](s.options[o]).Address)
 }
 
 // chooseInterface applies IP_MULTICAST_IF to a packet.
-func (p *instance) chooseInterface(s socket, packet *machine.Packet) {
+func (p *Process) chooseInterface(s socket, packet *machine.Packet) {
 	if !packet.To.Addr().IsMulticast() {
 		return
 	}

@@ -16,55 +16,56 @@ import (
 const here = 1<<64 + unix.AT_FDCWD
 
 // pathCalls has the calls with a path. C also uses the old forms without a directory.
-var pathCalls = table{
-	unix.SYS_OPENAT:     supported((*instance).openat),
-	unix.SYS_MKDIRAT:    supported((*instance).mkdirat),
-	unix.SYS_UNLINKAT:   supported((*instance).unlinkat),
-	unix.SYS_RENAMEAT2:  partial((*instance).renameat, "no `RENAME_WHITEOUT`"),
-	unix.SYS_LINKAT:     supported((*instance).linkat),
-	unix.SYS_SYMLINKAT:  supported((*instance).symlinkat),
-	unix.SYS_READLINKAT: supported((*instance).readlinkat),
-	unix.SYS_TRUNCATE:   supported((*instance).truncate),
-	unix.SYS_CHDIR:      supported((*instance).chdir),
-	unix.SYS_GETCWD:     supported((*instance).getcwd),
-	unix.SYS_UMASK:      supported((*instance).setUmask),
+var pathCalls = Table{
+	unix.SYS_OPENAT:     Supported((*Process).openat),
+	unix.SYS_MKDIRAT:    Supported((*Process).mkdirat),
+	unix.SYS_UNLINKAT:   Supported((*Process).unlinkat),
+	unix.SYS_RENAMEAT2:  Partial((*Process).renameat, "no `RENAME_WHITEOUT`"),
+	unix.SYS_LINKAT:     Supported((*Process).linkat),
+	unix.SYS_SYMLINKAT:  Supported((*Process).symlinkat),
+	unix.SYS_READLINKAT: Supported((*Process).readlinkat),
+	unix.SYS_TRUNCATE:   Supported((*Process).truncate),
+	unix.SYS_CHDIR:      Supported((*Process).chdir),
+	unix.SYS_GETCWD:     Supported((*Process).getcwd),
+	unix.SYS_UMASK:      Supported((*Process).setUmask),
 
-	unix.SYS_OPEN:     supported(inCwd((*instance).openat)),
-	unix.SYS_MKDIR:    supported(inCwd((*instance).mkdirat)),
-	unix.SYS_READLINK: supported(inCwd((*instance).readlinkat)),
-	unix.SYS_UNLINK:   supported(inCwd(withFlags(2, 0, (*instance).unlinkat))),
-	unix.SYS_RMDIR:    supported(inCwd(withFlags(2, unix.AT_REMOVEDIR, (*instance).unlinkat))),
-	unix.SYS_RENAMEAT: supported(withFlags(4, 0, (*instance).renameat)),
-	unix.SYS_RENAME:   supported(bothInCwd((*instance).renameat)),
-	unix.SYS_LINK:     supported(bothInCwd((*instance).linkat)),
-	unix.SYS_SYMLINK:  supported((*instance).symlink),
+	unix.SYS_OPEN:     Supported(inCwd((*Process).openat)),
+	unix.SYS_CREAT:    Supported((*Process).creat),
+	unix.SYS_MKDIR:    Supported(inCwd((*Process).mkdirat)),
+	unix.SYS_READLINK: Supported(inCwd((*Process).readlinkat)),
+	unix.SYS_UNLINK:   Supported(inCwd(withFlags(2, 0, (*Process).unlinkat))),
+	unix.SYS_RMDIR:    Supported(inCwd(withFlags(2, unix.AT_REMOVEDIR, (*Process).unlinkat))),
+	unix.SYS_RENAMEAT: Supported(withFlags(4, 0, (*Process).renameat)),
+	unix.SYS_RENAME:   Supported(bothInCwd((*Process).renameat)),
+	unix.SYS_LINK:     Supported(bothInCwd((*Process).linkat)),
+	unix.SYS_SYMLINK:  Supported((*Process).symlink),
 }
 
 // inCwd returns the handler for the old form of a call, which lacks the directory before its path.
-func inCwd(h handler) handler {
-	return func(p *instance, a args) int64 { return h(p, args{here, a[0], a[1], a[2], a[3]}) }
+func inCwd(h Handler) Handler {
+	return func(p *Process, a Args) int64 { return h(p, Args{here, a[0], a[1], a[2], a[3]}) }
 }
 
 // bothInCwd is like inCwd, for a call with two paths.
-func bothInCwd(h handler) handler {
-	return func(p *instance, a args) int64 {
+func bothInCwd(h Handler) Handler {
+	return func(p *Process, a Args) int64 {
 		oldName, newName := a[0], a[1]
-		return h(p, args{here, oldName, here, newName})
+		return h(p, Args{here, oldName, here, newName})
 	}
 }
 
 // withFlags returns the handler for the old form of a call, which lacks the flags at an index.
-func withFlags(index int, flags uint64, h handler) handler {
-	return func(p *instance, a args) int64 {
+func withFlags(index int, flags uint64, h Handler) Handler {
+	return func(p *Process, a Args) int64 {
 		a[index] = flags
 		return h(p, a)
 	}
 }
 
-func (p *instance) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.text(name)) }
+func (p *Process) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.Text(name)) }
 
-func (p *instance) pathOf(dir uint64, name string) machine.Path {
-	require(name != "", unix.ENOENT)
+func (p *Process) pathOf(dir uint64, name string) machine.Path {
+	Require(name != "", unix.ENOENT)
 	switch {
 	case path.IsAbs(name):
 		return machine.Path{Dir: machine.RootFD, Name: name}
@@ -74,24 +75,24 @@ func (p *instance) pathOf(dir uint64, name string) machine.Path {
 	return machine.Path{Dir: p.handle(dir), Name: name}
 }
 
-func (p *instance) isEmptyPath(name, flags uint64) bool {
-	return flags&unix.AT_EMPTY_PATH != 0 && (name == 0 || p.text(name) == "")
+func (p *Process) isEmptyPath(name, flags uint64) bool {
+	return flags&unix.AT_EMPTY_PATH != 0 && (name == 0 || p.Text(name) == "")
 }
 
 // namesDescriptor reports whether a call with a path is about the descriptor dir itself.
-func (p *instance) namesDescriptor(dir, name, flags uint64) bool {
+func (p *Process) namesDescriptor(dir, name, flags uint64) bool {
 	return int32(dir) != unix.AT_FDCWD && p.isEmptyPath(name, flags)
 }
 
 // find returns the file at a path, for a call whose flags say how to find it.
-func (p *instance) find(dir, name, flags uint64) *machine.File {
-	require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
+func (p *Process) find(dir, name, flags uint64) *machine.File {
+	Require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
 	if p.namesDescriptor(dir, name, flags) {
 		return p.anyFile(dir)
 	}
 	text, follow := ".", flags&unix.AT_SYMLINK_NOFOLLOW == 0
 	if !p.isEmptyPath(name, flags) {
-		text = p.text(name)
+		text = p.Text(name)
 	}
 	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow { // as for linking a file of O_TMPFILE
 		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
@@ -99,7 +100,7 @@ func (p *instance) find(dir, name, flags uint64) *machine.File {
 		}
 	}
 	f, errno := p.Find(p.pathOf(dir, text), follow)
-	check(errno)
+	FailOn(errno)
 	return f
 }
 
@@ -127,106 +128,111 @@ func flagsOf(linux uint64) machine.Flags {
 	return all
 }
 
-func (p *instance) openat(a args) int64 {
+func (p *Process) openat(a Args) int64 {
 	dir, name, flags, mode := a[0], a[1], a[2], a[3]
 	how := flagsOf(flags)
-	require(how&machine.Create == 0 || how&machine.Directory == 0, unix.EINVAL)
-	require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
+	Require(how&machine.Create == 0 || how&machine.Directory == 0, unix.EINVAL)
+	Require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
 	p.needDescriptors(1)
 	if how&machine.Truncate != 0 {
 		p.Flush()
 	}
 	handle, errno := p.Open(p.path(dir, name), how, mode&^p.umask)
 	if errno != 0 {
-		return status(errno)
+		return Status(errno)
 	}
-	return p.noteCloseOnExec(p.add(0, handle, openFile{nonblock: flags&unix.O_NONBLOCK != 0}), flags)
+	return p.addNew(handle, openFile{}, flags)
 }
 
-func (p *instance) mkdirat(a args) int64 {
+func (p *Process) creat(a Args) int64 {
+	name, mode := a[0], a[1]
+	return p.openat(Args{here, name, unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC, mode})
+}
+
+func (p *Process) mkdirat(a Args) int64 {
 	dir, name, mode := a[0], a[1], a[2]
-	return status(p.Mkdir(p.path(dir, name), mode&^p.umask))
+	return Status(p.Mkdir(p.path(dir, name), mode&^p.umask))
 }
 
-func (p *instance) linkat(a args) int64 {
+func (p *Process) linkat(a Args) int64 {
 	oldDir, oldName, newDir, newName, flags := a[0], a[1], a[2], a[3], uint64(uint32(a[4]))
-	require(flags&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_FOLLOW) == 0, unix.EINVAL)
+	Require(flags&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_FOLLOW) == 0, unix.EINVAL)
 	lookup := flags & unix.AT_EMPTY_PATH
 	if flags&unix.AT_SYMLINK_FOLLOW == 0 {
 		lookup |= unix.AT_SYMLINK_NOFOLLOW
 	}
-	return status(p.Link(p.find(oldDir, oldName, lookup), p.path(newDir, newName)))
+	return Status(p.Link(p.find(oldDir, oldName, lookup), p.path(newDir, newName)))
 }
 
-func (p *instance) unlinkat(a args) int64 {
+func (p *Process) unlinkat(a Args) int64 {
 	dir, name, flags := a[0], a[1], uint32(a[2])
-	require(flags&^unix.AT_REMOVEDIR == 0, unix.EINVAL)
-	return status(p.Remove(p.path(dir, name), flags != 0))
+	Require(flags&^unix.AT_REMOVEDIR == 0, unix.EINVAL)
+	return Status(p.Remove(p.path(dir, name), flags != 0))
 }
 
 var renameModes = map[uint32]machine.RenameMode{
 	0: machine.Replace, unix.RENAME_NOREPLACE: machine.NoReplace, unix.RENAME_EXCHANGE: machine.Exchange,
 }
 
-func (p *instance) renameat(a args) int64 {
+func (p *Process) renameat(a Args) int64 {
 	oldDir, oldName, newDir, newName, flags := a[0], a[1], a[2], a[3], uint32(a[4])
 	if other := flags &^ (unix.RENAME_NOREPLACE | unix.RENAME_EXCHANGE); other != 0 {
-		return p.lacks(renameFlagNames.ofBits(uint64(other)), unix.EINVAL)
+		return p.Lacks(renameFlagNames.ofBits(uint64(other)), unix.EINVAL)
 	}
 	how, ok := renameModes[flags]
-	require(ok, unix.EINVAL)
-	return status(p.Rename(p.path(oldDir, oldName), p.path(newDir, newName), how))
+	Require(ok, unix.EINVAL)
+	return Status(p.Rename(p.path(oldDir, oldName), p.path(newDir, newName), how))
 }
 
-func (p *instance) symlink(a args) int64 {
+func (p *Process) symlink(a Args) int64 {
 	target, name := a[0], a[1]
-	return p.symlinkat(args{target, here, name})
+	return p.symlinkat(Args{target, here, name})
 }
 
-func (p *instance) symlinkat(a args) int64 {
-	target, dir, name := p.text(a[0]), a[1], a[2]
-	require(target != "", unix.ENOENT)
-	return status(p.Symlink(target, p.path(dir, name)))
+func (p *Process) symlinkat(a Args) int64 {
+	target, dir, name := p.Text(a[0]), a[1], a[2]
+	Require(target != "", unix.ENOENT)
+	return Status(p.Symlink(target, p.path(dir, name)))
 }
 
-func (p *instance) readlinkat(a args) int64 {
+func (p *Process) readlinkat(a Args) int64 {
 	dir, name, out, room := a[0], a[1], a[2], int(int32(a[3]))
-	require(room > 0, unix.EINVAL)
-	target := path.Join("/", p.Args[0])
-	if p.text(name) != "/proc/self/exe" {
+	Require(room > 0, unix.EINVAL)
+	target := p.Executable
+	if p.Text(name) != "/proc/self/exe" {
 		var errno machine.Errno
 		target, errno = p.find(dir, name, unix.AT_SYMLINK_NOFOLLOW).Readlink()
-		check(errno)
+		FailOn(errno)
 	}
 	target = target[:min(len(target), room)]
-	p.poke(out, []byte(target))
+	p.Poke(out, []byte(target))
 	return int64(len(target))
 }
 
-func (p *instance) truncate(a args) int64 {
+func (p *Process) truncate(a Args) int64 {
 	name, size := a[0], int64(a[1])
 	f := *p.find(here, name, 0)
-	require(f.Stat().Type != machine.TypeDir, unix.EISDIR)
+	Require(f.Stat().Type != machine.TypeDir, unix.EISDIR)
 	p.storeFile(&f)
 	f.Flags = machine.Write
-	return status(p.Resize(&f, size))
+	return Status(p.Resize(&f, size))
 }
 
-func (p *instance) chdir(a args) int64 {
+func (p *Process) chdir(a Args) int64 {
 	name := a[0]
-	require(p.find(here, name, 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
+	Require(p.find(here, name, 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
 	p.cwd = path.Clean(p.path(here, name).Name)
 	return 0
 }
 
-func (p *instance) getcwd(a args) int64 {
+func (p *Process) getcwd(a Args) int64 {
 	out, room := a[0], a[1]
-	require(uint64(len(p.cwd)) < room, unix.ERANGE)
-	p.poke(out, []byte(p.cwd+"\x00"))
+	Require(uint64(len(p.cwd)) < room, unix.ERANGE)
+	p.Poke(out, []byte(p.cwd+"\x00"))
 	return int64(len(p.cwd) + 1)
 }
 
-func (p *instance) setUmask(a args) (old int64) {
+func (p *Process) setUmask(a Args) (old int64) {
 	mask := a[0]
 	old, p.umask = int64(p.umask), mask&0o777
 	return old

@@ -2,12 +2,43 @@
 
 package native
 
-import "golang.org/x/sys/unix"
+import (
+	"slices"
 
-// sysSyncDelay returns the nanoseconds for which a slow disk holds back a system call. The guest sleeps for that
-// long, and then makes the call. For a call with a wrong descriptor, it returns an error, which the guest ignores.
-func (p *instance) sysSyncDelay(a args) int64 {
-	trap, first, third := a[0], a[1], a[2]
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// StallCalls has the system calls before which a thread can stall, and their indexes in machine.StallCalls.
+var StallCalls = func() map[uint64]uint8 {
+	all := map[uint64]uint8{}
+	for name, traps := range map[string][]uint64{
+		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_SYNCFS},
+		"open":     {unix.SYS_OPENAT, unix.SYS_OPEN},
+		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_PWRITEV},
+		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE},
+		"rename":   {unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_RENAME},
+		"remove":   {unix.SYS_UNLINKAT, unix.SYS_UNLINK, unix.SYS_RMDIR},
+		"mkdir":    {unix.SYS_MKDIRAT, unix.SYS_MKDIR},
+		"link":     {unix.SYS_LINKAT, unix.SYS_SYMLINKAT, unix.SYS_LINK, unix.SYS_SYMLINK},
+		"chmod":    {unix.SYS_FCHMOD, unix.SYS_FCHMODAT, unix.SYS_CHMOD},
+	} {
+		for _, trap := range traps {
+			all[trap] = uint8(slices.Index(machine.StallCalls, name))
+		}
+	}
+	return all
+}()
+
+// DiskDelay returns the nanoseconds for which a slow disk holds back a system call. The caller sleeps for that
+// long, and then makes the call.
+func (p *Process) DiskDelay(trap uint64, a Args) (delay int64) {
+	_ = Try(func() { delay = p.diskDelay(trap, a[0], a[2]) }) // the call itself will find a wrong descriptor
+	return delay
+}
+
+func (p *Process) diskDelay(trap, first, third uint64) int64 {
 	switch trap {
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:
 		return int64(p.SyncDelay(p.file(first)))
@@ -19,7 +50,7 @@ func (p *instance) sysSyncDelay(a args) int64 {
 	return 0
 }
 
-func (p *instance) msyncDelay(addr, flags uint64) int64 {
+func (p *Process) msyncDelay(addr, flags uint64) int64 {
 	for _, r := range p.regions {
 		if r.at <= addr && addr < r.end && flags&unix.MS_SYNC != 0 {
 			return int64(p.SyncDelay(p.mapping(r.share).File))

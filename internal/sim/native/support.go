@@ -12,13 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// table has system calls by their numbers. A call without a row is recorded as missing, and fails with
+// Table has system calls by their numbers. A call without a row is recorded as missing, and fails with
 // ENOSYS. "task generate" writes docs/reference/syscalls.md from the tables.
-type table map[int]row
+type Table map[int]Row
 
-// row is a system call, and how well machines support it.
-type row struct {
-	handler handler
+// Row is a system call, and how well machines support it.
+type Row struct {
+	handler Handler
 	support support
 	limit   string // for a partial call, a few words for the manual on what differs from Linux
 }
@@ -32,37 +32,37 @@ const (
 	optionalCall
 )
 
-// supported is the row of a call that works as on Linux.
-func supported(h handler) row { return row{handler: h, support: fullSupport} }
+// Supported is the row of a call that works as on Linux.
+func Supported(h Handler) Row { return Row{handler: h, support: fullSupport} }
 
-// partial is the row of a call that works within a limit. If its handler can tell that a program
-// exceeds that limit, it calls lacks or ignores.
-func partial(h handler, limit string) row { return row{h, partialSupport, limit} }
+// Partial is the row of a call that works within a limit. If its handler can tell that a program
+// exceeds that limit, it calls Lacks or Ignores.
+func Partial(h Handler, limit string) Row { return Row{h, partialSupport, limit} }
 
-// noEffect is the row of a call whose effect no simulated program could see. It succeeds.
-func noEffect() row { return row{handler: always(0), support: noVisibleEffect} }
+// NoEffect is the row of a call whose effect no simulated program could see. It succeeds.
+func NoEffect() Row { return Row{handler: Always(0), support: noVisibleEffect} }
 
-// optional is the row of a call that also fails on some real systems, so that programs have a fallback.
+// Optional is the row of a call that also fails on some real systems, so that programs have a fallback.
 // It is not recorded, because Go's standard library tries it in nearly every run.
-func optional(errno unix.Errno) row {
-	return row{handler: always(status(errno)), support: optionalCall}
+func Optional(errno unix.Errno) Row {
+	return Row{handler: Always(Status(errno)), support: optionalCall}
 }
 
-// lacks records that the current system call asks for something that machines do not have, such as a
+// Lacks records that the current system call asks for something that machines do not have, such as a
 // flag. It returns the result of the call, which fails as on a Linux without that feature:
 //
-//	return p.lacks(renameFlagNames.ofBits(flags), unix.EINVAL)
-func (p *instance) lacks(feature string, errno unix.Errno) int64 {
-	call := callNames.of(p.current.trap)
+//	return p.Lacks(renameFlagNames.ofBits(flags), unix.EINVAL)
+func (p *Process) Lacks(feature string, errno unix.Errno) int64 {
+	call := callNames.of(p.Call.Trap)
 	if feature != "" {
 		call += " with " + feature
 	}
-	p.Lacks(machine.Feature{Call: call, Errno: unix.ErrnoName(errno)})
-	return status(errno)
+	p.Process.Lacks(machine.Feature{Call: call, Errno: unix.ErrnoName(errno)})
+	return Status(errno)
 }
 
-// ignores is like lacks, for a call that goes on without the feature. It returns 0.
-func (p *instance) ignores(feature string) int64 { return p.lacks(feature, 0) }
+// Ignores is like Lacks, for a call that goes on without the feature. It returns 0.
+func (p *Process) Ignores(feature string) int64 { return p.Lacks(feature, 0) }
 
 // names has the constants of one kind by their values. They are generated; see nameGroups.
 type names struct {

@@ -3,94 +3,70 @@
 package native
 
 import (
-	"fmt"
-
 	"golang.org/x/sys/unix"
-
-	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
 // timeCalls has the calls that read a clock, or wait for one.
-var timeCalls = table{
-	unix.SYS_TIME:            supported((*instance).time),
-	unix.SYS_GETTIMEOFDAY:    supported((*instance).gettimeofday),
-	unix.SYS_CLOCK_GETTIME:   partial((*instance).clockGettime, "no CPU time"),
-	unix.SYS_CLOCK_NANOSLEEP: partial((*instance).clockNanosleep, "no CPU time"),
-	unix.SYS_NANOSLEEP:       supported((*instance).nanosleep),
-	unix.SYS_FUTEX:           partial((*instance).futex, "only waits and wakes"),
+var timeCalls = Table{
+	unix.SYS_TIME:            Supported((*Process).time),
+	unix.SYS_GETTIMEOFDAY:    Supported((*Process).gettimeofday),
+	unix.SYS_CLOCK_GETTIME:   Partial((*Process).clockGettime, "no CPU time"),
+	unix.SYS_CLOCK_NANOSLEEP: Partial((*Process).clockNanosleep, "no CPU time"),
+	unix.SYS_NANOSLEEP:       Supported((*Process).nanosleep),
+	unix.SYS_CLOCK_GETRES:    Supported(fill(1, unix.Timespec{Nsec: 1})),
 }
 
 // secondsMost limits a timeout, so that its nanoseconds do not overflow.
 const secondsMost = 1 << 32
 
-// readDuration reads a struct timespec, and returns its nanoseconds.
-func (p *instance) readDuration(at uint64) int64 {
-	t := load[unix.Timespec](p, at)
-	require(t.Sec >= 0 && uint64(t.Nsec) < 1e9, unix.EINVAL)
+// ReadDuration reads a struct timespec, and returns its nanoseconds.
+func (p *Process) ReadDuration(at uint64) int64 {
+	t := Load[unix.Timespec](p, at)
+	Require(t.Sec >= 0 && uint64(t.Nsec) < 1e9, unix.EINVAL)
 	return min(t.Sec, secondsMost)*1e9 + t.Nsec
 }
 
-func (p *instance) clock(id int32) int64 {
+// Clock returns the nanoseconds on a clock.
+func (p *Process) Clock(id int32) int64 {
 	switch id {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_REALTIME_ALARM, unix.CLOCK_TAI:
 		return p.Machine.WallClock()
 	case unix.CLOCK_MONOTONIC, unix.CLOCK_MONOTONIC_COARSE, unix.CLOCK_MONOTONIC_RAW, unix.CLOCK_BOOTTIME, unix.CLOCK_BOOTTIME_ALARM:
 	default:
-		p.ignores(clockNames.of(uint64(uint32(id))))
+		p.Ignores(clockNames.of(uint64(uint32(id))))
 	}
 	return p.Now()
 }
 
-func (p *instance) time(a args) int64 {
+func (p *Process) time(a Args) int64 {
 	at, seconds := a[0], p.Machine.WallClock()/1e9
-	store(p, at, seconds)
+	Store(p, at, seconds)
 	return seconds
 }
 
-func (p *instance) gettimeofday(a args) int64 {
+func (p *Process) gettimeofday(a Args) int64 {
 	at, zoneAt := a[0], a[1]
-	store(p, zoneAt, [2]int32{}) // UTC
-	return store(p, at, unix.NsecToTimeval(p.Machine.WallClock()))
+	Store(p, zoneAt, [2]int32{}) // UTC
+	return Store(p, at, unix.NsecToTimeval(p.Machine.WallClock()))
 }
 
-func (p *instance) clockGettime(a args) int64 {
+func (p *Process) clockGettime(a Args) int64 {
 	clock, at := int32(a[0]), a[1]
-	return store(p, at, unix.NsecToTimespec(p.clock(clock)))
+	return Store(p, at, unix.NsecToTimespec(p.Clock(clock)))
 }
 
-func (p *instance) nanosleep(a args) int64 {
-	length := a[0]
-	return p.clockNanosleep(args{unix.CLOCK_MONOTONIC, 0, length})
+func (p *Process) nanosleep(a Args) int64 {
+	length, rest := a[0], a[1]
+	return p.clockNanosleep(Args{unix.CLOCK_MONOTONIC, 0, length, rest})
 }
 
-func (p *instance) clockNanosleep(a args) int64 {
-	now, flags, length := p.clock(int32(a[0])), a[1], p.readDuration(a[2])
+func (p *Process) clockNanosleep(a Args) int64 {
+	now, flags, length, restAt := p.Clock(int32(a[0])), a[1], p.ReadDuration(a[2]), a[3]
 	if flags&unix.TIMER_ABSTIME != 0 {
-		length -= now
+		length -= now - p.elapsed()
+	} else if p.Call.Interrupted {
+		Store(p, restAt, unix.NsecToTimespec(max(0, length-p.elapsed())))
 	}
-	p.child.Next = wire.DoSleep
-	return max(length, 1)
-}
-
-// futex lets C wait for a lock or a condition. It polls the word, so a wake-up has nothing to do.
-func (p *instance) futex(a args) int64 {
-	const wait, wake, waitUntil, private, realtime = 0, 1, 9, 128, 256
-	word, op, flags, value, timeout := a[0], uint32(a[1])&^(private|realtime), a[1], uint32(a[2]), a[3]
-	now := p.Now()
-	if op == wait { // its timeout is relative
-		now -= p.current.began
-	} else if flags&realtime != 0 {
-		now = p.Machine.WallClock()
-	}
-	switch {
-	case op == wake:
-		return 0
-	case op != wait && op != waitUntil:
-		return p.lacks(fmt.Sprint("operation ", op), unix.ENOSYS)
-	case load[uint32](p, word) != value:
-		return status(unix.EAGAIN)
-	case timeout != 0 && now >= p.readDuration(timeout):
-		return status(unix.ETIMEDOUT)
-	}
-	return p.retry()
+	p.block(max(length, 1))
+	return 0
 }

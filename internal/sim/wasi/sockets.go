@@ -80,7 +80,7 @@ func (*instance) status(s *machine.Socket, _ []uint64) uint64 { return errnos[s.
 
 // accept returns the next connection of a listener, and writes its two addresses.
 func (p *instance) accept(s *machine.Socket, arg []uint64) uint64 {
-	fd, errno := s.Accept()
+	fd, errno := p.Accept(s)
 	if c := p.Socket(fd); c != nil {
 		p.writeAddrs(arg[1], c.Local(), c.Remote())
 	}

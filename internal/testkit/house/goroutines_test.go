@@ -16,12 +16,12 @@ var withoutLeakTest = map[string]string{
 
 	"internal/sim/guest/overlay": "its files become parts of the standard library",
 
-	"internal/lib/tasks":       "the tests of app and internal/peer run it, and look for leaks",
-	"internal/peer/agent":      "the tests of internal/testcoord/interp run it, and look for leaks",
-	"internal/testcoord/fault": "the tests of internal/testcoord/interp run it, and look for leaks",
-	"internal/testcoord/rule":  "the tests of internal/testcoord/interp run it, and look for leaks",
-	"cmd/peerlab":              "its tests run the binary as other processes",
-	"internal/sim/native":      "its only goroutine must live as long as the process",
+	"internal/lib/tasks":          "the tests of app and internal/peer run it, and look for leaks",
+	"internal/peer/agent":         "the tests of internal/testcoord/interp run it, and look for leaks",
+	"internal/testcoord/fault":    "the tests of internal/testcoord/interp run it, and look for leaks",
+	"internal/testcoord/rule":     "the tests of internal/testcoord/interp run it, and look for leaks",
+	"cmd/peerlab":                 "its tests run the binary as other processes",
+	"internal/sim/native/rebuilt": "its only goroutine must live as long as the process",
 }
 
 // TestLeaksAreLookedFor checks that every package that starts goroutines calls

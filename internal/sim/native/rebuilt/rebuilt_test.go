@@ -1,6 +1,6 @@
 //go:build linux && amd64
 
-package native
+package rebuilt
 
 import (
 	"bytes"
@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -174,8 +173,8 @@ func TestSyncsReadFewPages(t *testing.T) {
 	p := &spy{Program: build(t, "tools")}
 	l := start(t, p, nil, "append")
 	for l.Now() < time.Second {
-		if l.Run(l.Now() + time.Millisecond); len(p.latest.windows) > 2 {
-			t.Fatalf("after %v, a sync reads %d windows", l.Now(), len(p.latest.windows))
+		if l.Run(l.Now() + time.Millisecond); len(p.latest.WindowSizes()) > 2 {
+			t.Fatalf("after %v, a sync reads %d windows", l.Now(), len(p.latest.WindowSizes()))
 		}
 	}
 	l.want(t, "unexpected fault address .*main.appendMapped.*")
@@ -186,10 +185,10 @@ func TestScatteredWritesStopFaulting(t *testing.T) {
 	p := &spy{Program: build(t, "tools")}
 	l := start(t, p, nil, "scatter")
 	l.Run(time.Second / 2)
-	if !slices.Equal(p.latest.windows, p.latest.regions) {
-		t.Errorf("got %d windows, want the whole region", len(p.latest.windows))
+	if sizes := p.latest.WindowSizes(); len(sizes) != 1 || sizes[0] < 1<<20 {
+		t.Errorf("got %d windows, want the whole region", len(sizes))
 	}
-	if l.want(t, "4096"); len(p.latest.windows) > 0 {
+	if l.want(t, "4096"); len(p.latest.WindowSizes()) > 0 {
 		t.Error("each sync would still read the whole region")
 	}
 }
@@ -280,7 +279,7 @@ func TestEndlessLoop(t *testing.T) {
 		go l.Run(time.Hour)
 		for range time.Tick(10 * time.Millisecond) {
 			if _, why := l.Progress(); strings.Contains(why, "calls:\nmain.loop at ") {
-				fmt.Println(p.latest.child.pid)
+				fmt.Println(p.latest.child.RealPID())
 			}
 		}
 	}

@@ -1,6 +1,6 @@
 //go:build linux && amd64
 
-package native
+package rebuilt
 
 import (
 	"bytes"
@@ -15,15 +15,16 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
 // hostCalls has the system calls that Linux does not have.
-var hostCalls = table{
+var hostCalls = native.Table{
 	wire.SysBegin:     supported((*instance).sysBegin),
 	wire.SysWait:      supported((*instance).sysWait),
 	wire.SysSleep:     supported((*instance).sysSleep),
-	wire.SysNothing:   supported(always(0)),
+	wire.SysNothing:   native.Supported(native.Always(0)),
 	wire.SysStall:     supported((*instance).sysStall),
 	wire.SysSyncDelay: supported((*instance).sysSyncDelay),
 	wire.SysSyncWrite: supported((*instance).sysSyncWrite),
@@ -31,20 +32,36 @@ var hostCalls = table{
 	wire.SysCover:     supported((*instance).sysCover),
 	wire.SysDroppedBy: supported((*instance).sysDroppedBy),
 	wire.SysControl:   supported((*instance).sysControl),
-	wire.SysSignal:    supported(func(p *instance, _ args) int64 { return int64(p.NextSignal()) }),
+	wire.SysSignal:    supported(func(p *instance, _ args) int64 { return int64(p.NextSignal().Number) }),
 	wire.SysWant:      supported((*instance).sysWant),
 	wire.SysAddress:   supported((*instance).sysAddress),
 }
 
 func (p *instance) sysBegin(a args) int64 {
 	c, trusted, hasC, handlesFaults := &p.child, a[0], a[1] != 0, a[2] != 0
-	p.handlesFaults = handlesFaults
-	p.must("process_vm_readv", errorOf(status(c.move(unix.SYS_PROCESS_VM_READV, p.scratch(1), trusted))))
-	p.must("install a seccomp filter", c.confine(trusted))
+	p.HandlesFaults = handlesFaults
+	p.Must("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
+	p.Must("install a seccomp filter", c.confine(trusted))
 	if hasC {
-		p.must("hide the real clock from C", c.disableVDSO())
+		p.Must("hide the real clock from C", c.disableVDSO())
 	}
 	return 0
+}
+
+// sysFault gets the address of a SIGSEGV. It returns 0 if the guest can repeat its instruction.
+func (p *instance) sysFault(a args) int64 {
+	address := a[0]
+	native.Require(p.OpenWindows(address, 1), unix.EFAULT)
+	return 0
+}
+
+func (p *instance) sysSyncDelay(a args) int64 {
+	trap, first, third := a[0], a[1], a[2]
+	return p.DiskDelay(trap, args{0: first, 2: third})
+}
+
+func (p *instance) sysSyncWrite(a args) int64 {
+	return p.FinishSync(native.SyncWrite{FD: a[1], From: int64(a[2]), To: int64(a[3])})
 }
 
 func (p *instance) sysWant(a args) int64 {
@@ -55,7 +72,7 @@ func (p *instance) sysWant(a args) int64 {
 
 func (p *instance) sysAddress(a args) int64 {
 	at := a[0]
-	return store(p, at, p.Machine.Address().As4())
+	return native.Store(p.Process, at, p.Machine.Address().As4())
 }
 
 // sysStall returns -1 if it needs the lines of the stack.
@@ -78,14 +95,13 @@ func (p *instance) sysStall(a args) int64 {
 func (p *instance) sysDroppedBy(a args) int64 {
 	port, to, room := uint16(a[0]), a[1], int(a[2])
 	text := p.DroppedBy(port, room)
-	p.poke(to, text[:min(room, len(text))])
+	p.Poke(to, text[:min(room, len(text))])
 	return int64(len(text))
 }
 
 func (p *instance) sysControl(a args) int64 {
-	op, name, text := int32(a[0]), buffer{a[1], a[2]}, buffer{a[3], a[4]}
-	read := func(b buffer) string { return string(p.bytes(b.at, b.size)) }
-	return int64(uint32(p.Control(op, read(name), read(text))))
+	op, name, text := int32(a[0]), string(p.Bytes(a[1], a[2])), string(p.Bytes(a[3], a[4]))
+	return int64(uint32(p.Control(op, name, text)))
 }
 
 // order gives the guest its last job. If it waits in C, it must first get back to Go. All system calls
@@ -95,12 +111,12 @@ func (p *instance) order(order uint64) {
 	c := &p.child
 	defer c.reap()
 	c.Order = order
-	result := status(unix.EIO)
+	result := native.Status(unix.EIO)
 	for range callsMost {
 		if c.Next, c.Result = wire.DoReturn, result; !c.turn() {
 			return
 		}
-		result = status(unix.EIO)
+		result = native.Status(unix.EIO)
 		switch c.Trap {
 		case wire.SysWeighed:
 			p.Usage.Heap = c.Arg[0]
@@ -115,14 +131,14 @@ func (p *instance) sysCover(a args) int64 {
 	if p.program.CoverDir == "" {
 		return 0
 	}
-	hash, metadata, counts := load[[16]byte](p, a[0]), buffer{a[1], a[2]}, buffer{a[3], a[4]}
+	hash, metadata, counts := native.Load[[16]byte](p.Process, a[0]), bytes.Clone(p.Bytes(a[1], a[2])), p.Bytes(a[3], a[4])
 	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
-	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.child.pid, rand.Int64()))
+	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.child.RealPID(), rand.Int64()))
 	_, err := os.Stat(meta)
 	if err != nil {
-		err = atomicfile.Write(meta, 0o644, false, p.bytes(metadata.at, metadata.size))
+		err = atomicfile.Write(meta, 0o644, false, metadata)
 	}
-	if err := cmp.Or(err, atomicfile.Write(counters, 0o644, false, p.bytes(counts.at, counts.size))); err != nil {
+	if err := cmp.Or(err, atomicfile.Write(counters, 0o644, false, counts)); err != nil {
 		p.Abort(fmt.Errorf("write coverage to GOCOVERDIR: %w", err))
 	}
 	return 0
@@ -132,22 +148,23 @@ func (p *instance) sysCover(a args) int64 {
 const raceOptions, raceExitCode = "halt_on_error=1 exitcode=66 log_path=stderr atexit_sleep_ms=0", 66
 
 // noteRace gets all writes to the descriptor 2, wherever that leads, and keeps the report of a data race.
-func (p *instance) noteRace(b []byte) {
+func (p *instance) noteRace(at, size uint64) {
 	const most = 1 << 20
+	var b []byte
+	_ = native.Try(func() { b = p.Bytes(at, size) }) // the write itself will find a wrong address
 	if (p.report != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.report) < most {
 		p.report = append(p.report, b...)
 	}
 }
 
 // Stack asks the guest for its stack, and returns the answer to the previous question.
-func (p *instance) Stack() string {
+func (p *instance) Stack() (stack string) {
 	c := &p.child
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.pid == 0 || !c.confined.Load() { // before that, the signal would kill it
-		return ""
-	}
-	stack := unix.ByteSliceToString(c.Stack[:])
-	_ = unix.Kill(c.pid, wire.StackSignal)
+	c.IfAlive(func(pid int) {
+		if c.confined.Load() { // before that, the signal would kill it
+			stack = unix.ByteSliceToString(c.Stack[:])
+			_ = unix.Kill(pid, wire.StackSignal)
+		}
+	})
 	return strings.TrimSpace(stack)
 }

@@ -1,6 +1,6 @@
 //go:build linux && amd64
 
-package native
+package rebuilt
 
 import (
 	"debug/elf"
@@ -21,11 +21,11 @@ var vdsoCalls = map[string]uint16{
 
 // disableVDSO replaces those functions with system calls, in the way that a debugger sets a breakpoint.
 func (c *child) disableVDSO() error {
-	base, err := vdsoOf(c.pid)
+	base, err := vdsoOf(c.RealPID())
 	if base == 0 {
 		return err
 	}
-	memory, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", c.pid), os.O_RDWR, 0)
+	memory, err := os.OpenFile(fmt.Sprintf("/proc/%d/mem", c.RealPID()), os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}

@@ -1,8 +1,12 @@
 //go:build linux && amd64
 
-package native
+package rebuilt
 
-import "golang.org/x/sys/unix"
+import (
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native/seccomp"
+)
 
 // cloneFlags hides a process from a debugger of the host, which would load the symbols of each one.
 func (c *child) cloneFlags() uintptr {
@@ -13,9 +17,9 @@ func (c *child) cloneFlags() uintptr {
 }
 
 // debugFilter goes before guestFilter. It keeps a guest from exiting by itself; see Debugger.
-func (c *child) debugFilter() filter {
+func (c *child) debugFilter() seccomp.Filter {
 	if c.debugger == nil {
 		return nil
 	}
-	return onCalls(toHost, unix.SYS_EXIT_GROUP)
+	return seccomp.OnCalls(seccomp.Trap, unix.SYS_EXIT_GROUP)
 }

@@ -1,0 +1,210 @@
+package machine
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+)
+
+// Machine.Start begins a tree: a first process, and all that it starts with Spawn. The first process
+// stands for its tree. Faults hit all of it, and World.Wrote and World.Ended name only that process.
+// As with real processes, a tree is done when its last process has ended; but see Command.Client.
+
+// family is the place of a process in the table of its machine.
+type family struct {
+	first          *Process // of its tree
+	parent         *Process // nil for a first process and for an orphan
+	group, session int32
+	news           SignalInfo // what its parent has not waited for; the Code is 0 if there is nothing
+	terminated     bool       // whether the tree of this first process was asked to end
+
+	// LeavesNoZombies is set if the process does not wait for its children, as with SA_NOCLDWAIT.
+	LeavesNoZombies bool
+	// OrphanSignal is sent to the process when its parent ends, unless it is 0.
+	OrphanSignal int32
+}
+
+// firstPID avoids low IDs such as 1, which programs may treat as special.
+const firstPID = 100
+
+// PID returns the ID that the program sees.
+func (p *Process) PID() int32 { return firstPID + p.ID }
+
+// NewThreadID returns an ID that no process or thread has had.
+func (p *Process) NewThreadID() int32 {
+	p.world.lastID++
+	return firstPID + p.world.lastID
+}
+
+// ParentPID returns 1 if the parent is not simulated, or has ended.
+func (p *Process) ParentPID() int32 {
+	if p.parent == nil {
+		return 1
+	}
+	return p.parent.PID()
+}
+
+// Group returns the ID of the process group.
+func (p *Process) Group() int32 { return p.group }
+
+// Session returns the ID of the session.
+func (p *Process) Session() int32 { return p.session }
+
+// Spawn is fork. The child shares the open files and sockets of p under the same numbers, but has
+// neither its mappings nor its record locks. instance returns the engine's part of the child.
+func (p *Process) Spawn(instance func(child *Process) Instance) *Process {
+	c := p.Machine.newProcess(p.program, p.Command)
+	c.first, c.parent, c.group, c.session, c.LeavesNoZombies = p.first, p, p.group, p.session, p.LeavesNoZombies
+	c.files, c.wants = slices.Clone(p.files), maps.Clone(p.wants)
+	for _, f := range c.files {
+		if f != nil {
+			f.addHolder()
+		}
+	}
+	c.sockets, c.drained, c.lastFD, c.stdio = maps.Clone(p.sockets), slices.Clone(p.drained), p.lastFD, p.stdio
+	for fd, s := range c.sockets {
+		s.holders = append(s.holders, holder{c, fd})
+	}
+	c.instance = instance(c)
+	return c
+}
+
+// Processes returns the table of processes, the oldest first. It includes zombies, which have no Instance.
+func (m *Machine) Processes() []*Process { return slices.Clone(m.processes) }
+
+// Tree returns the processes in the tree of p that have not ended, the oldest first.
+func (p *Process) Tree() []*Process {
+	return slices.DeleteFunc(p.Machine.Processes(), func(q *Process) bool { return q.first != p.first || q.ended })
+}
+
+// Lookup returns the process with a PID on the same machine, or nil. 0 means p itself.
+func (p *Process) Lookup(pid int32) *Process {
+	for _, q := range p.Machine.processes {
+		if q.PID() == cmp.Or(pid, p.PID()) {
+			return q
+		}
+	}
+	return nil
+}
+
+// selects reports whether an argument of kill or wait4 means a process.
+func (p *Process) selects(pid int32, q *Process) bool {
+	switch {
+	case pid > 0:
+		return q.PID() == pid
+	case pid == -1:
+		return q != p
+	}
+	return q.group == cmp.Or(-pid, p.group)
+}
+
+// SetGroup is setpgid.
+func (p *Process) SetGroup(pid, group int32) Errno {
+	q := p.Lookup(pid)
+	if q == nil || q != p && q.parent != p {
+		return ESRCH
+	}
+	group = cmp.Or(group, q.PID())
+	exists := slices.ContainsFunc(p.Machine.processes, func(o *Process) bool { return o.group == group && o.session == p.session })
+	if q.session != p.session || q.session == q.PID() || group != q.PID() && !exists {
+		return EPERM
+	}
+	q.group = group
+	return 0
+}
+
+// NewSession is setsid.
+func (p *Process) NewSession() Errno {
+	if slices.ContainsFunc(p.Machine.processes, func(q *Process) bool { return q.group == p.PID() }) {
+		return EPERM
+	}
+	p.group, p.session = p.PID(), p.PID()
+	return 0
+}
+
+// The options of Wait, with the numbers of Linux.
+const (
+	WaitStopped   = 0x2
+	WaitExited    = 0x4
+	WaitContinued = 0x8
+	WaitPeeks     = 0x100_0000 // the change stays for another call
+)
+
+// The values of SignalInfo.Code for SIGCHLD, with the numbers of Linux.
+const (
+	ChildExited    = 1
+	ChildKilled    = 2
+	ChildStopped   = 5
+	ChildContinued = 6
+)
+
+var waitOptions = [...]uint32{ChildExited: WaitExited, ChildKilled: WaitExited, ChildStopped: WaitStopped, ChildContinued: WaitContinued}
+
+// Wait is wait4. It returns EAGAIN if none of the selected children has changed.
+func (p *Process) Wait(pid int32, options uint32) (SignalInfo, Errno) {
+	errno := ECHILD
+	for _, c := range p.Machine.processes {
+		if c.parent != p || !p.selects(pid, c) {
+			continue
+		}
+		change := c.news
+		if errno = EAGAIN; waitOptions[change.Code]&options == 0 {
+			continue
+		}
+		if options&WaitPeeks == 0 {
+			c.news = SignalInfo{}
+			c.reapIfEnded()
+		}
+		return change, 0
+	}
+	return SignalInfo{}, errno
+}
+
+// tellParent notes a change for Wait, and sends SIGCHLD.
+func (p *Process) tellParent(code, status int32) {
+	if p.parent != nil {
+		p.news = SignalInfo{Number: sigchld, Code: code, PID: p.PID(), Status: status}
+		p.parent.signal(p.news)
+	}
+}
+
+func (p *Process) reapIfEnded() {
+	if m := p.Machine; p.ended {
+		m.processes = slices.DeleteFunc(m.processes, func(q *Process) bool { return q == p })
+	}
+}
+
+// leaveFamily tells the relatives of a process that it has ended.
+func (p *Process) leaveFamily() {
+	if code, _ := p.Exit.(ExitCode); p.killedBy == 0 { //nolint:errorlint // engines do not wrap it
+		p.tellParent(ChildExited, int32(code))
+	} else {
+		p.tellParent(ChildKilled, p.killedBy)
+	}
+	if p.parent == nil || p.parent.LeavesNoZombies {
+		p.reapIfEnded()
+	}
+	for _, c := range p.Machine.Processes() {
+		if c.parent == p {
+			c.parent = nil
+			c.reapIfEnded()
+			c.signal(SignalInfo{Number: c.OrphanSignal})
+		}
+	}
+}
+
+// leaveTree calls World.Ended if the tree is done without a process that has ended.
+func (p *Process) leaveTree() {
+	w, first := p.world, p.first
+	if p != first {
+		delete(w.processes, p.ID)
+	} else if p.Exit != nil && !p.Client && !p.terminated {
+		p.Kill()
+	}
+	if first.ended && first.Running() && (first.Client || len(first.Tree()) == 0) {
+		delete(w.processes, first.ID)
+		if w.Ended != nil {
+			w.Ended(w, first)
+		}
+	}
+}

@@ -1,0 +1,162 @@
+//go:build linux && amd64
+
+package rebuilt
+
+import (
+	"fmt"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// Form describes these guests.
+var Form = &native.Form{
+	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
+}
+
+// threadCalls has the calls that depend on a guest having one thread, and on the way its signals take.
+var threadCalls = native.Table{
+	unix.SYS_GETTID:         supported(func(p *instance, _ args) int64 { return int64(p.PID()) }),
+	unix.SYS_TGKILL:         supported((*instance).tgkill),
+	unix.SYS_EXIT_GROUP:     supported((*instance).exitGroup),
+	unix.SYS_RT_SIGACTION:   native.Partial(handler((*instance).sigaction), signalLimit),
+	unix.SYS_RT_SIGPROCMASK: native.Partial(handler((*instance).sigprocmask), signalLimit),
+	unix.SYS_FUTEX:          native.Partial(handler((*instance).futex), "only waits and wakes"),
+	unix.SYS_SCHED_YIELD:    native.NoEffect(),
+}
+
+const signalLimit = "only `os/signal` receives signals"
+
+type args = native.Args
+
+func handler(h func(*instance, args) int64) native.Handler {
+	return func(p *native.Process, a args) int64 { return h(p.Guest.(*instance), a) }
+}
+
+func supported(h func(*instance, args) int64) native.Row { return native.Supported(handler(h)) }
+
+// blockedCall is a call whose goroutine sleeps until its next attempt.
+type blockedCall struct {
+	native.Call
+	caller uint64
+	woken  bool // whether the guest knows that the sleep is over
+}
+
+// call makes one attempt at the guest's system call. It sets wire.Header.Next, and returns the result.
+func (p *instance) call(trap uint64, a args) int64 {
+	c, caller := &p.child, p.child.Caller
+	p.current = p.resumeCall(caller, trap)
+	if trap == unix.SYS_WRITE && a[0] == 2 {
+		p.noteRace(a[1], a[2])
+	}
+	r := p.Attempt(&p.current, a)
+	switch w := p.current.PendingSync; {
+	case p.current.Blocked:
+		c.Next, p.blocked = wire.DoAgain, append(p.blocked, blockedCall{Call: p.current, caller: caller})
+	case w != nil:
+		c.Next, c.Arg = wire.DoSyncWrite, args{uint64(w.Delay), w.FD, uint64(w.From), uint64(w.To)}
+	default:
+		c.Next = wire.DoReturn
+	}
+	return r
+}
+
+// resumeCall returns the call that the guest repeats, or else a new one.
+func (p *instance) resumeCall(caller, trap uint64) native.Call {
+	for i, c := range p.blocked {
+		if c.caller == caller && c.Trap == trap {
+			p.blocked = slices.Delete(p.blocked, i, i+1)
+			return c.Call
+		}
+	}
+	return p.NewCall(trap)
+}
+
+// wakeCalls adds the callers whose wait is over to wire.Header.Waits, which has count entries. It returns
+// the new count.
+func (p *instance) wakeCalls(count int64) int64 {
+	c := &p.child
+	for i := range p.blocked {
+		call := &p.blocked[i]
+		canRun := !call.woken && (!p.sleeps || call.caller == c.Caller)
+		if canRun && count < int64(len(c.Waits)) && p.CanRepeat(&call.Call) {
+			c.Waits[count], call.woken = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}, true
+			count++
+		}
+	}
+	return count
+}
+
+func (p *instance) tgkill(a args) int64 {
+	pid, signal := a[0], a[2] // the process has one thread
+	_, errno := p.SendSignal(int32(pid), int32(signal))
+	return native.Status(errno)
+}
+
+func (p *instance) exitGroup(a args) int64 {
+	code := uint8(a[0])
+	p.exitWith(int(code))
+	return 0
+}
+
+func (p *instance) sigaction(a args) int64 {
+	signal, action, oldAction := unix.Signal(int32(a[0])), a[1], a[2]
+	if signal == unix.SIGSEGV { // it comes from the real kernel
+		p.HandlesFaults = p.HandlesFaults || action != 0
+		return p.Kernel(unix.SYS_RT_SIGACTION, a)
+	}
+	if action != 0 {
+		p.Ignores("")
+	}
+	return native.Store(p.Process, oldAction, [4]uint64{})
+}
+
+func (p *instance) sigprocmask(a args) int64 {
+	oldMask := a[2]
+	return native.Store(p.Process, oldMask, uint64(0))
+}
+
+// futex lets C wait for a lock or a condition. It polls the word, so a wake-up has nothing to do.
+func (p *instance) futex(a args) int64 {
+	const wait, wake, waitUntil, private, realtime = 0, 1, 9, 128, 256
+	word, op, flags, value, timeout := a[0], uint32(a[1])&^(private|realtime), a[1], uint32(a[2]), a[3]
+	now := p.Process.Now()
+	if op == wait { // its timeout is relative
+		now -= p.Call.Began
+	} else if flags&realtime != 0 {
+		now = p.Machine.WallClock()
+	}
+	switch {
+	case op == wake:
+		return 0
+	case op != wait && op != waitUntil:
+		return p.Lacks(fmt.Sprint("operation ", op), unix.ENOSYS)
+	case native.Load[uint32](p.Process, word) != value:
+		return native.Status(unix.EAGAIN)
+	case timeout != 0 && now >= p.ReadDuration(timeout):
+		return native.Status(unix.ETIMEDOUT)
+	}
+	return p.Retry()
+}
+
+// kinds is wire.Header.Kinds.
+var kinds = func() (all [512]uint8) {
+	for trap, call := range native.StallCalls {
+		all[trap] = call | wire.KindSwitches
+	}
+	for _, trap := range []int{
+		unix.SYS_READ, unix.SYS_PREAD64, unix.SYS_RECVFROM, unix.SYS_RECVMSG, unix.SYS_RECVMMSG, unix.SYS_ACCEPT4,
+		unix.SYS_WRITEV, unix.SYS_SENDTO, unix.SYS_SENDMSG, unix.SYS_SENDMMSG, unix.SYS_NEWFSTATAT,
+		unix.SYS_POLL, unix.SYS_PPOLL,
+	} {
+		all[trap] = wire.KindSwitches
+	}
+	// How often an allocator makes these calls depends on the addresses that it gets.
+	for _, trap := range []int{unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE} {
+		all[trap] = wire.KindFree
+	}
+	return all
+}()

@@ -1,0 +1,195 @@
+//go:build linux && amd64
+
+package rebuilt
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// child is the real process of a guest.
+type child struct {
+	*wire.Header
+	native.Child
+	shared native.SharedFile // begins with the header
+	in     [2]int            // the ends of the pipe to the guest
+	out    [2]int            // and of that from it
+
+	confined atomic.Bool // it has the seccomp filter, and the handlers of its signals
+	debugger *Debugger   // nil for a copy
+}
+
+// open makes the files of a child.
+func (c *child) open() error {
+	if err := cmp.Or(unix.Pipe2(c.in[:], unix.O_CLOEXEC), unix.Pipe2(c.out[:], unix.O_CLOEXEC)); err != nil {
+		return err
+	}
+	if err := c.shared.Open(); err != nil {
+		return err
+	}
+	at, err := unix.MmapPtr(c.shared.FD, 0, nil, unsafe.Sizeof(wire.Header{}), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
+	if err == nil {
+		c.Header = (*wire.Header)(at)
+	}
+	return err
+}
+
+// guestFiles returns the files that the guest gets, by its descriptors.
+func (c *child) guestFiles() []uintptr {
+	out := uintptr(c.out[1])
+	return []uintptr{out, out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}
+}
+
+// starter returns a channel to the thread that starts all guests. They inherit its restrictions, and
+// Linux kills them when it ends, which happens only with this process.
+var starter = sync.OnceValues(func() (chan<- func(), error) {
+	jobs, restricted := make(chan func()), make(chan error)
+	go func() {
+		runtime.LockOSThread()
+		restricted <- restrictThread()
+		for job := range jobs {
+			job()
+		}
+	}()
+	return jobs, <-restricted
+})
+
+// start runs a program until its first turn ends. It returns what the program has printed before that.
+func (c *child) start(file string, args, env []string) (printed []byte, err error) {
+	jobs, err := starter()
+	if err != nil {
+		return nil, err
+	}
+	started := make(chan error)
+	jobs <- func() {
+		sys := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL} // Ctrl-C is not for guests
+		sys.Cloneflags = c.cloneFlags()
+		//nolint:gosec // it is the program under test
+		pid, err := syscall.ForkExec(file, args, &syscall.ProcAttr{Env: env, Files: c.guestFiles(), Sys: sys})
+		c.SetRealPID(pid)
+		started <- err
+	}
+	if err := <-started; err != nil {
+		return nil, err
+	}
+	closeFiles(&c.in[0], &c.out[1]) // so that a read notices the end of the guest
+	for b := make([]byte, 512); !bytes.HasSuffix(printed, []byte{0}); {
+		n, err := unix.Read(c.out[0], b)
+		if n <= 0 && !errors.Is(err, unix.EINTR) {
+			c.reap()
+			return nil, fmt.Errorf("it exited before Go's runtime started: %s", bytes.TrimSpace(printed))
+		}
+		printed = append(printed, b[:max(n, 0)]...)
+	}
+	return printed[:len(printed)-1], nil
+}
+
+// copyOf makes c a copy of a child that waits.
+func (c *child) copyOf(original *child) error {
+	if original.RealPID() == 0 {
+		return os.ErrProcessDone
+	}
+	if err := c.open(); err != nil {
+		return err
+	}
+	defer closeFiles(&c.in[0], &c.out[1])
+	*c.Header = *original.Header
+	c.confined.Store(true)
+	for i, fd := range c.guestFiles() {
+		copy(original.Paths[i][:], fmt.Sprintf("/proc/%d/fd/%d\x00", os.Getpid(), fd))
+	}
+	pid := original.do(wire.DoFork)
+	if pid < 0 {
+		return unix.Errno(-pid)
+	}
+	c.SetRealPID(int(pid))
+	// The copy opens our end of its pipe, so that end cannot show whether it has exited.
+	for answer := []unix.PollFd{{Fd: int32(c.out[0]), Events: unix.POLLIN}}; ; {
+		if n, _ := unix.Poll(answer, 100); n > 0 && c.await() {
+			return nil
+		}
+		if ended, _ := unix.Wait4(c.RealPID(), nil, unix.WNOHANG, nil); ended > 0 {
+			c.SetRealPID(0)
+			return errors.New("the copy cannot open its files in /proc")
+		}
+	}
+}
+
+// turn lets the guest run until its next system call. It returns false if the guest has ended.
+func (c *child) turn() bool {
+	return transferByte(unix.SYS_WRITE, c.in[1]) && c.await()
+}
+
+func (c *child) await() bool { return transferByte(unix.SYS_READ, c.out[0]) }
+
+// transferByte hides its call from Go's scheduler, which would wake another thread in each long turn.
+func transferByte(trap uintptr, fd int) bool {
+	for b := byte(0); ; {
+		if n, _, errno := unix.RawSyscall(trap, uintptr(fd), uintptr(unsafe.Pointer(&b)), 1); errno != unix.EINTR {
+			return n == 1
+		}
+	}
+}
+
+// do gives a waiting guest a job such as wire.DoFork, and returns the result.
+func (c *child) do(next uint64) int64 {
+	if c.Next = next; !c.turn() {
+		return -int64(unix.ESRCH)
+	}
+	c.Next = wire.DoReturn
+	return c.Result
+}
+
+// Kernel implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
+func (c *child) Kernel(trap uint64, a args) int64 {
+	if c.RealPID() == 0 {
+		return native.Status(unix.ESRCH)
+	}
+	next, arg := c.Next, c.Arg
+	c.Trap, c.Arg = trap, a
+	r := c.do(wire.DoKernel)
+	c.Next, c.Arg = next, arg
+	return r
+}
+
+// reap kills the process unless it has exited, and returns its status.
+func (c *child) reap() (status unix.WaitStatus) {
+	if pid := c.RealPID(); pid != 0 {
+		c.SetRealPID(0)
+		_ = unix.Kill(pid, unix.SIGKILL)
+		for err := error(unix.EINTR); errors.Is(err, unix.EINTR); {
+			_, err = unix.Wait4(pid, &status, 0, nil)
+		}
+	}
+	return status
+}
+
+func (c *child) close() {
+	c.reap()
+	closeFiles(&c.in[0], &c.in[1], &c.out[0], &c.out[1], &c.shared.FD)
+	if c.Header != nil {
+		_ = unix.MunmapPtr(unsafe.Pointer(c.Header), unsafe.Sizeof(wire.Header{}))
+	}
+}
+
+func closeFiles(all ...*int) {
+	for _, fd := range all {
+		if *fd > 0 {
+			_ = unix.Close(*fd)
+		}
+		*fd = 0
+	}
+}

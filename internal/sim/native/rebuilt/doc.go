@@ -1,0 +1,53 @@
+// Package rebuilt runs Go programs that were built for native machines. Each simulated process is a real one.
+//
+//	alice.Start(&rebuilt.Program{File: file}, machine.Command{Args: []string{"server"}})
+//
+// A program must be built for guest.NativeTarget. It then has one thread and the runtime of package
+// seeded. For a system call, it fills a wire.Header in shared memory, and passes the turn through a pipe.
+// So either the host or one guest runs, never both. A seccomp filter sends the calls of C and of
+// assembly the same way.
+//
+// # One system call
+//
+// A server calls recvfrom on a blocking socket, in which nothing has arrived yet:
+//
+//  1. The guest's runtime (nativeCall, in guest/native/overlay) lets the time of a call pass. It may first
+//     run other goroutines, as wire.Header.Kinds says. Then it writes the number of the call and its
+//     arguments to the header, and passes the turn.
+//  2. instance.Run wakes up, and instance.call passes the call to package native. It must wait, so the guest
+//     gets wire.DoAgain, and lets this goroutine sleep.
+//  3. When all its goroutines wait, the guest calls wire.SysWait. instance.wait then pauses the process,
+//     and the world runs other machines and the network.
+//  4. Data arrives, and the world resumes the process. wakeCalls finds the socket readable and ends the
+//     sleep, so the goroutine repeats its call.
+//  5. This time, the call has a result. instance.answer writes it and the time to the header, and gives the
+//     turn back.
+//
+// The sockets of Go's package net do not block. They get EAGAIN in step 2, and the guest's poller passes
+// their waits in wire.Header.Waits.
+package rebuilt
+
+// Program implements machine.Program.
+type Program struct {
+	File string
+	// CoverDir is the real directory for the coverage of each process, or "".
+	CoverDir string
+	// Debugger is set if a debugger of this process may follow the program.
+	Debugger *Debugger
+}
+
+// Debugger keeps the real processes of ended guests, which never get another turn. Delve cannot set a
+// breakpoint at a line once a process with that line has exited.
+type Debugger struct{ ended []func() }
+
+// Close kills those processes.
+func (d *Debugger) Close() {
+	for _, kill := range d.ended {
+		kill()
+	}
+}
+
+// RaceError is machine.Process.Exit after a data race.
+type RaceError struct{ Report string }
+
+func (e *RaceError) Error() string { return e.Report }
