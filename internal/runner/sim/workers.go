@@ -26,11 +26,11 @@ type workers struct {
 }
 
 // buildKey tells the builds of a Simulator apart. For its fields, see guest.Config.
-type buildKey struct{ native, instrumented bool }
+type buildKey struct{ native, instrumented, unmodified bool }
 
 func keyOf(spec *sim.Spec) buildKey {
 	native := spec.Engine == sim.NativeMachines
-	return buildKey{native, native && spec.PeersRunGuest()}
+	return buildKey{native, native && spec.PeersRunGuest(), spec.Unmodified != nil}
 }
 
 // workersOf returns the workers of a spec. Before Open, their fields are nil.
@@ -83,7 +83,8 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 		return workers{}, err
 	}
 	g, err := guest.Find(ctx, guest.Config{
-		Builder: b, File: s.guest, Tests: s.inTest(), Native: key.native, Instrumented: key.instrumented, Debug: s.sources,
+		Builder: b, File: s.guest, Tests: s.inTest(), Debug: s.sources,
+		Native: key.native, Instrumented: key.instrumented, Unmodified: key.unmodified,
 	})
 	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
 		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
