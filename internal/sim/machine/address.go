@@ -19,7 +19,7 @@ type Protocol uint8
 const (
 	TCP Protocol = iota
 	UDP
-	Unix // streams; an engine turns their paths into loopback addresses
+	Unix // an engine turns their paths into loopback addresses
 )
 
 type port struct {

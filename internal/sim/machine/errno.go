@@ -20,6 +20,7 @@ const (
 	EHOSTUNREACH  Errno = 113
 	EINVAL        Errno = 22
 	EIO           Errno = 5
+	EISCONN       Errno = 106
 	EISDIR        Errno = 21
 	ELOOP         Errno = 40
 	EMSGSIZE      Errno = 90
@@ -38,6 +39,7 @@ const (
 	EOPNOTSUPP    Errno = 95
 	EPERM         Errno = 1
 	EPIPE         Errno = 32
+	EPROTOTYPE    Errno = 91
 	EROFS         Errno = 30
 	ESPIPE        Errno = 29
 	ESRCH         Errno = 3

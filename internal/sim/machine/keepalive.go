@@ -29,7 +29,7 @@ func (s *Socket) watch() {
 	w := s.machine.world
 	w.cancel(s.alarm)
 	s.alarm = nil
-	if s.other == nil || s.connecting || s.closed || s.dead {
+	if s.other == nil || s.protocol == Unix || s.connecting || s.closed || s.dead {
 		return
 	}
 	if cut := s.cutByRule() || s.other.unmapped(); cut != s.cut {

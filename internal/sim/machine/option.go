@@ -115,6 +115,8 @@ func (s *Socket) Option(level, name int32) (int32, Errno) {
 	switch i := s.findOption(level, name); {
 	case i >= 0:
 		return s.options[i], 0
+	case level == levelSocket && name == soType && s.protocol == Unix:
+		return int32(s.localType), 0
 	case level == levelSocket && name == soType && s.protocol == UDP:
 		return sockDgram, 0
 	case level == levelSocket && name == soType:

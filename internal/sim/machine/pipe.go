@@ -1,9 +1,13 @@
 package machine
 
-import "slices"
+import (
+	"cmp"
+	"math/bits"
+	"slices"
+)
 
-// PipeSize is how many bytes a pipe holds, as on Linux.
-const PipeSize = 64 << 10
+// The bytes that a pipe holds at first, and at most, as on Linux.
+const pipeSize, PipeSizeMost = 64 << 10, 1 << 20
 
 // pipeAtom is PIPE_BUF. A write of no more bytes is never split, so the lines of several writers do not mix.
 const pipeAtom = 4096
@@ -11,7 +15,10 @@ const pipeAtom = 4096
 // pipeState is the part of an inode that only a pipe uses.
 type pipeState struct {
 	piped            string // what it holds
+	size             int    // 0 unless a program has set it
 	readers, writers int    // the numbers that its ends have in all processes
+	pairings         int    // how often an end was opened while the other one was open
+	edges            Edges
 }
 
 // Pipe opens a pipe, and returns its ends for reading and for writing.
@@ -21,55 +28,104 @@ func (p *Process) Pipe() (r, w int32) {
 	return p.openFile(&File{inode: n, Flags: Read}), p.openFile(&File{inode: n, Flags: Write})
 }
 
+// MakeFIFO creates a pipe with a name.
+func (p *Process) MakeFIFO(path Path, mode uint64) Errno {
+	_, errno := p.create(p.lookUp(path, false), pipe, mode)
+	return errno
+}
+
 // countEnd notes that a process has got or lost an end of a pipe.
 func (f *File) countEnd(by int) {
-	switch {
-	case f.kind != pipe:
-	case f.Flags&Read != 0:
+	if f.kind != pipe {
+		return
+	}
+	if f.Flags&Read != 0 {
 		f.readers += by
-	default:
+	}
+	if f.Flags&Write != 0 {
 		f.writers += by
+	}
+	if by > 0 && f.readers > 0 && f.writers > 0 {
+		f.pairings++
+	} else if f.readers+f.writers == 0 {
+		f.piped, f.size = "", 0
 	}
 }
 
 // pipeEvents is Poll for an end of a pipe.
-func (f *File) pipeEvents() Events {
+func (f *File) pipeEvents() (has Events) {
+	paired := f.pairings > f.earlierPairings
 	if f.Flags&Read != 0 {
-		return Readable.when(f.piped != "") | Hangup.when(f.writers == 0)
+		has = Readable.when(f.piped != "") | Hangup.when(f.writers == 0 && paired)
 	}
-	return Writable.when(len(f.piped) <= PipeSize-pipeAtom) | Failed.when(f.readers == 0)
+	if f.Flags&Write != 0 {
+		has |= Writable.when(len(f.piped) <= f.PipeSize()-pipeAtom) | Failed.when(f.readers == 0 && paired)
+	}
+	return has | Paired.when(paired)
+}
+
+// PipeSize returns how many bytes a pipe can hold.
+func (f *File) PipeSize() int { return cmp.Or(f.size, pipeSize) }
+
+// SetPipeSize rounds a size of up to PipeSizeMost up to a power of 2, and sets it.
+func (p *Process) SetPipeSize(f *File, size uint32) Errno {
+	rounded := 1 << bits.Len32(max(size, pipeAtom)-1)
+	if rounded < len(f.piped) {
+		return EBUSY
+	}
+	f.size = rounded
+	p.WakeHolders(f)
+	return 0
+}
+
+// PeekPipe is like Read, but leaves the data in the pipe.
+func (f *File) PeekPipe(b []byte) (int, Errno) {
+	if f.piped == "" && f.writers > 0 && len(b) > 0 {
+		return 0, EAGAIN
+	}
+	return copy(b, f.piped), 0
 }
 
 func (p *Process) readPipe(f *File, b []byte) (int, Errno) {
-	if f.pipeEvents() == 0 {
-		return 0, EAGAIN
+	n, errno := f.PeekPipe(b)
+	if n > 0 {
+		f.piped = f.piped[n:]
+		p.WakeHolders(f)
 	}
-	n := copy(b, f.piped)
-	f.piped = f.piped[n:]
-	p.WakeHolders(f)
-	return n, 0
+	return n, errno
 }
 
 func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
-	n := min(len(b), PipeSize-len(f.piped))
-	switch {
-	case f.readers == 0:
+	n := min(len(b), f.PipeSize()-len(f.piped))
+	if f.readers == 0 {
 		return 0, EPIPE
-	case n < len(b) && (n == 0 || len(b) <= pipeAtom):
-		return 0, EAGAIN
+	}
+	if n < len(b) {
+		if f.edges.Refusals++; n == 0 || len(b) <= pipeAtom {
+			return 0, EAGAIN
+		}
 	}
 	f.piped += string(b[:n])
+	f.edges.Arrivals++
 	p.WakeHolders(f)
 	return n, 0
 }
 
 // WakeHolders makes the other processes that have a file open look at it again. p itself does that
 // whenever it begins to wait.
-func (p *Process) WakeHolders(f *File) {
+func (p *Process) WakeHolders(f *File) { p.Machine.wakeHolders(f, p) }
+
+func (m *Machine) wakeHolders(f *File, except *Process) {
 	same := func(other *File) bool { return other != nil && other.inode == f.inode }
-	for _, q := range p.Machine.processes {
-		if q != p && slices.ContainsFunc(q.files, same) {
+	for _, q := range m.processes {
+		if q != except && slices.ContainsFunc(q.files, same) {
 			q.poke()
 		}
+	}
+}
+
+func (m *Machine) wakeAll() {
+	for _, p := range m.processes {
+		p.poke()
 	}
 }

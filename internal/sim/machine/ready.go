@@ -10,7 +10,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return false
 	}
 	if f := p.File(fd); f != nil && f.kind == pipe {
-		return f.pipeEvents() != 0
+		return f.pipeEvents()&^Paired != 0
 	}
 	if fd < 2 {
 		fd = p.stdio
@@ -24,7 +24,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 	case !read:
 		return !s.connecting && (s.room() > 0 || s.ended)
 	}
-	has := len(s.waiting) > 0 || len(s.queue) > 0 || len(s.in) > 0 || s.eof
+	has := len(s.waiting) > 0 || len(s.queue) > 0 || len(s.in) > 0 || len(s.messages) > 0 || s.eof
 	p.drained[fd-firstSocket-1] = !has
 	return has
 }
@@ -39,6 +39,12 @@ func (s *Socket) changed() {
 	for _, h := range s.holders {
 		h.process.drained[h.fd-firstSocket-1] = false
 	}
+}
+
+// arrived is poke for new data, a new connection or an error.
+func (s *Socket) arrived() {
+	s.edges.Arrivals++
+	s.poke()
 }
 
 // poke is like changed, and also wakes the processes that have the socket open.

@@ -35,7 +35,7 @@ func (s *Socket) Info() StreamInfo {
 		State: s.state(), Unacked: len(s.out), Unsent: s.unsent(),
 		Waiting: len(s.waiting), Backlog: s.backlog,
 	}
-	if s.other != nil {
+	if s.other != nil && s.protocol != Unix {
 		info.RoundTrip = s.latency(s.local, s.remote) + s.latency(s.remote, s.local)
 	}
 	return info

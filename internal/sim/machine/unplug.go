@@ -8,7 +8,7 @@ func (m *Machine) Unplug() {
 	w := m.world
 	w.unplugged[m.IP] = true
 	for _, s := range m.allSockets() {
-		if s.other != nil && s.unplugged() {
+		if s.other != nil && s.protocol != Unix && s.unplugged() {
 			s.die(ECONNRESET)
 			s.poke()
 		}

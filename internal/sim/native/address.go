@@ -63,7 +63,7 @@ func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPor
 	path, n := string(name), 1<<32|uint64(crc32.ChecksumIEEE(name))
 	if isAbstract := name[0] == 0; !isAbstract {
 		path = unix.ByteSliceToString(name)
-		n = p.socketFile(p.pathOf(here, path), create)
+		n, path = p.socketFile(p.pathOf(here, path), create), path+"\x00"
 	}
 	ip := netip.AddrFrom4([4]byte{127, byte(n >> 31), byte(n >> 23), byte(n >> 15)})
 	return netip.AddrPortFrom(ip, uint16(n%(1<<15))+1), path

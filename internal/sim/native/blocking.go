@@ -88,13 +88,19 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 // await is block for one descriptor. It returns if the call must fail with EAGAIN instead, or return the bytes
 // that it has transferred. flags are those of send and recv.
 func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
-	c, f, handle := p.Call, p.opened(fd), p.handle(fd)
+	c, f := p.Call, p.opened(fd)
 	if f.nonblock || flags&unix.MSG_DONTWAIT != 0 || c.Interrupted && c.done > 0 {
 		return
 	}
 	timeout := f.options.timeout(events)
 	Require(!c.Interrupted || timeout != noTimeout, Restartable)
-	c.held = &heldFile{int32(fd), handle}
+	p.blockOn(fd, events, timeout)
+}
+
+// blockOn is block for a descriptor, whose file the call holds.
+func (p *Process) blockOn(fd uint64, events machine.Events, timeout int64) {
+	handle := p.handle(fd)
+	p.Call.held = &heldFile{int32(fd), handle}
 	p.block(timeout, handleWait{handle, events})
 }
 
@@ -105,7 +111,7 @@ func (p *Process) finishWrite(fd uint64, data buffers, flags uint64, n int, errn
 		p.Call.done += uint64(n)
 	}
 	isShort := errno == 0 && p.Call.done < data.size()
-	if errno == machine.EAGAIN || isShort && !p.isRegular(fd) {
+	if errno == machine.EAGAIN || isShort && !p.isRegular(fd) && p.opened(fd).object == nil {
 		p.await(fd, machine.Writable, flags)
 	}
 	p.Call.BrokePipe = errno == machine.EPIPE && flags&unix.MSG_NOSIGNAL == 0

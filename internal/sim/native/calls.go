@@ -19,7 +19,10 @@ type Calls [1024]Row
 
 // NewCalls returns the rows that all forms share, and those of some tables, which replace them.
 func NewCalls(own ...Table) *Calls {
-	shared := []Table{systemCalls, userCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls}
+	shared := []Table{
+		systemCalls, userCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls,
+		pollCalls, counterCalls, copyCalls, inotifyCalls,
+	}
 	var all Calls
 	for _, t := range append(shared, own...) {
 		for trap, r := range t {

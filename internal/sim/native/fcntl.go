@@ -27,10 +27,13 @@ func (p *Process) fcntl(a Args) int64 {
 	case unix.F_SETFL:
 		return p.setStatusFlags(fd, f, arg)
 	case unix.F_GETPIPE_SZ:
-		return machine.PipeSize
-	case unix.F_SETPIPE_SZ: // as for a user whose pipes have reached their limit; Go tries it for each splice
-		Require(arg <= machine.PipeSize, unix.EPERM)
-		return machine.PipeSize
+		Require(p.isPipe(fd), unix.EBADF)
+		return int64(f.PipeSize())
+	case unix.F_SETPIPE_SZ:
+		Require(p.isPipe(fd), unix.EBADF)
+		Require(uint32(arg) <= machine.PipeSizeMost, unix.EPERM)
+		FailOn(p.SetPipeSize(f, uint32(arg)))
+		return int64(f.PipeSize())
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW:
 		return p.recordLock(p.file(fd), machine.OfProcess, command, arg)
 	case unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
@@ -80,6 +83,9 @@ func (p *Process) ioctl(a Args) int64 {
 	fd, request, arg := a[0], uint64(uint32(a[1])), a[2]
 	switch handle := p.handle(fd); {
 	case request == fionread:
+		if in, ok := p.opened(fd).object.(*inotify); ok {
+			return Store(p, arg, int32(in.unread(p)))
+		}
 		Require(!p.isSocket(fd) || !p.socket(fd).Listens(), unix.EINVAL)
 		n, ok := p.Unread(handle)
 		Require(ok, unix.ENOTTY)
@@ -94,6 +100,8 @@ func (p *Process) ioctl(a Args) int64 {
 		return 0
 	case request == fioasync:
 		return p.Lacks("FIOASYNC", unix.ENOTTY)
+	case unix.SIOCGIFNAME <= request && request <= unix.SIOCGIFTXQLEN && p.isSocket(fd):
+		return p.askInterface(request, arg)
 	case uint8(request>>8) == 'T': // for terminals, which a server does not have on Linux either
 		return Status(unix.ENOTTY)
 	}

@@ -20,6 +20,8 @@ var fileCalls = Table{
 	unix.SYS_WRITEV:   Supported(transfer((*Process).write, (*Process).buffers, false)),
 	unix.SYS_PWRITE64: Supported(transfer((*Process).write, oneBuffer, true)),
 	unix.SYS_PWRITEV:  Supported(transfer((*Process).write, (*Process).buffers, true)),
+	unix.SYS_PREADV2:  Partial(transferWithFlags((*Process).read), "no flags"),
+	unix.SYS_PWRITEV2: Partial(transferWithFlags((*Process).write), "no flags"),
 
 	unix.SYS_LSEEK:      Supported((*Process).lseek),
 	unix.SYS_FTRUNCATE:  Supported((*Process).ftruncate),
@@ -34,11 +36,6 @@ var fileCalls = Table{
 	unix.SYS_FADVISE64:       NoEffect(),
 	unix.SYS_READAHEAD:       NoEffect(),
 	unix.SYS_SYNC_FILE_RANGE: NoEffect(), // it promises nothing about a crash
-
-	// After this error, programs copy with read and write.
-	unix.SYS_SPLICE:          Optional(unix.EINVAL),
-	unix.SYS_SENDFILE:        Optional(unix.EINVAL),
-	unix.SYS_COPY_FILE_RANGE: Optional(unix.EINVAL),
 }
 
 // anyFile returns an open file, which may have O_PATH.
@@ -83,11 +80,23 @@ func transfer(do readOrWrite, memory func(p *Process, at, count uint64) buffers,
 	}
 }
 
+// transferWithFlags returns the handler of preadv2 or pwritev2.
+func transferWithFlags(do readOrWrite) Handler {
+	return func(p *Process, a Args) int64 {
+		offset, flags := int64(a[3]), uint32(a[5])&^unix.RWF_HIPRI // only a hint
+		Require(flags&unix.RWF_NOWAIT == 0, unix.EOPNOTSUPP)       // as on many file systems
+		if flags != 0 {
+			return p.Lacks("flags", unix.EOPNOTSUPP)
+		}
+		return transfer(do, (*Process).buffers, offset != -1)(p, a)
+	}
+}
+
 func oneBuffer(_ *Process, at, size uint64) buffers { return buffers{{at, size}} }
 
 func (p *Process) read(fd uint64, to buffers, offset *int64) int64 {
 	if p.isSocket(fd) && offset == nil {
-		return p.receive(p.socket(fd), to, 0).result
+		return p.receiveData(p.socket(fd), to, 0).result
 	}
 	f, b := p.content(fd), p.scratch(to.size())
 	checkAlignment(f, to)
@@ -107,9 +116,6 @@ func (p *Process) write(fd uint64, from buffers, offset *int64) int64 {
 	checkAlignment(f, from)
 	rest := from.after(p.Call.done)
 	n, errno := p.writeFile(fd, f, rest.each(p.scratch(rest.size()), p.Peek), offset)
-	if start, end := f.TakePendingSync(); end > 0 {
-		p.Call.PendingSync = &SyncWrite{int64(p.SyncDelay(f)), fd, start, end}
-	}
 	return p.finishWrite(fd, from, 0, n, errno)
 }
 

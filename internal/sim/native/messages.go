@@ -3,7 +3,6 @@
 package native
 
 import (
-	"net/netip"
 	"slices"
 	"unsafe"
 
@@ -17,7 +16,7 @@ import (
 // outgoing is what a program sends with one call.
 type outgoing struct {
 	data    buffers
-	to      netip.AddrPort // the zero value for a connected socket
+	to      buffer // the address; the zero value for a connected socket
 	control []controlMessage
 }
 
@@ -30,23 +29,30 @@ func (p *Process) send(s socket, m outgoing, flags uint64) int64 {
 		p.Ignores(messageFlagNames.ofBits(lacked))
 	}
 	if s.family == unix.AF_NETLINK {
-		return p.Lacks("AF_NETLINK", unix.ENOSYS)
+		return p.answerNetlink(s, m.data.each(p.scratch(m.data.size()), p.Peek))
+	} else if s.family == unix.AF_UNIX {
+		return p.sendLocal(s, m, flags)
 	}
+	to := p.readAddr(m.to.at, m.to.size)
 	s.bindAny()
-	const most = 256 << 10 // a socket takes no more at once
-	rest := m.data.after(p.Call.done)
-	b := rest.each(p.scratch(min(rest.size(), most)), p.Peek)
+	b := p.unsent(m.data)
 	if s.Protocol() == machine.UDP {
-		return result(len(b), p.sendPackets(s, s.NewPacket(b, m.to), m.control))
+		return result(len(b), p.sendPackets(s, s.NewPacket(b, to), m.control))
 	}
 	for _, c := range m.control {
-		if s.Protocol() == machine.Unix {
-			return p.Lacks(c.String(), unix.ENOSYS)
-		}
 		p.Ignores(c.String())
 	}
-	n, errno := s.Send(b, m.to)
+	n, errno := s.Send(b, to)
 	return p.finishWrite(s.fd, m.data, flags, n, errno)
+}
+
+// sendMost is more than a socket takes at once.
+const sendMost = 256<<10 + 1
+
+// unsent returns the next bytes that the current call has to send.
+func (p *Process) unsent(data buffers) []byte {
+	rest := data.after(p.Call.done)
+	return rest.each(p.scratch(min(rest.size(), sendMost)), p.Peek)
 }
 
 // sendPackets sends a packet, or its parts if the program has asked for UDP_SEGMENT.
@@ -86,9 +92,17 @@ func (p *Process) sendPacket(s socket, packet machine.Packet) machine.Errno {
 
 // incoming is what a program gets from one call, apart from the data.
 type incoming struct {
-	result int64
-	packet machine.Packet // the zero value for a stream
-	cut    bool           // whether the packet did not fit
+	result  int64
+	packet  machine.Packet  // the zero value for a stream
+	message machine.Message // of a Unix socket
+	cut     bool            // whether the packet or the message did not fit
+}
+
+// receiveData is receive for a call that cannot take descriptors.
+func (p *Process) receiveData(s socket, to buffers, flags uint64) incoming {
+	got := p.receive(s, to, flags)
+	p.Machine.Drop(got.message.Passed)
+	return got
 }
 
 func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
@@ -100,6 +114,8 @@ func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
 		return p.receivePacket(s, to, flags)
 	case flags&waitingPeek == waitingPeek:
 		return incoming{result: p.Lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
+	case s.Protocol() == machine.Unix:
+		return p.receiveLocal(s, to, flags)
 	}
 	return incoming{result: p.receiveStream(s, to, flags)}
 }
@@ -115,7 +131,7 @@ func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
 	if flags&unix.MSG_TRUNC != 0 {
 		n = len(packet.Data)
 	}
-	return incoming{result(n, errno), packet, cut}
+	return incoming{result: result(n, errno), packet: packet, cut: cut}
 }
 
 func (p *Process) receiveStream(s socket, to buffers, flags uint64) int64 {
@@ -125,7 +141,7 @@ func (p *Process) receiveStream(s socket, to buffers, flags uint64) int64 {
 	rest := to.after(p.Call.done)
 	b := p.scratch(rest.size())
 	n, errno := s.ReadStream(b, flags&unix.MSG_PEEK != 0)
-	if discards := flags&unix.MSG_TRUNC != 0 && s.Protocol() == machine.TCP; !discards {
+	if discards := flags&unix.MSG_TRUNC != 0; !discards {
 		rest.each(b[:n], p.Poke)
 	}
 	p.Call.done += uint64(n)
@@ -140,6 +156,8 @@ func (p *Process) receiveStream(s socket, to buffers, flags uint64) int64 {
 func (p *Process) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
 	if from := got.packet.From; from.IsValid() {
 		p.writeAddr(addr, addrSizeAt, s.family, from, "")
+	} else if got.message.Sender != "" {
+		p.writeAddr(addr, addrSizeAt, s.family, from, got.message.Sender)
 	} else if addr != 0 && got.result >= 0 {
 		Store(p, addrSizeAt, uint32(0))
 	}
@@ -147,12 +165,12 @@ func (p *Process) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
 
 func (p *Process) sendto(a Args) int64 {
 	s, data, flags, addr, addrSize := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
-	return p.send(s, outgoing{data: data, to: p.readAddr(addr, addrSize)}, flags)
+	return p.send(s, outgoing{data: data, to: buffer{addr, addrSize}}, flags)
 }
 
 func (p *Process) recvfrom(a Args) int64 {
 	s, to, flags, addr, addrSizeAt := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
-	got := p.receive(s, to, flags)
+	got := p.receiveData(s, to, flags)
 	p.writeSender(s, got, addr, addrSizeAt)
 	return got.result
 }
@@ -162,7 +180,7 @@ type messageHeader struct{ addr, addrSize, buffers, count, control, controlSize,
 
 func (p *Process) sendmsg(a Args) int64 {
 	s, h, flags := p.socket(a[0]), Load[messageHeader](p, a[1]), a[2]
-	m := outgoing{p.buffers(h.buffers, h.count), p.readAddr(h.addr, h.addrSize), p.readControl(h.control, h.controlSize)}
+	m := outgoing{p.buffers(h.buffers, h.count), buffer{h.addr, uint64(uint32(h.addrSize))}, p.readControl(h.control, h.controlSize)}
 	return p.send(s, m, flags)
 }
 
@@ -175,7 +193,13 @@ func (p *Process) recvmsg(a Args) int64 {
 	}
 	p.writeSender(s, got, h.addr, at+uint64(unsafe.Offsetof(h.addrSize)))
 	var out struct{ controlSize, flags uint64 } // the end of the header
-	out.controlSize, out.flags = p.writeControl(h.control, h.controlSize, p.controlOf(s, got.packet))
+	control, complete := p.controlOf(s, got.packet), true
+	if s.family == unix.AF_UNIX {
+		control, complete = p.localControl(s, got.message, h.controlSize, flags)
+	}
+	if out.controlSize, out.flags = p.writeControl(h.control, h.controlSize, control); !complete {
+		out.flags |= unix.MSG_CTRUNC
+	}
 	if got.cut {
 		out.flags |= unix.MSG_TRUNC
 	}

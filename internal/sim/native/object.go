@@ -17,6 +17,32 @@ type Object interface {
 	Write(*Process, []byte) (int, machine.Errno)
 }
 
+// changingObject is an Object with state, which a copy of the world must not share.
+type changingObject interface {
+	// clone gets the copy of each open file of the process.
+	clone(copies map[*openFile]*openFile) Object
+}
+
+// edgeObject is an Object that can change again while it is ready; see machine.Edges.
+type edgeObject interface{ edges() machine.Edges }
+
+// events returns all events that an open file has now.
+func (f *openFile) events(p *Process) machine.Events {
+	if f.object != nil {
+		return f.object.Events(p)
+	}
+	return f.described.Events()
+}
+
+func (f *openFile) edges() machine.Edges {
+	edges := f.described.Edges()
+	if o, ok := f.object.(edgeObject); ok {
+		edges = o.edges()
+	}
+	edges.Arrivals += f.drains // if it is readable again, then something has arrived
+	return edges
+}
+
 // OpenObject returns a new descriptor. flags may have O_NONBLOCK and O_CLOEXEC.
 func (p *Process) OpenObject(o Object, flags uint64) int64 {
 	p.needDescriptors(1)
@@ -32,16 +58,29 @@ func ObjectAt[T Object](p *Process, fd uint64) T {
 
 // readFile is machine.Process.Read for a file or an object.
 func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
-	if o := p.opened(fd).object; o != nil {
-		return o.Read(p, b)
+	open := p.opened(fd)
+	if open.object == nil {
+		return p.Read(f, b, offset)
 	}
-	return p.Read(f, b, offset)
+	n, errno := open.object.Read(p, b)
+	if errno == 0 {
+		p.WakeHolders(f)
+	}
+	if open.events(p)&machine.Readable == 0 {
+		open.drains++
+	}
+	return n, errno
 }
 
 // writeFile is the counterpart of readFile.
 func (p *Process) writeFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
 	if o := p.opened(fd).object; o != nil {
+		p.WakeHolders(f)
 		return o.Write(p, b)
 	}
-	return p.Write(f, b, offset)
+	n, errno := p.Write(f, b, offset)
+	if start, end := f.TakePendingSync(); end > 0 {
+		p.Call.PendingSync = &SyncWrite{int64(p.SyncDelay(f)), fd, start, end}
+	}
+	return n, errno
 }

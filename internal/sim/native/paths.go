@@ -26,12 +26,16 @@ var pathCalls = Table{
 	unix.SYS_READLINKAT: Supported((*Process).readlinkat),
 	unix.SYS_TRUNCATE:   Supported((*Process).truncate),
 	unix.SYS_CHDIR:      Supported((*Process).chdir),
+	unix.SYS_FCHDIR:     Supported((*Process).fchdir),
+	unix.SYS_MKNODAT:    Supported((*Process).mknodat),
+	unix.SYS_OPENAT2:    Optional(unix.ENOSYS), // it is newer than the version in uname
 	unix.SYS_GETCWD:     Supported((*Process).getcwd),
 	unix.SYS_UMASK:      Supported((*Process).setUmask),
 
 	unix.SYS_OPEN:     Supported(inCwd((*Process).openat)),
 	unix.SYS_CREAT:    Supported((*Process).creat),
 	unix.SYS_MKDIR:    Supported(inCwd((*Process).mkdirat)),
+	unix.SYS_MKNOD:    Supported(inCwd((*Process).mknodat)),
 	unix.SYS_READLINK: Supported(inCwd((*Process).readlinkat)),
 	unix.SYS_UNLINK:   Supported(inCwd(withFlags(2, 0, (*Process).unlinkat))),
 	unix.SYS_RMDIR:    Supported(inCwd(withFlags(2, unix.AT_REMOVEDIR, (*Process).unlinkat))),
@@ -130,6 +134,9 @@ func flagsOf(linux uint64) machine.Flags {
 
 func (p *Process) openat(a Args) int64 {
 	dir, name, flags, mode := a[0], a[1], a[2], a[3]
+	if p.Call.held != nil {
+		return p.openFIFO(p.Call.held.handle, flags)
+	}
 	how := flagsOf(flags)
 	Require(how&machine.Create == 0 || how&machine.Directory == 0, unix.EINVAL)
 	Require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
@@ -141,7 +148,42 @@ func (p *Process) openat(a Args) int64 {
 	if errno != 0 {
 		return Status(errno)
 	}
+	if p.File(handle).Stat().Type == machine.TypePipe && how&machine.PathOnly == 0 {
+		p.open[handle] = &openFile{described: p.Description(handle)}
+		return p.openFIFO(handle, flags)
+	}
 	return p.addNew(handle, openFile{}, flags)
+}
+
+// openFIFO returns the descriptor for one end of a pipe, once the other end is open.
+func (p *Process) openFIFO(handle int32, flags uint64) int64 {
+	p.users[handle]++
+	defer p.release(handle)
+	switch {
+	case p.events(handle, machine.Paired) != 0:
+	case flags&unix.O_NONBLOCK != 0:
+		Require(flags&unix.O_ACCMODE == unix.O_RDONLY, unix.ENXIO)
+	default:
+		Require(!p.Call.Interrupted, Restartable)
+		p.Call.held = &heldFile{-1, handle}
+		p.block(noTimeout, handleWait{handle, machine.Paired})
+	}
+	return p.addNew(handle, openFile{}, flags)
+}
+
+func (p *Process) mknodat(a Args) int64 {
+	at, fileType, mode := p.path(a[0], a[1]), uint32(a[2])&unix.S_IFMT, a[2]&^p.umask
+	switch fileType {
+	case unix.S_IFIFO:
+		return Status(p.MakeFIFO(at, mode))
+	case unix.S_IFSOCK:
+		return Status(p.MakeSocket(at, mode))
+	case unix.S_IFREG, 0:
+		handle, errno := p.Open(at, machine.Create|machine.Exclusive, mode)
+		FailOn(errno)
+		return Status(p.Close(handle))
+	}
+	return Status(unix.EPERM) // only root makes devices
 }
 
 func (p *Process) creat(a Args) int64 {
@@ -222,6 +264,17 @@ func (p *Process) chdir(a Args) int64 {
 	name := a[0]
 	Require(p.find(here, name, 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
 	p.cwd = path.Clean(p.path(here, name).Name)
+	return 0
+}
+
+func (p *Process) fchdir(a Args) int64 {
+	fd := a[0]
+	Require(p.hasType(fd, machine.TypeDir), unix.ENOTDIR)
+	dir := p.anyFile(fd).Path()
+	if dir == "" {
+		return p.Lacks("a removed directory", unix.ENOENT)
+	}
+	p.cwd = dir
 	return 0
 }
 

@@ -8,20 +8,53 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// pollCalls has the calls that wait for several descriptors.
+var pollCalls = Table{
+	unix.SYS_POLL:     Supported((*Process).poll),
+	unix.SYS_PPOLL:    Supported((*Process).ppoll),
+	unix.SYS_SELECT:   Supported((*Process).selectFiles),
+	unix.SYS_PSELECT6: Supported((*Process).pselect),
+
+	unix.SYS_EPOLL_CREATE:  Supported((*Process).epollCreate),
+	unix.SYS_EPOLL_CREATE1: Supported((*Process).epollCreate1),
+	unix.SYS_EPOLL_CTL:     Supported((*Process).epollCtl),
+	unix.SYS_EPOLL_WAIT:    Supported(withFlags(4, 0, (*Process).epollPwait)),
+	unix.SYS_EPOLL_PWAIT:   Supported((*Process).epollPwait),
+	unix.SYS_EPOLL_PWAIT2:  Supported((*Process).epollPwait2),
+
+	// Docker forbids it, so programs use epoll and threads instead.
+	unix.SYS_IO_URING_SETUP: Optional(unix.ENOSYS),
+}
+
+// alwaysPolled has the events that a program gets without asking.
+const alwaysPolled = machine.Failed | machine.Hangup
+
 // events returns those of the wanted events that an open file has now.
 func (p *Process) events(handle int32, wanted machine.Events) machine.Events {
-	if o := p.open[handle].object; o != nil {
-		return o.Events(p) & wanted
-	}
-	return p.Poll(handle, wanted)
+	return p.open[handle].events(p) & (wanted | alwaysPolled)
 }
 
 // Ready is machine.Process.Ready for a descriptor. It is quick for sockets; see Form.HasPoller.
 func (p *Process) Ready(fd int32, read bool) bool {
-	if fd < machine.SignalFD {
-		fd = p.handles[fd]
+	if fd >= machine.SignalFD {
+		return p.Process.Ready(fd, read)
 	}
-	return p.Process.Ready(fd, read)
+	switch handle := p.handles[fd]; {
+	case p.open[handle] == nil || p.open[handle].object == nil:
+		return p.Process.Ready(handle, read)
+	case read:
+		return p.events(handle, machine.Readable) != 0
+	default:
+		return p.events(handle, machine.Writable) != 0
+	}
+}
+
+// readTimeout reads a struct timespec, unless its address is 0.
+func (p *Process) readTimeout(at uint64) int64 {
+	if at == 0 {
+		return noTimeout
+	}
+	return p.ReadDuration(at)
 }
 
 func (p *Process) poll(a Args) int64 {
@@ -32,10 +65,7 @@ func (p *Process) poll(a Args) int64 {
 func (p *Process) ppoll(a Args) int64 {
 	entries, count, timeout, mask := a[0], a[1], a[2], a[3]
 	p.useSignalMask(mask)
-	if timeout == 0 {
-		return p.pollWithin(entries, count, noTimeout)
-	}
-	return p.pollWithin(entries, count, p.ReadDuration(timeout))
+	return p.pollWithin(entries, count, p.readTimeout(timeout))
 }
 
 func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {
@@ -48,8 +78,8 @@ func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {
 		e := &entries[i]
 		e.Revents = 0
 		if handle, isOpen := p.handles[e.Fd]; isOpen {
-			e.Revents = int16(p.events(handle, machine.Events(e.Events)))
-			waits = append(waits, handleWait{handle, machine.Events(e.Events)})
+			wanted := machine.Events(e.Events) &^ machine.Paired
+			e.Revents, waits = int16(p.events(handle, wanted)), append(waits, handleWait{handle, wanted})
 		} else if e.Fd >= 0 {
 			e.Revents = unix.POLLNVAL
 		}

@@ -13,6 +13,7 @@ import (
 // statCalls has the calls that read or set the attributes of a file.
 var statCalls = Table{
 	unix.SYS_NEWFSTATAT: Supported((*Process).fstatat),
+	unix.SYS_STATX:      Supported((*Process).statx),
 	unix.SYS_FACCESSAT2: Supported((*Process).faccessat),
 	unix.SYS_FCHMODAT2:  Supported((*Process).fchmodat),
 	unix.SYS_FCHOWNAT:   Supported((*Process).fchownat),
@@ -32,7 +33,18 @@ var statCalls = Table{
 	unix.SYS_CHMOD:     Supported(inCwd(withFlags(3, 0, (*Process).fchmodat))),
 	unix.SYS_CHOWN:     Supported(inCwd(withFlags(4, 0, (*Process).fchownat))),
 	unix.SYS_LCHOWN:    Supported(inCwd(withFlags(4, unix.AT_SYMLINK_NOFOLLOW, (*Process).fchownat))),
+	unix.SYS_FUTIMESAT: Supported((*Process).futimesat),
+	unix.SYS_UTIMES:    Supported(inCwd((*Process).futimesat)),
+	unix.SYS_UTIME:     Supported((*Process).utime),
+
+	unix.SYS_GETXATTR: noAttributes, unix.SYS_LGETXATTR: noAttributes, unix.SYS_FGETXATTR: noAttributes,
+	unix.SYS_LISTXATTR: noAttributes, unix.SYS_LLISTXATTR: noAttributes, unix.SYS_FLISTXATTR: noAttributes,
+	unix.SYS_SETXATTR: noAttributes, unix.SYS_LSETXATTR: noAttributes, unix.SYS_FSETXATTR: noAttributes,
+	unix.SYS_REMOVEXATTR: noAttributes, unix.SYS_LREMOVEXATTR: noAttributes, unix.SYS_FREMOVEXATTR: noAttributes,
 }
+
+// noAttributes answers as a file system without extended attributes does.
+var noAttributes = Optional(unix.EOPNOTSUPP)
 
 // inodeNumber adds 1, because programs skip an entry with the inode 0.
 func inodeNumber(s machine.Stat) uint64 { return s.Inode + 1 }
@@ -53,21 +65,44 @@ func (p *Process) stat(f *machine.File) unix.Stat_t {
 
 var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1, User: machine.Owner, Group: machine.Owner}
 
+func (p *Process) statOpen(fd uint64) unix.Stat_t {
+	if p.isSocket(fd) {
+		return linuxStat(socketStat)
+	}
+	return p.stat(p.anyFile(fd))
+}
+
+func (p *Process) statAt(dir, name, flags uint64) unix.Stat_t {
+	const nothingToDo = unix.AT_NO_AUTOMOUNT | unix.AT_STATX_SYNC_TYPE // for a local disk
+	if p.namesDescriptor(dir, name, flags) {
+		return p.statOpen(dir)
+	}
+	return p.stat(p.find(dir, name, flags&^nothingToDo))
+}
+
 func (p *Process) fstat(a Args) int64 {
 	fd, out := a[0], a[1]
-	if p.isSocket(fd) {
-		return Store(p, out, linuxStat(socketStat))
-	}
-	return Store(p, out, p.stat(p.anyFile(fd)))
+	return Store(p, out, p.statOpen(fd))
 }
 
 func (p *Process) fstatat(a Args) int64 {
-	const nothingToDo = unix.AT_NO_AUTOMOUNT | unix.AT_STATX_SYNC_TYPE // for a local disk
 	dir, name, out, flags := a[0], a[1], a[2], a[3]
-	if p.namesDescriptor(dir, name, flags) {
-		return p.fstat(Args{dir, out})
+	return Store(p, out, p.statAt(dir, name, flags))
+}
+
+// statx has no time of birth, like some file systems of Linux.
+func (p *Process) statx(a Args) int64 {
+	dir, name, flags, out := a[0], a[1], a[2], a[4]
+	Require(out != 0, unix.EFAULT) // Rust tests for the call in this way
+	s := p.statAt(dir, name, flags)
+	stamp := func(t unix.Timespec) unix.StatxTimestamp {
+		return unix.StatxTimestamp{Sec: t.Sec, Nsec: uint32(t.Nsec)}
 	}
-	return Store(p, out, p.stat(p.find(dir, name, flags&^nothingToDo)))
+	return Store(p, out, unix.Statx_t{
+		Mask: unix.STATX_BASIC_STATS, Ino: s.Ino, Nlink: uint32(s.Nlink), Mode: uint16(s.Mode), Uid: s.Uid, Gid: s.Gid,
+		Size: uint64(s.Size), Blksize: uint32(s.Blksize), Blocks: uint64(s.Blocks),
+		Atime: stamp(s.Atim), Mtime: stamp(s.Mtim), Ctime: stamp(s.Ctim),
+	})
 }
 
 // faccessat answers as for root, because permissions forbid nothing.
@@ -81,29 +116,36 @@ func (p *Process) faccessat(a Args) int64 {
 	return 0
 }
 
+// changed returns the result of a call that has set the attributes of a file.
+func (p *Process) changed(f *machine.File, errno machine.Errno) int64 {
+	FailOn(errno)
+	p.Notify(f, machine.NewAttributes)
+	return 0
+}
+
 func (p *Process) fchmod(a Args) int64 {
 	fd, mode := a[0], a[1]
-	return Status(p.file(fd).Chmod(mode))
+	return p.changed(p.file(fd), p.file(fd).Chmod(mode))
 }
 
 func (p *Process) fchmodat(a Args) int64 {
 	dir, name, mode, flags := a[0], a[1], a[2], a[3]
 	f := p.find(dir, name, flags)
 	Require(f.Stat().Type != machine.TypeSymlink, unix.EOPNOTSUPP)
-	return Status(f.Chmod(mode))
+	return p.changed(f, f.Chmod(mode))
 }
 
 func (p *Process) fchown(a Args) int64 {
 	fd, user, group := a[0], uint32(a[1]), uint32(a[2])
-	return chown(p.file(fd), user, group)
+	return p.chown(p.file(fd), user, group)
 }
 
 func (p *Process) fchownat(a Args) int64 {
 	dir, name, user, group, flags := a[0], a[1], uint32(a[2]), uint32(a[3]), a[4]
-	return chown(p.find(dir, name, flags), user, group)
+	return p.chown(p.find(dir, name, flags), user, group)
 }
 
-func chown(f *machine.File, user, group uint32) int64 {
+func (p *Process) chown(f *machine.File, user, group uint32) int64 {
 	const unchanged = math.MaxUint32
 	if user == unchanged {
 		user = f.Stat().User
@@ -111,7 +153,7 @@ func chown(f *machine.File, user, group uint32) int64 {
 	if group == unchanged {
 		group = f.Stat().Group
 	}
-	return Status(f.Chown(user, group))
+	return p.changed(f, f.Chown(user, group))
 }
 
 func (p *Process) utimensat(a Args) int64 {
@@ -119,12 +161,30 @@ func (p *Process) utimensat(a Args) int64 {
 	if name == 0 { // futimens
 		flags |= unix.AT_EMPTY_PATH
 	}
-	f, times := p.find(dir, name, flags), [2]unix.Timespec{{Nsec: unix.UTIME_NOW}, {Nsec: unix.UTIME_NOW}}
-	if timesAt != 0 {
-		times = Load[[2]unix.Timespec](p, timesAt)
+	return setTimes(p, p.find(dir, name, flags), timesAt, func(t unix.Timespec) unix.Timespec { return t })
+}
+
+func (p *Process) futimesat(a Args) int64 {
+	dir, name, timesAt := a[0], a[1], a[2]
+	return setTimes(p, p.find(dir, name, 0), timesAt, func(t unix.Timeval) unix.Timespec {
+		return unix.Timespec{Sec: t.Sec, Nsec: t.Usec * 1e3}
+	})
+}
+
+func (p *Process) utime(a Args) int64 {
+	name, timesAt := a[0], a[1]
+	return setTimes(p, p.find(here, name, 0), timesAt, func(seconds int64) unix.Timespec { return unix.Timespec{Sec: seconds} })
+}
+
+// setTimes reads two times of the type T, or takes the current time if their address is 0.
+func setTimes[T any](p *Process, f *machine.File, at uint64, convert func(T) unix.Timespec) int64 {
+	times := [2]unix.Timespec{{Nsec: unix.UTIME_NOW}, {Nsec: unix.UTIME_NOW}}
+	if at != 0 {
+		given := Load[[2]T](p, at)
+		times = [2]unix.Timespec{convert(given[0]), convert(given[1])}
 	}
 	old := f.Stat()
-	return Status(f.SetTimes(p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
+	return p.changed(f, f.SetTimes(p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
 }
 
 // newTime returns a time of a file after utimensat.

@@ -1,0 +1,81 @@
+package machine
+
+// Description is an open file or socket, apart from its number in any process. Standard input and output have
+// both fields if they are a connection.
+type Description struct {
+	File   *File
+	Socket *Socket
+}
+
+// Description returns what a number stands for.
+func (p *Process) Description(fd int32) Description {
+	return Description{p.File(fd), p.socketBehind(fd)}
+}
+
+// Closed reports whether the last process has closed it.
+func (d Description) Closed() bool {
+	if d.File != nil {
+		return d.File.holders == 0
+	}
+	return d.Socket.closed
+}
+
+// CanWait reports whether its events can change, unlike those of a regular file.
+func (d Description) CanWait() bool {
+	return d.Socket != nil || d.File.kind == pipe || d.File.kind == terminal
+}
+
+// Events returns all events that it has now.
+func (d Description) Events() Events {
+	switch {
+	case d.Socket != nil:
+		return d.Socket.events()
+	case d.File.kind == pipe:
+		return d.File.pipeEvents()
+	}
+	return Readable | Writable
+}
+
+// Edges counts the changes that an edge-triggered poll reports, although the events may look as before.
+type Edges struct {
+	Arrivals uint32 // of data, connections or errors
+	Refusals uint32 // writes that did not fit, so that the writer waits for room
+}
+
+// Edges returns its counts so far.
+func (d Description) Edges() Edges {
+	if d.Socket != nil {
+		return d.Socket.edges
+	}
+	return d.File.edges
+}
+
+// hold keeps it open while it is in a message, and in no process.
+func (d Description) hold() {
+	if d.File != nil {
+		d.File.addHolder()
+	} else {
+		d.Socket.passing++
+	}
+}
+
+// Drop closes what a message has passed, unless something else keeps it open.
+func (m *Machine) Drop(passed []Passed) {
+	for _, d := range passed {
+		if d.File != nil {
+			d.File.removeHolder()
+			m.wakeHolders(d.File, nil)
+		} else {
+			d.Socket.passing--
+			d.Socket.closeIfUnused()
+		}
+	}
+}
+
+// Adopt gives it a number in a process.
+func (p *Process) Adopt(d Description) int32 {
+	if d.File != nil {
+		return p.openFile(d.File)
+	}
+	return p.open(d.Socket)
+}

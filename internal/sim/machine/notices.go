@@ -1,0 +1,104 @@
+package machine
+
+import "path"
+
+// A disk keeps a log of what processes do with watched files and directories. An engine reads it for inotify.
+
+// Change is a kind of Notice, with its bit in inotify(7).
+type Change uint32
+
+// The changes.
+const (
+	Accessed       Change = 0x1
+	Modified       Change = 0x2
+	NewAttributes  Change = 0x4
+	ClosedWritable Change = 0x8
+	ClosedReadOnly Change = 0x10
+	FileOpened     Change = 0x20
+	MovedFrom      Change = 0x40
+	MovedTo        Change = 0x80
+	Created        Change = 0x100
+	Deleted        Change = 0x200
+	DeletedItself  Change = 0x400
+	MovedItself    Change = 0x800
+	OfDirectory    Change = 0x4000_0000
+)
+
+// Notice says what has happened to a watched inode, or to a name in it.
+type Notice struct {
+	Inode  uint64
+	Name   string
+	Change Change
+	Cookie uint32 // the same for both halves of a rename
+}
+
+// noticeLog has the latest notices. They never change, so copies of a disk share them.
+type noticeLog struct {
+	notices []Notice
+	dropped int // the older ones
+}
+
+// Watch adds some changes of a file or directory to the log, from now on.
+func (f *File) Watch(changes Change) { f.watched |= changes }
+
+// Notices returns the log from a position on, and the position after it. complete is false if some are lost.
+func (d *Disk) Notices(from int) (all []Notice, next int, complete bool) {
+	return d.notices[max(0, from-d.dropped):], d.dropped + len(d.notices), from >= d.dropped
+}
+
+// Notify notes a change of a file, for its own watchers and those of its directory.
+func (p *Process) Notify(f *File, c Change) {
+	if f.parent != nil && f.parent.watched&c != 0 && f.links > 0 {
+		p.notifyEntry(entry{f.parent, path.Base(f.Path())}, f.inode, c, 0)
+	}
+	p.notifyEntry(entry{folder: f.inode}, f.inode, c, 0)
+}
+
+// notifyEntry notes a change of the inode n, which has or had a name.
+func (p *Process) notifyEntry(at entry, n *inode, c Change, cookie uint32) {
+	const kept = 16384 // fs.inotify.max_queued_events
+	if at.folder.watched&c == 0 {
+		return
+	}
+	if n.kind == folder && c != DeletedItself && c != MovedItself {
+		c |= OfDirectory
+	}
+	d := n.disk
+	if d.notices = append(d.notices, Notice{at.folder.number, at.name, c, cookie}); len(d.notices) > kept {
+		d.notices, d.dropped = d.notices[1:], d.dropped+1
+	}
+	p.Machine.wakeAll()
+}
+
+func (p *Process) notifyMove(n *inode, from, to entry) {
+	cookie := uint32(n.disk.dropped + len(n.disk.notices) + 1)
+	p.notifyEntry(from, n, MovedFrom, cookie)
+	p.notifyEntry(to, n, MovedTo, cookie)
+	p.notifyEntry(entry{folder: n}, n, MovedItself, 0)
+}
+
+// notifyUnlinked is called when an inode has lost a name.
+func (p *Process) notifyUnlinked(n *inode) {
+	if n.kind != folder {
+		p.notifyEntry(entry{folder: n}, n, NewAttributes, 0)
+	}
+	p.notifyIfGone(n)
+}
+
+func (p *Process) notifyIfGone(n *inode) {
+	if n.links+n.users == 0 {
+		p.notifyEntry(entry{folder: n}, n, DeletedItself, 0)
+	}
+}
+
+// notifyClosed is called when an open file has lost a holder.
+func (p *Process) notifyClosed(f *File) {
+	switch {
+	case f.holders > 0 || f.Flags&PathOnly != 0:
+	case f.Flags&Write != 0:
+		p.Notify(f, ClosedWritable)
+	default:
+		p.Notify(f, ClosedReadOnly)
+	}
+	p.notifyIfGone(f.inode)
+}

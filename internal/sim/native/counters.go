@@ -1,0 +1,164 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"math"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// counterCalls has the descriptors from which a program reads a count.
+var counterCalls = Table{
+	unix.SYS_EVENTFD:         Supported(withFlags(1, 0, (*Process).eventfd)),
+	unix.SYS_EVENTFD2:        Supported((*Process).eventfd),
+	unix.SYS_TIMERFD_CREATE:  Supported((*Process).timerfdCreate),
+	unix.SYS_TIMERFD_SETTIME: Partial((*Process).timerfdSettime, "no `TFD_TIMER_CANCEL_ON_SET`"),
+	unix.SYS_TIMERFD_GETTIME: Supported((*Process).timerfdGettime),
+}
+
+const countSize, countMost = 8, math.MaxUint64 - 1
+
+// eventCounter is an eventfd.
+type eventCounter struct {
+	count       uint64
+	isSemaphore bool
+	changes     machine.Edges
+}
+
+func (p *Process) eventfd(a Args) int64 {
+	count, flags := uint32(a[0]), onlyFlags(a[1], unix.EFD_CLOEXEC|unix.EFD_NONBLOCK|unix.EFD_SEMAPHORE)
+	return p.OpenObject(&eventCounter{count: uint64(count), isSemaphore: flags&unix.EFD_SEMAPHORE != 0}, flags)
+}
+
+func (c *eventCounter) Events(*Process) (has machine.Events) {
+	if c.count > 0 {
+		has = unix.POLLIN
+	}
+	if c.count < countMost {
+		has |= unix.POLLOUT
+	}
+	return has
+}
+
+func (c *eventCounter) Read(_ *Process, b []byte) (int, machine.Errno) {
+	taken := c.count
+	switch {
+	case len(b) < countSize:
+		return 0, machine.EINVAL
+	case taken == 0:
+		return 0, machine.EAGAIN
+	case c.isSemaphore:
+		taken = 1
+	}
+	c.count -= taken
+	c.changes.Refusals++ // each read wakes the writers
+	return copy(b, encode(taken)), 0
+}
+
+func (c *eventCounter) Write(_ *Process, b []byte) (int, machine.Errno) {
+	added := decode[uint64](b)
+	switch {
+	case len(b) != countSize || added > countMost:
+		return 0, machine.EINVAL
+	case added > countMost-c.count:
+		return 0, machine.EAGAIN
+	}
+	c.count += added
+	c.changes.Arrivals++
+	return countSize, 0
+}
+
+func (c *eventCounter) edges() machine.Edges                 { return c.changes }
+func (c *eventCounter) clone(map[*openFile]*openFile) Object { return new(*c) }
+
+// timerFile is a timerfd.
+type timerFile struct {
+	clock    int32
+	absolute bool  // whether next is a time on that clock; otherwise, a change of the wall clock does not matter
+	next     int64 // its first expiry that was not read, or 0 if it is not set
+	interval int64
+	settings uint32 // how often it was set
+}
+
+// timerSetting is struct itimerspec.
+type timerSetting struct{ interval, value unix.Timespec }
+
+func (p *Process) timerfdCreate(a Args) int64 {
+	clock, flags := int32(a[0]), onlyFlags(a[1], unix.TFD_CLOEXEC|unix.TFD_NONBLOCK)
+	Require(clock != unix.CLOCK_REALTIME_ALARM && clock != unix.CLOCK_BOOTTIME_ALARM, unix.EPERM)
+	Require(clock == unix.CLOCK_REALTIME || clock == unix.CLOCK_MONOTONIC || clock == unix.CLOCK_BOOTTIME, unix.EINVAL)
+	return p.OpenObject(&timerFile{clock: clock}, flags)
+}
+
+func (p *Process) timerfdSettime(a Args) int64 {
+	fd, flags, at, oldAt := a[0], onlyFlags(a[1], unix.TFD_TIMER_ABSTIME|unix.TFD_TIMER_CANCEL_ON_SET), a[2], a[3]
+	t, interval, value := ObjectAt[*timerFile](p, fd), p.ReadDuration(at), p.ReadDuration(at+16)
+	if flags&unix.TFD_TIMER_CANCEL_ON_SET != 0 {
+		p.Ignores("TFD_TIMER_CANCEL_ON_SET")
+	}
+	Store(p, oldAt, t.setting(p))
+	t.absolute, t.next, t.interval = flags&unix.TFD_TIMER_ABSTIME != 0, value, interval
+	if t.settings++; value != 0 && !t.absolute {
+		t.next += p.Now()
+	}
+	p.WakeHolders(p.file(fd))
+	return 0
+}
+
+func (p *Process) timerfdGettime(a Args) int64 {
+	fd, out := a[0], a[1]
+	return Store(p, out, ObjectAt[*timerFile](p, fd).setting(p))
+}
+
+// left returns the nanoseconds until timerFile.next.
+func (t *timerFile) left(p *Process) int64 {
+	if t.absolute {
+		return t.next - p.Clock(t.clock)
+	}
+	return t.next - p.Now()
+}
+
+func (t *timerFile) setting(p *Process) timerSetting {
+	left := t.left(p)
+	if t.next == 0 || left <= 0 && t.interval == 0 {
+		left = 0
+	} else if left <= 0 {
+		left = t.interval + left%t.interval
+	}
+	return timerSetting{unix.NsecToTimespec(t.interval), unix.NsecToTimespec(left)}
+}
+
+// Events also sets the alarm of the process, which asks for them each time before it waits.
+func (t *timerFile) Events(p *Process) machine.Events {
+	if t.next == 0 {
+		return 0
+	}
+	if left := t.left(p); left > 0 {
+		p.WakeBy(p.TimerEnd(left))
+		return 0
+	}
+	return unix.POLLIN
+}
+
+func (t *timerFile) Read(p *Process, b []byte) (int, machine.Errno) {
+	expiries := int64(1)
+	switch {
+	case len(b) < countSize:
+		return 0, machine.EINVAL
+	case t.Events(p) == 0:
+		return 0, machine.EAGAIN
+	case t.interval == 0:
+		t.next = 0
+	default:
+		expiries -= t.left(p) / t.interval
+		t.next += expiries * t.interval
+	}
+	return copy(b, encode(expiries)), 0
+}
+
+func (*timerFile) Write(*Process, []byte) (int, machine.Errno) { return 0, machine.EINVAL }
+func (t *timerFile) edges() machine.Edges                      { return machine.Edges{Arrivals: t.settings} }
+func (t *timerFile) clone(map[*openFile]*openFile) Object      { return new(*t) }

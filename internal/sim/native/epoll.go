@@ -1,0 +1,180 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// Files do not call an epoll when they change. Instead, it looks at them whenever somebody asks for its events.
+//
+// For EPOLLET, an entry compares its file with the previous look. It triggers only where Linux promises that: if
+// something has arrived, if there is room after a write that did not fit, or if the connection has changed. So a
+// program that leaves data unread hangs here as it does there.
+
+// epoll is an Object. Its entries are in the order in which it reports them.
+type epoll struct{ entries []*epollEntry }
+
+// epollEntry lasts until its file is closed in all processes, even if its descriptor is closed earlier.
+type epollEntry struct {
+	fd    int32
+	file  *openFile
+	event unix.EpollEvent
+	spent bool // by EPOLLONESHOT
+
+	// These are for EPOLLET.
+	triggered bool
+	had       machine.Events
+	edges     machine.Edges
+}
+
+// look returns the events that the entry would report now.
+func (e *epollEntry) look(p *Process) machine.Events {
+	if e.spent || e.file.described.Closed() {
+		return 0
+	}
+	has, wanted := e.file.events(p), machine.Events(e.event.Events)&^machine.Paired|alwaysPolled
+	if e.event.Events&unix.EPOLLET == 0 {
+		return has & wanted
+	}
+	edges, news := e.file.edges(), has&^e.had
+	if edges.Arrivals != e.edges.Arrivals {
+		news |= has & (machine.Readable | machine.Failed)
+	}
+	if edges.Refusals != e.edges.Refusals {
+		news |= has & machine.Writable
+	}
+	e.had, e.edges = has, edges
+	e.triggered = (e.triggered || news&(wanted|machine.ReadHangup) != 0) && has&wanted != 0
+	if !e.triggered {
+		return 0
+	}
+	return has & wanted
+}
+
+func (ep *epoll) Events(p *Process) machine.Events {
+	if slices.ContainsFunc(ep.entries, func(e *epollEntry) bool { return e.look(p) != 0 }) {
+		return machine.Readable
+	}
+	return 0
+}
+
+func (*epoll) Read(*Process, []byte) (int, machine.Errno)  { return 0, machine.EINVAL }
+func (*epoll) Write(*Process, []byte) (int, machine.Errno) { return 0, machine.EINVAL }
+
+func (ep *epoll) edges() (sum machine.Edges) {
+	for _, e := range ep.entries {
+		edges := e.file.edges()
+		sum.Arrivals += edges.Arrivals + edges.Refusals
+	}
+	return sum
+}
+
+func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
+	c := &epoll{}
+	for _, e := range ep.entries {
+		if e = new(*e); copies[e.file] != nil {
+			e.file, c.entries = copies[e.file], append(c.entries, e)
+		}
+	}
+	return c
+}
+
+// reaches reports whether f is ep itself, or an epoll that has it as an entry at any depth.
+func (f *openFile) reaches(ep *epoll) bool {
+	own, ok := f.object.(*epoll)
+	return ok && (own == ep || slices.ContainsFunc(own.entries, func(e *epollEntry) bool { return e.file.reaches(ep) }))
+}
+
+// collect returns up to a number of events. Their entries move to the end, so that none starves.
+func (ep *epoll) collect(p *Process, most int) (events []unix.EpollEvent) {
+	var reported []*epollEntry
+	ep.entries = slices.DeleteFunc(ep.entries, func(e *epollEntry) bool {
+		if len(events) == most {
+			return false
+		}
+		has := e.look(p)
+		if has == 0 {
+			return e.file.described.Closed()
+		}
+		event := e.event
+		event.Events, e.triggered, e.spent = uint32(has), false, e.event.Events&unix.EPOLLONESHOT != 0
+		events, reported = append(events, event), append(reported, e)
+		return true
+	})
+	ep.entries = append(ep.entries, reported...)
+	return events
+}
+
+func (p *Process) epollCreate(a Args) int64 {
+	size := int32(a[0])
+	Require(size > 0, unix.EINVAL)
+	return p.OpenObject(&epoll{}, 0)
+}
+
+func (p *Process) epollCreate1(a Args) int64 {
+	return p.OpenObject(&epoll{}, onlyFlags(a[0], unix.EPOLL_CLOEXEC))
+}
+
+// onlyFlags returns an argument of type int, which must have no other bits than the known ones.
+func onlyFlags(flags, known uint64) uint64 {
+	Require(uint64(uint32(flags))&^known == 0, unix.EINVAL)
+	return flags & known
+}
+
+func (p *Process) epollCtl(a Args) int64 {
+	epollFD, operation, fd, f, eventAt := a[0], int32(a[1]), int32(a[2]), p.opened(a[2]), a[3]
+	Require(f.object != nil || f.described.CanWait(), unix.EPERM)
+	ep := ObjectAt[*epoll](p, epollFD)
+	Require(f != p.opened(epollFD), unix.EINVAL)
+	i := slices.IndexFunc(ep.entries, func(e *epollEntry) bool { return e.fd == fd && e.file == f })
+	switch operation {
+	case unix.EPOLL_CTL_ADD:
+		event := Load[unix.EpollEvent](p, eventAt)
+		// All waiters wake up, which EPOLLEXCLUSIVE allows.
+		const withExclusive = unix.EPOLLEXCLUSIVE | unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLERR | unix.EPOLLHUP | unix.EPOLLET | unix.EPOLLWAKEUP
+		Require(event.Events&unix.EPOLLEXCLUSIVE == 0 || event.Events&^withExclusive == 0, unix.EINVAL)
+		Require(i < 0, unix.EEXIST)
+		Require(!f.reaches(ep), unix.ELOOP)
+		ep.entries = append(ep.entries, &epollEntry{fd: fd, file: f, event: event})
+	case unix.EPOLL_CTL_MOD:
+		event := Load[unix.EpollEvent](p, eventAt)
+		Require(i >= 0, unix.ENOENT)
+		Require((event.Events|ep.entries[i].event.Events)&unix.EPOLLEXCLUSIVE == 0, unix.EINVAL)
+		ep.entries[i] = &epollEntry{fd: fd, file: f, event: event}
+	case unix.EPOLL_CTL_DEL:
+		Require(i >= 0, unix.ENOENT)
+		ep.entries = slices.Delete(ep.entries, i, i+1)
+	default:
+		return Status(unix.EINVAL)
+	}
+	p.WakeHolders(p.file(epollFD))
+	return 0
+}
+
+func (p *Process) epollPwait(a Args) int64 {
+	milliseconds := int64(int32(a[3]))
+	return p.epollWithin(a, max(milliseconds*1e6, noTimeout))
+}
+
+func (p *Process) epollPwait2(a Args) int64 {
+	timeout := a[3]
+	return p.epollWithin(a, p.readTimeout(timeout))
+}
+
+func (p *Process) epollWithin(a Args, timeout int64) int64 {
+	fd, out, most, mask := a[0], a[1], int(int32(a[2])), a[4]
+	Require(most > 0, unix.EINVAL)
+	p.useSignalMask(mask)
+	events := ObjectAt[*epoll](p, fd).collect(p, most)
+	if len(events) == 0 {
+		p.blockOn(fd, machine.Readable, timeout)
+		return 0
+	}
+	p.Poke(out, BytesOfAll(events))
+	return int64(len(events))
+}

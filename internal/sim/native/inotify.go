@@ -1,0 +1,150 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"maps"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+var inotifyCalls = Table{
+	unix.SYS_INOTIFY_INIT:      Supported(withFlags(0, 0, (*Process).inotifyInit)),
+	unix.SYS_INOTIFY_INIT1:     Supported((*Process).inotifyInit),
+	unix.SYS_INOTIFY_ADD_WATCH: Partial((*Process).addWatch, "only changes by programs"),
+	unix.SYS_INOTIFY_RM_WATCH:  Supported((*Process).removeWatch),
+}
+
+// inotify is an Object. It turns the notices of the disk into events when somebody looks at it.
+type inotify struct {
+	watches  map[uint64]watch // by inode
+	lastID   int32
+	position int // in machine.Disk.Notices
+	queue    []string
+	arrivals uint32
+}
+
+type watch struct {
+	id   int32
+	mask uint32
+}
+
+func (p *Process) inotifyInit(a Args) int64 {
+	flags := onlyFlags(a[0], unix.IN_CLOEXEC|unix.IN_NONBLOCK)
+	_, position, _ := p.Machine.Disk.Notices(0)
+	return p.OpenObject(&inotify{watches: map[uint64]watch{}, position: position}, flags)
+}
+
+func (p *Process) addWatch(a Args) int64 {
+	in, name, mask := ObjectAt[*inotify](p, a[0]), a[1], uint32(a[2])
+	Require(mask != 0, unix.EINVAL)
+	var lookup uint64
+	if mask&unix.IN_DONT_FOLLOW != 0 {
+		lookup = unix.AT_SYMLINK_NOFOLLOW
+	}
+	f := p.find(here, name, lookup)
+	Require(mask&unix.IN_ONLYDIR == 0 || f.Stat().Type == machine.TypeDir, unix.ENOTDIR)
+	in.catchUp(p)
+	w, exists := in.watches[f.Stat().Inode]
+	Require(!exists || mask&unix.IN_MASK_CREATE == 0, unix.EEXIST)
+	if !exists {
+		in.lastID++
+		w.id = in.lastID
+	}
+	if mask&unix.IN_MASK_ADD != 0 {
+		mask |= w.mask
+	}
+	in.watches[f.Stat().Inode] = watch{w.id, mask}
+	f.Watch(machine.Change(mask) | machine.DeletedItself)
+	return int64(w.id)
+}
+
+func (p *Process) removeWatch(a Args) int64 {
+	in, id := ObjectAt[*inotify](p, a[0]), int32(a[1])
+	in.catchUp(p)
+	for inode, w := range in.watches {
+		if w.id == id {
+			in.forget(inode)
+			return 0
+		}
+	}
+	return Status(unix.EINVAL)
+}
+
+func (in *inotify) forget(inode uint64) {
+	in.add(unix.InotifyEvent{Wd: in.watches[inode].id, Mask: unix.IN_IGNORED}, "")
+	delete(in.watches, inode)
+}
+
+// add queues an event, unless it is the same as the latest one.
+func (in *inotify) add(e unix.InotifyEvent, name string) {
+	const most = 16384 // fs.inotify.max_queued_events
+	if len(in.queue) >= most {
+		e, name = unix.InotifyEvent{Wd: -1, Mask: unix.IN_Q_OVERFLOW}, ""
+	}
+	if name != "" {
+		e.Len = uint32(len(name)/unix.SizeofInotifyEvent+1) * unix.SizeofInotifyEvent
+	}
+	event := string(encode(e)) + name + string(make([]byte, int(e.Len)-len(name)))
+	if len(in.queue) == 0 || in.queue[len(in.queue)-1] != event {
+		in.queue, in.arrivals = append(in.queue, event), in.arrivals+1
+	}
+}
+
+func (in *inotify) catchUp(p *Process) {
+	notices, next, complete := p.Machine.Disk.Notices(in.position)
+	if in.position = next; !complete {
+		in.add(unix.InotifyEvent{Wd: -1, Mask: unix.IN_Q_OVERFLOW}, "")
+	}
+	for _, n := range notices {
+		w, isWatched := in.watches[n.Inode]
+		isWanted := w.mask&uint32(n.Change)&unix.IN_ALL_EVENTS != 0
+		if isWanted {
+			in.add(unix.InotifyEvent{Wd: w.id, Mask: uint32(n.Change), Cookie: n.Cookie}, n.Name)
+		}
+		if isWatched && n.Change == machine.DeletedItself || isWanted && w.mask&unix.IN_ONESHOT != 0 {
+			in.forget(n.Inode)
+		}
+	}
+}
+
+func (in *inotify) Events(p *Process) machine.Events {
+	if in.catchUp(p); len(in.queue) == 0 {
+		return 0
+	}
+	return machine.Readable
+}
+
+func (in *inotify) Read(p *Process, b []byte) (n int, errno machine.Errno) {
+	if in.Events(p) == 0 {
+		return 0, machine.EAGAIN
+	}
+	for ; len(in.queue) > 0 && n+len(in.queue[0]) <= len(b); in.queue = in.queue[1:] {
+		n += copy(b[n:], in.queue[0])
+	}
+	if n == 0 {
+		return 0, machine.EINVAL
+	}
+	return n, 0
+}
+
+// unread returns the bytes of all events.
+func (in *inotify) unread(p *Process) (n int) {
+	in.catchUp(p)
+	for _, event := range in.queue {
+		n += len(event)
+	}
+	return n
+}
+
+func (*inotify) Write(*Process, []byte) (int, machine.Errno) { return 0, machine.EBADF }
+func (in *inotify) edges() machine.Edges                     { return machine.Edges{Arrivals: in.arrivals} }
+
+func (in *inotify) clone(map[*openFile]*openFile) Object {
+	c := *in
+	c.watches, c.queue = maps.Clone(in.watches), slices.Clone(in.queue)
+	return &c
+}

@@ -1,0 +1,141 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// localType returns the type of a Unix socket, from the arguments of socket.
+func localType(kind, protocol uint64) machine.LocalType {
+	Require(protocol == 0 || protocol == unix.AF_UNIX, unix.EPROTONOSUPPORT)
+	if kind == unix.SOCK_RAW {
+		kind = unix.SOCK_DGRAM
+	}
+	Require(kind == unix.SOCK_STREAM || kind == unix.SOCK_DGRAM || kind == unix.SOCK_SEQPACKET, unix.ESOCKTNOSUPPORT)
+	return machine.LocalType(kind)
+}
+
+func (p *Process) socketpair(a Args) int64 {
+	family, kind, flags, protocol, out := uint16(a[0]), a[1]&0xf, a[1]&^0xf, uint64(uint32(a[2])), a[3]
+	Require(family == unix.AF_UNIX, unix.EOPNOTSUPP)
+	p.needDescriptors(2)
+	first, second := p.SocketPair(localType(kind, protocol))
+	f := openFile{family: family}
+	return Store(p, out, [2]int32{int32(p.addNew(first, f, flags)), int32(p.addNew(second, f, flags))})
+}
+
+// findLocal returns the socket at a struct sockaddr_un, and its name.
+func (p *Process) findLocal(s socket, at, size uint64) (*machine.Socket, string) {
+	addr, name := p.readUnixAddr(at, size, false)
+	found, errno := s.FindLocal(addr)
+	FailOn(errno)
+	return found, name
+}
+
+func (p *Process) connectLocal(s socket, at, size uint64) int64 {
+	to, name := p.findLocal(s, at, size)
+	errno := s.ConnectLocal(to)
+	if errno == machine.EAGAIN && !s.nonblock {
+		return p.Retry()
+	}
+	FailOn(errno)
+	s.remote = name
+	return 0
+}
+
+func (p *Process) sendLocal(s socket, m outgoing, flags uint64) int64 {
+	var to *machine.Socket
+	if m.to.at != 0 && m.to.size != 0 && s.LocalType() == machine.LocalDatagrams {
+		to, _ = p.findLocal(s, m.to.at, m.to.size)
+	}
+	message := machine.Message{PID: p.PID(), Sender: s.local}
+	if p.Call.done == 0 { // descriptors go with the first byte
+		message.Passed = p.passedIn(m.control)
+	}
+	n, errno := s.SendLocal(to, p.unsent(m.data), message)
+	if errno == machine.EAGAIN && to != nil && !s.nonblock && flags&unix.MSG_DONTWAIT == 0 {
+		return p.Retry()
+	}
+	return p.finishWrite(s.fd, m.data, flags, n, errno)
+}
+
+// The control messages of Unix sockets.
+var rights, credentials = option{unix.SOL_SOCKET, unix.SCM_RIGHTS}, option{unix.SOL_SOCKET, unix.SCM_CREDENTIALS}
+
+func credentialsOf(pid int32) unix.Ucred {
+	return unix.Ucred{Pid: pid, Uid: machine.Owner, Gid: machine.Owner}
+}
+
+// passedIn returns the descriptors that some control messages pass.
+func (p *Process) passedIn(control []controlMessage) (all []machine.Passed) {
+	const most = 253
+	for _, c := range control {
+		switch c.option {
+		case rights:
+			for b := c.data; len(b) >= 4; b = b[4:] {
+				f := p.opened(uint64(decode[int32](b)))
+				all = append(all, machine.Passed{Description: f.described, State: f})
+			}
+		case credentials: // the receiver gets them in any case
+			Require(decode[unix.Ucred](c.data) == credentialsOf(p.PID()), unix.EPERM)
+		default:
+			p.Ignores(c.String())
+		}
+	}
+	Require(len(all) <= most, unix.EINVAL)
+	return all
+}
+
+func (p *Process) receiveLocal(s socket, to buffers, flags uint64) incoming {
+	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
+		return incoming{result: p.transferred(0)}
+	}
+	rest := to.after(p.Call.done)
+	b := p.scratch(rest.size())
+	n, m, errno := s.ReceiveLocal(b, flags&unix.MSG_PEEK != 0)
+	rest.each(b[:n], p.Poke)
+	got := incoming{message: m, cut: n < m.Size}
+	if flags&unix.MSG_TRUNC != 0 {
+		n = m.Size
+	}
+	p.Call.done += uint64(n)
+	wantsMore := flags&unix.MSG_WAITALL != 0 && 0 < n && n < len(b) && m.Passed == nil && s.LocalType() == machine.LocalStream
+	if errno == machine.EAGAIN || wantsMore {
+		p.await(s.fd, machine.Readable, flags)
+	}
+	got.result = p.transferred(errno)
+	return got
+}
+
+// localControl opens the descriptors of a message, and returns its control messages. It closes the descriptors that
+// do not fit into some bytes of room, and reports whether all did.
+func (p *Process) localControl(s socket, m machine.Message, room, flags uint64) (all []controlMessage, complete bool) {
+	left := int(min(room, transferMost))
+	if s.options.number(passCredentials) != 0 && m.PID != 0 {
+		all = append(all, controlMessage{credentials, encode(credentialsOf(m.PID))})
+		left -= unix.CmsgSpace(unix.SizeofUcred)
+	}
+	var openFlags uint64
+	if flags&unix.MSG_CMSG_CLOEXEC != 0 {
+		openFlags = unix.O_CLOEXEC
+	}
+	var fds []int32
+	for _, passed := range m.Passed {
+		if unix.CmsgLen(4*len(fds)+4) > left || Try(func() { p.needDescriptors(1) }) != 0 {
+			break
+		}
+		f, _ := passed.State.(*openFile)
+		if f.described != passed.Description { // the world is a copy
+			f = new(*f)
+			f.described = passed.Description
+		}
+		fds = append(fds, int32(p.addOpen(p.Adopt(f.described), f, openFlags)))
+	}
+	if p.Machine.Drop(m.Passed); len(fds) > 0 {
+		all = append(all, controlMessage{rights, BytesOfAll(fds)})
+	}
+	return all, len(fds) == len(m.Passed)
+}
