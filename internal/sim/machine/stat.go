@@ -33,7 +33,7 @@ func (n *inode) Stat() Stat {
 	switch n.kind {
 	case folder:
 		s.Type = TypeDir
-		if n.links > 0 && n.real == nil && n.mounted == nil { // 1 tells find(1) that the number is unknown
+		if n.links > 0 && n.real == nil && n.mounted == nil && !n.generated { // 1 tells find(1) that the number is unknown
 			s.Links += 1 + uint64(n.subfolders) // its own "." and their ".."
 		}
 	case regular:

@@ -98,7 +98,7 @@ func (p *Process) find(dir, name, flags uint64) *machine.File {
 	if !p.isEmptyPath(name, flags) {
 		text = p.Text(name)
 	}
-	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow { // as for linking a file of O_TMPFILE
+	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow && !p.SeesRealFiles { // as for linking a file of O_TMPFILE
 		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
 			return p.anyFile(fd)
 		}

@@ -3,8 +3,6 @@
 package native
 
 import (
-	"cmp"
-
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/sim/machine"
@@ -120,7 +118,7 @@ func (p *Process) prctl(a Args) int64 {
 }
 
 func (p *Process) sysinfo(a Args) int64 {
-	out, memory := a[0], uint64(cmp.Or(p.Machine.Memory, machine.DefaultMemory))
+	out, memory := a[0], uint64(p.Machine.TotalMemory())
 	return Store(p, out, unix.Sysinfo_t{Totalram: memory, Freeram: memory / 2, Unit: 1, Procs: 1})
 }
 
@@ -128,7 +126,7 @@ func (p *Process) uname(a Args) int64 {
 	at := a[0]
 	var u unix.Utsname
 	copy(u.Sysname[:], "Linux")
-	copy(u.Release[:], "5.0.0") // so that programs try few new calls
+	copy(u.Release[:], kernelRelease)
 	copy(u.Machine[:], "x86_64")
 	copy(u.Nodename[:], p.Machine.Name)
 	return Store(p, at, u)
