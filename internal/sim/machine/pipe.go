@@ -7,7 +7,10 @@ import (
 )
 
 // The bytes that a pipe holds at first, and at most, as on Linux.
-const pipeSize, PipeSizeMost = 64 << 10, 1 << 20
+const (
+	pipeSize     = 64 << 10
+	PipeSizeMost = 1 << 20
+)
 
 // pipeAtom is PIPE_BUF. A write of no more bytes is never split, so the lines of several writers do not mix.
 const pipeAtom = 4096

@@ -31,7 +31,7 @@ func (p *Process) fcntl(a Args) int64 {
 		return int64(f.PipeSize())
 	case unix.F_SETPIPE_SZ:
 		Require(p.isPipe(fd), unix.EBADF)
-		Require(uint32(arg) <= machine.PipeSizeMost, unix.EPERM)
+		Require(arg <= machine.PipeSizeMost, unix.EPERM)
 		FailOn(p.SetPipeSize(f, uint32(arg)))
 		return int64(f.PipeSize())
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW:

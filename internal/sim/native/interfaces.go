@@ -91,16 +91,18 @@ func (p *Process) askInterface(request, at uint64) int64 {
 	if request == unix.SIOCGIFCONF {
 		return p.listInterfaces(at)
 	}
+	links := p.links()
+	if links[0].setting(request) == nil {
+		return p.Lacks(ioctlNames.of(request), unix.EPERM)
+	}
 	r := Load[interfaceRequest](p, at)
-	for _, l := range p.links() {
+	for _, l := range links {
 		isMeant := l.name == unix.ByteSliceToString(r.name[:])
 		if request == unix.SIOCGIFNAME {
 			isMeant = int32(l.index) == decode[int32](r.value[:])
 		}
-		if value := l.setting(request); value == nil {
-			return p.Lacks(ioctlNames.of(request), unix.EPERM)
-		} else if isMeant {
-			return Store(p, at, l.request(value))
+		if isMeant {
+			return Store(p, at, l.request(l.setting(request)))
 		}
 	}
 	return Status(unix.ENODEV)

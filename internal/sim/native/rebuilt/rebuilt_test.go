@@ -95,7 +95,7 @@ func TestSystemCallsStayOnTheMachine(t *testing.T) {
 	defer func() { _ = listener.Close() }()
 	port := fmt.Sprint(listener.Addr().(*net.TCPAddr).Port)
 	start(t, p, nil, "escape", realFile(t), port).want(t, "(no such file or directory\n){2}connection refused")
-	start(t, p, nil, "lack").want(t, "lacks inotify_init1\n-1 function not implemented")
+	start(t, p, nil, "lack").want(t, "lacks fanotify_init\nfunction not implemented")
 	start(t, p, nil, "panic").want(t, "panic: runtime error: invalid memory address.*main.crash.*")
 	if out, _ := exec.CommandContext(t.Context(), p.File, "alice", "lack").CombinedOutput(); !bytes.Contains(out, []byte("runs only in")) {
 		t.Errorf("without a host, it prints %q", out)
@@ -106,7 +106,7 @@ func TestMissingFeaturesAreNamed(t *testing.T) {
 	start(t, build(t, "tools"), nil, "features").want(t, strings.Join([]string{
 		"lacks setsockopt with SO_MARK", "protocol not available",
 		"lacks setsockopt with IP option 0x3e7", "protocol not available",
-		"lacks ioctl with SIOCGIFMTU", "inappropriate ioctl for device",
+		"lacks ioctl with SIOCGIFMAP", "inappropriate ioctl for device",
 		"lacks sendmsg with MSG_MORE", "lacks sendmsg with SCM_RIGHTS", "<nil>",
 		"<nil>", "<nil>", "lacks sendto with IP_MTU_DISCOVER and a packet above the MTU", "<nil>",
 		"<nil>", "lacks prlimit64 with RLIMIT_FSIZE", "<nil>",

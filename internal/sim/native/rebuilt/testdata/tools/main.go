@@ -91,7 +91,7 @@ func show() {
 	fmt.Println(b[0], b[4096])
 }
 
-func lack() { fmt.Println(syscall.InotifyInit1(0)) }
+func lack() { fmt.Println(syscall.Errno(-raw(syscall.SYS_FANOTIFY_INIT, 0, 0, 0))) }
 
 // features asks for things that machines lack. Some calls fail, and others go on without them.
 func features() {
@@ -99,7 +99,7 @@ func features() {
 	to := &syscall.SockaddrInet4{Addr: [4]byte{10, 0, 0, 2}, Port: 9}
 	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_MARK, 1))
 	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_IP, 999, 1))
-	fmt.Println(syscall.Errno(-raw(syscall.SYS_IOCTL, uintptr(fd), syscall.SIOCGIFMTU, 0)))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_IOCTL, uintptr(fd), syscall.SIOCGIFMAP, 0)))
 	fmt.Println(syscall.Sendmsg(fd, []byte("x"), syscall.UnixRights(0), to, syscall.MSG_MORE))
 	fmt.Println(syscall.SetsockoptInt(fd, syscall.SOL_IP, syscall.IP_MTU_DISCOVER, syscall.IP_PMTUDISC_DO))
 	fmt.Println(syscall.Sendto(fd, make([]byte, 1472), 0, to))
