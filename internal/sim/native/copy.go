@@ -65,7 +65,7 @@ func (p *Process) copySome(from, to copyEnd, size, flags uint64) int64 {
 			return p.Lacks("a socket for messages", unix.EINVAL)
 		}
 	}
-	b := make([]byte, min(size, sendMost)) // a mapped file needs scratch
+	b := p.scratch(min(size, sendMost))
 	n, errno := p.peekInput(from, b)
 	if errno == machine.EAGAIN {
 		p.awaitEnd(from, machine.Readable, flags)
