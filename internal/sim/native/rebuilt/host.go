@@ -100,7 +100,8 @@ func (p *instance) sysDroppedBy(a args) int64 {
 }
 
 func (p *instance) sysControl(a args) int64 {
-	op, name, text := int32(a[0]), string(p.Bytes(a[1], a[2])), string(p.Bytes(a[3], a[4]))
+	op, name := int32(a[0]), string(p.Bytes(a[1], a[2]))
+	text := string(p.Bytes(a[3], a[4])) // only now, because it overwrites those bytes
 	return int64(uint32(p.Control(op, name, text)))
 }
 
