@@ -20,12 +20,18 @@ func gauge(w *machine.World, name string, g crew.Gauge) sim.Gauged {
 		return sim.Gauged{Early: true}
 	case g == crew.Sockets:
 		return sim.Gauged{Value: p.Sockets()}
+	case g == crew.Goroutines && p.SeesRealFiles:
+		return sim.Gauged{Err: "an unmodified program does not tell its goroutines"}
 	case g == crew.Goroutines:
 		return sim.Gauged{Value: p.Usage.Goroutines}
 	}
-	heap, err := p.LiveHeap()
+	weigh := p.LiveHeap
+	if p.SeesRealFiles {
+		weigh = p.Weigh
+	}
+	bytes, err := weigh()
 	if err != nil {
 		return sim.Gauged{Err: err.Error()}
 	}
-	return sim.Gauged{Value: heap}
+	return sim.Gauged{Value: bytes}
 }

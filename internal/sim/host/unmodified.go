@@ -1,11 +1,15 @@
 package host
 
 import (
+	"io"
 	"maps"
+	"os"
 	"slices"
+	"sync"
 
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native/traced"
 )
 
 // unmodified has what a lab needs for the programs that are not rebuilt.
@@ -21,8 +25,17 @@ func newUnmodified(u *sim.Unmodified) *unmodified {
 	if u == nil {
 		return nil
 	}
-	return &unmodified{Unmodified: u, files: machine.NewRealFiles(sim.MountsFor[machine.Mount](u))}
+	return &unmodified{u, &traced.Program{Log: callLog()}, machine.NewRealFiles(sim.MountsFor[machine.Mount](u))}
 }
+
+// callLog returns the file that SIMULATION_CALLS names, or nil. It is for those who work on package traced.
+var callLog = sync.OnceValue(func() io.Writer {
+	f, err := os.OpenFile(os.Getenv("SIMULATION_CALLS"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600) //nolint:gosec // the user names it
+	if err != nil {
+		return nil
+	}
+	return f
+})
 
 // has reports whether a program of the suite runs unmodified. u may be nil.
 func (u *unmodified) has(program string) bool { return u != nil && u.Commands[program] != nil }

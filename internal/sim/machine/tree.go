@@ -72,6 +72,9 @@ func (p *Process) Spawn(instance func(child *Process) Instance) *Process {
 // Processes returns the table of processes, the oldest first. It includes zombies, which have no Instance.
 func (m *Machine) Processes() []*Process { return slices.Clone(m.processes) }
 
+// ProcessCount returns the length of Processes.
+func (m *Machine) ProcessCount() int { return len(m.processes) }
+
 // Tree returns the processes in the tree of p that have not ended, the oldest first.
 func (p *Process) Tree() []*Process {
 	return slices.DeleteFunc(p.Machine.Processes(), func(q *Process) bool { return q.first != p.first || q.ended })

@@ -44,8 +44,8 @@ type handleWait struct {
 // blockedCall is the panic that ends an attempt. It has the nanoseconds until the next one.
 type blockedCall int64
 
-// noTimeout lets a call wait forever.
-const noTimeout = -1
+// NoTimeout lets a call wait forever.
+const NoTimeout = -1
 
 // Restartable is the error of an interrupted call that SA_RESTART repeats. Linux calls it ERESTARTSYS.
 const Restartable unix.Errno = 512
@@ -71,7 +71,7 @@ func (p *Process) elapsed() int64 { return p.Now() - p.Call.Began }
 // passed since the first attempt.
 func (p *Process) block(timeout int64, waits ...handleWait) {
 	sleep := int64(time.Hour)
-	if timeout != noTimeout {
+	if timeout != NoTimeout {
 		sleep = min(sleep, timeout-p.elapsed())
 	}
 	if sleep <= 0 {
@@ -85,6 +85,9 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 	panic(blockedCall(sleep))
 }
 
+// Block is block for a caller that knows by itself when its wait is over.
+func (p *Process) Block(timeout int64) { p.block(timeout) }
+
 // await is block for one descriptor. It returns if the call must fail with EAGAIN instead, or return the bytes
 // that it has transferred. flags are those of send and recv.
 func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
@@ -93,7 +96,7 @@ func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 		return
 	}
 	timeout := f.options.timeout(events)
-	Require(!c.Interrupted || timeout != noTimeout, Restartable)
+	Require(!c.Interrupted || timeout != NoTimeout, Restartable)
 	p.blockOn(fd, events, timeout)
 }
 

@@ -158,12 +158,12 @@ func (p *Process) epollCtl(a Args) int64 {
 
 func (p *Process) epollPwait(a Args) int64 {
 	milliseconds := int64(int32(a[3]))
-	return p.epollWithin(a, max(milliseconds*1e6, noTimeout))
+	return p.epollWithin(a, max(milliseconds*1e6, NoTimeout))
 }
 
 func (p *Process) epollPwait2(a Args) int64 {
 	timeout := a[3]
-	return p.epollWithin(a, p.readTimeout(timeout))
+	return p.epollWithin(a, p.ReadTimeout(timeout))
 }
 
 func (p *Process) epollWithin(a Args, timeout int64) int64 {

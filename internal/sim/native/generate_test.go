@@ -113,13 +113,18 @@ var supportTexts = map[support]string{
 
 // CheckPage compares docs/reference/syscalls.md with the tables. Its test is in another package, which can
 // import the forms.
-func CheckPage(t *testing.T, rebuilt *Form) {
+func CheckPage(t *testing.T, rebuilt, traced *Form) {
 	t.Helper()
 	var ofOptions []pageEntry
 	for o, r := range socketOptions {
 		ofOptions = append(ofOptions, pageEntry{o.String(), r.support, r.limit})
 	}
-	page := pageHead + pageSection("Calls", callEntries(rebuilt)) + pageSection("Socket options", ofOptions)
+	ofRebuilt, ofTraced := callEntries(rebuilt), callEntries(traced)
+	isCommon := func(e pageEntry) bool { return slices.Contains(ofRebuilt, e) && slices.Contains(ofTraced, e) }
+	only := func(all []pageEntry) []pageEntry { return slices.DeleteFunc(slices.Clone(all), isCommon) }
+	common := slices.DeleteFunc(slices.Clone(ofRebuilt), func(e pageEntry) bool { return !isCommon(e) })
+	page := pageHead + pageSection("Calls", common) + pageSection("Calls of rebuilt Go programs", only(ofRebuilt)) +
+		pageSection("Calls of unmodified programs", only(ofTraced)) + pageSection("Socket options", ofOptions)
 	testfile.Golden(t, "../../../docs/reference/syscalls.md", page, *update)
 }
 

@@ -7,9 +7,10 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/sim/native/rebuilt"
+	"peerlab.example/peerlab/internal/sim/native/traced"
 )
 
 func TestSystemCallsPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	native.CheckPage(t, rebuilt.Form)
+	native.CheckPage(t, rebuilt.Form, traced.Form)
 }

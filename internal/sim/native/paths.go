@@ -108,6 +108,14 @@ func (p *Process) find(dir, name, flags uint64) *machine.File {
 	return f
 }
 
+// FileAt returns the file at a path, with the changes of its mappings.
+func (p *Process) FileAt(name string) *machine.File {
+	f, errno := p.Find(p.pathOf(here, name), true)
+	FailOn(errno)
+	p.storeFile(f)
+	return f
+}
+
 // The flags of open. The others have no effect on a machine, and Linux ignores unknown ones.
 var (
 	accessModes = []machine.Flags{unix.O_RDONLY: machine.Read, machine.Write, machine.Read | machine.Write, 0}
@@ -166,7 +174,7 @@ func (p *Process) openFIFO(handle int32, flags uint64) int64 {
 	default:
 		Require(!p.Call.Interrupted, Restartable)
 		p.Call.held = &heldFile{-1, handle}
-		p.block(noTimeout, handleWait{handle, machine.Paired})
+		p.block(NoTimeout, handleWait{handle, machine.Paired})
 	}
 	return p.addNew(handle, openFile{}, flags)
 }
@@ -184,6 +192,14 @@ func (p *Process) mknodat(a Args) int64 {
 		return Status(p.Close(handle))
 	}
 	return Status(unix.EPERM) // only root makes devices
+}
+
+// OpenUnnamed returns the descriptor of a new file without a name, in a directory. flags may have O_CLOEXEC.
+func (p *Process) OpenUnnamed(dir string, flags uint64) int64 {
+	p.needDescriptors(1)
+	handle, errno := p.Open(p.pathOf(here, dir), flagsOf(unix.O_TMPFILE|unix.O_RDWR), 0o777)
+	FailOn(errno)
+	return p.addNew(handle, openFile{}, flags)
 }
 
 func (p *Process) creat(a Args) int64 {

@@ -49,23 +49,23 @@ func (p *Process) Ready(fd int32, read bool) bool {
 	}
 }
 
-// readTimeout reads a struct timespec, unless its address is 0.
-func (p *Process) readTimeout(at uint64) int64 {
+// ReadTimeout reads a struct timespec, unless its address is 0.
+func (p *Process) ReadTimeout(at uint64) int64 {
 	if at == 0 {
-		return noTimeout
+		return NoTimeout
 	}
 	return p.ReadDuration(at)
 }
 
 func (p *Process) poll(a Args) int64 {
 	entries, count, milliseconds := a[0], a[1], int64(int32(a[2]))
-	return p.pollWithin(entries, count, max(milliseconds*1e6, noTimeout))
+	return p.pollWithin(entries, count, max(milliseconds*1e6, NoTimeout))
 }
 
 func (p *Process) ppoll(a Args) int64 {
 	entries, count, timeout, mask := a[0], a[1], a[2], a[3]
 	p.useSignalMask(mask)
-	return p.pollWithin(entries, count, p.readTimeout(timeout))
+	return p.pollWithin(entries, count, p.ReadTimeout(timeout))
 }
 
 func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {

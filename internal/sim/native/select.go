@@ -12,7 +12,7 @@ import (
 var selectEvents = [3]machine.Events{machine.Readable | machine.Hangup | machine.Failed, machine.Writable | machine.Failed, 0}
 
 func (p *Process) selectFiles(a Args) int64 {
-	timeoutAt, timeout := a[4], int64(noTimeout)
+	timeoutAt, timeout := a[4], int64(NoTimeout)
 	if timeoutAt != 0 {
 		t := Load[unix.Timeval](p, timeoutAt)
 		Require(t.Sec >= 0 && t.Usec >= 0, unix.EINVAL)
@@ -26,7 +26,7 @@ func (p *Process) pselect(a Args) int64 {
 	if maskAndSize != 0 {
 		p.useSignalMask(Load[uint64](p, maskAndSize))
 	}
-	return p.selectWithin(a, p.readTimeout(timeoutAt), func(rest int64) { Store(p, timeoutAt, unix.NsecToTimespec(rest)) })
+	return p.selectWithin(a, p.ReadTimeout(timeoutAt), func(rest int64) { Store(p, timeoutAt, unix.NsecToTimespec(rest)) })
 }
 
 // selectWithin passes the rest of the timeout to storeRest when the call ends.

@@ -31,6 +31,14 @@ var StallCalls = func() map[uint64]uint8 {
 	return all
 }()
 
+// StoredFile returns the regular file or the directory of a descriptor, or else nil.
+func (p *Process) StoredFile(fd uint64) *machine.File {
+	if handle, isOpen := p.handles[int32(fd)]; isOpen && (p.isRegular(fd) || p.hasType(fd, machine.TypeDir)) {
+		return p.File(handle)
+	}
+	return nil
+}
+
 // DiskDelay returns the nanoseconds for which a slow disk holds back a system call. The caller sleeps for that
 // long, and then makes the call.
 func (p *Process) DiskDelay(trap uint64, a Args) (delay int64) {

@@ -23,7 +23,7 @@ var systemCalls = Table{
 	unix.SYS_GETRLIMIT: Supported((*Process).getrlimit),
 	unix.SYS_SETRLIMIT: Partial((*Process).setrlimit, resourceLimit),
 	unix.SYS_PRLIMIT64: Partial((*Process).prlimit, resourceLimit),
-	unix.SYS_PRCTL:     Partial((*Process).prctl, "only settings without a visible effect"),
+	unix.SYS_PRCTL:     Partial((*Process).Prctl, "only settings without a visible effect"),
 
 	unix.SYS_UNAME:     Supported((*Process).uname),
 	unix.SYS_GETRANDOM: Supported((*Process).getrandom),
@@ -108,7 +108,8 @@ func (p *Process) prlimit(a Args) int64 {
 	return Store(p, oldAt, old)
 }
 
-func (p *Process) prctl(a Args) int64 {
+// Prctl is the handler of prctl.
+func (p *Process) Prctl(a Args) int64 {
 	switch option := uint64(uint32(a[0])); option {
 	case unix.PR_SET_NAME, unix.PR_SET_VMA, unix.PR_SET_DUMPABLE, unix.PR_SET_NO_NEW_PRIVS, unix.PR_SET_THP_DISABLE:
 		return 0

@@ -1,0 +1,185 @@
+//go:build linux && amd64
+
+package traced
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
+)
+
+// processCalls has the calls that begin and end threads and processes.
+var processCalls = native.Table{
+	unix.SYS_CLONE:      partial((*thread).clone, "only as for a thread, `fork` or `vfork`"),
+	unix.SYS_FORK:       supported(func(t *thread, _ args) int64 { return t.clone(args{}) }),
+	unix.SYS_VFORK:      supported(func(t *thread, _ args) int64 { return t.clone(args{vforkFlags}) }),
+	unix.SYS_EXECVE:     supported((*thread).execve),
+	unix.SYS_EXIT:       supported((*thread).exit),
+	unix.SYS_EXIT_GROUP: supported((*thread).exitGroup),
+	unix.SYS_WAIT4:      supported((*thread).wait4),
+	unix.SYS_WAITID:     supported((*thread).waitid),
+
+	unix.SYS_GETTID:          supported(func(t *thread, _ args) int64 { return int64(t.id) }),
+	unix.SYS_SET_TID_ADDRESS: supported(func(t *thread, a args) int64 { t.clearedID = a[0]; return int64(t.id) }),
+	unix.SYS_SCHED_YIELD:     supported(func(t *thread, _ args) int64 { t.hasTurn = false; return 0 }),
+
+	unix.SYS_CLONE3: native.Optional(unix.ENOSYS),
+	unix.SYS_RSEQ:   native.Optional(unix.ENOSYS),
+}
+
+const (
+	threadFlags = unix.CLONE_VM | unix.CLONE_FS | unix.CLONE_FILES | unix.CLONE_SIGHAND | unix.CLONE_THREAD
+	vforkFlags  = unix.CLONE_VM | unix.CLONE_VFORK
+	// anyCloneFlags may be added to those of a thread or a process.
+	anyCloneFlags = unix.CSIGNAL | unix.CLONE_SYSVSEM | unix.CLONE_DETACHED | unix.CLONE_UNTRACED | unix.CLONE_SETTLS |
+		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID | unix.CLONE_CHILD_CLEARTID
+)
+
+// tasksMost limits the threads of a process, and the processes of a machine. Each of them is a real one.
+const tasksMost = 4096
+
+func (t *thread) clone(a args) int64 {
+	flags, stack, parentID, childID, tls := a[0], a[1], a[2], a[3], a[4]
+	kind := flags &^ anyCloneFlags
+	switch {
+	case kind != 0 && kind != vforkFlags && kind != threadFlags:
+		return t.Lacks("flags other than those of a thread, fork or vfork", unix.EINVAL)
+	case len(t.threads) >= tasksMost || t.Machine.ProcessCount() >= tasksMost:
+		return t.Lacks("too many threads or processes", unix.EAGAIN)
+	}
+	real, err := t.kernel.realClone(t.real, kind&threadFlags|uint64(unix.SIGCHLD))
+	if t.lose(err); err != nil {
+		return 0
+	}
+	var c *thread
+	if kind == threadFlags {
+		c = t.addThread(t.NewThreadID())
+	} else {
+		c = t.spawn(real, kind == vforkFlags)
+	}
+	c.real, c.regs, c.mask, c.name = real, t.regs, t.mask, t.name
+	if c.regs.Rax = 0; stack != 0 {
+		c.regs.Rsp = stack
+	}
+	if flags&unix.CLONE_SETTLS != 0 {
+		c.regs.Fs_base = tls
+	}
+	if flags&unix.CLONE_CHILD_CLEARTID != 0 {
+		c.clearedID = childID
+	}
+	if flags&unix.CLONE_CHILD_SETTID != 0 {
+		store(c, childID, c.id)
+	}
+	if flags&unix.CLONE_PARENT_SETTID != 0 {
+		store(t, parentID, c.id)
+	}
+	t.hasTurn = false
+	return int64(c.id)
+}
+
+// spawn returns the thread of a new process. After vfork, that borrows the memory of the caller, which waits.
+func (t *thread) spawn(real tracee, borrows bool) *thread {
+	var c *process
+	t.Flush()
+	t.Spawn(func(of *machine.Process) machine.Instance {
+		c = newProcess(t.program, of)
+		c.Process = t.NewChild(of, c)
+		return c
+	})
+	c.SetRealPID(int(real))
+	c.Inherit(t.Private())
+	c.image, c.actions, c.attached = t.image, t.actions, slices.Clone(t.attached)
+	for _, a := range c.attached {
+		a.segment.attachments++
+	}
+	first := c.addThread(c.PID())
+	first.real, first.altStack = real, t.altStack
+	if borrows {
+		c.lender, t.until = t, never
+	} else {
+		c.InheritMappings(t.Process)
+	}
+	return first
+}
+
+// returnMemory lets the parent go on after vfork.
+func (p *process) returnMemory() {
+	if t := p.lender; t != nil {
+		t.until, p.lender = 0, nil
+		t.Wake()
+	}
+}
+
+func (t *thread) exitGroup(a args) int64 {
+	code := uint8(a[0])
+	t.EndWith(code)
+	return 0
+}
+
+// exit ends a thread. The first real thread only stays stopped, because the host reads memory by its ID.
+func (t *thread) exit(a args) int64 {
+	if len(t.threads) == 1 {
+		return t.exitGroup(a)
+	}
+	t.threads, t.hasTurn = slices.DeleteFunc(t.threads, func(other *thread) bool { return other == t }), false
+	if t.real != tracee(t.RealPID()) {
+		t.kernel.prepareCalls(t.real, realCall{trap: unix.SYS_EXIT})
+		t.real.reap()
+	}
+	t.releaseRobustList()
+	if t.clearedID != 0 {
+		store(t, t.clearedID, int32(0))
+		t.wake(t.futexAt(t.clearedID, true), 1, anyWaiter)
+	}
+	return 0
+}
+
+// waitFor returns the change of a child. Its Number is 0 if there is none, and the caller does not wait.
+func (t *thread) waitFor(pid int32, options uint32) machine.SignalInfo {
+	change, errno := t.Wait(pid, options)
+	if errno != machine.EAGAIN {
+		native.FailOn(errno)
+	} else if options&unix.WNOHANG == 0 {
+		t.await(native.NoTimeout, native.Restartable, func() bool {
+			_, errno := t.Wait(pid, options|machine.WaitPeeks)
+			return errno != machine.EAGAIN
+		})
+	}
+	return change
+}
+
+func (t *thread) wait4(a args) int64 {
+	const stopped, continued = 0x7f, 0xffff
+	pid, statusAt, options, usageAt := int32(a[0]), a[1], uint32(a[2]), a[3]
+	change := t.waitFor(pid, options|machine.WaitExited)
+	switch change.Code {
+	case machine.ChildExited:
+		store(t, statusAt, change.Status<<8)
+	case machine.ChildKilled:
+		store(t, statusAt, change.Status)
+	case machine.ChildStopped:
+		store(t, statusAt, change.Status<<8|stopped)
+	case machine.ChildContinued:
+		store(t, statusAt, int32(continued))
+	}
+	store(t, usageAt, unix.Rusage{})
+	return int64(change.PID)
+}
+
+func (t *thread) waitid(a args) int64 {
+	kind, pid, infoAt, options, usageAt := uint32(a[0]), int32(a[1]), a[2], uint32(a[3]), a[4]
+	native.Require(options&(machine.WaitExited|machine.WaitStopped|machine.WaitContinued) != 0, unix.EINVAL)
+	switch kind {
+	case unix.P_ALL:
+		pid = -1
+	case unix.P_PGID:
+		pid = -pid
+	default:
+		native.Require(kind == unix.P_PID && pid > 0, unix.EINVAL)
+	}
+	store(t, infoAt, infoOf(t.waitFor(pid, options)))
+	return store(t, usageAt, unix.Rusage{})
+}

@@ -1,0 +1,134 @@
+//go:build linux && amd64
+
+package traced
+
+import (
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native"
+)
+
+// The host builds the frame for the handler of a signal, and returns from it, as Linux would.
+
+// signalStack is stack_t. Its size is 0 if a thread has none.
+type signalStack struct {
+	at    uint64
+	flags uint32
+	_     uint32
+	size  uint64
+}
+
+// The values of signalStack.flags.
+const stackInUse, stackDisabled = 1, 2
+
+func (s signalStack) contains(at uint64) bool { return at > s.at && at-s.at <= s.size }
+
+// frame is struct rt_sigframe. The vector registers follow it.
+type frame struct {
+	restorer uint64
+	context  userContext
+	info     signalInfo
+}
+
+// userContext is ucontext_t.
+type userContext struct {
+	flags, link uint64
+	stack       signalStack
+	regs        [18]uint64 // see savedRegs
+	selectors   uint64
+	_           uint64 // the code of a fault
+	trap        uint64
+	_           uint64 // an old form of the mask
+	address     uint64
+	vectorsAt   uint64
+	_           [8]uint64
+	mask        signalSet
+}
+
+func savedRegs(r *unix.PtraceRegs) [18]*uint64 {
+	return [...]*uint64{
+		&r.R8, &r.R9, &r.R10, &r.R11, &r.R12, &r.R13, &r.R14, &r.R15,
+		&r.Rdi, &r.Rsi, &r.Rbp, &r.Rbx, &r.Rdx, &r.Rax, &r.Rcx, &r.Rsp, &r.Rip, &r.Eflags,
+	}
+}
+
+const (
+	// vectorsMost is the size of the registers up to AVX-512. Those of AMX need a permission, which guests do not get.
+	vectorsMost = 2696
+	redZone     = 128 // below the stack pointer, where a function may have data
+	frameMost   = 3632
+)
+
+// pushFrame lets a thread enter a handler.
+func (t *thread) pushFrame(info signalInfo, later signalSet) {
+	const pageFault, directionFlag = 14, 0x400
+	a, r := t.actions[info.number], &t.regs
+	top := r.Rsp - redZone
+	if a.flags&onAltStack != 0 && t.altStack.size > 0 && !t.altStack.contains(r.Rsp) {
+		top = t.altStack.at + t.altStack.size
+	}
+	vectors, errno := t.real.vectors(unix.PTRACE_GETREGSET, t.kernel.vectors[:])
+	native.FailOn(errno)
+	vectors = vectors[:min(len(vectors), vectorsMost)]
+
+	f := frame{restorer: a.restorer, info: info}
+	f.context = userContext{stack: t.describeAltStack(), selectors: r.Cs, vectorsAt: (top - uint64(len(vectors))) &^ 63, mask: later}
+	if info.code > 0 && info.number == int32(unix.SIGSEGV) {
+		f.context.trap, f.context.address = pageFault, info.address()
+	}
+	for i, value := range savedRegs(r) {
+		f.context.regs[i] = *value
+	}
+	at := (f.context.vectorsAt-uint64(unsafe.Sizeof(f)))&^15 - 8 // aligned as after a call
+	t.Poke(f.context.vectorsAt, vectors)
+	store(t, at, f)
+	r.Rip, r.Rsp, r.Rax, r.Eflags = a.handler, at, 0, r.Eflags&^directionFlag
+	r.Rdi, r.Rsi, r.Rdx = uint64(info.number), at+uint64(unsafe.Offsetof(f.info)), at+uint64(unsafe.Offsetof(f.context))
+}
+
+func (t *thread) sigreturn(args) int64 {
+	if native.Try(t.popFrame) != 0 {
+		t.Die(int32(unix.SIGSEGV))
+	}
+	return int64(t.regs.Rax)
+}
+
+func (t *thread) popFrame() {
+	c := load[userContext](t, t.regs.Rsp)
+	for i, value := range savedRegs(&t.regs) {
+		*value = c.regs[i]
+	}
+	t.mask = c.mask &^ unblockable
+	vectors, _ := t.real.vectors(unix.PTRACE_GETREGSET, t.kernel.vectors[:])
+	t.Peek(c.vectorsAt, vectors[:min(len(vectors), vectorsMost)])
+	_, errno := t.real.vectors(unix.PTRACE_SETREGSET, vectors)
+	native.FailOn(errno)
+}
+
+func (t *thread) describeAltStack() signalStack {
+	s := t.altStack
+	if s.size == 0 {
+		s.flags = stackDisabled
+	} else if s.contains(t.regs.Rsp) {
+		s.flags = stackInUse
+	}
+	return s
+}
+
+func (t *thread) sigaltstack(a args) int64 {
+	const sizeLeast = 2048
+	at, oldAt, old := a[0], a[1], t.describeAltStack()
+	if at != 0 {
+		s := load[signalStack](t, at)
+		native.Require(old.flags != stackInUse, unix.EPERM)
+		if s.flags&stackDisabled != 0 {
+			t.altStack = signalStack{}
+		} else {
+			native.Require(s.size >= sizeLeast, unix.ENOMEM)
+			t.altStack = signalStack{at: s.at, size: s.size}
+		}
+	}
+	return store(t, oldAt, old)
+}

@@ -1,0 +1,51 @@
+#include "check.h"
+#include <semaphore.h>
+#include <sys/prctl.h>
+#include <sys/sem.h>
+#include <sys/shm.h>
+
+static char *map(int fd, int flags) { return ftruncate(fd, 8192) ? 0 : mmap(0, 8192, PROT_READ | PROT_WRITE, flags, fd, 0); }
+
+int main(void) {
+	char *page = shared_page(), got[8];
+	CHECK("anonymous memory", !status_of(IN_CHILD(*page = 7)) && *page == 7);
+	char *end = sbrk(1 << 20);
+	end[(1 << 20) - 1] = 1;
+	CHECK("brk", sbrk(0) == end + (1 << 20));
+
+	int fd = open("file", O_RDWR | O_CREAT, 0600);
+	char *file = map(fd, MAP_SHARED);
+	status_of(IN_CHILD(strcpy(file, "child")));
+	CHECK("a mapped file", !strcmp(file, "child") && pread(fd, got, 6, 0) == 6 && !strcmp(got, "child"));
+	char *copy = map(fd, MAP_PRIVATE);
+	CHECK("a private mapping", *copy == 'c' && (*copy = 'x') && *file == 'c');
+	CHECK("a read into a mapping", pread(fd, file + 4096, 6, 0) == 6 && !msync(file, 8192, MS_SYNC) && pread(fd, got, 1, 4097) && *got == 'h');
+	CHECK("munmap", !munmap(file, 8192) && WTERMSIG(status_of(IN_CHILD(prctl(PR_SET_DUMPABLE, 0), *file = 1))) == SIGSEGV);
+
+	fd = memfd_create("test", MFD_CLOEXEC);
+	sem_t *turns = (sem_t *)map(fd, MAP_SHARED);
+	sem_init(turns, 1, 0), sem_init(turns + 1, 1, 0);
+	pid_t child = IN_CHILD(turns = (sem_t *)map(fd, MAP_SHARED); for (int i = 0; i < 20; i++) sem_wait(turns), sem_post(turns + 1));
+	for (int i = 0; i < 20; i++) sem_post(turns), sem_wait(turns + 1);
+	CHECK("futexes in a memfd, at other addresses", !status_of(child));
+
+	char name[32];
+	sprintf(name, "/peerlab-test-%d", getpid());
+	*map(shm_open(name, O_RDWR | O_CREAT, 0600), MAP_SHARED) = 9;
+	CHECK("shm_open", (status_of(IN_CHILD(_exit(*map(shm_open(name, O_RDWR, 0), MAP_SHARED)))) == 9 << 8) & !shm_unlink(name));
+
+	struct shmid_ds state;
+	int id = shmget(IPC_PRIVATE, 100, 0600);
+	char *segment = shmat(id, 0, 0);
+	shmctl(id, IPC_RMID, 0);
+	int attached = status_of(IN_CHILD(*(char *)shmat(id, 0, 0) = 3, shmctl(id, IPC_STAT, &state), _exit(state.shm_nattch))) >> 8;
+	CHECK("a segment", attached == 3 && *segment == 3 && !shmctl(id, IPC_STAT, &state) && state.shm_nattch == 1 && state.shm_segsz == 100);
+	CHECK("shmdt", !shmdt(segment) && FAILS(shmctl(id, IPC_STAT, &state), EINVAL));
+
+	id = semget(IPC_PRIVATE, 2, 0600);
+	CHECK("IPC_NOWAIT", FAILS(semop(id, &(struct sembuf){0, -1, IPC_NOWAIT}, 1), EAGAIN));
+	child = IN_CHILD(usleep(1000), semop(id, (struct sembuf[]){{0, 1}, {1, 4, SEM_UNDO}}, 2));
+	CHECK("semop waits", !semop(id, &(struct sembuf){0, -1}, 1) && !status_of(child));
+	CHECK("SEM_UNDO", semctl(id, 1, GETVAL) == 0 && semctl(id, 1, GETPID) == child);
+	CHECK("a removed semaphore", !semctl(id, 0, IPC_RMID) && FAILS(semctl(id, 0, GETVAL), EINVAL));
+}

@@ -1,0 +1,60 @@
+// The first argument selects what this program does.
+#include "calls/check.h"
+#include <arpa/inet.h>
+#include <sys/auxv.h>
+#include <sys/random.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <x86intrin.h>
+
+static void *print_name(void *name) {
+	for (int i = 0; i < 8; i++) getppid(), putchar(*(char *)name);
+	return 0;
+}
+
+// show prints what must depend on the seed alone.
+static void show(void) {
+	pthread_t t[3];
+	uint64_t n;
+	for (int i = 0; i < 3; i++) pthread_create(&t[i], 0, print_name, "abc" + i);
+	for (int i = 0; i < 3; i++) pthread_join(t[i], 0);
+	if (getrandom(&n, 8, 0) != 8) abort();
+	printf("\n%lx\n%lx\n%llu\n", n, *(long *)getauxval(AT_RANDOM), __rdtsc());
+	printf("%p %p %p %p %p\n", show, &n, stdout, malloc(1), malloc(1 << 24));
+}
+
+// change tries to change the visible file "shown", and to reach a port and the socket "socket".
+static void change(const char *dir, int port) {
+	struct sockaddr_in tcp = {AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}};
+	struct sockaddr_un local = {AF_UNIX, "socket"};
+	int fd = chdir(dir) ? -1 : open("shown", O_RDONLY);
+	char *page = mmap(0, 4, PROT_READ, MAP_SHARED, fd, 0);
+	CHECK("read", page != MAP_FAILED && !memcmp(page, "same", 4));
+	CHECK("write", open("shown", O_WRONLY) < 0 && open("new", O_WRONLY | O_CREAT, 0600) < 0 && write(fd, "x", 1) < 0);
+	CHECK("map", mmap(0, 4, PROT_WRITE, MAP_SHARED, fd, 0) == MAP_FAILED && mprotect(page, 4, PROT_WRITE));
+	CHECK("names", unlink("shown") && rename("shown", "moved") && link("shown", "/tmp/linked") && mkdir("new", 0700));
+	CHECK("attributes", truncate("shown", 0) && chmod("shown", 0) && utimes("shown", 0));
+	CHECK("TCP", connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&tcp, sizeof tcp));
+	CHECK("Unix", connect(socket(AF_UNIX, SOCK_STREAM, 0), (void *)&local, sizeof local));
+}
+
+// append writes a byte to a mapped file in each millisecond, and syncs the first one.
+static void append(void) {
+	int fd = open("/log", O_RDWR | O_CREAT, 0600);
+	char *log = ftruncate(fd, 4096) ? 0 : mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	*log = 'a', fsync(fd), fsync(open("/", O_RDONLY));
+	printf("synced at %.0f\n", now()), fflush(stdout);
+	for (int i = 1; i < 4; i++) usleep(1000), log[i] = 'a' + i;
+	pause();
+}
+
+static void *spin(void *_) { for (volatile long n = 0;; n++) {} }
+
+int main(int count, char **args) {
+	pthread_t t;
+	if (!strcmp(args[1], "show")) show();
+	if (!strcmp(args[1], "change")) change(args[2], atoi(args[3]));
+	if (!strcmp(args[1], "append")) append();
+	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
+	if (!strcmp(args[1], "grow")) for (pthread_create(&t, 0, (void *)pause, 0);;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
+}
