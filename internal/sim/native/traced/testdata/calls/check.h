@@ -10,7 +10,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/wait.h>
@@ -20,8 +23,19 @@
 #define CHECK(name, holds) (printf("%s %s\n", (holds) ? "ok" : "WRONG", name), fflush(stdout))
 #define FAILS(call, error) ((long)(call) == -1 && errno == (error))
 
+// SHOW prints an expression with its value, or with errno if that is negative.
+#define SHOW(value) show(#value, value)
+
+static inline void show(const char *name, long value) {
+	printf(value < 0 ? "%s: errno %ld\n" : "%s: %ld\n", name, value < 0 ? errno : value);
+	fflush(stdout);
+}
+
 // IN_CHILD runs some statements in a new process, and returns its ID.
 #define IN_CHILD(...) ({ pid_t child_ = fork(); if (!child_) { __VA_ARGS__; _exit(0); } child_; })
+
+// SOON is IN_CHILD after a moment, in which the parent can begin to wait.
+#define SOON(...) IN_CHILD(usleep(5000); __VA_ARGS__)
 
 static inline int status_of(pid_t child) {
 	int status = -1;
