@@ -1,0 +1,88 @@
+package x86
+
+import (
+	"bytes"
+	"debug/elf"
+	"io"
+	"slices"
+)
+
+// Find returns the sorted offsets in an ELF file at which a Trap belongs. It finds nothing in other files.
+func Find(file io.ReaderAt) (offsets []int64) {
+	f, err := elf.NewFile(file)
+	if err != nil || f.Machine != elf.EM_X86_64 {
+		return nil
+	}
+	for _, segment := range f.Progs {
+		if segment.Type != elf.PT_LOAD || segment.Flags&elf.PF_X == 0 {
+			continue
+		}
+		for _, address := range confirmed(f, matches(segment)) {
+			offsets = append(offsets, int64(address-segment.Vaddr+segment.Off))
+		}
+	}
+	slices.Sort(offsets)
+	return slices.Compact(offsets)
+}
+
+// matches returns the sorted addresses in a segment whose bytes look like the opcode of an Op.
+func matches(segment *elf.Prog) (addresses []uint64) {
+	const step, overlap = 256 << 10, 2
+	buffer := make([]byte, step+overlap)
+	for at := uint64(0); ; at += step {
+		n, err := segment.ReadAt(buffer, int64(at))
+		for _, opcode := range []byte{cpuidOpcode, randomOpcode} { // both are rarer than escape
+			for i := 1; i < n; i++ {
+				skipped := bytes.IndexByte(buffer[i:n], opcode)
+				if i += skipped; skipped < 0 {
+					break
+				}
+				if buffer[i-1] == escape && isWanted(buffer[i:n]) {
+					addresses = append(addresses, segment.Vaddr+at+uint64(i-1))
+				}
+			}
+		}
+		if err != nil {
+			slices.Sort(addresses)
+			return addresses
+		}
+	}
+}
+
+// confirmed returns those of the matches that are opcodes.
+func confirmed(f *elf.File, matches []uint64) (opcodes []uint64) {
+	if len(matches) == 0 {
+		return nil
+	}
+	for fn := range functions(f) {
+		from, _ := slices.BinarySearch(matches, fn.start)
+		to, _ := slices.BinarySearch(matches, fn.end)
+		if from >= to {
+			continue
+		}
+		if found, ok := wantedOpcodes(read(f, fn.start, fn.end-fn.start), fn.start); ok {
+			opcodes, matches = append(opcodes, found...), slices.Delete(matches, from, to)
+		}
+		if len(matches) == 0 {
+			break
+		}
+	}
+	return opcodes
+}
+
+// wantedOpcodes decodes a function at an address, and returns the addresses of the opcodes of each Op in it.
+// ok is false if the function has anything but instructions.
+func wantedOpcodes(code []byte, address uint64) (opcodes []uint64, ok bool) {
+	for len(code) > 0 {
+		n := length(code)
+		if n == 0 {
+			return nil, false
+		}
+		at := slices.IndexFunc(code[:n], func(b byte) bool { return oneByteMap[b] != 'p' })
+		if code[at] == escape && isWanted(code[at+1:n]) {
+			opcodes = append(opcodes, address+uint64(at))
+		}
+		code, address = code[n:], address+uint64(n)
+	}
+	return opcodes, true
+}

@@ -1,0 +1,158 @@
+package x86
+
+// This file finds the lengths of instructions. Package golang.org/x/arch/x86/x86asm does not suffice, because
+// it lacks RDSEED, RDPID, ADCX, and ENDBR64, with which most functions of some distributions begin.
+
+// These are the opcode maps of Intel's manual (volume 2, appendix A), with a row for each high nibble. A letter
+// says what follows the opcode:
+//
+//	.  nothing        m  ModRM             p  it is a prefix
+//	b  1 byte         B  ModRM and b       V  it begins a VEX or EVEX prefix
+//	z  2 or 4 bytes   Z  ModRM and z       x  it is invalid
+//	w  2 bytes        t  B for TEST, or m  v  2, 4 or 8 bytes
+//	e  3 bytes        T  Z for TEST, or m  a  an address
+//	d  4 bytes
+const (
+	oneByteMap = "" +
+		"mmmmbzxxmmmmbzxx" + "mmmmbzxxmmmmbzxx" + "mmmmbzpxmmmmbzpx" + "mmmmbzpxmmmmbzpx" +
+		"pppppppppppppppp" + "................" + "xxVmppppzZbB...." + "bbbbbbbbbbbbbbbb" +
+		"BZxBmmmmmmmmmmmm" + "..........x....." + "aaaa....bz......" + "bbbbbbbbvvvvvvvv" +
+		"BBw.VVBZe.w..bx." + "mmmmxxx.mmmmmmmm" + "bbbbbbbbddxb...." + "p.pp..tT......mm"
+	twoByteMap = "" +
+		"mmmmx.....x.xm.B" + "mmmmmmmmmmmmmmmm" + "mmmmxxxxmmmmmmmm" + "......x.xxxxxxxx" +
+		"mmmmmmmmmmmmmmmm" + "mmmmmmmmmmmmmmmm" + "mmmmmmmmmmmmmmmm" + "BBBBmmm.mmmmmmmm" +
+		"dddddddddddddddd" + "mmmmmmmmmmmmmmmm" + "...mBmmm...mBmmm" + "mmmmmmmmmmBmmmmm" +
+		"mmBmBBBm........" + "mmmmmmmmmmmmmmmm" + "mmmmmmmmmmmmmmmm" + "mmmmmmmmmmmmmmmm"
+)
+
+// escape begins all opcodes that are not in oneByteMap.
+const escape = 0x0f
+
+// MaxLength is the length of the longest instruction.
+const MaxLength = 15
+
+// window is the beginning of some code. It is long enough for MaxLength prefixes and any opcode.
+type window [2 * MaxLength]byte
+
+// prefixes describes the prefixes of an instruction.
+type prefixes struct {
+	length       int
+	operandSize  int // in bytes
+	shortAddress bool
+	repeat       bool
+	rex          byte
+}
+
+func (w *window) prefixes() prefixes {
+	p := prefixes{operandSize: 4}
+	for ; p.length < MaxLength && oneByteMap[w[p.length]] == 'p'; p.length++ {
+		switch p.rex = 0; w[p.length] {
+		case 0x66:
+			p.operandSize = 2
+		case 0x67:
+			p.shortAddress = true
+		case 0xf3:
+			p.repeat = true
+		default:
+			if w[p.length]>>4 == 4 {
+				p.rex = w[p.length]
+			}
+		}
+	}
+	if p.rex&8 != 0 {
+		p.operandSize = 8
+	}
+	return p
+}
+
+// opcode returns the letter for the opcode at an index, and the index of what follows.
+func (w *window) opcode(at int) (letter byte, next int) {
+	var table byte
+	switch first, second := w[at], w[at+1]; {
+	case first == escape && second == 0x38:
+		table, at = 2, at+2
+	case first == escape && second == 0x3a:
+		table, at = 3, at+2
+	case first == escape:
+		table, at = 1, at+1
+	case first == 0xc5:
+		table, at = 1, at+2
+	case first == 0xc4:
+		table, at = second&0x1f, at+3
+	case first == 0x62:
+		table, at = second&7, at+4
+	case first == 0x8f && second&0x38 != 0: // AMD's XOP
+		return 'x', at
+	default:
+		return oneByteMap[first], at + 1
+	}
+	switch table {
+	case 1:
+		return twoByteMap[w[at]], at + 1
+	case 2, 5, 6:
+		return 'm', at + 1
+	case 3:
+		return 'B', at + 1
+	}
+	return 'x', at
+}
+
+// modRM returns the length of the ModRM byte at an index, with its SIB byte and displacement.
+func (w *window) modRM(at int) int {
+	mod, base, length := w[at]>>6, w[at]&7, 1
+	if mod != 3 && base == 4 {
+		base, length = w[at+1]&7, 2
+	}
+	switch {
+	case mod == 1:
+		return length + 1
+	case mod == 2, mod == 0 && base == 5:
+		return length + 4
+	}
+	return length
+}
+
+// length returns the length of the first instruction in code, or 0 if it is invalid or incomplete.
+func length(code []byte) int {
+	var w window
+	copy(w[:], code)
+	p := w.prefixes()
+	letter, n := w.opcode(p.length)
+	if isTest := w[n]&0x30 == 0; !isTest && (letter == 't' || letter == 'T') {
+		letter = 'm'
+	}
+	switch letter {
+	case 'x', 'p':
+		return 0
+	case 'm', 'B', 'Z', 't', 'T':
+		n += w.modRM(n)
+	}
+	if n += p.immediate(letter); n > min(len(code), MaxLength) {
+		return 0
+	}
+	return n
+}
+
+// immediate returns the length of the constant at the end of an instruction.
+func (p prefixes) immediate(letter byte) int {
+	switch letter {
+	case 'b', 'B', 't':
+		return 1
+	case 'w':
+		return 2
+	case 'e':
+		return 3
+	case 'd':
+		return 4
+	case 'z', 'Z', 'T':
+		return min(p.operandSize, 4)
+	case 'v':
+		return p.operandSize
+	case 'a':
+		if p.shortAddress {
+			return 4
+		}
+		return 8
+	}
+	return 0
+}
