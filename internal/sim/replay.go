@@ -34,7 +34,6 @@ type Seen struct {
 }
 
 // Replay is a complete run that can be opened at any moment. All times count from the start of the run.
-// A worker with Pool.Once cannot go back, so a new one runs the seed again for each moment.
 type Replay struct {
 	// Run is the record of the run, and End the last moment in which its peers live.
 	Run *record.Run
@@ -42,6 +41,10 @@ type Replay struct {
 	// Now is the moment that is open. A change there leads to another future, but Run stays
 	// as it is.
 	Now time.Duration
+
+	// reruns is set if a worker cannot go back, so that a new one runs the seed again for each moment. That is so
+	// with Pool.Once, and with unmodified programs, whose processes cannot be copied.
+	reruns bool
 
 	pool   *Pool
 	spec   *Spec
@@ -53,7 +56,7 @@ type Replay struct {
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
-	r := &Replay{pool: p, spec: spec, head: *book.Run()}
+	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
 	spec.Keep = true
 	_, end, err := p.run(ctx, spec, book)
 	if err != nil {
@@ -61,7 +64,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	}
 	r.Run = book.Run()
 	seen := end.Seen
-	if !p.Once {
+	if !r.reruns {
 		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
 			return nil, err
 		}
@@ -79,7 +82,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 
 // task returns the task for a Look. If the worker cannot go to its moment, task starts a new one.
 func (r *Replay) task(l *Look) (*Task, error) {
-	if !r.pool.Once || len(l.At) == 0 {
+	if !r.reruns || len(l.At) == 0 {
 		return &Task{Look: l}, nil
 	}
 	r.pool.Close()
@@ -109,7 +112,7 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
 	checks, loop := lookPatience, r.pool.loopAfter()
-	if r.pool.Once { // the look runs a part of the seed again
+	if r.reruns { // the look runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		checks, loop = patience*scale, loop*time.Duration(scale)
 	}
@@ -137,7 +140,7 @@ func (r *Replay) At(t time.Duration) error {
 	if t > r.End+time.Millisecond {
 		return fmt.Errorf("the run ends at %s", r.End.Round(time.Millisecond))
 	}
-	if r.pool.Once {
+	if r.reruns {
 		t = max(t, r.Run.Ready)
 	}
 	_, err := r.look(&Look{At: []time.Time{r.Run.Start.Add(min(t, r.End))}})

@@ -10,7 +10,7 @@ import (
 // Watch runs a line at each of these moments of the run. It does not change Now. An answer has no
 // steps if the line did not end within the limit.
 func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
-	if r.pool.Once {
+	if r.reruns {
 		return r.watchByReruns(ctx, line, times, limit)
 	}
 	l := &Look{Line: line, Wait: limit}

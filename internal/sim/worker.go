@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Task is what a worker does. It runs a spec, or looks at the run that it has kept. A fast worker
-// keeps no run, so its first Look comes with the spec.
+// Task is what a worker does. It runs a spec, or looks at the run that it has kept. A worker that
+// cannot go back keeps no run, so its first Look comes with the spec.
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names
@@ -28,7 +28,7 @@ type Ended struct {
 	Hidden  []HiddenFile // likewise
 	// RealFiles is record.Run.RealFiles.
 	RealFiles map[string]string
-	Seen      *Seen // the result of a Look; a fast run always has its field End
+	Seen      *Seen // the result of a Look; after a run, it has only End
 }
 
 // ready is the line with which a worker begins. Messages follow it.

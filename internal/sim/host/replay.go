@@ -2,7 +2,10 @@ package host
 
 import (
 	"bytes"
+	"cmp"
+	"context"
 	"encoding/json"
+	"errors"
 	"io"
 	"time"
 
@@ -11,7 +14,8 @@ import (
 )
 
 // replay is a complete run that can be opened at any moment. Each moment has machines of its own,
-// so nothing that happens there changes the run.
+// so nothing that happens there changes the run. A run with unmodified programs has no copies, and so only
+// the one moment that Host.rerun has opened.
 type replay struct {
 	text   bytes.Buffer  // the record, as the coordinator wrote it
 	every  time.Duration // the virtual time between copies
@@ -56,11 +60,54 @@ func (r *replay) close() {
 	}
 }
 
+// look handles a task with a sim.Look.
+func (h *Host) look(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended {
+	if j.Spec != nil {
+		return h.rerun(ctx, j, out)
+	}
+	some := h.kept.here // all worlds of a replay share their progress
+	if len(h.kept.copies) > 0 {
+		some = h.kept.copies[0]
+	}
+	if some == nil {
+		return &sim.Ended{Err: notStarted}
+	}
+	defer watch(out, some.world.Progress)()
+	defer watchMemory(ctx, some.world)()
+	return h.kept.look(j.Look, out)
+}
+
+const notStarted = "the peers did not start"
+
+// rerun opens the moment of a sim.Look by running its spec from the start.
+func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended {
+	l, err := h.newLab(ctx, j, out)
+	if err != nil {
+		return &sim.Ended{Err: err.Error()}
+	}
+	m := &moment{lab: l}
+	l.record = &m.text
+	m.world = h.begin(ctx, l, j.Spec)
+	h.kept.close()
+	h.kept = &replay{here: m}
+	defer watch(out, m.world.Progress)()
+	defer watchMemory(ctx, m.world)()
+	for w := m.world; !l.begun; {
+		if w.Process(coordinatorID) == nil || !w.Run(w.Now()+runStep) {
+			return &sim.Ended{Err: cmp.Or(w.Err(), errors.New(notStarted)).Error()}
+		}
+	}
+	h.goOn(m.world, l, j.Spec)
+	l.record = &m.text
+	return h.kept.look(&sim.Look{Until: j.Look.At[0]}, out)
+}
+
 // look handles a sim.Look, and writes the record up to the open moment.
 func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 	seen := &sim.Seen{}
-	if last := r.copies[len(r.copies)-1]; last.over {
-		seen.End = last.world.Epoch.Add(last.world.Now())
+	if n := len(r.copies); n > 0 && r.copies[n-1].over {
+		last := r.copies[n-1].world
+		seen.End = last.Epoch.Add(last.Now())
 	}
 	if len(l.At) > 0 && l.Line != "" {
 		walk := r.copies[0].copy()
