@@ -25,7 +25,7 @@ func Find(file io.ReaderAt) (offsets []int64) {
 	return slices.Compact(offsets)
 }
 
-// matches returns the sorted addresses in a segment whose bytes look like the opcode of an Op.
+// matches returns the sorted addresses in a segment whose bytes look like an opcode that needs a Trap.
 func matches(segment *elf.Prog) (addresses []uint64) {
 	const step, overlap = 256 << 10, 2
 	buffer := make([]byte, step+overlap)
@@ -70,7 +70,7 @@ func confirmed(f *elf.File, matches []uint64) (opcodes []uint64) {
 	return opcodes
 }
 
-// wantedOpcodes decodes a function at an address, and returns the addresses of the opcodes of each Op in it.
+// wantedOpcodes decodes a function at an address, and returns the addresses of its opcodes that need a Trap.
 // ok is false if the function has anything but instructions.
 func wantedOpcodes(code []byte, address uint64) (opcodes []uint64, ok bool) {
 	for len(code) > 0 {

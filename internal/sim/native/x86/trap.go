@@ -4,17 +4,19 @@ package x86
 // other bytes stay, so the memory of a process tells what the instruction was, also after a fork.
 const Trap = 0xf4
 
-// Op is an operation that Find looks for.
+// Op is an operation that the host emulates.
 type Op int
 
-// The operations.
+// The operations. The last two need no Trap, because of PR_SET_TSC.
 const (
 	CPUID  Op = iota + 1
 	Random    // RDRAND or RDSEED
 	RDPID
+	RDTSC
+	RDTSCP
 )
 
-// Instruction is an instruction that Find looks for.
+// Instruction is an instruction with an Op.
 type Instruction struct {
 	Op     Op
 	Length int
@@ -23,7 +25,7 @@ type Instruction struct {
 	Size     int // of the result of Random, in bytes
 }
 
-// Trapped returns the first instruction in code, if it has a Trap.
+// Trapped returns the first instruction in code, if it has a Trap, or reads the time stamp counter.
 func Trapped(code []byte) (_ Instruction, ok bool) {
 	var w window
 	copy(w[:], code)
@@ -31,6 +33,10 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 	opcode := w[p.length:]
 	i := Instruction{Op: Random, Length: p.length + 3, Register: int(p.rex&1<<3 | opcode[2]&7), Size: p.operandSize}
 	switch {
+	case string(opcode[:2]) == "\x0f\x31":
+		return Instruction{Op: RDTSC, Length: p.length + 2}, true
+	case string(opcode[:3]) == "\x0f\x01\xf9":
+		return Instruction{Op: RDTSCP, Length: p.length + 3}, true
 	case opcode[0] != Trap || !isWanted(opcode[1:]):
 		return Instruction{}, false
 	case opcode[1] == cpuidOpcode:
@@ -44,7 +50,17 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 // These follow escape.
 const cpuidOpcode, randomOpcode = 0xa2, 0xc7
 
-// isWanted reports whether the bytes after an escape belong to an Op.
+// isWanted reports whether the bytes after an escape need a Trap.
 func isWanted(b []byte) bool {
 	return b[0] == cpuidOpcode || b[0] == randomOpcode && len(b) > 1 && b[1] >= 0xf0
+}
+
+// SeesSteps reports whether single-stepping the first instruction in code would have a lasting effect, or be
+// ambiguous: PUSHF, POPF and SYSCALL copy the trap flag, and INT3 raises the same signal as a step.
+func SeesSteps(code []byte) bool {
+	const pushf, popf, int3, syscall = 0x9c, 0x9d, 0xcc, 0x05
+	var w window
+	copy(w[:], code)
+	opcode := w[w.prefixes().length:]
+	return opcode[0] == pushf || opcode[0] == popf || opcode[0] == int3 || opcode[0] == escape && opcode[1] == syscall
 }

@@ -30,6 +30,8 @@ func TestTrapped(t *testing.T) {
 		"\x49\xf4\xc7\xf2":     {Op: Random, Length: 4, Register: 10, Size: 8}, // rdrand r10
 		"\xf3\xf4\xc7\xfe":     {Op: RDPID, Length: 4, Register: 6, Size: 4},   // rdpid rsi
 		"\xf4\xc7\x00\x00\x00": {},                                             // a real HLT
+		"\x0f\x31":             {Op: RDTSC, Length: 2},
+		"\x0f\x01\xf9":         {Op: RDTSCP, Length: 3},
 		"\x0f\xa2":             {},
 		"":                     {},
 	} {
