@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/gob"
 	"io"
-	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -53,20 +52,22 @@ func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) 
 	ctx, cancel := context.WithCancel(context.Background())
 	o := Output{gob.NewEncoder(out), &atomic.Int64{}}
 	_, _ = io.WriteString(out, ready) // as in send
-	var running sync.WaitGroup
-	for tasks := gob.NewDecoder(in); ; {
+	tasks, ended := make(chan *Task), make(chan struct{})
+	go func() { // until the process ends; all tasks share it, so that one can lock its thread for the later ones
+		defer close(ended)
+		for t := range tasks {
+			o.send(message{Ended: run(ctx, t, o)})
+		}
+	}()
+	for input := gob.NewDecoder(in); ; {
 		t := &Task{}
-		if tasks.Decode(t) != nil {
+		if input.Decode(t) != nil {
 			break
 		}
-		running.Go(func() { o.send(message{Ended: run(ctx, t, o)}) })
+		tasks <- t
 	}
 	cancel()
-	ended := make(chan struct{})
-	go func() { // until the process ends
-		running.Wait()
-		close(ended)
-	}()
+	close(tasks)
 	waitFor(ended, farewell)
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"runtime"
 	"time"
 
 	"peerlab.example/peerlab/internal/sim"
@@ -85,6 +86,7 @@ func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended
 	if err != nil {
 		return &sim.Ended{Err: err.Error()}
 	}
+	runtime.LockOSThread() // for all later looks; see package traced
 	m := &moment{lab: l}
 	l.record = &m.text
 	m.world = h.begin(ctx, l, j.Spec)
