@@ -25,7 +25,7 @@ type FaultySyncs struct{ Failed, Delayed int }
 // is not on the disk.
 func (n *inode) spared() bool {
 	d := n.disk
-	return n.kind == terminal || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
+	return n.kind == terminal || n.InMemory() || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
 }
 
 // SyncDelay returns the time for which an engine must let its caller wait before it syncs a file. The data is

@@ -58,9 +58,16 @@ func linuxStat(s machine.Stat) unix.Stat_t {
 	}
 }
 
+// tmpfsDevice is the minor number of /dev/shm. The disk has 0.
+const tmpfsDevice = 4
+
 func (p *Process) stat(f *machine.File) unix.Stat_t {
 	p.storeFile(f) // for its blocks
-	return linuxStat(f.Stat())
+	s := linuxStat(f.Stat())
+	if f.InMemory() {
+		s.Dev = tmpfsDevice
+	}
+	return s
 }
 
 var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1, User: machine.Owner, Group: machine.Owner}
@@ -100,7 +107,7 @@ func (p *Process) statx(a Args) int64 {
 	}
 	return Store(p, out, unix.Statx_t{
 		Mask: unix.STATX_BASIC_STATS, Ino: s.Ino, Nlink: uint32(s.Nlink), Mode: uint16(s.Mode), Uid: s.Uid, Gid: s.Gid,
-		Size: uint64(s.Size), Blksize: uint32(s.Blksize), Blocks: uint64(s.Blocks),
+		Size: uint64(s.Size), Blksize: uint32(s.Blksize), Blocks: uint64(s.Blocks), Dev_minor: uint32(s.Dev),
 		Atime: stamp(s.Atim), Mtime: stamp(s.Mtim), Ctime: stamp(s.Ctim),
 	})
 }
@@ -211,9 +218,12 @@ func (p *Process) fstatfs(a Args) int64 {
 
 func (p *Process) fileSystem(f *machine.File) unix.Statfs_t {
 	p.Flush() // for the free blocks
-	fs := f.FileSystem()
+	fs, kind := f.FileSystem(), int64(0)
+	if f.InMemory() {
+		kind = unix.TMPFS_MAGIC
+	}
 	return unix.Statfs_t{
-		Bsize: machine.PageSize, Frsize: machine.PageSize, Namelen: machine.MaxNameLength, Flags: int64(fs.Flags),
+		Type: kind, Bsize: machine.PageSize, Frsize: machine.PageSize, Namelen: machine.MaxNameLength, Flags: int64(fs.Flags),
 		Blocks: fs.Blocks, Bfree: fs.FreeBlocks, Bavail: fs.FreeBlocks, Files: fs.Blocks, Ffree: fs.FreeInodes,
 	}
 }

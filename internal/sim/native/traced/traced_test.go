@@ -218,6 +218,18 @@ func TestMappedWritesAndFaults(t *testing.T) {
 	l.want(t, time.Second, "a")
 }
 
+func TestPowerLossEmptiesSharedMemory(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, "")
+	for _, cutPower := range []func(){l.alice.Disk.Crash, l.alice.Tear} {
+		l.shell(`mkdir /dev/shm/dir && touch /dev/shm/dir/lost kept && sync`)
+		l.want(t, time.Second, "")
+		cutPower()
+		l.shell(`find /dev/shm kept`)
+		l.want(t, time.Second, "/dev/shm\nkept\n")
+	}
+}
+
 func TestStallBeforeAChange(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, "")

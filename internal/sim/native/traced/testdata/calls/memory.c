@@ -3,6 +3,7 @@
 #include <sys/prctl.h>
 #include <sys/sem.h>
 #include <sys/shm.h>
+#include <sys/vfs.h>
 
 static char *map(int fd, int flags) { return ftruncate(fd, 8192) ? 0 : mmap(0, 8192, PROT_READ | PROT_WRITE, flags, fd, 0); }
 
@@ -32,6 +33,10 @@ int main(void) {
 	char name[32];
 	sprintf(name, "/peerlab-test-%d", getpid());
 	*map(shm_open(name, O_RDWR | O_CREAT, 0600), MAP_SHARED) = 9;
+	struct stat shm, below, disk;
+	struct statfs fs;
+	stat("/dev/shm", &shm), fstat(shm_open(name, O_RDONLY, 0), &below), stat("/usr", &disk), statfs("/dev/shm", &fs);
+	CHECK("/dev/shm is a tmpfs", shm.st_dev == below.st_dev && shm.st_dev != disk.st_dev && fs.f_type == 0x01021994);
 	CHECK("shm_open", (status_of(IN_CHILD(_exit(*map(shm_open(name, O_RDWR, 0), MAP_SHARED)))) == 9 << 8) & !shm_unlink(name));
 
 	struct shmid_ds state;

@@ -1,0 +1,31 @@
+package machine
+
+// SharedMemoryFolder has the files of shm_open and memfd_create. Disk.Mount makes it a tmpfs, as on Linux.
+const SharedMemoryFolder = "/dev/shm"
+
+// sharedMemory returns nil unless the disk has that tmpfs.
+func (d *Disk) sharedMemory() *inode {
+	if !d.hasTmpfs {
+		return nil
+	}
+	return d.find(d.root, SharedMemoryFolder, true).node
+}
+
+// InMemory reports whether an inode is in the tmpfs. Programs must be able to tell: MariaDB never syncs a log that
+// is on the same device as /dev/shm.
+func (n *inode) InMemory() bool { return n.within(n.disk.sharedMemory()) }
+
+// clearSharedMemory empties the tmpfs, at the end of a power loss.
+func (d *Disk) clearSharedMemory() {
+	if dir := d.sharedMemory(); dir != nil {
+		dir.removeEntries()
+		d.commit(len(d.journal))
+	}
+}
+
+func (n *inode) removeEntries() {
+	for name, e := range n.entries {
+		e.removeEntries()
+		n.disk.move(e, entry{n, name}, entry{})
+	}
+}
