@@ -51,7 +51,7 @@ type lab struct {
 }
 
 // newLab shows the system directories, and a program at /program unless it is "".
-func newLab(t *testing.T, seed uint64, program string, mounts ...machine.Mount) *lab {
+func newLab(t testing.TB, seed uint64, program string, mounts ...machine.Mount) *lab {
 	runtime.LockOSThread()
 	t.Cleanup(runtime.UnlockOSThread)
 	l := &lab{World: machine.NewWorld(t.Context(), seed)}
@@ -74,7 +74,7 @@ func (l *lab) start(args ...string) *machine.Process {
 func (l *lab) shell(script string) *machine.Process { return l.start("/bin/sh", "-c", script) }
 
 // after runs the world for some time, and returns the new output.
-func (l *lab) after(t *testing.T, d time.Duration) string {
+func (l *lab) after(t testing.TB, d time.Duration) string {
 	t.Helper()
 	if l.Run(l.Now() + d); l.Err() != nil {
 		t.Fatal(l.Err())
