@@ -204,6 +204,34 @@ func TestFaultsHitTheWholeTree(t *testing.T) {
 	}
 }
 
+func TestWallClockEndsAWait(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/tools.c"))
+	l.start("/program", "until")
+	l.want(t, time.Second, "")
+	l.alice.SetClock(time.Hour)
+	l.want(t, time.Second, "late\n")
+}
+
+// TestPreload checks that each start has its own arguments, ID and random bytes, also when it skips the loader.
+func TestPreload(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/tools.c"))
+	long, randoms := strings.Repeat("long", 2000), map[string]bool{}
+	for i, name := range []string{"alice", "bob", "carol", "eve", long} {
+		l.log.Reset()
+		l.start("/program", "greet", name)
+		random, ok := strings.CutPrefix(l.after(t, time.Second), name+" 1 ")
+		if !ok || randoms[random] {
+			t.Errorf("start %d has printed %q", i, random)
+		}
+		randoms[random] = true
+		if loads := strings.Contains(l.log.String(), "libc.so"); loads != (i < 2 || name == long) {
+			t.Errorf("start %d has run the loader: %v", i, loads)
+		}
+	}
+}
+
 func TestMappedWritesAndFaults(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, compile(t, "testdata/tools.c"))

@@ -12,15 +12,15 @@ static void *print_name(void *name) {
 	return 0;
 }
 
-// show prints what must depend on the seed alone.
-static void show(void) {
+// print_seeded prints what must depend on the seed alone.
+static void print_seeded(void) {
 	pthread_t t[3];
 	uint64_t n;
 	for (int i = 0; i < 3; i++) pthread_create(&t[i], 0, print_name, "abc" + i);
 	for (int i = 0; i < 3; i++) pthread_join(t[i], 0);
 	if (getrandom(&n, 8, 0) != 8) abort();
 	printf("\n%lx\n%lx\n%llu\n", n, *(long *)getauxval(AT_RANDOM), __rdtsc());
-	printf("%p %p %p %p %p\n", show, &n, stdout, malloc(1), malloc(1 << 24));
+	printf("%p %p %p %p %p\n", print_seeded, &n, stdout, malloc(1), malloc(1 << 24));
 }
 
 // change tries to change the visible file "shown", and to reach a port and the socket "socket".
@@ -48,12 +48,19 @@ static void append(void) {
 	pause();
 }
 
+static int owner_of_a_lock(void) {
+	pthread_mutex_t lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
+	return pthread_mutex_lock(&lock), lock.__data.__owner;
+}
+
 static void *spin(void *_) { for (volatile long n = 0;; n++) {} }
 
 int main(int count, char **args) {
 	pthread_t t;
-	if (!strcmp(args[1], "show")) show();
+	if (!strcmp(args[1], "show")) print_seeded();
 	if (!strcmp(args[1], "change")) change(args[2], atoi(args[3]));
+	if (!strcmp(args[1], "greet")) printf("%s %d %lx\n", args[2], owner_of_a_lock() == gettid(), *(long *)getauxval(AT_RANDOM));
+	if (!strcmp(args[1], "until")) clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){time(0) + 3600}, 0), puts("late");
 	if (!strcmp(args[1], "append")) append();
 	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
 	if (!strcmp(args[1], "grow")) for (pthread_create(&t, 0, (void *)pause, 0);;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
