@@ -30,7 +30,7 @@ func newUnmodified(u *sim.Unmodified) *unmodified {
 
 // callLog returns the file that SIMULATION_CALLS names, or nil. It is for those who work on package traced.
 var callLog = sync.OnceValue(func() io.Writer {
-	f, err := os.OpenFile(os.Getenv("SIMULATION_CALLS"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600) //nolint:gosec // the user names it
+	f, err := os.OpenFile(os.Getenv("SIMULATION_CALLS"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil
 	}

@@ -121,8 +121,10 @@ func rotateSignal(s, by int32) int32 {
 	return 16 + (s+by)%16
 }
 
-func (p *instance) pid([]uint64) uint64        { return uint64(p.PID()) }
-func (p *instance) nextSignal([]uint64) uint64 { return uint64(rotateSignal(p.NextSignal().Number, -1)) }
+func (p *instance) pid([]uint64) uint64 { return uint64(p.PID()) }
+func (p *instance) nextSignal([]uint64) uint64 {
+	return uint64(rotateSignal(p.NextSignal().Number, -1))
+}
 
 func (p *instance) wantSignal(arg []uint64) uint64 {
 	signal, how := int32(arg[0]), int32(arg[1])

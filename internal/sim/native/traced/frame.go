@@ -34,17 +34,17 @@ type frame struct {
 
 // userContext is ucontext_t.
 type userContext struct {
-	flags, link uint64
-	stack       signalStack
-	regs        [18]uint64 // see savedRegs
-	selectors   uint64
-	_           uint64 // the code of a fault
-	trap        uint64
-	_           uint64 // an old form of the mask
-	address     uint64
-	vectorsAt   uint64
-	_           [8]uint64
-	mask        signalSet
+	_         [2]uint64 // flags, and a link to another context
+	stack     signalStack
+	regs      [18]uint64 // see savedRegs
+	selectors uint64
+	_         uint64 // the code of a fault
+	trap      uint64
+	_         uint64 // an old form of the mask
+	address   uint64
+	vectorsAt uint64
+	_         [8]uint64
+	mask      signalSet
 }
 
 func savedRegs(r *unix.PtraceRegs) [18]*uint64 {

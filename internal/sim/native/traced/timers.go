@@ -146,14 +146,14 @@ func (t *thread) getitimer(a args) int64 {
 
 func (t *thread) setitimer(a args) int64 {
 	const secondsMost = 1 << 32
-	kind, setting, oldAt := a[0], load[[2]unix.Timeval](t, a[1]), a[2]
+	kind, setting, oldAt := uint32(a[0]), load[[2]unix.Timeval](t, a[1]), a[2]
 	var nanoseconds [2]int64
 	for i, v := range setting {
 		native.Require(v.Sec >= 0 && uint64(v.Usec) < 1e6, unix.EINVAL)
 		nanoseconds[i] = min(v.Sec, secondsMost)*1e9 + v.Usec*1e3
 	}
-	t.getitimer(args{kind, oldAt})
-	if interval, length := nanoseconds[0], nanoseconds[1]; uint32(kind) == unix.ITIMER_REAL {
+	t.getitimer(args{uint64(kind), oldAt})
+	if interval, length := nanoseconds[0], nanoseconds[1]; kind == unix.ITIMER_REAL {
 		t.startAlarm(length, interval)
 	} else if length != 0 {
 		t.Ignores("CPU time")

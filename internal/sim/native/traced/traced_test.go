@@ -145,9 +145,9 @@ func TestRealFilesAndSocketsStayUntouched(t *testing.T) {
 	dir := t.TempDir()
 	file := must(filepath.Join(dir, "shown"), os.WriteFile(filepath.Join(dir, "shown"), []byte("same"), 0o644))
 	tcp := must(net.ListenTCP("tcp", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)}))
-	defer tcp.Close()
+	t.Cleanup(func() { _ = tcp.Close() })
 	local := must(net.ListenUnix("unix", &net.UnixAddr{Name: filepath.Join(dir, "socket")}))
-	defer local.Close()
+	t.Cleanup(func() { _ = local.Close() })
 
 	l := newLab(t, 1, compile(t, "testdata/tools.c"), machine.Mount{Path: dir, From: dir})
 	l.start("/program", "change", dir, fmt.Sprint(tcp.Addr().(*net.TCPAddr).Port))
@@ -328,7 +328,7 @@ func TestNoProcessOutlivesTheHost(t *testing.T) {
 		for n < 0 && err == nil || err == unix.EINTR { //nolint:errorlint // it is not wrapped
 			n, err = unix.Poll(guests[i:i+1], 60_000)
 		}
-		if unix.Close(int(guest.Fd)); n != 1 {
+		if _ = unix.Close(int(guest.Fd)); n != 1 {
 			t.Errorf("the process %d is left: %v", pids[i], err)
 		}
 	}

@@ -45,5 +45,6 @@ int main(int count, char **args) {
 	IN("vector") for (double x = 0; x < 2e8; x++) asm volatile("" : "+x"(x));
 
 	long took = milliseconds() - began;
-	puts(!done && took == 0 ? "computed" : done && took >= 50 && took < 100 ? "waited" : "WRONG");
+	long most = strcmp(args[1], "lock") ? 100 : 1000; // the spinner may be parked with the lock several times
+	puts(!done && took == 0 ? "computed" : done && took >= 50 && took < most ? "waited" : "WRONG");
 }
