@@ -5,6 +5,7 @@ type Stat struct {
 	Inode              uint64
 	Type, Mode         uint64 // together, they are st_mode
 	Links              uint64
+	Device             uint64 // st_rdev
 	User, Group        uint32
 	Size               int64
 	Sectors            int64 // st_blocks
@@ -49,6 +50,8 @@ func (n *inode) Stat() Stat {
 		s.Type, s.Links = TypePipe, 1
 	case terminal:
 		s.Links = 1
+	case devNull:
+		s.Device = 1<<8 | 3 // daemon(3) checks it
 	}
 	return s
 }

@@ -26,6 +26,8 @@ func (p *Process) fcntl(a Args) int64 {
 		return p.statusFlags(fd, f)
 	case unix.F_SETFL:
 		return p.setStatusFlags(fd, f, arg)
+	case unix.F_SETOWN: // it matters only with O_ASYNC or urgent data, which are recorded
+		return 0
 	case unix.F_GETPIPE_SZ:
 		Require(p.isPipe(fd), unix.EBADF)
 		return int64(f.PipeSize())
@@ -98,8 +100,10 @@ func (p *Process) ioctl(a Args) int64 {
 	case request == fioclex || request == fionclex:
 		p.closeOnExec[int32(fd)] = request == fioclex
 		return 0
-	case request == fioasync:
-		return p.Lacks("FIOASYNC", unix.ENOTTY)
+	case request == fioasync: // nginx does not start if this fails
+		return p.Ignores("FIOASYNC")
+	case request == unix.FICLONE || request == unix.FICLONERANGE: // as on ext4
+		return Status(unix.EOPNOTSUPP)
 	case unix.SIOCGIFNAME <= request && request <= unix.SIOCGIFTXQLEN && p.isSocket(fd):
 		return p.askInterface(request, arg)
 	case uint8(request>>8) == 'T': // for terminals, which a server does not have on Linux either

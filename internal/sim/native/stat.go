@@ -53,7 +53,7 @@ func linuxStat(s machine.Stat) unix.Stat_t {
 	modified := unix.NsecToTimespec(s.Modified)
 	return unix.Stat_t{
 		Ino: inodeNumber(s), Nlink: s.Links, Mode: uint32(s.Type | s.Mode), Uid: s.User, Gid: s.Group,
-		Size: s.Size, Blksize: machine.PageSize, Blocks: s.Sectors,
+		Rdev: s.Device, Size: s.Size, Blksize: machine.PageSize, Blocks: s.Sectors,
 		Atim: unix.NsecToTimespec(s.Accessed), Mtim: modified, Ctim: modified,
 	}
 }
@@ -108,6 +108,7 @@ func (p *Process) statx(a Args) int64 {
 	return Store(p, out, unix.Statx_t{
 		Mask: unix.STATX_BASIC_STATS, Ino: s.Ino, Nlink: uint32(s.Nlink), Mode: uint16(s.Mode), Uid: s.Uid, Gid: s.Gid,
 		Size: uint64(s.Size), Blksize: uint32(s.Blksize), Blocks: uint64(s.Blocks), Dev_minor: uint32(s.Dev),
+		Rdev_major: unix.Major(s.Rdev), Rdev_minor: unix.Minor(s.Rdev),
 		Atime: stamp(s.Atim), Mtime: stamp(s.Mtim), Ctime: stamp(s.Ctim),
 	})
 }

@@ -15,6 +15,7 @@ int main(void) {
 	SHOW(x.stx_size), SHOW(x.stx_mode), SHOW(x.stx_atime.tv_sec), SHOW(x.stx_mtime.tv_sec);
 	SHOW(syscall(SYS_utimes, "file", (struct timeval[]){{1, 2}, {3, 4}})), stat("file", &s);
 	SHOW(s.st_mtim.tv_nsec), SHOW(s.st_ino == x.stx_ino), SHOW(statx(AT_FDCWD, "none", 0, 0, &x));
+	SHOW(stat("/dev/null", &s)), SHOW(s.st_rdev);
 
 	SHOW(mkdir("dir", 0700)), SHOW(fchdir(file)), SHOW(fchdir(open("dir", O_PATH))), SHOW(access("../file", R_OK));
 	SHOW(mknod("empty", S_IFREG | 0600, 0)), SHOW(stat("../dir/empty", &s)), SHOW(s.st_mode);

@@ -24,9 +24,9 @@
 #define FAILS(call, error) ((long)(call) == -1 && errno == (error))
 
 // SHOW prints an expression with its value, or with errno if that is negative.
-#define SHOW(value) show(#value, value)
+#define SHOW(value) show_value(#value, value)
 
-static inline void show(const char *name, long value) {
+static inline void show_value(const char *name, long value) {
 	printf(value < 0 ? "%s: errno %ld\n" : "%s: %ld\n", name, value < 0 ? errno : value);
 	fflush(stdout);
 }

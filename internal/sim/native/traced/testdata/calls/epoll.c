@@ -102,6 +102,14 @@ static void fair(void) {
 	SHOW(first.data.fd != second.data.fd);
 }
 
+static void stopped_listener(void) {
+	int listener = socket(AF_INET, SOCK_STREAM, 0);
+	bind(listener, (void *)&(struct sockaddr_in){AF_INET, 0, {htonl(INADDR_LOOPBACK)}}, sizeof(struct sockaddr_in));
+	listen(listener, 1), ep = epoll_create1(0), ctl(EPOLL_CTL_ADD, listener, EPOLLIN);
+	SOON(shutdown(listener, SHUT_RDWR));
+	SHOW(accept(listener, 0, 0)), SHOW(next(0) & EPOLLHUP), wait(0);
+}
+
 static void *add_later(void *_) { return usleep(5000), ctl(EPOLL_CTL_ADD, ends[1], EPOLLOUT), NULL; }
 static void on_signal(int _) {}
 
@@ -120,5 +128,5 @@ static void interrupted(void) {
 int main(void) {
 	reading(open_pipe), reading(open_pair), reading(open_tcp);
 	writing(open_pipe), writing(open_pair), writing(open_tcp);
-	files(), nested(), shared(), fair(), interrupted();
+	files(), nested(), shared(), fair(), stopped_listener(), interrupted();
 }

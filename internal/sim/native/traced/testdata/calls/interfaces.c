@@ -2,12 +2,22 @@
 #include "check.h"
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netdb.h>
 
 static const char *text(struct sockaddr *a) { return inet_ntoa(((struct sockaddr_in *)a)->sin_addr); }
 
+// link_answer returns the type of netlink's answer to a request for one link.
+static int link_answer(int index) {
+	struct { struct nlmsghdr h; struct ifinfomsg link; char rest[4096]; } m = {{32, RTM_GETLINK, NLM_F_REQUEST}, {.ifi_index = index}};
+	int s = socket(AF_NETLINK, SOCK_RAW, NETLINK_ROUTE);
+	return write(s, &m, m.h.nlmsg_len), read(s, &m, sizeof m), m.h.nlmsg_type;
+}
+
 int main(void) {
+	SHOW(link_answer(1)), SHOW(link_answer(1 << 30));
+
 	struct ifaddrs *all;
 	SHOW(getifaddrs(&all));
 	for (struct ifaddrs *i = all; i; i = i->ifa_next) {

@@ -35,6 +35,7 @@ static void descriptors(void) {
 	SHOW(open(numbered("/proc/self/fd/%d", socket(AF_UNIX, SOCK_STREAM, 0)), O_RDONLY)), SHOW(open("/proc/self/fd/999", O_RDONLY));
 }
 
+static void *check_own_id(void *_) { return SHOW(atoi(content(numbered("/proc/%d/stat", gettid()))) == gettid()), NULL; }
 static void *idle(void *_) { return pause(), NULL; }
 
 static void own_process(char *program) {
@@ -53,6 +54,7 @@ static void own_process(char *program) {
 	SHOW(!!strstr(content("/proc/self/maps"), realpath("/proc/self/exe", 0))), SHOW(!!strstr(text, "[stack]"));
 	pthread_create(&thread, 0, idle, 0);
 	SHOW(count_names("/proc/self/task")), SHOW(number_after("/proc/self/status", "Threads:"));
+	pthread_create(&thread, 0, check_own_id, 0), pthread_join(thread, 0);
 }
 
 static void other_process(void) {
