@@ -45,8 +45,8 @@ const (
 	Unapplied GapKind = "unapplied"
 	// Overloaded means that the machine lacked CPU, which distorts times.
 	Overloaded GapKind = "overloaded"
-	// Unsupported means that a program of a failed run has asked for a system call, flag or option that the
-	// simulation lacks. The topic names it.
+	// Unsupported means that a program of a failed run has asked for a system call, flag, option or file that
+	// the simulation lacks. The topic names it.
 	Unsupported GapKind = "unsupported"
 )
 

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"path"
 	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -10,10 +11,10 @@ import (
 // LackedCall is a machine.Feature that a peer has asked for.
 type LackedCall struct{ Peer, Call, Errno string }
 
-// HiddenFile is a file of this computer that an unmodified program has looked for in vain.
+// HiddenFile is a file that an unmodified program has looked for in vain.
 type HiddenFile struct {
 	Peer string
-	Name string // see Unmodified.VisibleName
+	Name string // see Unmodified.HiddenName
 }
 
 const peersShown = 5
@@ -34,16 +35,32 @@ func addLacked(book *record.Book, lacked []LackedCall) {
 	}
 }
 
-// addHidden is like addLacked, but only for the latest files, because runtimes look for many optional ones.
+// addHidden is like addLacked, but only for the latest files. Runtimes look for many system files that they can
+// do without, so those count only if a program has failed.
 func addHidden(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
-	const text = `%s looked for %s, which simulated machines do not see; if the program needs it, add the line "visible %[2]s"`
+	if !hasFailedProgram(book.Run()) {
+		hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool { return path.IsAbs(f.Name) })
+	}
 	files, peers := latestFirst(hidden, func(f HiddenFile) (string, string) { return f.Name, f.Peer })
 	for _, f := range files[:min(len(files), filesShown)] {
+		text := `%s looked for %s, which is hidden from simulated machines; if the program needs it, add the line "visible %[2]s"`
+		if isKernelFile(f.Name) {
+			text = "%s looked for %s, which simulated machines lack; if the program needs it, use --runner process or netns"
+		}
 		who, name := peers[f.Name], phrase.Clean(f.Name)
 		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), name)
 		book.Write(record.Change{Gap: new(gap.About(name))})
 	}
+}
+
+// hasFailedProgram reports whether a peer has crashed or not started, or the client of a step has failed.
+func hasFailedProgram(run *record.Run) bool {
+	hasNotWorked := func(l record.Life) bool { return l.End == "died" || l.Ready == 0 && l.End != "kill" }
+	hasFailedClient := func(s record.Step) bool {
+		return slices.ContainsFunc(s.Outputs, func(o record.Output) bool { return o.Failed })
+	}
+	return slices.ContainsFunc(run.Lives, hasNotWorked) || slices.ContainsFunc(run.Failures(), hasFailedClient)
 }
 
 // latestFirst returns the last request of each topic, and the sorted peers of each topic.

@@ -29,6 +29,9 @@ func findExecutable(name, near string) (*executable, error) {
 	var first *executable
 	for next, depth := &first, 0; name != ""; depth++ {
 		file, err := proctree.Locate(name)
+		if err == nil {
+			file, err = behindShim(file, near)
+		}
 		switch {
 		case err != nil && first != nil:
 			return nil, fmt.Errorf("%s: its first line needs %s: %w", first.file, name, err)
@@ -37,7 +40,7 @@ func findExecutable(name, near string) (*executable, error) {
 		case depth > mostInterpreters:
 			return nil, fmt.Errorf("%s: the interpreters in its first line form a loop", first.file)
 		}
-		e := &executable{file: behindShim(file, near), inPath: filepath.Base(name) == name}
+		e := &executable{file: file, inPath: filepath.Base(name) == name}
 		if name, err = interpreterOf(e.file); err != nil {
 			return nil, proctree.Explain(e.file, err)
 		}
@@ -47,27 +50,26 @@ func findExecutable(name, near string) (*executable, error) {
 }
 
 // behindShim returns the program that a script such as ~/.pyenv/shims/python3 would start in a folder. The script
-// itself reads the user's settings, and takes hundreds of processes. pyenv, rbenv, nodenv, asdf and mise
-// all have the command "which". Any other file is returned as it is.
-func behindShim(file, dir string) string {
-	shims := filepath.Dir(file)
-	if filepath.Base(shims) != "shims" {
-		return file
-	}
-	root := filepath.Dir(shims)
+// itself reads the user's settings, and takes hundreds of processes. Any other file is returned as it is.
+func behindShim(file, dir string) (string, error) {
+	root := filepath.Dir(filepath.Dir(file))
 	manager := strings.TrimPrefix(filepath.Base(root), ".")
-	if !slices.Contains([]string{"pyenv", "rbenv", "nodenv", "asdf", "mise"}, manager) {
-		return file
+	if filepath.Base(filepath.Dir(file)) != "shims" || !slices.Contains(versionManagers, manager) {
+		return file, nil
 	}
 	for _, tool := range []string{filepath.Join(root, "bin", manager), manager} {
 		which := exec.Command(tool, "which", filepath.Base(file)) //nolint:gosec // the shim would run it, too
 		which.Dir = dir
+		which.Env = append(which.Environ(), strings.ToUpper(manager)+"_ROOT="+root) // as in the shim
 		if out, err := which.Output(); err == nil && bytes.HasPrefix(out, []byte("/")) {
-			return string(bytes.TrimSpace(out))
+			return string(bytes.TrimSpace(out)), nil
 		}
 	}
-	return file
+	const text = `%s is a shim, and "%s which %s" does not say for which program; write that program's path instead`
+	return "", fmt.Errorf(text, file, manager, filepath.Base(file))
 }
+
+var versionManagers = []string{"pyenv", "rbenv", "nodenv", "asdf", "mise"}
 
 // interpreterOf returns the program that runs a script, or "" for a binary. For "#!/usr/bin/env python3", that is python3.
 func interpreterOf(file string) (string, error) {

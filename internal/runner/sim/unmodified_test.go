@@ -85,6 +85,11 @@ func TestWhatUnmodifiedProgramsSee(t *testing.T) {
 			header: "program ./bin/server",
 			sees:   "/suite/bin/server /bin/sh", misses: "/suite/bin/other /suite/lib/token $TOP/work/bin/server",
 		},
+		"an absolute path in the checkout": {
+			files:  map[string]string{"src/server": shellScript},
+			header: "program $TOP/src/server",
+			sees:   "/suite/src/server", misses: "$TOP/src/server",
+		},
 		"a link in PATH": {
 			files:  map[string]string{"bin/server": "-> ../store/v1", "store/v1": shellScript, "store/other": ""},
 			header: "program server",
@@ -143,9 +148,9 @@ func TestNamesForHiddenFiles(t *testing.T) {
 	u := viewOf(t, top, "program ./server")
 	for at, want := range map[string]string{
 		"/suite/conf/a": "./conf/a", "/programs/tool": "tool", top + "/bin": top + "/bin",
-		"/suite/none": "", "/programs/none": "", "/proc/self": "",
+		"/suite/none": "", "/programs/none": "", "/programs/sh": "", "/dev/tty": "", "/proc/slabinfo": "/proc/slabinfo",
 	} {
-		if got := u.VisibleName(at); got != want {
+		if got := u.HiddenName(at); got != want {
 			t.Errorf("%s: got %q, want %q", at, got, want)
 		}
 	}
@@ -154,6 +159,7 @@ func TestNamesForHiddenFiles(t *testing.T) {
 func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 	top := computer(t, map[string]string{
 		"work/server": shellScript, "work/orphan": "#!/usr/bin/env no-such-snake\n", "work/windows": "#!/bin/sh\r\n",
+		".pyenv/shims/no-such-tool": shellScript,
 	})
 	for _, c := range []struct {
 		s            *Simulator
@@ -162,6 +168,7 @@ func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 		{&Simulator{}, "program ./server", "add --fast"},
 		{&Simulator{Fast: true, NoBuild: true}, "program ./server", "remove --no-build"},
 		{&Simulator{Fast: true}, "program ./orphan", "its first line needs no-such-snake"},
+		{&Simulator{Fast: true}, "program no-such-tool", "write that program's path"},
 		{&Simulator{Fast: true}, "program ./windows", "carriage return"},
 		{&Simulator{Fast: true}, "program ./server\nvisible ./none", "there is no file or directory"},
 		{&Simulator{Fast: true}, "program ./server\nvisible server", "write ./server"},

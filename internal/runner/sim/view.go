@@ -68,7 +68,7 @@ func rootOf(of *suite.Suite) string {
 		}
 	}
 	for _, f := range of.Files() {
-		if f.Near || !f.Program {
+		if f.Near || !f.Program || isInCheckout(of, f.Name) {
 			include(f.Name)
 		}
 	}
@@ -78,6 +78,15 @@ func rootOf(of *suite.Suite) string {
 		}
 	}
 	return root
+}
+
+// isInCheckout reports whether the absolute path of a program seems to depend on where the suite is, as with
+// "maelstrom test --bin ../node". Both then share a directory, and nothing else needs that path.
+func isInCheckout(of *suite.Suite, program string) bool {
+	top, _, _ := strings.Cut(strings.TrimPrefix(absolute(of.Near()), "/"), "/")
+	keepsPath := func(named suite.Visible) bool { return !named.Near && isInside(program, named.Name) }
+	return isInside(program, "/"+top) && !isSystem(program) && installationOf(program) == "" &&
+		!slices.ContainsFunc(of.Visible, keepsPath)
 }
 
 // inSuite returns the path on machines for a file below Root, or else "".

@@ -63,7 +63,7 @@ func (l *lab) noteMissed(_ *machine.World, from *machine.Process, path string) {
 func (l *lab) hiddenFiles() (hidden []sim.HiddenFile) {
 	byUse := func(a, b missedFile) int { return l.missed[a] - l.missed[b] }
 	for _, f := range slices.SortedFunc(maps.Keys(l.missed), byUse) {
-		if name := l.unmodified.VisibleName(f.path); name != "" {
+		if name := l.unmodified.HiddenName(f.path); name != "" {
 			hidden = append(hidden, sim.HiddenFile{Peer: f.peer, Name: name})
 		}
 	}

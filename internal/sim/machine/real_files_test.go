@@ -28,6 +28,7 @@ func newViewer(t *testing.T, more ...Mount) *viewer {
 	v := &viewer{t: t, dir: t.TempDir()}
 	v.write("lib/public", "shown", 0o664)
 	v.write("lib/token", "secret", 0o600)
+	v.write("__pycache__/m.pyc", "", 0o644)
 	v.write("private/key", "secret", 0o644)
 	v.must(os.Chmod(filepath.Join(v.dir, "private"), 0o700))
 	v.must(os.Symlink("lib/public", filepath.Join(v.dir, "link")))
@@ -125,7 +126,7 @@ func TestRealFilesAreReadOnly(t *testing.T) {
 }
 
 func TestRealFilesAreTheSameInEachCheckout(t *testing.T) {
-	const source, bytecode = "m.py", "__pycache__/m.cpython-311.pyc"
+	const source, bytecode = "lib/python3/m.py", "lib/python3/__pycache__/m.cpython-311.pyc"
 	look := func(modified time.Time) []any {
 		v := newViewer(t)
 		v.write(source, "", 0o644)

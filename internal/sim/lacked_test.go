@@ -1,0 +1,28 @@
+package sim
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+func TestSystemFilesAreNamedOnlyIfAProgramFailed(t *testing.T) {
+	t.Parallel()
+	hidden := []HiddenFile{{"a", "/etc/early"}, {"a", "jq"}, {"b", "/etc/late"}, {"a", "./conf"}, {"b", "jq"}}
+	for life, want := range map[record.Life][]string{
+		{Ready: 1, End: "end"}:  {"jq", "./conf"},
+		{End: "kill"}:           {"jq", "./conf"},
+		{Ready: 1, End: "died"}: {"jq", "./conf", "/etc/late"},
+		{End: "end"}:            {"jq", "./conf", "/etc/late"},
+	} {
+		book := record.New(record.Run{Lives: []record.Life{life}})
+		addHidden(book, hidden)
+		got := phrase.Each(book.Run().Gaps, func(g record.Gap) string { return g.Topic })
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("%+v: %s", life, diff)
+		}
+	}
+}
