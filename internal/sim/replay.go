@@ -42,7 +42,7 @@ type Replay struct {
 	// as it is.
 	Now time.Duration
 
-	// reruns is set if a worker cannot go back, so that a new one runs the seed again for each moment. That is so
+	// reruns is set if a worker cannot go back, so that the seed runs again for each moment. That is so
 	// with Pool.Once, and with unmodified programs, whose processes cannot be copied.
 	reruns bool
 
@@ -80,12 +80,14 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	return r, nil
 }
 
-// task returns the task for a Look. If the worker cannot go to its moment, task starts a new one.
+// task returns the task for a Look. If the worker cannot go to its moment, task lets it run the seed again.
 func (r *Replay) task(l *Look) (*Task, error) {
 	if !r.reruns || len(l.At) == 0 {
 		return &Task{Look: l}, nil
 	}
-	r.pool.Close()
+	if r.pool.Once {
+		r.pool.Close()
+	}
 	w, err := r.pool.take(context.Background(), r.spec)
 	if err != nil {
 		return nil, err

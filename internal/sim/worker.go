@@ -9,7 +9,7 @@ import (
 )
 
 // Task is what a worker does. It runs a spec, or looks at the run that it has kept. A worker that
-// cannot go back keeps no run, so its first Look comes with the spec.
+// cannot go back keeps no run, so a Look that opens a moment comes with the spec.
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names

@@ -86,11 +86,11 @@ func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended
 	if err != nil {
 		return &sim.Ended{Err: err.Error()}
 	}
+	h.kept.close()
 	runtime.LockOSThread() // for all later looks; see package traced
 	m := &moment{lab: l}
 	l.record = &m.text
 	m.world = h.begin(ctx, l, j.Spec)
-	h.kept.close()
 	h.kept = &replay{here: m}
 	defer watch(out, m.world.Progress)()
 	defer watchMemory(ctx, m.world)()
