@@ -1,0 +1,130 @@
+package determinism
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/testkit/need"
+)
+
+// checkout is a copy of testdata, and the surroundings in which peerlab runs there.
+type checkout struct {
+	dir, setup string // setup is for the shell; it must stay in this module, from which peerlab builds its coordinator
+}
+
+func newCheckout(t *testing.T, name, setup string, modified time.Time) checkout {
+	t.Helper()
+	c := checkout{filepath.Join(t.TempDir(), name), setup}
+	if err := os.CopyFS(c.dir, os.DirFS("testdata")); err != nil {
+		t.Fatal(err)
+	}
+	build := exec.CommandContext(t.Context(), "sh", "-c", "cc -pthread -o show show.c && javac -d classes Show.java")
+	build.Dir = c.dir
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	touch := func(path string, _ fs.DirEntry, _ error) error { return os.Chtimes(path, modified, modified) }
+	if err := filepath.WalkDir(c.dir, touch); err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+// run returns the output of a suite, and then all system calls of its programs.
+func (c checkout) run(t *testing.T, peerlab, suite string) (lines []string, err error) {
+	log := filepath.Join(t.TempDir(), "calls")
+	cmd := exec.CommandContext(t.Context(), "sh", "-ec", c.setup+"\nexec \"$@\"", "sh",
+		peerlab, "run", "--fast", "--seed", "1", "-v", filepath.Join(c.dir, suite))
+	cmd.Env = append(cmd.Environ(), "SIMULATION_CALLS="+log)
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("%w\n%s%s", err, out, &stderr)
+	}
+	calls, err := os.ReadFile(log)
+	text := strings.ReplaceAll(string(out), "a copy of "+c.dir, "a copy of .") // in a note of peerlab
+	return strings.Split(text+string(calls), "\n"), err
+}
+
+// TestSameRun runs programs that print all that could differ. More runs than cores at once make the load.
+func TestSameRun(t *testing.T) {
+	const runs, leastLines = 20, 500
+	if testing.Short() {
+		t.Skip("takes minutes")
+	}
+	need.Programs(t, "cc", "/usr/bin/python3", "node", "java", "javac")
+	peerlab := program.Peerlab(t, program.Simulates)
+	checkouts := []checkout{
+		newCheckout(t, "a", "ulimit -S -s 4096; ulimit -S -n 512; umask 022; export TZ=UTC LANG=C", time.Now()),
+		newCheckout(t, "another/checkout with a longer path",
+			`cd ..; ulimit -S -s "$(ulimit -H -s)"; ulimit -S -c "$(ulimit -H -c)"; umask 002
+			export TZ=Asia/Tokyo LANG=C.UTF-8 PYTHONHASHSEED=1 NODE_OPTIONS=--jitless JAVA_TOOL_OPTIONS=-Xint`,
+			time.Date(2011, time.March, 4, 5, 6, 7, 8, time.UTC)),
+	}
+	for _, suite := range []string{"c.lab", "python.lab", "node.lab", "java.lab"} {
+		t.Run(suite, func(t *testing.T) {
+			want, err := checkouts[0].run(t, peerlab, suite)
+			if err != nil || len(want) < leastLines {
+				t.Fatalf("got %d lines, and the error %v", len(want), err)
+			}
+			var all sync.WaitGroup
+			slots := make(chan struct{}, runtime.NumCPU()+2)
+			for i := 1; i < runs; i++ {
+				slots <- struct{}{}
+				all.Go(func() {
+					defer func() { <-slots }()
+					got, err := checkouts[i%2].run(t, peerlab, suite)
+					if err := cmp.Or(err, firstDifference(got, want)); err != nil {
+						t.Errorf("run %d: %v", i, err)
+					}
+				})
+			}
+			all.Wait()
+		})
+	}
+}
+
+func firstDifference(got, want []string) error {
+	for i := range min(len(got), len(want)) {
+		if got[i] != want[i] {
+			return fmt.Errorf("line %d differs:\n got %s\nwant %s", i+1, got[i], want[i])
+		}
+	}
+	if len(got) != len(want) {
+		return fmt.Errorf("got %d lines, want %d", len(got), len(want))
+	}
+	return nil
+}
+
+func TestEachMomentIsRunAgain(t *testing.T) {
+	cmd := exec.CommandContext(t.Context(), program.Peerlab(t, program.Simulates), "lab", "--fast", "--at", "2.5s", "testdata/ticks.lab")
+	cmd.Stdin = strings.NewReader("alice ticks\nalice wipe\nat 4.5s\nalice ticks\nat 1.5s\nalice ticks\n")
+	out, err := cmd.CombinedOutput()
+	got := strings.Join(regexp.MustCompile(`tick\d.*`).FindAllString(string(out), -1), " ")
+	if want := "tick01,tick02, tick01,tick02,tick03,tick04, tick01,"; err != nil || got != want {
+		t.Errorf("got %q and the error %v, want %q\n%s", got, err, want, out)
+	}
+}
+
+func TestEndlessLoopNamesItsProgram(t *testing.T) {
+	if testing.Short() {
+		t.Skip("computes for 10 s")
+	}
+	need.Programs(t, "/usr/bin/python3")
+	out, err := exec.CommandContext(t.Context(), program.Peerlab(t, program.Simulates), "run", "--fast", "testdata/endless.lab").CombinedOutput()
+	if want := "alice is in an endless loop: /usr/bin/python3"; err == nil || !strings.Contains(string(out), want) {
+		t.Errorf("got the error %v, want %q\n%s", err, want, out)
+	}
+}
