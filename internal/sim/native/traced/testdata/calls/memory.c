@@ -23,6 +23,18 @@ int main(void) {
 	CHECK("a read into a mapping", pread(fd, file + 4096, 6, 0) == 6 && !msync(file, 8192, MS_SYNC) && pread(fd, got, 1, 4097) && *got == 'h');
 	CHECK("munmap", !munmap(file, 8192) && WTERMSIG(status_of(IN_CHILD(prctl(PR_SET_DUMPABLE, 0), *file = 1))) == SIGSEGV);
 
+	char *ring = mmap(0, 3 * 4096, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	for (int i = 0; i < 2; i++) mmap(ring + i * 4096, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, fd, 0);
+	status_of(IN_CHILD(memcpy(ring + 4094, "ring", 4)));
+	CHECK("a ring buffer", !memcmp(ring, "ng", 2) && pread(fd, got, 3, 0) == 3 && !memcmp(got, "ngi", 3));
+	mprotect(ring, 3 * 4096, PROT_READ | PROT_WRITE), ring[0] = ring[8192] = 'p';
+	CHECK("mprotect of a file and private memory", pread(fd, got, 1, 0) && *got == 'p');
+	munmap(ring, 4096), mmap(ring, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	mmap(ring + 4096, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0);
+	CHECK("private memory in place of a file", !status_of(IN_CHILD(_exit(ring[0] + ring[4096]))));
+	file = map(fd, MAP_SHARED);
+	CHECK("a file in place of a file", mmap(file + 4096, 4096, PROT_READ, MAP_SHARED | MAP_FIXED, fd, 0) == file + 4096 && file[4096] == 'p');
+
 	fd = memfd_create("test", MFD_CLOEXEC);
 	sem_t *turns = (sem_t *)map(fd, MAP_SHARED);
 	sem_init(turns, 1, 0), sem_init(turns + 1, 1, 0);
