@@ -108,8 +108,10 @@ func (p *Process) receiveData(s socket, to buffers, flags uint64) incoming {
 func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
 	const waitingPeek = unix.MSG_PEEK | unix.MSG_WAITALL
 	switch {
-	case flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE) != 0:
-		return incoming{result: p.Lacks(messageFlagNames.ofBits(flags&(unix.MSG_OOB|unix.MSG_ERRQUEUE)), unix.ENOSYS)}
+	case flags&unix.MSG_ERRQUEUE != 0: // see errorQueue
+		return incoming{result: Status(unix.EAGAIN)}
+	case flags&unix.MSG_OOB != 0:
+		return incoming{result: p.Lacks("MSG_OOB", unix.ENOSYS)}
 	case s.Protocol() == machine.UDP:
 		return p.receivePacket(s, to, flags)
 	case flags&waitingPeek == waitingPeek:
