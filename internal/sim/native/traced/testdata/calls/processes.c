@@ -57,6 +57,9 @@ int main(void) {
 	fcntl(fd, F_SETLK, &whole);
 	CHECK("a record lock excludes a child", !status_of(IN_CHILD(fcntl(fd, F_GETLK, &whole), _exit(whole.l_pid != self))));
 
+	CHECK("credentials", !setuid(getuid()) && !setgid(getgid()) && geteuid() == getuid());
+	CHECK("a new session", !status_of(IN_CHILD(_exit(setsid() != getpid() || getsid(0) != getpgrp()))));
+
 	handle(SIGCHLD, SIG_IGN, 0), IN_CHILD(usleep(1000));
 	CHECK("no zombies", FAILS(wait(0), ECHILD));
 }
