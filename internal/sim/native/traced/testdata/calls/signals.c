@@ -82,5 +82,8 @@ int main(void) {
 
 	CHECK("SA_RESETHAND", status_of(IN_CHILD(handle(SIGUSR2, note, SA_RESETHAND), raise(SIGUSR2), raise(SIGUSR2))) == SIGUSR2);
 	CHECK("SIGPIPE", status_of(IN_CHILD(_exit(pipe(ends) + close(ends[0]) + write(ends[1], "x", 1)))) == SIGPIPE);
+	pid_t paused = IN_CHILD(setpgid(0, 0), usleep(20000));
+	usleep(1000), kill(paused, SIGTSTP), kill(paused, SIGCONT);
+	CHECK("SIGCONT cancels a stop", !status_of(paused));
 	CHECK("abort", WTERMSIG(status_of(IN_CHILD(prctl(PR_SET_DUMPABLE, 0), abort()))) == SIGABRT);
 }
