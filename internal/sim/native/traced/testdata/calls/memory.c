@@ -42,6 +42,14 @@ int main(void) {
 	for (int i = 0; i < 20; i++) sem_post(turns), sem_wait(turns + 1);
 	CHECK("futexes in a memfd, at other addresses", !status_of(child));
 
+	struct { pthread_mutex_t lock; int count; } *table = (void *)map(open("table", O_RDWR | O_CREAT, 0600), MAP_SHARED);
+	pthread_mutexattr_t robust;
+	pthread_mutexattr_init(&robust), pthread_mutexattr_setpshared(&robust, 1), pthread_mutexattr_setrobust(&robust, 1);
+	pthread_mutex_init(&table->lock, &robust);
+	child = IN_CHILD(pthread_mutex_lock(&table->lock), sem_post(turns), pause());
+	sem_wait(turns), usleep(1000), table->count = 1, kill(child, SIGKILL), status_of(child);
+	CHECK("the owner of a lock in a file dies", pthread_mutex_lock(&table->lock) == EOWNERDEAD && table->count == 1);
+
 	char name[32];
 	sprintf(name, "/peerlab-test-%d", getpid());
 	*map(shm_open(name, O_RDWR | O_CREAT, 0600), MAP_SHARED) = 9;
