@@ -20,6 +20,8 @@ int main(void) {
 	CHECK("a mapped file", !strcmp(file, "child") && pread(fd, got, 6, 0) == 6 && !strcmp(got, "child"));
 	char *copy = map(fd, MAP_PRIVATE);
 	CHECK("a private mapping", *copy == 'c' && (*copy = 'x') && *file == 'c');
+	char *view = mmap(0, 8192, PROT_READ, MAP_PRIVATE, fd, 0);
+	CHECK("a read-only one follows its file", pwrite(fd, "w", 1, 9) && !madvise(view, 8192, MADV_DONTNEED) && *view == 'c' && view[9] == 'w');
 	CHECK("a read into a mapping", pread(fd, file + 4096, 6, 0) == 6 && !msync(file, 8192, MS_SYNC) && pread(fd, got, 1, 4097) && *got == 'h');
 	CHECK("munmap", !munmap(file, 8192) && WTERMSIG(status_of(IN_CHILD(prctl(PR_SET_DUMPABLE, 0), *file = 1))) == SIGSEGV);
 
