@@ -163,6 +163,14 @@ func TestRealFilesAndSocketsStayUntouched(t *testing.T) {
 	}
 }
 
+// TestMemoryIsNeverHugeOrLocked has the flags whose success would depend on the settings of this computer.
+func TestMemoryIsNeverHugeOrLocked(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/tools.c"))
+	l.start("/program", "reserve")
+	l.want(t, time.Second, "(long)reserve(MAP_HUGETLB): errno 12\nmadvise(reserve(MAP_LOCKED), 4096, MADV_DONTNEED): 0\n")
+}
+
 func TestMissingProgram(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, "")

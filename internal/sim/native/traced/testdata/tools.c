@@ -12,6 +12,8 @@ static void *print_name(void *name) {
 	return 0;
 }
 
+static void *reserve(int flags) { return mmap(0, 1 << 28, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | flags, -1, 0); }
+
 // print_seeded prints what must depend on the seed alone.
 static void print_seeded(void) {
 	pthread_t t[3];
@@ -20,7 +22,7 @@ static void print_seeded(void) {
 	for (int i = 0; i < 3; i++) pthread_join(t[i], 0);
 	if (getrandom(&n, 8, 0) != 8) abort();
 	printf("\n%lx\n%lx\n%llu\n", n, *(long *)getauxval(AT_RANDOM), __rdtsc());
-	printf("%p %p %p %p %p\n", print_seeded, &n, stdout, malloc(1), malloc(1 << 24));
+	printf("%p %p %p %p %p %p\n", print_seeded, &n, stdout, malloc(1), malloc(1 << 24), reserve(MAP_32BIT));
 }
 
 // change tries to change the visible file "shown", and to reach a port and the socket "socket".
@@ -61,6 +63,7 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "change")) change(args[2], atoi(args[3]));
 	if (!strcmp(args[1], "greet")) printf("%s %d %lx\n", args[2], owner_of_a_lock() == gettid(), *(long *)getauxval(AT_RANDOM));
 	if (!strcmp(args[1], "until")) clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){time(0) + 3600}, 0), puts("late");
+	if (!strcmp(args[1], "reserve")) SHOW((long)reserve(MAP_HUGETLB)), SHOW(madvise(reserve(MAP_LOCKED), 4096, MADV_DONTNEED));
 	if (!strcmp(args[1], "append")) append();
 	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
 	if (!strcmp(args[1], "grow")) for (pthread_create(&t, 0, (void *)pause, 0);;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
