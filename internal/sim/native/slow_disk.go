@@ -14,9 +14,12 @@ import (
 var StallCalls = func() map[uint64]uint8 {
 	all := map[uint64]uint8{}
 	for name, traps := range map[string][]uint64{
-		"sync":     {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_SYNCFS},
-		"open":     {unix.SYS_OPENAT, unix.SYS_OPEN},
-		"write":    {unix.SYS_WRITE, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_SENDFILE, unix.SYS_SPLICE, unix.SYS_COPY_FILE_RANGE},
+		"sync": {unix.SYS_FSYNC, unix.SYS_FDATASYNC, unix.SYS_MSYNC, unix.SYS_SYNC, unix.SYS_SYNCFS},
+		"open": {unix.SYS_OPENAT, unix.SYS_OPEN, unix.SYS_CREAT},
+		"write": {
+			unix.SYS_WRITE, unix.SYS_WRITEV, unix.SYS_PWRITE64, unix.SYS_PWRITEV, unix.SYS_PWRITEV2,
+			unix.SYS_SENDFILE, unix.SYS_SPLICE, unix.SYS_COPY_FILE_RANGE,
+		},
 		"truncate": {unix.SYS_FTRUNCATE, unix.SYS_TRUNCATE, unix.SYS_FALLOCATE},
 		"rename":   {unix.SYS_RENAMEAT, unix.SYS_RENAMEAT2, unix.SYS_RENAME},
 		"remove":   {unix.SYS_UNLINKAT, unix.SYS_UNLINK, unix.SYS_RMDIR},

@@ -266,6 +266,21 @@ func TestPowerLossEmptiesSharedMemory(t *testing.T) {
 	}
 }
 
+func TestStallBeforeCallsThatGoAvoids(t *testing.T) {
+	t.Parallel()
+	program := compile(t, "testdata/tools.c")
+	for _, call := range []string{"creat", "writev", "pwritev2"} {
+		l := newLab(t, 1, program)
+		p := l.start("/program", "repeat", call)
+		l.want(t, time.Second, "")
+		p.Stall(machine.Stall{Key: 1, Length: time.Minute})
+		l.want(t, 50*time.Second, "")
+		if site := p.StalledAt(1); !strings.HasPrefix(site, call+" ") {
+			t.Errorf("%s stalls at %q", call, site)
+		}
+	}
+}
+
 func TestStallBeforeAChange(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, "")

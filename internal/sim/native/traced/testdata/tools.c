@@ -4,6 +4,7 @@
 #include <sys/auxv.h>
 #include <sys/random.h>
 #include <sys/stat.h>
+#include <sys/uio.h>
 #include <sys/un.h>
 #include <x86intrin.h>
 
@@ -50,6 +51,16 @@ static void append(void) {
 	pause();
 }
 
+// repeat changes a file once per second, with one kind of call.
+static void repeat(const char *call) {
+	struct iovec byte = {"x", 1};
+	for (int fd = open("file", O_WRONLY | O_CREAT, 0600);; sleep(1)) {
+		if (!strcmp(call, "creat")) close(syscall(SYS_creat, "file", 0600));
+		if (!strcmp(call, "writev")) writev(fd, &byte, 1);
+		if (!strcmp(call, "pwritev2")) pwritev2(fd, &byte, 1, 0, 0);
+	}
+}
+
 static int owner_of_a_lock(void) {
 	pthread_mutex_t lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
 	return pthread_mutex_lock(&lock), lock.__data.__owner;
@@ -65,6 +76,7 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "until")) clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){time(0) + 3600}, 0), puts("late");
 	if (!strcmp(args[1], "reserve")) SHOW((long)reserve(MAP_HUGETLB)), SHOW(madvise(reserve(MAP_LOCKED), 4096, MADV_DONTNEED));
 	if (!strcmp(args[1], "append")) append();
+	if (!strcmp(args[1], "repeat")) repeat(args[2]);
 	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
 	if (!strcmp(args[1], "grow")) for (pthread_create(&t, 0, (void *)pause, 0);;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
 }
