@@ -10,7 +10,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return false
 	}
 	if f := p.File(fd); f != nil && f.kind == pipe {
-		return f.pipeEvents()&^Paired != 0
+		return f.pipeEvents()&(Readable.when(read)|Writable.when(!read)|Failed|Hangup) != 0
 	}
 	if fd < 2 {
 		fd = p.stdio
