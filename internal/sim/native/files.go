@@ -96,6 +96,9 @@ func oneBuffer(_ *Process, at, size uint64) buffers { return buffers{{at, size}}
 
 func (p *Process) read(fd uint64, to buffers, offset *int64) int64 {
 	if p.isSocket(fd) && offset == nil {
+		if to.size() == 0 { // unlike recv, it neither waits nor takes a packet
+			return 0
+		}
 		return p.receiveData(p.socket(fd), to, 0).result
 	}
 	f, b := p.content(fd), p.scratch(to.size())
