@@ -278,15 +278,19 @@ func (p *Process) truncate(a Args) int64 {
 
 func (p *Process) chdir(a Args) int64 {
 	name := a[0]
-	Require(p.find(here, name, 0).Stat().Type == machine.TypeDir, unix.ENOTDIR)
-	p.cwd = path.Clean(p.path(here, name).Name)
-	return 0
+	return p.enter(p.find(here, name, 0))
 }
 
 func (p *Process) fchdir(a Args) int64 {
 	fd := a[0]
-	Require(p.hasType(fd, machine.TypeDir), unix.ENOTDIR)
-	dir := p.anyFile(fd).Path()
+	Require(!p.isSocket(fd), unix.ENOTDIR)
+	return p.enter(p.anyFile(fd))
+}
+
+// enter sets the working directory.
+func (p *Process) enter(f *machine.File) int64 {
+	Require(f.Stat().Type == machine.TypeDir, unix.ENOTDIR)
+	dir := f.Path()
 	if dir == "" {
 		return p.Lacks("a removed directory", unix.ENOENT)
 	}

@@ -19,4 +19,9 @@ int main(void) {
 
 	SHOW(mkdir("dir", 0700)), SHOW(fchdir(file)), SHOW(fchdir(open("dir", O_PATH))), SHOW(access("../file", R_OK));
 	SHOW(mknod("empty", S_IFREG | 0600, 0)), SHOW(stat("../dir/empty", &s)), SHOW(s.st_mode);
+
+	char cwd[4096];
+	mkdir("inner", 0700), symlink("dir/inner", "../link");
+	SHOW(chdir("../link")), puts(strrchr(getcwd(cwd, sizeof cwd), '/'));
+	SHOW(chdir("..")), SHOW(access("empty", F_OK));
 }
