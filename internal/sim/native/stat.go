@@ -39,11 +39,11 @@ var statCalls = Table{
 
 	unix.SYS_GETXATTR: noAttributes, unix.SYS_LGETXATTR: noAttributes, unix.SYS_FGETXATTR: noAttributes,
 	unix.SYS_LISTXATTR: noAttributes, unix.SYS_LLISTXATTR: noAttributes, unix.SYS_FLISTXATTR: noAttributes,
-	unix.SYS_SETXATTR: noAttributes, unix.SYS_LSETXATTR: noAttributes, unix.SYS_FSETXATTR: noAttributes,
 	unix.SYS_REMOVEXATTR: noAttributes, unix.SYS_LREMOVEXATTR: noAttributes, unix.SYS_FREMOVEXATTR: noAttributes,
 }
 
-// noAttributes answers as a file system without extended attributes does.
+// noAttributes answers as a file system without extended attributes does. Tools such as ls ask for them all the
+// time. Only a program that sets one misses something, so those calls have no row, and are recorded.
 var noAttributes = Optional(unix.EOPNOTSUPP)
 
 // inodeNumber adds 1, because programs skip an entry with the inode 0.

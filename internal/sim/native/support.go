@@ -43,7 +43,7 @@ func Partial(h Handler, limit string) Row { return Row{h, partialSupport, limit}
 func NoEffect() Row { return Row{handler: Always(0), support: noVisibleEffect} }
 
 // Optional is the row of a call that also fails on some real systems, so that programs have a fallback.
-// It is not recorded, because Go's standard library tries it in nearly every run.
+// It is not recorded, because common libraries try it in nearly every run.
 func Optional(errno unix.Errno) Row {
 	return Row{handler: Always(Status(errno)), support: optionalCall}
 }
