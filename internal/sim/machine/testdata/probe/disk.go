@@ -132,18 +132,21 @@ func sparseFile() string {
 		seek(size-5, seekHole), seek(size, seekData), last(f.Truncate(2*size)), seek(size, seekData))
 }
 
+// fallocate counts space in large units, because ext4 sometimes adds a block for the file's list of extents.
 func fallocate() (out string) {
 	needExt4()
+	const unit = 16 * page
 	f := must(os.Create("file"))
-	must(f.Write(pagesOf("abcd")))
+	units := func() int64 { return statOf(f).Blocks * 512 / unit }
+	must(f.Write(bytes.Repeat([]byte{'a'}, 4*unit)))
 	for _, c := range [][3]int64{
-		{punchHole | keepSize, page - 1, page + 2}, {zeroRange, 3*page + 1, page}, {keepSize, 0, 8 * page}, {0, 6 * page, 1},
+		{punchHole | keepSize, unit - 1, unit + 2}, {zeroRange, 3*unit + 1, unit}, {keepSize, 0, 8 * unit}, {0, 6 * unit, 1},
 		{zeroRange | keepSize, 2, 3}, {0, 0, 0}, {0, -1, 1}, {punchHole, 0, 1}, {punchHole | zeroRange | keepSize, 0, 1},
 	} {
 		err := syscall.Fallocate(fd(f), uint32(c[0]), c[1], c[2])
-		out += join(last(err), statOf(f).Size, statOf(f).Blocks, bytes.Count(must(os.ReadFile("file")), []byte{0})) + ", "
+		out += join(last(err), statOf(f).Size, units(), bytes.Count(must(os.ReadFile("file")), []byte{0})) + ", "
 	}
-	return join(out, last(f.Truncate(page)), statOf(f).Blocks, last(syscall.Fallocate(fd(must(os.Open("file"))), 0, 0, 1)))
+	return join(out, last(f.Truncate(unit)), units(), last(syscall.Fallocate(fd(must(os.Open("file"))), 0, 0, 1)))
 }
 
 func fileTimes() string {
