@@ -62,7 +62,8 @@ func (p *Process) Spawn(instance func(child *Process) Instance) *Process {
 		}
 	}
 	c.sockets, c.drained, c.lastFD, c.stdio = maps.Clone(p.sockets), slices.Clone(p.drained), p.lastFD, p.stdio
-	for fd, s := range c.sockets {
+	for _, fd := range slices.Sorted(maps.Keys(c.sockets)) { // a socket may have two numbers
+		s := c.sockets[fd]
 		s.holders = append(s.holders, holder{c, fd})
 	}
 	c.instance = instance(c)
