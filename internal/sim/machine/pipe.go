@@ -55,7 +55,7 @@ func (f *File) countEnd(by int) {
 	}
 }
 
-// pipeEvents is Poll for an end of a pipe.
+// pipeEvents returns all events of an end of a pipe.
 func (f *File) pipeEvents() (has Events) {
 	paired := f.pairings > f.earlierPairings
 	if f.Flags&Read != 0 {

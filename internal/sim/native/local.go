@@ -89,27 +89,6 @@ func (p *Process) passedIn(control []controlMessage) (all []machine.Passed) {
 	return all
 }
 
-func (p *Process) receiveLocal(s socket, to buffers, flags uint64) incoming {
-	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
-		return incoming{result: p.transferred(0)}
-	}
-	rest := to.after(p.Call.done)
-	b := p.scratch(rest.size())
-	n, m, errno := s.ReceiveLocal(b, flags&unix.MSG_PEEK != 0)
-	rest.each(b[:n], p.Poke)
-	got := incoming{message: m, cut: n < m.Size}
-	if flags&unix.MSG_TRUNC != 0 {
-		n = m.Size
-	}
-	p.Call.done += uint64(n)
-	wantsMore := flags&unix.MSG_WAITALL != 0 && 0 < n && n < len(b) && m.Passed == nil && s.LocalType() == machine.LocalStream
-	if errno == machine.EAGAIN || wantsMore {
-		p.await(s.fd, machine.Readable, flags)
-	}
-	got.result = p.transferred(errno)
-	return got
-}
-
 // localControl opens the descriptors of a message, and returns its control messages. It closes the descriptors that
 // do not fit into some bytes of room, and reports whether all did.
 func (p *Process) localControl(s socket, m machine.Message, room, flags uint64) (all []controlMessage, complete bool) {

@@ -116,10 +116,8 @@ func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
 		return p.receivePacket(s, to, flags)
 	case flags&waitingPeek == waitingPeek:
 		return incoming{result: p.Lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
-	case s.Protocol() == machine.Unix:
-		return p.receiveLocal(s, to, flags)
 	}
-	return incoming{result: p.receiveStream(s, to, flags)}
+	return p.receiveStream(s, to, flags)
 }
 
 func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
@@ -136,22 +134,27 @@ func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
 	return incoming{result: result(n, errno), packet: packet, cut: cut}
 }
 
-func (p *Process) receiveStream(s socket, to buffers, flags uint64) int64 {
+// receiveStream also receives the messages of Unix sockets.
+func (p *Process) receiveStream(s socket, to buffers, flags uint64) incoming {
 	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
-		return p.transferred(0)
+		return incoming{result: p.transferred(0)}
 	}
 	rest := to.after(p.Call.done)
 	b := p.scratch(rest.size())
-	n, errno := s.ReadStream(b, flags&unix.MSG_PEEK != 0)
-	if discards := flags&unix.MSG_TRUNC != 0; !discards {
+	n, m, errno := s.readStream(b, flags&unix.MSG_PEEK != 0)
+	if discards := flags&unix.MSG_TRUNC != 0 && s.Protocol() == machine.TCP; !discards {
 		rest.each(b[:n], p.Poke)
 	}
+	cut := n < m.Size
+	if cut && flags&unix.MSG_TRUNC != 0 {
+		n = m.Size
+	}
 	p.Call.done += uint64(n)
-	wantsMore := flags&unix.MSG_WAITALL != 0 && 0 < n && n < len(b)
+	wantsMore := flags&unix.MSG_WAITALL != 0 && 0 < n && n < len(b) && m.Passed == nil && s.isStream()
 	if errno == machine.EAGAIN || wantsMore {
 		p.await(s.fd, machine.Readable, flags)
 	}
-	return p.transferred(errno)
+	return incoming{result: p.transferred(errno), message: m, cut: cut}
 }
 
 // writeSender writes the address from which a packet has come. For a stream, its size is 0.

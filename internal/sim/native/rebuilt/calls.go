@@ -25,7 +25,6 @@ var threadCalls = native.Table{
 	unix.SYS_RT_SIGACTION:   native.Partial(handler((*instance).sigaction), signalLimit),
 	unix.SYS_RT_SIGPROCMASK: native.Partial(handler((*instance).sigprocmask), signalLimit),
 	unix.SYS_FUTEX:          native.Partial(handler((*instance).futex), "only waits and wakes"),
-	unix.SYS_SCHED_YIELD:    native.NoEffect(),
 }
 
 const signalLimit = "only `os/signal` receives signals"
