@@ -17,7 +17,7 @@ const pipeAtom = 4096
 
 // pipeState is the part of an inode that only a pipe uses.
 type pipeState struct {
-	piped            string // what it holds
+	piped            []byte // what it holds; copies of a world share it, so its bytes never change
 	size             int    // 0 unless a program has set it
 	readers, writers int    // the numbers that its ends have in all processes
 	pairings         int    // how often an end was opened while the other one was open
@@ -51,7 +51,7 @@ func (f *File) countEnd(by int) {
 	if by > 0 && f.readers > 0 && f.writers > 0 {
 		f.pairings++
 	} else if f.readers+f.writers == 0 {
-		f.piped, f.size = "", 0
+		f.piped, f.size = nil, 0
 	}
 }
 
@@ -59,7 +59,7 @@ func (f *File) countEnd(by int) {
 func (f *File) pipeEvents() (has Events) {
 	paired := f.pairings > f.earlierPairings
 	if f.Flags&Read != 0 {
-		has = Readable.when(f.piped != "") | Hangup.when(f.writers == 0 && paired)
+		has = Readable.when(len(f.piped) > 0) | Hangup.when(f.writers == 0 && paired)
 	}
 	if f.Flags&Write != 0 {
 		has |= Writable.when(len(f.piped) <= f.PipeSize()-pipeAtom) | Failed.when(f.readers == 0 && paired)
@@ -83,7 +83,7 @@ func (p *Process) SetPipeSize(f *File, size uint32) Errno {
 
 // PeekPipe is like Read, but leaves the data in the pipe.
 func (f *File) PeekPipe(b []byte) (int, Errno) {
-	if f.piped == "" && f.writers > 0 && len(b) > 0 {
+	if len(f.piped) == 0 && f.writers > 0 && len(b) > 0 {
 		return 0, EAGAIN
 	}
 	return copy(b, f.piped), 0
@@ -108,7 +108,7 @@ func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
 			return 0, EAGAIN
 		}
 	}
-	f.piped += string(b[:n])
+	f.piped = append(f.piped, b[:n]...)
 	f.edges.Arrivals++
 	p.WakeHolders(f)
 	return n, 0
