@@ -2,6 +2,7 @@ package machine
 
 import (
 	"encoding/binary"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -37,6 +38,7 @@ func newViewer(t *testing.T, more ...Mount) *viewer {
 		more[i].From = filepath.Join(v.dir, m.From)
 	}
 	v.files = NewRealFiles(append(more, Mount{Path: "/opt/app", From: v.dir}))
+	t.Cleanup(v.files.Close)
 	w := NewWorld(t.Context(), 1)
 	w.Missed = func(_ *World, _ *Process, path string) { v.missed = append(v.missed, path) }
 	m := w.Add(Config{Name: "alice", IP: alice})
@@ -101,6 +103,20 @@ func TestRealFilesAreVisibleIfPublicOrNamed(t *testing.T) {
 	}
 	if v.SeesRealFiles = false; v.cat("/named")+v.cat("/etc/group")+v.cat("/copied/lib/public") != "" || len(v.ls("/opt")) > 0 {
 		t.Error("a process without SeesRealFiles sees them")
+	}
+}
+
+func TestFewRealFilesStayOpen(t *testing.T) {
+	const files = 100
+	v := newViewer(t)
+	for i := range files {
+		v.write(fmt.Sprint(i), fmt.Sprint(i), 0o644)
+	}
+	for i := range 2 * files {
+		name := fmt.Sprint(i % files)
+		if got := v.cat("/opt/app/" + name); got != name || len(v.files.open) >= files {
+			t.Fatalf("%s has %q, with %d open files", name, got, len(v.files.open))
+		}
 	}
 }
 
