@@ -42,17 +42,27 @@ func BenchmarkSystemCall(b *testing.B) {
 	l.after(b, time.Hour)
 }
 
+// BenchmarkRedisRequest compares a simulated request, with the time of its server, to a real start of the client.
 func BenchmarkRedisRequest(b *testing.B) {
 	need.Programs(b, "redis-server", "redis-cli")
-	l := quietLab(b)
-	l.start(must(exec.LookPath("redis-server")), "--save", "")
-	l.after(b, time.Second)
-	client := must(exec.LookPath("redis-cli"))
-	defer reportCPU(b, cpuTime())
-	for b.Loop() {
-		l.start(client, "ping")
-		if got := l.after(b, 5*time.Millisecond); got != "PONG\n" {
-			b.Fatal(got)
+	server, client := must(exec.LookPath("redis-server")), must(exec.LookPath("redis-cli"))
+	b.Run("simulated", func(b *testing.B) {
+		l := quietLab(b)
+		l.start(server, "--save", "")
+		l.after(b, time.Second)
+		defer reportCPU(b, cpuTime())
+		for b.Loop() {
+			l.start(client, "ping")
+			if got := l.after(b, 5*time.Millisecond); got != "PONG\n" {
+				b.Fatal(got)
+			}
 		}
-	}
+		l.Close() // the server counts only once it has ended
+	})
+	b.Run("real-start", func(b *testing.B) {
+		defer reportCPU(b, cpuTime())
+		for b.Loop() {
+			must(exec.CommandContext(b.Context(), client, "--version").Output())
+		}
+	})
 }
