@@ -128,3 +128,24 @@ func TestEndlessLoopNamesItsProgram(t *testing.T) {
 		t.Errorf("got the error %v, want %q\n%s", err, want, out)
 	}
 }
+
+// TestEarlierSeedsLeaveNothing compares a seed that a worker runs after others with the same seed alone.
+func TestEarlierSeedsLeaveNothing(t *testing.T) {
+	calls := func(seeds string) string {
+		log := filepath.Join(t.TempDir(), "calls")
+		cmd := exec.CommandContext(t.Context(), program.Peerlab(t, program.Simulates),
+			"explore", "--fast", "--jobs", "1", "--seeds", seeds, "testdata/ticks.lab")
+		cmd.Env = append(cmd.Environ(), "SIMULATION_CALLS="+log)
+		if out, err := cmd.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, out)
+		}
+		text, err := os.ReadFile(log)
+		if err != nil || len(text) == 0 {
+			t.Fatalf("got no calls: %v", err)
+		}
+		return string(text)
+	}
+	if all, alone := calls("1..3"), calls("3..3"); !strings.HasSuffix(all, alone) {
+		t.Error("seed 3 makes other calls after the seeds 1 and 2")
+	}
+}
