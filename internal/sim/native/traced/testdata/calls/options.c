@@ -24,6 +24,10 @@ int main(void) {
 	size = sizeof local, local.sin_port = 0;
 	bind(tcp, (void *)&local, size), listen(tcp, 0), getsockname(tcp, (void *)&local, &size);
 	connect(socket(AF_INET, SOCK_STREAM, 0), (void *)&local, size), poll(&(struct pollfd){tcp, POLLIN}, 1, -1);
+	char command[200];
+	sprintf(command, "grep -qs \"0100007F:%04X 00000000:0000 0A .* $(readlink /proc/%d/fd/%d | tr -dc 0-9) \" /proc/net/tcp",
+		ntohs(local.sin_port), getpid(), tcp);
+	CHECK("a listener in /proc/net/tcp", !system(command));
 	int early = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	SHOW(connect(early, (void *)&local, size)), SHOW(write(early, "x", 1)), SHOW(read(early, got, 1));
 
