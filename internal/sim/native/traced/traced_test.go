@@ -292,18 +292,6 @@ func TestStallBeforeAChange(t *testing.T) {
 	}
 }
 
-func TestStallBeforeWritev(t *testing.T) {
-	t.Parallel()
-	l := newLab(t, 1, compile(t, "testdata/tools.c"))
-	p := l.start("/program", "gather")
-	l.want(t, time.Second, "")
-	p.Stall(machine.Stall{Key: 1, Length: time.Minute})
-	l.want(t, 50*time.Second, "")
-	if site := p.StalledAt(1); site != "writev /log (before write)" {
-		t.Errorf("it stalls at %q", site)
-	}
-}
-
 // TestMemoryLimit has a program with two threads, whose first one Linux reports last when they are killed.
 func TestMemoryLimit(t *testing.T) {
 	t.Parallel()

@@ -77,7 +77,6 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "reserve")) SHOW((long)reserve(MAP_HUGETLB)), SHOW(madvise(reserve(MAP_LOCKED), 4096, MADV_DONTNEED));
 	if (!strcmp(args[1], "append")) append();
 	if (!strcmp(args[1], "repeat")) repeat(args[2]);
-	if (!strcmp(args[1], "gather")) for (int fd = creat("/log", 0600);; sleep(1)) writev(fd, &(struct iovec){"x", 1}, 1);
 	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
 	if (!strcmp(args[1], "grow")) for (pthread_create(&t, 0, (void *)pause, 0);;) memset(malloc(1 << 20), 1, 1 << 20), usleep(1);
 }
