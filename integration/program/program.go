@@ -2,10 +2,13 @@
 package program
 
 import (
+	"fmt"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 // Simulates is the tag for a program that can simulate with --guest in any folder.
@@ -34,6 +37,27 @@ func Build(t testing.TB, folder string, tags ...string) string {
 func Static(t testing.TB, folder, path string, tags ...string) {
 	t.Helper()
 	build(t, folder, path, tags, "CGO_ENABLED=0")
+}
+
+// Released builds peerlab as a release does: static, and with its guest, so that it simulates without Go.
+func Released(t testing.TB) string {
+	t.Helper()
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	guest, overlay := filepath.Join(dir, "guest.wasm.gz"), filepath.Join(dir, "overlay.json")
+	pack := exec.Command("go", "run", "./internal/sim/guest/pack", "peerlab.example/peerlab/cmd/peerlab", guest)
+	pack.Dir = root
+	if out, err := pack.CombinedOutput(); err != nil {
+		t.Fatalf("pack the guest: %v\n%s", err, out)
+	}
+	embedded := filepath.Join(root, "internal", "sim", "guest", "guest.wasm.gz")
+	testfile.Write(t, overlay, fmt.Sprintf(`{"Replace": {%q: %q}}`, embedded, guest))
+	path := filepath.Join(dir, "peerlab")
+	build(t, filepath.Join(root, "cmd", "peerlab"), path, []string{Simulates}, "CGO_ENABLED=0", "GOFLAGS=-trimpath -overlay="+overlay)
+	return path
 }
 
 // build lets "go run" copy a program instead of running it. Go's cache keeps the programs of "go run",
