@@ -1,0 +1,2 @@
+// Package clusters simulates unmodified servers of other projects, in C, Java, Python and Rust.
+package clusters
