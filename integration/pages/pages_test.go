@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/integration/program"
+	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
@@ -40,12 +41,15 @@ func TestTutorial(t *testing.T) {
 	}
 }
 
-// TestServers is not parallel, because its runs are real, and the other tests keep all CPUs busy.
 func TestServers(t *testing.T) {
+	t.Parallel()
+	if err := native.Check(); err != nil {
+		t.Skip(err)
+	}
 	need.Programs(t, "python3")
-	adapt := strings.NewReplacer("peerlab ", program.Peerlab(t)+" ", "1..20", "1..4 --jobs 2")
+	adapt := strings.NewReplacer("peerlab ", program.Released(t)+" ", "1..20", "1..3")
 	r := read(t, "../../docs/servers.md", adapt.Replace, likeAnySeed)
-	if r.commands < 2 || r.files < 3 {
+	if r.commands < 3 || r.files < 4 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
 }

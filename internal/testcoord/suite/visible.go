@@ -30,7 +30,7 @@ func init() {
 		header: true, args: 1, example: example, parse: (*parser).visible,
 		claims: func(_ *parser, l words.Line) bool { return strings.Contains(l.After(1).First(), "/") },
 		table:  "header", rows: []row{
-			{example, "lets [unmodified programs](simulation.md#native-machines) in a simulation read these paths, " +
+			{example, "lets [unmodified programs](simulation.md#unmodified-programs) in a simulation read these paths, " +
 				"and start these programs in `PATH`"},
 		},
 	}
