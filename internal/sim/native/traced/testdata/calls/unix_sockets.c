@@ -20,6 +20,8 @@ static void types(int type) {
 static void endings(void) {
 	socketpair(AF_UNIX, SOCK_STREAM, 0, ends), shutdown(ends[1], SHUT_WR);
 	SHOW(read(ends[0], data, 1)), SHOW(write(ends[0], "a", 1));
+	shutdown(ends[1], SHUT_RD);
+	SHOW(send(ends[0], "a", 1, MSG_NOSIGNAL)), SHOW(read(ends[1], data, 9));
 	socketpair(AF_UNIX, SOCK_STREAM, 0, ends), write(ends[0], "a", 1), close(ends[1]);
 	SHOW(read(ends[0], data, 1)), SHOW(read(ends[0], data, 1));
 	socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
