@@ -29,12 +29,7 @@ func (p *Process) sendfile(a Args) int64 {
 	to, from, size := copyEnd{fd: a[0]}, copyEnd{a[1], a[2]}, a[3]
 	Require(p.isRegular(from.fd), unix.EINVAL)
 	Require(!p.appends(to.fd), unix.EINVAL)
-	for {
-		n := p.copySome(from, to, size-p.Call.done, 0)
-		if p.Call.done += uint64(max(n, 0)); n <= 0 || p.Call.done == size || p.isPipe(to.fd) || p.Call.PendingSync != nil {
-			return p.transferred(machine.Errno(-min(n, 0)))
-		}
-	}
+	return p.copyAll(from, to, size)
 }
 
 func (p *Process) splice(a Args) int64 {
@@ -48,11 +43,21 @@ func (p *Process) copyFileRange(a Args) int64 {
 	onlyFlags(a[5], 0)
 	Require(p.isRegular(from.fd) && p.isRegular(to.fd), unix.EINVAL)
 	Require(!p.appends(to.fd), unix.EBADF)
-	return p.copySome(from, to, size, 0)
+	return p.copyAll(from, to, size)
 }
 
 func (p *Process) appends(fd uint64) bool {
 	return p.isRegular(fd) && p.file(fd).Flags&machine.Append != 0
+}
+
+// copyAll copies from a regular file. It returns early for a pipe, and for a write that needs a sync.
+func (p *Process) copyAll(from, to copyEnd, size uint64) int64 {
+	for {
+		n := p.copySome(from, to, size-p.Call.done, 0)
+		if p.Call.done += uint64(max(n, 0)); n <= 0 || p.Call.done == size || p.isPipe(to.fd) || p.Call.PendingSync != nil {
+			return p.transferred(machine.Errno(-min(n, 0)))
+		}
+	}
 }
 
 // copySome copies what it can at once. flags are those of splice.

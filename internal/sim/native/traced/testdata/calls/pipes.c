@@ -49,6 +49,7 @@ static void copies(void) {
 	SHOW(copy_file_range(file, &from, other, &to, 7, 0)), SHOW(from), SHOW(to), SHOW(copy_file_range(file, 0, other, 0, 7, 0));
 	SHOW(pread(other, got, 99, 100)), SHOW(got[0]), SHOW(got[4]);
 	SHOW(copy_file_range(file, 0, piped[1], 0, 1, 0)), SHOW(sendfile(open("other", O_WRONLY | O_APPEND), file, &from, 1));
+	SHOW(copy_file_range(file, &(off_t){0}, other, &(off_t){0}, sizeof data, 0));
 }
 
 int main(void) { sizes(), fifos(), copies(); }
