@@ -133,6 +133,9 @@ func (p *Process) changed(f *machine.File, errno machine.Errno) int64 {
 
 func (p *Process) fchmod(a Args) int64 {
 	fd, mode := a[0], a[1]
+	if p.isSocket(fd) {
+		return p.Ignores("a socket")
+	}
 	return p.changed(p.file(fd), p.file(fd).Chmod(mode))
 }
 
@@ -145,6 +148,9 @@ func (p *Process) fchmodat(a Args) int64 {
 
 func (p *Process) fchown(a Args) int64 {
 	fd, user, group := a[0], uint32(a[1]), uint32(a[2])
+	if p.isSocket(fd) {
+		return p.Ignores("a socket")
+	}
 	return p.chown(p.file(fd), user, group)
 }
 

@@ -254,6 +254,25 @@ func TestMappedWritesAndFaults(t *testing.T) {
 	l.want(t, time.Second, "a")
 }
 
+func TestMissingFeaturesAreRecorded(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, compile(t, "testdata/tools.c"))
+	l.start("/program", "lack")
+	l.want(t, time.Second, "lacks fchmod with a socket\nfchmod(local, 0600): 0\n"+
+		"lacks bind with an automatic name\nlacks mmap with a device\nlacks setxattr\n")
+}
+
+// TestCopyNeedsASync uses cp, which calls copy_file_range since coreutils 9.
+func TestCopyNeedsASync(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, 1, "")
+	l.shell(`echo text >a; touch lost kept; sync; cp a kept; sync kept; cp a lost`)
+	l.want(t, time.Second, "")
+	l.alice.Disk.Crash()
+	l.shell(`grep text lost kept`)
+	l.want(t, time.Second, "kept:text\n")
+}
+
 func TestPowerLossEmptiesSharedMemory(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, 1, "")

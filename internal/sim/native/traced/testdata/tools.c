@@ -61,6 +61,13 @@ static void repeat(const char *call) {
 	}
 }
 
+// ask_for_more uses what Linux has, and machines lack.
+static void ask_for_more(void) {
+	int local = socket(AF_UNIX, SOCK_STREAM, 0);
+	SHOW(fchmod(local, 0600)), bind(local, (void *)&(struct sockaddr_un){AF_UNIX}, sizeof(sa_family_t));
+	mmap(0, 1, PROT_READ, MAP_SHARED, open("/dev/zero", O_RDONLY), 0), syscall(SYS_setxattr, ".", "user.a", "", 0, 0);
+}
+
 static int owner_of_a_lock(void) {
 	pthread_mutex_t lock = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP;
 	return pthread_mutex_lock(&lock), lock.__data.__owner;
@@ -75,6 +82,7 @@ int main(int count, char **args) {
 	if (!strcmp(args[1], "greet")) printf("%s %d %lx\n", args[2], owner_of_a_lock() == gettid(), *(long *)getauxval(AT_RANDOM));
 	if (!strcmp(args[1], "until")) clock_nanosleep(CLOCK_REALTIME, TIMER_ABSTIME, &(struct timespec){time(0) + 3600}, 0), puts("late");
 	if (!strcmp(args[1], "reserve")) SHOW((long)reserve(MAP_HUGETLB)), SHOW(madvise(reserve(MAP_LOCKED), 4096, MADV_DONTNEED));
+	if (!strcmp(args[1], "lack")) ask_for_more();
 	if (!strcmp(args[1], "append")) append();
 	if (!strcmp(args[1], "repeat")) repeat(args[2]);
 	if (!strcmp(args[1], "spin")) IN_CHILD(setsid(), pause()), usleep(1000), spin(0);
