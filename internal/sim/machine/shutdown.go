@@ -1,0 +1,51 @@
+package machine
+
+// sendLast sends the end of the stream or a reset, behind all data. flag is sendsEnd or sendsReset.
+func (s *Socket) sendLast(flag *bool) {
+	if w := s.machine.world; s.openStream() {
+		w.transit.Write(s.sending, s.held)
+		*flag, s.held = true, 0
+		w.transit.End(w.Now(), s.sending)
+	}
+}
+
+// Shutdown ends one or both directions of a stream. Without reads, this end can still read what
+// has arrived. Without writes, the other end reaches the end of the stream.
+func (s *Socket) Shutdown(reads, writes bool) Errno {
+	if s.listens {
+		if reads { // that is how programs end a call of accept in another thread
+			s.stopListening()
+			s.dead = true
+			s.poke()
+		}
+		return 0
+	}
+	if s.other == nil || s.dead {
+		return ENOTCONN
+	}
+	if reads {
+		s.eof = true
+		s.poke()
+		if s.protocol == Unix && s.localType != LocalDatagrams { // unlike with TCP, the next write fails
+			s.other.ended = true
+			s.other.poke()
+		}
+	}
+	if writes {
+		s.finish()
+	}
+	return 0
+}
+
+// finish tells the other end of a stream that this end sends no more.
+func (s *Socket) finish() {
+	if s.other == nil || s.ended {
+		return
+	}
+	if s.ended = true; s.protocol != Unix {
+		s.sendLast(&s.sendsEnd)
+	} else if s.localType != LocalDatagrams {
+		s.other.eof = true
+		s.other.poke()
+	}
+}
