@@ -58,8 +58,8 @@ func linuxStat(s machine.Stat) unix.Stat_t {
 	}
 }
 
-// tmpfsDevice is the minor number of /dev/shm. The disk has 0.
-const tmpfsDevice = 4
+// The minor numbers of /dev/shm and of sockets. The disk has 0.
+const tmpfsDevice, socketDevice = 4, 8
 
 func (p *Process) stat(f *machine.File) unix.Stat_t {
 	p.storeFile(f) // for its blocks
@@ -74,7 +74,9 @@ var socketStat = machine.Stat{Type: machine.TypeSocket, Mode: 0o777, Links: 1, U
 
 func (p *Process) statOpen(fd uint64) unix.Stat_t {
 	if p.isSocket(fd) {
-		return linuxStat(socketStat)
+		s := linuxStat(socketStat)
+		s.Dev, s.Ino = socketDevice, uint64(p.socket(fd).Inode)
+		return s
 	}
 	return p.stat(p.anyFile(fd))
 }

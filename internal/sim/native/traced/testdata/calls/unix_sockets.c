@@ -27,6 +27,8 @@ static void endings(void) {
 	socketpair(AF_UNIX, SOCK_STREAM, 0, ends);
 	SOON(write(ends[1], data, sizeof data));
 	SHOW(recv(ends[0], data, sizeof data, MSG_WAITALL)), wait(0);
+	struct stat one, other;
+	fstat(ends[0], &one), fstat(ends[1], &other), SHOW(one.st_ino != other.st_ino);
 }
 
 static void names(void) {
