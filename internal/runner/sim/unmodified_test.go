@@ -2,6 +2,7 @@ package sim
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
 const shellScript = "#!/bin/sh\n"
@@ -200,5 +202,24 @@ func TestBinaryWithSource(t *testing.T) {
 				t.Errorf("got %s, want %s", got, want)
 			}
 		})
+	}
+}
+
+func TestMistakeDoesNotLetAStaleBinaryRun(t *testing.T) {
+	top := computer(t, map[string]string{"work/server.go": "package main\nfunc main() {}\n"})
+	build := exec.CommandContext(t.Context(), "go", "build", "server.go")
+	build.Dir = top + "/work"
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	source := testfile.Write(t, top+"/work/server.go", "pakage main\nfunc main() {}\n")
+	if _, err := checked(t, &Simulator{Fast: true}, top, "program ./server"); err == nil {
+		t.Error("the binary runs in place of its broken source")
+	}
+	if err := os.Remove(source); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := checked(t, &Simulator{Fast: true}, top, "program ./server"); err != nil {
+		t.Errorf("without source: %v", err)
 	}
 }
