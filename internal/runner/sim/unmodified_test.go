@@ -135,6 +135,16 @@ func TestWhatUnmodifiedProgramsSee(t *testing.T) {
 	}
 }
 
+func TestPrivatePartOfAnInstallationStaysHidden(t *testing.T) {
+	top := computer(t, map[string]string{"bin/server": shellScript, "include/node/v8.h": "", "lib/a.so": "", "share/token": ""})
+	if err := os.Chmod(top+"/share", 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if finds := finder(t, viewOf(t, top, "program server")); finds(top+"/share/token") || !finds(top+"/lib/a.so") {
+		t.Error("want only the public directories")
+	}
+}
+
 func TestCheckoutDoesNotReachTheMachines(t *testing.T) {
 	layout := func() string {
 		top := computer(t, map[string]string{"work/server": "-> $TOP/work/v1", "work/v1": shellScript, "lib/a": ""})

@@ -190,6 +190,9 @@ func (v *view) addInstallation(at, file string) {
 		return
 	}
 	for _, part := range installationParts {
+		if !isPublic(filepath.Join(dir, part)) {
+			continue
+		}
 		v.mount(path.Join(path.Dir(at), "..", part), filepath.Join(dir, part))
 		v.mount(path.Join(dir, part), filepath.Join(dir, part)) // even in a checkout, its files have this path
 	}
@@ -199,10 +202,16 @@ func (v *view) addInstallation(at, file string) {
 func (v *view) addModules(of *suite.Suite, at, script string) {
 	for _, module := range of.Modules(script) {
 		name, _ := filepath.Rel(filepath.Dir(script), module) // both are absolute
-		if info, err := os.Stat(module); err == nil && machine.IsPublic(info.Mode()) {
+		if isPublic(module) {
 			v.mount(path.Join(path.Dir(at), name), module)
 		}
 	}
+}
+
+// isPublic reports whether a file exists, and may be shown although the suite does not name it.
+func isPublic(file string) bool {
+	info, err := os.Stat(file)
+	return err == nil && machine.IsPublic(info.Mode())
 }
 
 func (v *view) result() *sim.Unmodified {
