@@ -40,7 +40,7 @@ func addLacked(book *record.Book, lacked []LackedCall) {
 func addHidden(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
 	if !hasFailedProgram(book.Run()) {
-		hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool { return path.IsAbs(f.Name) })
+		hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool { return path.IsAbs(f.Name) || f.Name[0] == '~' })
 	}
 	files, peers := latestFirst(hidden, func(f HiddenFile) (string, string) { return f.Name, f.Peer })
 	for _, f := range files[:min(len(files), filesShown)] {

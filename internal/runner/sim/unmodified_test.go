@@ -168,6 +168,19 @@ func TestNamesForHiddenFiles(t *testing.T) {
 	}
 }
 
+func TestPackagesInTheHome(t *testing.T) {
+	const packages = "/.local/lib/python3.11/site-packages"
+	top := computer(t, map[string]string{"work/server": shellScript, "home" + packages + "/a.py": "", "home/.local/token": ""})
+	t.Setenv("HOME", top+"/home")
+	name := viewOf(t, top, "program ./server").HiddenName(packages)
+	if name != "~"+packages {
+		t.Fatalf("got the name %q", name)
+	}
+	if finds := finder(t, viewOf(t, top, "program ./server\nvisible "+name)); !finds(packages+"/a.py") || finds("/.local/token") {
+		t.Error("want only the packages in the machine's home")
+	}
+}
+
 func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 	top := computer(t, map[string]string{
 		"work/server": shellScript, "work/orphan": "#!/usr/bin/env no-such-snake\n", "work/windows": "#!/bin/sh\r\n",

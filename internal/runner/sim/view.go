@@ -46,6 +46,9 @@ func newView(of *suite.Suite) *view {
 			v.mount(v.inSuite(named.Name), named.Name)
 		case !named.IsProgram():
 			v.mount(named.Name, named.Name)
+			if at := sim.InHome(named.Name); at != "" {
+				v.mount(at, named.Name)
+			}
 		}
 	}
 	for _, named := range of.Visible {
