@@ -3,6 +3,7 @@ package sim
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
@@ -36,12 +37,14 @@ func addLacked(book *record.Book, lacked []LackedCall) {
 }
 
 // addHidden is like addLacked, but only for the latest files. Runtimes look for many system files that they can
-// do without, so those count only if a program has failed.
+// do without, so those count only at a peer where a program has failed.
 func addHidden(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
-	if !hasFailedProgram(book.Run()) {
-		hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool { return path.IsAbs(f.Name) || f.Name[0] == '~' })
-	}
+	failed := withFailedProgram(book.Run())
+	hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool {
+		isSystemFile := path.IsAbs(f.Name) || strings.HasPrefix(f.Name, "~/")
+		return isSystemFile && !failed[f.Peer]
+	})
 	files, peers := latestFirst(hidden, func(f HiddenFile) (string, string) { return f.Name, f.Peer })
 	for _, f := range files[:min(len(files), filesShown)] {
 		text := `%s looked for %s, which is hidden from simulated machines; if the program needs it, add the line "visible %[2]s"`
@@ -54,13 +57,22 @@ func addHidden(book *record.Book, hidden []HiddenFile) {
 	}
 }
 
-// hasFailedProgram reports whether a peer has crashed or not started, or the client of a step has failed.
-func hasFailedProgram(run *record.Run) bool {
-	hasNotWorked := func(l record.Life) bool { return l.End == "died" || l.Ready == 0 && l.End != "kill" }
-	hasFailedClient := func(s record.Step) bool {
-		return slices.ContainsFunc(s.Outputs, func(o record.Output) bool { return o.Failed })
+// withFailedProgram returns the peers that have crashed or not started, or whose client has failed a step.
+func withFailedProgram(run *record.Run) map[string]bool {
+	failed := map[string]bool{}
+	for _, l := range run.Lives {
+		if l.End == "died" || l.Ready == 0 && l.End != "kill" {
+			failed[l.Peer] = true
+		}
 	}
-	return slices.ContainsFunc(run.Lives, hasNotWorked) || slices.ContainsFunc(run.Failures(), hasFailedClient)
+	for _, s := range run.Failures() {
+		for _, o := range s.Outputs {
+			if o.Failed {
+				failed[o.Peer] = true
+			}
+		}
+	}
+	return failed
 }
 
 // latestFirst returns the last request of each topic, and the sorted peers of each topic.

@@ -11,13 +11,14 @@ import (
 
 func TestSystemFilesAreNamedOnlyIfAProgramFailed(t *testing.T) {
 	t.Parallel()
-	hidden := []HiddenFile{{"a", "/etc/early"}, {"a", "jq"}, {"b", "/etc/late"}, {"a", "./conf"}, {"b", "jq"}}
+	hidden := []HiddenFile{{"a", "/etc/early"}, {"a", "jq"}, {"b", "/etc/late"}, {"a", "./conf"}, {"b", "jq"}, {"a", "~/.rc"}}
 	for life, want := range map[record.Life][]string{
 		{Ready: 1, End: "end"}:  {"jq", "./conf"},
 		{End: "kill"}:           {"jq", "./conf"},
 		{Ready: 1, End: "died"}: {"jq", "./conf", "/etc/late"},
 		{End: "end"}:            {"jq", "./conf", "/etc/late"},
 	} {
+		life.Peer = "b"
 		book := record.New(record.Run{Lives: []record.Life{life}})
 		addHidden(book, hidden)
 		got := phrase.Each(book.Run().Gaps, func(g record.Gap) string { return g.Topic })
