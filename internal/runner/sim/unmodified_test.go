@@ -156,11 +156,11 @@ func TestCheckoutDoesNotReachTheMachines(t *testing.T) {
 }
 
 func TestNamesForHiddenFiles(t *testing.T) {
-	top := computer(t, map[string]string{"work/server": shellScript, "work/conf/a": "", "bin/tool": shellScript})
+	top := computer(t, map[string]string{"work/server": shellScript, "work/conf/a": "", "bin/tool": shellScript, "work/device": "-> /dev/null"})
 	u := viewOf(t, top, "program ./server")
 	for at, want := range map[string]string{
 		"/suite/conf/a": "./conf/a", "/programs/tool": "tool", top + "/bin": top + "/bin",
-		"/suite/none": "", "/programs/none": "", "/programs/sh": "", "/dev/tty": "", "/proc/slabinfo": "/proc/slabinfo",
+		"/suite/none": "", "/suite/device": "", "/programs/none": "", "/programs/sh": "", "/dev/tty": "", "/proc/slabinfo": "/proc/slabinfo",
 	} {
 		if got := u.HiddenName(at); got != want {
 			t.Errorf("%s: got %q, want %q", at, got, want)
@@ -184,7 +184,7 @@ func TestPackagesInTheHome(t *testing.T) {
 func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 	top := computer(t, map[string]string{
 		"work/server": shellScript, "work/orphan": "#!/usr/bin/env no-such-snake\n", "work/windows": "#!/bin/sh\r\n",
-		".pyenv/shims/no-such-tool": shellScript,
+		".pyenv/shims/no-such-tool": shellScript, "work/device": "-> /dev/null",
 	})
 	for _, c := range []struct {
 		s            *Simulator
@@ -197,6 +197,7 @@ func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 		{&Simulator{Fast: true}, "program ./windows", "carriage return"},
 		{&Simulator{Fast: true}, "program ./server\nvisible ./none", "there is no file or directory"},
 		{&Simulator{Fast: true}, "program ./server\nvisible server", "write ./server"},
+		{&Simulator{Fast: true}, "program ./server\nvisible ./device", "socket, pipe or device"},
 	} {
 		if _, err := checked(t, c.s, top, c.header); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got error %v, want %q", c.header, err, c.want)
