@@ -181,6 +181,18 @@ func TestPackagesInTheHome(t *testing.T) {
 	}
 }
 
+func TestOnlyRebuiltProgramsHaveGoroutines(t *testing.T) {
+	top := computer(t, map[string]string{"work/server": shellScript, "work/kv/main.go": "package main\nfunc main() {}\n"})
+	for name, isRejected := range map[string]bool{"./server": true, "./kv": false} {
+		s := &Simulator{Fast: true}
+		src := "peers alice\nprogram " + name + "\nready true\nexpect alice metric process_goroutines < 5\n"
+		_, err := s.Parse(top+"/work/a.lab", []byte(src), With(fastOptions(t), s.About()))
+		if (err != nil) != isRejected || isRejected && !strings.Contains(err.Error(), "run unmodified") {
+			t.Errorf("%s: got error %v", name, err)
+		}
+	}
+}
+
 func TestErrorsForUnmodifiedPrograms(t *testing.T) {
 	top := computer(t, map[string]string{
 		"work/server": shellScript, "work/orphan": "#!/usr/bin/env no-such-snake\n", "work/windows": "#!/bin/sh\r\n",
