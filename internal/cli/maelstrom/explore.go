@@ -15,6 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/cli/coordinator"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
 // exploreCommand is the command "maelstrom explore", which explores the suite of "maelstrom test".
@@ -76,8 +78,17 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 		e.search.IgnoreOut() // without faults, there is nothing to write
 	}
 	again := func(seed uint64) string { return e.again(cmd, args, seed) }
-	return e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
+	err = e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
+	if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage && native.Check() != nil {
+		if _, noSource := gobuild.Find(cmd.Context(), t.bin, "."); noSource != nil {
+			cmdline.Say(t.std.Err)("%s", realNodes)
+		}
+	}
+	return err
 }
+
+// realNodes is the advice for a node that this system cannot simulate. This command has no --runner.
+const realNodes = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: coordinator explore --runner process nodes.lab"
 
 // again returns the command "maelstrom test" that repeats the run of a seed.
 func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) string {
