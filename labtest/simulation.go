@@ -78,7 +78,7 @@ func (s simulation) engine() sim.Engine { return s.simulator.EngineFor(s.of) }
 
 func (s simulation) newBook(seed uint64) *record.Book {
 	return record.New(record.Run{
-		Suite: s.of.Name, File: s.of.File, Peers: s.of.Peers, Tags: s.of.Tags,
+		Suite: s.of.Name, File: s.of.File, Peers: s.of.Peers, Tags: s.of.Tags, Strict: s.of.Strict,
 		Runner: sim.RunnerName, Seed: seed, Settings: s.engine().Settings(),
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Gap is something that peerlab did not see or could not judge. It fails nothing, but a pass says less with it.
+// Gap is something that peerlab did not see or could not judge. A pass says less with it.
 type Gap struct {
 	Kind GapKind `json:"kind"`
 	// Topic tells unrelated gaps of one kind and line apart. It is the same in every run, and may be empty.
@@ -16,6 +16,9 @@ type Gap struct {
 	Peers []string `json:"peers,omitempty"`
 	// Text describes it with its peers and numbers.
 	Text string `json:"text"`
+	// Strict is the kind of failure that the gap is in a suite with the line "strict", or "" if it is none.
+	// Checks report such gaps in all suites, and leave it to the interpreter to fail them.
+	Strict FailureKind `json:"strict_failure_kind,omitempty"`
 }
 
 // GapKind is the sort of a gap. A search groups the gaps of a line by it.
@@ -60,6 +63,15 @@ func (g Gap) About(topic string) Gap {
 	g.Topic = topic
 	return g
 }
+
+// FailsStrict returns the gap as one that fails a strict suite, with this kind.
+func (g Gap) FailsStrict(kind FailureKind) Gap {
+	g.Strict = kind
+	return g
+}
+
+// IsStrict reports whether the gap fails a strict suite.
+func (g Gap) IsStrict() bool { return g.Strict != "" }
 
 // Unsupported returns the gaps of that kind, the latest first. They may explain any failure of the run.
 func (r *Run) Unsupported() []Gap {

@@ -198,7 +198,7 @@ func (s *session) head(job *lab.Job) record.Run {
 func runHead(of *suite.Suite, r placing, seed uint64) record.Run {
 	return record.Run{
 		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
-		Start: time.Now(), Gossip: gossipOf(of), Settings: settingsOf(r, of),
+		Start: time.Now(), Gossip: gossipOf(of), Settings: settingsOf(r, of), Strict: of.Strict,
 	}
 }
 

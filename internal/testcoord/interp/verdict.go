@@ -12,7 +12,7 @@ import (
 
 // decide makes a verdict the result of the step.
 func (f *flow) decide(v record.Verdict) error {
-	v = f.unlessIdle(v)
+	v = f.unlessIdle(f.coord.applyStrict(v))
 	f.coord.ending.noteQuestion(v)
 	details := slices.Concat(v.Details, record.Warnings(v.Gaps))
 	f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
@@ -74,6 +74,7 @@ func (f *flow) conclude(out fault.Outcome, err error) error {
 
 // decideInvariant records the verdict on the line of an invariant.
 func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
+	v = c.applyStrict(v)
 	c.ending.noteQuestion(v)
 	line.Result, line.FailureKind, line.Gaps = v.Result, v.Kind, v.Gaps
 	line.Basis, line.Violations = v.Basis, v.Violations

@@ -48,3 +48,27 @@ func TestReplay(t *testing.T) {
 		}
 	}
 }
+
+func TestStrict(t *testing.T) {
+	t.Parallel()
+	for src, want := range map[string]bool{
+		"strict\nalice init\n":                       true,
+		"strict\npeers strict\nstrict init\n":        true,
+		"strict\nstrict init\n":                      true,
+		"alice init\n":                               false,
+		"strict init\n":                              false,
+		"peers strict\nstrict init\n":                false,
+		"strict = 3\nalice init\nalice echo $strict": false,
+	} {
+		if s, err := parse("a.lab", src); err != nil {
+			t.Errorf("%q: %v", src, err)
+		} else if s.Strict != want {
+			t.Errorf("%q: got Strict %t, want %t", src, s.Strict, want)
+		}
+	}
+	for _, src := range []string{"alice init\nstrict\n", "strict off\nalice init\n"} {
+		if _, err := parse("a.lab", src); err == nil {
+			t.Errorf("%q: got no error", src)
+		}
+	}
+}
