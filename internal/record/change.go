@@ -37,10 +37,10 @@ type Change struct {
 	Watch *Watch `json:",omitempty"`
 	// LeftOut is added to Run.LeftOut.
 	LeftOut map[string]uint64 `json:",omitempty"`
-	// TimedFault is due.
-	TimedFault *TimedFault `json:",omitempty"`
-	Problem    *Problem    `json:",omitempty"`
-	Invariant  *Invariant  `json:",omitempty"`
+	// TimedFaults are due.
+	TimedFaults TypedFaults `json:",omitempty"`
+	Problem     *Problem    `json:",omitempty"`
+	Invariant   *Invariant  `json:",omitempty"`
 	// Measure replaces an earlier one of its name.
 	Measure *Measure `json:",omitempty"`
 	Graph   *Graph   `json:",omitempty"`
@@ -204,8 +204,8 @@ func (r *Run) apply(c Change) {
 			sums[what] += n
 		}
 		r.LeftOut = sums
-	case c.TimedFault != nil:
-		r.TimedFaults = append(r.TimedFaults, *c.TimedFault)
+	case c.TimedFaults != nil:
+		r.TimedFaults = append(r.TimedFaults, c.TimedFaults...)
 	case c.Problem != nil:
 		r.Problems = append(r.Problems, *c.Problem)
 	case c.Invariant != nil:

@@ -3,12 +3,10 @@ package explore
 import (
 	"context"
 	"slices"
-	"strings"
 
-	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -19,9 +17,7 @@ import (
 // needs returns the header lines that a suite with these faults gains.
 func (s *shrinking) needs(faults []record.TimedFault) []string {
 	of := s.cfg.Suite
-	cutsPower := func(f record.TimedFault) bool {
-		return strings.HasPrefix(f.What, string(chaos.Kill)+" ") && !isKill(f, chaos.Process)
-	}
+	cutsPower := func(f record.TimedFault) bool { return f.Fault.Kind == chaos.Kill && !f.Fault.Process }
 	switch {
 	case s.anyKill, !of.Can(suite.CanCutPower), slices.Contains(of.Needs, suite.CanCutPower):
 		return nil
@@ -43,7 +39,7 @@ func (s *shrinking) sameEngine() []string {
 
 // dropNeeds removes these lines if the failure remains when kills end only processes.
 func (s *shrinking) dropNeeds(ctx context.Context) {
-	tears := func(f record.TimedFault) bool { return isKill(f, chaos.Torn) }
+	tears := func(f record.TimedFault) bool { return f.Fault.Torn }
 	if len(s.Faults) == 0 || s.needs(s.Faults) == nil || slices.ContainsFunc(s.Faults, tears) {
 		return
 	}
@@ -53,19 +49,4 @@ func (s *shrinking) dropNeeds(ctx context.Context) {
 	if run, failure, _ := s.run(ctx, s.Seed, v, false); s.group.shownBy(run, failure) {
 		s.fails(ctx, s.Faults) // the new text counts only if it also fails as it is
 	}
-}
-
-// isKill reports whether a fault is a kill with this word after its peers.
-func isKill(f record.TimedFault, word string) bool {
-	_, ok := killWithout(f, word)
-	return ok
-}
-
-// killWithout returns the line of a kill without a word that follows its peers. ok is false if it has none.
-func killWithout(f record.TimedFault, word string) (line string, ok bool) {
-	w := strings.Fields(f.What)
-	if len(w) < 3 || w[0] != string(chaos.Kill) || !slices.Contains(w[2:], word) {
-		return "", false
-	}
-	return strings.Join(slices.Concat(w[:2], phrase.Without(w[2:], []string{word})), " "), true
 }

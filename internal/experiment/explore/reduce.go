@@ -3,13 +3,11 @@ package explore
 import (
 	"cmp"
 	"context"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // This file has the ways to make a list of faults smaller.
@@ -53,15 +51,16 @@ func severity(f record.TimedFault) float64 {
 		return 1
 	}
 	length := min(1, f.For.Seconds())
-	switch kind, _, _ := strings.Cut(f.What, " "); kind {
-	case "kill", "stop", "move":
+	switch f.Fault.Kind {
+	case chaos.Kill, chaos.Stop:
 		return 1
-	case "loss":
+	case chaos.Loss:
 		return 0.4 * length
-	case "duplicate", "reorder":
+	case chaos.Duplicate, chaos.Reorder:
 		return 0.1 * length
+	default:
+		return length
 	}
-	return length
 }
 
 // remove removes items while the suite still fails, large parts and the last items first. One always remains.
@@ -109,14 +108,14 @@ func merge(ctx context.Context, faults []record.TimedFault, longest time.Duratio
 // spare removes peers from kills, stops, moves and freezes, while the suite still fails.
 func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
-		w := strings.Fields(faults[i].What)
-		if len(w) < 2 || !slices.Contains([]string{"kill", "stop", "move", "freeze"}, w[0]) {
+		f := faults[i].Fault
+		if f.Kind != chaos.Kill && f.Kind != chaos.Stop && f.Kind != chaos.Freeze {
 			continue
 		}
-		remove(ctx, strings.Split(w[1], ","), func(ctx context.Context, peers []string) bool {
-			other := slices.Clone(faults)
-			w[1] = strings.Join(peers, ",")
-			if other[i].What = strings.Join(w, " "); !fails(ctx, other) {
+		remove(ctx, f.Peers, func(ctx context.Context, peers []string) bool {
+			f.Peers = peers
+			other := replaced(faults, i, f)
+			if !fails(ctx, other) {
 				return false
 			}
 			faults = other
@@ -126,45 +125,46 @@ func spare(ctx context.Context, faults []record.TimedFault, fails test) []record
 	return faults
 }
 
-// plainer removes interruptions, "torn", "silent" and moves from kills, and makes moves fresh,
-// while the suite still fails.
+// replaced returns a copy of some faults, with another one at the times of faults[i].
+func replaced(faults []record.TimedFault, i int, f chaos.Fault) []record.TimedFault {
+	other := slices.Clone(faults)
+	other[i] = other[i].With(f)
+	return other
+}
+
+// simplifications each remove one option from a fault, if it has that option.
+var simplifications = []func(*chaos.Fault){
+	func(f *chaos.Fault) { f.Interruption, f.Writing = chaos.Interruption{}, false },
+	func(f *chaos.Fault) {
+		if f.Into == chaos.Stopping { // the kill may have come too late
+			*f = chaos.Fault{Kind: chaos.Stop, Peers: f.Peers}
+		}
+	},
+	func(f *chaos.Fault) { f.Silent = false },
+	func(f *chaos.Fault) { f.Torn = false },
+	func(f *chaos.Fault) { f.Moves, f.To = false, "" },
+	func(f *chaos.Fault) { f.To = "" },
+}
+
+// plainer applies the simplifications with which the suite still fails.
 func plainer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	try := func(i int, what string) {
-		other := slices.Clone(faults)
-		if other[i].What = what; fails(ctx, other) {
-			faults = other
-		}
-	}
 	for i := range faults {
-		if rest := interruption.ReplaceAllString(faults[i].What, "$1"); rest != faults[i].What {
-			try(i, rest)
-		}
-		if w := strings.Fields(faults[i].What); strings.HasSuffix(strings.TrimSuffix(faults[i].What, " writing"), " into stop") {
-			try(i, "stop "+w[1]) // the kill may have come too late
-		}
-		for _, word := range []string{chaos.Silent, chaos.Torn} {
-			if rest, ok := killWithout(faults[i], word); ok {
-				try(i, rest)
+		for _, change := range simplifications {
+			f := faults[i].Fault
+			change(&f)
+			if other := replaced(faults, i, f); f.String() != faults[i].Fault.String() && fails(ctx, other) {
+				faults = other
 			}
-		}
-		if kill, _, ok := strings.Cut(faults[i].What, " and move"); ok {
-			try(i, kill)
-		}
-		if fresh, _, ok := strings.Cut(faults[i].What, " to "); ok && strings.Contains(fresh, "move") {
-			try(i, fresh)
 		}
 	}
 	return faults
 }
 
-// interruption matches a kill with words such as "20ms into start", up to their end.
-var interruption = regexp.MustCompile(`^(kill .*) \S+ into (?:start|stop)(?: writing)?`)
-
 // simplify shortens faults and rounds their times, while the suite still fails.
 func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
 	try := func(i int, at, length time.Duration) bool {
 		other := slices.Clone(faults)
-		if other[i].At, other[i].For = at, length; other[i] != faults[i] && !fails(ctx, other) {
+		if other[i].At, other[i].For = at, length; !other[i].Equal(faults[i]) && !fails(ctx, other) {
 			return false
 		}
 		faults = other

@@ -46,10 +46,10 @@ const seedsTried = 3
 
 // drawn is what shrinking needs to know about a run that failed.
 type drawn struct {
-	Seed   uint64              `json:"seed"`
-	Faults []record.TimedFault `json:"faults"`
-	Failed time.Duration       `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
-	LookAt time.Duration       `json:"look_at_ns,omitempty"` // see record.Run.FailureTime
+	Seed   uint64             `json:"seed"`
+	Faults record.TypedFaults `json:"faults"`
+	Failed time.Duration      `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
+	LookAt time.Duration      `json:"look_at_ns,omitempty"` // see record.Run.FailureTime
 }
 
 // keep remembers a run if it is among those with the fewest faults.

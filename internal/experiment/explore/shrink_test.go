@@ -3,6 +3,7 @@ package explore
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/testkit/property"
@@ -79,63 +82,80 @@ func TestMerge(t *testing.T) {
 	}
 }
 
+// timed returns faults without times.
+func timed(faults ...chaos.Fault) []record.TimedFault {
+	return phrase.Each(faults, record.TimedFault{}.With)
+}
+
+func kill(peers string, how chaos.Death) chaos.Fault {
+	return chaos.Fault{Kind: chaos.Kill, Peers: strings.Split(peers, ","), Death: how}
+}
+
+func wantFaults(t *testing.T, faults []record.TimedFault, want ...string) {
+	t.Helper()
+	if d := cmp.Diff(want, phrase.Each(faults, func(f record.TimedFault) string { return f.What })); d != "" {
+		t.Errorf("faults (-want +got):\n%s", d)
+	}
+}
+
 // TestPlainer checks that only the kills that must be torn or silent stay so.
 func TestPlainer(t *testing.T) {
 	t.Parallel()
-	faults := []record.TimedFault{
-		{What: "kill alice,bob torn silent"}, {What: "kill carol torn silent"}, {What: "kill dan torn silent"},
-		{What: "kill torn"}, {What: "kill silent"},
-	}
-	want := []record.TimedFault{{What: "kill alice,bob"}, {What: "kill carol torn"}, {What: "kill dan silent"}, faults[3], faults[4]}
+	both := chaos.Death{Torn: true, Silent: true}
+	faults := timed(kill("alice,bob", both), kill("carol", both), kill("dan", both))
 	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
-		return strings.Contains(f[1].What, "torn") && strings.Contains(f[2].What, "silent")
+		return f[1].Fault.Torn && f[2].Fault.Silent
 	})
-	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("faults (-want +got):\n%s", d)
-	}
+	wantFaults(t, got, "kill alice,bob", "kill carol torn", "kill dan silent")
 }
 
 // TestPlainerInterruptions checks that an interruption remains only if neither a kill nor a stop is enough.
 func TestPlainerInterruptions(t *testing.T) {
 	t.Parallel()
-	faults := []record.TimedFault{
-		{What: "kill alice 2ms into start"}, {What: "kill bob torn 1s into stop"}, {What: "kill carol 2ms into stop"},
+	into := func(peer string, phase chaos.Phase) chaos.Fault {
+		f := kill(peer, chaos.Death{Writing: true})
+		f.Into, f.After = phase, time.Second
+		return f
 	}
-	want := []record.TimedFault{{What: "kill alice"}, {What: "stop bob"}, faults[2]}
+	faults := timed(into("alice", chaos.Starting), into("bob", chaos.Stopping), into("carol", chaos.Stopping))
 	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
-		return strings.Contains(f[1].What, "stop") && f[2] == faults[2]
+		return strings.Contains(f[1].What, "stop") && f[2].Equal(faults[2])
 	})
-	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("faults (-want +got):\n%s", d)
-	}
+	wantFaults(t, got, "kill alice", "stop bob", "kill carol 1s into stop writing")
 }
 
 // TestPlainerMoves checks that a move, and its inherited address, remain only if they matter.
 func TestPlainerMoves(t *testing.T) {
 	t.Parallel()
-	faults := []record.TimedFault{
-		{What: "kill alice torn and move to bob"}, {What: "kill bob and move to alice"}, {What: "move carol to bob"}, {What: "move dan to bob"},
+	move := func(kind chaos.Kind, peer string) chaos.Fault {
+		return chaos.Fault{Kind: kind, Peers: []string{peer}, Moves: true, To: "eve"}
 	}
-	want := []record.TimedFault{{What: "kill alice"}, {What: "kill bob and move"}, {What: "move carol"}, faults[3]}
+	faults := timed(move(chaos.Kill, "alice"), move(chaos.Kill, "bob"), move(chaos.Stop, "carol"), move(chaos.Stop, "dan"))
 	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
-		return strings.Contains(f[1].What, "move") && f[3] == faults[3]
+		return f[1].Fault.Moves && f[3].Equal(faults[3])
 	})
-	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("faults (-want +got):\n%s", d)
-	}
+	wantFaults(t, got, "kill alice", "kill bob and move", "stop carol", "move dan to eve")
 }
 
 // TestSpare checks that only the peers that matter remain in kills and freezes.
 func TestSpare(t *testing.T) {
 	t.Parallel()
-	faults := []record.TimedFault{{What: "kill alice,bob,carol,dan torn"}, {What: "freeze alice,bob"}, {What: "loss 5% on a,b"}}
-	want := []record.TimedFault{{What: "kill alice,carol torn"}, {What: "freeze bob"}, faults[2]}
+	faults := timed(kill("alice,bob,carol,dan", chaos.Death{Torn: true}), chaos.Fault{Kind: chaos.Freeze, Peers: []string{"alice", "bob"}})
 	got := spare(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return strings.Contains(f[0].What, "alice") && strings.Contains(f[0].What, "carol") && strings.Contains(f[1].What, "bob")
 	})
-	if d := cmp.Diff(want, got); d != "" {
-		t.Errorf("faults (-want +got):\n%s", d)
+	wantFaults(t, got, "kill alice,carol torn", "freeze bob")
+}
+
+// TestShardKeepsTypedFaults checks that a merge can simplify the faults that a shard has found.
+func TestShardKeepsTypedFaults(t *testing.T) {
+	t.Parallel()
+	text, err := json.Marshal(drawn{Faults: timed(kill("alice,bob", chaos.Death{Torn: true}))})
+	var got drawn
+	if err := errors.Join(err, json.Unmarshal(text, &got)); err != nil {
+		t.Fatal(err)
 	}
+	wantFaults(t, milder(t.Context(), got.Faults, func(context.Context, []record.TimedFault) bool { return true }), "kill alice")
 }
 
 // TestFewestFaultsFirst lets three seeds fail. The second has the fewest faults before its failure.
@@ -206,7 +226,7 @@ func chaotic(t testing.TB, fails func(src []byte) bool) Config {
 		drawn := bytes.Contains(src, []byte("lab chaos"))
 		for i, name := range []string{"alice", "bob", "carol"} {
 			at := time.Duration(i+1) * 1001 * time.Millisecond
-			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, What: "kill " + name, At: at, For: 40 * time.Millisecond})
+			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, At: at, For: 40 * time.Millisecond}.With(kill(name, chaos.Death{})))
 		}
 		if lines := bytes.Count(src, []byte("\n")); drawn || fails(src) {
 			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Start: 3500 * time.Millisecond, Status: record.Failed, Err: fmt.Sprint(lines, " lines")}}

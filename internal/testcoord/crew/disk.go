@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // SimulatedDisk is a Machine whose disk can fail at the level of syncs and sectors. Its program need not run.

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 )
 
 // This file has the kills of peers that are starting or stopping.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"os"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 )
 
 // Kill ends peers without warning. It cuts their power if the machines allow that, unless how spares it.

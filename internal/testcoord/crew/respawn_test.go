@@ -10,10 +10,10 @@ import (
 	"testing/synctest"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // mortal is a Program that needs a second to be ready. Its starts end by themselves after their times in lives.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

@@ -9,9 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // corruptible is a machine with a simulated disk.

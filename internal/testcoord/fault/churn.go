@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // Churn is the source that lets peers come and go. Its span must have a length.

@@ -7,8 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // downtime knows which peers are down, and when the others came back. A peer is down if it does not run,

@@ -4,9 +4,9 @@ import (
 	"context"
 	"math/rand/v2"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // Gate lets faults begin between the steps of a suite that was not written for them. It keeps them out of

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // Limits are what a program assumes about the peers that are down. While their call of Play runs, they

@@ -1,6 +1,6 @@
 package fault
 
-import "peerlab.example/peerlab/internal/testcoord/chaos"
+import "peerlab.example/peerlab/internal/chaos"
 
 // relocate gives a peer that is about to return another address, if its fault asks for that. If there is none to
 // inherit, the peer gets a fresh one. So a move still happens when a search has removed the faults before it.

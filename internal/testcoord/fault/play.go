@@ -10,9 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // Span is a step during which faults begin.
@@ -150,7 +150,7 @@ func (p *play) list(f chaos.Fault) {
 	p.mu.Lock()
 	p.faults = append(p.faults, timed)
 	p.mu.Unlock()
-	p.config.Book.Write(record.Change{TimedFault: &timed})
+	p.config.Book.Write(record.Change{TimedFaults: record.TypedFaults{timed}})
 }
 
 // leaveOut notes why a fault of a List has not happened, unless the step was cut short.
@@ -163,7 +163,7 @@ func (p *play) leaveOut(reasons *[]string, f chaos.Fault, why string) {
 }
 
 func (p *play) timed(f chaos.Fault) record.TimedFault {
-	return record.TimedFault{File: p.File, Line: p.Line, What: f.String(), At: p.before + f.At, For: f.For}
+	return record.TimedFault{File: p.File, Line: p.Line, At: p.before + f.At, For: f.For}.With(f)
 }
 
 // noteRefusal counts a decision that has ended without a fault, if a limit was the reason.

@@ -3,7 +3,7 @@ package fault
 import (
 	"testing"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 

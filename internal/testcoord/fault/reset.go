@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // resetNeeds explains why a reset may find nothing.

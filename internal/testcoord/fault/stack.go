@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // This file has the faults of disks, clocks and the bootstrap service. Each of these things is in one state

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 )
 
 // beginStall is Begin for a stall.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/sleep"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 )
 
 // This file has the timed faults that take a peer away. They wait until no step uses it.

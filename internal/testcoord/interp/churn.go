@@ -3,7 +3,7 @@ package interp
 import (
 	"context"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )

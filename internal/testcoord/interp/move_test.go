@@ -100,7 +100,7 @@ func TestMovesObeyLimits(t *testing.T) {
 	t.Parallel()
 	r, moves := runMoves(t, 1, "lab chaos move at alice,bob at most 1 down for 2m")
 	for _, f := range r.TimedFaults {
-		overlaps := func(o record.TimedFault) bool { return o != f && o.At <= f.At && f.At < o.At+o.For }
+		overlaps := func(o record.TimedFault) bool { return !o.Equal(f) && o.At <= f.At && f.At < o.At+o.For }
 		if slices.ContainsFunc(r.TimedFaults, overlaps) || strings.Contains(f.What, "carol") {
 			t.Errorf("%s breaks a limit", f)
 		}

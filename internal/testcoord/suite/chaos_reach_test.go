@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 )
 
 // TestChaosOfOnePeer checks that chaos breaks only links that exist.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 )
 
 func parseOn(t *testing.T, runner, src string) (*Suite, error) {

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"peerlab.example/peerlab/internal/testcoord/chaos"
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

@@ -3,8 +3,8 @@ package suite
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/network"
-	"peerlab.example/peerlab/internal/testcoord/chaos"
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 

@@ -24,6 +24,7 @@ var floors = []string{
 	"internal/report",
 	"internal/measure",
 	"internal/record",
+	"internal/chaos",
 	"peer",
 	"internal/peer",
 	"internal/bootstrap",
