@@ -126,7 +126,7 @@ func TestRunInJSON(t *testing.T) {
 	m := Measure{Name: "sent", Samples: []Sample{Lasting("alice", ms, 3*ms), {Value: Never}}, Summary: Summary{Max: Never}}
 	want := New(Run{Suite: "chat", Seed: 1<<64 - 1, Peers: []string{"alice"}, Start: time.Unix(1, 2).UTC()})
 	for _, c := range []Change{
-		{Section: &Section{Title: "talk"}}, {Step: &Step{Line: 1, Text: "all init", Status: Failed, Err: "no", Explanation: Explanation{Causes: []string{"a fault"}}}},
+		{Section: &Section{Title: "talk"}}, {Step: &Step{Line: 1, Text: "all init", Status: Failed, CheckResult: CheckResult{Err: "no"}, Explanation: Explanation{Causes: []string{"a fault"}}}},
 		{Life: &Life{Peer: "alice", End: "died"}}, {Problem: &Problem{Text: "alice died"}}, {Invariant: &Invariant{Name: "no-duplicates", OK: true}}, {Measure: &m},
 		{End: &End{Duration: 9 * ms, Ready: ms, Interrupted: true, Missed: 3}},
 	} {

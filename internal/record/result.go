@@ -19,7 +19,8 @@ func (r *Run) Results() []Step {
 		out = append(out, i.Step())
 	}
 	if r.Interrupted {
-		out = append(out, Step{Kind: outside, Text: "interrupted", Status: Failed, Start: r.Duration, Err: "the run was interrupted"})
+		why := CheckResult{Err: "the run was interrupted"}
+		out = append(out, Step{Kind: outside, Text: "interrupted", Status: Failed, Start: r.Duration, CheckResult: why})
 	}
 	return out
 }
@@ -58,8 +59,8 @@ func (s Step) Summary() string {
 // Step returns the problem in the form of a step.
 func (p Problem) Step() Step {
 	return Step{
-		Kind: outside, Text: p.Text, Status: Failed, Start: p.At, Err: p.Text, Details: p.Details,
-		FailureKind: p.FailureKind, Explanation: p.Explanation,
+		Kind: outside, Text: p.Text, Status: Failed, Start: p.At,
+		CheckResult: CheckResult{Err: p.Text, Details: p.Details, FailureKind: p.FailureKind}, Explanation: p.Explanation,
 	}
 }
 
@@ -67,8 +68,7 @@ func (p Problem) Step() Step {
 func (i Invariant) Step() Step {
 	s := Step{
 		Kind: outside, File: i.File, Line: i.Line, Text: cmp.Or(i.Text, "invariant "+i.Name), Section: "invariants", Status: Passed,
-		Start: i.Start, Duration: i.Duration, Err: i.Err, Result: i.Result, Empty: i.Empty,
-		FailureKind: i.FailureKind, Gaps: i.Gaps, Explanation: i.Explanation,
+		Start: i.Start, Duration: i.Duration, CheckResult: i.CheckResult, Explanation: i.Explanation,
 	}
 	if !i.OK {
 		s.Status = Failed

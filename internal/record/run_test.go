@@ -49,7 +49,7 @@ func TestFirstFailure(t *testing.T) {
 
 func TestOutputsAreBetweenDetails(t *testing.T) {
 	t.Parallel()
-	s := Step{Details: []string{"a", "b", "c"}, Outputs: []Output{{Peer: "x", Lines: []string{"1", "2"}, After: 1}, {Peer: "y", Lines: []string{"3"}, After: 2}}}
+	s := Step{CheckResult: CheckResult{Details: []string{"a", "b", "c"}}, Outputs: []Output{{Peer: "x", Lines: []string{"1", "2"}, After: 1}, {Peer: "y", Lines: []string{"3"}, After: 2}}}
 	if got, want := strings.Join(s.Lines(), ", "), "a, x | 1, x | 2, b, y | 3, c"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

@@ -50,22 +50,13 @@ type Step struct {
 	Status   Status        `json:"status"`
 	Start    time.Duration `json:"start_ns"`
 	Duration time.Duration `json:"duration_ns"`
-	// Err is why the step failed or was skipped. Details are further lines of output.
-	Err     string   `json:"error,omitempty"`
-	Details []string `json:"details,omitempty"`
+	CheckResult
 	// Outputs has the output of failed commands, and in verbose runs of all commands.
 	Outputs []Output `json:"outputs,omitempty"`
 	// Filter is the text of a test filter, with its peer: see suite.Step.
 	Filter string `json:"filter,omitempty"`
 	// Seen is set if the step is "sometimes …", and was true.
 	Seen bool `json:"seen,omitempty"`
-	// Result is set if the step has a verdict.
-	Result Result `json:"result,omitempty"`
-	// FailureKind is set only if the step failed. Details has a warning for each of the Gaps.
-	FailureKind FailureKind `json:"failure_kind,omitempty"`
-	Gaps        []Gap       `json:"gaps,omitempty"`
-	// Empty is set if the step failed only because it had nothing to judge.
-	Empty bool `json:"empty,omitempty"`
 	// Figures are set if the step is a workload for nodes, and has a verdict.
 	Figures *Figures `json:"figures,omitempty"`
 	Explanation

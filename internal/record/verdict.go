@@ -2,6 +2,7 @@ package record
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
@@ -33,7 +34,8 @@ func (k FailureKind) Verdict(format string, args ...any) Verdict {
 	return v
 }
 
-// Verdict is the judgement of a rule, an invariant or a workload.
+// Verdict is the judgement of a rule, an invariant or a workload. A *Verdict is also the error of a
+// step or a peer that has failed. It has no Result if that was not a check.
 type Verdict struct {
 	Result Result
 	Kind   FailureKind
@@ -54,6 +56,37 @@ type Verdict struct {
 	// Question is a command that the check has sent, or "". If the result is Empty, it can show whether the peers
 	// answer at all.
 	Question string
+}
+
+func (v *Verdict) Error() string { return v.Summary }
+
+// CheckResult is what the record keeps of the verdict on a step or an invariant.
+type CheckResult struct {
+	// Err is why a step failed or was skipped, or why an invariant could not be checked.
+	Err string `json:"error,omitempty"`
+	// Details are further lines of output. They include a warning for each of the Gaps.
+	Details []string `json:"details,omitempty"`
+	// Result is set if there is a verdict.
+	Result Result `json:"result,omitempty"`
+	// FailureKind is set only for a failure.
+	FailureKind FailureKind `json:"failure_kind,omitempty"`
+	Gaps        []Gap       `json:"gaps,omitempty"`
+	// Empty is set if the check failed only because it had nothing to judge.
+	Empty bool `json:"empty,omitempty"`
+}
+
+// Set records a verdict, and keeps earlier details and gaps. It leaves Err to the caller, who may
+// know more than the summary says.
+func (c *CheckResult) Set(v Verdict) {
+	c.Result, c.FailureKind, c.Empty = v.Result, v.Kind, v.Result == Empty
+	c.Gaps = slices.Concat(c.Gaps, v.Gaps)
+	c.Details = slices.Concat(c.Details, v.Details, Warnings(v.Gaps))
+	if v.Basis != "" {
+		c.Details = append(c.Details, v.Basis)
+	}
+	if v.Help != "" {
+		c.Details = append(c.Details, "help: "+v.Help)
+	}
 }
 
 // Verdict returns a verdict with this result and a summary.

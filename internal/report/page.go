@@ -87,7 +87,7 @@ func shortSection(s record.Section) record.Section {
 func shortStep(s record.Step) record.Step {
 	return record.Step{
 		Line: s.Line, Text: short(s.Text), Round: short(s.Round), Section: short(s.Section), Status: s.Status,
-		Start: s.Start, Duration: s.Duration, Err: short(s.Err),
+		Start: s.Start, Duration: s.Duration, CheckResult: record.CheckResult{Err: short(s.Err)},
 	}
 }
 

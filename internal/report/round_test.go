@@ -13,7 +13,7 @@ func TestRoundsInReports(t *testing.T) {
 	t.Parallel()
 	r := &record.Run{Over: true, Suite: "rounds", File: "rounds.lab", Steps: []record.Step{
 		{Line: 3, Text: "alice echo $i", Round: "i=1/3", Status: record.Passed},
-		{Line: 3, Text: "alice echo $i", Round: "i=2/3", Status: record.Failed, Err: "it did not"},
+		{Line: 3, Text: "alice echo $i", Round: "i=2/3", Status: record.Failed, CheckResult: record.CheckResult{Err: "it did not"}},
 		{Line: 3, Text: "alice echo $i", Round: "i=3/3", Status: record.Skipped},
 	}}
 	if e := EntryOf(r, "", ""); e.First != "3: alice echo $i (i=2/3): it did not" {

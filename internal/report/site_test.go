@@ -134,7 +134,7 @@ func TestSiteListsRuns(t *testing.T) {
 	if !strings.Contains(body, `<a href="../../">All runs</a>`) {
 		t.Error("the page of the run lacks the link to all runs")
 	}
-	one.Finish(&record.Run{Suite: "one", Duration: time.Second, Steps: []record.Step{{Line: 3, Text: "alice init", Status: record.Failed, Err: "no"}}}, nil)
+	one.Finish(&record.Run{Suite: "one", Duration: time.Second, Steps: []record.Step{{Line: 3, Text: "alice init", Status: record.Failed, CheckResult: record.CheckResult{Err: "no"}}}}, nil)
 	expect(`"status":"failed"`, `"first":"3: alice init: no"`)
 	s.Begin(&record.Run{Suite: "two"}, "").Finish(nil, errors.New("port taken"))
 	expect(`"first":"port taken"`, `"name":"two"`)

@@ -13,7 +13,7 @@ import (
 func TestReportsExplainFailures(t *testing.T) {
 	t.Parallel()
 	why := record.Explanation{Causes: []string{"carol was killed at 3.00 s"}, Faults: []string{"kill carol, since 3.00 s"}}
-	r := &record.Run{Suite: "why", Steps: []record.Step{{Line: 4, Text: "expect alice members alive = 3", Status: record.Failed, Err: "not within 5s", Explanation: why}}}
+	r := &record.Run{Suite: "why", Steps: []record.Step{{Line: 4, Text: "expect alice members alive = 3", Status: record.Failed, CheckResult: record.CheckResult{Err: "not within 5s"}, Explanation: why}}}
 	var page, junit, tap bytes.Buffer
 	for _, err := range []error{WritePage(&page, r), WriteJUnit(&junit, r), WriteTAP(&tap, r)} {
 		if err != nil {

@@ -22,7 +22,7 @@ var storeNoon = time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC)
 
 // endedRun returns a run whose workload has failed with an error, or has passed if that is empty.
 func endedRun(failure string) *record.Run {
-	step := record.Step{Kind: record.WorkloadStep, Text: "workload", Status: record.Passed, Err: failure, Figures: &record.Figures{
+	step := record.Step{Kind: record.WorkloadStep, Text: "workload", Status: record.Passed, CheckResult: record.CheckResult{Err: failure}, Figures: &record.Figures{
 		Clients: record.Traffic{Sent: 4, Received: 4}, Servers: record.Traffic{Sent: 3, Received: 2},
 		Values: 4, Stable: 1, Lost: []int{7, 8}, Latencies: []time.Duration{0, 1e6, 2e6, 3e6, 4e6},
 	}}

@@ -33,7 +33,7 @@ func TestExplain(t *testing.T) {
 	drop(3, "carol", "dave")
 	freeze(4, false)
 	drop(9, "alice", "carol")
-	got := explain(run, record.Step{Text: "invariant …", Err: "two leaders", Start: 5 * time.Second, Explanation: record.Explanation{
+	got := explain(run, record.Step{Text: "invariant …", CheckResult: record.CheckResult{Err: "two leaders"}, Start: 5 * time.Second, Explanation: record.Explanation{
 		Moment: 5 * time.Second, Peers: []string{"alice", "bob"},
 		Parts:    []record.Part{{Text: `it said "in 7 s; or never"`}, {Text: "it began", At: new(time.Duration(0))}},
 		Evidence: &record.Evidence{Peers: []string{"alice", "bob"}, Events: []record.Event{won}},
@@ -67,7 +67,7 @@ func TestExplainAStateThatNeverCameTrue(t *testing.T) {
 			}}}},
 		},
 	}
-	step := record.Step{Text: "expect …", Err: "two rings", Duration: time.Minute, Explanation: record.Explanation{
+	step := record.Step{Text: "expect …", CheckResult: record.CheckResult{Err: "two rings"}, Duration: time.Minute, Explanation: record.Explanation{
 		Moment: time.Minute, LastChange: run.LastChange(time.Minute, false), Evidence: &record.Evidence{Subject: "ring"},
 	}}
 	want := []string{

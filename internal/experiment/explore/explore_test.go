@@ -95,7 +95,7 @@ func TestResults(t *testing.T) {
 		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 			run := passed()
 			for _, r := range runs[seed-1] {
-				run.Invariants = append(run.Invariants, record.Invariant{Result: results[r], OK: r == 'h' || r == 's'})
+				run.Invariants = append(run.Invariants, record.Invariant{CheckResult: record.CheckResult{Result: results[r]}, OK: r == 'h' || r == 's'})
 			}
 			return run, nil
 		})
@@ -111,7 +111,7 @@ func TestResults(t *testing.T) {
 func TestGroups(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, Result: record.Undecided, Err: "gave up"}
+		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, CheckResult: record.CheckResult{Result: record.Undecided, Err: "gave up"}}
 		if seed > 3 {
 			i.Result, i.Violations = record.Broken, []record.Violation{{Message: "a stale read"}}
 		}
@@ -149,7 +149,7 @@ func TestCutShort(t *testing.T) {
 		cancel(enough)
 		o := passed()
 		o.Interrupted = true
-		o.Steps = []record.Step{{Text: "lab sleep 1h", Line: 3, Status: record.Failed, Err: "interrupted"}}
+		o.Steps = []record.Step{{Text: "lab sleep 1h", Line: 3, Status: record.Failed, CheckResult: record.CheckResult{Err: "interrupted"}}}
 		return o, context.Cause(ctx)
 	}))
 	if !errors.Is(err, enough) || found.Runs != 2 || found.Failed != 0 {
@@ -204,7 +204,7 @@ func TestErrorIsNotEmpty(t *testing.T) {
 		if seed != 2 {
 			return run, nil
 		}
-		run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, Result: record.Empty}}
+		run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, CheckResult: record.CheckResult{Result: record.Empty}}}
 		return run, lost
 	}))
 	if !errors.Is(err, lost) {

@@ -24,7 +24,7 @@ func TestSometimes(t *testing.T) {
 			{Line: 3, Kind: record.SometimesStep, Text: "sometimes a", Status: record.Passed, Round: "1/2", Seen: seed > 2},
 			{Line: 3, Kind: record.SometimesStep, Text: "sometimes a", Status: record.Passed, Round: "2/2", Seen: seed > 3},
 			{Line: 5, Kind: record.SometimesStep, Text: "sometimes b", Status: record.Passed},
-			{Line: 6, Kind: record.SometimesStep, Text: "sometimes c", Status: record.Skipped, Err: "not [netns] here"},
+			{Line: 6, Kind: record.SometimesStep, Text: "sometimes c", Status: record.Skipped, CheckResult: record.CheckResult{Err: "not [netns] here"}},
 		}
 		if seed == 6 {
 			run.Problems = []record.Problem{{Text: "alice died"}}
@@ -67,7 +67,7 @@ func groupsOf(t *testing.T, runs ...record.Run) []string {
 }
 
 func failedStep(kind record.FailureKind) []record.Step {
-	return []record.Step{{Line: 5, Text: "alice msg hello", Status: record.Failed, FailureKind: kind}}
+	return []record.Step{{Line: 5, Text: "alice msg hello", Status: record.Failed, CheckResult: record.CheckResult{FailureKind: kind}}}
 }
 
 // crashed returns a run with the crash of a peer.

@@ -50,7 +50,7 @@ func mixed(t testing.TB) Config {
 		}
 		run.Operations, run.Gaps = []record.Operation{{}}, []record.Gap{record.Silent.At(nil, "in %d", spec.Seed)}
 		if result, ok := map[uint64]record.Result{1: record.Empty, 2: record.Undecided}[spec.Seed%10]; ok {
-			run.Invariants = []record.Invariant{{Result: result}}
+			run.Invariants = []record.Invariant{{CheckResult: record.CheckResult{Result: result}}}
 		}
 		return run, nil
 	}
@@ -95,7 +95,7 @@ func TestShardsWithNothingToJudge(t *testing.T) {
 			if seed == judged {
 				return passed(), nil
 			}
-			return &record.Run{Over: true, Invariants: []record.Invariant{{Result: record.Empty}}}, nil
+			return &record.Run{Over: true, Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Empty}}}}, nil
 		})
 		if found, err := Merge(t.Context(), cfg, origin, writeShards(t, cfg, 2)); err != nil || found.OK() != want {
 			t.Errorf("if seed %d is judged: got error %v and findings %+v, want OK to be %t", judged, err, found, want)

@@ -229,7 +229,7 @@ func chaotic(t testing.TB, fails func(src []byte) bool) Config {
 			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, At: at, For: 40 * time.Millisecond}.With(kill(name, chaos.Death{})))
 		}
 		if lines := bytes.Count(src, []byte("\n")); drawn || fails(src) {
-			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Start: 3500 * time.Millisecond, Status: record.Failed, Err: fmt.Sprint(lines, " lines")}}
+			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Start: 3500 * time.Millisecond, Status: record.Failed, CheckResult: record.CheckResult{Err: fmt.Sprint(lines, " lines")}}}
 		}
 		return run, nil
 	}
@@ -320,7 +320,7 @@ func TestShrinkWithinLimits(t *testing.T) {
 	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		run, err := fails(ctx, spec)
 		if src := string(spec.Sources[0]); strings.Contains(src, "kill bob") && !strings.Contains(src, "kill alice") {
-			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, Result: record.Undecided})
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, CheckResult: record.CheckResult{Result: record.Undecided}})
 			run.TimedFaults = nil
 		}
 		return run, err
@@ -340,7 +340,7 @@ func TestShrinkWithoutRefusedFaults(t *testing.T) {
 	cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		run, err := fails(ctx, spec)
 		if bytes.Contains(spec.Sources[0], []byte("kill alice")) {
-			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, Result: record.Undecided})
+			run.Steps = append(run.Steps, record.Step{Line: 5, Kind: record.FaultsStep, Status: record.Failed, CheckResult: record.CheckResult{Result: record.Undecided}})
 			run.TimedFaults = run.TimedFaults[1:]
 			run.TimedFaults[0].Line, run.TimedFaults[1].Line = 5, 5
 		}

@@ -141,7 +141,7 @@ func TestBrokeOff(t *testing.T) {
 		"the last check":       {record.Run{Steps: []record.Step{failed}}, false},
 		"only checks are left": {record.Run{Steps: []record.Step{failed, step(record.ExpectStep, record.Skipped)}}, false},
 		"an earlier condition": {record.Run{Steps: []record.Step{skipped, failed}}, false},
-		"an invariant":         {record.Run{Invariants: []record.Invariant{{Result: record.Broken}}}, false},
+		"an invariant":         {record.Run{Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Broken}}}}, false},
 		"a step is left":       {record.Run{Steps: []record.Step{failed, skipped}}, true},
 		"rounds are left":      {record.Run{Steps: []record.Step{inLoop}}, true},
 		"a command":            {record.Run{Steps: []record.Step{step(record.CommandStep, record.Failed)}}, true},

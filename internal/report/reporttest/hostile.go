@@ -33,8 +33,8 @@ func HostileRun() *record.Run {
 		r.Tags, r.Reproduce = append(r.Tags, s), append(r.Reproduce, s)
 		r.Sections = append(r.Sections, record.Section{Title: s})
 		r.Steps = append(r.Steps,
-			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, Err: s, Details: []string{s, s}, Explanation: why},
-			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, Err: s}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, Details: []string{s}})
+			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, CheckResult: record.CheckResult{Err: s, Details: []string{s, s}}, Explanation: why},
+			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, CheckResult: record.CheckResult{Err: s}}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, CheckResult: record.CheckResult{Details: []string{s}}})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
 		unit := []record.Unit{record.PerSecond, record.Nanoseconds}[i%2]
 		r.Measures = append(r.Measures, measure.New(s, unit, []record.Sample{record.Lasting(s, 0, ms)}))

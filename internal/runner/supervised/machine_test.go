@@ -258,7 +258,7 @@ func TestPlaceEndsEarly(t *testing.T) {
 	all := newLab(t, "")
 	all.ended("alice", "no memory")
 	err := all.await(t.Context())
-	if f, ok := errors.AsType[*crew.Failure](err); !ok || f.Msg != "alice exited before it attached: no memory" || f.Details[0] != "alice | gone" {
+	if f, ok := errors.AsType[*record.Verdict](err); !ok || f.Summary != "alice exited before it attached: no memory" || f.Details[0] != "alice | gone" {
 		t.Errorf("got %#v", err)
 	}
 }

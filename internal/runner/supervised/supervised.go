@@ -17,6 +17,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/lab"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -117,11 +118,11 @@ func (all *machines) await(ctx context.Context) error {
 		select {
 		case <-all.arrived:
 		case e := <-all.failed:
-			return &crew.Failure{Msg: e.name + " exited before it attached: " + e.why, Details: all.describe(e.name)}
+			return &record.Verdict{Summary: e.name + " exited before it attached: " + e.why, Details: all.describe(e.name)}
 		case <-late.C:
 			if missing := all.begin(); len(missing) > 0 {
 				msg := fmt.Sprintf("timed out after %s waiting for peers to attach: %s", phrase.Duration(all.within), strings.Join(missing, ", "))
-				return &crew.Failure{Msg: msg, Details: all.describe(missing...)}
+				return &record.Verdict{Summary: msg, Details: all.describe(missing...)}
 			}
 		case <-ctx.Done():
 			return context.Cause(ctx)

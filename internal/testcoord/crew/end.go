@@ -86,7 +86,7 @@ func (e *killedError) Error() string {
 		e.peer, e.after)
 }
 
-func (e *killedError) Unwrap() error { return &Failure{Msg: e.Error(), Kind: didNotEnd} }
+func (e *killedError) Unwrap() error { return &record.Verdict{Summary: e.Error(), Kind: didNotEnd} }
 
 // endAttached tells an attached peer to end.
 func (c *Crew) endAttached(i *instance, s *session) error {
@@ -96,11 +96,11 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 		return c.failedAtEnd(i)
 	case i.process == nil:
 		c.giveUp(i)
-		return &Failure{Msg: fmt.Sprintf("%s did not exit within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
+		return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 	}
 	endProcess(i.process, killGrace)
 	<-i.ended
-	return &Failure{Msg: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
+	return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 }
 
 // giveUp records the end of a peer whose process belongs to a person.
@@ -126,7 +126,7 @@ func endProcess(p Process, limit time.Duration) (killed bool) {
 func (c *Crew) failedAtEnd(i *instance) error {
 	if status := i.exitStatus(); status != "" && i.endedBy != "" {
 		msg := fmt.Sprintf("%s failed while it was leaving (%s): %s", i.peer.Name, i.endedBy, status)
-		return &Failure{Msg: msg, Kind: c.crashKind(i.process)}
+		return &record.Verdict{Summary: msg, Kind: c.crashKind(i.process)}
 	}
 	return nil
 }
@@ -189,9 +189,9 @@ func (c *Crew) Close() {
 	c.writeLeftOut()
 	c.mu.Unlock()
 	failed := slices.DeleteFunc(instances, func(i *instance) bool { return i.endErr == nil })
-	c.problems(namesOf(failed), func(n int) (Failure, time.Duration) {
+	c.problems(namesOf(failed), func(n int) (record.Verdict, time.Duration) {
 		i := failed[n]
-		return Failure{Msg: i.endErr.Error(), Kind: KindOf(i.endErr), Details: c.tail(i.process)}, i.To
+		return record.Verdict{Summary: i.endErr.Error(), Kind: KindOf(i.endErr), Details: c.tail(i.process)}, i.To
 	})
 	c.ReportDeaths() // of peers that died just before they were asked to end
 	c.warnOfAllMissed()
@@ -233,7 +233,7 @@ func (c *Crew) ReportStart(err error) {
 	if slices.ContainsFunc(c.opt.Book.Run().Problems, func(p record.Problem) bool { return p.Text == err.Error() }) {
 		return
 	}
-	f := &Failure{Msg: err.Error(), Kind: Symptom(err.Error(), c.Names())}
+	f := &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
 	errors.As(err, &f)
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
 	c.problem(*f, c.Now(), down...)
@@ -247,9 +247,9 @@ func (c *Crew) ReportDeaths() bool {
 	deaths := c.deaths
 	c.deaths = nil
 	c.mu.Unlock()
-	c.problems(namesOf(deaths), func(n int) (Failure, time.Duration) {
+	c.problems(namesOf(deaths), func(n int) (record.Verdict, time.Duration) {
 		i := deaths[n]
-		return Failure{Msg: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}, i.To
+		return record.Verdict{Summary: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}, i.To
 	})
 	return panicked || len(deaths) > 0
 }

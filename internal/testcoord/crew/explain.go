@@ -51,15 +51,15 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 }
 
 // Report records a failure at some peers that does not belong to a step, and has happened just now.
-func (c *Crew) Report(f Failure, peers ...string) { c.problem(f, c.Now(), peers...) }
+func (c *Crew) Report(f record.Verdict, peers ...string) { c.problem(f, c.Now(), peers...) }
 
 // problems records the failures of some peers: the first ones each by itself, and all others as one. describe
 // returns the failure of peer n, and its time.
-func (c *Crew) problems(peers []string, describe func(n int) (Failure, time.Duration)) {
+func (c *Crew) problems(peers []string, describe func(n int) (record.Verdict, time.Duration)) {
 	for n, peer := range peers {
 		f, at := describe(n)
 		if more := len(peers) - n - 1; n == FailuresShown && more > 0 {
-			f.Msg += "; " + phrase.Counted(more, "more peer") + " failed, too: " + phrase.Ranges(peers[n+1:])
+			f.Summary += "; " + phrase.Counted(more, "more peer") + " failed, too: " + phrase.Ranges(peers[n+1:])
 			c.problem(f, at, peers[n:]...)
 			return
 		}
@@ -68,14 +68,14 @@ func (c *Crew) problems(peers []string, describe func(n int) (Failure, time.Dura
 }
 
 // problem records a failure that does not belong to a step. peers are those at which it happened.
-func (c *Crew) problem(f Failure, at time.Duration, peers ...string) {
+func (c *Crew) problem(f record.Verdict, at time.Duration, peers ...string) {
 	run, failed := c.opt.Book.Run(), phrase.In(peers)
 	for i, l := range run.Lives {
 		if l.To == at && failed(l.Peer) {
 			run.Lives[i].End = "" // the end of this process is the failure, and not a fault before it
 		}
 	}
-	p := record.Problem{Text: f.Msg, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
+	p := record.Problem{Text: f.Summary, FailureKind: f.Kind, Details: f.Details, At: at, Explanation: c.Facts(run, at, peers)}
 	if len(p.Faults) == 0 && c.opt.ProgramHint != nil {
 		p.Hint = c.opt.ProgramHint(peers)
 	}

@@ -24,9 +24,9 @@ const (
 	hungUp      record.FailureKind = "connection-lost"
 )
 
-// KindOf returns the kind of the Failure that an error wraps, or "".
+// KindOf returns the kind of the verdict that an error wraps, or "".
 func KindOf(err error) record.FailureKind {
-	if f, ok := errors.AsType[*Failure](err); ok {
+	if f, ok := errors.AsType[*record.Verdict](err); ok {
 		return f.Kind
 	}
 	return ""

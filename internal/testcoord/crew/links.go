@@ -16,9 +16,9 @@ func (c *Crew) giveLinks(ctx context.Context, name string) error {
 	}
 	k := c.sendLinks(ctx, []string{name})[0]
 	if k.err == nil && k.done.GetResultJson() == "" {
-		return &Failure{
-			Msg:  name + ` runs an older peerlab, which does not support "link"; rebuild its program with this version`,
-			Kind: notReady,
+		return &record.Verdict{
+			Summary: name + ` runs an older peerlab, which does not support "link"; rebuild its program with this version`,
+			Kind:    notReady,
 		}
 	}
 	return k.err

@@ -128,7 +128,7 @@ type Program interface {
 	// Attaches reports whether peers connect to the coordinator.
 	Attaches() bool
 	// Ready waits until a peer takes the commands of Commands. After ctx has ended, its error says
-	// what the peer was lacking, and may be a *Failure.
+	// what the peer was lacking, and may be a *record.Verdict.
 	Ready(ctx context.Context, name string, m Machine) error
 	// Commands returns the commands that the coordinator runs for a peer. A peer that attaches runs all
 	// others itself. For such a peer, the table may be nil.

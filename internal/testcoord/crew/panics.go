@@ -13,9 +13,9 @@ import (
 
 // recoveredPanic is a panic of an application that its peer has survived. It fails the run like a crash.
 type recoveredPanic struct {
-	Failure
-	peer string
-	at   time.Duration
+	verdict record.Verdict
+	peer    string
+	at      time.Duration
 }
 
 // takePanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
@@ -41,7 +41,7 @@ func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
 	}
 	p.panicKinds = append(p.panicKinds, kind)
 	msg := phrase.Clean(cutLine(fmt.Sprintf("%s panicked in %s: %s", p.Name, m.GetCallback(), m.GetValue())))
-	c.panics = append(c.panics, recoveredPanic{Failure{Msg: msg, Kind: kind, Details: stack}, p.Name, c.Now()})
+	c.panics = append(c.panics, recoveredPanic{record.Verdict{Summary: msg, Kind: kind, Details: stack}, p.Name, c.Now()})
 }
 
 // reportPanics records the panics since the last call. It reports whether there were any.
@@ -51,7 +51,7 @@ func (c *Crew) reportPanics() bool {
 	c.panics = nil
 	c.mu.Unlock()
 	peers := phrase.Each(panics, func(p recoveredPanic) string { return p.peer })
-	c.problems(peers, func(n int) (Failure, time.Duration) { return panics[n].Failure, panics[n].at })
+	c.problems(peers, func(n int) (record.Verdict, time.Duration) { return panics[n].verdict, panics[n].at })
 	return len(panics) > 0
 }
 

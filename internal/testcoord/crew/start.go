@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.
@@ -70,15 +71,15 @@ func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
 		for _, line := range c.tail(i.process) {
 			details = append(details, name+" | "+line)
 		}
-		if f, ok := errors.AsType[*Failure](errs[n]); ok {
-			details = append(details, name+": "+f.Msg)
+		if f, ok := errors.AsType[*record.Verdict](errs[n]); ok {
+			details = append(details, name+": "+f.Summary)
 		}
 	}
 	if !attached {
-		return &Failure{Msg: c.notAttached(missing), Kind: notAttached, Details: details}
+		return &record.Verdict{Summary: c.notAttached(missing), Kind: notAttached, Details: details}
 	}
-	return &Failure{
-		Msg:     fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), some(missing)),
+	return &record.Verdict{
+		Summary: fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), some(missing)),
 		Kind:    notReady,
 		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
 	}
@@ -150,7 +151,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 		if ctx.Err() != nil {
 			return err
 		}
-		return &Failure{Msg: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: c.tail(i.process)}
+		return &record.Verdict{Summary: i.peer.Name + " is not ready: " + err.Error(), Kind: notReady, Details: c.tail(i.process)}
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // steady is how long a program must run to count as staying up. Docker uses the same time.
@@ -35,12 +36,12 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return errs[c.Number(name)-1] == nil || c.downAndCorrupted(name)
 	})
-	c.problems(unsteady, func(n int) (Failure, time.Duration) {
+	c.problems(unsteady, func(n int) (record.Verdict, time.Duration) {
 		name := unsteady[n]
 		h, err := c.historyOf(name), errs[c.Number(name)-1]
 		text := fmt.Sprintf("%s %v; it exited on its own %s, most recently with %s", name, err, phrase.Counted(h.deaths, "time"), h.last)
 		kind := "respawned-after-" + c.crashKind(h.dead)
-		return Failure{Msg: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now()
+		return record.Verdict{Summary: text, Kind: kind, Details: c.tail(c.instanceOf(name).process)}, c.Now()
 	})
 }
 

@@ -6,7 +6,6 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -132,7 +131,7 @@ func (c *Coordinator) askAgain(ctx context.Context) {
 			return
 		}
 		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.Broken {
-			c.Report(crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: v.Details}, c.Present()...)
+			c.Report(v, c.Present()...)
 		}
 	}
 }

@@ -6,7 +6,6 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -19,7 +18,7 @@ func (f *flow) runExpect(ctx context.Context, e *suite.Expect) error {
 	}
 	f.failure.unmet = unmet
 	if v.Result == record.Undecided && ctx.Err() != nil { // it fails like any step that is cut off
-		return &crew.Failure{Msg: v.Summary, Details: v.Details}
+		return &record.Verdict{Summary: v.Summary, Details: v.Details}
 	}
 	return f.decide(v)
 }
@@ -43,12 +42,12 @@ func (f *flow) runExpectValue(e *suite.ExpectValue) error {
 	got := e.Want.V.SpellingOf(e.Got.V)
 	ok, err := e.Want.V.Compare(got)
 	if err != nil {
-		return &crew.Failure{Msg: err.Error(), Kind: expect.Uncomparable}
+		return &record.Verdict{Summary: err.Error(), Kind: expect.Uncomparable}
 	}
 	if ok {
 		f.warn(e.Want.V.Gaps(got))
 		return nil
 	}
 	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(got)), got)
-	return &crew.Failure{Msg: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}
+	return &record.Verdict{Summary: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}
 }

@@ -28,10 +28,11 @@ type flow struct {
 
 	// These fields belong to the current step.
 	step    *suite.Step
-	rec     record.Step // its entry in the record
-	names   []string    // its peers, if it has any
-	trace   crew.Trace  // the details that it shows besides its result
-	failure failure     // what it has noted to explain a failure
+	rec     record.Step    // its entry in the record
+	names   []string       // its peers, if it has any
+	trace   crew.Trace     // the details that it shows besides its result
+	verdict record.Verdict // its verdict, if it has one
+	failure failure        // what it has noted to explain a failure
 	// begun lets the next steps start while this one continues in the background.
 	begun func()
 }

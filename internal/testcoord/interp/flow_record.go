@@ -14,7 +14,7 @@ import (
 
 // begin makes s the current step. It counts as skipped until it runs.
 func (f *flow) begin(s *suite.Step) {
-	f.step, f.names, f.trace, f.failure = s, nil, crew.Trace{}, failure{}
+	f.step, f.names, f.trace, f.verdict, f.failure = s, nil, crew.Trace{}, record.Verdict{}, failure{}
 	f.rec = record.Step{
 		File: s.File, Line: s.Line, Text: s.Text, Kind: s.Kind, Filter: s.Filter,
 		Depth: f.depth, Round: f.round, Status: record.Skipped, Start: f.coord.Now(),
@@ -37,9 +37,10 @@ func (f *flow) end(ctx context.Context, err error) bool {
 	if err != nil {
 		s.Err = err.Error()
 	}
-	if detailed, ok := errors.AsType[*crew.Failure](err); ok {
-		s.FailureKind, s.Details = detailed.Kind, append(s.Details, detailed.Details...)
+	if v, ok := errors.AsType[*record.Verdict](err); ok {
+		f.verdict = *v
 	}
+	s.Set(f.verdict)
 	if s.Status == record.Failed {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.Broken {
 			s.FailureKind = timeLimit

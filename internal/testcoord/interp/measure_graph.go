@@ -8,7 +8,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
@@ -129,10 +128,10 @@ func (r *viewReader) useless(running int) error {
 	}
 	switch {
 	case running > 0 && len(r.silent.peers)+len(r.unreadable.peers) == running:
-		return &crew.Failure{Msg: "no peer has listed its neighbours", Kind: "no-neighbours", Details: examples}
+		return &record.Verdict{Summary: "no peer has listed its neighbours", Kind: "no-neighbours", Details: examples}
 	case r.links == 0 && len(r.strangers.peers) > 0:
 		const help = "help: the command must return peer names or $HOST:$PORT addresses"
-		return &crew.Failure{Msg: "none of the listed neighbours is a peer in this run", Kind: "unknown-neighbours", Details: append(examples, help)}
+		return &record.Verdict{Summary: "none of the listed neighbours is a peer in this run", Kind: "unknown-neighbours", Details: append(examples, help)}
 	}
 	return nil
 }

@@ -59,7 +59,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 		return nil
 	}
 	f.failure.unmet = w.Causes()
-	return &crew.Failure{Msg: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
+	return &record.Verdict{Summary: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
 }
 
 // retry waits for the first attempt of a peer. It repeats the command until it passes and want, if
@@ -68,7 +68,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 func (f *flow) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
-	var last error = &crew.Failure{Msg: "the first attempt did not finish", Kind: crew.Timeout}
+	var last error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
 	var slowest, changed time.Duration
 	for n := 1; ; n++ {
 		start := f.coord.Now()
@@ -85,7 +85,7 @@ func (f *flow) retry(
 		slowest = max(slowest, took)
 		if err == nil && want != nil {
 			if lack := expect.Lacks(got, want); lack != nil {
-				err = &crew.Failure{Msg: lack.Error(), Kind: expect.WrongValue}
+				err = &record.Verdict{Summary: lack.Error(), Kind: expect.WrongValue}
 			}
 		}
 		if err == nil {

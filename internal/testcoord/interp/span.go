@@ -7,7 +7,6 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/rule"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -28,7 +27,7 @@ func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, sour
 		f.trace.Outputs = []record.Output{{Peer: "fault", Lines: lines, After: 1}}
 	}
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
-		return &crew.Failure{Msg: check.Message, Details: check.Details()}
+		return &record.Verdict{Summary: check.Message, Details: check.Details()}
 	}
 	f.warn(surveyor.Gaps())
 	return f.conclude(played, err)

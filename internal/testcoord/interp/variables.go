@@ -9,7 +9,6 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -28,7 +27,7 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 		return v.Text != values[0].Text && v.ExactText() != values[0].ExactText()
 	}
 	if slices.ContainsFunc(values, differs) {
-		out := &crew.Failure{Msg: "the peers do not agree on the value of $" + a.Name}
+		out := &record.Verdict{Summary: "the peers do not agree on the value of $" + a.Name}
 		for i, name := range f.names {
 			out.Details = append(out.Details, fmt.Sprintf("%s has %s", name, strconv.Quote(phrase.Shorten(values[i].Text))))
 		}

@@ -4,37 +4,28 @@ import (
 	"slices"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/testcoord/crew"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/fault"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// decide makes a verdict the result of the step.
+// decide makes a verdict the result of the step. It returns the verdict as an error unless it is Held.
 func (f *flow) decide(v record.Verdict) error {
 	v = f.unlessIdle(f.coord.applyStrict(v))
 	f.coord.ending.noteQuestion(v)
-	details := slices.Concat(v.Details, record.Warnings(v.Gaps))
-	f.rec.Gaps = append(f.rec.Gaps, v.Gaps...)
-	if v.Basis != "" {
-		details = append(details, v.Basis)
-	}
-	if v.Help != "" {
-		details = append(details, "help: "+v.Help)
-	}
-	if f.rec.Result = v.Result; v.Result != record.Held {
-		f.rec.Empty, f.rec.Evidence = v.Result == record.Empty, v.Evidence
-		if f.rec.Empty && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
-			f.coord.idle.Store(f.step)
+	if v.Result == record.Held {
+		if v.Summary != "" {
+			f.trace.Detail("%s", v.Summary)
 		}
-		f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
-		return &crew.Failure{Msg: v.Summary, Kind: v.Kind, Details: details}
+		f.verdict = v
+		return nil
 	}
-	if v.Summary != "" {
-		f.trace.Details = append(f.trace.Details, v.Summary)
+	if v.Result == record.Empty && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
+		f.coord.idle.Store(f.step)
 	}
-	f.trace.Details = append(f.trace.Details, details...)
-	return nil
+	f.verdict = record.Verdict{Result: v.Result} // all that remains if the step is interrupted
+	f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
+	return &v
 }
 
 // warn adds gaps to the step, apart from those of its verdict.
@@ -76,17 +67,17 @@ func (f *flow) conclude(out fault.Outcome, err error) error {
 func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
 	v = c.applyStrict(v)
 	c.ending.noteQuestion(v)
-	line.Result, line.FailureKind, line.Gaps = v.Result, v.Kind, v.Gaps
-	line.Basis, line.Violations = v.Basis, v.Violations
-	line.Details = slices.Concat(v.Details, record.Warnings(v.Gaps))
-	if v.Help != "" {
-		line.Details = append(line.Details, "help: "+v.Help)
-	}
+	line.Violations = v.Violations
+	line.Basis, v.Basis = v.Basis, "" // not among the details
+	line.Set(v)
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary
 	}
-	if line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty; !line.OK {
-		line.Empty, line.Explanation = v.Result == record.Empty, c.explainInvariant(v, about)
+	line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty
+	if line.OK {
+		line.Empty = false
+	} else {
+		line.Explanation = c.explainInvariant(v, about)
 	}
 	c.opt.Book.Write(record.Change{Invariant: &line})
 }

@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
@@ -82,7 +83,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 			}
 			next.Reset(sleep.Backoff(ctx, readyEvery, time.Since(began)))
 		case <-ctx.Done():
-			return &crew.Failure{Msg: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), last)}
+			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), last)}
 		}
 	}
 }

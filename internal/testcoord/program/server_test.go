@@ -56,8 +56,8 @@ func TestReady(t *testing.T) {
 				c, err := startServer(t.Context(), &Spec{Ready: []Probe{{Action{Line: line("probe")}, tt.within}}}, serverWith(0, tt.probe))
 				c.Close()
 				got := ""
-				if f, ok := errors.AsType[*crew.Failure](err); ok {
-					got = strings.Join(append([]string{f.Msg}, f.Details...), "; ")
+				if f, ok := errors.AsType[*record.Verdict](err); ok {
+					got = strings.Join(append([]string{f.Summary}, f.Details...), "; ")
 				}
 				if (err == nil) != (tt.want == "") || !strings.HasPrefix(got, tt.want) {
 					t.Errorf("got error %v and %q, want %q", err, got, tt.want)
