@@ -30,6 +30,8 @@ const (
 	Silent GapKind = "silent"
 	// Uncompared means that answers or events did not fit the test, or were cut.
 	Uncompared GapKind = "uncompared"
+	// Valueless means that running peers had no real value at the end of a check, such as an error or null.
+	Valueless GapKind = "valueless"
 	// Unconfirmed means that a violation was seen but could not be proven, or that a measure rests on a guess.
 	Unconfirmed GapKind = "unconfirmed"
 	// Unacknowledged means that the peers stopped taking writes.

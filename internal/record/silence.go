@@ -130,6 +130,12 @@ func (all Faults) OfNetwork() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Network.Kind == "" })
 }
 
+// WithoutDeaths leaves out the peers that have exited by themselves. One that stays down after corruption
+// would otherwise excuse the others for the rest of the run.
+func (all Faults) WithoutDeaths() Faults {
+	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Kind == Death })
+}
+
 // Active returns the faults that have not ended.
 func (all Faults) Active() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool {

@@ -98,3 +98,14 @@ func BenchmarkSilence(b *testing.B) {
 		}
 	}
 }
+
+func TestPeerThatStaysDownExcusesNobody(t *testing.T) {
+	t.Parallel()
+	book := bookWith("kill a")
+	book.Write(Change{Life: &Life{Peer: "b", End: "died"}})
+	faults, s := book.ActiveFaults(time.Minute), Silence{All: []string{"p", "a", "b", "c"}}
+	_, with := faults.Explainer(s)("p")
+	if _, without := faults.WithoutDeaths().Explainer(s)("p"); !with || without {
+		t.Errorf("got %t with deaths and %t without, want true and false", with, without)
+	}
+}

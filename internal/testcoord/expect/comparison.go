@@ -123,12 +123,16 @@ func (t Comparison) fitOfText(got string) Fit {
 	return Compared
 }
 
-// Gaps returns the gap of a check that has passed with a value of no peer, if only a part of the text fits.
+// Gaps returns the gap of a check that has passed with a value of no peer, if that is no real value or only a
+// part of the text fits.
 func (t Comparison) Gaps(got string) []record.Gap {
-	if t.fitOfText(got) != Near {
-		return nil
+	switch {
+	case t.void(got):
+		return []record.Gap{record.Valueless.At(nil, "it is %s, which is no value", record.Quoted(got)).FailsStrict(NoValue)}
+	case t.fitOfText(got) == Near:
+		return []record.Gap{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
 	}
-	return []record.Gap{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
+	return nil
 }
 
 // judgeCut judges a text of which only the start is known. That can prove a match or a difference, but neither

@@ -8,6 +8,8 @@ const (
 	Uncomparable record.FailureKind = "uncomparable"
 	// NoAnswer also stands for a command that fails, because the client of a peer that hangs may give up.
 	NoAnswer record.FailureKind = "no-answer"
+	// NoValue means that a running peer has given no real value to a check of a strict suite.
+	NoValue record.FailureKind = "no-value"
 	// MissingEvent means that further events could still make the check pass.
 	MissingEvent record.FailureKind = "missing-event"
 	peerDown     record.FailureKind = "peer-down"

@@ -55,9 +55,7 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	case len(l.Words) == 0:
 		return Probe{}, words.Wrong(l.Col(0), "", "missing command, metric or event; example: agree on member count")
 	case l.Is(0, "members") && len(l.Words) == 1 && r.Blind["members"] == "":
-		probe := valueProbe("", aliveMembers)
-		probe.Flush = flush
-		return probe, nil
+		return Probe{Basis: State, Flush: flush, look: aliveMembers}, nil
 	case r.beginsCommand(l):
 	case l.Is(0, "event"):
 		return r.events(l.After(1), true)

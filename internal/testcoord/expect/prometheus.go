@@ -47,7 +47,10 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 			all = append(all, s)
 		}
 	}
-	if !slices.Contains(names, m.Name) && (!m.orAbsent || len(names) == 0) {
+	if !slices.Contains(names, m.Name) {
+		if m.orAbsent && len(names) > 0 {
+			return nil, errUnlisted
+		}
 		return nil, fmt.Errorf("unknown metric %s; the %s command shows the metrics page", m.Name, MetricsPage)
 	}
 	for _, t := range m.Labels {

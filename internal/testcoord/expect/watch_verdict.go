@@ -94,23 +94,17 @@ func (w *Watch) onlyDown() (names []string) {
 
 // basis names the peers on which "never" or "always" rests little. It is "" without any.
 func (w *Watch) basis() string {
-	var lacking, failing, ended, parts []string
+	var lacking, ended, parts []string
 	for i, p := range w.peers {
-		if w.Relapse(i) != "" {
-			failing = append(failing, p.Name)
-		}
-		if p.answer != nil && !p.valued {
+		if w.LacksValue(i) {
 			lacking = append(lacking, p.Name)
 		}
 		if p.over && !w.watchesAgain(p) {
 			ended = append(ended, p.Name)
 		}
 	}
-	if len(lacking) > 0 && w.fits.compared { // otherwise, a gap says so
-		parts = append(parts, "the metric had no matching series on "+list(lacking))
-	}
-	if len(failing) > 0 {
-		parts = append(parts, "no value at "+list(failing)+" when the check ended")
+	if len(lacking) > 0 {
+		parts = append(parts, "no value at "+list(lacking)+" when the check ended")
 	}
 	if len(ended) > 0 {
 		parts = append(parts, "checked only until the suite stopped "+list(ended))

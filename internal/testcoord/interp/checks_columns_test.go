@@ -26,6 +26,8 @@ type scenario struct {
 	moves time.Duration
 	// slow makes each command take slowClient. If recovers is set, carol is wrong only for wrongFor.
 	slow, recovers bool
+	// strict adds that line to the header.
+	strict bool
 }
 
 const slowClient, wrongFor = 150 * time.Millisecond, 3 * time.Second
@@ -122,7 +124,7 @@ func playOf(c check, s scenario) *play {
 // newPlay returns a play in which the marked words with some indexes are variables.
 func newPlay(c check, s scenario, variables []int) *play {
 	p := &play{check: c, scenario: s, cues: map[string]func(*stage){}}
-	p.add("peers alice bob carol", "group trio = alice bob carol", c.header)
+	p.add("peers alice bob carol", "group trio = alice bob carol", pick(s.strict, "strict", ""), c.header)
 	i := -1
 	p.line = marked.ReplaceAllStringFunc(c.line, func(word string) string {
 		i++

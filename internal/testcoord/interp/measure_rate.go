@@ -32,8 +32,7 @@ func (f *flow) runRate(ctx context.Context, r *suite.Rate) (err error) {
 		return f.decide(record.Nothing(m.Why))
 	}
 	f.trace.Detail("%s", m)
-	f.warn(m.Gaps)
-	return nil
+	return f.decide(record.Verdict{Result: record.Held, Gaps: m.Gaps})
 }
 
 // takeRate measures the rate at the peers of the flow.
@@ -59,6 +58,13 @@ func (f *flow) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, err
 	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
 	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
 	m.Bytes = strings.Contains(r.Metric.V.Name, "_bytes_") // Prometheus puts the unit into the name
+	var unlisted []expect.Sample
+	for _, c := range counters {
+		if c.unlisted {
+			unlisted = append(unlisted, expect.Sample{Peer: c.peer, Seen: "there is no " + c.metric.Name})
+		}
+	}
+	m.Gaps = append(m.Gaps, expect.NoValueGaps(unlisted)...)
 	return m, nil
 }
 
@@ -78,6 +84,8 @@ type counter struct {
 	length time.Duration
 	atRisk bool // whether the suite may end the peer
 	growth *measure.Growth
+	// unlisted is set if the latest reading is 0 only because the peer does not list the counter.
+	unlisted bool
 }
 
 // metered reports whether the peer's machine has the count, which then outlives processes.
@@ -142,6 +150,7 @@ func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
 	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply)
 	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
 	r.Known = answered && got.HasValue() && up.Starts == life
+	c.unlisted = r.Known && got.Unlisted
 	switch {
 	case r.Known, up.Starts != life, !c.coord.Awake(c.peer):
 		return r, nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/measure"
@@ -55,6 +56,8 @@ func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.M
 	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
 	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
+	void := slices.DeleteFunc(answers, func(s expect.Sample) bool { return !s.Void })
+	m.Gaps = append(m.Gaps, expect.NoValueGaps(void)...)
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }
 

@@ -55,8 +55,9 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 	w := expect.NewWatch(want, answers)
 	if err == nil {
 		v, _ := w.State(true)
-		f.warn(v.Gaps)
-		return nil
+		v = record.Verdict{Result: record.Held, Gaps: v.Gaps} // the peers may have ended since their answers
+		expect.NoteValueless(&v, w.Valueless())
+		return f.decide(v)
 	}
 	f.failure.unmet = w.Causes()
 	return &record.Verdict{Summary: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
@@ -86,6 +87,8 @@ func (f *flow) retry(
 		if err == nil && want != nil {
 			if lack := expect.Lacks(got, want); lack != nil {
 				err = &record.Verdict{Summary: lack.Error(), Kind: expect.WrongValue}
+			} else if f.coord.suite.Strict && expect.IsVoid(got, want) { // a later attempt may have a value
+				err = &record.Verdict{Summary: "the answer has no value", Kind: expect.NoValue}
 			}
 		}
 		if err == nil {

@@ -2,6 +2,7 @@ package interp
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -15,6 +16,9 @@ type verdictCase struct {
 	want string
 }
 
+// valueless matches the gap for peers that were never given a role. TestStrictNeedsValues is about those.
+var valueless = regexp.MustCompile(` valueless:\S*`)
+
 func runVerdicts(t *testing.T, cases map[string]verdictCase) {
 	t.Helper()
 	for name, tt := range cases {
@@ -23,7 +27,7 @@ func runVerdicts(t *testing.T, cases map[string]verdictCase) {
 			var opt testOptions
 			opt.Faults = &kernel{} // fake peers have no events about faults
 			l, r, err := runSuite(t, "peers alice bob carol\n"+strings.ReplaceAll(tt.src, " / ", "\n")+"\n", opt, nil)
-			if got := verdictOfRule(r.Run); err != nil || got != tt.want {
+			if got := valueless.ReplaceAllString(verdictOfRule(r.Run), ""); err != nil || got != tt.want {
 				t.Errorf("got %q and error %v, want %q\n%s", got, err, tt.want, l.out.String())
 			}
 		})
@@ -52,24 +56,28 @@ func TestKindsAndGapsOfRules(t *testing.T) {
 	const one, two = "alice become leader / ", "alice,bob become leader / "
 	const late = "lab sleep 1s / carol become broken / lab sleep 1s"
 	runVerdicts(t, map[string]verdictCase{
-		"too many":            {two + "expect 1 of all role = leader", "broken too-many-peers"},
-		"too few":             {"expect 1 of all role = leader", "broken too-few-peers"},
-		"too many, always":    {two + "expect 1 of all always 1s role = leader", "broken too-many-peers"},
-		"too few, always":     {"expect 1 of all always 1s role = leader", "broken too-few-peers"},
-		"too many events":     {"all emit won / expect 1 of all event won", "broken too-many-peers"},
-		"too few events":      {"expect 1 of all event won", "broken missing-event"},
-		"false at a peer":     {"invariant all answer role = leader / " + two + "all noop", "broken false-at-a-peer"},
-		"different values":    {two + "carol become x / expect all agree on role", "broken disagreement"},
-		"an empty value":      {two + "expect all agree on role", "broken disagreement"},
-		"a named rule":        {two + "expect all satisfy one-leader", "broken unsatisfied"},
-		"silence decides":     {one + "carol dawdle 1h / expect 1 of all role = leader", "broken no-answer"},
-		"silence beside it":   {two + "carol dawdle 1h / expect 1 of all role = leader", "broken too-many-peers"},
-		"a peer never heard":  {one + "carol dawdle 1h / expect at least 1 of all always 1s role = leader", "held"},
-		"a dead peer":         {one + "lab kill carol / expect at least 1 of all always 1s role = leader", "held"},
-		"errors in the end":   {"invariant at most 1 of all fussy = leader / " + one + late, "broken no-answer"},
-		"errors, agreement":   {"invariant all agree on fussy / all become a / " + late, "broken no-answer"},
-		"errors, never":       {"carol become broken 500ms / expect all never 1s answer fussy = x", "broken no-answer"},
-		"never a value":       {"invariant all agree on role / " + two + "lab sleep 1s", "held"},
+		"too many":           {two + "expect 1 of all role = leader", "broken too-many-peers"},
+		"too few":            {"expect 1 of all role = leader", "broken too-few-peers"},
+		"too many, always":   {two + "expect 1 of all always 1s role = leader", "broken too-many-peers"},
+		"too few, always":    {"expect 1 of all always 1s role = leader", "broken too-few-peers"},
+		"too many events":    {"all emit won / expect 1 of all event won", "broken too-many-peers"},
+		"too few events":     {"expect 1 of all event won", "broken missing-event"},
+		"false at a peer":    {"invariant all answer role = leader / " + two + "all noop", "broken false-at-a-peer"},
+		"different values":   {two + "carol become x / expect all agree on role", "broken disagreement"},
+		"an empty value":     {two + "expect all agree on role", "broken disagreement"},
+		"a named rule":       {two + "expect all satisfy one-leader", "broken unsatisfied"},
+		"silence decides":    {one + "carol dawdle 1h / expect 1 of all role = leader", "broken no-answer"},
+		"silence beside it":  {two + "carol dawdle 1h / expect 1 of all role = leader", "broken too-many-peers"},
+		"a peer never heard": {one + "carol dawdle 1h / expect at least 1 of all always 1s role = leader", "held"},
+		"a dead peer":        {one + "lab kill carol / expect at least 1 of all always 1s role = leader", "held"},
+		"errors in the end":  {"invariant at most 1 of all fussy = leader / " + one + late, "broken no-answer"},
+		"errors, agreement":  {"invariant all agree on fussy / all become a / " + late, "broken no-answer"},
+		"errors, never":      {"carol become broken 500ms / expect all never 1s answer fussy = x", "broken no-answer"},
+		"never a value":      {"invariant all agree on role / " + two + "lab sleep 1s", "held"},
+		"a lost value":       {"invariant all agree on role / all become a / lab sleep 1s / carol become ''", "broken no-answer"},
+		"a value comes back": {
+			"invariant all within 20s agree on role / all become a / lab sleep 1s / carol become '' / carol become a 15s", "held",
+		},
 		"sometimes, too late": {"all dawdle 200ms / " + one + "sometimes all answer role = leader", "silent:"},
 		"sometimes, a rule":   {"all dawdle 200ms / " + one + "sometimes 1 of all role = leader", "silent:"},
 		"sometimes, one late": {"bob dawdle 200ms / sometimes all answer role = leader", ""},

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
@@ -25,6 +26,7 @@ func (f *flow) runSometimes(ctx context.Context, s *suite.Sometimes) error {
 
 // noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
 func (f *flow) noteSeen(verdicts ...record.Verdict) {
+	verdicts = phrase.Each(verdicts, f.coord.applyStrict)
 	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held }); i >= 0 {
 		f.rec.Seen, verdicts = true, verdicts[i:i+1]
 	} else {

@@ -9,7 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
+	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // The result must be the same at all peers.
@@ -34,6 +36,13 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 		return out
 	}
 	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0].Text)))
+	if len(values) > 1 && valuetext.Incomplete(values[0].Text) {
+		const text = "the value of $%s is not shown in full, so the peers may differ; select a field, or return a copy of the data"
+		gap := record.Valueless.At(f.names, text, a.Name).FailsStrict(expect.NoValue)
+		if err := f.decide(record.Verdict{Result: record.Held, Gaps: []record.Gap{gap}}); err != nil {
+			return err
+		}
+	}
 	return f.coord.set(a.Name, values[0])
 }
 

@@ -43,6 +43,7 @@ func (j *Judge) Expect(
 	ctx context.Context, e expect.Expectation, names []string, begun func(),
 ) (v record.Verdict, unmet []expect.Unmet) {
 	w := &watching{judge: j, names: names}
+	e.AwaitsValues = j.Strict
 	locked, stop := j.peers.Observe(names, func(peers []*record.Peer) record.Observer {
 		w.Watch = expect.NewWatch(e, peers)
 		return w.Watch
@@ -78,7 +79,7 @@ func (j *Judge) Expect(
 	}
 	if v = w.decide(ctx, limited, news); v.Result != record.Held {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
-	} else if lacking := w.valueless(); len(lacking) > 0 {
+	} else if lacking := w.failing(); len(lacking) > 0 {
 		v = noValue(lacking, lacking)
 	}
 	locked(func() {
@@ -86,6 +87,7 @@ func (j *Judge) Expect(
 			v.Gaps = append(v.Gaps, *w.hang)
 		}
 	})
+	expect.NoteValueless(&v, w.owing())
 	j.readings.explain(&v, w.subject, probes, names)
 	v.Question = probes[names[0]].Question
 	return v, unmet
@@ -128,8 +130,24 @@ func (w *watching) owed(i int) (why string) {
 	return why
 }
 
-// valueless returns the peers that still owe an answer.
-func (w *watching) valueless() (lacking []expect.Sample) {
+// owing returns the peers that owe a real value. With "within", no fault is an excuse, as for a wrong value.
+func (w *watching) owing() (lacking []expect.Sample) {
+	if w.locked(func() { lacking = w.Valueless() }); w.When == expect.Within {
+		return lacking
+	}
+	return w.judge.unexcused(lacking, w.names)
+}
+
+// awaitsValue reports whether peer i gets more time for a value after the end of "always" or "never".
+func (w *watching) awaitsValue(i int) (lacks bool) {
+	if w.judge.Strict && w.When != expect.Within {
+		w.locked(func() { lacks = w.LacksValue(i) })
+	}
+	return lacks && !w.isExplained(w.names[i], w.judge.peers.Now()) || w.owed(i) != ""
+}
+
+// failing returns the peers whose lack of an answer fails the expectation even without "strict".
+func (w *watching) failing() (lacking []expect.Sample) {
 	for i, name := range w.names {
 		if why := w.owed(i); why != "" {
 			lacking = append(lacking, expect.Sample{Peer: name, Presence: expect.Failed, Seen: why})
@@ -145,7 +163,7 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 	var latest expect.Sample
 	end, _ := limited.Deadline()
 	retries := func() bool {
-		return time.Since(end) < askAgain && w.owed(i) != "" && sleep.For(ctx, samplePause) == nil
+		return time.Since(end) < askAgain && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
 	for rested := false; limited.Err() == nil || retries(); rested = w.pause(limited) {
 		number := w.judge.samples.Add(1)

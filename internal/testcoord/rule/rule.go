@@ -47,7 +47,8 @@ type Rule struct {
 	Line      int
 	Condition string
 
-	fits fits
+	fits  fits
+	owing []expect.Sample // the peers that owed a value at its end
 }
 
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
@@ -72,6 +73,12 @@ func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }
 
 func (r *Rule) isInvariant() bool { return r.Until != nil }
 
+// amend adds to a verdict which answers could not be compared, or were no real values.
+func (r *Rule) amend(v *record.Verdict) {
+	r.fits.amend(v)
+	expect.NoteValueless(v, r.owing)
+}
+
 // spreadTime is how long a value may take to reach the other peers, unless an invariant has a Limit.
 const spreadTime = time.Second
 
@@ -85,6 +92,10 @@ func (r *Rule) grace() time.Duration {
 
 // Judge judges the rules and expectations of one run. It is safe for concurrent use.
 type Judge struct {
+	// Strict lets checks wait until each running peer has given a real value. It may be set before the first
+	// check. In any case, verdicts have a gap for the peers that lack one.
+	Strict bool
+
 	peers     Peers
 	book      *record.Book
 	seed      uint64
@@ -109,7 +120,7 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 	defer stop()
 	j.lull.end()
 	r.fits = fits{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
-	defer r.fits.amend(&v)
+	defer r.amend(&v)
 	defer j.watched(r.subject(), j.peers.Now())
 	switch {
 	case r.probe().Basis == expect.Log:
@@ -127,7 +138,7 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 // Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
 func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 	r.fits = fits{unseen: slices.Clone(r.probe().Reads)}
-	defer r.fits.amend(&v)
+	defer r.amend(&v)
 	over := r.Until
 	if !r.isInvariant() {
 		limited, stop := context.WithTimeout(ctx, r.Limit)

@@ -70,6 +70,7 @@ type sampled struct {
 	known    expect.Sample // the latest one that is not Silent
 	inTime   expect.Sample // the latest one that began in the rule's time
 	counted  bool          // whether any sample had an answer
+	hadValue bool          // whether any sample had a value to agree on
 	ran      bool          // whether any sample was not Absent
 	lastLife int           // the life of the latest sample with an answer
 	breaks   bool          // whether known has broken the rule
@@ -306,6 +307,7 @@ func (s *sampler) note(got expect.Sample, at time.Duration) {
 		p.inTime = got
 	}
 	p.counted = p.counted || got.Presence == expect.Answered
+	p.hadValue = p.hadValue || hasValue(got)
 	p.ran = p.ran || got.Presence != expect.Absent
 	if p.latest = got; got.Presence != expect.Silent {
 		p.known, p.heard = got, at

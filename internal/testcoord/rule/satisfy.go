@@ -25,7 +25,7 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 		samples := s.samples()
 		found = c.check(ctx, samples)
 		lacking = filter(samples, func(s expect.Sample) bool { return !hasAnswered(s) && s.Presence != expect.Absent })
-		return c.err == nil && (!found.right || len(lacking) > 0)
+		return c.err == nil && (!found.right || len(lacking) > 0 || s.awaitsValues())
 	})
 	if !s.answered { // perhaps no round has ended
 		lacking = filter(s.samples(), func(s expect.Sample) bool { return s.Presence != expect.Absent })

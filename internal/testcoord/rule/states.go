@@ -20,10 +20,13 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	s, met := j.newSampler(r), false
 	err := s.await(ctx, func() bool {
 		found, met = r.met(s.samples())
-		return !met
+		return !met || s.awaitsValues()
 	})
 	if met && r.Most < len(r.Peers) { // it may be true at a peer that could not be asked
 		err = cmp.Or(err, s.unable())
+	}
+	if !met {
+		r.owing = s.owing()
 	}
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
@@ -108,6 +111,9 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	if h.verdict.Result != record.Broken && h.suspicions.lasted() {
 		h.verdict = h.suspicions.longest
 	}
+	if ctx.Err() == nil {
+		r.owing = h.owing()
+	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.Broken { // else the suspicions have come true
 		v.Gaps = slices.Concat(v.Gaps, h.uncompared(), h.suspicions.gaps())
@@ -130,9 +136,9 @@ func (h *holding) conclude(err error) record.Verdict {
 		return undecided(err)
 	case h.doubted >= 0 && !h.excused():
 		return h.silence()
-	case len(h.valueless()) > 0 && (r.Agree || h.answered):
+	case len(h.failing()) > 0 && (r.Agree || h.answered):
 		return h.lack()
-	case len(h.unexplained(h.faults(), h.valueless())) > 0: // if nobody has answered, any fault may be the reason
+	case len(h.unexplained(h.faults(), h.failing())) > 0: // if nobody has answered, any fault may be the reason
 		return h.lack()
 	case h.tests == 0:
 		return h.untested()
@@ -199,13 +205,27 @@ func (h *holding) goesOn() bool {
 		return true
 	case h.doubted >= 0 && h.verdict.Result == "" && !h.excused() && now < h.end+askAgain+time.Second:
 		return true // an open question is cancelled by then, and the next one may get an answer
-	case h.verdict.Result == "" && len(h.valueless()) > 0 && now < h.end+askAgain:
+	case h.verdict.Result == "" && h.awaitsValues():
 		return true
 	}
 	// A violation that has begun gets its time to end.
 	begun := h.wrongSince >= 0 || h.bounds.against(h.samples(), now) != nil
 	patience := max(samplePause, h.patience(peersOf(filter(h.samples(), hasAnswered))))
 	return h.tolerate > 0 && now <= h.end+h.tolerate+patience && begun
+}
+
+// awaitsValues reports whether peers that lack a value after the end of the rule get more time for one.
+func (h *holding) awaitsValues() bool {
+	late, failing := h.now()-h.end, h.failing()
+	if h.judge.Strict && len(h.owing()) > 0 || slices.ContainsFunc(failing, h.lostValue) {
+		return late < max(askAgain+time.Second, h.tolerate)
+	}
+	return len(failing) > 0 && late < askAgain
+}
+
+// lostValue reports whether a peer has had a value to agree on, and now answers that it has none.
+func (h *holding) lostValue(s expect.Sample) bool {
+	return h.rule.Agree && s.Fit == expect.Lacking && h.peers[s.Peer].hadValue
 }
 
 // excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
@@ -225,9 +245,9 @@ func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []e
 	return filter(samples, func(s expect.Sample) bool { return !explains(s.Peer) })
 }
 
-// valueless returns the peers that owe a value, and lack it without an excuse. They get as much time
+// failing returns the peers whose lack of a value fails the rule even without "strict". They get as much time
 // as silent peers.
-func (h *holding) valueless() []expect.Sample {
+func (h *holding) failing() []expect.Sample {
 	r, lacking := h.rule, h.withoutValue()
 	switch {
 	case len(lacking) == 0:
@@ -236,8 +256,9 @@ func (h *holding) valueless() []expect.Sample {
 		return h.unexplained(h.faults().OfNetwork(), lacking)
 	case h.tests == 0 || r.probe().Question == "":
 		return nil
-	case r.Agree: // an empty answer says that the peer has not decided
-		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Lacking }))
+	case r.Agree:
+		undecided := func(s expect.Sample) bool { return s.Fit == expect.Lacking && !h.lostValue(s) }
+		return h.unexplained(h.faults(), slices.DeleteFunc(lacking, undecided))
 	case h.allServed && len(filter(h.samples(), isTrue))+len(lacking) > r.Most:
 		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Unfit }))
 	}
@@ -255,7 +276,7 @@ func (h *holding) withoutValue() []expect.Sample {
 }
 
 func (h *holding) lack() record.Verdict {
-	v := noValue(h.valueless(), h.samples())
+	v := noValue(h.failing(), h.samples())
 	if h.rule.Agree {
 		v.Summary = "the peers do not agree: " + v.Summary
 	}

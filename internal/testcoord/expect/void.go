@@ -1,0 +1,99 @@
+package expect
+
+import (
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/valuetext"
+)
+
+// This file decides what is no real value. Checks report its lack as a gap, which fails a strict suite.
+
+// isVoid reports whether a text is empty or null, or shows only a part of its value.
+func isVoid(text string) bool {
+	return strings.TrimSpace(text) == "" || text == "null" || valuetext.Incomplete(text)
+}
+
+// void reports whether a text is no real value, and the comparison does not spell it out.
+func (t Comparison) void(got string) bool {
+	switch {
+	case !isVoid(got):
+		return false
+	case t.Op != "~":
+		return got != t.Want && (got != "null" || t.Want != "[]")
+	case got == "null":
+		return !strings.Contains(t.Match.String(), "null")
+	case valuetext.Incomplete(got):
+		return !strings.Contains(t.Match.String(), "not shown")
+	}
+	return !t.Match.MatchString(got) || !strings.Contains(t.Match.String(), "$") // /^$/ asks for it, /.*/ does not
+}
+
+// void reports whether the predicate is about a value, and the peer has no real one.
+func (p *watched) void() bool {
+	switch want := p.want.(type) {
+	case asking:
+		return p.answer == nil || !p.answer.valued || p.answer.Unlisted || p.answer.found.Void || fitOf(p) == Unfit
+	case Output:
+		return !p.Ran || want.void(want.text(p)) || fitOf(p) == Unfit
+	case JSON:
+		got, err := want.value(p)
+		return err != nil || want.void(got) || fitOf(p) == Unfit
+	}
+	return false
+}
+
+// IsVoid reports whether a predicate is about a value of the last command, and that is no real one.
+func IsVoid(p *record.Peer, want Predicate) bool { return (&watched{Peer: p, want: want}).void() }
+
+// IsReal reports whether the peer has given a real value, which the check could compare.
+func (s Sample) IsReal() bool { return s.Presence == Answered && !s.Void && s.Fit != Unfit }
+
+// Valueless returns the peers that lack a real value now, and that keep an expectation from passing in a
+// strict suite unless a fault excuses them.
+func (w *Watch) Valueless() (out []Sample) {
+	for i := range w.peers {
+		if p := w.peers[i]; w.LacksValue(i) {
+			out = append(out, Sample{Peer: p.Name, Seen: p.want.seen(p)})
+		}
+	}
+	return out
+}
+
+// LacksValue reports whether peer i is running, and lacks a real value now.
+func (w *Watch) LacksValue(i int) bool {
+	p := w.peers[i]
+	runs := p.Status.Up && p.Status.Wanted && !p.Status.Away && !p.Status.Frozen
+	return runs && (p.good || w.lasts()) && p.void() // "within" has its own rules for the others
+}
+
+// NoValueGaps returns one gap for the peers that have given no real value, if there are any.
+func NoValueGaps(lacking []Sample) []record.Gap {
+	if len(lacking) == 0 {
+		return nil
+	}
+	seen := map[string]string{}
+	for _, s := range lacking {
+		seen[s.Peer] = s.Seen
+	}
+	gap := gapOf("there is no value at", seen)
+	gap.Kind = record.Valueless
+	return []record.Gap{gap.FailsStrict(NoValue)}
+}
+
+// NoteValueless adds to a verdict that peers lack a real value at the end of the check, unless it has
+// failed anyway. If a gap already says so in other words, that one fails a strict suite.
+func NoteValueless(v *record.Verdict, lacking []Sample) {
+	if len(lacking) == 0 || v.Result != record.Held && v.Result != record.Empty {
+		return
+	}
+	gap := NoValueGaps(lacking)[0]
+	for i, old := range v.Gaps {
+		if old.Kind == record.Uncompared && slices.Equal(old.Peers, gap.Peers) {
+			v.Gaps[i] = old.FailsStrict(NoValue)
+			return
+		}
+	}
+	v.Gaps = append(v.Gaps, gap)
+}

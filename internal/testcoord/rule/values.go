@@ -1,0 +1,44 @@
+package rule
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/testcoord/expect"
+)
+
+// This file finds the running peers that owe a real value at the end of a rule. See expect.NoteValueless.
+
+// valueless returns the latest samples of the running peers that have no real value.
+func (s *sampler) valueless() []expect.Sample {
+	return filter(s.samples(), func(got expect.Sample) bool {
+		return !got.IsReal() && got.Presence != expect.Absent && s.judge.runs(got.Peer)
+	})
+}
+
+// unexcused returns those samples of a check for whose lack of a value no active fault is an excuse.
+func (j *Judge) unexcused(lacking []expect.Sample, peers []string) []expect.Sample {
+	if len(lacking) == 0 { // explaining is costly with many peers
+		return nil
+	}
+	excuses := j.explainer(j.book.ActiveFaults(j.peers.Now()).WithoutDeaths(), peers)
+	return filter(lacking, func(s expect.Sample) bool { return !excuses(s.Peer) })
+}
+
+// owing returns the peers that owe a value to a rule that has become true. No fault excuses a peer that the
+// result rests on.
+func (s *sampler) owing() []expect.Sample {
+	needed := func(got expect.Sample) bool { return s.rule.Agree || got.True }
+	lacking := filter(s.valueless(), func(got expect.Sample) bool {
+		return s.judge.Strict || s.peers[got.Peer].heardIn > 0 // else the rule has not waited for its answer
+	})
+	return slices.Concat(filter(lacking, needed), s.judge.unexcused(slices.DeleteFunc(lacking, needed), s.rule.Peers))
+}
+
+// awaitsValues notes which peers owe a value to a rule that has become true, and reports whether to wait for them.
+func (s *sampler) awaitsValues() bool {
+	s.rule.owing = s.owing()
+	return s.judge.Strict && len(s.rule.owing) > 0
+}
+
+// owing returns the peers that owe a value at the end of a rule that must stay true.
+func (h *holding) owing() []expect.Sample { return h.judge.unexcused(h.valueless(), h.rule.Peers) }
