@@ -23,6 +23,7 @@ func (g *Generator) fitsOutage(at time.Duration) bool {
 // outage completes the partition of an outage, and plans its kills.
 func (g *Generator) outage(f Fault, peers []string) Fault {
 	f.Kind, f.For = Partition, rounded(min(g.longest()/2+g.upTo(g.longest()/2), g.Length-f.At))
+	f.OfOutage = true
 	n := 1 + g.random.IntN(min(max(1, len(peers)/2), mostNamed))
 	f.Rule = network.Rule{Kind: network.Partition, Groups: [][]string{g.sorted(peers[:n]), {network.Others}}}
 

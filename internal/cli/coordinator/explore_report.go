@@ -61,6 +61,7 @@ type searchFailure struct {
 	Seeds   []uint64           `json:"seeds"`
 	Shrunk  *searchShrunk      `json:"shrunk,omitempty"`
 	Written string             `json:"written,omitempty"`
+	Harsher []*searchFailure   `json:"harsher,omitempty"`
 
 	group     *explore.Group
 	advice    []string // for people
@@ -71,6 +72,7 @@ type searchShrunk struct {
 	Seed      uint64   `json:"seed"`
 	From      int      `json:"from"`
 	Faults    []string `json:"faults"`
+	Needs     string   `json:"needs,omitempty"`
 	Finished  bool     `json:"finished"`
 	Tried     int      `json:"tried,omitempty"`
 	Confirmed int      `json:"confirmed,omitempty"`
@@ -93,8 +95,14 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 	if s := g.Shrunk; s != nil && s.Repeats {
 		faults := append([]string{}, phrase.Each(s.Faults, record.TimedFault.String)...) // never null
 		failure.Shrunk = &searchShrunk{
-			Seed: s.Seed, From: s.From, Faults: faults, Finished: !s.Unfinished, Tried: s.Tried, Confirmed: s.Confirmed,
+			Seed: s.Seed, From: s.From, Faults: faults, Needs: s.Needs.String(),
+			Finished: !s.Unfinished, Tried: s.Tried, Confirmed: s.Confirmed,
 		}
+	}
+	for _, other := range g.Harsher {
+		harsher := newSearchFailure(other)
+		harsher.Seeds = []uint64{other.Shrunk.Origin}
+		failure.Harsher = append(failure.Harsher, harsher)
 	}
 	return failure
 }
@@ -122,7 +130,11 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	runs := phrase.Counted(r.Runs, "seed")
 	for _, f := range r.Failures {
 		why := fmt.Sprintf("%d of %s: %s", len(f.Seeds), runs, cmp.Or(f.Error, f.Text))
-		add(f.Place, f.group.WithKind(f.Text), why, slices.Concat(f.advice, phrase.FirstLines(f.Details, detailsShown))...)
+		details := slices.Concat(f.advice, phrase.FirstLines(f.Details, detailsShown))
+		for _, harsher := range f.Harsher {
+			details = slices.Concat(details, []string{"also with harsher faults: " + harsher.Error}, harsher.advice)
+		}
+		add(f.Place, f.group.WithKind(f.Text), why, details...)
 	}
 	for _, s := range r.Sometimes {
 		if s.Runs == 0 {
@@ -189,7 +201,11 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 		return pages.add(run, folder, title)
 	}
 	err := add(search, "search-1", r.Suite+", all seeds")
-	for i, failure := range r.Failures {
+	failures := slices.Clone(r.Failures)
+	for _, failure := range r.Failures {
+		failures = append(failures, failure.Harsher...)
+	}
+	for i, failure := range failures {
 		g, run := failure.group, failure.group.Run
 		for _, seed := range g.Seeds {
 			run = cmp.Or(run, saved[seed])

@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,7 +38,36 @@ func TestInconclusiveSearchSaysHowToRepeatIt(t *testing.T) {
 	var f exploreFlags
 	f.explore.Suite, f.explore.Real = &suite.Suite{File: "a.lab"}, true
 	failure := newSearchFailure(&explore.Group{Result: record.Empty, Seeds: []uint64{7}})
-	if err := f.addAdvice(failure); err != nil || !strings.Contains(strings.Join(failure.advice, "\n"), "--seed 7") {
-		t.Errorf("got error %v and the advice %q, want a command with --seed 7", err, failure.advice)
+	if lines, err := f.nextSteps(failure); err != nil || !strings.Contains(strings.Join(lines, "\n"), "--seed 7") {
+		t.Errorf("got error %v and the advice %q, want a command with --seed 7", err, lines)
+	}
+}
+
+func TestCommandsRepeatTheRunOfTheEvidence(t *testing.T) {
+	t.Parallel()
+	var f exploreFlags
+	f.explore.Suite, f.explore.Real, f.out = &suite.Suite{File: "a.lab"}, true, t.TempDir()
+	for want, shrunk := range map[string]*explore.Shrunk{
+		`--seed 7 .* a\.lab`:          {Seed: 9, Origin: 9, Unfinished: true},
+		`--seed 9 .*a\.seed-9\.lab`:   {Seed: 9, Origin: 9, Repeats: true}, // without faults
+		`--seed 9 .*a\.seed-9-2\.lab`: {Seed: 9, Origin: 9, Repeats: true, Nth: 1},
+	} {
+		lines, err := f.nextSteps(newSearchFailure(&explore.Group{Seeds: []uint64{7, 9}, Shrunk: shrunk}))
+		if err != nil || !regexp.MustCompile(want).MatchString(lines[len(lines)-1]) {
+			t.Errorf("got error %v and the advice %q, want a command with %s", err, lines, want)
+		}
+	}
+}
+
+func TestBriefReasonsKeepTheProof(t *testing.T) {
+	t.Parallel()
+	g := &explore.Group{Place: record.Place{Line: 1}}
+	g.Why, g.Details = "why", slices.Concat(
+		slices.Repeat([]string{"fault   early"}, 20), []string{"fault   late"},
+		slices.Repeat([]string{"state   alice"}, 20), []string{"proof"},
+	)
+	got := briefReasons(g)
+	if len(got) > 10 || got[0] != "why" || !slices.Contains(got, "fault   late") || !slices.Contains(got, "proof") {
+		t.Errorf("got %q, want at most 10 lines with the reason, the last fault and the proof", got)
 	}
 }

@@ -56,8 +56,8 @@ type Config struct {
 	UntilFailure bool
 	// Chaos is a line "lab chaos … between steps" that is added to the suite, or "".
 	Chaos string
-	// Head returns the first lines of a shrunk suite, such as a comment and the seed.
-	Head func(seed uint64) []string
+	// Head returns the first lines of a shrunk suite, such as a comment and the seed. For nth, see Shrunk.
+	Head func(seed uint64, nth int) []string
 	Run  Runner
 	// Reread may be nil. It is sim.Pool.Reread, and gets the sample of each shrunk failure.
 	Reread func(context.Context, sim.Spec, *record.Run, *record.Step) []record.Reading
@@ -125,6 +125,7 @@ func (e *explorer) finish(ctx context.Context, shrink bool) {
 	if e.cfg.Study {
 		return
 	}
+	e.checkNamedKinds()
 	limit := e.cfg.Shrink
 	if !shrink {
 		limit = 0

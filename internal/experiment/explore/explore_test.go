@@ -53,7 +53,7 @@ func config(t testing.TB, run func(ctx context.Context, seed uint64) (*record.Ru
 		Suite: read(t, "small.lab", small), First: 1, Last: 6, Jobs: 1, Shrink: time.Hour,
 		Run:    func(ctx context.Context, spec *sim.Spec) (*record.Run, error) { return run(ctx, spec.Seed) },
 		Status: func(string) {}, Found: func(*Group) {}, Searched: func(*Findings) {},
-		Head: func(seed uint64) []string { return []string{fmt.Sprint("seed ", seed)} },
+		Head: func(seed uint64, _ int) []string { return []string{fmt.Sprint("seed ", seed)} },
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/sim"
@@ -37,8 +38,9 @@ type Findings struct {
 	// Totals are those of all seeds. The runs of shrinking do not count.
 	Totals Totals
 
-	shard *shardFile // nil unless the search had a Share
-	void  int        // the number of Empty runs that have failed for that reason; some invariants may be Empty
+	shard    *shardFile   // nil unless the search had a Share
+	injected []chaos.Kind // the kinds of faults that have occurred, sorted
+	void     int          // the number of Empty runs that have failed for that reason; some invariants may be Empty
 }
 
 // OK reports whether the exploration has passed. Some runs may have had nothing to judge, but not all.
@@ -78,8 +80,11 @@ type Sometimes struct {
 	Runs int    `json:"runs"`
 }
 
-// count notes which lines "sometimes …" were true in a run.
+// count notes the kinds of faults in a run, and which lines "sometimes …" were true.
 func (f *Findings) count(r *record.Run) {
+	for _, timed := range r.TimedFaults {
+		f.addInjected(timed.Fault.Kinds())
+	}
 	counted := map[*Sometimes]bool{} // a line may run several times
 	for _, s := range r.Steps {
 		if s.Kind != record.SometimesStep || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run
@@ -116,6 +121,11 @@ type Group struct {
 	Result record.Result
 	// Shrunk is nil if the failure had no random faults, or if its check had nothing to judge.
 	Shrunk *Shrunk
+	// Harsher has the failures of this line and kind that need harsher faults than Shrunk, one for each
+	// class. They differ in their Sample and Shrunk. ClassesLeft is set if the time ended before all
+	// classes were tried.
+	Harsher     []*Group
+	ClassesLeft bool
 
 	least uint64        // the smallest seed
 	key   string        // tells failures apart, also in variants of the suite
@@ -135,6 +145,14 @@ type Sample struct {
 	Run *record.Run
 
 	spec *sim.Spec // of Run, if it is from this process and complete
+}
+
+// SampleSeed returns the seed of the Sample. If Shrunk.Repeats is set, that is a run of Shrunk.File.
+func (g *Group) SampleSeed() uint64 {
+	if g.Shrunk != nil && g.Shrunk.Repeats {
+		return g.Shrunk.Seed
+	}
+	return g.Seeds[0]
 }
 
 // join adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.

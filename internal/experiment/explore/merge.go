@@ -166,6 +166,7 @@ func (m *merging) add(s *shardFile) {
 	f := &m.found
 	f.Runs, f.void, f.Virtual = f.Runs+s.Runs, f.void+s.Void, f.Virtual+s.Virtual
 	f.Totals.add(s.Totals)
+	f.addInjected(s.Injected)
 	m.addRealFiles(s.RealFiles)
 	if s.Runs > 0 {
 		f.First, f.Last = min(f.First, s.First), max(f.Last, s.Reached)

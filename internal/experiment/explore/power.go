@@ -37,16 +37,16 @@ func (s *shrinking) sameEngine() []string {
 	return nil
 }
 
-// dropNeeds removes these lines if the failure remains when kills end only processes.
-func (s *shrinking) dropNeeds(ctx context.Context) {
+// failsWithoutPowerCuts reports whether the failure remains when kills end only processes. It then
+// removes these lines.
+func (s *shrinking) failsWithoutPowerCuts(ctx context.Context) bool {
 	tears := func(f record.TimedFault) bool { return f.Fault.Torn }
-	if len(s.Faults) == 0 || s.needs(s.Faults) == nil || slices.ContainsFunc(s.Faults, tears) {
-		return
+	if s.needs(s.Faults) == nil && s.classOf(s.Faults) != chaos.PowerLoss || slices.ContainsFunc(s.Faults, tears) {
+		return false
 	}
 	s.anyKill = true
 	v := s.variant(s.Seed, s.Faults)
 	v.processKills = true
-	if run, failure, _ := s.run(ctx, s.Seed, v, false); s.group.shownBy(run, failure) {
-		s.fails(ctx, s.Faults) // the new text counts only if it also fails as it is
-	}
+	run, failure, _ := s.run(ctx, s.Seed, v, false)
+	return s.group.shownBy(run, failure) && s.fails(ctx, s.Faults) // the new text must also fail as it is
 }

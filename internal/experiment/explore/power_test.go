@@ -38,7 +38,7 @@ func TestNeedsPowerCuts(t *testing.T) {
 		}
 		run := cfg.Run
 		cfg.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
-			if tt.lostWrite && spec.ProcessKills {
+			if tt.lostWrite && (spec.ProcessKills || bytes.Contains(spec.Sources[0], []byte(" process "))) {
 				return passed(), nil
 			}
 			return run(ctx, spec)

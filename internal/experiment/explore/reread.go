@@ -9,7 +9,11 @@ import (
 
 // rereadAll adds the states during the faults to the sample of each failure.
 func (e *explorer) rereadAll(ctx context.Context) {
+	all := slices.Clone(e.found.Groups)
 	for _, g := range e.found.Groups {
+		all = append(all, g.Harsher...)
+	}
+	for _, g := range all {
 		if g.spec == nil || g.Run == nil {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -60,6 +61,7 @@ type shardFile struct {
 	Sometimes []*Sometimes  `json:"sometimes"`
 	Durations []*pooled     `json:"durations"`
 	Totals    Totals        `json:"totals"`
+	Injected  []chaos.Kind  `json:"injected,omitempty"`
 	Summaries []Summary     `json:"summaries,omitempty"`
 	// RealFiles has record.Run.RealFiles of all runs. A line of a journal has only those that are new.
 	RealFiles map[string]string `json:"real_files,omitempty"`
@@ -102,7 +104,7 @@ func (e *explorer) shard() *shardFile {
 	s := &shardFile{
 		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
-		Totals: f.Totals, Summaries: f.Summaries, RealFiles: e.realFiles,
+		Totals: f.Totals, Injected: f.injected, Summaries: f.Summaries, RealFiles: e.realFiles,
 	}
 	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
 		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})

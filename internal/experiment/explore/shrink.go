@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -20,6 +21,11 @@ type Shrunk struct {
 	// Origin is the seed with which shrinking began, and From the number of its random faults.
 	Origin uint64
 	From   int
+	// Nth counts the earlier results with the same Origin, so that each can have its own file.
+	Nth int
+	// Needs is the mildest class with which the faults show the failure. It is not known for real
+	// runs, or before shrinking has finished.
+	Needs chaos.Class
 	// Faults are those that the failure needs. There are none if it also happens without faults.
 	Faults []record.TimedFault
 	// File is the suite with these faults as plain lines. Repeats is set if a run of it has failed
@@ -42,7 +48,8 @@ type candidate struct {
 }
 
 // seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
-const seedsTried = 3
+// seedsKept is how many are tried for each other class of faults.
+const seedsTried, seedsKept = 3, 8
 
 // drawn is what shrinking needs to know about a run that failed.
 type drawn struct {
@@ -56,7 +63,7 @@ type drawn struct {
 func (g *Group) keep(run drawn) {
 	g.runs = append(g.runs, run)
 	slices.SortFunc(g.runs, func(a, b drawn) int { return cmp.Or(a.early()-b.early(), cmp.Compare(a.Seed, b.Seed)) })
-	g.runs = g.runs[:min(len(g.runs), seedsTried)]
+	g.runs = g.runs[:min(len(g.runs), seedsKept)]
 }
 
 // FailedAt returns the FailureTime of a seed's run in the search, or 0 if that is unknown.
@@ -87,46 +94,59 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 	if len(groups) > 0 && ctx.Err() == nil {
 		e.cfg.Searched(&e.found)
 	}
-	var work errgroup.Group
-	work.SetLimit(max(1, e.cfg.Jobs))
-	for _, g := range groups {
-		work.Go(func() error {
-			if e.shrink(ctx, g); g.Shrunk != nil {
-				g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
-			}
-			return nil
-		})
+	for _, phase := range []func(context.Context, *Group){e.shrink, e.splitByClass} {
+		var work errgroup.Group
+		work.SetLimit(max(1, e.cfg.Jobs))
+		for _, g := range groups {
+			work.Go(func() error {
+				phase(ctx, g)
+				return nil
+			})
+		}
+		_ = work.Wait()
 	}
-	_ = work.Wait()
 }
 
 // shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
 // the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
-	for _, run := range g.runs {
-		seed := run.Seed
-		if len(run.Faults) == 0 {
-			return
-		}
-		s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
-		all := candidate{s.variant(seed, run.Faults), run.Faults}
-		s.Shrunk = Shrunk{Seed: seed, Origin: seed, From: len(run.Faults), Faults: run.Faults, File: all.src, steps: []candidate{all}}
-		repeats := s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults)
-		if repeats || g.Shrunk == nil {
+	for _, run := range g.runs[:min(len(g.runs), seedsTried)] {
+		s := e.newShrinking(g, run, nil)
+		if s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults) {
 			g.Shrunk = &s.Shrunk
-		}
-		if repeats {
-			fewer(ctx, s.Faults, s.fails)
-			if e.cfg.Real { // shorter faults would only make the failure rarer
-				spare(ctx, s.Faults, s.fails)
-				return
-			}
-			s.tryOtherSeeds(ctx)
-			milder(ctx, s.Faults, s.fails)
-			s.dropNeeds(ctx)
+			s.reduce(ctx)
 			return
+		}
+		g.Shrunk = cmp.Or(g.Shrunk, &s.Shrunk)
+	}
+	g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
+}
+
+// newShrinking begins the work on a run of a group. earlier has the results that the group already has.
+func (e *explorer) newShrinking(g *Group, run drawn, earlier []*Group) *shrinking {
+	s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
+	s.Shrunk = Shrunk{Seed: run.Seed, Origin: run.Seed, From: len(run.Faults), Faults: run.Faults}
+	for _, other := range earlier {
+		if other.Shrunk.Origin == run.Seed {
+			s.Nth++
 		}
 	}
+	all := candidate{s.variant(run.Seed, run.Faults), run.Faults}
+	s.File, s.steps = all.src, []candidate{all}
+	return s
+}
+
+// reduce shrinks faults that have repeated the failure.
+func (s *shrinking) reduce(ctx context.Context) {
+	fewer(ctx, s.Faults, s.fails)
+	if s.cfg.Real { // shorter or milder faults would only make the failure rarer
+		spare(ctx, s.Faults, s.fails)
+	} else {
+		s.tryOtherSeeds(ctx)
+		milder(ctx, s.Faults, s.fails)
+		s.classify(ctx)
+	}
+	s.Unfinished = s.Unfinished || ctx.Err() != nil
 }
 
 // shrinking is the work on one seed. Shrunk is the latest run that failed.
@@ -143,7 +163,7 @@ type shrinking struct {
 }
 
 func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
-	return s.text.plain(slices.Concat(s.cfg.Head(seed), s.sameEngine(), s.needs(faults)), faults, s.limit)
+	return s.text.plain(slices.Concat(s.cfg.Head(seed, s.Nth), s.sameEngine(), s.needs(faults)), faults, s.limit)
 }
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/measure"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testkit/released"
@@ -30,7 +31,8 @@ func measuring(t *testing.T) Config {
 		if seed > 4 {
 			delay.Gaps = nothing.Gaps
 		}
-		return &record.Run{Over: true, Measures: []record.Measure{delay, reached, nothing}}, nil
+		kills := timed(kill("alice", chaos.Death{}))
+		return &record.Run{Over: true, TimedFaults: kills, Measures: []record.Measure{delay, reached, nothing}}, nil
 	})
 }
 

@@ -1,0 +1,198 @@
+package coordinator
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/experiment/explore"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// This file shows one failure of a search: its faults, its evidence, and the commands for the same run.
+
+// showFailure writes the suite of a failure, and prints the failure under a title.
+func (f *exploreFlags) showFailure(title string, failure *searchFailure) error {
+	g := failure.group
+	cause, evidence := f.causeLines(g), indent("    ", briefReasons(g))
+	next, err := f.nextSteps(failure)
+	failure.advice = slices.Concat(cause, next)
+	if len(cause) > 0 && len(evidence) > 0 {
+		cause = append(cause, fmt.Sprintf("in seed %d:", g.SampleSeed()))
+	}
+	f.print(slices.Concat([]string{"", title + ": " + g.What}, indent("  ", cause), evidence, indent("  ", next)))
+	return err
+}
+
+// reasons returns why a group has failed, and the first details.
+func reasons(g *explore.Group, details int) []string {
+	lines := append([]string{g.Why}, phrase.FirstLines(g.Details, details)...)
+	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
+}
+
+// briefReasons is like reasons, but short enough for a summary. It shortens each part of the evidence
+// by itself, so that a long list of faults or states cannot crowd out the proof.
+func briefReasons(g *explore.Group) []string {
+	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
+		return reasons(g, detailsShown)
+	}
+	all := reasons(g, len(g.Details))
+	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
+	for _, line := range all {
+		total[partOf(line)]++
+	}
+	var lines []string
+	for _, line := range all {
+		part := partOf(line)
+		seen[part]++
+		if part.fromEnd && total[part]-seen[part] < part.shown || !part.fromEnd && seen[part] <= part.shown {
+			lines = append(lines, line)
+		}
+	}
+	if more := len(all) - len(lines); more > 2 {
+		return append(lines, fmt.Sprintf("… and %d more lines, which the run prints", more))
+	}
+	return all
+}
+
+// evidencePart says how many lines of one sort a summary shows: the first, or the last.
+type evidencePart struct {
+	name    string
+	shown   int
+	fromEnd bool
+}
+
+// partOf returns the part of a line, by the labels of record.Explanation.
+func partOf(line string) evidencePart {
+	switch label, _, _ := strings.Cut(line, " "); label {
+	case "fault", "change":
+		return evidencePart{name: "history", shown: 4, fromEnd: true}
+	case "cause", "blocked", "last", "state", "help:":
+		return evidencePart{name: label, shown: 2}
+	}
+	return evidencePart{name: "proof", shown: 7}
+}
+
+// neededFaults describes the classes of faults.
+var neededFaults = map[chaos.Class]string{
+	chaos.NetworkFault: "network or timing, without a restart",
+	chaos.GracefulStop: "graceful stop",
+	chaos.ProcessKill:  "process kill",
+	chaos.PowerLoss:    "power loss",
+	chaos.DiskFault:    "disk",
+}
+
+// causeLines says which faults a failure needs, or why that is not known.
+func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
+	included := func(fault record.TimedFault) bool { return fault.File != "" }
+	switch s := g.Shrunk; {
+	case g.Result == record.Empty: // it is never shrunk
+	case s == nil && len(f.explore.Suite.Chaos) > 0 && g.Run != nil && slices.ContainsFunc(g.Run.TimedFaults, included):
+		lines = []string{`to shrink the fault schedule, move "lab chaos" or "lab churn" from the included file into the suite`}
+	case s == nil:
+	case s.Unfinished && !s.Repeats:
+		lines = []string{phrase.Counted(s.From, "fault line") + ", not shrunk; to shrink them, " + f.shrinkLater(s)}
+	case len(s.Faults) == 0:
+		lines = []string{"also fails without faults"}
+	default:
+		lines = f.faultLines(s)
+		if class, known := neededFaults[s.Needs]; known {
+			lines = append(lines, "mildest fault: "+class)
+		}
+	}
+	if g.ClassesLeft {
+		lines = append(lines, "other faults may cause it too; to try them, use a longer --shrink")
+	}
+	return lines
+}
+
+// nextSteps writes the suite of a failure, and returns its seeds, and the commands for the run of its evidence.
+func (f *exploreFlags) nextSteps(failure *searchFailure) (lines []string, err error) {
+	g, file := failure.group, f.explore.Suite.File
+	if len(failure.Seeds) > 1 {
+		seeds := phrase.Each(failure.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
+		lines = append(lines, "seeds "+phrase.JoinFirst(seeds, seedsShown, ", "))
+	}
+	if s := g.Shrunk; s != nil && (s.Repeats || !s.Unfinished) { // otherwise no run has tried its suite
+		if err := writeFound(f.file(s.Seed, s.Nth), s.File); err != nil {
+			return lines, err // without the file, there is nothing to repeat
+		}
+		failure.Written = f.file(s.Seed, s.Nth)
+		lines = slices.Concat(lines, []string{"written: " + failure.Written}, f.cautions(s))
+		if s.Repeats {
+			file = failure.Written
+		}
+	}
+	failure.reproduce = f.reproduce(g, g.SampleSeed(), file)
+	return append(lines, failure.reproduce...), nil
+}
+
+// reproduce returns the lines with the commands that repeat and debug the failure of a seed. file is the
+// suite of the search, or the shrunk one.
+func (f *exploreFlags) reproduce(g *explore.Group, seed uint64, file string) []string {
+	of := *f.explore.Suite
+	switch _, exact := f.Again(); {
+	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
+		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, sameBuild(f, &of)...)
+	case f.repeat != nil && file == of.File:
+		return append([]string{"to repeat this run: " + f.repeat(seed)}, sameBuild(f, &of)...)
+	case !exact || f.explore.Real:
+		return []string{"to repeat the random choices: " + f.runLine(seed, file)}
+	}
+	at := g.FailedAt(seed)
+	if file != of.File {
+		of.File, of.Sources = file, slices.Concat([][]byte{g.Shrunk.File}, of.Sources[1:])
+	}
+	if g.Run != nil {
+		at = g.Run.FailureTime()
+	}
+	return reproduce(f, f.runnerSetup(), &of, seed, at, g.Run)
+}
+
+// cautions says how a written suite can pass although the bug is still there.
+func (f *exploreFlags) cautions(s *explore.Shrunk) (lines []string) {
+	if s.Tried > 0 {
+		lines = append(lines, fmt.Sprintf("reproduced in %d of %s", s.Confirmed, phrase.Counted(s.Tried, "run")),
+			"real runs can miss the bug; to confirm a fix, explore your original suite again")
+	}
+	return lines
+}
+
+// shrinkLater says how to give shrinking more time.
+func (f *exploreFlags) shrinkLater(s *explore.Shrunk) string {
+	if f.merge != "" {
+		return "merge again with --shrink 1h"
+	}
+	return fmt.Sprintf("explore again with --seeds %d..%[1]d --shrink 1h", s.Origin)
+}
+
+// faultLines lists the faults of a failure, and says how far shrinking has come.
+func (f *exploreFlags) faultLines(s *explore.Shrunk) []string {
+	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
+	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
+	_, exact := f.Again()
+	switch {
+	case s.Unfinished:
+		return append(lines, "shrinking has not finished; for more time, "+f.shrinkLater(s))
+	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
+		return append(lines, "no fault could be removed, because these runs are not deterministic")
+	case !exact && len(s.Faults) > 1:
+		return append(lines, "these runs are not deterministic, so fewer faults may be enough")
+	case !s.Repeats:
+		return append(lines, "this fault schedule has not reproduced the failure yet; explore it with other seeds")
+	}
+	return lines
+}
+
+// faultsShown is how many faults of a failure are printed. The suite has all.
+const faultsShown = 12
+
+// detailsShown is how many lines of a crash are printed, and how many of any failure are in JUnit.
+// Stack traces are long.
+const detailsShown = 40
+
+// seedsShown is how many seeds of a group are listed.
+const seedsShown = 10

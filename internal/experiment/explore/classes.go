@@ -1,0 +1,137 @@
+package explore
+
+import (
+	"context"
+	"slices"
+
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// One kind of failure can have several causes: a server may lose data at a kill, as it documents,
+// and also at a graceful stop, which is a bug. This file tells such failures apart by the class of
+// faults that they need. Faults need their class if the failure disappears when they are weakened
+// to the class below.
+
+func (e *explorer) powerCuts() bool { return e.cfg.Suite.Can(suite.CanCutPower) }
+
+// classOf returns the harshest class among some faults.
+func (e *explorer) classOf(faults []record.TimedFault) chaos.Class {
+	class := chaos.NoFault
+	for _, f := range faults {
+		class = max(class, f.Fault.Class(e.powerCuts()))
+	}
+	return class
+}
+
+// weakened returns the same schedule without any fault above a class.
+func (e *explorer) weakened(faults []record.TimedFault, to chaos.Class) (weaker []record.TimedFault) {
+	for _, f := range faults {
+		if f.Fault.Class(e.powerCuts()) <= to {
+			weaker = append(weaker, f)
+		} else if w, ok := f.Fault.Weakened(to, e.powerCuts()); ok {
+			weaker = append(weaker, f.With(w))
+		}
+	}
+	return weaker
+}
+
+// classify weakens the shrunk faults as far as the failure remains, and sets the class that it needs.
+func (s *shrinking) classify(ctx context.Context) {
+	for _, to := range []chaos.Class{chaos.GracefulStop, chaos.PowerLoss} {
+		if s.classOf(s.Faults) > to && s.fails(ctx, s.weakened(s.Faults, to)) {
+			fewer(ctx, s.Faults, s.fails)
+		}
+	}
+	class := s.classOf(s.Faults)
+	silent := slices.ContainsFunc(s.Faults, func(f record.TimedFault) bool { return f.Fault.Silent })
+	if class > chaos.NoFault && s.failsWithoutPowerCuts(ctx) && class == chaos.PowerLoss && !silent {
+		class = chaos.ProcessKill
+	}
+	if ctx.Err() == nil {
+		s.Needs = class
+	}
+}
+
+// splitByClass looks for failures of a shrunk group that need other classes of faults, and shrinks
+// one seed of each. The group then shows the mildest, and has the others in Harsher.
+func (e *explorer) splitByClass(ctx context.Context, g *Group) {
+	if g.Shrunk == nil || g.Shrunk.Needs == 0 {
+		return
+	}
+	found, passed := []*Group{new(*g)}, map[string]bool{}
+	for class := chaos.NoFault; class <= chaos.DiskFault; class++ {
+		if other := e.findClass(ctx, found, class, passed); other != nil {
+			found = append(found, other)
+		}
+	}
+	slices.SortFunc(found, func(a, b *Group) int { return int(a.Shrunk.Needs - b.Shrunk.Needs) })
+	g.takeSample(found[0])
+	g.Shrunk, g.Harsher, g.ClassesLeft = found[0].Shrunk, found[1:], ctx.Err() != nil
+}
+
+// findClass shrinks the first seed of a group that needs a class. It returns nil if there is none,
+// or if the result needs the same class as one of the known failures of that group.
+func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Class, passed map[string]bool) *Group {
+	isKnown := func(c chaos.Class) bool {
+		return slices.ContainsFunc(known, func(g *Group) bool { return g.Shrunk.Needs == c })
+	}
+	if isKnown(class) {
+		return nil
+	}
+	for _, run := range known[0].runs {
+		g := new(*known[0])
+		s := e.newShrinking(g, run, known)
+		s.passed = passed
+		run.Faults = e.weakened(e.unexplained(run.Faults, known, class), class)
+		if e.classOf(run.Faults) != class || !s.needsClass(ctx, run.Faults, class) {
+			continue
+		}
+		s.Needs = class // in case the time ends before classify
+		s.failsEarly(ctx, run)
+		s.reduce(ctx)
+		if isKnown(s.Needs) {
+			return nil
+		}
+		g.Shrunk = &s.Shrunk
+		return g
+	}
+	return nil
+}
+
+// needsClass reports whether the suite fails with some faults of a class, but not with weaker ones.
+func (s *shrinking) needsClass(ctx context.Context, faults []record.TimedFault, class chaos.Class) bool {
+	if !s.fails(ctx, faults) {
+		return false
+	}
+	return class == chaos.NoFault || !s.fails(ctx, s.weakened(faults, class-1)) && ctx.Err() == nil
+}
+
+// unexplained leaves out the faults that resemble those of a known failure below a class. If a stop
+// of alice is enough, her kills would show that failure again, and hide what a kill of bob does.
+func (e *explorer) unexplained(faults []record.TimedFault, known []*Group, class chaos.Class) []record.TimedFault {
+	for _, g := range known {
+		for _, cause := range g.Shrunk.Faults {
+			if g.Shrunk.Needs < class {
+				faults = without(faults, cause.Fault)
+			}
+		}
+	}
+	return faults
+}
+
+// without removes the faults of the same kind as cause from its peers. Kills and stops count as one kind.
+func without(faults []record.TimedFault, cause chaos.Fault) (rest []record.TimedFault) {
+	ends := func(k chaos.Kind) bool { return k == chaos.Kill || k == chaos.Stop }
+	for _, timed := range faults {
+		f := timed.Fault
+		if f.Kind != cause.Kind && (!ends(f.Kind) || !ends(cause.Kind)) {
+			rest = append(rest, timed)
+		} else if f.Peers = phrase.Without(f.Peers, cause.Peers); len(f.Peers) > 0 {
+			rest = append(rest, timed.With(f))
+		}
+	}
+	return rest
+}

@@ -1,0 +1,48 @@
+package explore
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// addInjected notes that faults of some kinds have occurred.
+func (f *Findings) addInjected(kinds []chaos.Kind) {
+	for _, kind := range kinds {
+		if i, known := slices.BinarySearch(f.injected, kind); !known {
+			f.injected = slices.Insert(f.injected, i, kind)
+		}
+	}
+}
+
+// checkNamedKinds reports each kind that a line "lab chaos" names, but that no run has had. In a strict
+// suite, that is like a line "sometimes …" that was never true. Otherwise it is a warning.
+func (e *explorer) checkNamedKinds() {
+	f, of := &e.found, e.cfg.Suite
+	if !f.Complete || f.Runs == 0 || f.Failed > 0 { // a failure ends its run before the remaining faults
+		return
+	}
+	for _, step := range of.Chaos {
+		line, ok := step.Action.(*suite.Chaos)
+		if !ok || line.Skipped || line.At.V.Nobody() {
+			continue
+		}
+		at := record.Place{File: cmp.Or(step.File, of.File), Line: step.Line}
+		for _, kind := range line.Named {
+			switch {
+			case slices.Contains(f.injected, kind):
+			case of.Strict:
+				f.sometimes(at, fmt.Sprintf("chaos injects a fault of the kind %q", kind))
+			default:
+				f.Totals.addGap(GapSum{
+					Place: at, Text: step.Text, Kind: record.Unapplied, Topic: string(kind), Count: f.Runs, Runs: f.Runs, Seed: f.First,
+					Example: fmt.Sprintf("no %q fault was injected, here or in any other seed", kind),
+				})
+			}
+		}
+	}
+}

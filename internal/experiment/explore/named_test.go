@@ -1,0 +1,37 @@
+package explore
+
+import (
+	"context"
+	"testing"
+
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// TestNamedKinds searches chaos in which only the third seed has a fault, which is a kill.
+func TestNamedKinds(t *testing.T) {
+	t.Parallel()
+	for src, want := range map[string]struct {
+		ok       bool
+		warnings int
+	}{
+		"peers alice\nlab chaos kill,stop for 1s":                {true, 1},
+		"strict\npeers alice\nlab chaos kill,stop for 1s":        {false, 0},
+		"strict\npeers alice\nlab chaos kill for 1s":             {true, 0},
+		"strict\npeers alice\nlab chaos for 1s":                  {true, 0},
+		"strict\npeers alice\n[!sim] lab chaos kill,stop for 1s": {true, 0},
+	} {
+		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
+			run := passed()
+			if seed == 3 {
+				run.TimedFaults = timed(kill("alice", chaos.Death{}))
+			}
+			return run, nil
+		})
+		cfg.Suite, cfg.Spec.Sources = read(t, "named.lab", src), [][]byte{[]byte(src)}
+		found, err := Run(t.Context(), cfg)
+		if err != nil || found.OK() != want.ok || len(found.Totals.Gaps) != want.warnings {
+			t.Errorf("%q: got error %v, OK %t and the warnings %v, want %+v", src, err, found.OK(), found.Totals.Gaps, want)
+		}
+	}
+}
