@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strings"
 
+	"peerlab.example/peerlab/internal/daemon"
 	"peerlab.example/peerlab/internal/peer"
 )
 
@@ -15,9 +16,12 @@ var fields = map[string]string{
 	"token-file": "TokenFile", "tls-cert": "TLSCert", "tls-key": "TLSKey", "tls-ca": "TLSCA", "tls-ca-key": "TLSCAKey",
 }
 
-// phrases are the beginnings of errors that name no flag.
-var phrases = strings.NewReplacer("token file: ", "Config.TokenFile: ", `name "`, `Config.Name "`, "bootstrap join at ", "Config.Bootstrap ", "TLS certificate ", "Config.TLSCert ",
-	"TLS key ", "Config.TLSKey ", "CA file ", "Config.TLSCA ", "CA key file ", "Config.TLSCAKey ", "unknown profile ", "Config.Profile ")
+// settingFields maps the settings that errors name without a flag to fields of Config.
+var settingFields = map[daemon.Setting]string{
+	daemon.SettingName: "Name", daemon.SettingProfile: "Profile", daemon.SettingBootstrap: "Bootstrap",
+	daemon.SettingTokenFile: "TokenFile", daemon.SettingCert: "TLSCert", daemon.SettingKey: "TLSKey",
+	daemon.SettingCA: "TLSCA", daemon.SettingCAKey: "TLSCAKey",
+}
 
 var flag = regexp.MustCompile(`--([a-z][a-z-]*)`)
 
@@ -28,8 +32,22 @@ func inFields(name string, err error) error {
 	if _, ofApp := errors.AsType[*peer.AppError](err); ofApp {
 		return &startError{prefix + err.Error(), err}
 	}
-	text := phrases.Replace(strings.TrimPrefix(err.Error(), prefix))
+	text := strings.TrimPrefix(err.Error(), prefix)
+	if wrong, ok := errors.AsType[*daemon.SettingError](err); ok {
+		text = strings.Replace(text, wrong.Error(), namingFields(wrong), 1)
+	}
 	return &startError{prefix + withFields(text), err}
+}
+
+// namingFields returns the text of an error with fields of Config instead of its settings.
+func namingFields(e *daemon.SettingError) string {
+	text := e.Error()
+	for _, name := range e.Names {
+		if field := settingFields[name]; field != "" {
+			text = strings.Replace(text, string(name), "Config."+field, 1)
+		}
+	}
+	return text
 }
 
 // withFields replaces flags by fields of Config.

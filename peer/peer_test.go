@@ -82,16 +82,18 @@ func TestErrors(t *testing.T) {
 	}
 	defer func() { _ = taken.Close() }()
 	for want, c := range map[string]peer.Config{
-		"Config.Name":      {},
-		"are not allowed":  {Name: "a b"},
-		`"moon"`:           {Name: "a", Profile: "moon"},
-		"Config.Bootstrap": {Name: "a", Bootstrap: "nowhere"},
+		"Config.Name":                             {},
+		`Config.Name "a b"`:                       {Name: "a b"},
+		`Config.Profile "moon"`:                   {Name: "a", Profile: "moon"},
+		"Config.Bootstrap":                        {Name: "a", Bootstrap: "nowhere"},
 		"host and the gossip port of its members": {Name: "a", Bootstrap: "dns:shop"},
 		"without further addresses":               {Name: "a", Bootstrap: "dns:shop:7946,127.0.0.1:7700"},
 		"address already in use":                  {Name: "a", Listen: taken.Addr().String()},
 		"Config.TLSCert":                          {Name: "a", Listen: "0.0.0.0:0"},
-		"needs its key":                           {Name: "a", TLSCert: "cert.pem"},
-		"127.0.0.1:1":                             {Name: "a", Bootstrap: "127.0.0.1:1", BootstrapTimeout: time.Millisecond},
+		"Config.TLSCert needs its key":            {Name: "a", TLSCert: "cert.pem"},
+		"Config.Bootstrap 127.0.0.1:1":            {Name: "a", Bootstrap: "127.0.0.1:1", BootstrapTimeout: time.Millisecond},
+		"Config.TokenFile: ":                      {Name: "a", TokenFile: "missing"},
+		"my TLS key file":                         {Name: "a", TLSCA: "my TLS key file"}, // a path stays as it is
 		"no such file":                            {Name: "a", TokenFile: "missing"},
 		"Config.Advertise: no IP address":         {Name: "a", Advertise: "no..name"}, // fails without a DNS query
 	} {

@@ -48,31 +48,34 @@ func (s *Security) reloadCertificates(log zerolog.Logger) error {
 
 func readCertificates(c SecurityConfig) (*certificates, error) {
 	if (c.CertFile == "") != (c.KeyFile == "") {
-		return nil, errors.New("a TLS certificate needs its key, and a key its certificate: give both or neither")
+		return nil, Blame(errors.New("a TLS certificate needs its key, and a key its certificate: give both or neither"), SettingCert)
 	}
 	var certPEM, keyPEM []byte
 	for _, f := range []struct {
-		what, path string
-		to         *[]byte
+		what Setting
+		path string
+		to   *[]byte
 	}{
-		{"CA file", c.CAFile, &c.CA}, {"TLS certificate", c.CertFile, &certPEM}, {"TLS key", c.KeyFile, &keyPEM}, {"CA key file", c.CAKeyFile, &c.CAKey},
+		{SettingCA, c.CAFile, &c.CA}, {SettingCert, c.CertFile, &certPEM},
+		{SettingKey, c.KeyFile, &keyPEM}, {SettingCAKey, c.CAKeyFile, &c.CAKey},
 	} {
 		if f.path == "" {
 			continue
 		}
 		var err error
 		if *f.to, err = textfile.Read(f.path); err != nil {
-			return nil, fmt.Errorf("%s: %w", f.what, err)
+			return nil, Blame(fmt.Errorf("%s: %w", f.what, err), f.what)
 		}
 		if block, _ := pem.Decode(*f.to); block == nil {
-			return nil, fmt.Errorf("%s %s: there is no PEM certificate or key in this file; it needs a line that starts with -----BEGIN", f.what, f.path)
+			const text = "%s %s: there is no PEM certificate or key in this file; it needs a line that starts with -----BEGIN"
+			return nil, Blame(fmt.Errorf(text, f.what, f.path), f.what)
 		}
 	}
 	var pool *x509.CertPool // nil without a CA file: then TLS trusts the CAs of the system
 	if c.CA != nil {
 		pool = x509.NewCertPool()
 		if !pool.AppendCertsFromPEM(c.CA) {
-			return nil, fmt.Errorf("CA file %s: there is no PEM certificate in this file", c.CAFile)
+			return nil, Blame(fmt.Errorf("%s %s: there is no PEM certificate in this file", SettingCA, c.CAFile), SettingCA)
 		}
 	}
 	out := &certificates{ca: c.CA}
@@ -83,16 +86,18 @@ func readCertificates(c SecurityConfig) (*certificates, error) {
 	var err error
 	switch {
 	case certPEM != nil:
-		cert, err = parsePair("TLS certificate "+c.CertFile, certPEM, "TLS key "+c.KeyFile, keyPEM)
+		cert, err = parsePair(SettingCert.with(c.CertFile), certPEM, SettingKey.with(c.KeyFile), keyPEM)
+		err = Blame(err, SettingCert, SettingKey)
 	case c.CAKey == nil:
 		return out, nil
 	case c.CA == nil:
-		return nil, fmt.Errorf("CA key file %s: this needs the CA file as well", c.CAKeyFile)
+		err = Blame(fmt.Errorf("%s %s: this needs the %s as well", SettingCAKey, c.CAKeyFile, SettingCA), SettingCAKey, SettingCA)
 	default:
 		var ca *tls.Certificate
-		if ca, err = parseCA("CA file "+c.CAFile, c.CA, "CA key file "+c.CAKeyFile, c.CAKey); err == nil {
-			cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), ownDays)
+		if ca, err = parseCA(SettingCA.with(c.CAFile), c.CA, SettingCAKey.with(c.CAKeyFile), c.CAKey); err != nil {
+			return nil, Blame(err, SettingCA, SettingCAKey)
 		}
+		cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), ownDays)
 	}
 	if err != nil {
 		return nil, err

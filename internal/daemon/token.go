@@ -62,7 +62,7 @@ func loadTokens(what, path, text string) ([]string, error) {
 	if path != "" {
 		data, err := textfile.Read(path)
 		if err != nil {
-			return nil, fmt.Errorf("%s file: %w", what, err)
+			return nil, Blame(fmt.Errorf("%s file: %w", what, err), Setting(what+" file"))
 		}
 		what, text = what+" file "+path, string(data)
 	} else if text == "" {

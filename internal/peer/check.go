@@ -19,9 +19,14 @@ import (
 const maxName = 64
 
 func checkName(name string) error {
-	switch {
-	case name == "":
+	if name == "" {
 		return errors.New("a name is missing: --name alice")
+	}
+	return daemon.Blame(checkSpelling(name), daemon.SettingName)
+}
+
+func checkSpelling(name string) error {
+	switch {
 	case len(name) > maxName:
 		return fmt.Errorf("name %q has %d bytes; the limit is %d", name[:16]+"…", len(name), maxName)
 	case !utf8.ValidString(name):

@@ -1,0 +1,37 @@
+package daemon
+
+// Setting is a setting as the messages of a command name it.
+type Setting string
+
+// The settings whose errors do not name their flags.
+const (
+	SettingName      Setting = "name"
+	SettingProfile   Setting = "unknown profile"
+	SettingBootstrap Setting = "bootstrap join at"
+	SettingTokenFile Setting = "token file"
+	SettingCert      Setting = "TLS certificate"
+	SettingKey       Setting = "TLS key"
+	SettingCA        Setting = "CA file"
+	SettingCAKey     Setting = "CA key file"
+)
+
+func (s Setting) with(value string) string { return string(s) + " " + value }
+
+// SettingError is an error that settings have caused. A library can replace their names in its text.
+type SettingError struct {
+	Names []Setting
+	Err   error
+}
+
+// Blame returns err as a SettingError, or nil if err is nil.
+func Blame(err error, names ...Setting) error {
+	if err == nil {
+		return nil
+	}
+	return &SettingError{names, err}
+}
+
+func (e *SettingError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *SettingError) Unwrap() error { return e.Err }
