@@ -16,7 +16,8 @@ func bindBody(l Line, vars escaping, rest []string) (string, error) {
 	sample := strings.TrimSpace(withOnes(text))
 	valid := json.Valid([]byte(sample)) && strings.ContainsAny(sample[:1], `{["`)
 	if valid && more != "" && !isJSON(more) {
-		return "", fmt.Errorf("extra argument %q after the JSON body; declare a parameter, and use it inside the JSON", more)
+		return "", fmt.Errorf("extra argument %q after the JSON body; declare a parameter, and use it inside the JSON, "+
+			"without single quotes", more)
 	}
 	var err error
 	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) { // there may be several objects

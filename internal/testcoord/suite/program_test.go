@@ -207,3 +207,24 @@ func TestWrongRequestIsOneMistake(t *testing.T) {
 		}
 	}
 }
+
+func TestNoteOfAParameterInSingleQuotes(t *testing.T) {
+	t.Parallel()
+	for action, want := range map[string]string{
+		`POST http://x/ '{"msg":"$value"}'`:          "single quotes keep $value literal",
+		`GET http://x/$value -H 'X-Value: ${value}'`: "single quotes keep $value literal",
+		`sh -c 'echo $value'`:                        "its argument is appended",
+		`POST http://x/ {"msg":"$value"}`:            "",
+		`POST http://x/$value '{"$values":1}'`:       "",
+		`sh -c 'value=$1; echo $value' sh`:           "",
+		`jq -n --arg value $value '$value'`:          "",
+	} {
+		s, err := parse("x.lab", "peers alice\nprogram server\ncommand add value = "+action+"\nalice add 7")
+		if err != nil {
+			t.Fatalf("%s: %v", action, err)
+		}
+		if got := strings.Join(s.Notes, "\n"); !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s: got the notes %q, want %q", action, got, want)
+		}
+	}
+}
