@@ -13,32 +13,59 @@ import (
 
 // BrokenError is returned for a simulation that panicked, exited or stopped making progress.
 type BrokenError struct {
-	Seed uint64
+	Seed  uint64
+	Cause Cause
 	// Why describes the failure.
 	Why string
 	// Stacks has the stacks of the simulation's goroutines, if they are known.
 	Stacks string
+
+	stall Stall
 }
 
 func (e *BrokenError) Error() string {
 	return strings.TrimSuffix(fmt.Sprintf("the simulation aborted with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
 }
 
-// Crashed reports whether the program has caused the failure, and not perhaps the machine.
-func (e *BrokenError) Crashed() bool {
-	return e.Why == dataRace || panicLine.MatchString(e.Why) && !strings.Contains(e.Why, "out of memory")
-}
+// Cause is why a simulation has aborted.
+type Cause int
 
-// Kind returns the kind of the failure, in a run with these peers.
+// The causes of an abort.
+const (
+	Panic Cause = iota // or a fatal error of Go's runtime
+	OutOfMemory
+	DataRace
+	Exited        // with an error, but without a report
+	ExitedCleanly // with exit code 0
+	Standstill    // of virtual time in one process
+	EndlessLoop   // on a machine
+	Unresponsive  // the worker hangs, and has not said why
+)
+
+// Crashed reports whether the program has caused the failure, and not perhaps the machine.
+func (e *BrokenError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
+
+// Kind returns the kind of the failure, in a run with these peers. Programs rely on these spellings,
+// so they do not follow the messages.
 func (e *BrokenError) Kind(peers []string) record.FailureKind {
-	if e.Why == dataRace {
+	switch e.Cause {
+	case DataRace:
 		return "data-race"
-	}
-	if strings.HasPrefix(e.Why, TimeStandsStill) { // programs rely on this spelling
+	case Exited:
+		return "it-ended-before-the-run-was-complete"
+	case ExitedCleanly:
+		return "it-ended-with-exit-code-before-the-run-was-complete"
+	case Standstill:
 		return "no-progress-a-peer-or-a-rule-is-in-an-endless-loop"
+	case Unresponsive:
+		return "no-progress-a-program-may-be-in-an-endless-loop"
+	case EndlessLoop:
+		const words = "%s is in an endless loop %s neither waits for anything nor ends"
+		return crew.Symptom(fmt.Sprintf(words, e.stall.Machine, cmp.Or(e.stall.Program, "it")), peers)
+	default: // Why is the program's own message, and is followed by its stack
+		_, stacks, _ := strings.Cut(e.Stacks, e.Why)
+		return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
 	}
-	_, stacks, _ := strings.Cut(e.Stacks, e.Why) // a panic is followed by its stack
-	return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
 }
 
 const (
@@ -77,8 +104,8 @@ func (s *Stderr) String() string { return string(s.text) }
 // panicLine matches the first line of Go's report of a panic, a fatal error or a data race.
 var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine + `)`)
 
-// The race detector begins its report with raceLine. dataRace is BrokenError.Why for it.
-const raceLine, dataRace = "WARNING: DATA RACE", "data race"
+// The race detector begins its report with raceLine.
+const raceLine = "WARNING: DATA RACE"
 
 // RaceIn returns Ended.Stderr for the report of a data race in a process.
 func RaceIn(process, report string) string {
@@ -88,20 +115,39 @@ func RaceIn(process, report string) string {
 // TimeStandsStill begins the explanation of a run that hangs with --fast.
 const TimeStandsStill = "no progress: virtual time stands still"
 
-// NoProgress returns the error for a run without progress. After its first line, why may have stacks.
-func NoProgress(seed uint64, why string) *BrokenError {
-	first, stacks, _ := strings.Cut(why, "\n")
-	return &BrokenError{Seed: seed, Why: first, Stacks: stacks}
+// Stall says why a run makes no progress.
+type Stall struct {
+	// Why may have stacks after its first line. It is empty if nothing is wrong, or nothing is known.
+	Why string
+	// Machine is set if a program on it is in an endless loop. Program names that program if its stack is unknown.
+	Machine, Program string
+}
+
+// NoProgress returns the error for a run without progress.
+func NoProgress(seed uint64, s Stall) *BrokenError {
+	e := &BrokenError{Seed: seed, Cause: Standstill, stall: s}
+	e.Why, e.Stacks, _ = strings.Cut(s.Why, "\n")
+	switch {
+	case s.Why == "":
+		e.Cause, e.Why = Unresponsive, "no progress: a program may be in an endless loop"
+	case s.Machine != "":
+		e.Cause = EndlessLoop
+	}
+	return e
 }
 
 // broken returns the error for a guest that ended before its run was complete.
 func broken(seed uint64, failed bool, stderr string) *BrokenError {
-	e := &BrokenError{Seed: seed, Why: "it ended with exit code 0 before the run was complete", Stacks: stderr}
-	if failed {
-		e.Why = cmp.Or(strings.TrimSpace(panicLine.FindString(stderr)), "it ended before the run was complete")
-	}
-	if e.Why == raceLine { // earlier output would push the second stack out of a search's report
-		e.Why, e.Stacks = dataRace, stderr[panicLine.FindStringIndex(stderr)[0]:]
+	e := &BrokenError{Seed: seed, Cause: Panic, Why: strings.TrimSpace(panicLine.FindString(stderr)), Stacks: stderr}
+	switch {
+	case !failed:
+		e.Cause, e.Why = ExitedCleanly, "it ended with exit code 0 before the run was complete"
+	case e.Why == "":
+		e.Cause, e.Why = Exited, "it ended before the run was complete"
+	case e.Why == raceLine: // earlier output would push the second stack out of a search's report
+		e.Cause, e.Why, e.Stacks = DataRace, "data race", stderr[panicLine.FindStringIndex(stderr)[0]:]
+	case strings.Contains(e.Why, "out of memory"):
+		e.Cause = OutOfMemory
 	}
 	return e
 }

@@ -33,12 +33,21 @@ func TestStderr(t *testing.T) {
 	}
 }
 
-func TestHangKeepsItsReleasedKind(t *testing.T) {
+func TestAbortsKeepTheirReleasedKinds(t *testing.T) {
 	t.Parallel()
-	const want = "no-progress-a-peer-or-a-rule-is-in-an-endless-loop"
-	for _, why := range []string{TimeStandsStill, TimeStandsStill + " while alice computes"} {
-		if got := NoProgress(1, why).Kind([]string{"alice"}); got != want {
-			t.Errorf("%s: got %s, want %s", why, got, want)
+	const reworded = "any other words"
+	for want, e := range map[string]*BrokenError{
+		"no-progress-a-peer-or-a-rule-is-in-an-endless-loop":              NoProgress(1, Stall{Why: reworded}),
+		"no-progress-a-program-may-be-in-an-endless-loop":                 NoProgress(1, Stall{}),
+		"is-in-an-endless-loop-it-neither-waits-for-anything-nor-ends":    NoProgress(1, Stall{Why: reworded, Machine: "alice"}),
+		"is-in-an-endless-loop-nginx-neither-waits-for-anything-nor-ends": NoProgress(1, Stall{reworded, "alice", "nginx"}),
+		"it-ended-before-the-run-was-complete":                            broken(1, true, ""),
+		"it-ended-with-exit-code-before-the-run-was-complete":             broken(1, false, ""),
+		"data-race":                 broken(1, true, raceLine),
+		"fatal-error-out-of-memory": broken(1, true, "fatal error: out of memory"),
+	} {
+		if got := e.Kind([]string{"alice"}); string(got) != want || e.Crashed() != (want == "data-race") {
+			t.Errorf("%s: got %s and crashed %t, want %s", e.Why, got, e.Crashed(), want)
 		}
 	}
 }

@@ -2,7 +2,6 @@ package sim
 
 import (
 	"bufio"
-	"cmp"
 	"encoding/gob"
 	"errors"
 	"fmt"
@@ -25,7 +24,7 @@ type process struct {
 	stdout   *bufio.Reader
 	messages *gob.Decoder
 	stderr   Stderr
-	stuck    string       // the latest message.Stuck
+	stuck    Stall        // the latest message.Stuck
 	end      func() error // kills it, waits, and returns how it ended
 	cpuTime  func() time.Duration
 	slow     func(why string) // see Pool.Slow; may be nil
@@ -98,7 +97,7 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 		if m.Now > 0 {
 			w.now.Store(int64(m.Now))
 		}
-		if w.noteStuck(m.Stuck); w.stuck != "" {
+		if w.noteStuck(m.Stuck); w.stuck.Why != "" {
 			continue
 		}
 		w.progress.Store(true)
@@ -116,11 +115,11 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 	return &Ended{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
 }
 
-func (w *process) noteStuck(why string) {
-	w.stuck = why
-	explained := strings.Contains(why, "\n")
+func (w *process) noteStuck(s Stall) {
+	w.stuck = s
+	explained := strings.Contains(s.Why, "\n")
 	if w.stalled.Store(explained); explained && w.slow != nil {
-		w.slow(why)
+		w.slow(s.Why)
 	}
 }
 
@@ -153,7 +152,7 @@ func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience i
 // hung returns the error for a worker that was ended because it hangs.
 func (w *process) hung(seed uint64) *BrokenError {
 	const outputLines = 10
-	e := NoProgress(seed, cmp.Or(w.stuck, "no progress: a program may be in an endless loop"))
+	e := NoProgress(seed, w.stuck)
 	output := strings.Split(w.stderr.String(), "\n")
 	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(output[max(0, len(output)-outputLines):], "\n"))
 	return e

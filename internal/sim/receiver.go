@@ -54,7 +54,7 @@ func (r *Receiver) outcome(end *Ended) (logs map[string]string, err error) {
 	case end.Err != "":
 		return nil, errors.New(end.Err)
 	case end.Stalled:
-		return nil, NoProgress(r.seed, end.Stderr)
+		return nil, NoProgress(r.seed, Stall{Why: end.Stderr})
 	case end.Failed || r.result == nil:
 		return nil, broken(r.seed, end.Failed, end.Stderr)
 	case r.result.Err != "":

@@ -22,7 +22,7 @@ type Ended struct {
 	Failed  bool         // whether the exit code was not 0
 	Stderr  string       // with the reason if the run failed
 	Err     string       // why the worker could not do the task; that says nothing about the suite
-	Stalled bool         // the run stands still forever; Stderr is like message.Stuck
+	Stalled bool         // the run stands still forever; Stderr is like Stall.Why
 	Lacked  []LackedCall // in the order of their latest use
 	Hidden  []HiddenFile // likewise
 	// RealFiles is record.Run.RealFiles.
@@ -37,7 +37,7 @@ const ready = "peerlab: the worker is ready\n"
 // finally how the run ended.
 type message struct {
 	Output []byte
-	Stuck  string        // why there is no progress since the last message; further lines have a stack
+	Stuck  Stall         // why there is no progress since the last message
 	Now    time.Duration // the simulated time, or 0
 	Ended  *Ended
 }
@@ -80,7 +80,7 @@ type Output struct {
 // SetTime sets the simulated time that Watch reports.
 func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
-// GiveUp ends a run that stands still forever. why is as for Watch. The pool then kills this process.
+// GiveUp ends a run that stands still forever. why is like Stall.Why. The pool then kills this process.
 func (o Output) GiveUp(why string) {
 	o.send(message{Ended: &Ended{Failed: true, Stalled: true, Stderr: why}})
 }
@@ -101,7 +101,7 @@ func (o Output) Write(b []byte) (int, error) {
 // grow while the run makes progress. why says what is wrong if it does not grow, or is empty if
 // that is normal. The pool must decide when to give up, because garbage collection stops this whole
 // process while a machine is in an endless loop.
-func (o Output) Watch(progress func() (steps uint64, why string)) (stop func()) {
+func (o Output) Watch(progress func() (steps uint64, why Stall)) (stop func()) {
 	done, ticks := make(chan struct{}), time.NewTicker(LookEvery)
 	go func() {
 		defer ticks.Stop()
@@ -113,7 +113,7 @@ func (o Output) Watch(progress func() (steps uint64, why string)) (stop func()) 
 			}
 			steps, why := progress()
 			if steps != last {
-				why = ""
+				why = Stall{}
 			}
 			last = steps
 			o.send(message{Stuck: why, Now: time.Duration(o.now.Load())})

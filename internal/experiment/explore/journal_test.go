@@ -55,7 +55,7 @@ func TestJournalOfRunsThatDoNotEnd(t *testing.T) {
 		kept    int
 	}{
 		{errors.New("the port is taken"), false, 0},
-		{&sim.BrokenError{Why: "fatal error: out of memory"}, true, 0},
+		{&sim.BrokenError{Cause: sim.OutOfMemory, Why: "fatal error: out of memory"}, true, 0},
 		{&sim.BrokenError{Why: "panic: write log: " + syscall.ENOSPC.Error()}, true, 0},
 		{&sim.BrokenError{Why: "panic: boom"}, true, 1},
 	} {

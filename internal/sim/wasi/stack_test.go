@@ -36,7 +36,8 @@ func TestPlaceOfLoop(t *testing.T) {
 			defer ticks.Stop()
 			for i := 0; i < 1000 && !strings.Contains(why, want); i++ {
 				<-ticks.C
-				_, why = l.Progress()
+				_, loop := l.Progress()
+				why = loop.Why
 			}
 			memory.WriteByte(uint32(released), 1)
 			found <- why

@@ -278,7 +278,7 @@ func TestEndlessLoop(t *testing.T) {
 		l := start(t, p, nil, "loop")
 		go l.Run(time.Hour)
 		for range time.Tick(10 * time.Millisecond) {
-			if _, why := l.Progress(); strings.Contains(why, "calls:\nmain.loop at ") {
+			if _, loop := l.Progress(); strings.Contains(loop.Why, "calls:\nmain.loop at ") {
 				fmt.Println(p.latest.child.RealPID())
 			}
 		}
