@@ -76,10 +76,16 @@ func (s simulation) open(t *testing.T) (notDeterministic error) {
 
 func (s simulation) engine() sim.Engine { return s.simulator.EngineFor(s.of) }
 
+func (s simulation) settings() record.Settings {
+	settings := s.engine().Settings()
+	settings.Race = s.simulator.DetectsRaces(s.of)
+	return settings
+}
+
 func (s simulation) newBook(seed uint64) *record.Book {
 	return record.New(record.Run{
 		Suite: s.of.Name, File: s.of.File, Peers: s.of.Peers, Tags: s.of.Tags, Strict: s.of.Strict,
-		Runner: sim.RunnerName, Seed: seed, Settings: s.engine().Settings(),
+		Runner: sim.RunnerName, Seed: seed, Settings: s.settings(),
 	})
 }
 

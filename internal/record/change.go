@@ -46,6 +46,8 @@ type Change struct {
 	Graph   *Graph   `json:",omitempty"`
 	// Gap belongs to no step or invariant. People who watch the run get it as a note.
 	Gap *Gap `json:",omitempty"`
+	// KeptUnsynced sets Run.KeptUnsynced.
+	KeptUnsynced bool `json:",omitempty"`
 	// RealFiles replaces Run.RealFiles.
 	RealFiles map[string]string `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
@@ -219,6 +221,8 @@ func (r *Run) apply(c Change) {
 		if c.Gap.Topic == NotDeterministic {
 			r.Settings.Deterministic = false
 		}
+	case c.KeptUnsynced:
+		r.KeptUnsynced = true
 	case c.RealFiles != nil:
 		r.RealFiles = c.RealFiles
 	case c.End != nil:

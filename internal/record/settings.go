@@ -18,6 +18,9 @@ type Settings struct {
 	Unmodified []string `json:"unmodified,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
 	Deterministic bool `json:"deterministic,omitempty"`
+	// Verify is set with --verify, and Race if the peers of a simulation run with the race detector.
+	Verify bool `json:"verify,omitempty"`
+	Race   bool `json:"race,omitempty"`
 	// Params has the values of the suite's parameters, including defaults.
 	Params map[string]string `json:"params,omitempty"`
 }
@@ -31,9 +34,19 @@ const NotDeterministic = "determinism"
 // Setting is a setting as people read it.
 type Setting struct{ Name, Value string }
 
-// OfEngine returns an engine that the suite has chosen, and how it has run the programs.
+// OfEngine returns an engine that the suite has chosen, how it has run the programs, and its further checks.
 func (s Settings) OfEngine() []Setting {
-	all := []Setting{{"engine", s.Engine}, {"rebuilt", strings.Join(s.Rebuilt, ", ")}, {"unmodified", strings.Join(s.Unmodified, ", ")}}
+	var checks []string
+	if s.Verify {
+		checks = append(checks, "--verify")
+	}
+	if s.Race {
+		checks = append(checks, "-race")
+	}
+	all := []Setting{
+		{"engine", s.Engine}, {"rebuilt", strings.Join(s.Rebuilt, ", ")}, {"unmodified", strings.Join(s.Unmodified, ", ")},
+		{"enabled", strings.Join(checks, ", ")},
+	}
 	return slices.DeleteFunc(all, func(s Setting) bool { return s.Value == "" })
 }
 

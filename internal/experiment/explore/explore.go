@@ -335,16 +335,25 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
 	run, err = e.cfg.Run(ctx, &spec)
+	if run != nil {
+		v.restoreLines(run)
+	}
 	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
-		problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
-		failure = newGroup(run, problem.Step(), "")
-		failure.Why, failure.Details = simulationBroke, withMissing(run, strings.Split(broke.Stacks, "\n"))
-		failure.transient = !broke.Crashed()
-		return run, failure, nil
+		return run, e.aborted(run, broke), nil
 	}
 	if run == nil || !run.Over {
 		return nil, nil, err
 	}
+	failure = firstFailure(run, e.cfg.Suite.File)
+	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
+		failure.spec = &spec
+		return run, failure, nil
+	}
+	return run, nil, err // a run that has ended with an error has not passed
+}
+
+// restoreLines gives the steps and invariants of a run the numbers of their lines in the original suite.
+func (v variant) restoreLines(run *record.Run) {
 	for i := range run.Steps {
 		if s := &run.Steps[i]; s.File == "" {
 			s.Line = v.origin(s.Line)
@@ -355,12 +364,22 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 			at.Line = v.origin(at.Line)
 		}
 	}
-	failure = firstFailure(run, e.cfg.Suite.File)
-	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
-		failure.spec = &spec
-		return run, failure, nil
+}
+
+// aborted returns the group of a run that did not reach its end. The abort does not replace an earlier
+// failure, because peers often hang or crash during the teardown after one. run may be nil.
+func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
+	if run != nil {
+		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.Broken {
+			g.Details = slices.Insert(g.Details, 0, "later, "+simulationBroke+": "+broke.Why)
+			return g
+		}
 	}
-	return run, nil, err // a run that has ended with an error has not passed
+	problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
+	g := newGroup(run, problem.Step(), "")
+	g.Why, g.Details = simulationBroke, withMissing(run, strings.Split(broke.Stacks, "\n"))
+	g.transient = !broke.Crashed()
+	return g
 }
 
 // addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.

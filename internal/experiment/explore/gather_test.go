@@ -90,6 +90,22 @@ func TestOnePanicAtSeveralPeersIsOneGroup(t *testing.T) {
 	}
 }
 
+func TestAbortDoesNotReplaceAFailure(t *testing.T) {
+	t.Parallel()
+	for result, want := range map[record.Result]record.FailureKind{record.Broken: "lost-values", record.Empty: "panic-no"} {
+		cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
+			step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
+			step.Set(record.Verdict{Result: result, Kind: "lost-values"})
+			return &record.Run{Steps: []record.Step{step}}, &sim.BrokenError{Why: "panic: no"}
+		})
+		cfg.First, cfg.Last = 1, 1
+		found, err := Run(t.Context(), cfg)
+		if err != nil || len(found.Groups) != 1 || found.Groups[0].Kind != want {
+			t.Errorf("after a step that is %s: got error %v and findings %+v, want the kind %s", result, err, found, want)
+		}
+	}
+}
+
 // failsOnce returns a config whose seeds take a minute each. Only one of them fails.
 func failsOnce(t *testing.T, failing uint64) Config {
 	t.Helper()

@@ -48,7 +48,7 @@ func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []GapSum) Summar
 // brokeOff reports whether a failure has left more than checks undone. A failure within a loop skips its later
 // rounds, and so may a problem, although the record has no steps for them.
 func brokeOff(r *record.Run) bool {
-	if len(r.Problems) > 0 {
+	if len(r.Problems) > 0 || !r.Over {
 		return true
 	}
 	first := slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed && !s.Empty })

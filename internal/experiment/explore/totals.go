@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -15,32 +14,15 @@ type Totals struct {
 	// Operations counts the commands and requests, by their outcome.
 	Operations map[record.Outcome]int `json:"operations"`
 	// DuringFaults counts the requests of workloads that overlapped one of these faults.
-	DuringFaults RequestCounts `json:"during_faults"`
+	DuringFaults record.RequestCounts `json:"during_faults"`
+	// KeptUnsynced is set if it is in any run.
+	KeptUnsynced bool `json:"kept_unsynced,omitempty"`
 	// Gaps are in the order of their lines.
 	Gaps []GapSum `json:"gaps"`
 }
 
-// RequestCounts has a number of requests, and how many of them succeeded.
-type RequestCounts struct {
-	Requests int `json:"requests"`
-	OK       int `json:"ok"`
-}
-
-// requestsDuring counts the requests of workloads that overlapped a fault. A request without an end stays
-// open, so one that a kill has cut off counts too.
-func requestsDuring(faults record.Faults, operations []record.Operation) (n RequestCounts) {
-	for _, o := range operations {
-		overlaps := func(e record.Episode) bool { return e.During(o.Start, cmp.Or(o.End, e.To)) }
-		if o.Workload == 0 || !slices.ContainsFunc(faults, overlaps) {
-			continue
-		}
-		n.Requests++
-		if o.Passed() {
-			n.OK++
-		}
-	}
-	return n
-}
+// Untested returns the line that says what the runs have not tested, or "".
+func (t *Totals) Untested() string { return record.Untested(t.KeptUnsynced, t.DuringFaults) }
 
 // GapSum stands for all gaps of one line or measure, kind and topic.
 type GapSum struct {
@@ -73,14 +55,11 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	if r == nil {
 		return t
 	}
-	var injected record.Faults
-	for _, e := range r.Until(r.Duration).Episodes() {
-		if e.Kind != record.Death && e.Kind != record.Quit && e.Kind != event.Respawn { // programs cause these
-			t.Faults[e.Kind]++
-			injected = append(injected, e)
-		}
+	injected := r.InjectedFaults()
+	for _, e := range injected {
+		t.Faults[e.Kind]++
 	}
-	t.DuringFaults = requestsDuring(injected, r.Operations)
+	t.DuringFaults, t.KeptUnsynced = record.RequestsDuring(injected, r.Operations), r.KeptUnsynced
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
 	}
@@ -123,6 +102,7 @@ func (t *Totals) add(other Totals) {
 	}
 	t.DuringFaults.Requests += other.DuringFaults.Requests
 	t.DuringFaults.OK += other.DuringFaults.OK
+	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
 	for _, g := range other.Gaps {
 		t.addGap(g)
 	}

@@ -53,7 +53,7 @@ func TestTotals(t *testing.T) {
 	want := Totals{
 		Faults:       map[string]int{record.Kill: 6},
 		Operations:   map[record.Outcome]int{record.OutcomeOK: 18, record.OutcomeUnknown: 12, record.OutcomeFailed: 6},
-		DuringFaults: RequestCounts{Requests: 24, OK: 6},
+		DuringFaults: record.RequestCounts{Requests: 24, OK: 6},
 		Gaps: []GapSum{
 			{Kind: record.Tolerated, Topic: "0", Count: 1, Runs: 1, Seed: 4, Example: "odd"},
 			{Kind: record.Tolerated, Topic: "2", Count: 2, Runs: 2, Seed: 2, Example: "odd"},

@@ -146,6 +146,8 @@ func (s *Screen) Summary(r *record.Run) {
 	word, code := "PASS", green
 	if !r.OK() {
 		word, code = "FAIL", red
+	} else if line := r.Untested(); line != "" {
+		s.line("%s", s.paint(yellow, line))
 	}
 	counts := r.Count().String()
 	if r.Interrupted {

@@ -37,3 +37,12 @@ func TestIncompleteRunFails(t *testing.T) {
 		t.Errorf("got over %t and the problems %v, want a run that is over with one problem", run.Over, run.Problems)
 	}
 }
+
+func TestAbortFollowsTheFirstFailure(t *testing.T) {
+	t.Parallel()
+	run := &record.Run{Duration: 2, Steps: []record.Step{{Line: 5, Status: record.Failed, Start: 1, Duration: 1}}}
+	run.Problems = []record.Problem{{FailureKind: "panic-no", At: afterFailures(run)}}
+	if first := run.Failures()[0]; first.Line != 5 {
+		t.Errorf("got the first failure %+v, want the step", first)
+	}
+}

@@ -17,6 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/program"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // workers run the specs that need the same build of this program.
@@ -68,9 +70,28 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 
 // ignoresRaceFlag reports whether GOFLAGS asks for a race detector that this program lacks.
 // Its guest and its worker are built like the program itself.
-func ignoresRaceFlag() bool {
+func ignoresRaceFlag() bool { return raceInFlags() && !raceInSelf() }
+
+func raceInSelf() bool { return gobuild.Self().Setting("-race") == "true" }
+
+func raceInFlags() bool {
 	isRace := func(flag string) bool { return strings.TrimSuffix(strings.TrimLeft(flag, "-"), "=true") == "race" }
-	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace) && gobuild.Self().Setting("-race") != "true"
+	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace)
+}
+
+// DetectsRaces reports whether the peers of a suite run with the race detector. It does not look into a program
+// that was built with -race before.
+func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
+	switch {
+	case !s.EngineFor(of).Fast():
+		return false
+	case of.Program.Kind == program.Own:
+		return raceInSelf()
+	case !raceInFlags():
+		return false
+	}
+	rebuilt, _ := s.programNames(of)
+	return len(rebuilt) > 0
 }
 
 // loopAfterInTest is sim.Pool.LoopAfter for WebAssembly in go test. Earlier releases have no limit there, so

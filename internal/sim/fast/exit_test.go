@@ -46,7 +46,7 @@ func notesOfStore(t *testing.T, text string) (notes string) {
 	if err := RunWatched(t.Context(), s, []func() app.App{store}, book, func(string) {}); err != nil || !book.Run().OK() {
 		t.Fatalf("got the error %v and the failures %+v", err, book.Run().Failures())
 	}
-	return notes
+	return notes + book.Run().Untested()
 }
 
 func TestOnlyAKillLosesABuffer(t *testing.T) {
@@ -54,7 +54,7 @@ func TestOnlyAKillLosesABuffer(t *testing.T) {
 	const again = "lab restart alice\nalice init\n"
 	notes := notesOfStore(t, "alice store add kept\nlab stop alice\n"+again+"alice store add lost\nlab kill alice\n"+again+
 		"alice store list\nexpect alice output = kept\n")
-	if !strings.Contains(notes, "power loss was not simulated") {
+	if !strings.Contains(notes, "not tested: power loss") {
 		t.Errorf("got the notes %q, want one about power loss", notes)
 	}
 }

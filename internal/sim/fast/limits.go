@@ -13,7 +13,7 @@ type faultLimits struct{ killedWithFiles, skewed, froze atomic.Bool }
 // report adds them to the record.
 func (l *faultLimits) report(follow func(record.Change)) {
 	if l.killedWithFiles.Load() {
-		follow(record.Change{Note: "power loss was not simulated: killed peers kept their unsynced data"})
+		follow(record.Change{KeptUnsynced: true})
 	}
 	if seeded.Built {
 		return

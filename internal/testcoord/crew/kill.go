@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/record"
 )
 
 // Kill ends peers without warning. It cuts their power if the machines allow that, unless how spares it.
@@ -15,6 +16,9 @@ func (c *Crew) Kill(_ context.Context, names []string, how chaos.Death) error {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
 	return c.eachRunning(names, func(i *instance) error {
+		if c.opt.Servers && !c.opt.PowerCuts && !how.Process {
+			c.opt.Book.Write(record.Change{KeptUnsynced: true})
+		}
 		if err := c.kill(i, c.signalFor(how), how.Silent); err != nil {
 			return fmt.Errorf("%s: %w", i.peer.Name, err)
 		}

@@ -1,0 +1,70 @@
+package record
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/event"
+)
+
+// InjectedFaults returns the faults of a run, without those that its programs have caused.
+func (r *Run) InjectedFaults() Faults {
+	return slices.DeleteFunc(r.Until(r.Duration).Episodes(), func(e Episode) bool {
+		return e.Kind == Death || e.Kind == Quit || e.Kind == event.Respawn
+	})
+}
+
+// RequestCounts has a number of requests, and how many of them succeeded.
+type RequestCounts struct {
+	Requests int `json:"requests"`
+	OK       int `json:"ok"`
+}
+
+// RequestsDuring counts the requests of workloads that overlapped a fault. A request without an end stays
+// open, so one that a kill has cut off counts too.
+func RequestsDuring(faults Faults, operations []Operation) (n RequestCounts) {
+	for _, o := range operations {
+		overlaps := func(e Episode) bool { return e.During(o.Start, cmp.Or(o.End, e.To)) }
+		if o.Workload == 0 || !slices.ContainsFunc(faults, overlaps) {
+			continue
+		}
+		n.Requests++
+		if o.Passed() {
+			n.OK++
+		}
+	}
+	return n
+}
+
+// few reports whether less than 30% of the requests succeeded. A store that serves only at one of
+// three peers stays above that, and a handful of requests says nothing.
+func (n RequestCounts) few() bool {
+	const enough, percent = 20, 30
+	return n.Requests >= enough && 100*n.OK < percent*n.Requests
+}
+
+// Untested returns the line that says what a pass has not tested, or "". For keptUnsynced, see Run.
+func Untested(keptUnsynced bool, duringFaults RequestCounts) string {
+	var parts []string
+	if keptUnsynced {
+		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power cuts")`)
+	}
+	if n := duringFaults; n.few() {
+		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
+	}
+	if parts == nil {
+		return ""
+	}
+	return "not tested: " + strings.Join(parts, ", ")
+}
+
+// Untested returns the line that says what the run has not tested, or "".
+func (r *Run) Untested() string {
+	var duringFaults RequestCounts
+	if slices.ContainsFunc(r.Operations, func(o Operation) bool { return o.Workload != 0 }) { // saves time in large labs
+		duringFaults = RequestsDuring(r.InjectedFaults(), r.Operations)
+	}
+	return Untested(r.KeptUnsynced, duringFaults)
+}
