@@ -18,6 +18,7 @@ type sign struct {
 var (
 	differ   = sign{kind: "disagreement"}
 	lost     = sign{kind: "lost-values"}
+	behind   = sign{kind: "replica-behind"}
 	noStream = sign{kind: "no-recovery", message: "stream not found"}
 )
 
@@ -32,13 +33,13 @@ var bugs = []bug{
 	{"serf-333", "https://github.com/hashicorp/serf/issues/333", "retry=p1,p2,p3,p4", []sign{{message: `have dropped each other`}}},
 	{"serf-606", "https://github.com/hashicorp/serf/pull/606", "module=p2p-fixed", []sign{{kind: "grown"}, {message: `Intent queue depth`}}},
 	{"geth-20630", "https://github.com/ethereum/go-ethereum/issues/20630", "module=p2p-fixed", []sign{{message: `got "0"`}}},
-	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", []sign{differ, lost}},
+	{"raft-695", "https://github.com/hashicorp/raft/issues/695", "fastpath=false", []sign{differ, lost, behind}},
 	{"raft-697", "https://github.com/hashicorp/raft/issues/697", "keep=10240", []sign{differ}},
 	{"nats-6888", "https://github.com/nats-io/nats-server/issues/6888", "module=nats-2.15.3", []sign{noStream}},
-	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", []sign{lost, noStream}},
+	{"nats-7564", "https://github.com/nats-io/nats-server/issues/7564", "sync=always", []sign{lost, behind, noStream}},
 	{"etcd-14370", "https://github.com/etcd-io/etcd/issues/14370", "module=etcd-3.7.5", []sign{lost}},
 	{"etcd-14685", "https://github.com/etcd-io/etcd/pull/14685", "module=etcd-3.7.5", []sign{differ}},
-	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", []sign{differ, lost}},
+	{"etcd-13766", "https://github.com/etcd-io/etcd/issues/13766", "module=etcd-3.7.5", []sign{differ, lost, behind}},
 	{"etcd-20418", "https://github.com/etcd-io/etcd/issues/20418", "module=etcd-3.7.5", []sign{{kind: "not-linearizable"}}},
 }
 

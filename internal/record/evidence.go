@@ -23,7 +23,12 @@ type Evidence struct {
 	Asked []string `json:"asked,omitempty"`
 	// Described is set if the details of the verdict show the latest of these readings in full.
 	Described bool `json:"-"`
+	// Loss is set if an acknowledged value is gone.
+	Loss *Loss `json:"-"`
 }
+
+// Loss is the time in which a value was lost: from its write until reads first missed it for good.
+type Loss struct{ From, To time.Duration }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.
 func (v Violation) Evidence() *Evidence {

@@ -28,6 +28,8 @@ type Explanation struct {
 	States   []string `json:"states,omitempty"`
 	// Blocked are the newest flows of Peers that routers had blocked by then.
 	Blocked []string `json:"blocked,omitempty"`
+	// Logged are the last errors that Peers had logged by then, as ErrorLines returns them.
+	Logged []string `json:"logged,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
 	AboutMembers bool `json:"about_members,omitempty"`
 	// LastChange is set if a state never came true. It is the result of Run.LastChange, which may be long
@@ -63,7 +65,7 @@ func (e Explanation) Lines() []string {
 	if len(before) == 0 {
 		before = labeled("fault", e.Faults)
 	}
-	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("blocked", e.Blocked))
+	lines := slices.Concat(labeled("cause", e.Causes), before, labeled("blocked", e.Blocked), labeled("log", e.Logged))
 	if e.LastChange != nil && len(e.Causes) == 0 { // a cause says more
 		lines = append(lines, fmt.Sprintf("last    change at %s: %s", Seconds(e.Focus()), e.LastChange.Text))
 	}
@@ -100,12 +102,14 @@ func (all Faults) Rules() (rules []string) {
 	return slices.Compact(rules)
 }
 
+// faultsListed is the number of faults that an explanation has room for.
+const faultsListed = 8
+
 // Latest returns as many faults as an explanation has room for. It leaves out those that ended first.
 func (all Faults) Latest() Faults {
-	const most = 8
 	over := func(e Episode) time.Duration { return e.To + e.Network.Delay } // delayed data arrives later
 	kept := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int { return cmp.Compare(over(a), over(b)) })
-	return all.withCorruptions(kept[max(0, len(kept)-most):])
+	return all.withCorruptions(kept[max(0, len(kept)-faultsListed):])
 }
 
 // withCorruptions returns some of the faults and the latest corruptions, in the order of their starts. Damage stays,
@@ -127,6 +131,36 @@ func (all Faults) Lines() (lines []string) {
 	}
 	for _, e := range latest {
 		lines = append(lines, e.String())
+	}
+	return lines
+}
+
+// LinesAround is like Lines, but prefers the faults during a loss, above all those that took a peer down.
+// The next ones follow, because a value may still have been on its way when a read first missed it.
+func (all Faults) LinesAround(loss Loss) []string {
+	const down, during, after, before = 0, 1, 2, 3
+	rank := func(e Episode) (class int, distance time.Duration) {
+		switch {
+		case e.From > loss.To:
+			return after, e.From - loss.To
+		case e.To < loss.From:
+			return before, loss.From - e.To
+		case e.Down != "":
+			return down, loss.To - e.From
+		}
+		return during, loss.To - e.From
+	}
+	nearest := slices.SortedStableFunc(slices.Values(all), func(a, b Episode) int {
+		classA, distanceA := rank(a)
+		classB, distanceB := rank(b)
+		return cmp.Or(classA-classB, cmp.Compare(distanceA, distanceB))
+	})
+	if len(nearest) <= faultsListed {
+		return all.Lines()
+	}
+	lines := phrase.Each(all.withCorruptions(nearest[:faultsListed]), Episode.String)
+	if more := len(all) - len(lines); more > 0 {
+		lines = append(lines, "and "+phrase.Counted(more, "other fault"))
 	}
 	return lines
 }

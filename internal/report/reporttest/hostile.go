@@ -26,7 +26,7 @@ func HostileRun() *record.Run {
 	r := &record.Run{Suite: Hostile[0], File: Hostile[1], Runner: Hostile[2], Version: Hostile[3], Duration: 50 * ms}
 	for i, s := range Hostile {
 		at := time.Duration(i) * ms
-		why := record.Explanation{Causes: []string{s}, Faults: []string{s}}
+		why := record.Explanation{Causes: []string{s}, Faults: []string{s}, Logged: []string{s}}
 		why.LastChange, why.Evidence = &record.Part{Text: s, At: &at}, &record.Evidence{Subject: s}
 		r.Readings = append(r.Readings, hostileReadings(s, at)...)
 		r.Peers = append(r.Peers, s)

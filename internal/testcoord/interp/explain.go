@@ -100,6 +100,13 @@ func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 	moment := fail.moment(run)
 	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
 	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
+	if fail.evidence != nil && fail.evidence.Loss != nil && c.Missed() == 0 {
+		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
+	}
+	if c.opt.Wire == nil || c.opt.Wire.Lenient { // "maelstrom test" points to the logs of its nodes
+		pending, _ := c.PendingLines()
+		out.Logged = record.ErrorLines(record.LoggedErrors(slices.Concat(run.Events, pending), out.Peers, 0, moment))
+	}
 	if fail.topic.awaits && fail.brokenAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
 	}

@@ -80,6 +80,9 @@ func (w *set) check() record.Verdict {
 	switch {
 	case len(lost) > 0:
 		s := w.storyOf(lost[0], w.Peers)
+		if !w.maelstrom {
+			s.behind = w.behind(lost, final)
+		}
 		return s.verdict(w.advise(s), lost, len(values))
 	case len(missing) > 0:
 		return heldBack(len(missing), len(values), holder)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -16,6 +17,7 @@ type story struct {
 	value
 	have, lack []string // the peers whose latest read had the value, and those whose did not
 	forgot     string   // a peer that lacks the value and had it before, or ""
+	behind     []string // see history.behind
 	lines      []storyLine
 	evidence   record.Evidence
 }
@@ -58,7 +60,50 @@ func (h *history) storyOf(v value, peers []string) *story {
 		s.forgot = forgotten.Peer
 		s.show(forgotten)
 	}
+	if !h.maelstrom {
+		s.evidence.Loss = &record.Loss{From: v.add.Start, To: h.missedSince(v, s.lack)}
+	}
 	return s
+}
+
+// missedSince returns when the last of some peers first missed a value that it never returned again.
+func (h *history) missedSince(v value, peers []string) (at time.Duration) {
+	for _, peer := range peers {
+		seen := later(h.values.lastWith(peer, v), v.known)
+		misses := func(o *operation) bool { return o.Peer == peer && o.isRead() && o.Passed() && o.from > seen.to }
+		if i := slices.IndexFunc(h.ops, misses); i >= 0 {
+			at = max(at, h.ops[i].End)
+		}
+	}
+	return max(at, v.known.End)
+}
+
+// behind returns the peers that lack some values, if that is all that is wrong: another peer has each value,
+// and they have neither returned it before, nor have a newer one. reads are the final reads that have passed.
+func (h *history) behind(missing []value, reads []*operation) (peers []string) {
+	has := func(o *operation, v value) bool { return h.values.lastWith(o.Peer, v) == o }
+	for _, v := range missing {
+		if !slices.ContainsFunc(reads, func(o *operation) bool { return has(o, v) }) {
+			return nil
+		}
+	}
+	for _, o := range reads {
+		newest := -1 // the start of the latest write that the peer has
+		for _, v := range h.values.all {
+			if has(o, v) {
+				newest = v.add.from
+			}
+		}
+		lacked := slices.DeleteFunc(slices.Clone(missing), func(v value) bool { return has(o, v) })
+		gone := func(v value) bool { return h.values.lastWith(o.Peer, v) != nil || v.known.to < newest }
+		if slices.ContainsFunc(lacked, gone) {
+			return nil
+		}
+		if len(lacked) > 0 {
+			peers = append(peers, o.Peer)
+		}
+	}
+	return peers
 }
 
 func (s *story) tell(at time.Duration, format string, args ...any) {
@@ -85,12 +130,18 @@ func (s *story) verdict(help string, lost []value, all int) record.Verdict {
 	}
 	if len(lost) > 1 {
 		others := "also lost:"
+		if s.behind != nil {
+			others = "also missing:"
+		}
 		for _, v := range lost[1:min(len(lost), 6)] {
 			others += fmt.Sprint(" ", v.number)
 		}
 		details = append(details, others)
 	}
 	found := bad(lostValues, help, details, "%d of %d values were lost", len(lost), all)
+	if s.behind != nil {
+		found = bad(replicaBehind, help, details, "%d of %d values have not reached %s", len(lost), all, phrase.Ranges(s.behind))
+	}
 	found.At, found.Evidence = s.absent.End, &s.evidence
 	return found
 }
