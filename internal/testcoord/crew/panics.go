@@ -21,14 +21,6 @@ type recoveredPanic struct {
 // takePanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
 // decides, because it may expect a failure. The caller holds the lock.
 func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
-	if slices.Contains(c.mayPanic, m.GetStep()) { // also if the call was abandoned, as during a freeze
-		if !c.toldOfPanic {
-			c.toldOfPanic = true
-			text := "%s panicked on a new key (%s); if its keys are fixed, add \"key-count 3\" to the workload"
-			c.warn(record.Tolerated.At([]string{i.peer.Name}, text, i.peer.Name, phrase.Clean(cutLine(m.GetValue()))).About("panic"))
-		}
-		return
-	}
 	if k := i.calls[m.GetStep()]; k != nil && !k.aside && k.err == nil {
 		k.panicked = true
 		return

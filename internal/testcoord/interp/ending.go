@@ -74,7 +74,7 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *suite.Suite, a
 
 // reachEnd judges the invariants so far and takes the measures, even after a failure. It returns the
 // cleanup blocks. After the last call, typed lines are ignored.
-func (c *Coordinator) reachEnd(last bool) (cleanup []*suite.Step) {
+func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite.Step) {
 	e := &c.ending
 	e.mu.Lock()
 	lines, cleanup := e.due, e.cleanup
@@ -85,9 +85,8 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*suite.Step) {
 		close(r.stop)
 	}
 	for _, i := range lines.invariants {
-		line, run := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}, c.RecordToJudge()
-		run.Missed = c.Missed()
-		v := i.Judge(run)
+		line := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}
+		v := c.judgeInvariant(ctx, i)
 		line.Duration = c.Now() - line.Start
 		c.decideInvariant(line, v, topic{members: i.AboutMembers()}, i.MayBeEmpty())
 	}
@@ -110,6 +109,27 @@ func (c *Coordinator) reachEnd(last bool) (cleanup []*suite.Step) {
 		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
 	}
 	return cleanup
+}
+
+// judgeInvariant judges the run so far. In a strict suite, a history first gets its final reads. A run that
+// has failed or was interrupted owes none.
+func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
+	complete := c.nothingWrong()
+	var silent []record.Gap
+	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
+		reads, peers := i.History.FinalReads(c.Record())
+		silent = workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, peers, reads)
+	}
+	run := c.RecordToJudge()
+	run.Missed = c.Missed()
+	v := i.Judge(run)
+	if silent != nil { // the other gaps follow from it
+		v.Gaps = silent
+	}
+	if !complete || ctx.Err() != nil {
+		v.Gaps = slices.DeleteFunc(v.Gaps, record.Gap.IsStrict)
+	}
+	return v
 }
 
 // noteQuestion keeps the command of a check that had nothing to judge, for askAgain.

@@ -305,7 +305,7 @@ func TestOnlyTheLeaderNeedsToAnswer(t *testing.T) {
 		return r.do()
 	}
 	for _, load := range []string{register, set} {
-		if l, _, step := runStore(t, load, rotating); step.Result != record.Held || len(step.Gaps) > 0 {
+		if l, _, step := runStore(t, load+" serving any", rotating); step.Result != record.Held || len(step.Gaps) > 0 {
 			t.Errorf("%s: got %s, want a pass without a warning\n%s", load, step.Result, &l.out)
 		}
 	}

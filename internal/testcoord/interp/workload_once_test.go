@@ -2,7 +2,6 @@ package interp
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +11,8 @@ import (
 
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
+
+const strictRegister = "strict\n" + register
 
 // atNewKeys applies a quirk to the requests for write-once keys.
 func atNewKeys(q quirk) quirk {
@@ -40,37 +41,20 @@ func TestWriteOnceKeysShowALostWrite(t *testing.T) {
 			return r.do()
 		}),
 	} {
-		if l, r, _ := runStore(t, register, atNewKeys(q)); r.OK() || !strings.Contains(l.out.String(), want) {
+		if l, r, _ := runStore(t, strictRegister, atNewKeys(q)); r.OK() || !strings.Contains(l.out.String(), want) {
 			t.Errorf("want a failure with %q\n%s", want, &l.out)
 		}
 	}
 }
 
-func TestStoresWithFixedKeysPass(t *testing.T) {
+func TestOnlyStrictWithoutKeyCountAddsKeys(t *testing.T) {
 	t.Parallel()
-	for name, q := range map[string]quirk{
-		"rejects others":   func(request) (any, error) { return nil, errors.New("out of range") },
-		"does not know it": func(request) (any, error) { return nil, errors.New("no such key") },
-		"ignores others":   func(request) (any, error) { return "", nil },
-		"maps others to its own": func(r request) (any, error) {
-			n, _ := strconv.Atoi(r.args[0][1:])
-			r.args[0] = fmt.Sprint("k", 1+n%3)
+	for _, steps := range []string{register, strictRegister + " key-count 3"} {
+		runStore(t, steps, atNewKeys(func(r request) (any, error) {
+			t.Errorf("%s: got a request for %s", steps, r.args[0])
 			return r.do()
-		},
-	} {
-		l, r, step := runStore(t, register+" availability total", atNewKeys(q))
-		if !r.OK() || step.Gaps != nil || step.Details[0] != "3 keys, all linearizable" {
-			t.Errorf("%s: got %q, want a pass with 3 keys and no warning\n%s", name, step.Details, &l.out)
-		}
+		}))
 	}
-}
-
-func TestKeyCountAllowsNoOtherKeys(t *testing.T) {
-	t.Parallel()
-	runStore(t, register+" key-count 3", atNewKeys(func(r request) (any, error) {
-		t.Errorf("got a request for %s", r.args[0])
-		return r.do()
-	}))
 }
 
 func TestWriteOnceKeysAreReadAtTheLeaderWithinConcurrency(t *testing.T) {
@@ -84,7 +68,7 @@ func TestWriteOnceKeysAreReadAtTheLeaderWithinConcurrency(t *testing.T) {
 		_ = sleep.For(r.ctx, time.Millisecond)
 		return r.do()
 	})
-	l, r, step := runStore(t, register+" rate 200 concurrency 2", func(r request) (any, error) {
+	l, r, step := runStore(t, strictRegister+" rate 200 concurrency 2 serving any", func(r request) (any, error) {
 		if r.peer != "carol" {
 			return nil, errBusy
 		}
@@ -97,7 +81,7 @@ func TestWriteOnceKeysAreReadAtTheLeaderWithinConcurrency(t *testing.T) {
 
 func TestWriteOnceKeysAreReadAtTheirShards(t *testing.T) {
 	t.Parallel()
-	l, r, step := runStore(t, register+" rate 500 recovery 1s", atNewKeys(func(r request) (any, error) {
+	l, r, step := runStore(t, strictRegister+" rate 500 recovery 1s", atNewKeys(func(r request) (any, error) {
 		if n, _ := strconv.Atoi(r.args[0][1:]); r.peer != []string{"alice", "bob", "carol"}[n%3] {
 			return "MOVED elsewhere", nil
 		}
@@ -110,7 +94,7 @@ func TestWriteOnceKeysAreReadAtTheirShards(t *testing.T) {
 
 func TestWriteOnceKeysDoNotHideStuckKeys(t *testing.T) {
 	t.Parallel()
-	l, r, _ := runStore(t, register, func(r request) (any, error) {
+	l, r, _ := runStore(t, strictRegister, func(r request) (any, error) {
 		if r.name != "get" && r.n > 100 && len(r.args[0]) == len("k1") {
 			return nil, errBusy
 		}

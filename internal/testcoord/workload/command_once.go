@@ -10,20 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// The next write to a key hides that an earlier one was lost. So the workload Register sends some
-// writes to write-once keys, and reads these at the end. The number of such a key is its value.
-//
-// A store may have a fixed set of keys, and reject others, ignore them, panic, or map them to its own.
-// So these writes begin only after a trial has shown that the store can add a key.
-
-// mostTrials allows for trials that fail because of a fault.
-const mostTrials = 10
-
-// onceKeys says whether a register uses write-once keys. The lock of its history guards it.
-type onceKeys struct {
-	trials          int
-	trying, enabled bool
-}
+// The next write to a key hides that an earlier one was lost. So in a strict suite, the workload Register
+// sends some writes to write-once keys, and reads these at the end. The number of such a key is its value.
 
 func readOnce(peer string, key int) *operation {
 	o := readKey(key)
@@ -31,49 +19,17 @@ func readOnce(peer string, key int) *operation {
 	return o
 }
 
-func (w *commandRegister) writeOnce(peer string, key int) *operation {
+func (w *commandRegister) writeOnce(key int) *operation {
 	o := w.store(key, key)
-	o.Peer, o.once = peer, true
+	o.once = true
 	return o
-}
-
-// followUp runs a trial at a peer that has just acknowledged a write.
-func (w *commandRegister) followUp(ctx context.Context, write *operation) {
-	if write.Type != "write" || !write.Passed() || !w.beginTrial() {
-		return
-	}
-	returns := func(o *operation, want int) bool {
-		o.probe, o.mayPanic = true, true
-		w.do(ctx, o)
-		value, _ := got[int](o)
-		return o.Passed() && value == want
-	}
-	peer, key := write.Peer, write.number("value")
-	added := returns(readOnce(peer, key), 0) && returns(w.writeOnce(peer, key), 0) && returns(readOnce(peer, key), key)
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.once.trying, w.once.enabled = false, added
-}
-
-// beginTrial reports whether a trial is due. All ordinary keys must have values by then, so that
-// its first read notices if the new key is only another name for one of them.
-func (w *commandRegister) beginTrial() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	ready := w.mayAddKeys() && w.passed["read"] && len(w.recent) == w.KeyCount()
-	if !ready || w.once.trying || w.once.enabled || w.once.trials == mostTrials {
-		return false
-	}
-	w.once.trying = true
-	w.once.trials++
-	return true
 }
 
 // onceWrites returns the acknowledged writes to write-once keys, by key.
 func (w *commandRegister) onceWrites() map[int]*operation {
 	writes := map[int]*operation{}
 	for _, o := range w.acknowledged() {
-		if o.once && w.once.enabled {
+		if o.once {
 			writes[o.number("key")] = o
 		}
 	}

@@ -202,9 +202,9 @@ func TestSuitesOverlookLess(t *testing.T) {
 		spoil func(*shared, string, object, object)
 		want  string
 	}{
-		{"g-set", lacks("n0"), "were lost"},
-		{"g-set", lacks("n1"), "were lost"},
-		{"g-set", lacks("n2"), "were lost"},
+		{"g-set", lacks("n0"), "have not reached n0"},
+		{"g-set", lacks("n1"), "have not reached n1"},
+		{"g-set", lacks("n2"), "have not reached n2"},
 		{"lin-kv", lacks("n1"), `n1 got "no value"`},
 		{"lin-kv", often("value", func(s *shared, old any) any { clear(s.keys); return old }), `got "no value"`},
 		{"txn-rw-register", change("txn", zeroForNull), "no anomaly that"},

@@ -1,0 +1,102 @@
+package invariant
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// This file is about the end of a history. A write that nobody reads afterwards was not checked.
+
+// unanswered is the failure of a strict history whose final reads have no result.
+const unanswered record.FailureKind = "no-recovery"
+
+// FinalReads returns a read for each key with an acknowledged write, and the peers that have used the data.
+// It returns no reads for a model, which does not say how to read.
+func (h *History) FinalReads(run *record.Run) (reads, peers []string) {
+	keys, rest := h.byKey(run), h.lastReadArgs(run)
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		if write, ok := lastWrite(keys[key]); ok {
+			call, _ := h.table.Parse(write.Line) // access has parsed it
+			args := slices.Concat(arguments(call.Args, h.write.Params[:h.keys]), rest)
+			reads = append(reads, strings.Join(append([]string{h.read.Name}, args...), " "))
+		}
+	}
+	return reads, usersOf(run, keys)
+}
+
+// lastReadArgs returns the required arguments that follow the key in the latest read.
+func (h *History) lastReadArgs(run *record.Run) []string {
+	for _, o := range slices.Backward(run.Operations) {
+		if call, err := h.table.Parse(o.Line); err == nil && call != nil && call.Spec == h.read {
+			optional := func(p app.Param) bool { return p.Optional }
+			return arguments(call.Args, slices.DeleteFunc(slices.Clone(h.read.Params[h.keys:]), optional))
+		}
+	}
+	return nil
+}
+
+// arguments returns the quoted arguments of some parameters.
+func arguments(args app.Args, params []app.Param) (words []string) {
+	for _, p := range params {
+		words = append(words, phrase.Each(args.All(p.Name), command.Quote)...)
+	}
+	return words
+}
+
+// lastWrite returns the acknowledged write that ended last. It returns false if there is none, or if its value
+// is empty, because a read then has no result.
+func lastWrite(ops []Operation) (last Operation, ok bool) {
+	for _, o := range ops {
+		if o.Write && o.Passed() && o.End >= last.End {
+			last = o
+		}
+	}
+	return last, last.Value != ""
+}
+
+func usersOf(run *record.Run, keys map[string][]Operation) []string {
+	used := map[string]bool{}
+	for _, ops := range keys {
+		for _, o := range ops {
+			used[o.Peer] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool { return !used[peer] })
+}
+
+// unreadGap returns a gap if some key has had no result since its last write, or since the last restart of a
+// peer that uses the data. It returns false if active faults excuse all these peers.
+func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
+	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()
+	peers := usersOf(run, keys)
+	var restarted time.Duration
+	for _, e := range faults {
+		if e.Over && slices.Contains(peers, e.Down) {
+			restarted = max(restarted, e.To)
+		}
+	}
+	var unread []string
+	for _, key := range slices.Sorted(maps.Keys(keys)) {
+		write, written := lastWrite(keys[key])
+		checks := func(o Operation) bool {
+			return !o.Write && o.Passed() && !o.mute && o.Start >= max(write.End, restarted)
+		}
+		if written && !slices.ContainsFunc(keys[key], checks) {
+			unread = append(unread, strings.TrimSpace(h.Reads+" "+phrase.Shorten(key)))
+		}
+	}
+	explain := faults.Active().Explainer(record.Silence{Asked: peers, All: run.Peers, Errors: true})
+	owes := func(peer string) bool { _, excused := explain(peer); return !excused }
+	if unread == nil || !slices.ContainsFunc(peers, owes) {
+		return record.Gap{}, false
+	}
+	g := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
+	return g.FailsStrict(unanswered), true
+}
