@@ -68,8 +68,10 @@ type evidencePart struct {
 // partOf returns the part of a line, by the labels of record.Explanation.
 func partOf(line string) evidencePart {
 	switch label, _, _ := strings.Cut(line, " "); label {
-	case "fault", "change":
-		return evidencePart{name: "history", shown: 4, fromEnd: true}
+	case "fault": // the explanation has already chosen those that matter
+		return evidencePart{name: label, shown: 9, fromEnd: true}
+	case "change", "log":
+		return evidencePart{name: label, shown: 3, fromEnd: true}
 	case "cause", "blocked", "last", "state", "help:":
 		return evidencePart{name: label, shown: 2}
 	}

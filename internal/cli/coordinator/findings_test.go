@@ -63,11 +63,11 @@ func TestBriefReasonsKeepTheProof(t *testing.T) {
 	t.Parallel()
 	g := &explore.Group{Place: record.Place{Line: 1}}
 	g.Why, g.Details = "why", slices.Concat(
-		slices.Repeat([]string{"fault   early"}, 20), []string{"fault   late"},
+		slices.Repeat([]string{"change  early"}, 20), []string{"change  late"},
 		slices.Repeat([]string{"state   alice"}, 20), []string{"proof"},
 	)
 	got := briefReasons(g)
-	if len(got) > 10 || got[0] != "why" || !slices.Contains(got, "fault   late") || !slices.Contains(got, "proof") {
-		t.Errorf("got %q, want at most 10 lines with the reason, the last fault and the proof", got)
+	if len(got) > 10 || got[0] != "why" || !slices.Contains(got, "change  late") || !slices.Contains(got, "proof") {
+		t.Errorf("got %q, want at most 10 lines with the reason, the last change and the proof", got)
 	}
 }
