@@ -9,11 +9,14 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// LoggedErrors returns the log lines with the level "error" that some peers wrote between two times.
+// IsError reports whether the event is a log line with the level "error".
+func (e Event) IsError() bool { return e.GetLogLine().GetLevel() == "error" }
+
+// LoggedErrors returns the errors that some peers wrote between two times.
 func LoggedErrors(events []Event, peers []string, from, to time.Duration) (found []Event) {
 	concerned := phrase.In(peers)
 	for _, e := range events {
-		if e.GetLogLine().GetLevel() == "error" && from <= e.At && e.At <= to && concerned(e.GetNode()) {
+		if e.IsError() && from <= e.At && e.At <= to && concerned(e.GetNode()) {
 			found = append(found, e)
 		}
 	}

@@ -41,7 +41,11 @@ type peerTrace struct {
 	starts   int
 	lines    crew.LogLines
 	log, net record.Excerpt
+	errors   []record.Event // the latest lines with that level; never changed in place
 }
+
+// errorsKept limits peerTrace.errors.
+const errorsKept = 32
 
 // flow has what the packets or connections of one event have in common.
 type flow struct {
@@ -170,6 +174,10 @@ func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event
 	t := &l.trace
 	e.Node, e.Time = l.peers[peer], timestamppb.New(w.Epoch.Add(at))
 	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
+	if taken.IsError() {
+		kept := t.peers[peer].errors
+		t.peers[peer].errors = append(slices.Clip(kept[max(0, len(kept)+1-errorsKept):]), taken)
+	}
 	if t.asked || event.FromLine(e) {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
 			signalCoordinator(w, sim.MoreOverheard)
@@ -195,6 +203,15 @@ func (l *lab) endExcerpts() (events []record.Event) {
 func (l *lab) handOver(w *machine.World) {
 	writeAnswer(w, sim.OverheardFile, l.trace.waiting)
 	l.trace.waiting = nil
+}
+
+// handErrors handles sim.Errors.
+func (l *lab) handErrors(w *machine.World) {
+	var all []record.Event
+	for _, p := range l.trace.peers {
+		all = append(all, p.errors...)
+	}
+	writeAnswer(w, sim.ErrorsFile, all)
 }
 
 // reveal handles sim.Reveal.

@@ -23,6 +23,11 @@ func trace(c *interp.Coordinator, kind program.Kind) {
 		defer fetching.Unlock()
 		c.Reveal(fetch(sim.Reveal, sim.RevealedFile)...)
 	}
+	c.ErrorLog = func() []record.Event {
+		fetching.Lock()
+		defer fetching.Unlock()
+		return fetch(sim.Errors, sim.ErrorsFile)
+	}
 	go func() { // until the machine ends
 		for range more {
 			fetching.Lock()

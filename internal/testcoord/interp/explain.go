@@ -104,8 +104,7 @@ func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
 	}
 	if c.opt.Wire == nil || c.opt.Wire.Lenient { // "maelstrom test" points to the logs of its nodes
-		pending, _ := c.PendingLines()
-		out.Logged = record.ErrorLines(record.LoggedErrors(slices.Concat(run.Events, pending), out.Peers, 0, moment))
+		out.Logged = record.ErrorLines(c.LoggedErrors(out.Peers, 0, moment))
 	}
 	if fail.topic.awaits && fail.brokenAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
@@ -118,6 +117,15 @@ func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 		out.Causes, out.Parts = causes.Causes, causes.Parts
 	}
 	return out
+}
+
+// LoggedErrors returns the errors that some peers have logged between two times.
+func (c *Coordinator) LoggedErrors(peers []string, from, to time.Duration) []record.Event {
+	if c.ErrorLog != nil {
+		return record.LoggedErrors(c.ErrorLog(), peers, from, to)
+	}
+	pending, _ := c.PendingLines()
+	return record.LoggedErrors(slices.Concat(c.Record().Events, pending), peers, from, to)
 }
 
 // addTimeline adds how the states that a rule has judged changed over time.

@@ -36,6 +36,8 @@ func (l *lab) Now() time.Duration            { return l.wire.Now() }
 func (l *lab) Changing(bool) bool            { return l.Now() < l.busy }
 func (*lab) Calm(context.Context) (f func()) { return func() {} }
 
+func (*lab) LoggedErrors([]string, time.Duration, time.Duration) []record.Event { return nil }
+
 func (l *lab) Record() *record.Run {
 	r := l.book.Run()
 	r.Extend(l.Now())
