@@ -17,7 +17,6 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/testcoord/lab"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -85,7 +84,7 @@ func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	switch {
 	case !s.EngineFor(of).Fast():
 		return false
-	case of.Program.Kind == program.Own:
+	case (&sim.Spec{Program: of.Program}).PeersRunGuest():
 		return raceInSelf()
 	case !raceInFlags():
 		return false
