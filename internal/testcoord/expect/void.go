@@ -50,8 +50,7 @@ func IsVoid(p *record.Peer, want Predicate) bool { return (&watched{Peer: p, wan
 // IsReal reports whether the peer has given a real value, which the check could compare.
 func (s Sample) IsReal() bool { return s.Presence == Answered && !s.Void && s.Fit != Unfit }
 
-// Valueless returns the peers that lack a real value now, and that keep an expectation from passing in a
-// strict suite unless a fault excuses them.
+// Valueless returns the running peers that lack a real value now.
 func (w *Watch) Valueless() (out []Sample) {
 	for i := range w.peers {
 		if p := w.peers[i]; w.LacksValue(i) {

@@ -1,7 +1,6 @@
 package expect
 
 import (
-	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/record"
@@ -94,20 +93,14 @@ func (w *Watch) onlyDown() (names []string) {
 
 // basis names the peers on which "never" or "always" rests little. It is "" without any.
 func (w *Watch) basis() string {
-	var lacking, ended, parts []string
-	for i, p := range w.peers {
-		if w.LacksValue(i) {
-			lacking = append(lacking, p.Name)
-		}
+	var ended []string
+	for _, p := range w.peers {
 		if p.over && !w.watchesAgain(p) {
 			ended = append(ended, p.Name)
 		}
 	}
-	if len(lacking) > 0 {
-		parts = append(parts, "no value at "+list(lacking)+" when the check ended")
+	if len(ended) == 0 {
+		return ""
 	}
-	if len(ended) > 0 {
-		parts = append(parts, "checked only until the suite stopped "+list(ended))
-	}
-	return strings.Join(parts, "; ")
+	return "checked only until the suite stopped " + list(ended)
 }

@@ -3,9 +3,11 @@ package rule
 import (
 	"cmp"
 	"context"
+	"strings"
 	"sync"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -87,7 +89,7 @@ func (j *Judge) Expect(
 			v.Gaps = append(v.Gaps, *w.hang)
 		}
 	})
-	expect.NoteValueless(&v, w.owing())
+	w.noteValueless(&v)
 	j.readings.explain(&v, w.subject, probes, names)
 	v.Question = probes[names[0]].Question
 	return v, unmet
@@ -130,12 +132,18 @@ func (w *watching) owed(i int) (why string) {
 	return why
 }
 
-// owing returns the peers that owe a real value. With "within", no fault is an excuse, as for a wrong value.
-func (w *watching) owing() (lacking []expect.Sample) {
-	if w.locked(func() { lacking = w.Valueless() }); w.When == expect.Within {
-		return lacking
+// noteValueless adds to a verdict the peers that lack a real value. With "within", no fault excuses that.
+func (w *watching) noteValueless(v *record.Verdict) {
+	var lacking []expect.Sample
+	w.locked(func() { lacking = w.Valueless() })
+	owing := lacking
+	if w.When != expect.Within {
+		owing = w.judge.unexcused(lacking, w.names)
 	}
-	return w.judge.unexcused(lacking, w.names)
+	expect.NoteValueless(v, owing)
+	if excused := phrase.Without(peersOf(lacking), peersOf(owing)); len(excused) > 0 && v.Result == record.Held {
+		v.Basis = strings.TrimSuffix("no value at "+shortList(excused)+" when the check ended; "+v.Basis, "; ")
+	}
 }
 
 // awaitsValue reports whether peer i gets more time for a value after the end of "always" or "never".

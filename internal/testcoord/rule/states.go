@@ -144,7 +144,7 @@ func (h *holding) conclude(err error) record.Verdict {
 		return h.untested()
 	}
 	basis := fmt.Sprintf("based on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
-	if lacking := h.leftOut(); len(lacking) > 0 {
+	if lacking := phrase.Without(h.leftOut(), peersOf(r.owing)); len(lacking) > 0 { // a gap names the others
 		basis += "; no value at " + shortList(lacking)
 	}
 	return record.Verdict{Result: record.Held, Basis: basis, Gaps: h.unheard()}
