@@ -90,7 +90,7 @@ func (f *Fits) Amend(v *record.Verdict) {
 	if len(f.hidden) > 0 && v.Result == record.Held {
 		gap := gapOf("unexported fields leave nothing to compare in {} at", f.hidden)
 		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
-		v.Gaps = append(v.Gaps, gap)
+		v.Gaps = append(v.Gaps, gap.FailsStrict(NoValue))
 	}
 }
 
