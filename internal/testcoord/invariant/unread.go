@@ -92,7 +92,7 @@ func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
 			unread = append(unread, strings.TrimSpace(h.Reads+" "+phrase.Shorten(key)))
 		}
 	}
-	explain := faults.Active().Explainer(record.Silence{Asked: peers, All: run.Peers, Errors: true})
+	explain := faults.Active().WithoutDeaths().Explainer(record.Silence{Asked: peers, All: run.Peers, Errors: true})
 	owes := func(peer string) bool { _, excused := explain(peer); return !excused }
 	if unread == nil || !slices.ContainsFunc(peers, owes) {
 		return record.Gap{}, false
