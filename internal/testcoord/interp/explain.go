@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
@@ -104,7 +105,7 @@ func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
 	}
 	if c.opt.Wire == nil || c.opt.Wire.Lenient { // "maelstrom test" points to the logs of its nodes
-		out.Logged = record.ErrorLines(c.LoggedErrors(out.Peers, 0, moment))
+		out.Logged = record.ErrorLines(slices.DeleteFunc(c.LoggedErrors(out.Peers, 0, moment), c.isRecoveredPanic))
 	}
 	if fail.topic.awaits && fail.brokenAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
@@ -126,6 +127,11 @@ func (c *Coordinator) LoggedErrors(peers []string, from, to time.Duration) []rec
 	}
 	pending, _ := c.PendingLines()
 	return record.LoggedErrors(slices.Concat(c.Record().Events, pending), peers, from, to)
+}
+
+// isRecoveredPanic reports whether a log line is about a panic that the run reports with its stack anyway.
+func (c *Coordinator) isRecoveredPanic(e record.Event) bool {
+	return c.opt.Program.Attaches() && event.LineFields(e.GetLogLine())["panic"] != ""
 }
 
 // addTimeline adds how the states that a rule has judged changed over time.
