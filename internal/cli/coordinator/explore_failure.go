@@ -72,7 +72,11 @@ func partOf(line string) evidencePart {
 		return evidencePart{name: label, shown: 9, fromEnd: true}
 	case "change", "log":
 		return evidencePart{name: label, shown: 3, fromEnd: true}
-	case "cause", "blocked", "last", "state", "help:":
+	case "state": // any peer of a small group may be the one that differs
+		return evidencePart{name: label, shown: 5}
+	case "stack":
+		return evidencePart{name: label, shown: 8}
+	case "cause", "blocked", "last", "help:":
 		return evidencePart{name: label, shown: 2}
 	}
 	return evidencePart{name: "proof", shown: 7}

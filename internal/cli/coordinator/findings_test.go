@@ -64,10 +64,12 @@ func TestBriefReasonsKeepTheProof(t *testing.T) {
 	g := &explore.Group{Place: record.Place{Line: 1}}
 	g.Why, g.Details = "why", slices.Concat(
 		slices.Repeat([]string{"change  early"}, 20), []string{"change  late"},
-		slices.Repeat([]string{"state   alice"}, 20), []string{"proof"},
+		[]string{"state   alice", "state   bob", "state   carol"}, slices.Repeat([]string{"stack   main.go"}, 20), []string{"proof"},
 	)
 	got := briefReasons(g)
-	if len(got) > 10 || got[0] != "why" || !slices.Contains(got, "change  late") || !slices.Contains(got, "proof") {
-		t.Errorf("got %q, want at most 10 lines with the reason, the last change and the proof", got)
+	for _, want := range []string{"why", "change  late", "state   carol", "stack   main.go", "proof"} {
+		if len(got) > 20 || !slices.Contains(got, want) {
+			t.Errorf("got %q, want at most 20 lines, with %q", got, want)
+		}
 	}
 }
