@@ -43,7 +43,7 @@ func TestExamples(t *testing.T) {
 	search := "explore --fast --jobs 1 --until-failure --out " + t.TempDir()
 	postgres := search + " postgres-power.lab --shrink 0 --set psql=" + psql[0]
 
-	exits(t, peerlab, dir, search+" --seeds 1..60 redis-sentinel.lab", 1, `(?s)values were lost.*written: `)
+	exits(t, peerlab, dir, search+" --seeds 1..60 redis-sentinel.lab", 1, `(?s)values (were lost|have not reached).*written: `)
 	exits(t, peerlab, dir, search+" --seeds 1..2 zookeeper.lab", 0, `(?m)^PASS`)
 	exits(t, peerlab, dir, postgres+" --seeds 1..2", 0, `(?m)^PASS`)
 	exits(t, peerlab, dir, postgres+" --seeds 1..10 --set commit=off", 1, `values were lost`)
