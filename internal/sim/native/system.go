@@ -35,7 +35,7 @@ var systemCalls = Table{
 	unix.SYS_SCHED_YIELD: NoEffect(),
 }
 
-const resourceLimit = "only `RLIMIT_NOFILE` is enforced"
+const resourceLimit = "only `RLIMIT_NOFILE` is enforced; the main stack of an unmodified program has 8 MiB to 1 GiB"
 
 // fill returns a handler that writes a value to the address in an argument.
 func fill[T any](arg int, v T) Handler {
