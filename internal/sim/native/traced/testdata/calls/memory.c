@@ -10,6 +10,10 @@ static char *map(int fd, int flags) { return ftruncate(fd, 8192) ? 0 : mmap(0, 8
 int main(void) {
 	char *page = shared_page(), got[8];
 	CHECK("anonymous memory", !status_of(IN_CHILD(*page = 7)) && *page == 7);
+	int zero = open("/dev/zero", O_RDWR);
+	char *ours = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, zero, 0), *mine = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE, zero, 0);
+	CHECK("/dev/zero", !status_of(IN_CHILD(*ours = *mine = 5)) && *ours == 5 && *mine == 0);
+	CHECK("/dev/zero, only to read", FAILS(mmap(0, 4096, PROT_WRITE, MAP_SHARED, open("/dev/zero", O_RDONLY), 0), EACCES));
 	char *end = sbrk(1 << 20);
 	end[(1 << 20) - 1] = 1;
 	CHECK("brk", sbrk(0) == end + (1 << 20));
