@@ -46,6 +46,10 @@ int main(void) {
 	CHECK("sigsuspend", FAILS(sigsuspend(&old), EINTR) && calls == 1);
 	raise(SIGUSR1);
 	CHECK("the mask of ppoll", calls == 1 && FAILS(ppoll(0, 0, 0, &old), EINTR) && calls == 2);
+	raise(SIGUSR1);
+	CHECK("ppoll without a wait", FAILS(ppoll(0, 0, &(struct timespec){0}, &old), EINTR) && calls == 3);
+	raise(SIGUSR1);
+	CHECK("pselect without a wait", FAILS(pselect(0, 0, 0, 0, &(struct timespec){0}, &old), EINTR) && calls == 4);
 	CHECK("sigtimedwait", FAILS(sigtimedwait(&set, 0, &(struct timespec){0, 1000000}), EAGAIN));
 
 	pthread_t t;
