@@ -259,7 +259,7 @@ func TestMissingFeaturesAreRecorded(t *testing.T) {
 	l := newLab(t, 1, compile(t, "testdata/tools.c"))
 	l.start("/program", "lack")
 	l.want(t, time.Second, "lacks fchmod with a socket\nfchmod(local, 0600): 0\n"+
-		"lacks bind with an automatic name\nlacks mmap with a device\nlacks setxattr\n")
+		"lacks bind with an automatic name\nlacks setxattr\n")
 }
 
 // TestCopyNeedsASync uses cp, which calls copy_file_range since coreutils 9.

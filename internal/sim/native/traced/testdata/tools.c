@@ -65,7 +65,7 @@ static void repeat(const char *call) {
 static void ask_for_more(void) {
 	int local = socket(AF_UNIX, SOCK_STREAM, 0);
 	SHOW(fchmod(local, 0600)), bind(local, (void *)&(struct sockaddr_un){AF_UNIX}, sizeof(sa_family_t));
-	mmap(0, 1, PROT_READ, MAP_SHARED, open("/dev/zero", O_RDONLY), 0), syscall(SYS_setxattr, ".", "user.a", "", 0, 0);
+	syscall(SYS_setxattr, ".", "user.a", "", 0, 0);
 }
 
 static int owner_of_a_lock(void) {
