@@ -34,7 +34,7 @@ const NotDeterministic = "determinism"
 // Setting is a setting as people read it.
 type Setting struct{ Name, Value string }
 
-// OfEngine returns an engine that the suite has chosen, how it has run the programs, and its further checks.
+// OfEngine returns how the programs have run, the further checks, and the engine if the suite has chosen one.
 func (s Settings) OfEngine() []Setting {
 	var checks []string
 	if s.Verify {
@@ -44,8 +44,8 @@ func (s Settings) OfEngine() []Setting {
 		checks = append(checks, "-race")
 	}
 	all := []Setting{
-		{"engine", s.Engine}, {"rebuilt", strings.Join(s.Rebuilt, ", ")}, {"unmodified", strings.Join(s.Unmodified, ", ")},
-		{"enabled", strings.Join(checks, ", ")},
+		{"rebuilt", strings.Join(s.Rebuilt, ", ")}, {"unmodified", strings.Join(s.Unmodified, ", ")},
+		{"enabled", strings.Join(checks, ", ")}, {"engine", s.Engine},
 	}
 	return slices.DeleteFunc(all, func(s Setting) bool { return s.Value == "" })
 }
