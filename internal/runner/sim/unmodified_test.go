@@ -232,7 +232,7 @@ func TestBinaryWithSource(t *testing.T) {
 			}
 			got := "error"
 			if of, err := checked(t, s, top, "program ./server"); err == nil {
-				got = s.Settings(of).OfEngine()[1].Name
+				got = s.Settings(of).OfEngine()[0].Name
 			}
 			if got != want {
 				t.Errorf("got %s, want %s", got, want)
