@@ -2,6 +2,7 @@ package workload
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -58,9 +59,10 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 
 // ReadKeys runs each of some reads at all running peers, and repeats it until one of them returns a result, or
 // the usual time for recovery is over. It records the results, and the last failures of a read without any.
-// It returns a gap for such a read, unless a fault excuses it.
+// It returns a gap for such a read, which fails a strict suite unless a fault excuses it.
 func ReadKeys(ctx context.Context, lab Lab, peers, reads []string) []record.Gap {
 	h := usualHistory(lab, peers)
+	h.Strict = true
 	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // as in AskAgain
 	defer cancel()
 	silent := h.probe(waiting, func() (silent []*operation) {
@@ -70,10 +72,15 @@ func ReadKeys(ctx context.Context, lab Lab, peers, reads []string) []record.Gap 
 	for _, o := range silent {
 		lab.Write(o.Kept())
 	}
-	if silent != nil && h.excuse() == "" {
-		h.demand(noRecovery, record.Silent.At(peers, "no peer returned a value for %q within %s: %s", silent[0].Line, h.Recovery, silent[0]))
+	if silent == nil {
+		return nil
 	}
-	return h.demands
+	gap := record.Silent.At(peers, "no peer returned a value for %q within %s: %s", silent[0].Line, h.Recovery, silent[0])
+	if active := h.excuseAmong(h.faults().Active().WithoutDeaths()); active != "" {
+		gap.Text += fmt.Sprintf("; %q is still active", active)
+		return []record.Gap{gap}
+	}
+	return []record.Gap{gap.FailsStrict(noRecovery)}
 }
 
 // readEach is one round of ReadKeys. It returns the reads without a result, and the operations of one of them.
