@@ -20,12 +20,16 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	own := file == p.suite.File && filepath.Ext(file) != "" // a lab without a file has a name, too
+	hasFile := filepath.Ext(p.suite.File) != "" // a lab without a file has a name, too
+	own := hasFile && file == p.suite.File
 	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
 	lines := slices.Concat(p.withoutLooks(p.kept), p.seen.notice(p.place.Record(), ""))
 	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(lines, "\n") + "\n"
+	if !hasFile && !p.suite.Strict { // a user's file keeps its header
+		text = "strict\n" + text
+	}
 	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
 		return "", err
 	}
