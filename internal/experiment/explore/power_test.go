@@ -64,3 +64,15 @@ func TestWrittenSuiteKeepsSettings(t *testing.T) {
 		t.Errorf("got the seed %d, the peers %s and the params %v from:\n%s", s.Seed, got, s.Params, s.Sources[0])
 	}
 }
+
+func TestWrittenSuiteStaysStrict(t *testing.T) {
+	t.Parallel()
+	const src = "strict\npeers alice bob carol\n\nlab chaos kill for 20s &\nalice msg hello\n"
+	cfg := chaotic(t, func(src []byte) bool { return bytes.Contains(src, []byte("kill bob")) })
+	searching(t, &cfg, src, suite.Options{})
+
+	searching(t, &cfg, string(onlyGroup(t, cfg).Shrunk.File), suite.Options{})
+	if !cfg.Suite.Strict {
+		t.Errorf("the suite is not strict:\n%s", cfg.Suite.Sources[0])
+	}
+}
