@@ -55,7 +55,7 @@ func newVersion(b *testing.B, prefix, source string) *version {
 	if err := os.CopyFS(v.source, os.DirFS(source)); err != nil {
 		b.Fatal(err)
 	}
-	v.run(b, "sh", "-c", `grep -Ev '^lab +(chaos|sleep 5s)' examples/whatever-happens.lab > calm.lab`)
+	v.run(b, "sh", "-c", `grep -Ev '^lab +(chaos|sleep 5s)|^.sim. ' examples/whatever-happens.lab > calm.lab`)
 	v.change(b) // fills the caches
 	v.change(b) // only the second version of a program makes a core
 	return v
