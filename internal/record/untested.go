@@ -49,7 +49,7 @@ func (n RequestCounts) few() bool {
 func Untested(keptUnsynced bool, duringFaults RequestCounts) string {
 	var parts []string
 	if keptUnsynced {
-		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power cuts")`)
+		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power-cuts")`)
 	}
 	if n := duringFaults; n.few() {
 		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
