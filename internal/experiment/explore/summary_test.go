@@ -149,6 +149,10 @@ func TestBrokeOff(t *testing.T) {
 		"a command":            {record.Run{Steps: []record.Step{step(record.CommandStep, record.Failed)}}, true},
 		"a crash":              {record.Run{Problems: []record.Problem{{Text: "alice died"}}}, true},
 	} {
+		if !brokeOff(&tt.run) {
+			t.Errorf("%s: an aborted run has not broken off", name)
+		}
+		tt.run.Over = true
 		if got := brokeOff(&tt.run); got != tt.want {
 			t.Errorf("%s: got %v, want %v", name, got, tt.want)
 		}
