@@ -30,7 +30,7 @@ var timerCalls = native.Table{
 
 const (
 	cpuTimerLimit = "a timer for CPU time never expires"
-	cpuTimeLimit  = "CPU time is that of the system calls of the whole process"
+	cpuTimeLimit  = "CPU time counts only system calls, for the whole process"
 )
 
 const ticksPerSecond = 100
