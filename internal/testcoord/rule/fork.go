@@ -1,6 +1,7 @@
 package rule
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -111,7 +112,10 @@ func (h *holding) judgeCourses() (together bool) {
 			record.Seconds(h.now()), shortList(each), record.Seconds(c.from)))
 	case c.apart != nil:
 		h.tooFast++
+		h.tooFastSince = cmp.Or(h.tooFastSince, h.now())
 		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfCourses(c.apart), h.tooFastAt)...)
+	case c.together:
+		h.tooFastSince = 0
 	}
 	return c.together
 }
@@ -129,9 +133,13 @@ func (h *holding) uncompared() []record.Gap {
 		return nil
 	}
 	slices.Sort(h.tooFastAt)
-	return []record.Gap{record.Uncompared.At(h.tooFastAt,
+	gap := record.Uncompared.At(h.tooFastAt,
 		"in %s, the values at %s changed too fast between samples to tell lag from divergence; lower the write rate",
-		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))}
+		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))
+	if h.tooFastSince > 0 && h.now()-h.tooFastSince > h.rule.grace() { // they were never seen to agree again
+		gap = gap.FailsStrict(expect.Uncomparable)
+	}
+	return []record.Gap{gap}
 }
 
 // explainMoving adds to the verdict on peers that were never seen to agree that they may only lag.

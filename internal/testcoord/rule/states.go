@@ -81,6 +81,8 @@ type holding struct {
 	differed  bool
 	tooFast   int
 	tooFastAt []string
+	// tooFastSince is when the first such round after their last agreement ended, or 0.
+	tooFastSince time.Duration
 
 	// Only named rules use these. wrongSince is negative unless the function rejects the answers.
 	checker    *checker
