@@ -26,7 +26,7 @@ var (
 
 // AppRule returns the probe for a rule of an application. Its function gets each result as JSON.
 func AppRule(name string, rule app.Rule) Probe {
-	probe := answerProbe(rule.Command, nil, Path{})
+	probe := ruleProbe(rule.Command, rule.List)
 	probe.state = func(r record.Reply) string {
 		if r.Result == "" && r.Output != "" {
 			return quoteJSON(record.Plain("", r.Output))
@@ -44,9 +44,24 @@ func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error)
 	if err == nil && path.Text != "" {
 		err = words.Wrong(l.Col(len(l.Words)-2), "", "a field selector is not allowed here; select fields in the expression")
 	}
-	probe := answerProbe(question, nil, Path{})
+	probe := ruleProbe(question, jq.takesEmpty)
 	probe.Name, probe.Check, probe.Reads = name, jq.check, jq.reads
 	return probe, err
+}
+
+// ruleProbe returns the probe for the answers that the function of a named rule gets. If takesEmpty is set,
+// null and an empty answer are real values.
+func ruleProbe(question string, takesEmpty bool) Probe {
+	probe := answerProbe(question, nil, Path{})
+	look := probe.look
+	probe.look = func(p *record.Peer, r record.Reply) Sample {
+		s := look(p, r)
+		if s.Fit == Hidden || takesEmpty && s.Fit == Lacking { // unlike "agree", a function picks what it compares
+			s.Fit, s.Void = Compared, false
+		}
+		return s
+	}
+	return probe
 }
 
 // wholeAnswer returns an answer as JSON. A text that is JSON counts as that, because servers print their answers.

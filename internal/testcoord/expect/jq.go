@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -17,7 +18,12 @@ import (
 type JQ struct {
 	query *gojq.Query // with guards
 	reads []string
+	// takesEmpty is set if the expression asks about empty answers.
+	takesEmpty bool
 }
+
+// asksIfEmpty matches a formatted expression that tests whether an answer is null or empty, or takes its length.
+var asksIfEmpty = regexp.MustCompile(`\. (==|!=|//) (null|""|\[\])|(\(|; |\.\[\] \| )length\b`)
 
 // ParseJQ returns an error unless an expression can run.
 func ParseJQ(src string) (*JQ, error) {
@@ -33,8 +39,8 @@ func ParseJQ(src string) (*JQ, error) {
 	if _, err := gojq.Compile(query); err != nil {
 		return nil, err
 	}
-	reads := fieldsRead(query)
-	return &JQ{query: guarded(query), reads: reads}, nil
+	reads, takesEmpty := fieldsRead(query), asksIfEmpty.MatchString(query.String())
+	return &JQ{query: guarded(query), reads: reads, takesEmpty: takesEmpty}, nil
 }
 
 // check is the Check of the expression.
