@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,6 +62,42 @@ func TestRulesGetBytesWithoutEscapes(t *testing.T) {
 	for _, got := range []string{wholeAnswer(reply), AppRule("r", app.Rule{}).Look(nil, reply).State} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestStructWithoutShownFields(t *testing.T) {
+	t.Parallel()
+	reply := record.Reply{Result: `{"role":"leader","log":{}}`}
+	reply.Unshown.Struct = true
+	for name, tt := range map[string]struct {
+		probe Probe
+		fails bool
+	}{
+		"agree":   {answerProbe("status", nil, Path{}), true},
+		"satisfy": {AppRule("r", app.Rule{Command: "status"}), false},
+	} {
+		var fits Fits
+		v := record.Verdict{Result: record.Held}
+		fits.Add("alice", tt.probe.Look(nil, reply).Fit, "")
+		fits.Amend(&v)
+		if got := slices.ContainsFunc(v.Gaps, record.Gap.IsStrict); got != tt.fails {
+			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Gaps, tt.fails)
+		}
+	}
+	if ProvesAgreement(&record.Peer{Ran: true, Result: reply.Result, Unshown: reply.Unshown}) {
+		t.Error("the answer proves agreement")
+	}
+}
+
+func TestNullIsAValueForARuleOverLists(t *testing.T) {
+	t.Parallel()
+	lists := app.NewRule("queue", func(map[string][]string) error { return nil })
+	structs := app.NewRule("status", func(map[string]struct{ Role string }) error { return nil })
+	for _, rule := range []app.Rule{lists, structs} {
+		got := AppRule("r", rule).Look(nil, record.Reply{Result: "null"}).IsReal()
+		if want := rule.Command == "queue"; got != want {
+			t.Errorf("%s: got %t, want %t", rule.Command, got, want)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package expect
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -27,8 +28,12 @@ func (t Comparison) void(got string) bool {
 	case valuetext.Incomplete(got):
 		return !strings.Contains(t.Match.String(), "not shown")
 	}
-	return !t.Match.MatchString(got) || !strings.Contains(t.Match.String(), "$") // /^$/ asks for it, /.*/ does not
+	return !t.Match.MatchString(got) || !spellsEmpty.MatchString(t.Match.String())
 }
+
+// spellsEmpty matches the patterns that ask for an empty answer: with ^$, ^\s*$ or an empty alternative.
+// /^[a-z]*$/ merely allows one.
+var spellsEmpty = regexp.MustCompile(`(^|[^[])\^(\\s\*)?\$|\(\||\|\)`)
 
 // void reports whether the predicate is about a value, and the peer has no real one.
 func (p *watched) void() bool {
@@ -46,6 +51,12 @@ func (p *watched) void() bool {
 
 // IsVoid reports whether a predicate is about a value of the last command, and that is no real one.
 func IsVoid(p *record.Peer, want Predicate) bool { return (&watched{Peer: p, want: want}).void() }
+
+// ProvesAgreement reports whether peers agree if they all give this answer to their last command.
+func ProvesAgreement(p *record.Peer) bool {
+	s := Path{}.lastSample(p, record.Reply{})
+	return !s.Void && s.Fit != Hidden
+}
 
 // IsReal reports whether the peer has given a real value, which the check could compare.
 func (s Sample) IsReal() bool { return s.Presence == Answered && !s.Void && s.Fit != Unfit }

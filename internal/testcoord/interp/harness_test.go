@@ -103,6 +103,7 @@ var fakeMetrics = []app.Metric{
 	{Name: "age_seconds", Help: "how old it is"},
 	{Name: "temperature", Help: "which nobody has measured"},
 	{Name: "broken", Help: "whose answer is none"},
+	{Name: "unlisted_total", Help: "which no peer lists"},
 }
 
 // metrics computes the metrics from the peer's log and from the group.

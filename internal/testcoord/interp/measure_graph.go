@@ -40,7 +40,7 @@ func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err
 	}
-	overlay.Gaps = views.gaps()
+	overlay.Gaps = c.withValueless(views.gaps(), views.lacking, running)
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
 	for _, m := range measures {
@@ -50,8 +50,7 @@ func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
 	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
 		return f.decide(record.Nothing("no peer is running"))
 	}
-	f.warn(overlay.Gaps)
-	return nil
+	return f.warnOrFail(overlay.Gaps)
 }
 
 // runningLives returns Peer.Starts for each peer that runs. A peer that a fault has killed runs again only after
@@ -73,6 +72,8 @@ type viewReader struct {
 	links     int // the entries that name a peer
 	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
 	silent, unreadable, strangers findings
+	// lacking has the samples of the silent and the unreadable peers.
+	lacking []expect.Sample
 }
 
 // findings are peers that have the same trouble. example describes it at the first of them.
@@ -99,6 +100,7 @@ func (r *viewReader) read(s expect.Sample) measure.View {
 	default:
 		return measure.View{Peer: s.Peer, Neighbours: r.find(s.Peer, entries)}
 	}
+	r.lacking = append(r.lacking, s)
 	return measure.View{Peer: s.Peer}
 }
 

@@ -64,7 +64,7 @@ func (f *flow) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, err
 			unlisted = append(unlisted, expect.Sample{Peer: c.peer, Seen: "there is no " + c.metric.Name})
 		}
 	}
-	m.Gaps = append(m.Gaps, expect.NoValueGaps(unlisted)...)
+	m.Gaps = f.coord.withValueless(m.Gaps, unlisted, f.names)
 	return m, nil
 }
 

@@ -56,9 +56,19 @@ func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.M
 	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
 	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
-	void := slices.DeleteFunc(answers, func(s expect.Sample) bool { return !s.Void })
-	m.Gaps = append(m.Gaps, expect.NoValueGaps(void)...)
+	if m.Count > 0 { // otherwise the step is inconclusive
+		m.Gaps = f.coord.withValueless(m.Gaps, append(voidAnswers(answers, m), silent...), f.names)
+	}
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
+}
+
+// voidAnswers returns the answers that are no real values. Among lists, null counts as an empty one.
+func voidAnswers(answers []expect.Sample, m record.Measure) []expect.Sample {
+	measured := byPeer(m.Samples)
+	return slices.DeleteFunc(slices.Clone(answers), func(s expect.Sample) bool {
+		_, counted := measured[s.Peer]
+		return !s.Void || s.Fit == expect.Lacking && counted
+	})
 }
 
 // explainLack adds to a measure which peers have no value, and what one of them has answered.

@@ -29,8 +29,12 @@ func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, sour
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
 		return &record.Verdict{Summary: check.Message, Details: check.Details()}
 	}
-	f.warn(surveyor.Gaps())
-	return f.conclude(played, err)
+	gaps := surveyor.Gaps(ctx)
+	if err := f.conclude(played, err); err != nil {
+		f.warn(gaps)
+		return err
+	}
+	return f.warnOrFail(gaps)
 }
 
 // idle lets the time of a span pass without faults.

@@ -3,7 +3,9 @@ package interp
 import (
 	"slices"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
 // applyStrict is the only place where the line "strict" changes a verdict. In a strict suite, the first
@@ -20,4 +22,27 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 	}
 	v.Gaps = slices.Concat(v.Gaps[:i], v.Gaps[i+1:])
 	return v
+}
+
+// warnOrFail is like warn, but one of the gaps may fail a strict suite.
+func (f *flow) warnOrFail(gaps []record.Gap) error {
+	if v := f.coord.applyStrict(record.Verdict{Result: record.Held, Gaps: gaps}); v.Result != record.Held {
+		return f.decide(v)
+	}
+	f.warn(gaps)
+	return nil
+}
+
+// withValueless adds to the gaps of a measure that some of the asked peers lack a value, unless faults excuse
+// them. If a gap already says so in other words, that one fails a strict suite.
+func (c *Coordinator) withValueless(gaps []record.Gap, lacking []expect.Sample, asked []string) []record.Gap {
+	owing := c.judge.Owing(lacking, asked)
+	for i, gap := range gaps {
+		inGap := phrase.In(gap.Peers)
+		named := func(s expect.Sample) bool { return inGap(s.Peer) }
+		if (gap.Kind == record.Silent || gap.Kind == record.Uncompared) && slices.ContainsFunc(owing, named) {
+			gaps[i], owing = gap.FailsStrict(expect.NoValue), slices.DeleteFunc(owing, named)
+		}
+	}
+	return append(gaps, expect.NoValueGaps(owing)...)
 }

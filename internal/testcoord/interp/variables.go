@@ -11,7 +11,6 @@ import (
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 	"peerlab.example/peerlab/internal/testcoord/suite"
-	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // The result must be the same at all peers.
@@ -36,10 +35,10 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 		return out
 	}
 	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0].Text)))
-	if len(values) > 1 && valuetext.Incomplete(values[0].Text) {
-		const text = "the value of $%s is not shown in full, so the peers may differ; select a field, or return a copy of the data"
-		gap := record.Valueless.At(f.names, text, a.Name).FailsStrict(expect.NoValue)
-		if err := f.decide(record.Verdict{Result: record.Held, Gaps: []record.Gap{gap}}); err != nil {
+	if len(values) > 1 && !expect.ProvesAgreement(sent.Answer(0)) {
+		gap := record.Valueless.At(f.names, "$%s is %s, which is empty or not shown in full, so the peers may differ",
+			a.Name, record.Quoted(values[0].Text))
+		if err := f.warnOrFail([]record.Gap{gap.FailsStrict(expect.NoValue)}); err != nil {
 			return err
 		}
 	}

@@ -2,11 +2,13 @@ package rule
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -17,10 +19,12 @@ type Surveyor struct {
 
 	mu   sync.Mutex
 	fits *fits // guarded by mu; nil before the first survey
+	// lacking has the probes of the peers that gave no real value when they were last asked.
+	lacking Probes // guarded by mu
 }
 
 // NewSurveyor returns a Surveyor that has asked nobody yet.
-func (j *Judge) NewSurveyor() *Surveyor { return &Surveyor{judge: j} }
+func (j *Judge) NewSurveyor() *Surveyor { return &Surveyor{judge: j, lacking: Probes{}} }
 
 // Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
 // peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
@@ -28,7 +32,7 @@ func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) fu
 	samples, c := s.judge.SampleAll(ctx, time.Second, names, probes), &checker{}
 	if len(names) > 0 {
 		c.probe = probes[names[0]]
-		s.note(c.probe, samples)
+		s.note(probes, samples)
 	}
 	return func(without []string) (string, error) {
 		leftOut := phrase.In(without)
@@ -46,22 +50,51 @@ func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) fu
 	}
 }
 
-func (s *Surveyor) note(probe expect.Probe, samples []expect.Sample) {
+func (s *Surveyor) note(probes Probes, samples []expect.Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fits == nil {
-		s.fits = &fits{unseen: slices.Clone(probe.Reads)}
+		s.fits = &fits{unseen: slices.Clone(probes[samples[0].Peer].Reads)}
 	}
 	s.fits.addRound(samples, true)
+	for _, got := range samples {
+		if got.IsReal() {
+			delete(s.lacking, got.Peer)
+		} else if got.Presence != expect.Absent {
+			s.lacking[got.Peer] = probes[got.Peer]
+		}
+	}
 }
 
-// Gaps returns what the surveys could not compare.
-func (s *Surveyor) Gaps() []record.Gap {
+// Gaps returns what the surveys could not compare, and the peers that still owe a value. Call it after the
+// last survey.
+func (s *Surveyor) Gaps(ctx context.Context) []record.Gap {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var v record.Verdict
-	if s.fits != nil {
-		s.fits.amend(&v)
+	if s.fits == nil {
+		return nil
 	}
+	var compared record.Verdict
+	s.fits.amend(&compared)
+	v := record.Verdict{Result: record.Held, Gaps: compared.Gaps}
+	expect.NoteValueless(&v, s.owing(ctx))
 	return v.Gaps
+}
+
+// owing asks the lacking peers again, because a fault may have been the reason. In a strict suite, it waits
+// for their values.
+func (s *Surveyor) owing(ctx context.Context) []expect.Sample {
+	j, names := s.judge, slices.Sorted(maps.Keys(s.lacking))
+	for end := j.peers.Now() + askAgain; ; {
+		samples := j.SampleAll(ctx, time.Second, names, s.lacking)
+		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
+		owing := j.Owing(lacking, j.peers.Present())
+		if ctx.Err() != nil {
+			return nil
+		}
+		if len(owing) == 0 || !j.Strict || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
+			return owing
+		}
+		names = peersOf(owing)
+	}
 }

@@ -15,6 +15,12 @@ func (s *sampler) valueless() []expect.Sample {
 	})
 }
 
+// Owing returns those samples without a value whose peers run, and have no active fault as an excuse.
+// asked are all peers of the check.
+func (j *Judge) Owing(lacking []expect.Sample, asked []string) []expect.Sample {
+	return j.unexcused(filter(lacking, func(s expect.Sample) bool { return j.runs(s.Peer) }), asked)
+}
+
 // unexcused returns those samples of a check for whose lack of a value no active fault is an excuse.
 func (j *Judge) unexcused(lacking []expect.Sample, peers []string) []expect.Sample {
 	if len(lacking) == 0 { // explaining is costly with many peers
