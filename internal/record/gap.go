@@ -66,6 +66,10 @@ func (g Gap) About(topic string) Gap {
 	return g
 }
 
+// Inconclusive is the Gap.Strict of a gap that shows no failure, but leaves too little for a pass. The check of
+// a strict suite is then Empty.
+const Inconclusive FailureKind = "inconclusive"
+
 // FailsStrict returns the gap as one that fails a strict suite, with this kind.
 func (g Gap) FailsStrict(kind FailureKind) Gap {
 	g.Strict = kind

@@ -17,7 +17,9 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 		return v
 	}
 	v.Result, v.Kind, v.Summary = record.Broken, v.Gaps[i].Strict, v.Gaps[i].Text
-	if v.Evidence == nil {
+	if v.Kind == record.Inconclusive {
+		v.Result, v.Kind, v.Summary = record.Empty, "", "inconclusive: "+v.Summary
+	} else if v.Evidence == nil {
 		v.Evidence = &record.Evidence{Peers: v.Gaps[i].Peers}
 	}
 	v.Gaps = slices.Concat(v.Gaps[:i], v.Gaps[i+1:])

@@ -14,12 +14,9 @@ import (
 
 // This file is about the end of a history. A write that nobody reads afterwards was not checked.
 
-// unanswered is the failure of a strict history whose final reads have no result.
-const unanswered record.FailureKind = "no-recovery"
-
-// FinalReads returns a read for each key with an acknowledged write, and the peers that have used the data.
-// It returns no reads for a model, which does not say how to read.
-func (h *History) FinalReads(run *record.Run) (reads, peers []string) {
+// FinalReads returns a read for each key with an acknowledged write. It returns none for a model, which
+// does not say how to read.
+func (h *History) FinalReads(run *record.Run) (reads []string) {
 	keys, rest := h.byKey(run), h.lastReadArgs(run)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if write, ok := lastWrite(keys[key]); ok {
@@ -28,7 +25,15 @@ func (h *History) FinalReads(run *record.Run) (reads, peers []string) {
 			reads = append(reads, strings.Join(append([]string{h.read.Name}, args...), " "))
 		}
 	}
-	return reads, usersOf(run, keys)
+	return reads
+}
+
+// FinalGaps returns the gaps of a history that has held, given the verdict on it together with its final reads.
+func FinalGaps(final record.Verdict) []record.Gap {
+	if final.Result != record.Broken {
+		return final.Gaps
+	}
+	return []record.Gap{record.Tolerated.At(nil, "in the final reads, %s", final.Summary).FailsStrict(final.Kind)}
 }
 
 // lastReadArgs returns the required arguments that follow the key in the latest read.
@@ -72,7 +77,7 @@ func usersOf(run *record.Run, keys map[string][]Operation) []string {
 }
 
 // unreadGap returns a gap if some key has had no result since its last write, or since the last restart of a
-// peer that uses the data. It returns false if active faults excuse all these peers.
+// peer that uses the data.
 func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
 	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()
 	peers := usersOf(run, keys)
@@ -92,11 +97,9 @@ func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
 			unread = append(unread, strings.TrimSpace(h.Reads+" "+phrase.Shorten(key)))
 		}
 	}
-	explain := faults.Active().WithoutDeaths().Explainer(record.Silence{Asked: peers, All: run.Peers, Errors: true})
-	owes := func(peer string) bool { _, excused := explain(peer); return !excused }
-	if unread == nil || !slices.ContainsFunc(peers, owes) {
+	if unread == nil {
 		return record.Gap{}, false
 	}
 	g := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
-	return g.FailsStrict(unanswered), true
+	return g.FailsStrict(record.Inconclusive), true
 }

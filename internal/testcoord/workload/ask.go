@@ -2,12 +2,13 @@ package workload
 
 import (
 	"context"
-	"fmt"
 	"slices"
+	"strconv"
 	"sync"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
 // This file sends the last commands of checks that are no workloads, with the patience of a workload.
@@ -25,8 +26,8 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 	var all sync.WaitGroup
 	for i, peer := range peers {
 		all.Go(func() {
-			o, _ := h.lab.Try(ctx, peer, line)
-			round[i] = &operation{Operation: o, over: h.lab.Now()}
+			o, wrong := h.lab.Try(ctx, peer, line)
+			round[i] = &operation{Operation: o, over: h.lab.Now(), misdirected: wrong}
 		})
 	}
 	all.Wait()
@@ -57,53 +58,80 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 	return bad(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
 }
 
-// ReadKeys runs each of some reads at all running peers, and repeats it until one of them returns a result, or
-// the usual time for recovery is over. It records the results, and the last failures of a read without any.
-// It returns a gap for such a read, which fails a strict suite unless a fault excuses it.
-func ReadKeys(ctx context.Context, lab Lab, peers, reads []string) []record.Gap {
-	h := usualHistory(lab, peers)
-	h.Strict = true
+// ReadKeys sends the final reads of a history to the running peers of a job, and repeats each until it returns a
+// value, or the usual time for recovery is over. It returns the reads that did, which it records in a strict
+// suite, and a gap for the peers that owe a value.
+func ReadKeys(ctx context.Context, lab Lab, j Job, of *invariant.History) (read []record.Operation, gaps []record.Gap) {
+	h := usualHistory(lab, j.Peers)
+	if of.AnyServes {
+		h.Serving = "any"
+	}
 	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // as in AskAgain
 	defer cancel()
-	silent := h.probe(waiting, func() (silent []*operation) {
-		reads, silent = h.readEach(ctx, reads)
-		return silent
-	})
-	for _, o := range silent {
-		lab.Write(o.Kept())
+	if !j.Strict {
+		waiting, cancel = h.spareTime(ctx)
+		defer cancel()
+		ctx = waiting
 	}
-	if silent == nil {
-		return nil
+	r := &keyReader{history: h, lines: of.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
+	if !r.round(ctx) {
+		h.settle(waiting, lab.Now(), func() bool { return r.round(ctx) })
 	}
-	gap := record.Silent.At(peers, "no peer returned a value for %q within %s: %s", silent[0].Line, h.Recovery, silent[0])
-	if active := h.excuseAmong(h.faults().Active().WithoutDeaths()); active != "" {
-		gap.Text += fmt.Sprintf("; %q is still active", active)
-		return []record.Gap{gap}
+	if j.Strict {
+		for _, o := range r.read {
+			lab.Write(o)
+		}
 	}
-	return []record.Gap{gap.FailsStrict(noRecovery)}
+	for _, line := range r.lines {
+		if asked := r.asked(line); len(h.owing(asked)) > 0 {
+			h.demandAnswers(asked, strconv.Quote(line))
+			break
+		}
+	}
+	return r.read, h.demands
 }
 
-// readEach is one round of ReadKeys. It returns the reads without a result, and the operations of one of them.
-func (h *history) readEach(ctx context.Context, reads []string) (unread []string, silent []*operation) {
-	run := h.lab.Record()
-	peers := slices.DeleteFunc(slices.Clone(h.Peers), func(peer string) bool { return !running(run, peer) })
-	for _, line := range reads {
-		round, answered := h.askAll(ctx, peers, line), false
-		for _, o := range round {
-			switch {
-			case o.Passed() && o.Result != nil:
-				answered = true
-				h.lab.Write(o.Kept())
-			case !o.Passed() && o.hung(): // it would delay each further key
+// keyReader has the state of ReadKeys.
+type keyReader struct {
+	*history
+	lines []string
+	last  map[string]map[string]*operation // by line and peer: the latest read
+	read  []record.Operation               // those with a value
+}
+
+// round sends each read to the running peers that have not returned a value for it. It reports whether no peer
+// owes one, and each read that could be sent has one. Even excused peers get their time if none has answered.
+func (r *keyReader) round(ctx context.Context) (done bool) {
+	run := r.lab.Record()
+	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(peer string) bool { return !running(run, peer) })
+	done = true
+	for _, line := range r.lines {
+		if r.last[line] == nil {
+			r.last[line] = map[string]*operation{}
+		}
+		last := r.last[line]
+		due := slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return last[peer] != nil && last[peer].Passed() })
+		for _, o := range r.askAll(ctx, due, line) {
+			if o.Passed() && o.Result == nil {
+				o.Outcome, o.Err = record.OutcomeFailed, "no value"
+			}
+			if o.Passed() {
+				r.read = append(r.read, o.Kept())
+			} else if o.hung() { // it would delay each further key
 				peers = phrase.Without(peers, []string{o.Peer})
 			}
+			if !o.misdirected && (last[o.Peer] == nil || ctx.Err() == nil) {
+				last[o.Peer] = o
+			}
 		}
-		if !answered {
-			unread = append(unread, line)
-		}
-		if !answered && len(round) > 0 {
-			silent = round
-		}
+		asked := r.asked(line)
+		done = done && unanswered(asked) == nil && len(r.owing(asked)) == 0
 	}
-	return unread, silent
+	return done
+}
+
+// asked returns the latest read of a line at each peer.
+func (r *keyReader) asked(line string) []*operation {
+	reads := phrase.Each(r.Peers, func(peer string) *operation { return r.last[line][peer] })
+	return slices.DeleteFunc(reads, func(o *operation) bool { return o == nil })
 }

@@ -61,6 +61,16 @@ func (c *client) do(o *operation) {
 	}
 }
 
+// try sends a request to a node from a new client, and does not record it. field is that of a right answer.
+func (r *run) try(node, what, field string, request fields) *operation {
+	c := &client{run: r, node: node, conn: r.wire.Client()}
+	defer c.conn.Close()
+	o := ask(what, request)
+	o.Peer, o.field = node, field
+	c.call(o)
+	return o
+}
+
 // renew replaces the client by a new one, because an answer to the old one may still come.
 func (c *client) renew() {
 	c.run.mu.Lock()

@@ -43,11 +43,10 @@ func blocking(faults record.Faults) record.Faults {
 	})
 }
 
-// excuse returns an active fault that explains why no peer answers, or "".
-func (h *history) excuse() string { return h.excuseAmong(h.faults().Active()) }
-
-func (h *history) excuseAmong(active record.Faults) string {
-	run := h.lab.Record()
+// excuse returns an active fault that may explain why no peer answers, or "". A strict suite accepts fewer
+// faults; see liable.
+func (h *history) excuse() string {
+	run, active := h.lab.Record(), h.faults().Active()
 	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
 	if stored := h.acknowledged(); len(stored) > 0 {
 		const spreading = time.Second // a fault does not begin at all peers at once

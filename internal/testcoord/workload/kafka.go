@@ -137,7 +137,25 @@ func (w *kafka) final(ctx context.Context, c *client) {
 	}
 }
 
-func (w *kafka) converged() bool { return len(w.complete) > 0 }
+func (w *kafka) converged() bool {
+	return len(w.complete) > 0 && (!w.Strict || len(w.lacking(slices.Collect(maps.Keys(w.complete)))) == 0)
+}
+
+// noteBehind notes the nodes at which the final polls did not get all messages.
+func (w *kafka) noteBehind() {
+	const text = "the final polls did not get all messages from %s; raise the \"recovery\" setting"
+	complete := slices.Collect(maps.Keys(w.complete))
+	unread, behind := phrase.Without(w.Peers, complete), w.lacking(complete)
+	switch {
+	case len(unread) == 0:
+	case w.maelstrom:
+		w.note(record.Unconfirmed, unread, text, strings.Join(unread, " "))
+	case len(behind) > 0 && w.demands == nil && len(w.clients) >= len(w.Peers): // else they were silent, or not polled
+		w.demand(replicaBehind, record.Unconfirmed.At(behind, text, strings.Join(behind, " ")))
+	default:
+		w.noteUnread(unread)
+	}
+}
 
 // sentBy returns the message of a send.
 func sentBy(o *operation) message {
@@ -200,9 +218,7 @@ func (w *kafka) check() record.Verdict {
 	w.checkFinalPolls(found)
 	w.checkCommits(found)
 	if len(found) == 0 {
-		if behind := phrase.Without(w.Peers, slices.Collect(maps.Keys(w.complete))); len(behind) > 0 {
-			w.note(record.Unconfirmed, behind, "the final polls did not get all messages from %s; raise the \"recovery\" setting", strings.Join(behind, " "))
-		}
+		w.noteBehind()
 		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
 	}
 	var kinds, details []string
@@ -223,7 +239,7 @@ func (w *kafka) check() record.Verdict {
 // checkFinalPolls blames missing messages on the final polls if these got no answer.
 func (w *kafka) checkFinalPolls(found mistakes) {
 	const lost, unseen = "lost messages", "unseen messages"
-	if w.converged() || len(found[lost])+len(found[unseen]) == 0 {
+	if len(w.complete) > 0 || len(found[lost])+len(found[unseen]) == 0 {
 		return
 	}
 	for _, o := range w.ops[len(w.before):] {

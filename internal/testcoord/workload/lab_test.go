@@ -24,6 +24,7 @@ type lab struct {
 	nodes  *shared
 	ranges Ranges
 	notes  []string
+	strict bool
 	busy   time.Duration // until then, the suite may change faults
 }
 
@@ -73,7 +74,7 @@ func (l *lab) run(name string, more ...[2]string) record.Verdict {
 			l.t.Fatal(err)
 		}
 	}
-	job := Job{Settings: *settings, Line: 1, Seed: 1}
+	job := Job{Settings: *settings, Line: 1, Seed: 1, Strict: l.strict}
 	l.ranges.Assign(&job)
 	v, _, err := Run(l.t.Context(), l, l.wire, job)
 	if err != nil {

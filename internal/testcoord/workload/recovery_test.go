@@ -1,10 +1,12 @@
 package workload
 
 import (
+	"cmp"
 	"strings"
 	"testing"
 	"time"
 
+	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
 )
 
@@ -222,5 +224,55 @@ func TestDifference(t *testing.T) {
 	t.Parallel()
 	if got, want := difference([]int{1, 2, 4}, []int{2, 3, 4, 5}), "4 values; new: 3 5; gone: 1"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+// TestEachNodeShowsTheFinalWrite lets n1 answer wrongly between two times. The load ends at 5 s.
+func TestEachNodeShowsTheFinalWrite(t *testing.T) {
+	t.Parallel()
+	stale := func(request, answer object) {
+		if steps, ok := request["txn"].([]any); ok {
+			answer["txn"] = steps // in which no read has a value
+		} else if request["type"] == "poll" {
+			answer["msgs"] = object{}
+		}
+	}
+	silent := func(_, answer object) { clear(answer) }
+	for _, c := range []struct {
+		name    string
+		spoil   func(request, answer object)
+		until   time.Duration
+		serving string
+		want    record.FailureKind
+	}{
+		{"txn-list-append", stale, time.Hour, "all", replicaBehind},
+		{"txn-rw-register", stale, time.Hour, "all", replicaBehind},
+		{"kafka", stale, time.Hour, "all", replicaBehind},
+		{"unique-ids", silent, time.Hour, "all", noRecovery},
+		{"txn-list-append", stale, time.Hour, "any", ""},
+		{"kafka", stale, time.Hour, "any", ""},
+		{"txn-list-append", stale, 9 * time.Second, "all", ""},
+		{"kafka", stale, 9 * time.Second, "all", ""},
+		{"unique-ids", silent, 17 * time.Second, "all", ""},
+	} {
+		for _, strict := range []bool{false, true} {
+			withNodes(t, c.name, nil, func(l *lab) {
+				l.wire.Lenient, l.strict = true, strict
+				l.nodes.spoil = func(_ *shared, node string, request, answer object) {
+					if node == "n1" && l.Now() < c.until {
+						c.spoil(request, answer)
+					}
+				}
+				settings := [][2]string{{"serving", c.serving}, {"rate", "20"}}
+				if strings.HasPrefix(c.name, "txn") {
+					settings = append(settings, [2]string{"consistency-models", "read-uncommitted"})
+				}
+				v := l.run(c.name, settings...)
+				got := strings.Join(phrase.Each(v.Gaps, func(g record.Gap) string { return cmp.Or(string(g.Strict), "warning") }), " ")
+				if v.Result != record.Held || got != string(c.want) {
+					t.Errorf("%s until %s, serving %s, strict %t: got %q (%s), want %q", c.name, c.until, c.serving, strict, got, said(v), c.want)
+				}
+			})
+		}
 	}
 }

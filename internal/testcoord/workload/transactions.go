@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -52,6 +53,50 @@ func (w *transactions) perform(c *client, o *operation) {
 		}
 	}
 	o.value = &steps
+}
+
+// spreadFinalWrite writes to a new key, and reads it at each node until all show the value, or the time for
+// recovery is over. It returns a gap for those that do not, unless a fault excuses them. These transactions are
+// not part of the history.
+func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Gap {
+	if len(w.ops) == 0 {
+		return nil
+	}
+	if !w.Strict {
+		var cancel context.CancelFunc
+		ctx, cancel = w.spareTime(ctx)
+		defer cancel()
+	}
+	key := strconv.Itoa(w.firstKey + w.mostKeys() - 1)
+	send := func(node string, s txn.Step) *operation {
+		return w.try(node, "txn", "txn", fields{"txn": []txn.Step{s}})
+	}
+	shows := func(node string) bool {
+		o := send(node, txn.Step{F: "r", Key: key})
+		steps, err := txn.ParseSteps(o.answer["txn"], w.write == "append")
+		return o.Passed() && err == nil && len(steps) == 1 && slices.Contains(steps[0].Read, 1)
+	}
+	takes := func(node string) bool { return send(node, txn.Step{F: w.write, Key: key, Value: 1}).Passed() }
+	var written bool
+	var seen, behind []string
+	w.settle(ctx, w.lab.Now(), func() bool {
+		written = written || slices.ContainsFunc(w.liable(), takes)
+		for _, node := range phrase.Without(w.liable(), seen) {
+			if written && shows(node) {
+				seen = append(seen, node)
+			}
+		}
+		behind = w.lacking(seen)
+		return len(behind) == 0
+	})
+	switch {
+	case len(behind) == 0:
+		return nil
+	case !written:
+		return []record.Gap{record.Unacknowledged.At(behind, "no node acknowledged the final write").FailsStrict(noRecovery)}
+	}
+	g := record.Unconfirmed.At(behind, "%s did not show the final write, to key %s, in time", phrase.Ranges(behind), key)
+	return []record.Gap{g.FailsStrict(replicaBehind)}
 }
 
 // outcomes translates outcomes for the checker.
