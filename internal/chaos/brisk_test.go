@@ -5,8 +5,6 @@ import (
 	"slices"
 	"testing"
 	"time"
-
-	"github.com/google/go-cmp/cmp"
 )
 
 // briskSeeds returns the generators of those of 200 seeds that are brisk.
@@ -75,14 +73,9 @@ func TestInterruptNeedsNoNaming(t *testing.T) {
 	t.Parallel()
 	instant := func(string, Phase) time.Duration { return 0 }
 	usual := Settings{Kinds: Usual, Peers: names(3), Length: 20 * time.Second, Writes: true, Took: instant}
-	named := usual
-	named.Kinds, named.Named = append(slices.Clone(Usual), Interrupt), []Kind{Interrupt}
 	crashed := 0
 	for seed := range uint64(100) {
 		all := draw(seed, usual, "", anyone)
-		if d := cmp.Diff(all, draw(seed, named, "", anyone)); d != "" {
-			t.Fatalf("naming the kind changes seed %d:\n%s", seed, d)
-		}
 		if slices.ContainsFunc(all, func(f Fault) bool { return f.Into == Starting && f.Writing }) {
 			crashed++
 		}

@@ -121,6 +121,26 @@ func TestNamedKindIsNotRare(t *testing.T) {
 	}
 }
 
+func TestNamedKindsGetEqualShares(t *testing.T) {
+	t.Parallel()
+	s := Settings{Kinds: []Kind{Loss, Reset, Clock}, Peers: []string{"a", "b", "c"}, Length: 30 * time.Second}
+	s.Named = s.Kinds
+	count, total := map[Kind]int{}, 0
+	for seed := range uint64(500) {
+		g := New(rand.New(rand.NewPCG(seed, 0)), s)
+		for range 10 {
+			kind, _ := g.kind(func(k Kind) bool { return slices.Contains(s.Kinds, k) })
+			count[kind]++
+			total++
+		}
+	}
+	for _, kind := range []Kind{Loss, Reset, Clock} {
+		if percent := 100 * count[kind] / total; percent < 28 || percent > 38 {
+			t.Errorf("%s: got %d%% of the faults, want a third", kind, percent)
+		}
+	}
+}
+
 // TestRealPeersKnowAllFaults checks that real machines get no latency for a share. Their peers may be older.
 func TestRealPeersKnowAllFaults(t *testing.T) {
 	t.Parallel()
