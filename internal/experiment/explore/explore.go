@@ -306,6 +306,7 @@ func (e *explorer) count(o outcome) {
 	}
 	if run != nil {
 		e.found.count(run)
+		e.countInjected(run)
 		e.found.Virtual += run.Duration
 		e.addRealFiles(run.RealFiles)
 	}
@@ -371,7 +372,7 @@ func (v variant) restoreLines(run *record.Run) {
 func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
 	if run != nil {
 		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.Broken {
-			g.Details = slices.Insert(g.Details, 0, "later, "+simulationBroke+": "+broke.Why)
+			g.Details = slices.Concat([]string{"later, " + simulationBroke + ": " + broke.Why}, g.Details, abortStacks(broke))
 			return g
 		}
 	}
@@ -380,6 +381,18 @@ func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
 	g.Why, g.Details = simulationBroke, withMissing(run, strings.Split(broke.Stacks, "\n"))
 	g.transient = !broke.Crashed()
 	return g
+}
+
+// abortStacks returns the stacks of an abort with a label, without the output before them.
+func abortStacks(broke *sim.BrokenError) (lines []string) {
+	stacks := broke.Stacks
+	if _, after, found := strings.Cut(stacks, broke.Why+"\n"); found {
+		stacks = after
+	}
+	for line := range strings.Lines(strings.TrimSpace(stacks)) {
+		lines = append(lines, "abort   "+strings.TrimSuffix(line, "\n"))
+	}
+	return lines
 }
 
 // addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.

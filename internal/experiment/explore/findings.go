@@ -39,7 +39,7 @@ type Findings struct {
 	Totals Totals
 
 	shard    *shardFile   // nil unless the search had a Share
-	injected []chaos.Kind // the kinds of faults that have occurred, sorted
+	injected []chaos.Kind // the kinds of faults that chaos has injected, sorted
 	void     int          // the number of Empty runs that have failed for that reason; some invariants may be Empty
 }
 
@@ -80,11 +80,8 @@ type Sometimes struct {
 	Runs int    `json:"runs"`
 }
 
-// count notes the kinds of faults in a run, and which lines "sometimes …" were true.
+// count notes which lines "sometimes …" were true in a run.
 func (f *Findings) count(r *record.Run) {
-	for _, timed := range r.TimedFaults {
-		f.addInjected(timed.Fault.Kinds())
-	}
 	counted := map[*Sometimes]bool{} // a line may run several times
 	for _, s := range r.Steps {
 		if s.Kind != record.SometimesStep || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -103,6 +104,24 @@ func TestAbortDoesNotReplaceAFailure(t *testing.T) {
 		if err != nil || len(found.Groups) != 1 || found.Groups[0].Kind != want {
 			t.Errorf("after a step that is %s: got error %v and findings %+v, want the kind %s", result, err, found, want)
 		}
+	}
+}
+
+func TestAbortAfterAFailureKeepsItsStacks(t *testing.T) {
+	t.Parallel()
+	cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
+		step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
+		step.Set(record.Verdict{Result: record.Broken, Details: []string{"proof"}})
+		broke := &sim.BrokenError{Why: "panic: no", Stacks: "noise\npanic: no\n\ngoroutine 1\nmain.stop()\n"}
+		return &record.Run{Steps: []record.Step{step}}, broke
+	})
+	found, err := Run(t.Context(), cfg)
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{"later, the simulation aborted: panic: no", "proof", "abort   goroutine 1", "abort   main.stop()"}
+	if got := found.Groups[0].Details; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

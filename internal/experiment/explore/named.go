@@ -10,7 +10,22 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// addInjected notes that faults of some kinds have occurred.
+// countInjected notes the kinds of faults that the lines "lab chaos" have injected in a run. Scripted
+// faults and churn do not count.
+func (e *explorer) countInjected(r *record.Run) {
+	for _, step := range e.cfg.Suite.Chaos {
+		if _, isChaos := step.Action.(*suite.Chaos); !isChaos {
+			continue
+		}
+		for _, timed := range r.TimedFaults {
+			if timed.File == step.File && timed.Line == step.Line {
+				e.found.addInjected(timed.Fault.Kinds())
+			}
+		}
+	}
+}
+
+// addInjected notes that chaos has injected faults of some kinds.
 func (f *Findings) addInjected(kinds []chaos.Kind) {
 	for _, kind := range kinds {
 		if i, known := slices.BinarySearch(f.injected, kind); !known {
@@ -19,7 +34,7 @@ func (f *Findings) addInjected(kinds []chaos.Kind) {
 	}
 }
 
-// checkNamedKinds reports each kind that a line "lab chaos" names, but that no run has had. In a strict
+// checkNamedKinds reports each kind that a line "lab chaos" names, but has never injected. In a strict
 // suite, that is like a line "sometimes …" that was never true. Otherwise it is a warning.
 func (e *explorer) checkNamedKinds() {
 	f, of := &e.found, e.cfg.Suite

@@ -2,13 +2,14 @@ package explore
 
 import (
 	"context"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/record"
 )
 
-// TestNamedKinds searches chaos in which only the third seed has a fault, which is a kill.
+// TestNamedKinds searches suites in which only the third seed has a fault: a kill by the last line.
 func TestNamedKinds(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]struct {
@@ -20,11 +21,15 @@ func TestNamedKinds(t *testing.T) {
 		"strict\npeers alice\nlab chaos kill for 1s":             {true, 0},
 		"strict\npeers alice\nlab chaos for 1s":                  {true, 0},
 		"strict\npeers alice\n[!sim] lab chaos kill,stop for 1s": {true, 0},
+
+		"strict\npeers alice\nlab chaos kill for 1s\nlab kill alice": {false, 0},
+		"peers alice\nlab chaos kill for 1s\nlab kill alice":         {true, 1},
 	} {
 		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 			run := passed()
 			if seed == 3 {
 				run.TimedFaults = timed(kill("alice", chaos.Death{}))
+				run.TimedFaults[0].Line = 1 + strings.Count(src, "\n")
 			}
 			return run, nil
 		})

@@ -84,7 +84,7 @@ func TestMerge(t *testing.T) {
 
 // timed returns faults without times.
 func timed(faults ...chaos.Fault) []record.TimedFault {
-	return phrase.Each(faults, record.TimedFault{}.With)
+	return phrase.Each(faults, record.TimedFault{Line: 4}.With) // the chaos of the suite "small"
 }
 
 func kill(peers string, how chaos.Death) chaos.Fault {
