@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/experiment/explore"
@@ -31,55 +30,6 @@ func (f *exploreFlags) showFailure(title string, failure *searchFailure) error {
 func reasons(g *explore.Group, details int) []string {
 	lines := append([]string{g.Why}, phrase.FirstLines(g.Details, details)...)
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
-}
-
-// briefReasons is like reasons, but short enough for a summary. It shortens each part of the evidence
-// by itself, so that a long list of faults or states cannot crowd out the proof.
-func briefReasons(g *explore.Group) []string {
-	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
-		return reasons(g, detailsShown)
-	}
-	all := reasons(g, len(g.Details))
-	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
-	for _, line := range all {
-		total[partOf(line)]++
-	}
-	var lines []string
-	for _, line := range all {
-		part := partOf(line)
-		seen[part]++
-		if part.fromEnd && total[part]-seen[part] < part.shown || !part.fromEnd && seen[part] <= part.shown {
-			lines = append(lines, line)
-		}
-	}
-	if more := len(all) - len(lines); more > 2 {
-		return append(lines, fmt.Sprintf("… and %d more lines, which the run prints", more))
-	}
-	return all
-}
-
-// evidencePart says how many lines of one sort a summary shows: the first, or the last.
-type evidencePart struct {
-	name    string
-	shown   int
-	fromEnd bool
-}
-
-// partOf returns the part of a line, by the labels of record.Explanation.
-func partOf(line string) evidencePart {
-	switch label, _, _ := strings.Cut(line, " "); label {
-	case "fault": // the explanation has already chosen those that matter
-		return evidencePart{name: label, shown: 9, fromEnd: true}
-	case "change", "log":
-		return evidencePart{name: label, shown: 3, fromEnd: true}
-	case "state": // any peer of a small group may be the one that differs
-		return evidencePart{name: label, shown: 5}
-	case "stack":
-		return evidencePart{name: label, shown: 8}
-	case "cause", "blocked", "last", "help:":
-		return evidencePart{name: label, shown: 2}
-	}
-	return evidencePart{name: "proof", shown: 7}
 }
 
 // neededFaults describes the classes of faults.
@@ -109,7 +59,7 @@ func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
 			lines = append(lines, "mildest fault: "+class)
 		}
 	}
-	if g.ClassesLeft {
+	if g.ClassesLeft && (g.Shrunk == nil || !g.Shrunk.Unfinished) { // otherwise a line already asks for more time
 		lines = append(lines, "other faults may cause it too; to try them, use a longer --shrink")
 	}
 	return lines

@@ -2,7 +2,6 @@ package coordinator
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -59,17 +58,13 @@ func TestCommandsRepeatTheRunOfTheEvidence(t *testing.T) {
 	}
 }
 
-func TestBriefReasonsKeepTheProof(t *testing.T) {
+func TestOnlyOneLineAsksForMoreShrinking(t *testing.T) {
 	t.Parallel()
-	g := &explore.Group{Place: record.Place{Line: 1}}
-	g.Why, g.Details = "why", slices.Concat(
-		slices.Repeat([]string{"change  early"}, 20), []string{"change  late"},
-		[]string{"state   alice", "state   bob", "state   carol"}, slices.Repeat([]string{"stack   main.go"}, 20), []string{"proof"},
-	)
-	got := briefReasons(g)
-	for _, want := range []string{"why", "change  late", "state   carol", "stack   main.go", "proof"} {
-		if len(got) > 20 || !slices.Contains(got, want) {
-			t.Errorf("got %q, want at most 20 lines, with %q", got, want)
+	var f exploreFlags
+	for _, unfinished := range []bool{false, true} {
+		got := f.causeLines(&explore.Group{ClassesLeft: true, Shrunk: &explore.Shrunk{Unfinished: unfinished}})
+		if strings.Count(strings.Join(got, "\n"), "--shrink") != 1 {
+			t.Errorf("got %q, want one line with --shrink", got)
 		}
 	}
 }

@@ -1,0 +1,93 @@
+package coordinator
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/experiment/explore"
+)
+
+// This file shortens the evidence of a failure, so that its summary has about 15 lines.
+
+// briefReasons is like reasons, but short enough for a summary. It shortens each part of the evidence
+// by itself, so that a long list of faults or states cannot crowd out the proof.
+func briefReasons(g *explore.Group) []string {
+	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
+		return reasons(g, detailsShown)
+	}
+	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool { return line == "" || figures.MatchString(line) })
+	kept := withBlamedStates(all, g.Why)
+	faultsListed := g.Shrunk != nil && g.Shrunk.Repeats && len(g.Shrunk.Faults) > 0
+	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
+	for _, line := range kept {
+		total[partOf(line, faultsListed)]++
+	}
+	var lines []string
+	for _, line := range kept {
+		part := partOf(line, faultsListed)
+		seen[part]++
+		if part.fromEnd && total[part]-seen[part] < part.shown || !part.fromEnd && seen[part] <= part.shown {
+			lines = append(lines, line)
+		}
+	}
+	if more := len(all) - len(lines); more > 1 {
+		all = append(lines, fmt.Sprintf("… and %d more lines, which the run prints", more))
+	}
+	if g.Why == "" {
+		return all
+	}
+	return append([]string{g.Why}, all...)
+}
+
+// figures matches the counts of a workload. The search prints its own totals instead.
+var figures = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults$`)
+
+// withBlamedStates returns details with only the states of the peers that a reason names, if there are any.
+func withBlamedStates(details []string, why string) []string {
+	named := strings.FieldsFunc(why, func(r rune) bool { return strings.ContainsRune(` ,:;"()[]`, r) })
+	isState := func(line string) bool { return strings.HasPrefix(line, "state   ") }
+	kept := slices.DeleteFunc(slices.Clone(details), func(line string) bool {
+		peer, _, _ := strings.Cut(strings.TrimPrefix(line, "state   "), " ")
+		return isState(line) && !slices.Contains(named, peer)
+	})
+	if !slices.ContainsFunc(kept, isState) {
+		return details
+	}
+	return kept
+}
+
+// evidencePart says how many lines of one sort a summary shows: the first, or the last.
+type evidencePart struct {
+	name    string
+	shown   int
+	fromEnd bool
+}
+
+// partOf returns the part of a line, by the labels of record.Step.Explained. faultsListed is set if the
+// summary begins with the shrunk faults.
+func partOf(line string, faultsListed bool) evidencePart {
+	label, rest, _ := strings.Cut(line, " ")
+	if strings.HasPrefix(rest, "| ") { // a command at that peer, whose last lines say why it failed
+		return evidencePart{name: label + " |", shown: 4, fromEnd: true}
+	}
+	switch label {
+	case "fault":
+		if faultsListed {
+			return evidencePart{name: label, shown: 2, fromEnd: true}
+		}
+		return evidencePart{name: label, shown: 9, fromEnd: true} // the explanation has chosen those that matter
+	case "change", "log":
+		return evidencePart{name: label, shown: 2, fromEnd: true}
+	case "state": // any peer of a small group may be the one that differs
+		return evidencePart{name: label, shown: 5}
+	case "stack", "abort":
+		return evidencePart{name: label, shown: 6}
+	case "cause", "blocked", "last", "later,", "help:":
+		return evidencePart{name: label, shown: 2}
+	case "note": // it counts the changes that were left out
+		return evidencePart{name: label}
+	}
+	return evidencePart{name: "proof", shown: 7}
+}
