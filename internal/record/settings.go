@@ -18,7 +18,7 @@ type Settings struct {
 	Unmodified []string `json:"unmodified,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
 	Deterministic bool `json:"deterministic,omitempty"`
-	// Verify is set with --verify, and Race if the peers of a simulation run with the race detector.
+	// Verify is set with --verify, and Race if the peers run with the race detector.
 	Verify bool `json:"verify,omitempty"`
 	Race   bool `json:"race,omitempty"`
 	// Params has the values of the suite's parameters, including defaults.

@@ -204,10 +204,10 @@ func runHead(of *suite.Suite, r placing, seed uint64) record.Run {
 
 // settingsOf returns the settings of a suite's runs.
 func settingsOf(r placing, of *suite.Suite) (s record.Settings) {
-	if simulator, is := r.(interface {
+	if described, is := r.(interface {
 		Settings(*suite.Suite) record.Settings
 	}); is {
-		s = simulator.Settings(of)
+		s = described.Settings(of)
 	}
 	if len(of.Params) > 0 {
 		s.Params = map[string]string{}

@@ -5,15 +5,32 @@ import (
 	"fmt"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 
+	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/gobuild"
+	"peerlab.example/peerlab/internal/system/proctree"
+	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
 // Find returns an error if this system has no such program, or cannot build it.
 func (Runner) Find(of *suite.Suite, path string) error { return runner.Find(of, path) }
+
+// Settings says whether a program of a suite runs with the race detector.
+func (Runner) Settings(of *suite.Suite) record.Settings {
+	hasRace := func(path string) bool {
+		if runner.IsSource(of, path) {
+			return gobuild.RaceInFlags()
+		}
+		file, err := proctree.Locate(path)
+		return err == nil && gobuild.ReadBinary(file).HasRace()
+	}
+	inSelf := of.Program.Kind == program.Own && gobuild.Self().HasRace()
+	return record.Settings{Race: inSelf || slices.ContainsFunc(of.Programs(), hasRace)}
+}
 
 // build builds the programs that are Go source.
 func (all *Machines) build(ctx context.Context, programs []string) error {

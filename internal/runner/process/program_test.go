@@ -8,6 +8,7 @@ import (
 	"testing/fstest"
 
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/suite"
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
@@ -36,5 +37,26 @@ alice local
 `, ignore)
 	if c := r.Count(); err != nil || c != (record.Counts{Passed: 2}) {
 		t.Errorf("got error %v and record %+v, want two passed steps", err, r)
+	}
+}
+
+func TestRaceAppliesOnlyToGoSource(t *testing.T) {
+	t.Chdir(t.TempDir())
+	if err := os.WriteFile("main.go", []byte("package main\n\nfunc main() {}\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct {
+		program, flags string
+		want           bool
+	}{{"./main.go", "-race", true}, {"./main.go", "-race=false", false}, {"sleep 1", "-race", false}} {
+		t.Setenv("GOFLAGS", tt.flags)
+		src := "peers alice\nprogram " + tt.program + "\nready true\nlab sleep 1s\n"
+		s, err := suite.Parse("test.lab", []byte(src), suite.Options{Table: table(nil), Runners: []suite.Runner{Runner{}.About()}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := (Runner{}).Settings(s).Race; got != tt.want {
+			t.Errorf("%s with GOFLAGS=%s: got %t, want %t", tt.program, tt.flags, got, tt.want)
+		}
 	}
 }

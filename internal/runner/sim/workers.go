@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"slices"
-	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/atomicfile"
@@ -69,14 +67,7 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 
 // ignoresRaceFlag reports whether GOFLAGS asks for a race detector that this program lacks.
 // Its guest and its worker are built like the program itself.
-func ignoresRaceFlag() bool { return raceInFlags() && !raceInSelf() }
-
-func raceInSelf() bool { return gobuild.Self().Setting("-race") == "true" }
-
-func raceInFlags() bool {
-	isRace := func(flag string) bool { return strings.TrimSuffix(strings.TrimLeft(flag, "-"), "=true") == "race" }
-	return slices.ContainsFunc(strings.Fields(os.Getenv("GOFLAGS")), isRace)
-}
+func ignoresRaceFlag() bool { return gobuild.RaceInFlags() && !gobuild.Self().HasRace() }
 
 // DetectsRaces reports whether the peers of a suite run with the race detector. It does not look into a program
 // that was built with -race before.
@@ -85,8 +76,8 @@ func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	case !s.EngineFor(of).Fast():
 		return false
 	case (&sim.Spec{Program: of.Program}).PeersRunGuest():
-		return raceInSelf()
-	case !raceInFlags():
+		return gobuild.Self().HasRace()
+	case !gobuild.RaceInFlags():
 		return false
 	}
 	rebuilt, _ := s.programNames(of)

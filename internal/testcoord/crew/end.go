@@ -195,6 +195,20 @@ func (c *Crew) Close() {
 	})
 	c.ReportDeaths() // of peers that died just before they were asked to end
 	c.warnOfAllMissed()
+	c.warnOfRaces()
+}
+
+// warnOfRaces records a gap if real peers have logged a data race. Only a simulation fails at the race itself.
+func (c *Crew) warnOfRaces() {
+	if s := c.opt.Book.Run().Settings; !s.Race || s.Mode != "" {
+		return
+	}
+	racy := slices.DeleteFunc(slices.Clone(c.instances), func(i *instance) bool {
+		return i.process == nil || !slices.Contains(i.process.Tail(math.MaxInt), "WARNING: DATA RACE")
+	})
+	if names := slices.Compact(slices.Sorted(slices.Values(namesOf(racy)))); len(names) > 0 {
+		c.warn(record.Tolerated.At(names, "the log of %s reports a data race", some(names)).About("race"))
+	}
 }
 
 func namesOf(instances []*instance) []string {
@@ -230,11 +244,13 @@ func (c *Crew) warnOfMissed(p *peer) {
 // ReportStart records why the peers did not start.
 func (c *Crew) ReportStart(err error) {
 	c.ReportDeaths()
-	if slices.ContainsFunc(c.opt.Book.Run().Problems, func(p record.Problem) bool { return p.Text == err.Error() }) {
-		return
+	if ended, is := errors.AsType[endedError](err); is && ended.End == "died" {
+		return // its problem has the kind of the crash
 	}
-	f := &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
-	errors.As(err, &f)
+	f, isOwn := errors.AsType[*record.Verdict](err)
+	if !isOwn { // the machine has failed, and only the system's message tells such failures apart
+		f = &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
+	}
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
 	c.problem(*f, c.Now(), down...)
 }

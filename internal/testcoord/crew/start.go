@@ -129,8 +129,13 @@ func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	case i.endedBy == staysDown:
 		return nil
 	}
-	return errors.New(i.peer.Name + " " + i.outcome)
+	return endedError{i}
 }
+
+// endedError is returned for an instance that has ended before it took commands.
+type endedError struct{ *instance }
+
+func (e endedError) Error() string { return e.peer.Name + " " + e.outcome }
 
 // awaitReady waits until an instance takes commands.
 func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
