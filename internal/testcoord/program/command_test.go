@@ -38,14 +38,15 @@ func TestOutputIsCleanedAndCut(t *testing.T) {
 			for range 3000 {
 				_, _ = io.WriteString(io.MultiWriter(c.Stdout, c.Stderr), strings.Repeat("Schl\xfcssel ", 100))
 			}
+			_, _ = io.WriteString(c.Stderr, "the disk is full\n")
 			return status
 		}}
 		got, o := execute(t.Context(), m, "", "cli", "")
-		most := 2 << 20
+		most, end := 2<<20, "more bytes are left out"
 		if status != "" {
-			got, most = fmt.Sprint(o.Err), 16<<10
+			got, most, end = fmt.Sprint(o.Err), 16<<10, "the disk is full"
 		}
-		if !utf8.ValidString(got) || len(got) > most || !strings.HasSuffix(got, "more bytes are left out") {
+		if !utf8.ValidString(got) || len(got) > most || !strings.HasSuffix(got, end) {
 			t.Errorf("status %q: got %d bytes that end with %q", status, len(got), got[max(0, len(got)-50):])
 		}
 		if want := status == ""; o.Cut != want {
@@ -114,5 +115,24 @@ func TestRequests(t *testing.T) {
 	server.Close()
 	if _, o := execute(t.Context(), m, "", "PUT http://h/", ""); !command.NoEffect(o.Err) {
 		t.Errorf("got error %v without a connection, want an error marked as NoEffect", o.Err)
+	}
+}
+
+func TestErrorKeepsBothEndsOfAnOutput(t *testing.T) {
+	t.Parallel()
+	start, end := strings.Repeat("a", maxError), strings.Repeat("z", maxEnd)
+	for output, want := range map[string]string{
+		"short\n":             "short",
+		start + "z":           start + "z",
+		start + end:           start + end,
+		start + "12345" + end: start + "\n… 5 more bytes are left out\n" + end,
+	} {
+		for _, most := range []int{maxError, maxOutput} {
+			l := &limited{most: most}
+			_, _ = io.WriteString(l, output)
+			if got := l.shortened(); got != want {
+				t.Errorf("%d bytes of output: got %d bytes, want %d", len(output), len(got), len(want))
+			}
+		}
 	}
 }
