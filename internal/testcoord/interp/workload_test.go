@@ -99,7 +99,7 @@ func TestWorkloadsPassRightPrograms(t *testing.T) {
 		"faults that end later": {
 			set + " recovery 1s &\nlab sleep 1s\nlab kill carol\nlab sleep 40s\nlab restart carol", lagging(35 * time.Second), "none lost",
 		},
-		"chaos that ends later": {"lab chaos kill,freeze for 45s &\n" + set + " recovery 1s", lagging(35 * time.Second), "none lost"},
+		"chaos that ends later": {"lab chaos kill,freeze at bob for 45s &\n" + set + " recovery 1s", lagging(35 * time.Second), "none lost"},
 		"a block of faults": {
 			"faults for 45s &\nlab kill bob at 44s for 1s\nend\n" + set + " recovery 1s", lagging(35 * time.Second), "none lost",
 		},
