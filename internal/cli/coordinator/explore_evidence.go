@@ -42,7 +42,7 @@ func briefReasons(g *explore.Group) []string {
 }
 
 // figures matches the counts of a workload. The search prints its own totals instead.
-var figures = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults$`)
+var figures = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
 
 // withBlamedStates returns details with only the states of the peers that a reason names, if there are any.
 func withBlamedStates(details []string, why string) []string {

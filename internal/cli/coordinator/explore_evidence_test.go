@@ -26,7 +26,7 @@ func TestBriefReasons(t *testing.T) {
 		},
 		"no figures": {
 			"why", false,
-			[]string{"value 1", "add: 28 ok, 0 failed, 0 unknown", "checked 45 operations, 0 during faults"},
+			[]string{"value 1", "add: 28 ok, 0 failed, 0 unknown", "checked 45 operations, 0 during faults; 1 more did not succeed"},
 			[]string{"value 1"},
 		},
 		"the blamed states":             {"p2 lacks [p10]", false, states, []string{states[1], states[3], twoMore}},

@@ -12,7 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -321,9 +320,6 @@ func (e *explorer) addRealFiles(sums map[string]string) {
 	}
 }
 
-// simulationBroke is the Why of a group whose simulations did not reach the end of the run.
-const simulationBroke = "the simulation aborted"
-
 // run simulates a variant of the suite. If something has not held, failure is a new group for it. The
 // error says why the run could not start.
 func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool) (run *record.Run, failure *Group, err error) {
@@ -365,34 +361,6 @@ func (v variant) restoreLines(run *record.Run) {
 			at.Line = v.origin(at.Line)
 		}
 	}
-}
-
-// aborted returns the group of a run that did not reach its end. The abort does not replace an earlier
-// failure, because peers often hang or crash during the teardown after one. run may be nil.
-func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
-	if run != nil {
-		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.Broken {
-			g.Details = slices.Concat([]string{"later, " + simulationBroke + ": " + broke.Why}, g.Details, abortStacks(broke))
-			return g
-		}
-	}
-	problem := record.Problem{Text: broke.Why, FailureKind: broke.Kind(e.cfg.Suite.Peers)}
-	g := newGroup(run, problem.Step(), "")
-	g.Why, g.Details = simulationBroke, withMissing(run, strings.Split(broke.Stacks, "\n"))
-	g.transient = !broke.Crashed()
-	return g
-}
-
-// abortStacks returns the stacks of an abort with a label, without the output before them.
-func abortStacks(broke *sim.BrokenError) (lines []string) {
-	stacks := broke.Stacks
-	if _, after, found := strings.Cut(stacks, broke.Why+"\n"); found {
-		stacks = after
-	}
-	for line := range strings.Lines(strings.TrimSpace(stacks)) {
-		lines = append(lines, "abort   "+strings.TrimSuffix(line, "\n"))
-	}
-	return lines
 }
 
 // addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.

@@ -12,7 +12,6 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/system/gobuild"
 	"peerlab.example/peerlab/internal/system/proctree"
-	"peerlab.example/peerlab/internal/testcoord/program"
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
@@ -28,7 +27,7 @@ func (Runner) Settings(of *suite.Suite) record.Settings {
 		file, err := proctree.Locate(path)
 		return err == nil && gobuild.ReadBinary(file).HasRace()
 	}
-	inSelf := of.Program.Kind == program.Own && gobuild.Self().HasRace()
+	inSelf := of.Program.IsOwn() && gobuild.Self().HasRace()
 	return record.Settings{Race: inSelf || slices.ContainsFunc(of.Programs(), hasRace)}
 }
 
