@@ -33,7 +33,7 @@ func briefReasons(g *explore.Group) []string {
 		}
 	}
 	if more := len(all) - len(lines); more > 1 {
-		all = append(lines, fmt.Sprintf("… and %d more lines, which the run prints", more))
+		all = slices.Concat(lines, []string{fmt.Sprintf("… and %d more lines, which the run prints", more)})
 	}
 	if g.Why == "" {
 		return all
