@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 )
 
@@ -25,15 +24,12 @@ type Rule struct {
 	// If the command still fails at the end, so does the rule: a peer that takes no part should say
 	// so in its result.
 	Check func(states map[string]json.RawMessage) error
-	// List is set if the result is a list. Then null is an empty list, and not a missing value.
-	List bool
 }
 
 // NewRule returns a rule whose function gets the results of the command as values of type S.
 // What a result shows as text, such as a duration or bytes, needs a string in S.
 func NewRule[S any](command string, check func(states map[string]S) error) Rule {
-	list := reflect.TypeFor[S]().Kind() == reflect.Slice
-	return Rule{Command: command, List: list, Check: func(raw map[string]json.RawMessage) error {
+	return Rule{Command: command, Check: func(raw map[string]json.RawMessage) error {
 		states := make(map[string]S, len(raw))
 		for _, peer := range slices.Sorted(maps.Keys(raw)) {
 			var state S

@@ -26,7 +26,7 @@ var (
 
 // AppRule returns the probe for a rule of an application. Its function gets each result as JSON.
 func AppRule(name string, rule app.Rule) Probe {
-	probe := ruleProbe(rule.Command, rule.List)
+	probe := ruleProbe(rule.Command, false)
 	probe.state = func(r record.Reply) string {
 		if r.Result == "" && r.Output != "" {
 			return quoteJSON(record.Plain("", r.Output))

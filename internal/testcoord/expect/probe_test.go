@@ -89,15 +89,3 @@ func TestStructWithoutShownFields(t *testing.T) {
 		t.Error("the answer proves agreement")
 	}
 }
-
-func TestNullIsAValueForARuleOverLists(t *testing.T) {
-	t.Parallel()
-	lists := app.NewRule("queue", func(map[string][]string) error { return nil })
-	structs := app.NewRule("status", func(map[string]struct{ Role string }) error { return nil })
-	for _, rule := range []app.Rule{lists, structs} {
-		got := AppRule("r", rule).Look(nil, record.Reply{Result: "null"}).IsReal()
-		if want := rule.Command == "queue"; got != want {
-			t.Errorf("%s: got %t, want %t", rule.Command, got, want)
-		}
-	}
-}
