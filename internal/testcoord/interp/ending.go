@@ -111,35 +111,17 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 	return cleanup
 }
 
-// judgeInvariant judges the run so far. A history also gets its final reads, unless the run has failed or was
-// interrupted. Without "strict" they must not change a verdict: they are not recorded, they yield only gaps, and
-// a suite with measures gets none.
+// judgeInvariant judges the run so far. In a strict suite, a history first gets its final reads. A run that
+// has failed or was interrupted owes none. Other suites get none, because their checks could notice.
 func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
-	complete, strict := c.nothingWrong(), c.suite.Strict
-	judge := func(unrecorded ...record.Operation) record.Verdict {
-		run := c.RecordToJudge()
-		run.Missed, run.Operations = c.Missed(), append(slices.Clip(run.Operations), unrecorded...)
-		return i.Judge(run)
-	}
-	readKeys := func() ([]record.Operation, []record.Gap) {
-		job := workload.Job{Peers: c.Present(), Strict: strict}
-		return workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, job, i.History)
-	}
-	var v record.Verdict
+	complete := c.nothingWrong()
 	var silent []record.Gap
-	switch {
-	case i.History == nil || !complete || ctx.Err() != nil:
-		v = judge()
-	case strict:
-		_, silent = readKeys()
-		v = judge()
-	default:
-		if v = judge(); v.Result == record.Held && len(c.suite.Measures) == 0 {
-			var reads []record.Operation
-			reads, silent = readKeys()
-			v.Gaps = invariant.FinalGaps(judge(reads...))
-		}
+	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
+		silent = workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, c.Present(), i.History)
 	}
+	run := c.RecordToJudge()
+	run.Missed = c.Missed()
+	v := i.Judge(run)
 	if silent != nil { // the other gaps follow from it
 		v.Gaps = silent
 	}

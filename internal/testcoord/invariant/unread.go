@@ -28,14 +28,6 @@ func (h *History) FinalReads(run *record.Run) (reads []string) {
 	return reads
 }
 
-// FinalGaps returns the gaps of a history that has held, given the verdict on it together with its final reads.
-func FinalGaps(final record.Verdict) []record.Gap {
-	if final.Result != record.Broken {
-		return final.Gaps
-	}
-	return []record.Gap{record.Tolerated.At(nil, "in the final reads, %s", final.Summary).FailsStrict(final.Kind)}
-}
-
 // lastReadArgs returns the required arguments that follow the key in the latest read.
 func (h *History) lastReadArgs(run *record.Run) []string {
 	for _, o := range slices.Backward(run.Operations) {

@@ -21,10 +21,14 @@ type Surveyor struct {
 	fits *fits // guarded by mu; nil before the first survey
 	// lacking has the probes of the peers that gave no real value when they were last asked.
 	lacking Probes // guarded by mu
+	// best has the first real value of each peer, or else its latest sample.
+	best map[string]expect.Sample // guarded by mu
 }
 
 // NewSurveyor returns a Surveyor that has asked nobody yet.
-func (j *Judge) NewSurveyor() *Surveyor { return &Surveyor{judge: j, lacking: Probes{}} }
+func (j *Judge) NewSurveyor() *Surveyor {
+	return &Surveyor{judge: j, lacking: Probes{}, best: map[string]expect.Sample{}}
+}
 
 // Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
 // peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
@@ -63,6 +67,9 @@ func (s *Surveyor) note(probes Probes, samples []expect.Sample) {
 		} else if got.Presence != expect.Absent {
 			s.lacking[got.Peer] = probes[got.Peer]
 		}
+		if old, known := s.best[got.Peer]; !known || !old.IsReal() {
+			s.best[got.Peer] = got
+		}
 	}
 }
 
@@ -81,18 +88,23 @@ func (s *Surveyor) Gaps(ctx context.Context) []record.Gap {
 	return v.Gaps
 }
 
-// owing asks the lacking peers again, because a fault may have been the reason. In a strict suite, it waits
-// for their values.
+// owing returns the peers that owe a value. A strict suite asks the lacking peers again, and waits, because a
+// fault may have been the reason. Other suites could notice that, so they name the peers that never gave one.
 func (s *Surveyor) owing(ctx context.Context) []expect.Sample {
 	j, names := s.judge, slices.Sorted(maps.Keys(s.lacking))
-	for end := j.peers.Now() + askAgain; ; {
-		samples := j.SampleAll(ctx, time.Second, names, s.lacking)
+	owingAmong := func(samples []expect.Sample) []expect.Sample {
 		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
-		owing := j.Owing(lacking, j.peers.Present())
+		return j.Owing(lacking, j.peers.Present())
+	}
+	if !j.Strict {
+		return owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
+	}
+	for end := j.peers.Now() + askAgain; ; {
+		owing := owingAmong(j.SampleAll(ctx, time.Second, names, s.lacking))
 		if ctx.Err() != nil {
 			return nil
 		}
-		if len(owing) == 0 || !j.Strict || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
+		if len(owing) == 0 || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
 			return owing
 		}
 		names = peersOf(owing)

@@ -58,29 +58,18 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 	return bad(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
 }
 
-// ReadKeys sends the final reads of a history to the running peers of a job, and repeats each until it returns a
-// value, or the usual time for recovery is over. It returns the reads that did, which it records in a strict
-// suite, and a gap for the peers that owe a value.
-func ReadKeys(ctx context.Context, lab Lab, j Job, of *invariant.History) (read []record.Operation, gaps []record.Gap) {
-	h := usualHistory(lab, j.Peers)
+// ReadKeys sends the final reads of a history to the running peers, and repeats each until it returns a value, or
+// the usual time for recovery is over. It records the reads that did, and returns a gap for the peers that owe one.
+func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Gap {
+	h := usualHistory(lab, peers)
 	if of.AnyServes {
 		h.Serving = "any"
 	}
 	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // as in AskAgain
 	defer cancel()
-	if !j.Strict {
-		waiting, cancel = h.spareTime(ctx)
-		defer cancel()
-		ctx = waiting
-	}
 	r := &keyReader{history: h, lines: of.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
 	if !r.round(ctx) {
 		h.settle(waiting, lab.Now(), func() bool { return r.round(ctx) })
-	}
-	if j.Strict {
-		for _, o := range r.read {
-			lab.Write(o)
-		}
 	}
 	for _, line := range r.lines {
 		if asked := r.asked(line); len(h.owing(asked)) > 0 {
@@ -88,7 +77,7 @@ func ReadKeys(ctx context.Context, lab Lab, j Job, of *invariant.History) (read 
 			break
 		}
 	}
-	return r.read, h.demands
+	return h.demands
 }
 
 // keyReader has the state of ReadKeys.
@@ -96,7 +85,6 @@ type keyReader struct {
 	*history
 	lines []string
 	last  map[string]map[string]*operation // by line and peer: the latest read
-	read  []record.Operation               // those with a value
 }
 
 // round sends each read to the running peers that have not returned a value for it. It reports whether no peer
@@ -116,7 +104,7 @@ func (r *keyReader) round(ctx context.Context) (done bool) {
 				o.Outcome, o.Err = record.OutcomeFailed, "no value"
 			}
 			if o.Passed() {
-				r.read = append(r.read, o.Kept())
+				r.lab.Write(o.Kept())
 			} else if o.hung() { // it would delay each further key
 				peers = phrase.Without(peers, []string{o.Peer})
 			}

@@ -255,24 +255,22 @@ func TestEachNodeShowsTheFinalWrite(t *testing.T) {
 		{"kafka", stale, 9 * time.Second, "all", ""},
 		{"unique-ids", silent, 17 * time.Second, "all", ""},
 	} {
-		for _, strict := range []bool{false, true} {
-			withNodes(t, c.name, nil, func(l *lab) {
-				l.wire.Lenient, l.strict = true, strict
-				l.nodes.spoil = func(_ *shared, node string, request, answer object) {
-					if node == "n1" && l.Now() < c.until {
-						c.spoil(request, answer)
-					}
+		withNodes(t, c.name, nil, func(l *lab) {
+			l.wire.Lenient, l.strict = true, true
+			l.nodes.spoil = func(_ *shared, node string, request, answer object) {
+				if node == "n1" && l.Now() < c.until {
+					c.spoil(request, answer)
 				}
-				settings := [][2]string{{"serving", c.serving}, {"rate", "20"}}
-				if strings.HasPrefix(c.name, "txn") {
-					settings = append(settings, [2]string{"consistency-models", "read-uncommitted"})
-				}
-				v := l.run(c.name, settings...)
-				got := strings.Join(phrase.Each(v.Gaps, func(g record.Gap) string { return cmp.Or(string(g.Strict), "warning") }), " ")
-				if v.Result != record.Held || got != string(c.want) {
-					t.Errorf("%s until %s, serving %s, strict %t: got %q (%s), want %q", c.name, c.until, c.serving, strict, got, said(v), c.want)
-				}
-			})
-		}
+			}
+			settings := [][2]string{{"serving", c.serving}, {"rate", "20"}}
+			if strings.HasPrefix(c.name, "txn") {
+				settings = append(settings, [2]string{"consistency-models", "read-uncommitted"})
+			}
+			v := l.run(c.name, settings...)
+			got := strings.Join(phrase.Each(v.Gaps, func(g record.Gap) string { return cmp.Or(string(g.Strict), "warning") }), " ")
+			if v.Result != record.Held || got != string(c.want) {
+				t.Errorf("%s until %s, serving %s: got %q (%s), want %q", c.name, c.until, c.serving, got, said(v), c.want)
+			}
+		})
 	}
 }

@@ -62,11 +62,6 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Gap {
 	if len(w.ops) == 0 {
 		return nil
 	}
-	if !w.Strict {
-		var cancel context.CancelFunc
-		ctx, cancel = w.spareTime(ctx)
-		defer cancel()
-	}
 	key := strconv.Itoa(w.firstKey + w.mostKeys() - 1)
 	send := func(node string, s txn.Step) *operation {
 		return w.try(node, "txn", "txn", fields{"txn": []txn.Step{s}})
