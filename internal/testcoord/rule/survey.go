@@ -96,17 +96,15 @@ func (s *Surveyor) owing(ctx context.Context) []expect.Sample {
 		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
 		return j.Owing(lacking, j.peers.Present())
 	}
-	if !j.Strict {
-		return owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
-	}
-	for end := j.peers.Now() + askAgain; ; {
-		owing := owingAmong(j.SampleAll(ctx, time.Second, names, s.lacking))
-		if ctx.Err() != nil {
-			return nil
+	owing := owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
+	for end := j.peers.Now() + askAgain; j.Strict; names = peersOf(owing) {
+		samples := j.SampleAll(ctx, time.Second, names, s.lacking)
+		if ctx.Err() != nil { // the timeout of the suite is no excuse
+			break
 		}
-		if len(owing) == 0 || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
-			return owing
+		if owing = owingAmong(samples); len(owing) == 0 || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
+			break
 		}
-		names = peersOf(owing)
 	}
+	return owing
 }
