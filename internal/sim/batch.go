@@ -10,6 +10,8 @@ import (
 // concurrent use.
 type Batch struct {
 	Out io.Writer
+	// All holds the other lines back, too. A crash then loses the end of the record.
+	All bool
 
 	mu   sync.Mutex
 	held []byte // guarded by mu
@@ -20,7 +22,7 @@ func (b *Batch) Write(lines []byte) (int, error) {
 	const most = 32 << 10
 	b.mu.Lock()
 	b.held = append(b.held, lines...)
-	due := len(b.held) >= most || len(lines) > 0 && lines[0] != eventMark
+	due := len(b.held) >= most || !b.All && len(lines) > 0 && lines[0] != eventMark
 	b.mu.Unlock()
 	if due {
 		b.Flush()
@@ -28,7 +30,7 @@ func (b *Batch) Write(lines []byte) (int, error) {
 	return len(lines), nil
 }
 
-// Flush passes on the events that wait.
+// Flush passes on the lines that wait.
 func (b *Batch) Flush() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -3,6 +3,7 @@ package sim
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"peerlab.example/peerlab/internal/record"
 )
@@ -13,7 +14,35 @@ type Receiver struct {
 	book   *record.Book
 	add    func(record.Change)
 	result *result // nil until the last line
+
+	at    position
+	known position // see rewind; zero once the run is past it
 }
+
+// position identifies a point in a run by its number of lines, and a checksum of their times.
+type position struct {
+	lines int
+	sum   time.Duration
+}
+
+func (p *position) advance(l line) {
+	const factor = 31
+	p.lines++
+	switch c := l.Change; {
+	case c == nil:
+	case c.Event != nil:
+		p.sum = p.sum*factor + c.Event.At
+	case c.Step != nil:
+		p.sum = p.sum*factor + c.Step.Start + c.Step.Duration
+	}
+}
+
+// rewind prepares for the same run from its start. The book gets only what follows the lines that it has.
+// It gets nothing from a run that differs, because a mix of two runs could hide a failure.
+func (r *Receiver) rewind() { r.at, r.known = position{}, r.at }
+
+// behind reports whether a repeated run has not reached the end of the first one.
+func (r *Receiver) behind() bool { return r.known != position{} }
 
 // NewReceiver returns a Receiver for the simulation of a seed.
 func NewReceiver(seed uint64, book *record.Book) *Receiver {
@@ -27,7 +56,11 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 		if err != nil {
 			return 0, fmt.Errorf("the simulation wrote an invalid line: %w", err)
 		}
-		if l.Change != nil {
+		r.at.advance(l)
+		switch {
+		case r.at == r.known:
+			r.known = position{}
+		case l.Change != nil && !r.behind():
 			r.add(*l.Change)
 		}
 		r.result, rest = l.End, after
@@ -39,6 +72,12 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 // The error is a BrokenError if it ended before its run was complete.
 func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
 	logs, err = r.outcome(end)
+	r.complete(end, err)
+	return logs, err
+}
+
+// complete adds what the host has noticed to the record of a run that has ended with err.
+func (r *Receiver) complete(end *Ended, err error) {
 	if len(end.RealFiles) > 0 {
 		r.book.Write(record.Change{RealFiles: end.RealFiles})
 	}
@@ -46,7 +85,6 @@ func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
 		addHidden(r.book, end.Hidden)
 		addLacked(r.book, end.Lacked)
 	}
-	return logs, err
 }
 
 func (r *Receiver) outcome(end *Ended) (logs map[string]string, err error) {

@@ -57,7 +57,7 @@ type Replay struct {
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
 	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
-	spec.Keep = true
+	spec.Keep, spec.Processes = true, true // a look that crashes or loops cannot be repeated
 	_, end, err := p.run(ctx, spec, book)
 	if err != nil {
 		return nil, err
@@ -113,7 +113,7 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	checks, loop := lookPatience, r.pool.loopAfter()
+	checks, loop := lookPatience, r.pool.loopAfter(r.spec)
 	if r.reruns { // the look runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		checks, loop = patience*scale, loop*time.Duration(scale)

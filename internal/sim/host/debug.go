@@ -16,7 +16,7 @@ func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *re
 	if err != nil {
 		return err
 	}
-	h.debugger = &rebuilt.Debugger{}
+	h.debugger, spec.Processes = &rebuilt.Debugger{}, true
 	defer h.debugger.Close()
 	_, err = h.Run(ctx, spec, book)
 	return err

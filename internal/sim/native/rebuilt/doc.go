@@ -34,6 +34,8 @@ type Program struct {
 	CoverDir string
 	// Debugger is set if a debugger of this process may follow the program.
 	Debugger *Debugger
+	// InSlot lets the program run inside this process, if everything else allows that.
+	InSlot bool
 }
 
 // Debugger keeps the real processes of ended guests, which never get another turn. Delve cannot set a

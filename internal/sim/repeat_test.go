@@ -1,0 +1,70 @@
+package sim
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// runScript does what the parameter "slots" or "processes" says. A digit is a step at that time, and
+// "!" is a crash of the worker.
+func runScript(_ context.Context, t *Task, out Output) *Ended {
+	form := "slots"
+	if t.Spec.Processes {
+		form = "processes"
+	}
+	_ = WriteRun(out, func(follow func(record.Change)) (map[string]string, error) {
+		for _, c := range t.Spec.Params[form] {
+			if c == '!' {
+				panic(form)
+			}
+			follow(record.Change{Step: &record.Step{Status: record.Passed, Start: time.Duration(c - '0')}})
+		}
+		follow(record.Change{End: &record.End{}})
+		return map[string]string{}, nil
+	})
+	return &Ended{}
+}
+
+func TestAbortIsRepeatedWithProcesses(t *testing.T) {
+	t.Parallel()
+	pool := NewPool(func() (*exec.Cmd, error) {
+		path, err := os.Executable()
+		return exec.Command(path, workerMode), err
+	})
+	defer pool.Close()
+	for _, tt := range []struct{ slots, processes, want string }{
+		{"12", "!", "12"},
+		{"1!", "123!", "123 panic: processes"},
+		{"!", "1!", "1 panic: processes"},
+		{"12!", "123", "123 warning: peerlab"},
+		{"12!", "134", "12 panic: slots"},
+		{"12!", "134!", "12 panic: processes"},
+	} {
+		book := record.New(record.Run{})
+		spec := &Spec{Engine: NativeMachines, Params: map[string]string{"slots": tt.slots, "processes": tt.processes}}
+		_, _, err := pool.Run(t.Context(), spec, book)
+		var got strings.Builder
+		for _, s := range book.Run().Steps {
+			fmt.Fprint(&got, int(s.Start))
+		}
+		for _, g := range book.Run().Gaps {
+			got.WriteString(" warning: " + g.Topic)
+		}
+		if broke, ok := errors.AsType[*BrokenError](err); ok {
+			got.WriteString(" " + broke.Why)
+		} else if err != nil {
+			t.Fatal(err)
+		}
+		if got.String() != tt.want {
+			t.Errorf("%q with slots, %q with processes: got %q, want %q", tt.slots, tt.processes, &got, tt.want)
+		}
+	}
+}
