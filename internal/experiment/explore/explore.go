@@ -75,7 +75,7 @@ type explorer struct {
 	cfg   Config
 	text  *text
 	began time.Time
-	slots chan struct{} // has an element for each run that is under way
+	jobs  chan struct{} // has an element for each run that is under way
 
 	mu        sync.Mutex
 	begun     uint64    // guarded by mu; the number of seeds that have begun
@@ -114,7 +114,7 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 func newExplorer(cfg Config) *explorer {
 	return &explorer{
 		cfg: cfg, text: newText(cfg.Suite, cfg.Spec.Sources[0], cfg.Chaos),
-		began: time.Now(), slots: make(chan struct{}, max(1, cfg.Jobs)), found: Findings{Totals: NoTotals()},
+		began: time.Now(), jobs: make(chan struct{}, max(1, cfg.Jobs)), found: Findings{Totals: NoTotals()},
 	}
 }
 
@@ -132,7 +132,10 @@ func (e *explorer) finish(ctx context.Context, shrink bool) {
 	e.shrinkAll(ctx, limit)
 	if e.cfg.Real {
 		e.confirmAll(ctx)
-	} else if e.cfg.Reread != nil && limit > 0 {
+		return
+	}
+	e.repeatAll(ctx)
+	if e.cfg.Reread != nil && limit > 0 {
 		e.rereadAll(ctx)
 	}
 }
@@ -323,14 +326,19 @@ func (e *explorer) addRealFiles(sums map[string]string) {
 // run simulates a variant of the suite. If something has not held, failure is a new group for it. The
 // error says why the run could not start.
 func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool) (run *record.Run, failure *Group, err error) {
-	e.slots <- struct{}{}
-	defer func() { <-e.slots }()
-	if ctx.Err() != nil {
-		return nil, nil, context.Cause(ctx)
-	}
 	spec := e.cfg.Spec
 	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
+	return e.runSpec(ctx, spec, v)
+}
+
+// runSpec is like run, with the complete spec of the variant.
+func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v variant) (run *record.Run, failure *Group, err error) {
+	e.jobs <- struct{}{}
+	defer func() { <-e.jobs }()
+	if ctx.Err() != nil {
+		return nil, nil, context.Cause(ctx)
+	}
 	run, err = e.cfg.Run(ctx, &spec)
 	if run != nil {
 		v.restoreLines(run)
@@ -343,7 +351,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 	}
 	failure = firstFailure(run, e.cfg.Suite.File)
 	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
-		failure.spec = &spec
+		failure.spec, failure.variant = &spec, v
 		return run, failure, nil
 	}
 	return run, nil, err // a run that has ended with an error has not passed

@@ -141,7 +141,8 @@ type Sample struct {
 	// Merge, it may be nil.
 	Run *record.Run
 
-	spec *sim.Spec // of Run, if it is from this process and complete
+	spec    *sim.Spec // of Run, if it is from this process and complete
+	variant variant   // of that spec
 }
 
 // SampleSeed returns the seed of the Sample. If Shrunk.Repeats is set, that is a run of Shrunk.File.

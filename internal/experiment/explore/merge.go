@@ -206,5 +206,6 @@ func (m *merging) addRun(ctx context.Context, g *Group) {
 	}
 	if run, failure, _ := m.run(ctx, g.least, m.searched(), false); ctx.Err() == nil && g.shownBy(run, failure) {
 		g.takeSample(failure)
+		m.repeat(ctx, g)
 	}
 }

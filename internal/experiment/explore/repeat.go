@@ -1,0 +1,81 @@
+package explore
+
+import (
+	"context"
+	"sync"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+)
+
+// Guests in slots share their memory with each other and with the worker, so a failure could be the
+// simulation's own. This file repeats failures with processes. sim.Pool does that for the runs that abort.
+
+// repeatAll repeats the sample of each failure that the search reports.
+func (e *explorer) repeatAll(ctx context.Context) {
+	var all sync.WaitGroup
+	for _, g := range e.found.Failures() {
+		for _, one := range append([]*Group{g}, g.Harsher...) {
+			all.Go(func() { e.repeat(ctx, one) })
+		}
+	}
+	all.Wait()
+}
+
+// repeat replaces the sample of a group with the same run with processes, or warns that it differs.
+func (e *explorer) repeat(ctx context.Context, g *Group) {
+	if g.spec == nil || !g.spec.UsesSlots() {
+		return
+	}
+	sum, failure := e.rerun(ctx, g, true)
+	switch sum {
+	case "":
+		return
+	case outcomeSum(g.Run, g):
+		g.takeSample(failure)
+		return
+	}
+	gap := e.explainDifference(ctx, g, sum)
+	if ctx.Err() != nil {
+		return
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.found.Totals.addGap(GapSum{
+		Place: g.Place, Text: g.Text, Kind: gap.Kind, Topic: gap.Topic, Count: 1, Runs: 1, Seed: g.spec.Seed, Example: gap.Text,
+	})
+}
+
+// explainDifference returns the warning for a sample whose run with processes has another checksum. It
+// blames peerlab only if slots and processes each keep to their own run.
+func (e *explorer) explainDifference(ctx context.Context, g *Group, ofProcesses string) record.Gap {
+	const rounds = 3 // a program that tosses a real coin gets through them in one of 64 cases
+	for range rounds {
+		withSlots, _ := e.rerun(ctx, g, false)
+		withProcesses, _ := e.rerun(ctx, g, true)
+		if withSlots != outcomeSum(g.Run, g) || withProcesses != ofProcesses {
+			const text = `this run is not deterministic, so its seed may not reproduce the failure; "run --verify" shows the first difference`
+			return record.Tolerated.At(nil, text).About(record.NotDeterministic)
+		}
+	}
+	return sim.SlotsDiffer("the failure may be false, because the run differs if each program gets a real process")
+}
+
+// rerun runs the sample of a group again. The checksum is "" if the run could not start or was interrupted.
+func (e *explorer) rerun(ctx context.Context, g *Group, processes bool) (sum string, failure *Group) {
+	spec := *g.spec
+	spec.Processes = processes
+	run, failure, _ := e.runSpec(ctx, spec, g.variant)
+	if run == nil || ctx.Err() != nil {
+		return "", nil
+	}
+	return outcomeSum(run, failure), failure
+}
+
+// outcomeSum covers the times of a run and its failure, which may be nil. Texts may differ in addresses.
+func outcomeSum(run *record.Run, failure *Group) string {
+	if failure == nil {
+		return checksum(run)
+	}
+	return checksum(run) + " " + failure.key
+}
