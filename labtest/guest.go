@@ -14,7 +14,7 @@ import (
 
 	"peerlab.example/peerlab"
 	"peerlab.example/peerlab/app"
-	runnersim "peerlab.example/peerlab/internal/runner/sim"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
@@ -24,7 +24,7 @@ func isSimulated() bool {
 	return isGuest || isWorker()
 }
 
-func isWorker() bool { return flag.Arg(2) == runnersim.FastWorker }
+func isWorker() bool { return flag.Arg(2) == sim.FastWorker }
 
 // failedInWorker is in the output of a worker whose applications have called t.Error or the like.
 const failedInWorker = "labtest: an application has failed this test in the worker"

@@ -55,11 +55,13 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	cmdline.IgnoreQuit()
 	parsed := false
 	root := newRoot(std, apps)
+	if err := network.CheckReal(); err != nil {
+		if cmd, _, _ := root.Find(args); !cmd.Hidden { // workers are hidden commands
+			return cmdline.Tell(std.Err, cmdline.Wrong(err)), err
+		}
+	}
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
 		parsed = true
-		if err := network.CheckReal(); err != nil && !cmd.Hidden { // workers are hidden commands
-			return cmdline.Wrong(err)
-		}
 		if err := enterNamespace(cmd, args); err != nil {
 			return err
 		}

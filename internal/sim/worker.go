@@ -8,6 +8,12 @@ import (
 	"time"
 )
 
+// Hidden commands of "peerlab coordinator" for runs in one process.
+const (
+	FastWorker  = "fast-worker"  // calls fast.Work
+	DebugWorker = "debug-worker" // calls fast.Debug with the task in a file
+)
+
 // Task is what a worker does. It runs a spec, or looks at the run that it has kept. A worker that
 // cannot go back keeps no run, so a Look that opens a moment comes with the spec.
 type Task struct {

@@ -9,13 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/report/terminal"
 	"peerlab.example/peerlab/internal/runner"
 	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/delve"
-	"peerlab.example/peerlab/internal/sim/fast"
 	"peerlab.example/peerlab/internal/sim/guest"
 	"peerlab.example/peerlab/internal/sim/seeded"
 	"peerlab.example/peerlab/internal/testcoord/lab"
@@ -56,7 +52,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	if err := task.Write(file); err != nil {
 		return nil, err
 	}
-	cmd, err := j.Itself("coordinator", DebugWorker, file)
+	cmd, err := j.Itself("coordinator", sim.DebugWorker, file)
 	if err != nil {
 		return nil, err
 	}
@@ -91,11 +87,4 @@ func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task
 	g := d.workersOf(task.Spec).guest
 	task.Guest, task.Compiled = g.File, g.Compiled
 	return g.Host, nil
-}
-
-// RunDebugged runs the file that Debugger.Command has written, and shows the run on a screen.
-func RunDebugged(ctx context.Context, file string, apps []func() app.App, screen *terminal.Screen) (passed bool, err error) {
-	return delve.Run(file, screen, func(t *delve.Task, book *record.Book) error {
-		return fast.Debug(ctx, &t.Task, apps, book)
-	})
 }

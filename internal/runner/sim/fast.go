@@ -26,7 +26,7 @@ func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (*sim.Pool, 
 	if s.workerErr != nil && !s.inTest() { // see WorkerErr
 		setup.Say("runs with --fast are not deterministic: %v", s.workerErr)
 	}
-	args := append(slices.Clone(s.TestArgs), "coordinator", FastWorker)
+	args := append(slices.Clone(s.TestArgs), "coordinator", sim.FastWorker)
 	pool := fastPool(s.worker, func() (*exec.Cmd, error) { return setup.Itself(args...) })
 	pool.Slow = func(why string) { setup.Say("%s", why) }
 	return pool, nil
