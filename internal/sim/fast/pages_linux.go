@@ -3,6 +3,7 @@ package fast
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"unsafe"
 
@@ -20,4 +21,11 @@ func useHugePages() {
 			_, _, _ = unix.Syscall(unix.SYS_MADVISE, from, to-from, unix.MADV_COLLAPSE)
 		}
 	}
+}
+
+// reserveHugePages grows Go's heap by bytes that nothing has touched yet, and asks Linux for huge pages there.
+// That spares a short run most of its page faults. It ignores errors.
+func reserveHugePages(bytes int) {
+	_ = unix.Madvise(make([]byte, bytes), unix.MADV_HUGEPAGE)
+	runtime.GC() // frees them for the run
 }

@@ -3,3 +3,5 @@
 package fast
 
 func useHugePages() {}
+
+func reserveHugePages(int) {}
