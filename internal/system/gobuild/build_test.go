@@ -144,6 +144,32 @@ func TestNewerGo(t *testing.T) {
 	}
 }
 
+// TestDebugInformation checks which builds are compiled without it.
+func TestDebugInformation(t *testing.T) {
+	root := newModule(t, nil)
+	for _, tt := range []struct {
+		name, goFlags string
+		target        Target
+		without       bool
+	}{
+		{"a worker", "", Target{OwnRuntime: true, Link: "-s -w"}, true},
+		{"a worker for a debugger", "", Target{OwnRuntime: true, Link: "-compressdwarf=false"}, false},
+		{"flags of the user", "-gcflags=all=-l", Target{OwnRuntime: true, Link: "-s -w"}, false},
+		{"packages that Go's cache has", "", stripped, false},
+	} {
+		t.Setenv("GOFLAGS", tt.goFlags)
+		err := Source{Dir: root, Package: "."}.withJob(t.Context(), tt.target, func(j *Job) error {
+			if strings.Contains(strings.Join(j.build, " "), "-dwarf=false") != tt.without {
+				t.Errorf("%s: wrong flags %q", tt.name, j.build)
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
 func TestVarsOf(t *testing.T) {
 	t.Parallel()
 	for ldflags, want := range map[string]string{
