@@ -147,6 +147,22 @@ const (
 	FuncUnit   = 32 // _func.cuOffset
 )
 
+// Relocations is the section that lets a program run in a slot.
+//
+// Packages that were compiled for an ordinary executable can be linked with -buildmode=pie. The linker then
+// lists each address in the data in one section, and also writes its value for the addresses of the file.
+// Only the segment with the variables is longer in memory than in the file. A program without such a section
+// runs as a process. Check: adddynrel in cmd/link/internal/amd64.
+//
+// The runtime finds its goroutine through FS, which it sets once. Assembly may change all registers but SP and
+// BP. Until its first turn ends, it needs only the system calls in slot/calls.go. It maps its heap at the first
+// hint, expects no protection of its memory, and handles signals on the stack that it names to sigaltstack.
+// Check: rt0_go, schedinit, mem_linux.go, minit and sigtrampgo in the runtime.
+//
+// In the host, the handler of a signal tolerates an unknown address of code, and sysmon sends a signal to a
+// goroutine that has run for long. Check: doSigPreempt, sigprof and retake. The tests of package rebuilt notice changes.
+const Relocations = ".rela"
+
 // Replaced has the files of the standard library that the overlay of package guest replaces, with
 // the beginning of their SHA-256 checksums. A changed file stops no build, since most changes are
 // harmless. It fails TestStandardLibrary, and the error of a failed build names it.

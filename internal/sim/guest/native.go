@@ -23,7 +23,7 @@ var nativeOverlay embed.FS
 // command. They use Linux's code in all packages, so nothing is ported.
 func NativeTarget(flags ...string) gobuild.Target {
 	return gobuild.Target{
-		Tags: "peerlab_native,netgo,osusergo", Link: "-s -w", OwnRuntime: true, Compile: compileNative,
+		Tags: "peerlab_native,netgo,osusergo", Link: nativeLink, OwnRuntime: true, Compile: compileNative,
 		// The sites of stalls need import paths, and the filter of system calls needs low addresses.
 		Flags: append([]string{"-trimpath", "-buildvcs=false", "-buildmode=exe"}, flags...),
 	}
@@ -59,5 +59,8 @@ func compileNative(ctx context.Context, j *gobuild.Job) error {
 	if err := stdlib.LinkRoot(j, j.Tmp); err != nil {
 		return err
 	}
-	return stdlib.Build(ctx, j, files, nil)
+	if err := stdlib.Build(ctx, j, files, nil); err != nil {
+		return err
+	}
+	return fixAddresses(j.Output())
 }

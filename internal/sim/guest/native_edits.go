@@ -37,7 +37,7 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/trace.go", "func StartTrace() error {", `return errorString("`+needsThread+`");`),
 
 	// Turns.
-	after("runtime/os_linux.go", "func osinit() {", "nativeOpen();"),
+	after("runtime/os_linux.go", "func osinit() {", "nativeOpen(); numCPUStartup = 1; return;"), // the rest asks the real kernel
 	before(proc, "\tlast := lastmoduledatap", "nativeStart();"),
 	before(proc, "\tfn := main_main", "nativeMain();"),
 	after("runtime/seeded_turn.go", "func seededChoose() seededEntry {",
@@ -47,7 +47,7 @@ var nativeEdits = []stdlib.Edit{
 	// The clock and random numbers. The garbage collector has them too, so even addresses repeat.
 	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"),
 	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
-	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "return;"),
+	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "nativeAux(tag, val); return;"),
 	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
 
 	// The poller.
@@ -80,7 +80,15 @@ var nativeEdits = []stdlib.Edit{
 	after(signals, "func hostSignal() int32", hostCall(wire.SysSignal, "0", "0")),
 	after(signals, "func hostWant(signal, how int32) int32", hostCall(wire.SysWant, "signal", "how")),
 
-	// The heap and coverage.
+	// A quick start, also in a slot.
+	change(proc, "\tmoduledataverify()", ""),
+	after("runtime/signal_unix.go", "if t.flags == 0 || t.flags&_SigDefault != 0", " || nativeNeverGets(i)"),
+	after("runtime/set_vma_name_linux.go", "length uintptr, name string) {", "return;"),
+
+	// The heap, stacks and coverage.
+	before("runtime/malloc.go", "\t\t\thintList := &mheap_.arenaHints", "if i == 0 { p = nativeHeapHint(p) };"),
+	after("runtime/mgcpacer.go", "\tc.setGCPercent(gcPercent)", "; c.heapMinimum = nativeHeapMinimum(c.heapMinimum)"),
+	change(proc, "malg(stackMin)", "malg(nativeStackSize())"),
 	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeGrown(v, n) }`),
 	change("sync/pool.go", "seeded [3]poolChain", "native *poolChain"),
 	change("sync/seeded_pool.go", "return &p.seeded[runtime.SeededRole()]", "_ = runtime.SeededRole; return p.nativeStack()"),

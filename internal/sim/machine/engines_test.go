@@ -23,10 +23,12 @@ func TestMain(m *testing.M) {
 		return must(wasi.Compile(ctx, must(wasi.NewRuntime(ctx, tmp)), must(guest.BuildNear(ctx, dir))))
 	})
 	if runtime.GOOS == "linux" && runtime.GOARCH == "amd64" {
-		code |= runWith(m, "native", func(dir string) machine.Program {
-			p := &rebuilt.Program{File: filepath.Join(tmp, filepath.Base(dir))}
-			return must(p, gobuild.Builder{}.Build(ctx, must(gobuild.Find(ctx, dir, ".")), guest.NativeTarget(), p.File))
-		})
+		for _, engine := range []string{"native", "slots"} {
+			code |= runWith(m, engine, func(dir string) machine.Program {
+				p := &rebuilt.Program{File: filepath.Join(tmp, filepath.Base(dir)), InSlot: engine == "slots"}
+				return must(p, gobuild.Builder{}.Build(ctx, must(gobuild.Find(ctx, dir, ".")), guest.NativeTarget(), p.File))
+			})
+		}
 	}
 	_ = os.RemoveAll(tmp)
 	os.Exit(code)
@@ -41,7 +43,7 @@ func runWith(m *testing.M, engine string, build func(dir string) machine.Program
 			return build(dir)
 		})
 	}
-	machine.Engine.Native = engine == "native"
+	machine.Engine.Native = engine != "wasi"
 	machine.Engine.Program = func(name string) machine.Program { return programs[name]() }
 	fmt.Println("engine:", engine)
 	return m.Run()

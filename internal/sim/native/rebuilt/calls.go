@@ -46,7 +46,7 @@ type blockedCall struct {
 
 // call makes one attempt at the guest's system call. It sets wire.Header.Next, and returns the result.
 func (p *instance) call(trap uint64, a args) int64 {
-	c, caller := &p.child, p.child.Caller
+	h, caller := p.header, p.header.Caller
 	p.current = p.resumeCall(caller, trap)
 	if trap == unix.SYS_WRITE && a[0] == 2 {
 		p.noteRace(a[1], a[2])
@@ -54,11 +54,11 @@ func (p *instance) call(trap uint64, a args) int64 {
 	r := p.Attempt(&p.current, a)
 	switch w := p.current.PendingSync; {
 	case p.current.Blocked:
-		c.Next, p.blocked = wire.DoAgain, append(p.blocked, blockedCall{Call: p.current, caller: caller})
+		h.Next, p.blocked = wire.DoAgain, append(p.blocked, blockedCall{Call: p.current, caller: caller})
 	case w != nil:
-		c.Next, c.Arg = wire.DoSyncWrite, args{uint64(w.Delay), w.FD, uint64(w.From), uint64(w.To)}
+		h.Next, h.Arg = wire.DoSyncWrite, args{uint64(w.Delay), w.FD, uint64(w.From), uint64(w.To)}
 	default:
-		c.Next = wire.DoReturn
+		h.Next = wire.DoReturn
 	}
 	return r
 }
@@ -77,12 +77,12 @@ func (p *instance) resumeCall(caller, trap uint64) native.Call {
 // wakeCalls adds the callers whose wait is over to wire.Header.Waits, which has count entries. It returns
 // the new count.
 func (p *instance) wakeCalls(count int64) int64 {
-	c := &p.child
+	h := p.header
 	for i := range p.blocked {
 		call := &p.blocked[i]
-		canRun := !call.woken && (!p.sleeps || call.caller == c.Caller)
-		if canRun && count < int64(len(c.Waits)) && p.CanRepeat(&call.Call) {
-			c.Waits[count], call.woken = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}, true
+		canRun := !call.woken && (!p.sleeps || call.caller == h.Caller)
+		if canRun && count < int64(len(h.Waits)) && p.CanRepeat(&call.Call) {
+			h.Waits[count], call.woken = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}, true
 			count++
 		}
 	}

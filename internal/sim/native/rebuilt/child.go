@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -17,16 +18,18 @@ import (
 	"golang.org/x/sys/unix"
 
 	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/slot"
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
 // child is the real process of a guest.
 type child struct {
-	*wire.Header
 	native.Child
-	shared native.SharedFile // begins with the header
-	in     [2]int            // the ends of the pipe to the guest
-	out    [2]int            // and of that from it
+	command
+	header *wire.Header
+	shared *native.SharedFile // begins with the header
+	in     [2]int             // the ends of the pipe to the guest
+	out    [2]int             // and of that from it
 
 	confined atomic.Bool // it has the seccomp filter, and the handlers of its signals
 	debugger *Debugger   // nil for a copy
@@ -42,7 +45,7 @@ func (c *child) open() error {
 	}
 	at, err := unix.MmapPtr(c.shared.FD, 0, nil, unsafe.Sizeof(wire.Header{}), unix.PROT_READ|unix.PROT_WRITE, unix.MAP_SHARED)
 	if err == nil {
-		c.Header = (*wire.Header)(at)
+		c.header = (*wire.Header)(at)
 	}
 	return err
 }
@@ -56,6 +59,7 @@ func (c *child) guestFiles() []uintptr {
 // starter returns a channel to the thread that starts all guests. They inherit its restrictions, and
 // Linux kills them when it ends, which happens only with this process.
 var starter = sync.OnceValues(func() (chan<- func(), error) {
+	slot.Prepare() // later is too late
 	jobs, restricted := make(chan func()), make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -68,7 +72,7 @@ var starter = sync.OnceValues(func() (chan<- func(), error) {
 })
 
 // start runs a program until its first turn ends. It returns what the program has printed before that.
-func (c *child) start(file string, args, env []string) (printed []byte, err error) {
+func (c *child) start() (printed []byte, err error) {
 	jobs, err := starter()
 	if err != nil {
 		return nil, err
@@ -78,7 +82,7 @@ func (c *child) start(file string, args, env []string) (printed []byte, err erro
 		sys := &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL} // Ctrl-C is not for guests
 		sys.Cloneflags = c.cloneFlags()
 		//nolint:gosec // it is the program under test
-		pid, err := syscall.ForkExec(file, args, &syscall.ProcAttr{Env: env, Files: c.guestFiles(), Sys: sys})
+		pid, err := syscall.ForkExec(c.file, c.args, &syscall.ProcAttr{Env: c.env, Files: c.guestFiles(), Sys: sys})
 		c.SetRealPID(pid)
 		started <- err
 	}
@@ -89,12 +93,20 @@ func (c *child) start(file string, args, env []string) (printed []byte, err erro
 	for b := make([]byte, 512); !bytes.HasSuffix(printed, []byte{0}); {
 		n, err := unix.Read(c.out[0], b)
 		if n <= 0 && !errors.Is(err, unix.EINTR) {
-			c.reap()
+			c.Reap()
 			return nil, fmt.Errorf("it exited before Go's runtime started: %s", bytes.TrimSpace(printed))
 		}
 		printed = append(printed, b[:max(n, 0)]...)
 	}
 	return printed[:len(printed)-1], nil
+}
+
+func (c *child) Header() *wire.Header  { return c.header }
+func (c *child) MoveIn() (bool, error) { return false, nil }
+
+func (c *child) fork(shared *native.SharedFile) (body, error) {
+	copied := &child{shared: shared}
+	return copied, copied.copyOf(c)
 }
 
 // copyOf makes c a copy of a child that waits.
@@ -106,10 +118,10 @@ func (c *child) copyOf(original *child) error {
 		return err
 	}
 	defer closeFiles(&c.in[0], &c.out[1])
-	*c.Header = *original.Header
+	*c.header = *original.header
 	c.confined.Store(true)
 	for i, fd := range c.guestFiles() {
-		copy(original.Paths[i][:], fmt.Sprintf("/proc/%d/fd/%d\x00", os.Getpid(), fd))
+		copy(original.header.Paths[i][:], fmt.Sprintf("/proc/%d/fd/%d\x00", os.Getpid(), fd))
 	}
 	pid := original.do(wire.DoFork)
 	if pid < 0 {
@@ -128,8 +140,8 @@ func (c *child) copyOf(original *child) error {
 	}
 }
 
-// turn lets the guest run until its next system call. It returns false if the guest has ended.
-func (c *child) turn() bool {
+// Turn lets the guest run until its next system call. It returns false if the guest has ended.
+func (c *child) Turn() bool {
 	return transferByte(unix.SYS_WRITE, c.in[1]) && c.await()
 }
 
@@ -146,11 +158,11 @@ func transferByte(trap uintptr, fd int) bool {
 
 // do gives a waiting guest a job such as wire.DoFork, and returns the result.
 func (c *child) do(next uint64) int64 {
-	if c.Next = next; !c.turn() {
+	if c.header.Next = next; !c.Turn() {
 		return -int64(unix.ESRCH)
 	}
-	c.Next = wire.DoReturn
-	return c.Result
+	c.header.Next = wire.DoReturn
+	return c.header.Result
 }
 
 // Kernel implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
@@ -158,15 +170,15 @@ func (c *child) Kernel(trap uint64, a args) int64 {
 	if c.RealPID() == 0 {
 		return native.Status(unix.ESRCH)
 	}
-	next, arg := c.Next, c.Arg
-	c.Trap, c.Arg = trap, a
+	next, arg := c.header.Next, c.header.Arg
+	c.header.Trap, c.header.Arg = trap, a
 	r := c.do(wire.DoKernel)
-	c.Next, c.Arg = next, arg
+	c.header.Next, c.header.Arg = next, arg
 	return r
 }
 
-// reap kills the process unless it has exited, and returns its status.
-func (c *child) reap() (status unix.WaitStatus) {
+// Reap kills the process unless it has exited, and returns its status.
+func (c *child) Reap() (status unix.WaitStatus) {
 	if pid := c.RealPID(); pid != 0 {
 		c.SetRealPID(0)
 		_ = unix.Kill(pid, unix.SIGKILL)
@@ -177,11 +189,11 @@ func (c *child) reap() (status unix.WaitStatus) {
 	return status
 }
 
-func (c *child) close() {
-	c.reap()
+func (c *child) Close() {
+	c.Reap()
 	closeFiles(&c.in[0], &c.in[1], &c.out[0], &c.out[1], &c.shared.FD)
-	if c.Header != nil {
-		_ = unix.MunmapPtr(unsafe.Pointer(c.Header), unsafe.Sizeof(wire.Header{}))
+	if c.header != nil {
+		_ = unix.MunmapPtr(unsafe.Pointer(c.header), unsafe.Sizeof(wire.Header{}))
 	}
 }
 
@@ -192,4 +204,15 @@ func closeFiles(all ...*int) {
 		}
 		*fd = 0
 	}
+}
+
+// Stack asks the guest for its stack, and returns the answer to the previous question.
+func (c *child) Stack() (stack string) {
+	c.IfAlive(func(pid int) {
+		if c.confined.Load() { // before that, the signal would kill it
+			stack = unix.ByteSliceToString(c.header.Stack[:])
+			_ = unix.Kill(pid, wire.StackSignal)
+		}
+	})
+	return strings.TrimSpace(stack)
 }

@@ -1,10 +1,11 @@
-// Package rebuilt runs Go programs that were built for native machines. Each simulated process is a real one.
+// Package rebuilt runs Go programs that were built for native machines. Each simulated process is a real one,
+// or runs inside this process; see package slot. Both have the same run.
 //
 //	alice.Start(&rebuilt.Program{File: file}, machine.Command{Args: []string{"server"}})
 //
 // A program must be built for guest.NativeTarget. It then has one thread and the runtime of package
-// seeded. For a system call, it fills a wire.Header in shared memory, and passes the turn through a pipe.
-// So either the host or one guest runs, never both. A seccomp filter sends the calls of C and of
+// seeded. For a system call, it fills a wire.Header in shared memory, and passes the turn. So
+// either the host or one guest runs, never both. A seccomp filter sends the calls of C and of
 // assembly the same way.
 //
 // # One system call

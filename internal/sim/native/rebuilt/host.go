@@ -38,8 +38,12 @@ var hostCalls = native.Table{
 }
 
 func (p *instance) sysBegin(a args) int64 {
-	c, trusted, hasC, handlesFaults := &p.child, a[0], a[1] != 0, a[2] != 0
+	trusted, hasC, handlesFaults := a[0], a[1] != 0, a[2] != 0
 	p.HandlesFaults = handlesFaults
+	c, isProcess := p.body.(*child)
+	if !isProcess {
+		return 0
+	}
 	p.Must("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
 	p.Must("install a seccomp filter", c.confine(trusted))
 	if hasC {
@@ -80,7 +84,7 @@ func (p *instance) sysStall(a args) int64 {
 	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
 	if described {
 		var lines []string
-		for call := range strings.Lines(unix.ByteSliceToString(p.child.Text[:])) {
+		for call := range strings.Lines(unix.ByteSliceToString(p.header.Text[:])) {
 			_, line, _ := strings.Cut(strings.TrimSpace(call), " at ")
 			lines = append(lines, line)
 		}
@@ -109,20 +113,20 @@ func (p *instance) sysControl(a args) int64 {
 // fail on that way, so the world does not notice it.
 func (p *instance) order(order uint64) {
 	const callsMost = 10_000
-	c := &p.child
-	defer c.reap()
-	c.Order = order
+	h := p.header
+	defer p.Reap()
+	h.Order = order
 	result := native.Status(unix.EIO)
 	for range callsMost {
-		if c.Next, c.Result = wire.DoReturn, result; !c.turn() {
+		if h.Next, h.Result = wire.DoReturn, result; !p.Turn() {
 			return
 		}
 		result = native.Status(unix.EIO)
-		switch c.Trap {
+		switch h.Trap {
 		case wire.SysWeighed:
-			p.Usage.Heap = c.Arg[0]
+			p.Usage.Heap = h.Arg[0]
 		case wire.SysCover, wire.SysFault:
-			result = p.call(c.Trap, c.Arg)
+			result = p.call(h.Trap, h.Arg)
 		}
 	}
 }
@@ -134,7 +138,7 @@ func (p *instance) sysCover(a args) int64 {
 	}
 	hash, metadata, counts := native.Load[[16]byte](p.Process, a[0]), bytes.Clone(p.Bytes(a[1], a[2])), p.Bytes(a[3], a[4])
 	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
-	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.child.RealPID(), rand.Int64()))
+	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.ID, rand.Int64()))
 	_, err := os.Stat(meta)
 	if err != nil {
 		err = atomicfile.Write(meta, 0o644, false, metadata)
@@ -156,16 +160,4 @@ func (p *instance) noteRace(at, size uint64) {
 	if (p.report != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.report) < most {
 		p.report = append(p.report, b...)
 	}
-}
-
-// Stack asks the guest for its stack, and returns the answer to the previous question.
-func (p *instance) Stack() (stack string) {
-	c := &p.child
-	c.IfAlive(func(pid int) {
-		if c.confined.Load() { // before that, the signal would kill it
-			stack = unix.ByteSliceToString(c.Stack[:])
-			_ = unix.Kill(pid, wire.StackSignal)
-		}
-	})
-	return strings.TrimSpace(stack)
 }

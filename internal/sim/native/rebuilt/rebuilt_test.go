@@ -27,6 +27,22 @@ import (
 
 // The tests of package machine cover the system calls.
 
+var (
+	inSlot   bool   // the form in which the tests run now
+	builtDir string // has each program, which is built once
+)
+
+// TestMain runs all tests with processes, and then with slots.
+func TestMain(m *testing.M) {
+	builtDir = must(os.MkdirTemp("", "rebuilt"))
+	code := m.Run()
+	inSlot = true
+	fmt.Println("in slots:")
+	code |= m.Run()
+	_ = os.RemoveAll(builtDir)
+	os.Exit(code)
+}
+
 func must[T any](v T, err error) T {
 	if err != nil {
 		panic(err)
@@ -38,7 +54,10 @@ func build(t *testing.T, name string, flags ...string) *Program {
 	t.Helper()
 	need.Builds(t)
 	t.Setenv("CGO_ENABLED", "1")
-	dir, p := filepath.Join("testdata", name), &Program{File: filepath.Join(t.TempDir(), name)}
+	dir, p := filepath.Join("testdata", name), &Program{File: filepath.Join(builtDir, name+strings.Join(flags, "")), InSlot: inSlot}
+	if _, err := os.Stat(p.File); err == nil {
+		return p
+	}
 	must(os.ReadDir(dir)) // so go test knows that it depends on these files
 	source := must(gobuild.Find(t.Context(), dir, "."))
 	if err := (gobuild.Builder{}).Build(t.Context(), source, guest.NativeTarget(flags...), p.File); err != nil {
@@ -273,18 +292,21 @@ func (s *spy) Instance(of *machine.Process) machine.Instance {
 // TestEndlessLoop lets a worker find the stack of a loop. Then the worker is killed, and its guest must end.
 func TestEndlessLoop(t *testing.T) {
 	const variable = "LOOPING_GUEST"
+	if inSlot {
+		t.Skip("see TestLoopInSlot")
+	}
 	if file := os.Getenv(variable); file != "" {
 		p := &spy{Program: &Program{File: file}}
 		l := start(t, p, nil, "loop")
 		go l.Run(time.Hour)
 		for range time.Tick(10 * time.Millisecond) {
 			if _, loop := l.Progress(); strings.Contains(loop.Why, "calls:\nmain.loop at ") {
-				fmt.Println(p.latest.child.RealPID())
+				fmt.Println(p.latest.body.(*child).RealPID())
 			}
 		}
 	}
 	worker := exec.CommandContext(t.Context(), os.Args[0], "-test.run=TestEndlessLoop", "-test.timeout=1m")
-	worker.Env = append(worker.Environ(), variable+"="+build(t, "tools").File, "GOMAXPROCS=2", "GOGC=off")
+	worker.Env = append(worker.Environ(), variable+"="+build(t, "tools").File, "TMPDIR="+t.TempDir(), "GOMAXPROCS=2", "GOGC=off")
 	out, pid := must(worker.StdoutPipe()), 0
 	must(fmt.Fscan(must(out, worker.Start()), &pid))
 	process := must(unix.PidfdOpen(pid, 0))

@@ -11,6 +11,7 @@ import (
 
 	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/sim/native/seccomp"
+	"peerlab.example/peerlab/internal/sim/native/slot"
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
@@ -41,11 +42,12 @@ func loaderFilter() seccomp.Filter {
 }
 
 // guestFilter lets a guest manage its memory and its signals, and turns its other calls into SIGSYS.
-// Only the function at the address trusted can make any call.
-func guestFilter(trusted uint32) seccomp.Filter {
+// Only the function at the address trusted can make any call. Package slot must answer the same calls.
+func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
 	const alignment = 32 // of functions; that one makes its call within so many bytes
 	const kinds = unix.MAP_ANONYMOUS | unix.MAP_SHARED
-	inMappedFile := seccomp.IfWithin(wire.HeaderAt, native.RegionsSize, seccomp.Trap)
+	inMappedFile := slices.Concat(
+		seccomp.IfWithin(filesAt, slot.FilesSize, seccomp.Trap), seccomp.IfWithin(wire.HeaderAt, native.RegionsSize, seccomp.Trap))
 	return seccomp.Only64Bit(
 		inProgram(
 			seccomp.IfBits(seccomp.PC, ^uint32(alignment-1), []uint32{trusted}, seccomp.Allow),
@@ -76,9 +78,9 @@ func restrictThread() error {
 
 // confine lets a guest install guestFilter.
 func (c *child) confine(trusted uint64) error {
-	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.Header.Text))
-	f := append(c.debugFilter(), guestFilter(uint32(trusted))...)
-	text := append(c.Text[:0], native.BytesOf(&[2]uint64{uint64(len(f)), at + unix.SizeofSockFprog})...)
+	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
+	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)
+	text := append(c.header.Text[:0], native.BytesOf(&[2]uint64{uint64(len(f)), at + unix.SizeofSockFprog})...)
 	for i := range f {
 		text = append(text, native.BytesOf(&f[i])...)
 	}

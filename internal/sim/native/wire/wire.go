@@ -8,8 +8,15 @@ const (
 	SharedFD
 )
 
-// HeaderAt is the address of the Header in a guest.
+// HeaderAt is the address of the Header in a process.
 const HeaderAt = 0x6000_0000_0000
+
+// SlotTag marks the address of the Header in the auxiliary vector of a guest that runs in a slot.
+const SlotTag = 0x736c6f74
+
+// SlotSignals has a bit for each signal that such a guest can get: StackSignal, and those that an
+// instruction raises, which are SIGILL, SIGTRAP, SIGBUS, SIGFPE, SIGSEGV and SIGSYS.
+const SlotSignals = 1<<StackSignal | 1<<4 | 1<<5 | 1<<7 | 1<<8 | 1<<11 | 1<<31
 
 // StackSignal makes a guest fill Header.Stack. It is SIGUSR1.
 const StackSignal = 10
@@ -17,6 +24,12 @@ const StackSignal = 10
 // Header is the beginning of SharedFD. Except for Stack, only the side that has the turn uses it.
 type Header struct {
 	Now int64 // the time of the world; the guest advances it, too
+
+	// These never change.
+	HeapAt, FilesAt uint64 // the first addresses of the heap and of mapped files
+	HeapMinimum     uint64 // the least heap that is collected, or 0 for Go's choice
+	StackSize       uint32 // of new goroutines, or 0 for Go's choice
+	Leave           uint64 // in a slot: the address of the host's function that ends a turn
 
 	// The guest's system call, and the answer.
 	Caller uint64 // the address of the goroutine

@@ -16,7 +16,7 @@ func nativeSignal(sig uint32, c *sigctxt, gp *g) bool {
 	case _SIGSYS:
 		nativeTrapped(c.regs(), gp.m)
 	case _SIGSEGV: // perhaps the first write to a page of a mapped file
-		return c.sigaddr() > HeaderAt && nativeAsk(SysFault, &[6]uint64{c.sigaddr()}) == 0
+		return c.sigaddr() >= nativeHeader().FilesAt && nativeAsk(SysFault, &[6]uint64{c.sigaddr()}) == 0
 	case StackSignal:
 		nativeShowStack(c, gp)
 	default:

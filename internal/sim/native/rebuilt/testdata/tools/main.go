@@ -18,6 +18,7 @@ func main() {
 	map[string]func(){
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
 		"append": appendMapped, "scatter": scatter, "features": features, "block": block,
+		"addresses": addresses, "dirty": dirty, "overflow": overflow, "jump": jump, "grow": grow, "tick": tick, "heap": heap,
 	}[os.Args[1]]()
 }
 

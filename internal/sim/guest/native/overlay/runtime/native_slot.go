@@ -1,0 +1,55 @@
+//go:build peerlab_native
+
+// This file is added to Go's package runtime. It lets one program run as a process or in a slot of the
+// host, with the same heap at the same addresses. See package slot.
+
+package runtime
+
+// nativeInSlot is set if the program runs inside the host.
+var nativeInSlot bool
+
+// nativeAux is called with each entry of the auxiliary vector, before anything else runs.
+func nativeAux(tag, value uintptr) {
+	if tag == SlotTag {
+		nativeInSlot, nativeShared = true, value
+	}
+}
+
+// nativeLeave calls Header.Leave, which returns at the next turn of the program.
+func nativeLeave(leave uint64)
+
+// nativeNeverGets reports whether a signal needs no handler. In a slot, each one costs two traps at the start.
+//
+//go:nosplit
+func nativeNeverGets(sig uint32) bool {
+	return nativeInSlot && uint64(SlotSignals)>>sig&1 == 0
+}
+
+// nativeHeapHint returns the address at which the heap begins. The race detector needs Go's choice.
+func nativeHeapHint(chosen uintptr) uintptr {
+	if raceenabled {
+		return chosen
+	}
+	return uintptr(nativeHeader().HeapAt)
+}
+
+// nativeHeapMinimum returns the size below which the heap is not collected. The program's GOGC wins, and
+// so does a later call of debug.SetGCPercent.
+func nativeHeapMinimum(chosen uint64) uint64 {
+	if gogetenv("GOGC") != "" {
+		return chosen
+	}
+	return max(chosen, nativeHeader().HeapMinimum)
+}
+
+// nativeStackSize returns the stack size of a new goroutine. A large one saves growing it, but a program
+// with many goroutines would waste memory.
+func nativeStackSize() int32 {
+	const many = 1024
+	size := nativeHeader().StackSize
+	if size == 0 || allglen >= many {
+		return stackMin
+	}
+	startingStackSize = size // or the stack would not be used again
+	return int32(size)
+}

@@ -1,0 +1,88 @@
+//go:build linux && amd64
+
+package rebuilt
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/slot"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// body is where a guest really runs: in a child process, or in a slot. slot.Guest explains the methods.
+type body interface {
+	native.Guest
+	Header() *wire.Header
+	MoveIn() (lostFiles bool, err error)
+	Turn() bool
+	Stack() string
+	CheckMemory(machine.Allowance)
+	Reap() unix.WaitStatus
+	Close()
+
+	// open makes the header and the shared file.
+	open() error
+	// start runs the program until its first turn ends. It returns what the program has printed before that.
+	start() (printed []byte, err error)
+	// fork copies a guest that waits. The result must be closed even after an error.
+	fork(*native.SharedFile) (body, error)
+}
+
+// command has the arguments of execve.
+type command struct {
+	file      string
+	args, env []string
+}
+
+// A guest with enough memory collects its garbage later than Go would, and starts with larger stacks.
+const heapMinimum, stackSize = 32 << 20, 16 << 10
+
+// isRoomy reports whether some more megabytes do not matter on a machine. A slot needs that too, because
+// the pages that an earlier guest has left count as memory.
+func isRoomy(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
+
+// newBody chooses a slot if everything allows that.
+func (p *Program) newBody(of *machine.Process, seat int, shared *native.SharedFile) body {
+	c := command{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
+	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
+	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
+		c.env = append(c.env, name+"="+of.Env[name])
+	}
+	if p.InSlot && p.Debugger == nil && p.CoverDir == "" && isRoomy(of.Machine) && of.Machine.Memory <= slot.MemoryMost {
+		request := slot.Request{File: c.file, Args: c.args, Env: c.env, Seat: seat, Lineage: of.Lineage(), Shared: shared}
+		if g := slot.Take(request); g != nil {
+			return slotted{g, shared}
+		}
+	}
+	return &child{command: c, shared: shared, debugger: p.Debugger}
+}
+
+// slotted is the body of a guest in a slot.
+type slotted struct {
+	*slot.Guest
+	shared *native.SharedFile
+}
+
+func (s slotted) open() error { return s.shared.Open() }
+
+func (s slotted) start() ([]byte, error) {
+	if !s.Turn() {
+		return nil, errors.New("it exited before Go's runtime started")
+	}
+	return nil, nil
+}
+
+func (s slotted) fork(shared *native.SharedFile) (body, error) {
+	return slotted{s.Copy(shared), shared}, shared.Open()
+}
+
+func (s slotted) Close() {
+	s.Guest.Close()
+	closeFiles(&s.shared.FD)
+}

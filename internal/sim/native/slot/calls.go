@@ -1,0 +1,223 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native"
+)
+
+// This file has the system calls that a process makes for real. It must answer the same ones that
+// guestFilter in package rebuilt allows, or the run would differ.
+
+// kernelState is what a kernel knows of a process. It has no memory that changes in place, so an assignment
+// copies it.
+type kernelState struct {
+	// used has the variables, and the memory that the runtime has asked for. All else below mappingsIn is
+	// zero or constant. Otherwise a reset would miss it, and the runtime would take old data for new memory.
+	used spans
+	next uint64 // the first address after runtimeIn that was never handed out
+	// mappings equals the real mappings from mappingsIn to filesIn. Otherwise a snapshot would miss one.
+	mappings spans
+
+	actions     [32]action
+	signalStack span
+	begun       bool // whether the guest has called wire.SysBegin, where a process gets its filter
+}
+
+// trapped handles an instruction SYSCALL. It returns false if the call is for the simulation.
+func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
+	s := g.slot
+	switch trap {
+	case unix.SYS_MMAP:
+		at, size, protection, flags := a[0], native.WholePages(a[1]), a[2], a[3]
+		if flags&(unix.MAP_ANONYMOUS|unix.MAP_SHARED) != unix.MAP_ANONYMOUS {
+			return 0, false
+		}
+		if protection&unix.PROT_EXEC != 0 || s.part(mappingsIn, filesIn).has(at, 0) {
+			return g.Kernel(trap, a), true
+		}
+		return s.mapForRuntime(at, size, protection), true
+	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
+		if s.part(filesIn, slotSize).has(a[0], 0) || farRange.has(a[0], 0) {
+			return 0, false
+		}
+		return g.Kernel(trap, a), true
+	case unix.SYS_RT_SIGACTION:
+		if s.begun && a[0] == uint64(unix.SIGSEGV) {
+			return 0, false
+		}
+		return g.sigaction(a), true
+	case unix.SYS_SIGALTSTACK:
+		var stack struct{ at, _, size uint64 }
+		if g.ReadMemory(a[0], native.BytesOf(&stack)) == 0 && s.part(runtimeIn, mappingsIn).has(stack.at, stack.size) {
+			s.signalStack = span{at: stack.at, end: stack.at + stack.size}
+		}
+		return 0, true
+	case unix.SYS_EXIT_GROUP:
+		g.end(unix.WaitStatus(uint8(a[0])) << 8)
+		return 0, true
+	case unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX, unix.SYS_SCHED_YIELD, unix.SYS_BRK:
+		return 0, true
+	}
+	if s.begun {
+		return 0, false
+	}
+	return s.callAtStart(trap, a), true
+}
+
+// callAtStart answers the other calls with which the runtime starts.
+func (s *slot) callAtStart(trap uint64, a args) int64 {
+	switch {
+	case trap == unix.SYS_ARCH_PRCTL && s.part(0, slotSize).has(a[1], 0):
+		s.control().fs = a[1]
+		return 0
+	case trap == unix.SYS_GETTID, trap == unix.SYS_FCNTL, trap == unix.SYS_CLOSE:
+		return 0
+	}
+	return native.Status(unix.ENOSYS)
+}
+
+// mapForRuntime is mmap for memory that is writable and zero already.
+func (s *slot) mapForRuntime(at, size, protection uint64) int64 {
+	if at == 0 && s.part(runtimeIn, heapIn).has(s.next, size) {
+		at, s.next = s.next, s.next+size
+	}
+	if !s.part(runtimeIn, mappingsIn).has(at, size) {
+		return native.Status(unix.ENOMEM)
+	}
+	if protection != unix.PROT_NONE {
+		s.used = s.used.with(span{at: at, end: at + size})
+	}
+	return int64(at)
+}
+
+func (g *Guest) sigaction(a args) int64 {
+	signal, from, to := a[0], a[1], a[2]
+	if signal >= uint64(len(g.slot.actions)) {
+		return 0 // it never comes
+	}
+	old, errno := g.slot.actions[signal], unix.Errno(0)
+	if from != 0 {
+		errno = g.ReadMemory(from, native.BytesOf(&g.slot.actions[signal]))
+	}
+	if to != 0 && errno == 0 {
+		errno = g.WriteMemory(to, native.BytesOf(&old))
+	}
+	return native.Status(errno)
+}
+
+// Kernel implements native.Guest, for the calls that manage memory and for rt_sigaction.
+func (g *Guest) Kernel(trap uint64, a args) int64 {
+	s, at, size := g.slot, a[0], native.WholePages(a[1])
+	switch {
+	case g.ended || s.mapper != g: // MoveIn will ask for all files again
+		return native.Status(unix.ESRCH)
+	case trap == unix.SYS_RT_SIGACTION:
+		return g.sigaction(a)
+	case trap == unix.SYS_MMAP && a[3]&unix.MAP_ANONYMOUS != 0:
+		return s.mapAnonymous(a)
+	case at%pageSize != 0:
+		return native.Status(unix.EINVAL)
+	case s.part(filesIn, slotSize).has(at, size), farRange.has(at, size):
+		return g.changeFiles(trap, a)
+	case s.part(mappingsIn, filesIn).has(at, size):
+		return s.changeMapping(trap, a)
+	case s.part(runtimeIn, mappingsIn).has(at, size):
+		return changeRuntimeMemory(trap, a)
+	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MSYNC && s.part(0, runtimeIn).has(at, size):
+		return 0
+	}
+	return native.Status(unix.ENOMEM)
+}
+
+// changeFiles makes a call of package native for a mapped file.
+func (g *Guest) changeFiles(trap uint64, a args) int64 {
+	far := farRange.has(a[0], 0)
+	switch {
+	case trap == unix.SYS_MREMAP: // Linux might choose any address
+		return native.Status(unix.EFAULT)
+	case trap == unix.SYS_MMAP:
+		if far && !g.takeFarRange() {
+			return native.Status(unix.ENOMEM)
+		}
+		a[4], g.hasFiles = uint64(g.shared.FD), true
+	case far && !g.hasFarRange():
+		return native.Status(unix.ESRCH)
+	}
+	if far && (trap == unix.SYS_MMAP || trap == unix.SYS_MPROTECT) {
+		a[2] &^= unix.PROT_EXEC // the guard covers only slots
+	}
+	return realCall(trap, a)
+}
+
+// changeRuntimeMemory keeps that memory mapped and writable.
+func changeRuntimeMemory(trap uint64, a args) int64 {
+	switch advice := a[2]; {
+	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && (advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE):
+		return realCall(unix.SYS_MADVISE, args{a[0], a[1], unix.MADV_DONTNEED})
+	case trap == unix.SYS_MADVISE && (advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE):
+		return realCall(trap, a)
+	case trap == unix.SYS_MREMAP:
+		return native.Status(unix.ENOMEM)
+	}
+	return 0
+}
+
+// mapAnonymous is mmap for the program itself.
+func (s *slot) mapAnonymous(a args) int64 {
+	at, size, protection, flags := a[0], native.WholePages(a[1]), a[2], a[3]
+	area := s.part(mappingsIn, filesIn)
+	if flags&(unix.MAP_FIXED|unix.MAP_FIXED_NOREPLACE) == 0 {
+		at, flags = s.mappings.gap(area, size), flags|unix.MAP_FIXED_NOREPLACE
+	}
+	if !area.has(at, size) {
+		return native.Status(unix.ENOMEM)
+	}
+	r := realCall(unix.SYS_MMAP, args{at, a[1], protection, flags &^ unix.MAP_GROWSDOWN, a[4], a[5]})
+	if r >= 0 {
+		s.mappings = s.mappings.with(span{at, at + size, protection})
+	}
+	return r
+}
+
+// changeMapping makes a call for a mapping from mapAnonymous.
+func (s *slot) changeMapping(trap uint64, a args) int64 {
+	r := span{a[0], a[0] + native.WholePages(a[1]), a[2]}
+	switch {
+	case trap == unix.SYS_MREMAP:
+		return s.remap(r, native.WholePages(a[2]), a[3])
+	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
+		return native.Status(unix.ENOMEM) // Linux would change a part
+	}
+	result := realCall(trap, a)
+	if result == 0 && trap == unix.SYS_MUNMAP {
+		s.mappings = s.mappings.without(r)
+	} else if result == 0 && trap == unix.SYS_MPROTECT {
+		s.mappings = s.mappings.with(r)
+	}
+	return result
+}
+
+// remap is mremap without a fixed address.
+func (s *slot) remap(old span, size, flags uint64) int64 {
+	if flags&^unix.MREMAP_MAYMOVE != 0 {
+		return native.Status(unix.EINVAL)
+	}
+	area, to := s.part(mappingsIn, filesIn), old.at
+	if fits := s.mappings.without(old).gap(span{at: to, end: area.end}, size) == to; fits {
+		flags = 0
+	} else if to = s.mappings.gap(area, size); to == 0 || flags == 0 {
+		return native.Status(unix.ENOMEM)
+	} else {
+		flags |= unix.MREMAP_FIXED
+	}
+	result := realCall(unix.SYS_MREMAP, args{old.at, old.size(), size, flags, to})
+	for _, r := range s.mappings {
+		if result >= 0 && r.has(old.at, 0) {
+			s.mappings = s.mappings.without(old).with(span{to, to + size, r.protection})
+		}
+	}
+	return result
+}

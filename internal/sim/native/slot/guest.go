@@ -1,0 +1,220 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"runtime/debug"
+	"slices"
+	"sync/atomic"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// Guest is a program in a slot. It implements native.Guest. Its copies take turns in the same slot.
+type Guest struct {
+	slot   *slot
+	shared *native.SharedFile
+	saved  *snapshot // nil while it is in slot.present
+
+	hasFiles, usesFarRange bool // whether it has ever mapped a file; and one in farRange
+	ended                  bool
+	status                 unix.WaitStatus
+	resident               int64 // see Resident
+
+	// Other goroutines only leave requests here, which Turn serves. Otherwise they would read the
+	// memory of a guest while a copy replaces it.
+	allowed    atomic.Pointer[machine.Allowance]
+	wantsStack atomic.Bool
+	stack      atomic.Pointer[string]
+}
+
+// Request describes a new guest.
+type Request struct {
+	File      string
+	Args, Env []string
+	Seat      int // see machine.Process.Seat
+	Lineage   any // see machine.Process.Lineage
+	Shared    *native.SharedFile
+}
+
+// Take returns a guest whose first turn starts the program, or nil if it cannot run in a slot.
+func Take(r Request) *Guest {
+	if !Prepare() {
+		return nil
+	}
+	s := claim(r.Seat, r.Lineage)
+	if s == nil {
+		return nil
+	}
+	// A fork of the world may have a guest in this slot, even one with another program.
+	if !s.holds(r.File) && (s.users > 1 || s.load(r.File) != nil) {
+		s.release()
+		return nil
+	}
+	g := &Guest{slot: s, shared: r.Shared, saved: s.fresh}
+	if _, err := g.MoveIn(); err != nil || s.pushArguments(r.Args, r.Env) != nil {
+		g.Close()
+		return nil
+	}
+	return g
+}
+
+// Copy returns a copy of a guest that waits. It costs nothing until one of the two runs.
+func (g *Guest) Copy(shared *native.SharedFile) *Guest {
+	s := g.slot
+	c := &Guest{slot: s, shared: shared, saved: g.saved}
+	if c.saved == nil {
+		s.present = append(s.present, c)
+	}
+	pool.Lock()
+	defer pool.Unlock()
+	s.users++
+	return c
+}
+
+// Close gives the slot back.
+func (g *Guest) Close() {
+	s := g.slot
+	s.present = slices.DeleteFunc(s.present, func(other *Guest) bool { return other == g })
+	if s.mapper == g {
+		s.unmapFiles()
+	}
+	g.ended, g.saved = true, nil
+	s.release()
+}
+
+// Header returns the header of the guest that has last moved in.
+func (g *Guest) Header() *wire.Header { return g.slot.header() }
+
+// Turn lets the guest run until its next system call. It returns false if the guest has ended.
+func (g *Guest) Turn() bool {
+	s, c := g.slot, g.slot.control()
+	for g.checkMemory(); !g.ended; g.checkMemory() {
+		c.frameSize = 0
+		if enter(c); c.frameSize == 0 {
+			s.begun = s.begun || s.header().Trap == wire.SysBegin
+			return true
+		}
+		g.handle(s.caught())
+	}
+	return false
+}
+
+// handle decides how a guest goes on after a signal.
+func (g *Guest) handle(f *frame) {
+	s := g.slot
+	if !f.isFault() {
+		g.sampleStack(f)
+		return
+	}
+	if f.info.signal == int32(unix.SIGSYS) {
+		result, handled := native.Status(unix.ENOSYS), true // as seccomp.Only64Bit answers
+		if f.info.arch == unix.AUDIT_ARCH_X86_64 {
+			result, handled = g.trapped(f.ax, args{f.di, f.si, f.dx, f.r10, f.r8, f.r9})
+		}
+		if handled {
+			f.ax = uint64(result)
+			return
+		}
+	}
+	if !s.deliver(f, f.info.signal) {
+		g.end(unix.WaitStatus(f.info.signal))
+	}
+}
+
+func (g *Guest) end(status unix.WaitStatus) {
+	if !g.ended {
+		g.ended, g.status = true, status
+	}
+}
+
+// Reap kills the guest unless it has exited, and returns its status.
+func (g *Guest) Reap() unix.WaitStatus {
+	g.end(unix.WaitStatus(unix.SIGKILL))
+	return g.status
+}
+
+// Stack asks the guest for its stack, and returns the answer to an earlier question. Any goroutine may call it.
+func (g *Guest) Stack() string {
+	g.wantsStack.Store(true)
+	if text := g.stack.Load(); text != nil {
+		return *text
+	}
+	return ""
+}
+
+// sampleStack is called when a signal of the host has interrupted the guest. Go's scheduler sends one
+// to each goroutine that has run for 10 ms.
+func (g *Guest) sampleStack(f *frame) {
+	s := g.slot
+	if !s.begun || s.signalStack.has(f.sp, 0) {
+		return
+	}
+	if text := &s.header().Stack; text[0] != 0 {
+		g.stack.Store(new(unix.ByteSliceToString(text[:])))
+		text[0] = 0
+	}
+	if g.wantsStack.Swap(false) {
+		s.deliver(f, wire.StackSignal)
+	}
+}
+
+// CheckMemory lets the guest be measured soon, and killed if it has too much. Any goroutine may call it.
+func (g *Guest) CheckMemory(allowed machine.Allowance) { g.allowed.Store(&allowed) }
+
+// checkMemory counts as native.Child.CheckMemory does.
+func (g *Guest) checkMemory() {
+	if g.allowed.Load() == nil || g.ended {
+		return
+	}
+	s, allowed := g.slot, g.allowed.Swap(nil)
+	var files unix.Stat_t
+	_ = unix.Fstat(g.shared.FD, &files) // after an error, the figure is only too low
+	g.resident = max(0, files.Blocks*512-allowed.Mapped)
+	_ = s.eachPage(slices.Concat(s.used, s.mappings), func(uint64) { g.resident += pageSize })
+	if g.resident > allowed.Memory {
+		g.Reap()
+	}
+}
+
+// Resident implements native.Guest.
+func (g *Guest) Resident() int64 { return g.resident }
+
+// ReadMemory implements native.Guest.
+func (g *Guest) ReadMemory(at uint64, b []byte) unix.Errno {
+	return g.access(at, len(b), func(there []byte) { copy(b, there) })
+}
+
+// WriteMemory implements native.Guest.
+func (g *Guest) WriteMemory(at uint64, b []byte) unix.Errno {
+	return g.access(at, len(b), func(there []byte) { copy(there, b) })
+}
+
+// access calls use with memory of the guest, and turns a fault into EFAULT.
+func (g *Guest) access(at uint64, size int, use func([]byte)) (errno unix.Errno) {
+	if size == 0 {
+		return 0
+	}
+	if !g.owns(at, uint64(size)) {
+		return unix.EFAULT
+	}
+	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
+	defer func() {
+		if recover() != nil {
+			errno = unix.EFAULT
+		}
+	}()
+	use(memoryAt(at, uint64(size)))
+	return 0
+}
+
+// owns reports whether a range can be memory of the guest. A write outside of kernelState.used would survive a reset.
+func (g *Guest) owns(at, size uint64) bool {
+	s := g.slot
+	return slices.ContainsFunc(s.used, func(r span) bool { return r.has(at, size) }) ||
+		s.constants.has(at, size) || s.part(mappingsIn, slotSize).has(at, size) || farRange.has(at, size) && g.hasFarRange()
+}

@@ -1,0 +1,79 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"os"
+	"runtime"
+	"slices"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native/seccomp"
+)
+
+// Prepare changes this process so that it can have slots, and reports whether it can. Call it before any
+// thread installs a seccomp filter of its own, because Linux then refuses a filter for all threads.
+var Prepare = sync.OnceValue(func() bool { return canSetFS() && openPageMap() && installGuard() })
+
+// canSetFS reports whether the processor and the kernel allow the instruction WRFSBASE.
+func canSetFS() bool {
+	const capabilities, fsgsbase = 26, 2 // AT_HWCAP2 and HWCAP2_FSGSBASE
+	vector, _ := unix.Auxv()
+	return slices.ContainsFunc(vector, func(entry [2]uintptr) bool { return entry[0] == capabilities && entry[1]&fsgsbase != 0 })
+}
+
+// pageMapFile says which pages are in memory or in swap. With mincore, a reset would miss the swapped ones.
+var pageMapFile *os.File
+
+// openPageMap also tries the file, because a sandbox may only imitate it.
+func openPageMap() bool {
+	var err error
+	if pageMapFile, err = os.Open("/proc/self/pagemap"); err != nil {
+		return false
+	}
+	at, found := uint64(uintptr(unsafe.Pointer(&pageMapFile)))&^(pageSize-1), false
+	err = new(slot).eachPage(spans{{at: at, end: at + pageSize}}, func(uint64) { found = true })
+	return err == nil && found
+}
+
+// installGuard turns the instruction SYSCALL in any slot into SIGSYS, on all threads.
+func installGuard() bool {
+	const stepBits = 40
+	var steps []uint32
+	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << stepBits {
+		steps = append(steps, uint32(at>>32))
+	}
+	f := slices.Concat(seccomp.IfBits(seccomp.PC.Upper(), ^uint32(1<<(stepBits-32)-1), steps, seccomp.Trap), seccomp.Allow)
+	program := unix.SockFprog{Len: uint16(len(f)), Filter: &f[0]}
+
+	runtime.LockOSThread() // both calls must come from one thread
+	defer runtime.UnlockOSThread()
+	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, the next call fails
+	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
+	refusing, _, errno := unix.RawSyscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
+	return errno == 0 && refusing == 0 // the ID of a thread
+}
+
+// action is struct sigaction, as the kernel has it.
+type action struct{ handler, flags, restorer, mask uint64 }
+
+// hostHandlers has the handlers that onSignal has replaced, by signal. An entry is set before onSignal
+// can need it.
+var hostHandlers [65]uint64
+
+// wrapHandlers puts onSignal before each handler of the host. It runs again and again, because os/signal
+// installs some of Go's handlers late. A late handler of C stays, since it may call the one that it found.
+func wrapHandlers() {
+	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
+	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {
+		var a action
+		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, 0, uintptr(unsafe.Pointer(&a)), 8, 0, 0)
+		if known := hostHandlers[signal]; a.handler > ignore && (known == 0 || known == a.handler) {
+			hostHandlers[signal], a.handler, a.flags = a.handler, code.onSignal, a.flags|withInfo
+			_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, uintptr(unsafe.Pointer(&a)), 0, 8, 0, 0)
+		}
+	}
+}

@@ -1,0 +1,169 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"debug/elf"
+	"errors"
+	"os"
+	"slices"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/goabi"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// This file does the work of execve.
+
+var errUnfit = errors.New("the program does not fit into a slot")
+
+// holds reports whether the program in a file is loaded.
+func (s *slot) holds(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && s.program != nil && os.SameFile(info, s.program) && info.ModTime().Equal(s.program.ModTime())
+}
+
+// load replaces the program of a slot that has no guest.
+func (s *slot) load(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = file.Close() }()
+	f, err := elf.NewFile(file)
+	if err != nil {
+		return err
+	}
+	needsC := slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP })
+	if needsC || f.Section(goabi.Relocations) == nil {
+		return errUnfit
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return err
+	}
+	s.unload()
+	if err := s.reserve(); err != nil {
+		return err
+	}
+	s.program, s.entry = info, s.base+f.Entry
+	if err = s.mapProgram(file, f); err == nil {
+		s.fresh, err = s.save()
+	}
+	if err != nil {
+		s.unload()
+	}
+	return err
+}
+
+// reserve maps all memory that the runtime can get, so that its calls of mmap need no real ones.
+func (s *slot) reserve() error {
+	at := realCall(unix.SYS_MMAP, args{s.base, mappingsIn, readWrite, anonymous})
+	if at < 0 {
+		return native.ErrorOf(at)
+	}
+	if uint64(at) != s.base { // the host uses these addresses
+		unmap(span{at: uint64(at), end: uint64(at) + mappingsIn})
+		return errUnfit
+	}
+	realCall(unix.SYS_MADVISE, args{s.base, mappingsIn, unix.MADV_NOHUGEPAGE}) // the runtime asks for those it wants
+	s.kernelState = kernelState{next: s.base + runtimeIn, used: spans{s.part(0, argsIn)}}
+	return nil
+}
+
+func (s *slot) unload() {
+	if s.program != nil {
+		unmap(s.part(0, slotSize))
+	}
+	s.program, s.fresh, s.kernelState = nil, nil, kernelState{}
+}
+
+// mapProgram maps code and constants from the file, so that all slots share their pages. The variables are
+// copied, because a reset takes a page that was never touched for zeros.
+func (s *slot) mapProgram(file *os.File, f *elf.File) error {
+	var constant spans
+	for _, p := range f.Progs {
+		if p.Type != elf.PT_LOAD {
+			continue
+		}
+		if !s.part(programIn, runtimeIn).has(s.base+p.Vaddr, p.Memsz) {
+			return errUnfit
+		}
+		skipped := p.Vaddr % pageSize
+		r := s.part(p.Vaddr-skipped, native.WholePages(p.Vaddr+p.Memsz))
+		if hasVariables := p.Memsz > p.Filesz; hasVariables {
+			s.used = s.used.with(r)
+			if _, err := file.ReadAt(memoryAt(s.base+p.Vaddr, p.Filesz), int64(p.Off)); err != nil {
+				return err
+			}
+			continue
+		}
+		a := args{r.at, r.size(), readWrite, unix.MAP_PRIVATE | unix.MAP_FIXED, uint64(file.Fd()), p.Off - skipped}
+		if err := native.ErrorOf(realCall(unix.SYS_MMAP, a)); err != nil {
+			return err
+		}
+		if r.protection = unix.PROT_READ; p.Flags&elf.PF_X != 0 {
+			r.protection |= unix.PROT_EXEC
+		}
+		constant = append(constant, r)
+	}
+	if err := s.relocate(f.Section(goabi.Relocations)); err != nil {
+		return err
+	}
+	for _, r := range constant {
+		s.constants = span{at: constant[0].at, end: r.end}
+		if err := native.ErrorOf(realCall(unix.SYS_MPROTECT, args{r.at, r.size(), r.protection})); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// relocate adds the base of the slot to each address in the program's data.
+func (s *slot) relocate(table *elf.Section) error {
+	const entrySize = uint64(unsafe.Sizeof(elf.Rela64{}))
+	for _, r := range unsafe.Slice(valueAt[elf.Rela64](s.base+table.Addr), table.Size/entrySize) {
+		if r.Info != uint64(elf.R_X86_64_RELATIVE) || r.Off >= runtimeIn {
+			return errUnfit
+		}
+		*valueAt[uint64](s.base + r.Off) = s.base + uint64(r.Addend)
+	}
+	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1) // nothing reads the table again
+	realCall(unix.SYS_MADVISE, args{first, (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1), unix.MADV_DONTNEED})
+	return nil
+}
+
+// pushArguments prepares the first instruction of a fresh program: its stack has the arguments, the
+// environment and the auxiliary vector.
+func (s *slot) pushArguments(arguments, env []string) error {
+	const pageSizeTag, randomTag, auxiliaryWords = 6, 25, 8
+	words := []uint64{s.entry, uint64(len(arguments))} // enter returns to the first one
+	textAt := s.base + argsIn + 8*uint64(len(words)+len(arguments)+1+len(env)+1+auxiliaryWords)
+	text := []byte("no random number") // the runtime reads 16 bytes, and then ignores them
+	for _, list := range [][]string{arguments, env} {
+		for _, entry := range list {
+			if slices.Contains([]byte(entry), 0) {
+				return errUnfit
+			}
+			words = append(words, textAt+uint64(len(text)))
+			text = append(append(text, entry...), 0)
+		}
+		words = append(words, 0)
+	}
+	words = append(words, pageSizeTag, pageSize, randomTag, textAt, wire.SlotTag, s.base+headerIn, 0, 0)
+	all := append(native.BytesOfAll(words), text...)
+	if len(all) > argsMost {
+		return errUnfit
+	}
+	s.used = s.used.with(s.part(argsIn, argsIn+native.WholePages(uint64(len(all)))))
+	copy(memoryAt(s.base+argsIn, argsMost), all)
+	c := s.control()
+	c.sp, c.fs, s.header().Leave = s.base+argsIn, s.base+stackIn, code.leave
+	return nil
+}
+
+// argsMost is what Linux accepts in any case.
+const argsMost = 128 << 10

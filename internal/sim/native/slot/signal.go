@@ -1,0 +1,81 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// faults has a bit for each signal that an instruction can raise.
+const faults = wire.SlotSignals &^ (1 << wire.StackSignal)
+
+// frame is struct rt_sigframe, which Linux pushes for a signal handler. The vector registers follow it.
+type frame struct {
+	returnTo uint64
+	context
+	info signalInfo
+}
+
+// context is struct ucontext.
+type context struct {
+	_                       [2]uint64
+	stack                   [3]uint64
+	r8, r9, r10             uint64
+	_                       [5]uint64
+	di, si, _, _, dx, ax, _ uint64
+	sp, pc                  uint64
+	_                       [6]uint64
+	vectors                 uint64 // their address
+	_                       [8]uint64
+	mask                    uint64
+}
+
+// vectorsSizeAt is where the vector registers have their own size: extended_size in struct _fpx_sw_bytes.
+const vectorsSizeAt = 468
+
+// signalInfo is the beginning of siginfo_t.
+type signalInfo struct {
+	signal, _, code, _ int32
+	_                  uint64
+	_, arch            uint32 // for SIGSYS
+}
+
+// isFault reports whether an instruction of the guest has raised the signal, as onSignal has decided.
+func (f *frame) isFault() bool { return f.info.code > 0 && uint64(faults)>>f.info.signal&1 != 0 }
+
+// caught returns the frame of the signal that has stopped the guest. Unless deliver is called, the guest
+// goes on with the registers of that frame.
+func (s *slot) caught() *frame {
+	c := s.control()
+	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%64
+	f := valueAt[frame](c.sp)
+	f.returnTo = code.resume
+	f.vectors += c.sp - c.frameFrom
+	return f
+}
+
+// deliver lets the guest go on in its signal handler, as Linux would. It returns false if Linux would
+// kill the guest instead.
+func (s *slot) deliver(f *frame, signal int32) bool {
+	const redZone = 128
+	c, top := s.control(), s.signalStack.end
+	if s.signalStack.has(f.sp, 0) {
+		if signal != int32(unix.SIGSYS) { // Go's handler blocks all others
+			return false
+		}
+		top = f.sp - redZone
+	}
+	at := (top-c.frameSize-64)&^63 + c.frameFrom%64
+	if !s.signalStack.has(at-8, c.frameSize) || s.actions[signal].handler == 0 {
+		return false
+	}
+	copy(memoryAt(at, c.frameSize), memoryAt(c.sp, c.frameSize))
+	valueAt[frame](at).vectors += at - c.sp
+	c.sp, c.args = at-8, [3]uint64{uint64(signal), at + uint64(unsafe.Offsetof(f.info)), at + uint64(unsafe.Offsetof(f.context))}
+	*valueAt[uint64](c.sp) = s.actions[signal].handler
+	return true
+}

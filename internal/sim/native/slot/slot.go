@@ -1,0 +1,135 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"os"
+	"sync"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/machine"
+	"peerlab.example/peerlab/internal/sim/native"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// The slots are between the addresses at which Go puts its heap, and those at which Linux loads programs.
+const (
+	firstAt   = 0x4100_0000_0000
+	slotBits  = 37
+	slotSize  = 1 << slotBits
+	slotCount = 128
+)
+
+// These are the offsets of the parts of a slot. Its control block comes first.
+const (
+	headerIn   = 64 << 10
+	stackIn    = 1 << 20 // of the thread; the arguments follow
+	argsIn     = stackIn + 256<<10
+	programIn  = 4 << 20 // the program adds the base of the slot to its own addresses
+	runtimeIn  = 2 << 30 // what the runtime maps outside of its heap
+	heapIn     = 8 << 30
+	mappingsIn = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
+	filesIn    = 64 << 30
+
+	// FilesSize is the number of addresses for mapped files. Further ones use the far range.
+	FilesSize = slotSize - filesIn
+	// MemoryMost is the highest limit of memory for which the heap has room.
+	MemoryMost = (mappingsIn - heapIn) / 2
+)
+
+const pageSize = machine.PageSize
+
+type args = native.Args
+
+// Addresses returns where the guest of a seat has its heap and its mapped files, in a slot or in a process.
+func Addresses(seat int) (heapAt, filesAt uint64) {
+	return baseOf(seat) + heapIn, baseOf(seat) + filesIn
+}
+
+func baseOf(seat int) uint64 { return firstAt + uint64(seat%slotCount)*slotSize }
+
+// slot is a range of addresses, with the guest whose memory is there now.
+type slot struct {
+	// These two are guarded by pool. While users > 0, only goroutines of that lineage touch the other fields,
+	// and only one at a time. Otherwise worlds in parallel tests would run in each other's memory.
+	lineage any
+	users   int // the guests that are not closed
+
+	base      uint64
+	program   os.FileInfo // nil unless one is loaded; a path would not show that the file was built again
+	entry     uint64
+	constants span      // with the code
+	fresh     *snapshot // of the loaded program, before its first instruction
+
+	kernelState
+	// present has the guests whose memory is in the slot: one, and its copies until any of them runs. All
+	// others have Guest.saved. Otherwise a checkpoint would change with its original.
+	present []*Guest
+	// mapper is the guest whose files are mapped, or nil. Otherwise a copy would write to its original's disk.
+	mapper *Guest
+
+	pageMap []uint64 // a buffer of eachPage
+}
+
+var pool struct {
+	sync.Mutex
+	slots [slotCount]slot
+	far   *Guest // the guest that has its files in the far range, or nil
+}
+
+// farRange is where a process has the mapped files that do not fit near its heap. Slots take turns there.
+var farRange = span{at: wire.HeaderAt, end: wire.HeaderAt + native.RegionsSize}
+
+// claim returns the slot of a seat, or nil if there is none or another lineage has it.
+func claim(seat int, lineage any) *slot {
+	pool.Lock()
+	defer pool.Unlock()
+	if seat >= slotCount || pool.slots[seat].users > 0 && pool.slots[seat].lineage != lineage {
+		return nil
+	}
+	s := &pool.slots[seat]
+	if seat == 0 || s.base == 0 { // before the first guest, and once for each world
+		wrapHandlers()
+	}
+	s.base, s.lineage = baseOf(seat), lineage
+	s.users++
+	return s
+}
+
+// release ends a claim. A slot keeps its pages for the next guest, unless they are many.
+func (s *slot) release() {
+	const keptMost = 128 << 20 // of which the runtime touches little of 32 MiB
+	pool.Lock()
+	defer pool.Unlock()
+	if s.users--; s.users > 0 {
+		return
+	}
+	if s.lineage = nil; s.used.size()+s.mappings.size() > keptMost {
+		s.unload()
+	}
+}
+
+func (s *slot) part(from, to uint64) span { return span{at: s.base + from, end: s.base + to} }
+func (s *slot) header() *wire.Header      { return valueAt[wire.Header](s.base + headerIn) }
+func (s *slot) control() *control         { return valueAt[control](s.base) }
+
+func valueAt[T any](at uint64) *T     { return (*T)(unsafe.Add(nil, at)) }
+func memoryAt(at, size uint64) []byte { return unsafe.Slice(valueAt[byte](at), size) }
+
+// realCall makes a system call of the host. An error is a negative result.
+func realCall(trap uint64, a args) int64 {
+	r, _, errno := unix.RawSyscall6(uintptr(trap), uintptr(a[0]), uintptr(a[1]), uintptr(a[2]), uintptr(a[3]), uintptr(a[4]), uintptr(a[5]))
+	if errno != 0 {
+		return native.Status(errno)
+	}
+	return int64(r)
+}
+
+const (
+	readWrite = unix.PROT_READ | unix.PROT_WRITE
+	anonymous = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
+)
+
+func unmap(r span) { realCall(unix.SYS_MUNMAP, args{r.at, r.size()}) }

@@ -1,0 +1,163 @@
+//go:build linux && amd64
+
+package slot
+
+import (
+	"slices"
+
+	"golang.org/x/sys/unix"
+
+	"peerlab.example/peerlab/internal/sim/native"
+)
+
+type page = [pageSize]byte
+
+// snapshot is a guest that is not in its slot. It never changes, because copies share it.
+type snapshot struct {
+	kernelState
+	pages map[uint64]*page // those that are not zero, by address
+}
+
+// eachPage calls f for the pages that are in memory or in swap. All others are zero.
+func (s *slot) eachPage(all spans, f func(at uint64)) error {
+	const exists, batch = 3 << 62, 8192
+	s.pageMap = slices.Grow(s.pageMap[:0], batch)
+	for _, r := range all {
+		for at := r.at; at < r.end; {
+			entries := s.pageMap[:min(batch, (r.end-at)/pageSize)]
+			if _, err := pageMapFile.ReadAt(native.BytesOfAll(entries), int64(at/pageSize*8)); err != nil {
+				return err
+			}
+			for _, entry := range entries {
+				if entry&exists != 0 {
+					f(at)
+				}
+				at += pageSize
+			}
+		}
+	}
+	return nil
+}
+
+// protect gives each of the program's mappings its own protection, and more.
+func (s *slot) protect(more uint64) error {
+	for _, r := range s.mappings {
+		if err := native.ErrorOf(realCall(unix.SYS_MPROTECT, args{r.at, r.size(), r.protection | more})); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *slot) save() (*snapshot, error) {
+	saved := &snapshot{s.kernelState, map[uint64]*page{}}
+	if err := s.protect(unix.PROT_READ); err != nil {
+		return nil, err
+	}
+	err := s.eachPage(slices.Concat(s.used, s.mappings), func(at uint64) {
+		if p := valueAt[page](at); *p != (page{}) {
+			saved.pages[at] = new(*p)
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return saved, s.protect(0)
+}
+
+// restore clears pages instead of freeing them, because a page fault costs far more.
+func (s *slot) restore(saved *snapshot) error {
+	err := s.eachPage(s.used, func(at uint64) {
+		if saved.pages[at] == nil {
+			clear(valueAt[page](at)[:])
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if len(s.mappings) > 0 {
+		unmap(s.part(mappingsIn, filesIn))
+	}
+	s.kernelState = saved.kernelState
+	for _, r := range s.mappings {
+		if err := native.ErrorOf(realCall(unix.SYS_MMAP, args{r.at, r.size(), readWrite, anonymous | unix.MAP_FIXED})); err != nil {
+			return err
+		}
+	}
+	for at, p := range saved.pages {
+		*valueAt[page](at) = *p
+	}
+	return s.protect(0)
+}
+
+// saveOthers makes a snapshot for all guests in the slot but one, because the memory is about to change.
+func (s *slot) saveOthers(except *Guest) error {
+	var saved *snapshot
+	for _, g := range s.present {
+		if g == except {
+			continue
+		}
+		if saved == nil {
+			var err error
+			if saved, err = s.save(); err != nil {
+				return err
+			}
+		}
+		g.saved = saved
+	}
+	s.present = append(s.present[:0], except)
+	return nil
+}
+
+// MoveIn must be called whenever other guests may have run, before any use of the guest's memory or header.
+// It reports whether the caller must map the guest's files again.
+func (g *Guest) MoveIn() (lostFiles bool, err error) {
+	s := g.slot
+	if err := s.saveOthers(g); err != nil {
+		return false, err
+	}
+	if g.saved != nil {
+		if err := s.restore(g.saved); err != nil {
+			return false, err
+		}
+		g.saved = nil
+	}
+	if s.mapper != g {
+		s.unmapFiles()
+		s.mapper, lostFiles = g, true
+	}
+	return lostFiles || g.usesFarRange && !g.hasFarRange(), nil
+}
+
+func (s *slot) unmapFiles() {
+	if g := s.mapper; g != nil && g.hasFiles {
+		unmap(s.part(filesIn, slotSize))
+		if g.usesFarRange && g.hasFarRange() {
+			unmap(farRange)
+			pool.Lock()
+			defer pool.Unlock()
+			pool.far = nil
+		}
+	}
+	s.mapper = nil
+}
+
+func (g *Guest) hasFarRange() bool {
+	pool.Lock()
+	defer pool.Unlock()
+	return pool.far == g
+}
+
+// takeFarRange fails if a guest of another lineage has it, which may be running.
+func (g *Guest) takeFarRange() bool {
+	pool.Lock()
+	defer pool.Unlock()
+	if other := pool.far; other != nil && other != g {
+		if other.slot.lineage != g.slot.lineage {
+			return false
+		}
+		unmap(farRange)
+	}
+	pool.far, g.usesFarRange = g, true
+	return true
+}

@@ -1,0 +1,35 @@
+//go:build linux && amd64
+
+package slot
+
+// control is the beginning of a slot, where the assembly finds it from FS. It has no pointers of Go.
+type control struct {
+	// frame has the copy of a signal's frame, at the same distance from a multiple of 64 as the original.
+	// Otherwise Linux would refuse to restore the vector registers from it.
+	frame     [32 << 10]byte
+	frameFrom uint64 // the address of the original
+	frameSize uint64 // 0 unless the guest has left because of a signal
+
+	sp   uint64    // of the guest, which goes on at the address that is there
+	fs   uint64    // of the guest; always within the slot, or onSignal would take it for the host
+	args [3]uint64 // for the guest's signal handler
+
+	// These are set by each call of enter, because the host's goroutine may have moved to another thread.
+	hostSP, hostFS uint64
+}
+
+// enter gives the thread to a guest, until that calls leave or a signal stops it.
+//
+//go:noescape
+func enter(c *control)
+
+// entryPoints has the addresses of the functions that Go never calls.
+type entryPoints struct{ leave, resume, onSignal uint64 }
+
+//go:noescape
+func findEntryPoints(to *entryPoints)
+
+var code = func() (all entryPoints) {
+	findEntryPoints(&all)
+	return all
+}()
