@@ -68,15 +68,22 @@ var columns = []column{
 
 func TestIdioms(t *testing.T) {
 	need.Unix(t, "file locks and signals")
+	rows, probe := buildProbe(t)
+	for _, c := range columns {
+		t.Run(c.name, func(t *testing.T) { c.test(t, probe, rows) })
+	}
+}
+
+// buildProbe returns the rows to test, and the program for them.
+func buildProbe(t *testing.T) (rows []row, probe string) {
+	t.Helper()
 	rows, tags := idioms, []string{program.Simulates}
 	if !testing.Short() {
 		rows, tags = slices.Concat(idioms, libraries), append(tags, "libraries")
 	}
-	probe := program.Build(t, "probe", tags...)
+	probe = program.Build(t, "probe", tags...)
 	testfile.Write(t, filepath.Join(filepath.Dir(probe), "asset.txt"), "hello")
-	for _, c := range columns {
-		t.Run(c.name, func(t *testing.T) { c.test(t, probe, rows) })
-	}
+	return rows, probe
 }
 
 // test runs all rows that -run selects in one command, because a simulation takes seconds to start.

@@ -26,6 +26,7 @@ var idioms = []row{
 	{name: "sleep-with-mutex", header: two, steps: "all p mutex"},
 	{name: "init-worker", steps: writesInBothLives("init-worker")},
 	{name: "init-ticker", steps: "a p init-ticker" + kill + "a p init-ticker"},
+	{name: "pointer-keys", header: two, steps: "all p map-order" + kill + "a p map-order"},
 
 	{name: "eval", header: two, steps: `all eval c := make(chan string);t := after("1ms", func() { c <- $SELF + " #$x" }); ` +
 		`all eval n.Write("data", <-c); b p read data; expect b output = 'b #$x'; expect all agree on eval len(n.Read("data"))`},

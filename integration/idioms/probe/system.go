@@ -56,3 +56,8 @@ func (n *node) Flock() error {
 	n.onClose(file.Sync) // also keeps the garbage collector from closing it
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 }
+
+func (*node) Spin() {
+	for { //nolint:staticcheck // an endless loop is its purpose
+	}
+}

@@ -73,6 +73,9 @@ var starter = sync.OnceValues(func() (chan<- func(), error) {
 
 // start runs a program until its first turn ends. It returns what the program has printed before that.
 func (c *child) start() (printed []byte, err error) {
+	if os.Getenv("SIMULATION_GUESTS") == "slots" { // so that a test of slots cannot pass with processes
+		return nil, errors.New("SIMULATION_GUESTS allows only slots")
+	}
 	jobs, err := starter()
 	if err != nil {
 		return nil, err
