@@ -174,6 +174,11 @@ var trials = []trial{
 	{suite.CanDelay, "", cuts("lab latency 2s alice <-> bob", "lab heal")},
 	{suite.CanFailSends, "", cuts("lab unreachable alice | bob\nNOROUTE", "lab heal")},
 	{suite.CanReset, "", "RESETS"},
+	{suite.CanSelect, "", `lab loss 100% alice -> bob on call:echo
+		! alice echo-at bob
+		retry bob echo-at alice
+		lab heal
+		retry alice echo-at bob`},
 	{suite.CanFreeze, "", cuts("lab freeze bob", "lab thaw bob")},
 	{suite.CanStall, "", `bob call lock-often
 		lab stall bob for 2s

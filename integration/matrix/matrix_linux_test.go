@@ -76,6 +76,9 @@ func TestMatrix(t *testing.T) {
 				if name == "fast" && (testing.Short() || native.Check() != nil) { // native machines need further builds
 					continue
 				}
+				if name == "fast" {
+					accepted = slices.DeleteFunc(accepted, func(tr trial) bool { return tr.ability == suite.CanSelect })
+				}
 				if i := slices.IndexFunc(accepted, trial.alone); i >= 0 {
 					t.Run(s.name+" behind a router", func(t *testing.T) { m.passes(t, c, s, accepted[i:i+1]) })
 				}
@@ -143,7 +146,10 @@ func (m *matrix) refusals(t *testing.T, files map[string][]string, verb string, 
 // trial cannot pass as a refusal.
 func (m *matrix) checkFollowsAbilities(t *testing.T, c *column) {
 	for _, cell := range m.cells {
-		can, _ := suite.Abilities(&cell.subject.spec, c.Runner) // none after an error
+		can, _ := suite.Abilities(&cell.subject.spec, c.Runner)              // none after an error
+		if c == m.columns["fast"] && cell.trial.ability == suite.CanSelect { // machines lack it
+			can, _ = suite.Abilities(&cell.subject.spec, sim.OneProcess.Abilities())
+		}
 		refused := c.refused[cell.file]
 		// The system takes these abilities away.
 		lacking := cell.trial.ability == suite.CanDisk && os.Geteuid() != 0 || strings.Contains(fmt.Sprint(refused), "netem")

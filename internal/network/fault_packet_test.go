@@ -335,7 +335,7 @@ func TestSendAndReceive(t *testing.T) {
 		from, _ := l.socket(l.at(alice)).(PacketSocket)
 		to, _ := l.socket(b).(PacketSocket)
 		send := func(text string) {
-			if _, err := from.Send([]byte(text), to.LocalAddr().String()); err != nil {
+			if _, err := from.Send(Packets, []byte(text), to.LocalAddr().String()); err != nil {
 				l.t.Fatal(err)
 			}
 		}

@@ -129,7 +129,7 @@ func (p *Peer) askReceiver(s *packets, addr string, r *receiver) {
 	valid := idleAfter
 	if old {
 		for _, text := range copies {
-			_, _ = s.Send(text, addr) // packets can be lost
+			_, _ = s.Send(network.Packets, text, addr) // packets can be lost
 		}
 	} else if err != nil {
 		valid = time.Second

@@ -15,6 +15,7 @@ import (
 	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/lib/tasks"
+	"peerlab.example/peerlab/internal/network"
 )
 
 const (
@@ -127,7 +128,7 @@ func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]
 	key, replies := pendingCall{to.ID, request.id}, make(chan callPacket, 1)
 	c.pending.Store(key, replies)
 	defer c.pending.Delete(key)
-	if err := c.send(to, payload); err != nil {
+	if err := c.send(to, network.Call(request.name), payload); err != nil {
 		return nil, err
 	}
 	ctx, cancel := limited(ctx, callTimeout)
@@ -147,7 +148,7 @@ func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]
 
 func errorText(text string) string { return phrase.Clean(text[:min(len(text), maxCallError)]) }
 
-func (c *calls) send(to app.Member, payload []byte) error {
+func (c *calls) send(to app.Member, kind network.Channel, payload []byte) error {
 	if to.Self { // behind a NAT, a peer may not reach its own address
 		return c.receive(to, payload, func() {})
 	}
@@ -155,7 +156,7 @@ func (c *calls) send(to app.Member, payload []byte) error {
 	if err != nil {
 		return err
 	}
-	return c.host.sendPacket(socket, app.Addr{Member: to.ID, Service: callService}, payload)
+	return c.host.sendPacket(socket, kind, app.Addr{Member: to.ID, Service: callService}, payload)
 }
 
 // receive never blocks. It calls accepted before the packet has any effect, or returns why it drops it.
@@ -183,11 +184,19 @@ func (c *calls) receive(from app.Member, payload []byte, accepted func()) error 
 		defer c.requests.Add(-1)
 		select {
 		case <-c.ready:
-			_ = c.send(from, c.answer(from, p)) // packets can be lost
+			_ = c.send(from, c.replyKind(p.name), c.answer(from, p)) // packets can be lost
 		case <-c.tasks.Context().Done():
 		}
 	})
 	return nil
+}
+
+// replyKind returns the message kind of a reply. Other peers must not be able to add kinds.
+func (c *calls) replyKind(handler string) network.Channel {
+	if _, known := c.handlers.Load(handler); !known {
+		return network.App
+	}
+	return network.Reply(handler)
 }
 
 // answer runs the handler of a request, and returns the packet for the caller.

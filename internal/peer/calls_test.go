@@ -223,3 +223,24 @@ func TestEveryOutlivesStartAndAPanicButNotStop(t *testing.T) {
 		}
 	})
 }
+
+func TestFaultsSelectMessageKinds(t *testing.T) {
+	inLab(t, func(l *testLab) {
+		alice, bob := l.joined("alice"), l.joined("bob")
+		<-time.After(time.Second)
+		call, _ := alice.greets(), bob.greets()
+		for on, blocks := range map[string]bool{
+			"alice -> bob on call:greet": true, "bob -> alice on call:greet": false, "on call:other": false,
+			"bob -> alice on reply:greet": true, "alice -> bob on reply:greet": false,
+			"on app": true, "on packets": true, "on streams,rpc": false,
+		} {
+			do("fault loss 100% "+on, alice, bob)
+			ctx, cancel := context.WithTimeout(l.t.Context(), 10*time.Millisecond)
+			if _, err := call(ctx, bob.byID(), "hi"); (err != nil) != blocks {
+				l.t.Errorf("%s: got error %v, want an error: %t", on, err, blocks)
+			}
+			cancel()
+			do("fault heal", alice, bob)
+		}
+	})
+}

@@ -92,6 +92,9 @@ func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
 func (p *Peer) onFault(r network.Rule, active bool) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: event.NetworkFault(r, active)}})
 	p.log.Info().Str("rule", r.String()).Bool("active", active).Msg("fault")
+	if len(r.MessageKinds()) > 0 {
+		p.sent.logTo(p.deps.Events)
+	}
 }
 
 // caution says why a new fault may not do what the user expects: a name is unknown, or another

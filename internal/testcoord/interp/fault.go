@@ -38,6 +38,9 @@ func (f *flow) runFault(ctx context.Context, a *suite.Fault) error {
 	if f.step.Peers != nil {
 		one.Peers = f.names
 	}
+	if f.tell == nil {
+		f.coord.namedKinds.add(f.step, one.Rule)
+	}
 	out, err := f.coord.faults.Begin(ctx, one, f.begun)
 	if out.Reached != nil && f.tell == nil { // a person at a prompt sees for themselves
 		f.coord.syncFaults.add(f.step, one.Peers, out.Reached)

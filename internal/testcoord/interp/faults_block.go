@@ -12,6 +12,7 @@ import (
 func (f *flow) runFaults(ctx context.Context, a *suite.Faults) error {
 	list, present := slices.Clone(a.List), f.coord.Present()
 	for i := range list {
+		f.coord.namedKinds.add(f.step, list[i].Rule)
 		if k := list[i].Kind; !k.OfNetwork() && k != chaos.Bootstrap {
 			list[i].Peers = a.Peers[i].Of(present)
 		}

@@ -154,6 +154,9 @@ func fakeTable(p *fakePeer) *command.Table {
 		spec("noop", nil, nothing),
 		spec("fault", text, func(_ context.Context, _ *app.Env, a app.Args) (any, error) {
 			p.log.Emit(shown("faults", strings.Join(a.All("text"), " ")))
+			if slices.Contains(a.All("text"), "on") {
+				p.log.Emit(event.FirstSent("call:accept"))
+			}
 			return nil, nil
 		}),
 		spec("accuse", text, func(_ context.Context, _ *app.Env, a app.Args) (any, error) {

@@ -16,6 +16,7 @@ import (
 func (f *flow) runOutage(ctx context.Context, a *suite.Outage) error {
 	split, length := a.Split.V, a.Split.V.For
 	split.For = 0
+	f.coord.namedKinds.add(f.step, split)
 	peers := f.coord.Present()
 	if named := network.WithoutRanges(slices.Concat(split.Groups...), peers); !slices.Contains(named, network.Others) {
 		peers = phrase.Only(peers, named)

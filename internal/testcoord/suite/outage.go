@@ -1,6 +1,7 @@
 package suite
 
 import (
+	"cmp"
 	"slices"
 
 	"peerlab.example/peerlab/internal/chaos"
@@ -37,5 +38,5 @@ func (p *parser) outage(l words.Line) (any, error) {
 		}
 		return rule, err
 	})
-	return &Outage{split}, err
+	return &Outage{split}, cmp.Or(err, p.needSelect(l))
 }

@@ -34,7 +34,10 @@ func main() {
 	}
 }
 
-type application struct{ probe atomic.Pointer[probe.Probe] }
+type application struct {
+	probe atomic.Pointer[probe.Probe]
+	echo  func(context.Context, app.Member, string) (string, error) // set before probe
+}
 
 func (*application) Name() string               { return "probe" }
 func (*application) Stop(context.Context) error { return nil }
@@ -45,6 +48,7 @@ func (a *application) Start(_ context.Context, p app.Peer) error {
 	if err != nil {
 		dir = os.DevNull // every write fails
 	}
+	a.echo = app.Remote(p, "echo", func(_ context.Context, _ app.Member, text string) (string, error) { return text, nil })
 	a.probe.Store(&probe.Probe{
 		Dir:    dir,
 		Now:    p.Clock().Now,
@@ -72,6 +76,15 @@ func (a *application) Commands() []app.Spec {
 				return p.Call(ctx, args.String("request"))
 			}
 			return nil, app.ErrNotStarted
+		},
+	}, {
+		Name: "echo-at", Summary: "call a member with app.Remote", Example: "echo-at bob",
+		Params: []app.Param{{Name: "member", Kind: app.Word}},
+		Run: func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
+			if a.probe.Load() == nil {
+				return nil, app.ErrNotStarted
+			}
+			return a.echo(ctx, app.Member{Name: args.String("member")}, "hello")
 		},
 	}}
 }

@@ -1,0 +1,43 @@
+package peer
+
+import (
+	"slices"
+	"sync"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/network"
+)
+
+// sentKinds logs each message kind that a peer sends once, so that the coordinator can tell a misspelled kind
+// in a fault. It cannot ask at the end of the run, because the sender may be dead by then. Nothing is logged
+// until a fault names a kind.
+type sentKinds struct {
+	mu    sync.Mutex
+	kinds []network.Channel // guarded by mu
+	log   *event.Log        // guarded by mu; nil before logTo
+}
+
+func (s *sentKinds) add(kind network.Channel) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if slices.Contains(s.kinds, kind) {
+		return
+	}
+	s.kinds = append(s.kinds, kind)
+	if s.log != nil {
+		s.log.Emit(event.FirstSent(kind))
+	}
+}
+
+// logTo logs the kinds so far, and all later ones.
+func (s *sentKinds) logTo(log *event.Log) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.log != nil {
+		return
+	}
+	s.log = log
+	for _, kind := range s.kinds {
+		log.Emit(event.FirstSent(kind))
+	}
+}
