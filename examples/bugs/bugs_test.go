@@ -68,6 +68,18 @@ func TestWrittenFaults(t *testing.T) {
 	}
 }
 
+// TestLateAccept shows with written faults that a mistake of paxos is real.
+func TestLateAccept(t *testing.T) {
+	lab, args := build(t, "./paxos"), []string{"coordinator", "run", "--fast", "--seed=1", "paxos/late-accept.lab"}
+	failure := regexp.MustCompile(`(?m)^FAIL .* invariant all agree `)
+	if out, code := run(t, lab, append(args, "--until-failure", "--repeat=50")...); code != 1 || !failure.MatchString(out) {
+		t.Errorf("the mistake: exit code %d; want a failure of the invariant\n%s", code, out)
+	}
+	if out, code := run(t, lab, append(args, "--set=mistake=none", "--repeat=3")...); code != 0 {
+		t.Errorf("the correct version: exit code %d; want 0\n%s", code, out)
+	}
+}
+
 // TestBenchmark runs a quick part of the benchmark, in the default simulation. Each build has other
 // failing seeds, so only a search through many seeds must find a bug.
 func TestBenchmark(t *testing.T) {

@@ -2,10 +2,10 @@
 // checks that the twin passes. Run it in the folder with the suites:
 //
 //	go run ./benchmark [flags] [PROGRAM…]
-//	go run ./benchmark --raft [flags] [MISTAKE…]
+//	go run ./benchmark --raft|--paxos|--tags [flags] [MISTAKE…]
 //
-// It exits with 1 if a bug is not found or a twin fails, and with 2 if it cannot search. With --raft,
-// a missed mistake only lowers the score.
+// It exits with 1 if a bug is not found or a twin fails, and with 2 if it cannot search. A missed
+// mistake only lowers the score.
 package main
 
 import (
@@ -14,6 +14,7 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -43,12 +44,16 @@ func main() {
 	flag.BoolVar(&b.fast, "fast", false, "simulate with --fast")
 	flag.BoolVar(&b.count, "count", true, "count all failing seeds instead of stopping at the first")
 	flag.BoolVar(&b.twins, "twins", true, "also check the fixed twins")
-	raft := flag.Bool("raft", false, "search for the mistakes in ./raft instead, with one job and without shrinking")
-	flag.DurationVar(&b.budget, "budget", 30*time.Second, "with --raft, the CPU time for each mistake")
+	wanted := map[string]*bool{}
+	for _, name := range []string{"raft", "paxos", "tags"} {
+		wanted[name] = flag.Bool(name, false, "search for the mistakes in ./"+name+" instead, with one job and without shrinking")
+	}
+	flag.DurationVar(&b.budget, "budget", 30*time.Second, "the CPU time for each mistake")
 	flag.Parse()
+	maps.DeleteFunc(wanted, func(_ string, given *bool) bool { return !*given })
 	os.Exit(driver.Run("benchmark", func(ctx context.Context, dir string) error {
-		if *raft {
-			return b.scoreRaft(ctx, os.Stdout, dir, flag.Args())
+		if len(wanted) > 0 {
+			return b.scoreMistakes(ctx, os.Stdout, dir, slices.Collect(maps.Keys(wanted)), flag.Args())
 		}
 		return b.run(ctx, os.Stdout, dir, flag.Args())
 	}))
@@ -59,7 +64,8 @@ type benchmark struct {
 	shrinks, jobs      int
 	budget             time.Duration
 	fast, count, twins bool
-	lab                driver.Lab
+	lab                driver.Lab            // of the programs with twins
+	labs               map[string]driver.Lab // of the programs with mistakes
 }
 
 // run prints a row for each program. Without names, it takes all programs. dir is a temporary folder.
