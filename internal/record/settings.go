@@ -31,6 +31,9 @@ const NativeMachines = "native machines"
 // NotDeterministic is the topic of a gap that clears Settings.Deterministic for its run.
 const NotDeterministic = "determinism"
 
+// OwnFault is the topic of a gap that shows a bug in peerlab.
+const OwnFault = "peerlab"
+
 // Setting is a setting as people read it.
 type Setting struct{ Name, Value string }
 

@@ -20,13 +20,9 @@ func (p *Pool) repeat(ctx context.Context, spec Spec, receiver *Receiver, first 
 	case receiver.behind(): // the runs differ, so only the first one fits the record
 		return nil, &Ended{}, first
 	case err == nil && !mayHaveComputed && receiver.book.Run().OK():
-		receiver.book.Write(record.Change{Gap: new(SlotsDiffer("the simulation aborted (" + first.Why + "), but its repetition passed"))})
+		const text = "the simulation aborted (%s), but its repetition passed; " +
+			"unless this computer ran out of memory, that is a bug in peerlab, so please report it"
+		receiver.book.Write(record.Change{Gap: new(record.Unconfirmed.At(nil, text, first.Why).About(record.OwnFault))})
 	}
 	return logs, end, err
-}
-
-// SlotsDiffer returns the warning for a seed that has one run with slots, and another with processes.
-func SlotsDiffer(how string) record.Gap {
-	const text = "%s; this is a bug in peerlab, unless the program depends on memory addresses; please report it"
-	return record.Unconfirmed.At(nil, text, how).About("peerlab")
 }

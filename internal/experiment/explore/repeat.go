@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"peerlab.example/peerlab/internal/record"
-	"peerlab.example/peerlab/internal/sim"
 )
 
 // Guests in slots share their memory with each other and with the worker, so a failure could be the
@@ -58,7 +57,9 @@ func (e *explorer) explainDifference(ctx context.Context, g *Group, ofProcesses 
 			return record.Tolerated.At(nil, text).About(record.NotDeterministic)
 		}
 	}
-	return sim.SlotsDiffer("the failure may be false, because the run differs if each program gets a real process")
+	const text = "this failure may be false, because its run differs if each program gets a real process; " +
+		"unless a program depends on memory addresses, that is a bug in peerlab, so please report it"
+	return record.Unconfirmed.At(nil, text).About(record.OwnFault)
 }
 
 // rerun runs the sample of a group again. The checksum is "" if the run could not start or was interrupted.

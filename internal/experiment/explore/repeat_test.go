@@ -21,8 +21,8 @@ func TestRepeatWithProcesses(t *testing.T) {
 	}{
 		{"the same run", "1", "1", sim.NativeMachines, "processes: true", ""},
 		{"another engine", "1", "2", sim.OneProcess, "processes: false", ""},
-		{"processes pass", "1", "0", sim.NativeMachines, "processes: false", "peerlab"},
-		{"processes fail later", "1", "2", sim.NativeMachines, "processes: false", "peerlab"},
+		{"processes pass", "1", "0", sim.NativeMachines, "processes: false", record.OwnFault},
+		{"processes fail later", "1", "2", sim.NativeMachines, "processes: false", record.OwnFault},
 		{"a rare accident", "10", "0", sim.NativeMachines, "processes: false", record.NotDeterministic},
 		{"processes disagree", "1", "223", sim.NativeMachines, "processes: false", record.NotDeterministic},
 	} {
