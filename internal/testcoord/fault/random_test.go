@@ -12,16 +12,32 @@ func TestIsWork(t *testing.T) {
 	command := func(line string, ok bool) *eventv1.Event {
 		return &eventv1.Event{What: &eventv1.Event_Command{Command: &eventv1.Command{Line: line, Ok: ok}}}
 	}
-	put, judged := command("put a 1", true), &eventv1.Event{Node: "judged"}
-	judging := Random{Judged: []func(*eventv1.Event) bool{func(e *eventv1.Event) bool { return e == judged }}}
-	for e, want := range map[*eventv1.Event]bool{
-		put: true, judged: false, command("put a 1", false): false, command("init", true): false, command("fault heal", true): false,
+	served, refused, elected := command("put a 1", true), command("put a 1", false), &eventv1.Event{Node: "leader"}
+	type events = []*eventv1.Event
+	for name, c := range map[string]struct {
+		events   events
+		workload bool
+		want     bool // for the last event
+	}{
+		"a served request":                    {events{served}, true, true},
+		"a refused request":                   {events{refused}, false, false},
+		"init":                                {events{command("init", true)}, false, false},
+		"a fault":                             {events{command("fault heal", true)}, false, false},
+		"an event that nothing judges":        {events{{}}, false, false},
+		"an election without requests":        {events{command("init", false), elected}, false, true},
+		"an election during a workload":       {events{elected}, true, false},
+		"an election after a refused request": {events{served, refused, elected}, false, false},
+		"an election after a served request":  {events{refused, served, elected}, false, true},
 	} {
-		if got := (Random{}).isWork(e); got != want {
-			t.Errorf("%v: got %t, want %t", e, got, want)
+		var d drawing
+		d.Judged = append(d.Judged, func(e *eventv1.Event) bool { return e == elected })
+		d.WorkloadRuns = func() bool { return c.workload }
+		var got bool
+		for _, e := range c.events {
+			got = d.isWork(e)
 		}
-		if got := judging.isWork(e); got != (e == judged) {
-			t.Errorf("%v, if the suite judges events: got %t", e, got)
+		if got != c.want {
+			t.Errorf("%s: got %t, want %t", name, got, c.want)
 		}
 	}
 }
