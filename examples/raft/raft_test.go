@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 )
@@ -20,6 +21,14 @@ func program(t *testing.T) string {
 	return path
 }
 
+// needMachines skips a test that runs a suite with "needs machines" with --fast.
+func needMachines(t *testing.T) {
+	t.Helper()
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("native machines need linux/amd64")
+	}
+}
+
 func TestSuite(t *testing.T) {
 	t.Parallel()
 	program := program(t)
@@ -31,6 +40,9 @@ func TestSuite(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && strings.Contains(flags, "--runner sim") {
 				t.Skip("it builds the default simulation")
+			}
+			if name == "fast" {
+				needMachines(t)
 			}
 			t.Parallel()
 			args := append([]string{"coordinator", "run", "kv.lab"}, strings.Fields(flags)...)
@@ -47,6 +59,7 @@ func TestChaos(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it searches for a known bug")
 	}
+	needMachines(t)
 	t.Parallel()
 	program := program(t)
 	for _, tt := range []struct{ read, seeds, want string }{
