@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"path"
 	"reflect"
 	"runtime"
 	"runtime/debug"
@@ -53,6 +54,19 @@ func (f frame) users() bool {
 	}
 	host, _, nested := strings.Cut(f.function, "/")
 	return f.in("main", mainModule()) || nested && strings.Contains(host, ".") && !strings.Contains(f.place, "@v")
+}
+
+// UsersCall returns the innermost call of the user's code in a result of runtime.Callers, or false if it has none.
+// The function has no import path, and place is FILE:LINE.
+func UsersCall(calls []uintptr) (function, place string, found bool) {
+	for frames, more := runtime.CallersFrames(calls), true; more; {
+		var next runtime.Frame
+		next, more = frames.Next()
+		if f := (frame{next.Function, next.File}); next.Function != "" && f.users() {
+			return path.Base(next.Function), fmt.Sprintf("%s:%d", next.File, next.Line), true
+		}
+	}
+	return "", "", false
 }
 
 // framesOf parses the stack of one goroutine.

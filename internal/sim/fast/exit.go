@@ -29,6 +29,7 @@ func (p *process) kill(status string) {
 		return
 	}
 	p.status = status
+	p.group.SkipDisk() // its Stop has little time
 	p.files, p.filesErr = p.saveFiles()
 	if status == statusKilled && !p.terminated.Load() && p.files.hasData() {
 		p.sim.limits.killedWithFiles.Store(true)
@@ -61,11 +62,14 @@ func (p *process) reap() {
 	<-p.killed
 	stopped := p.awaitStop(killTakes)
 	close(p.done)
-	if seeded.Built && !stopped {
+	switch {
+	case !seeded.Built:
+		p.awaitStop(stopTimeout)
+	case !stopped:
 		p.group.Hurry(int64(stopTimeout / killTakes))
 		p.awaitStop(killTakes)
-	} else {
-		p.awaitStop(stopTimeout)
+	case p.files != nil: // a goroutine may still be in a sync, and must not write after the files are restored
+		time.Sleep(killTakes)
 	}
 	p.endGoroutines()
 	if p.filesErr == nil {
@@ -108,12 +112,14 @@ func (p *process) Exit(code int) {
 	if code != 0 {
 		status = fmt.Sprint("exit status ", code)
 	}
-	p.sim.own.Do(func() { p.kill(status) })
+	if !p.sim.cutOff.Load() {
+		p.sim.own.Do(func() { p.kill(status) })
+	}
 	runtime.Goexit() // deferred calls release locks
 }
 
 // Dead implements seeded.System.
-func (p *process) Dead() bool { return p.dead.Load() }
+func (p *process) Dead() bool { return p.dead.Load() || p.sim.cutOff.Load() }
 
 // Discards implements seeded.System. While a killed peer stops, it may change the files that will be restored.
 func (p *process) Discards(path string) bool {

@@ -8,8 +8,9 @@ import (
 )
 
 // skipFsync makes fsync and fdatasync succeed at once in this process and its children, and reports
-// whether the system allows that. A run is the same either way: these calls take no virtual time, and
-// killed peers keep unsynced data. It installs a seccomp filter, which also reaches raw system calls and C.
+// whether the system allows that. A run is the same either way: the virtual time of these calls comes
+// from the seed, and killed peers keep unsynced data. It installs a seccomp filter,
+// which also reaches raw system calls and C.
 func skipFsync() bool {
 	arch, known := map[string]uint32{"amd64": unix.AUDIT_ARCH_X86_64, "arm64": unix.AUDIT_ARCH_AARCH64}[runtime.GOARCH]
 	if !known {

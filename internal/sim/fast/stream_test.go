@@ -5,6 +5,7 @@ import (
 	"io"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -17,7 +18,7 @@ func TestStreamOfAFrozenPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const ip, commands = "10.0.0.1", 5000 // more than the coordinator lets wait
 		memory := network.NewMemory()
-		s, end := newStream(t.Context(), memory.Host(ip))
+		s, end := newStream(t.Context(), memory.Host(ip), new(atomic.Bool))
 		defer end()
 		peer, coordinator := peerEnd{stream: s}, coordinatorEnd{stream: s}
 		thaw := memory.Freeze(ip)
@@ -63,7 +64,7 @@ func TestStreamEndsWithItsHost(t *testing.T) {
 	t.Parallel()
 	const ip = "10.0.0.1"
 	memory := network.NewMemory()
-	s, end := newStream(t.Context(), memory.Host(ip))
+	s, end := newStream(t.Context(), memory.Host(ip), new(atomic.Bool))
 	defer end()
 	memory.Kill(ip)
 	_ = peerEnd{stream: s}.Send(&testcoordv1.AttachRequest{})
@@ -75,7 +76,7 @@ func TestStreamEndsWithItsHost(t *testing.T) {
 // TestSendAfterCloseSend has an agent that reports a stuck command just when its peer ends.
 func TestSendAfterCloseSend(t *testing.T) {
 	t.Parallel()
-	s, end := newStream(t.Context(), network.NewMemory().Host("10.0.0.1"))
+	s, end := newStream(t.Context(), network.NewMemory().Host("10.0.0.1"), new(atomic.Bool))
 	defer end()
 	peer := peerEnd{stream: s}
 	_ = peer.CloseSend()
@@ -87,7 +88,7 @@ func TestSendAfterCloseSend(t *testing.T) {
 func TestStreamEndsWithItsPeer(t *testing.T) {
 	t.Parallel()
 	ctx, kill := context.WithCancel(t.Context())
-	s, end := newStream(ctx, network.NewMemory().Host("10.0.0.1"))
+	s, end := newStream(ctx, network.NewMemory().Host("10.0.0.1"), new(atomic.Bool))
 	defer end()
 	kill()
 	if err := (peerEnd{stream: s}).Send(&testcoordv1.AttachRequest{}); err == nil {

@@ -230,6 +230,9 @@ var Replaced = map[string]string{
 // first 32 bytes, and the runtime passes it no descriptor of the program. Check: the callers of newm, and of
 // package internal/runtime/syscall/linux. The host names the files of coverage. Check: internal/coverage/defs.go.
 //
+// Goroutines with --fast. While the world is stopped, the runtime can allocate, and gcallers can read the stack of
+// another goroutine. g.waiting lists the channels for which it waits. Check: runtime/mprof.go and select.go.
+//
 // Stack sizes with --fast. seeded.StartStacksAt sets a uint32 of the runtime, which may change at any time.
 // Check: startingStackSize in runtime/stack.go and proc.go.
 //

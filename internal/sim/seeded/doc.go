@@ -56,6 +56,16 @@ type System interface {
 	Discards(path string) bool
 }
 
+// Goroutine describes a goroutine of a group.
+type Goroutine struct {
+	// Calls is its stack, as from runtime.Callers.
+	Calls []uintptr
+	// Started is the virtual time of its go statement, in nanoseconds.
+	Started int64
+	// InPool is set if it waits for a value from the same channel as others do, like an idle worker.
+	InPool bool
+}
+
 // Order describes the order in which the goroutines of a run have taken turns.
 type Order struct {
 	Turns uint64

@@ -113,6 +113,10 @@ var edits = []stdlib.Edit{
 	// What a program sees of the machine.
 	after("runtime/debug.go", "func NumCPU() int {", "return 4"),
 
+	// Whether a file has O_SYNC. Only a worker sets it.
+	before("os/file_unix.go", "\tappendMode ", "seededSyncs bool;"),
+	before("os/file_windows.go", "\tappendMode ", "seededSyncs bool;"),
+
 	// Hashes.
 	change(mapsDir+"map.go", "typ.Hasher(", "hashKey(typ, ").Times(5),
 	change(mapsDir+"table.go", "typ.Hasher(", "hashKey(typ, ").Times(4),
@@ -157,7 +161,7 @@ var workerEdits = []stdlib.Edit{
 	before("runtime/panic.go", "\tpreprintpanics(&p)", "seededPanic();"),
 	change("runtime/traceback.go", "bubble.id)", "seededShownID(gp))"),
 	after("os/file.go", "func (f *File) Write(b []byte) (n int, err error) {", "if f.seededWrite(b) { return len(b), nil }"),
-	after("os/file.go", "func (f *File) WriteAt(b []byte, off int64) (n int, err error) {", "if f.seededDiscards() { return len(b), nil }"),
+	after("os/file.go", "func (f *File) WriteAt(b []byte, off int64) (n int, err error) {", "if f.seededWriteAt() { return len(b), nil }"),
 	after("os/file.go", "func (f *File) ReadFrom(r io.Reader) (n int64, err error) {", "if f.seededDiscards() { return genericReadFrom(f, r) }"),
 	after("os/file_posix.go", "func (f *File) Truncate(size int64) error {", "if f.seededDiscards() { return nil }"),
 	after("os/file.go", "func OpenFile(name string, flag int, perm FileMode) (*File, error) {",
@@ -175,6 +179,12 @@ var workerEdits = []stdlib.Edit{
 	after("runtime/print.go", "\t\"unsafe\"", `; "internal/runtime/sys"`),
 	after("runtime/print.go", "func printlock() {", "if gp := getg(); gp.inRun() { seededBuiltin.begin(sys.GetCallerPC()) }"),
 	after("runtime/print.go", "\t\tunlock(&debuglock)", "; if getg().seeded.prints { seededBuiltin.end() }"),
+
+	// The time of a sync. Databases also use the system calls that package os lacks.
+	after("os/file_posix.go", "func (f *File) Sync() error {", "runtime.SeededSync()"),
+	after("os/file.go", "\tf.appendMode = flag&O_APPEND != 0", "; f.seededSyncs = flag&O_SYNC != 0"),
+	after("syscall/syscall_linux.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {",
+		"if trap == SYS_FDATASYNC || trap == SYS_MSYNC { runtime.SeededSync() }"),
 
 	// Real sockets, pipes and subprocesses.
 	after(proc, "func reentersyscall(pc, sp, bp uintptr) {", "seededEnterCall()"),

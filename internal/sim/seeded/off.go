@@ -49,6 +49,12 @@ func (Group) SetFrozen(bool) {}
 // Hurry does nothing.
 func (Group) Hurry(int64) {}
 
+// SkipDisk does nothing.
+func (Group) SkipDisk() {}
+
+// Goroutines knows none.
+func (Group) Goroutines() []Goroutine { return nil }
+
 // End does nothing.
 func (Group) End() {}
 

@@ -77,6 +77,20 @@ func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
 // Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
 func (g Group) Hurry(factor int64) { g.state.Hurry(factor) }
 
+// SkipDisk takes nearly all time out of the group's later writes and syncs.
+func (g Group) SkipDisk() { g.state.SkipDisk() }
+
+// Goroutines returns the group's goroutines, except the caller and those in system calls. It does not affect
+// the run.
+func (g Group) Goroutines() (all []Goroutine) {
+	Outside(func() {
+		for _, found := range g.state.Goroutines() {
+			all = append(all, Goroutine(found))
+		}
+	})
+	return all
+}
+
 // End stops the group's goroutines forever. One that holds a lock first runs until it has released it.
 func (g Group) End() { g.state.End() }
 

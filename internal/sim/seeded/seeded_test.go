@@ -20,7 +20,7 @@ import (
 // checks has the checks in testdata/probe/checks.go, and whether they disturb a run.
 var checks = map[string]bool{
 	"program": false, "clock": false, "polling": false, "freeze": false, "end": false, "shared": false, "dead": false,
-	"hurry": false, "park": false, "subprocesses": true, "sockets": true,
+	"hurry": false, "park": false, "disk": false, "subprocesses": true, "sockets": true,
 }
 
 // TestProbe runs a program that uses each known source of nondeterminism.

@@ -132,10 +132,11 @@ func (c *Crew) failedAtEnd(i *instance) error {
 }
 
 // SkipGoodbye makes Close kill the peers instead of asking them to end, unless the run has failed.
-func (c *Crew) SkipGoodbye() {
+// Before the kills, it calls lastLook.
+func (c *Crew) SkipGoodbye(lastLook func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.abrupt = true
+	c.lastLook = lastLook
 }
 
 // endAbruptly kills a peer at the end of a run. The record must not take that for a fault.
@@ -161,13 +162,17 @@ func (c *Crew) crashesNow(i *instance) bool {
 func (c *Crew) Close() {
 	c.mu.Lock()
 	c.closed = true
-	instances, abrupt := slices.Clone(c.instances), c.abrupt
+	instances, lastLook := slices.Clone(c.instances), c.lastLook
 	c.mu.Unlock()
 	passed := c.opt.Book.Run().OK()
+	abrupt := lastLook != nil && passed
+	if abrupt {
+		lastLook()
+	}
 	var ending sync.WaitGroup
 	for _, i := range instances {
 		switch {
-		case !isClosed(i.ended) && abrupt && passed && i.process != nil:
+		case !isClosed(i.ended) && abrupt && i.process != nil:
 			ending.Go(func() { c.endAbruptly(i) })
 		case !isClosed(i.ended):
 			ending.Go(func() {

@@ -107,6 +107,7 @@ func (p *probe) Commands() []app.Spec {
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
 		command("count", count), command("id", func() any { return p.peer.Self().ID }),
 		command("pid", func() any { return os.Getpid() }),
+		command("leak", leak), command("linger", linger), command("pool", growPool), command("shards", startShards),
 		command("lock", func() any { p.mu.Lock(); return nil }),
 		command("fatal", func() any { log.Fatal("on purpose"); return nil }),
 		command("panic", func() any { go panic("on purpose"); return nil }),
@@ -157,4 +158,39 @@ var calls int
 func count() any {
 	calls++
 	return calls
+}
+
+// These commands leave goroutines behind.
+
+func leak() any {
+	go awaitReply(make(chan int))
+	return nil
+}
+
+func awaitReply(reply chan int) { <-reply }
+
+// linger starts a goroutine that ends after the run. The first one panics then.
+func linger() any {
+	first := count() == 1
+	go func() {
+		time.Sleep(30 * time.Second)
+		if first {
+			panic("too late")
+		}
+	}()
+	return nil
+}
+
+var jobs = make(chan int)
+
+func growPool() any {
+	go func() { <-jobs }()
+	return nil
+}
+
+func startShards() any {
+	for range 50 {
+		go func() { time.Sleep(time.Hour) }()
+	}
+	return nil
 }

@@ -18,6 +18,16 @@ func (f *File) seededWrite(b []byte) bool {
 	if f != nil && f.file != nil && (f.name == "/dev/stdout" || f.name == "/dev/stderr") {
 		return runtime.SeededPrint(b)
 	}
+	return f.seededWriteAt()
+}
+
+// seededWriteAt lets a write take time, and reports whether it must be discarded.
+func (f *File) seededWriteAt() bool {
+	if f != nil && f.file != nil && f.seededSyncs {
+		runtime.SeededSync()
+	} else {
+		runtime.SeededWrite()
+	}
 	return f.seededDiscards()
 }
 

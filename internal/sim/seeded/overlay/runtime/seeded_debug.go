@@ -1,6 +1,7 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It tells debuggers and logs which peer has the turn.
+// This file is added to Go's package runtime. It tells debuggers and logs which peer has the turn, and
+// where its goroutines are.
 
 package runtime
 
@@ -46,6 +47,39 @@ func SeededHolder() (goid uint64, name string) {
 		}
 	}
 	return 0, ""
+}
+
+// SeededGoroutine is seeded.Goroutine.
+type SeededGoroutine struct {
+	Calls   []uintptr
+	Started int64
+	InPool  bool
+}
+
+// Goroutines returns the group's goroutines that do not run. It stops the world, because the garbage collector
+// can move their stacks.
+//
+//go:noinline
+func (group *SeededGroup) Goroutines() (all []SeededGoroutine) {
+	defer startTheWorld(stopTheWorld(stwAllGoroutinesStack))
+	forEachGRace(func(gp *g) {
+		if status := readgstatus(gp); gp.seeded.group == group && (status == _Gwaiting || status == _Grunnable) {
+			calls := make([]uintptr, 32)
+			systemstack(func() { calls = calls[:gcallers(gp, 0, calls)] })
+			all = append(all, SeededGoroutine{calls, gp.seeded.started, gp.waitsInPool()})
+		}
+	})
+	return all
+}
+
+// waitsInPool ignores channels without data, because many goroutines wait for the end of one context.
+func (gp *g) waitsInPool() bool {
+	for s := gp.waiting; s != nil; s = s.waitlink {
+		if c := s.c.get(); c != nil && c.elemsize > 0 && c.recvq.first != c.recvq.last {
+			return true
+		}
+	}
+	return false
 }
 
 // seededBuiltin diverts the built-in print and println to SeededPrint. Its functions are variables,

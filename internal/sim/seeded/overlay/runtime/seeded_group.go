@@ -22,6 +22,7 @@ type SeededGroup struct {
 	skew          int64
 	speed         int64 // see Hurry; may be 0
 	children      int
+	skipsDisk     bool
 	frozen, ended bool
 	stopped       gQueue // the goroutines that could run if it were not frozen
 

@@ -26,7 +26,8 @@ type seededG struct {
 	origin uint8
 	group  *SeededGroup
 	SeededState
-	polls seededPolls
+	polls   seededPolls
+	started int64 // the bubble's time at its birth
 
 	// See mayRun and seeded_shared.go.
 	locks       int32      // the mutexes that it holds or waits for
@@ -151,6 +152,7 @@ func seededBirth(child, parent *g, parked bool) {
 		child.seeded.member, child.seeded.waits = true, !parked
 		child.seeded.group, child.seeded.coordinates = parent.owner(), parent.owner().Coordinates
 		child.seeded.service, child.seeded.lazy = parent.seeded.startsServices(), parent.seeded.hidden
+		child.seeded.started = child.bubble.now
 		if seededRun.begun { // before, a test must draw the same numbers as main, so that it can replay a run
 			child.seeded.origin = seededOrigin(child.gopc)
 		}

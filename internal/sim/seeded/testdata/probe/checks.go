@@ -23,7 +23,7 @@ import (
 // checks run as the coordinator, and panic if a group does not behave as a process.
 var checks = map[string]func(){
 	"program": inPeer(checkProgram), "clock": checkClock, "polling": inPeer(checkPolling), "freeze": checkFreeze,
-	"hurry": checkHurry, "end": checkEnd, "shared": checkShared, "dead": checkDead,
+	"hurry": checkHurry, "end": checkEnd, "shared": checkShared, "dead": checkDead, "disk": checkDisk,
 	"subprocesses": inPeer(checkSubprocesses), "sockets": inPeer(checkSockets), "park": inPeer(checkPark),
 }
 

@@ -1,0 +1,48 @@
+//go:build peerlab_seeded
+
+// This file is added to Go's package runtime. It lets the writes and syncs of a peer take as long as on
+// simulated machines, so that messages, timers and faults can arrive meanwhile.
+
+package runtime
+
+// SeededWrite is called before a write to a file. That takes half a microsecond on average, and a sleep cannot
+// be shorter than a whole one. So only half of the writes sleep.
+//
+//go:noinline
+func SeededWrite() {
+	if gp := getg(); gp.waitsForDisk() && gp.draw(seededOrder)%2 == 0 {
+		seededAwaitDisk(gp, 1)
+	}
+}
+
+// SeededSync is called before a sync. It waits as long as an SSD needs.
+//
+//go:noinline
+func SeededSync() {
+	const least, spread = 100e3, 400e3 // nanoseconds
+	if gp := getg(); gp.waitsForDisk() {
+		seededAwaitDisk(gp, least+int64(gp.draw(seededOrder)%spread))
+	}
+}
+
+// SkipDisk makes the group's later writes and syncs cost no more than a poll.
+//
+//go:noinline
+func (group *SeededGroup) SkipDisk() { group.skipsDisk = true }
+
+// waitsForDisk is true only for peers. The work of a Once takes no time, because any peer may be the first.
+func (gp *g) waitsForDisk() bool {
+	return gp.takesTime() && gp.seeded.group.system != nil && !gp.seeded.hidden
+}
+
+// seededAwaitDisk counts as an interruption, so a goroutine of a frozen group still releases its locks.
+func seededAwaitDisk(gp *g, nanoseconds int64) {
+	r := &gp.seeded
+	if r.group.skipsDisk {
+		seededPoll(seededReadCost)
+		return
+	}
+	r.interrupted = true
+	timeSleep(nanoseconds)
+	r.interrupted = false
+}
