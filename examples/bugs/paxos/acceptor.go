@@ -60,7 +60,7 @@ func (n *node) onAccept(from string, v vote) answer {
 	a := answer{OK: true, Promised: n.promised}
 	if n.mistake == "vote-outside-lock" {
 		n.mu.Unlock()
-		n.mu.Lock() //nolint:staticcheck // this gap is the mistake
+		n.mu.Lock()
 	}
 	if v.Slot > n.base {
 		n.votes[v.Slot] = v
