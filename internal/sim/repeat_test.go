@@ -14,11 +14,14 @@ import (
 )
 
 // runScript does what the parameter "slots" or "processes" says. A digit is a step at that time, and
-// "!" is a crash of the worker.
+// "!" is a crash of the worker. With "?", a guest gives up its slot.
 func runScript(_ context.Context, t *Task, out Output) *Ended {
 	form := "slots"
 	if t.Spec.Processes {
 		form = "processes"
+	}
+	if t.Spec.Params[form] == "?" {
+		return &Ended{Err: "it needs a process", NeedsProcesses: true}
 	}
 	_ = WriteRun(out, func(follow func(record.Change)) (map[string]string, error) {
 		for _, c := range t.Spec.Params[form] {
@@ -42,6 +45,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 	defer pool.Close()
 	for _, tt := range []struct{ slots, processes, want string }{
 		{"12", "!", "12"},
+		{"?", "12", "12"},
 		{"1!", "123!", "123 panic: processes"},
 		{"!", "1!", "1 panic: processes"},
 		{"12!", "123", "123 warning: peerlab"},

@@ -24,13 +24,15 @@ type Task struct {
 
 // Ended says how the run of a task ended.
 type Ended struct {
-	Memory  int          // the largest memory of all machines together, in bytes
-	Failed  bool         // whether the exit code was not 0
-	Stderr  string       // with the reason if the run failed
-	Err     string       // why the worker could not do the task; that says nothing about the suite
-	Stalled bool         // the run stands still forever; Stderr is like Stall.Why
-	Lacked  []LackedCall // in the order of their latest use
-	Hidden  []HiddenFile // likewise
+	Memory  int    // the largest memory of all machines together, in bytes
+	Failed  bool   // whether the exit code was not 0
+	Stderr  string // with the reason if the run failed
+	Err     string // why the worker could not do the task; that says nothing about the suite
+	Stalled bool   // the run stands still forever; Stderr is like Stall.Why
+	// NeedsProcesses is set with Err if the run can succeed with Spec.Processes.
+	NeedsProcesses bool
+	Lacked         []LackedCall // in the order of their latest use
+	Hidden         []HiddenFile // likewise
 	// RealFiles is record.Run.RealFiles.
 	RealFiles map[string]string
 	Seen      *Seen // the result of a Look; after a run, it has only End

@@ -31,7 +31,7 @@ type body interface {
 	// start runs the program until its first turn ends. It returns what the program has printed before that.
 	start() (printed []byte, err error)
 	// fork copies a guest that waits. The result must be closed even after an error.
-	fork(*native.SharedFile) (body, error)
+	fork(*machine.Process, *native.SharedFile) (body, error)
 }
 
 // command has the arguments of execve.
@@ -55,12 +55,16 @@ func (p *Program) newBody(of *machine.Process, seat int, shared *native.SharedFi
 		c.env = append(c.env, name+"="+of.Env[name])
 	}
 	if p.InSlot && p.Debugger == nil && p.CoverDir == "" && isRoomy(of.Machine) && of.Machine.Memory <= slot.MemoryMost {
-		request := slot.Request{File: c.file, Args: c.args, Env: c.env, Seat: seat, Lineage: of.Lineage(), Shared: shared}
+		request := slot.Request{File: c.file, Args: c.args, Env: c.env, Seat: seat, Lineage: of.Lineage(), Owner: ownerOf(of, shared)}
 		if g := slot.Take(request); g != nil {
 			return slotted{g, shared}
 		}
 	}
 	return &child{command: c, shared: shared, debugger: p.Debugger}
+}
+
+func ownerOf(p *machine.Process, shared *native.SharedFile) slot.Owner {
+	return slot.Owner{Shared: shared, GiveUp: func() { p.Abort(ErrNeedsProcess) }}
 }
 
 // slotted is the body of a guest in a slot.
@@ -78,8 +82,8 @@ func (s slotted) start() ([]byte, error) {
 	return nil, nil
 }
 
-func (s slotted) fork(shared *native.SharedFile) (body, error) {
-	return slotted{s.Copy(shared), shared}, shared.Open()
+func (s slotted) fork(of *machine.Process, shared *native.SharedFile) (body, error) {
+	return slotted{s.Copy(ownerOf(of, shared)), shared}, shared.Open()
 }
 
 func (s slotted) Close() {

@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/sim/native/slot"
 	"peerlab.example/peerlab/internal/sim/native/wire"
@@ -107,7 +108,7 @@ func (c *child) start() (printed []byte, err error) {
 func (c *child) Header() *wire.Header  { return c.header }
 func (c *child) MoveIn() (bool, error) { return false, nil }
 
-func (c *child) fork(shared *native.SharedFile) (body, error) {
+func (c *child) fork(_ *machine.Process, shared *native.SharedFile) (body, error) {
 	copied := &child{shared: shared}
 	return copied, copied.copyOf(c)
 }

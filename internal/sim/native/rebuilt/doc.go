@@ -28,6 +28,12 @@
 // their waits in wire.Header.Waits.
 package rebuilt
 
+import "errors"
+
+// ErrNeedsProcess stops a world in which a guest has done something that a slot does not allow. Repeat the
+// run without Program.InSlot.
+var ErrNeedsProcess = errors.New("a program has mapped or protected memory in a way that needs a process of its own")
+
 // Program implements machine.Program.
 type Program struct {
 	File string

@@ -4,6 +4,7 @@ package rebuilt
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"runtime"
 	"strings"
@@ -118,6 +119,17 @@ func TestWhatDoesNotFitUsesAProcess(t *testing.T) {
 	if full.want(t, "7 0 0 0 \ntrue"); p.isInSlot() {
 		t.Error("there are more slots than the guard covers")
 	}
+}
+
+func TestGuestGivesUpItsSlot(t *testing.T) {
+	onlyInSlots(t)
+	p := build(t, "tools")
+	l := start(t, p, nil, "protect")
+	if l.Run(time.Hour); !errors.Is(l.Err(), ErrNeedsProcess) || l.out.Len() > 0 {
+		t.Errorf("got %v after %q", l.Err(), &l.out)
+	}
+	p.InSlot = false
+	start(t, p, nil, "protect").want(t, "<nil>")
 }
 
 // TestWorldsInParallel also collects garbage all the time, whose signals interrupt the guests.

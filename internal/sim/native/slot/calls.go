@@ -35,10 +35,10 @@ func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
 		if flags&(unix.MAP_ANONYMOUS|unix.MAP_SHARED) != unix.MAP_ANONYMOUS {
 			return 0, false
 		}
-		if protection&unix.PROT_EXEC != 0 || s.part(mappingsIn, filesIn).has(at, 0) {
+		if protection&unix.PROT_EXEC != 0 || s.part(mappingsIn, filesIn).has(at, 0) { // not the runtime
 			return g.Kernel(trap, a), true
 		}
-		return s.mapForRuntime(at, size, protection), true
+		return g.mapForRuntime(at, size, protection), true
 	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
 		if s.part(filesIn, slotSize).has(a[0], 0) || farRange.has(a[0], 0) {
 			return 0, false
@@ -80,12 +80,13 @@ func (s *slot) callAtStart(trap uint64, a args) int64 {
 }
 
 // mapForRuntime is mmap for memory that is writable and zero already.
-func (s *slot) mapForRuntime(at, size, protection uint64) int64 {
+func (g *Guest) mapForRuntime(at, size, protection uint64) int64 {
+	s := g.slot
 	if at == 0 && s.part(runtimeIn, heapIn).has(s.next, size) {
 		at, s.next = s.next, s.next+size
 	}
 	if !s.part(runtimeIn, mappingsIn).has(at, size) {
-		return native.Status(unix.ENOMEM)
+		return g.giveUp()
 	}
 	if protection != unix.PROT_NONE {
 		s.used = s.used.with(span{at: at, end: at + size})
@@ -117,65 +118,69 @@ func (g *Guest) Kernel(trap uint64, a args) int64 {
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)
 	case trap == unix.SYS_MMAP && a[3]&unix.MAP_ANONYMOUS != 0:
-		return s.mapAnonymous(a)
+		return g.mapAnonymous(a)
 	case at%pageSize != 0:
 		return native.Status(unix.EINVAL)
 	case s.part(filesIn, slotSize).has(at, size), farRange.has(at, size):
 		return g.changeFiles(trap, a)
 	case s.part(mappingsIn, filesIn).has(at, size):
-		return s.changeMapping(trap, a)
+		return g.changeMapping(trap, a)
 	case s.part(runtimeIn, mappingsIn).has(at, size):
-		return changeRuntimeMemory(trap, a)
-	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MSYNC && s.part(0, runtimeIn).has(at, size):
+		return g.changeRuntimeMemory(trap, a)
+	case s.part(0, slotSize).has(at, 0): // such as the program's code
+		return g.giveUp()
+	case trap == unix.SYS_MUNMAP:
 		return 0
+	case trap == unix.SYS_MREMAP:
+		return native.Status(unix.EFAULT)
 	}
-	return native.Status(unix.ENOMEM)
+	return native.Status(unix.ENOMEM) // the guest has nothing there
 }
 
 // changeFiles makes a call of package native for a mapped file.
 func (g *Guest) changeFiles(trap uint64, a args) int64 {
-	far := farRange.has(a[0], 0)
+	far, protects := farRange.has(a[0], 0), trap == unix.SYS_MMAP || trap == unix.SYS_MPROTECT
 	switch {
-	case trap == unix.SYS_MREMAP: // Linux might choose any address
+	case far && protects && a[2]&unix.PROT_EXEC != 0: // the guard covers only slots
+		return g.giveUp()
+	case trap == unix.SYS_MREMAP: // package native passes it on only if no file is there
 		return native.Status(unix.EFAULT)
 	case trap == unix.SYS_MMAP:
 		if far && !g.takeFarRange() {
-			return native.Status(unix.ENOMEM)
+			return g.giveUp()
 		}
-		a[4], g.hasFiles = uint64(g.shared.FD), true
-	case far && !g.hasFarRange():
+		a[4], g.hasFiles = uint64(g.owner.Shared.FD), true
+	case far && !g.hasFarRange(): // MoveIn will ask for all files again
 		return native.Status(unix.ESRCH)
-	}
-	if far && (trap == unix.SYS_MMAP || trap == unix.SYS_MPROTECT) {
-		a[2] &^= unix.PROT_EXEC // the guard covers only slots
 	}
 	return realCall(trap, a)
 }
 
 // changeRuntimeMemory keeps that memory mapped and writable.
-func changeRuntimeMemory(trap uint64, a args) int64 {
+func (g *Guest) changeRuntimeMemory(trap uint64, a args) int64 {
 	switch advice := a[2]; {
+	case trap == unix.SYS_MPROTECT, trap == unix.SYS_MREMAP:
+		return g.giveUp()
 	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && (advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE):
 		return realCall(unix.SYS_MADVISE, args{a[0], a[1], unix.MADV_DONTNEED})
 	case trap == unix.SYS_MADVISE && (advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE):
 		return realCall(trap, a)
-	case trap == unix.SYS_MREMAP:
-		return native.Status(unix.ENOMEM)
 	}
 	return 0
 }
 
 // mapAnonymous is mmap for the program itself.
-func (s *slot) mapAnonymous(a args) int64 {
+func (g *Guest) mapAnonymous(a args) int64 {
+	s := g.slot
 	at, size, protection, flags := a[0], native.WholePages(a[1]), a[2], a[3]
 	area := s.part(mappingsIn, filesIn)
 	if flags&(unix.MAP_FIXED|unix.MAP_FIXED_NOREPLACE) == 0 {
 		at, flags = s.mappings.gap(area, size), flags|unix.MAP_FIXED_NOREPLACE
 	}
-	if !area.has(at, size) {
-		return native.Status(unix.ENOMEM)
+	if !area.has(at, size) || flags&(unix.MAP_GROWSDOWN|unix.MAP_32BIT|unix.MAP_HUGETLB) != 0 {
+		return g.giveUp()
 	}
-	r := realCall(unix.SYS_MMAP, args{at, a[1], protection, flags &^ unix.MAP_GROWSDOWN, a[4], a[5]})
+	r := realCall(unix.SYS_MMAP, args{at, a[1], protection, flags, a[4], a[5]})
 	if r >= 0 {
 		s.mappings = s.mappings.with(span{at, at + size, protection})
 	}
@@ -183,11 +188,11 @@ func (s *slot) mapAnonymous(a args) int64 {
 }
 
 // changeMapping makes a call for a mapping from mapAnonymous.
-func (s *slot) changeMapping(trap uint64, a args) int64 {
-	r := span{a[0], a[0] + native.WholePages(a[1]), a[2]}
+func (g *Guest) changeMapping(trap uint64, a args) int64 {
+	s, r := g.slot, span{a[0], a[0] + native.WholePages(a[1]), a[2]}
 	switch {
 	case trap == unix.SYS_MREMAP:
-		return s.remap(r, native.WholePages(a[2]), a[3])
+		return g.remap(r, native.WholePages(a[2]), a[3])
 	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
 		return native.Status(unix.ENOMEM) // Linux would change a part
 	}
@@ -200,18 +205,20 @@ func (s *slot) changeMapping(trap uint64, a args) int64 {
 	return result
 }
 
-// remap is mremap without a fixed address.
-func (s *slot) remap(old span, size, flags uint64) int64 {
-	if flags&^unix.MREMAP_MAYMOVE != 0 {
-		return native.Status(unix.EINVAL)
-	}
-	area, to := s.part(mappingsIn, filesIn), old.at
-	if fits := s.mappings.without(old).gap(span{at: to, end: area.end}, size) == to; fits {
+// remap is mremap. It chooses the new address itself, so that the mapping stays in the slot.
+func (g *Guest) remap(old span, size, flags uint64) int64 {
+	s, to := g.slot, old.at
+	switch area := s.part(mappingsIn, filesIn); {
+	case flags&^unix.MREMAP_MAYMOVE != 0:
+		return g.giveUp()
+	case s.mappings.without(old).gap(span{at: to, end: area.end}, size) == to:
 		flags = 0
-	} else if to = s.mappings.gap(area, size); to == 0 || flags == 0 {
+	case flags == 0:
 		return native.Status(unix.ENOMEM)
-	} else {
-		flags |= unix.MREMAP_FIXED
+	default:
+		if to, flags = s.mappings.gap(area, size), flags|unix.MREMAP_FIXED; to == 0 {
+			return g.giveUp()
+		}
 	}
 	result := realCall(unix.SYS_MREMAP, args{old.at, old.size(), size, flags, to})
 	for _, r := range s.mappings {

@@ -1,7 +1,7 @@
 // Package slot runs rebuilt Go programs inside this process. A slot is a range of addresses with one program.
 // A turn then swaps two registers instead of two processes, and a start needs no exec and few page faults.
 //
-//	g := slot.Take(slot.Request{File: file, Seat: p.Seat(file), Lineage: p.Lineage(), Args: args, Env: env})
+//	g := slot.Take(slot.Request{File: file, Args: args, Seat: p.Seat(file), Lineage: p.Lineage(), Owner: owner})
 //	if g == nil { … } // use a process
 //	for g.Turn() { … } // answer the call in g.Header()
 //
@@ -33,6 +33,6 @@
 // # Differences from a process
 //
 // Guests are not protected from the unsafe writes of others. Code, package variables and the program's own
-// anonymous mappings have other addresses, and there is room for 32 GiB of those mappings. A program cannot
-// change the protection of its code, or of memory that belongs to its runtime.
+// anonymous mappings have other addresses. A guest gives up if it outgrows its addresses, or changes the
+// protection of its code or its heap; see Owner.
 package slot

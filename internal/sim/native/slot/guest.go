@@ -16,9 +16,9 @@ import (
 
 // Guest is a program in a slot. It implements native.Guest. Its copies take turns in the same slot.
 type Guest struct {
-	slot   *slot
-	shared *native.SharedFile
-	saved  *snapshot // nil while it is in slot.present
+	slot  *slot
+	owner Owner
+	saved *snapshot // nil while it is in slot.present
 
 	hasFiles, usesFarRange bool // whether it has ever mapped a file; and one in farRange
 	ended                  bool
@@ -32,13 +32,20 @@ type Guest struct {
 	stack      atomic.Pointer[string]
 }
 
+// Owner is the simulated process of a guest.
+type Owner struct {
+	Shared *native.SharedFile
+	// GiveUp is called if the guest does something that works only in a process. The guest has then ended.
+	GiveUp func()
+}
+
 // Request describes a new guest.
 type Request struct {
 	File      string
 	Args, Env []string
 	Seat      int // see machine.Process.Seat
 	Lineage   any // see machine.Process.Lineage
-	Shared    *native.SharedFile
+	Owner     Owner
 }
 
 // Take returns a guest whose first turn starts the program, or nil if it cannot run in a slot.
@@ -55,7 +62,7 @@ func Take(r Request) *Guest {
 		s.release()
 		return nil
 	}
-	g := &Guest{slot: s, shared: r.Shared, saved: s.fresh}
+	g := &Guest{slot: s, owner: r.Owner, saved: s.fresh}
 	if _, err := g.MoveIn(); err != nil || s.pushArguments(r.Args, r.Env) != nil {
 		g.Close()
 		return nil
@@ -64,9 +71,9 @@ func Take(r Request) *Guest {
 }
 
 // Copy returns a copy of a guest that waits. It costs nothing until one of the two runs.
-func (g *Guest) Copy(shared *native.SharedFile) *Guest {
+func (g *Guest) Copy(owner Owner) *Guest {
 	s := g.slot
-	c := &Guest{slot: s, shared: shared, saved: g.saved}
+	c := &Guest{slot: s, owner: owner, saved: g.saved}
 	if c.saved == nil {
 		s.present = append(s.present, c)
 	}
@@ -132,6 +139,13 @@ func (g *Guest) end(status unix.WaitStatus) {
 	}
 }
 
+// giveUp ends a guest that needs a process after all. Its result is for the system call that it waits in.
+func (g *Guest) giveUp() int64 {
+	g.Reap()
+	g.owner.GiveUp()
+	return native.Status(unix.ESRCH)
+}
+
 // Reap kills the guest unless it has exited, and returns its status.
 func (g *Guest) Reap() unix.WaitStatus {
 	g.end(unix.WaitStatus(unix.SIGKILL))
@@ -173,7 +187,7 @@ func (g *Guest) checkMemory() {
 	}
 	s, allowed := g.slot, g.allowed.Swap(nil)
 	var files unix.Stat_t
-	_ = unix.Fstat(g.shared.FD, &files) // after an error, the figure is only too low
+	_ = unix.Fstat(g.owner.Shared.FD, &files) // after an error, the figure is only too low
 	g.resident = max(0, files.Blocks*512-allowed.Mapped)
 	_ = s.eachPage(slices.Concat(s.used, s.mappings), func(uint64) { g.resident += pageSize })
 	if g.resident > allowed.Memory {

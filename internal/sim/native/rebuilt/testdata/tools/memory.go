@@ -80,6 +80,12 @@ func tick() {
 	}
 }
 
+// protect makes a part of the heap read-only.
+func protect() {
+	kept = [][]byte{make([]byte, 1<<20)}
+	fmt.Println(syscall.Mprotect(kept[0], syscall.PROT_READ))
+}
+
 func overflow() {
 	debug.SetMaxStack(1 << 20)
 	overflow()
