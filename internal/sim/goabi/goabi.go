@@ -161,7 +161,7 @@ const (
 //
 // In the host, the handler of a signal tolerates an unknown address of code, and sysmon sends a signal to a
 // goroutine that has run for long. Check: doSigPreempt, sigprof and retake. The tests of package rebuilt notice changes.
-const Relocations = ".rela"
+const Relocations = ".rela" //nolint:misspell // it is the name of the section
 
 // Replaced has the files of the standard library that the overlay of package guest replaces, with
 // the beginning of their SHA-256 checksums. A changed file stops no build, since most changes are

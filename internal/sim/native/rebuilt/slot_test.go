@@ -12,6 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"peerlab.example/peerlab/internal/sim/machine"
 	"peerlab.example/peerlab/internal/sim/native/slot"
 )
@@ -118,6 +120,17 @@ func TestWhatDoesNotFitUsesAProcess(t *testing.T) {
 	full.process.Machine.Start(p, machine.Command{Args: []string{"program", "dirty"}})
 	if full.want(t, "7 0 0 0 \ntrue"); p.isInSlot() {
 		t.Error("there are more slots than the guard covers")
+	}
+}
+
+func TestSystemCallsSpareTheMemoryOfTheHost(t *testing.T) {
+	onlyInSlots(t)
+	page := must(unix.Mmap(-1, 0, machine.PageSize, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANONYMOUS))
+	defer func() { _ = unix.Munmap(page) }()
+	page[0] = 1
+	p := &spy{Program: build(t, "tools")}
+	if start(t, p, nil, "stray", fmt.Sprintf("%p", page)).want(t, "bad address\ncannot allocate memory\nerrno 0"); page[0] != 1 || !p.isInSlot() {
+		t.Errorf("the page has %d after a run in %T", page[0], p.latest.body)
 	}
 }
 

@@ -21,6 +21,8 @@ type frame struct {
 }
 
 // context is struct ucontext.
+//
+//nolint:unused // the assembly uses it
 type context struct {
 	_                       [2]uint64
 	stack                   [3]uint64
@@ -35,7 +37,7 @@ type context struct {
 }
 
 // vectorsSizeAt is where the vector registers have their own size: extended_size in struct _fpx_sw_bytes.
-const vectorsSizeAt = 468
+const vectorsSizeAt = 468 //nolint:unused // the assembly uses it
 
 // signalInfo is the beginning of siginfo_t.
 type signalInfo struct {

@@ -15,7 +15,7 @@ type control struct {
 	args [3]uint64 // for the guest's signal handler
 
 	// These are set by each call of enter, because the host's goroutine may have moved to another thread.
-	hostSP, hostFS uint64
+	hostSP, hostFS uint64 //nolint:unused // the assembly uses them
 }
 
 // enter gives the thread to a guest, until that calls leave or a signal stops it.

@@ -19,7 +19,7 @@ func main() {
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
 		"append": appendMapped, "scatter": scatter, "features": features, "block": block,
 		"addresses": addresses, "dirty": dirty, "overflow": overflow, "jump": jump, "grow": grow, "tick": tick, "heap": heap,
-		"protect": protect,
+		"protect": protect, "stray": stray,
 	}[os.Args[1]]()
 }
 

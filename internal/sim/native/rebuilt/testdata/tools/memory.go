@@ -86,6 +86,14 @@ func protect() {
 	fmt.Println(syscall.Mprotect(kept[0], syscall.PROT_READ))
 }
 
+// stray passes the address of a page that it does not have to system calls.
+func stray() {
+	at, _ := strconv.ParseUint(os.Args[2], 0, 64)
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_GETCWD, uintptr(at), 4096, 0)))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_MADVISE, uintptr(at), 4096, syscall.MADV_DONTNEED)))
+	fmt.Println(syscall.Errno(-raw(syscall.SYS_MUNMAP, uintptr(at), 4096, 0)))
+}
+
 func overflow() {
 	debug.SetMaxStack(1 << 20)
 	overflow()
