@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"slices"
+	"time"
 
 	"peerlab.example/driver"
 )
@@ -127,13 +128,13 @@ func (b *benchmark) buildLabs(ctx context.Context, dir string, some []variant) e
 	return nil
 }
 
-// searchMistake runs seeds until one fails, or the budget is spent. It runs a few at a time, because the
-// CPU time of a search is only known at its end.
+// searchMistake runs seeds until one fails, or the budget is spent. The CPU time of a search is only known
+// at its end, so it runs a few seeds first, and then as many as the rest of the budget should pay for.
 func (b *benchmark) searchMistake(ctx context.Context, v variant) (result, error) {
-	const seedsPerRound = 4
 	var sum result
-	for first := b.first; sum.failed == 0 && sum.cpu < b.budget; first += seedsPerRound {
-		s, err := b.labs[v.program].Explore(ctx, first, first+seedsPerRound-1, b.variantArgs(v)...)
+	for seeds := 4; sum.failed == 0 && sum.cpu < b.budget; {
+		first := b.first + sum.runs
+		s, err := b.labs[v.program].Explore(ctx, first, first+seeds-1, b.variantArgs(v)...)
 		if err != nil {
 			return sum, err
 		}
@@ -141,6 +142,7 @@ func (b *benchmark) searchMistake(ctx context.Context, v variant) (result, error
 		round.runs += sum.runs
 		round.cpu += sum.cpu
 		sum = round
+		seeds = 1 + int((b.budget-sum.cpu)/(sum.cpu/time.Duration(sum.runs)))
 	}
 	return sum, nil
 }
