@@ -20,7 +20,7 @@ func TestPublished(t *testing.T) {
 	t.Run("all suites are valid with both versions", func(t *testing.T) {
 		for _, b := range slices.Concat(bugs, blind) {
 			for _, flags := range [][]string{nil, {"--set", b.fix}} {
-				args := append([]string{"coordinator", "check", "--runner", "sim", b.name + ".lab"}, flags...)
+				args := append([]string{"coordinator", "check", "--fast", b.name + ".lab"}, flags...)
 				if out, err := exec.CommandContext(t.Context(), lab.Path, args...).CombinedOutput(); err != nil {
 					t.Errorf("peerlab %s: %v\n%s", strings.Join(args, " "), err, out)
 				}

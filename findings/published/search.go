@@ -20,7 +20,7 @@ type version struct {
 
 // versions returns the two versions of a bug.
 func (b bug) versions(lab driver.Lab) (buggy, fixed version) {
-	args := []string{b.name + ".lab", "--jobs", "1"}
+	args := []string{b.name + ".lab", "--fast", "--jobs", "1"}
 	return version{lab, args, b.signs}, version{lab, append(args, "--set", b.fix), b.signs}
 }
 
