@@ -58,6 +58,6 @@ func (n *node) Flock() error {
 }
 
 func (*node) Spin() {
-	for { //nolint:staticcheck // an endless loop is its purpose
+	for {
 	}
 }
