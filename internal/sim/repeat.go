@@ -7,22 +7,23 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// repeat runs a spec with processes, after it has aborted with slots. A guest in a slot has no stacks of
-// its own to show, and may have taken the worker down with the end of the record.
-func (p *Pool) repeat(ctx context.Context, spec Spec, receiver *Receiver, first *BrokenError) (map[string]string, *Ended, error) {
+// repeat runs a spec with processes, after it has ended with the error first with slots. A guest in a slot may
+// have given it up, has no stacks of its own to show, and may have taken the worker down with the end of the record.
+func (p *Pool) repeat(ctx context.Context, spec Spec, receiver *Receiver, first error) (map[string]string, *Ended, error) {
 	spec.Processes = true
 	receiver.rewind()
 	logs, end, err := p.attempt(ctx, &spec, receiver)
 	_, aborted := errors.AsType[*BrokenError](err)
-	mayHaveComputed := first.Cause == EndlessLoop || first.Cause == Unresponsive // see loopAfter
+	broke, _ := errors.AsType[*BrokenError](first)
+	crashed := broke != nil && broke.Cause != EndlessLoop && broke.Cause != Unresponsive // see loopAfter
 	switch {
 	case aborted || ctx.Err() != nil:
 	case receiver.behind(): // the runs differ, so only the first one fits the record
 		return nil, &Ended{}, first
-	case err == nil && !mayHaveComputed && receiver.book.Run().OK():
+	case err == nil && crashed && receiver.book.Run().OK():
 		const text = "the simulation aborted (%s), but its repetition passed; " +
 			"unless this computer ran out of memory, that is a bug in peerlab, so please report it"
-		receiver.book.Write(record.Change{Gap: new(record.Unconfirmed.At(nil, text, first.Why).About(record.OwnFault))})
+		receiver.book.Write(record.Change{Gap: new(record.Unconfirmed.At(nil, text, broke.Why).About(record.OwnFault))})
 	}
 	return logs, end, err
 }

@@ -20,7 +20,10 @@ func runScript(_ context.Context, t *Task, out Output) *Ended {
 	if t.Spec.Processes {
 		form = "processes"
 	}
-	if t.Spec.Params[form] == "?" {
+	if steps, givesUp := strings.CutSuffix(t.Spec.Params[form], "?"); givesUp {
+		for _, c := range steps {
+			WriteChange(out, stepAt(c))
+		}
 		return &Ended{Err: "it needs a process", NeedsProcesses: true}
 	}
 	_ = WriteRun(out, func(follow func(record.Change)) (map[string]string, error) {
@@ -28,12 +31,16 @@ func runScript(_ context.Context, t *Task, out Output) *Ended {
 			if c == '!' {
 				panic(form)
 			}
-			follow(record.Change{Step: &record.Step{Status: record.Passed, Start: time.Duration(c - '0')}})
+			follow(stepAt(c))
 		}
 		follow(record.Change{End: &record.End{}})
 		return map[string]string{}, nil
 	})
 	return &Ended{}
+}
+
+func stepAt(digit rune) record.Change {
+	return record.Change{Step: &record.Step{Status: record.Passed, Start: time.Duration(digit - '0')}}
 }
 
 func TestAbortIsRepeatedWithProcesses(t *testing.T) {
@@ -46,6 +53,8 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 	for _, tt := range []struct{ slots, processes, want string }{
 		{"12", "!", "12"},
 		{"?", "12", "12"},
+		{"1?", "123!", "123 panic: processes"},
+		{"12?", "134", "12 it needs a process, and its run differs there; does it depend on memory addresses?"},
 		{"1!", "123!", "123 panic: processes"},
 		{"!", "1!", "1 panic: processes"},
 		{"12!", "123", "123 warning: peerlab"},
@@ -65,7 +74,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 		if broke, ok := errors.AsType[*BrokenError](err); ok {
 			got.WriteString(" " + broke.Why)
 		} else if err != nil {
-			t.Fatal(err)
+			got.WriteString(" " + err.Error())
 		}
 		if got.String() != tt.want {
 			t.Errorf("%q with slots, %q with processes: got %q, want %q", tt.slots, tt.processes, &got, tt.want)
