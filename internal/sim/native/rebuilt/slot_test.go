@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"os"
 	"runtime"
 	"strings"
 	"sync"
@@ -132,6 +133,14 @@ func TestSystemCallsSpareTheMemoryOfTheHost(t *testing.T) {
 	if start(t, p, nil, "stray", fmt.Sprintf("%p", page)).want(t, "bad address\ncannot allocate memory\nerrno 0"); page[0] != 1 || !p.isInSlot() {
 		t.Errorf("the page has %d after a run in %T", page[0], p.latest.body)
 	}
+}
+
+func TestVsyscallMissesTheRealClock(t *testing.T) {
+	onlyInSlots(t)
+	if !bytes.Contains(must(os.ReadFile("/proc/self/maps")), []byte("[vsyscall]")) {
+		t.Skip("this kernel has no page vsyscall")
+	}
+	start(t, build(t, "tools"), nil, "vsyscall").want(t, fmt.Sprint(-int(unix.ENOSYS)))
 }
 
 func TestGuestGivesUpItsSlot(t *testing.T) {

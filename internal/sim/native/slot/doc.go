@@ -32,7 +32,7 @@
 //
 // # Differences from a process
 //
-// Guests are not protected from the unsafe writes of others. Code, package variables and the program's own
-// anonymous mappings have other addresses. A guest gives up if it outgrows its addresses, or changes the
-// protection of its code or its heap; see Owner.
+// Guests are not protected from the unsafe writes of others, and an unsafe access beyond the heap raises no
+// signal. Code, package variables and the program's own anonymous mappings have other addresses. A guest gives
+// up if it outgrows its addresses, or changes the protection of its code or its heap; see Owner.
 package slot

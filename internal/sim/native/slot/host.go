@@ -46,7 +46,11 @@ func installGuard() bool {
 	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << stepBits {
 		steps = append(steps, uint32(at>>32))
 	}
-	f := slices.Concat(seccomp.IfBits(seccomp.PC.Upper(), ^uint32(1<<(stepBits-32)-1), steps, seccomp.Trap), seccomp.Allow)
+	f := slices.Concat(
+		seccomp.IfBits(seccomp.PC.Upper(), ^uint32(1<<(stepBits-32)-1), steps, seccomp.Trap),
+		// Calls through the page vsyscall get ENOSYS. Children inherit this, and Trap would override their tracer.
+		seccomp.If(seccomp.PC.Upper(), ^uint32(0), seccomp.Trace),
+		seccomp.Allow)
 	program := unix.SockFprog{Len: uint16(len(f)), Filter: &f[0]}
 
 	runtime.LockOSThread() // both calls must come from one thread

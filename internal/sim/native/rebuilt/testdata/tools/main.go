@@ -19,7 +19,7 @@ func main() {
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
 		"append": appendMapped, "scatter": scatter, "features": features, "block": block,
 		"addresses": addresses, "dirty": dirty, "overflow": overflow, "jump": jump, "grow": grow, "tick": tick, "heap": heap,
-		"protect": protect, "stray": stray,
+		"protect": protect, "stray": stray, "vsyscall": func() { fmt.Println(oldTime()) },
 	}[os.Args[1]]()
 }
 
@@ -27,6 +27,9 @@ func main() {
 //
 //go:uintptrescapes
 func raw(trap, a, b, c uintptr) int
+
+// oldTime reads the clock through the page vsyscall.
+func oldTime() int
 
 // escape tries to open and to remove a real file, and to connect to a real port on loopback.
 func escape() {

@@ -8,3 +8,10 @@ TEXT ·raw(SB), NOSPLIT, $0-40
 	SYSCALL
 	MOVQ AX, ret+32(FP)
 	RET
+
+TEXT ·oldTime(SB), NOSPLIT, $8-8
+	XORL DI, DI
+	MOVQ $0xffffffffff600400, AX
+	CALL AX
+	MOVQ AX, ret+0(FP)
+	RET
