@@ -7,6 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// mayBeInSlot is false if the race detector or an unmodified program has caused an abort. Both run only in processes.
+func (e *BrokenError) mayBeInSlot() bool { return e.Cause != DataRace && e.stall.Program == "" }
+
 // repeat runs a spec with processes, after it has ended with the error first with slots. A guest in a slot may
 // have given it up, has no stacks of its own to show, and may have taken the worker down with the end of the record.
 func (p *Pool) repeat(ctx context.Context, spec Spec, receiver *Receiver, first error) (map[string]string, *Ended, error) {

@@ -81,3 +81,15 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 		}
 	}
 }
+
+// TestUnmodifiedLoopIsJudgedOnce checks that a long computation is not repeated, and so has its whole time at once.
+func TestUnmodifiedLoopIsJudgedOnce(t *testing.T) {
+	t.Parallel()
+	pool := NewPool(nil)
+	if got := pool.loopAfter(&Spec{Engine: NativeMachines, Unmodified: &Unmodified{}}); got != loopAfter {
+		t.Errorf("it may compute for %v", got)
+	}
+	if NoProgress(1, Stall{Why: "a loop", Machine: "alice", Program: "java"}).mayBeInSlot() {
+		t.Error("its loop is repeated")
+	}
+}
