@@ -48,12 +48,15 @@ func (f frame) in(paths ...string) bool {
 }
 
 // users reports whether the frame is neither of Go, nor of peerlab, nor of a library.
-func (f frame) users() bool {
+func (f frame) users() bool { return f.usersIn(mainModule()) }
+
+// usersIn is users for a program with this main module.
+func (f frame) usersIn(module string) bool {
 	if f.in(ownModule) {
 		return f.in(ownModule+"/examples", ownModule+"/cmd", ownModule+"/integration")
 	}
 	host, _, nested := strings.Cut(f.function, "/")
-	return f.in("main", mainModule()) || nested && strings.Contains(host, ".") && !strings.Contains(f.place, "@v")
+	return f.in("main", module) || nested && strings.Contains(host, ".") && !strings.Contains(f.place, "@v")
 }
 
 // UsersCall returns the innermost call of the user's code in a result of runtime.Callers, or false if it has none.
@@ -64,6 +67,20 @@ func UsersCall(calls []uintptr) (function, place string, found bool) {
 		next, more = frames.Next()
 		if f := (frame{next.Function, next.File}); next.Function != "" && f.users() {
 			return path.Base(next.Function), fmt.Sprintf("%s:%d", next.File, next.Line), true
+		}
+	}
+	return "", "", false
+}
+
+// UsersLine is UsersCall for a program with another main module. Each call is a line such as "main.f at main.go:7".
+func UsersLine(calls, module string) (function, place string, found bool) {
+	for line := range strings.SplitSeq(calls, "\n") {
+		function, place, _ = strings.Cut(line, " at ")
+		if from, to := strings.Index(function, "["), strings.LastIndex(function, "]"); 0 <= from && from < to {
+			function = function[:from+1] + "..." + function[to:] // as Go prints type arguments
+		}
+		if (frame{function, place}).usersIn(module) {
+			return path.Base(function), place, true
 		}
 	}
 	return "", "", false

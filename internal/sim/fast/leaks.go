@@ -2,67 +2,39 @@ package fast
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"sync"
 	"time"
 
 	"peerlab.example/peerlab/internal/command"
 	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// This file warns of goroutines that pile up in one function of the program. It counts them before the first
-// fault, and after the last step. Most seeds need no more than that.
-//
-// But a pile may only wait for a timeout, so the peers then get more time. That must not change the verdict.
-// So it happens only in the seeds of a search whose peers need no goodbye, after all checks, and with the peers
-// cut off from the coordinator.
-
-const (
-	// A peer has a pile if it has this many more goroutines in a function than any peer had before the faults,
-	// plus two for each peer, as for the reader and the writer of a connection.
-	pileSize = 8
-	// pileMoments is in how many different milliseconds they must have started. A pool starts at once.
-	pileMoments = 3
-	// pileWait outlasts the usual timeouts.
-	pileWait = 64 * time.Second
-)
+// This file counts goroutines for pileup.go in package sim.
 
 type leakWatch struct {
 	mu     sync.Mutex
-	before map[string]int // guarded by mu; by function, the most at one peer; nil until the first fault
+	before sim.Baseline // guarded by mu; nil until the first fault
 }
 
-// pile has the goroutines of one peer in one function.
-type pile struct {
-	place   string // where one of them waits
-	count   int
-	moments map[time.Duration]bool
-}
-
-// piles returns those of a running peer by their function. It omits the idle workers of pools.
-func (p *place) piles() map[string]*pile {
-	last := p.last.Load()
-	if last == nil || last.dead.Load() {
-		return nil
-	}
-	piles := map[string]*pile{}
-	for _, g := range last.group.Goroutines() {
-		function, place, found := command.UsersCall(g.Calls)
-		if !found || g.InPool {
+// census must be called in seeded.Outside.
+func (s *simulation) census() sim.Census {
+	c := sim.Census{}
+	for name, p := range s.places {
+		c[name] = nil
+		last := p.last.Load()
+		if last == nil || last.dead.Load() {
 			continue
 		}
-		if piles[function] == nil {
-			piles[function] = &pile{moments: map[time.Duration]bool{}}
+		for _, g := range last.group.Goroutines() {
+			if function, place, found := command.UsersCall(g.Calls); found && !g.InPool {
+				c[name] = append(c[name], sim.Goroutine{Function: function, Place: place, Started: time.Duration(g.Started)})
+			}
 		}
-		in := piles[function]
-		in.count++
-		in.place = max(in.place, place) // the order of goroutines is not deterministic
-		in.moments[time.Duration(g.Started).Truncate(time.Millisecond)] = true
 	}
-	return piles
+	return c
 }
 
 // countBeforeFaults is called at each fault, and counts at the first.
@@ -73,58 +45,36 @@ func (s *simulation) countBeforeFaults() {
 	seeded.Outside(func() {
 		s.leaks.mu.Lock()
 		defer s.leaks.mu.Unlock()
-		if s.leaks.before != nil {
-			return
-		}
-		s.leaks.before = map[string]int{}
-		for _, p := range s.places {
-			for function, in := range p.piles() {
-				s.leaks.before[function] = max(s.leaks.before[function], in.count)
-			}
+		if s.leaks.before == nil {
+			s.leaks.before = sim.NewBaseline(s.census())
 		}
 	})
 }
 
-// pileUps returns a warning for each function whose goroutines have piled up at some peer.
-func (s *simulation) pileUps() (warnings map[string]record.Gap) {
-	const text = "goroutines pile up in %s: %s has %d, and no peer had more than %d before the faults; " +
-		"they still wait a minute after the last step, for example at %s"
+// lookForPileUps is called after the last step. If it finds one, the run ends with more time for the peers, which
+// are then cut off from the coordinator, and killed.
+func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
+	var before sim.Baseline
+	found := false
 	seeded.Outside(func() {
 		s.leaks.mu.Lock()
 		defer s.leaks.mu.Unlock()
-		if s.leaks.before == nil {
-			return
-		}
-		warnings = map[string]record.Gap{}
-		for _, name := range slices.Backward(s.suite.Peers) { // so a warning names the first
-			for function, in := range s.places[name].piles() {
-				before := s.leaks.before[function]
-				if in.count >= before+pileSize+2*len(s.places) && len(in.moments) >= pileMoments {
-					gap := record.Tolerated.At([]string{name}, text, function, name, in.count, before, in.place)
-					warnings[function] = gap.About("goroutines in " + function)
-				}
-			}
-		}
+		before = s.leaks.before
+		found = before != nil && len(before.PileUps(s.census())) > 0
 	})
-	return warnings
-}
-
-// warnOfLeaks records the piles that stay. The caller must then kill the peers.
-func (s *simulation) warnOfLeaks(ctx context.Context, book *record.Book) {
-	if len(book.ActiveFaults(s.crew.Now())) > 0 { // they may rightly wait for its end
+	if !found {
 		return
 	}
-	s.cutOff.Store(true)
-	warnings := s.pileUps()
-	for waited := time.Duration(0); waited < pileWait && len(warnings) > 0; {
-		pause := max(waited, time.Second)
-		if sleep.For(ctx, pause) != nil {
-			return
+	after := func(pause time.Duration) (c sim.Census) {
+		if sleep.For(ctx, pause) == nil {
+			seeded.Outside(func() { c = s.census() })
 		}
-		waited += pause
-		warnings = s.pileUps()
+		return c
 	}
-	for _, function := range slices.Sorted(maps.Keys(warnings)) {
-		book.Write(record.Change{Gap: new(warnings[function])})
-	}
+	s.crew.SkipGoodbye(func() {
+		sim.WarnOfPileUps(book, s.crew.Now(), func() []record.Gap {
+			s.cutOff.Store(true)
+			return before.LastingPileUps(after(0), after)
+		})
+	})
 }

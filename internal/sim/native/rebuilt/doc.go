@@ -28,7 +28,10 @@
 // their waits in wire.Header.Waits.
 package rebuilt
 
-import "errors"
+import (
+	"debug/buildinfo"
+	"errors"
+)
 
 // ErrNeedsProcess stops a world in which a guest has done something that a slot does not allow. Repeat the
 // run without Program.InSlot.
@@ -43,6 +46,8 @@ type Program struct {
 	Debugger *Debugger
 	// InSlot lets the program run inside this process, if everything else allows that.
 	InSlot bool
+
+	build *buildinfo.BuildInfo // see mainModule
 }
 
 // Debugger keeps the real processes of ended guests, which never get another turn. Delve cannot set a

@@ -80,6 +80,7 @@ const (
 const (
 	OrderExit  = 1 + iota // call SysCover if there is coverage, and exit
 	OrderWeigh            // collect the garbage, and call SysWeighed
+	OrderList             // only during SysWait: call SysGoroutine for each goroutine, and repeat SysWait
 )
 
 // The bits of Header.Kinds.
@@ -106,4 +107,5 @@ const (
 	SysAddress                 // see overlay/net/interface_stub.go
 	SysDroppedBy               // see package network
 	SysControl                 // see package inside
+	SysGoroutine               // when it started; Text has its stack
 )

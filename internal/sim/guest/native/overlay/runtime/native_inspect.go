@@ -30,6 +30,20 @@ func nativeObey() {
 	exit(0)
 }
 
+// nativeListGoroutines carries out OrderList. Unlike SeededGroup.Goroutines, it neither allocates nor stops
+// the world, so no other goroutine can run meanwhile.
+func nativeListGoroutines() {
+	h := nativeHeader()
+	h.Order = 0
+	forEachGRace(func(gp *g) {
+		if status := readgstatus(gp); (status == _Gwaiting || status == _Grunnable) && !gp.waitsInPool() {
+			var calls [32]uintptr
+			nativeDescribe(h.Text[:], calls[:gcallers(gp, 0, calls[:])])
+			nativeAsk(SysGoroutine, &[6]uint64{uint64(gp.seeded.started)})
+		}
+	})
+}
+
 // nativePools lists the stack of each sync.Pool.
 var nativePools *nativePool
 

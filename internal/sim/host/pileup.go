@@ -1,0 +1,56 @@
+package host
+
+import (
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/machine"
+)
+
+// This file counts goroutines for pileup.go in package sim. Only rebuilt programs on native machines list them.
+
+type goroutineLister interface{ Goroutines() []sim.Goroutine }
+
+func (l *lab) census(w *machine.World) sim.Census {
+	c := sim.Census{}
+	for _, name := range l.peers {
+		c[name] = nil
+	}
+	for _, p := range w.Processes() {
+		started, known := l.started[p.ID]
+		if lister, lists := p.Instance().(goroutineLister); lists && known && !started.client {
+			c[p.Machine.Name] = lister.Goroutines()
+		}
+	}
+	return c
+}
+
+// countBeforeFaults is called at each fault, and counts at the first.
+func (l *lab) countBeforeFaults(w *machine.World) {
+	if l.baseline == nil && l.abrupt && l.mayCopy() {
+		l.baseline = sim.NewBaseline(l.census(w))
+	}
+}
+
+// pileUps handles sim.PileUps. The peers get their extra time in a copy of the world, which reports to nobody.
+func (l *lab) pileUps(w *machine.World) []record.Gap {
+	if l.baseline == nil {
+		return nil
+	}
+	now := l.census(w)
+	if len(l.baseline.PileUps(now)) == 0 {
+		return nil
+	}
+	later := w.Fork()
+	defer later.Close()
+	later.Ended, later.Wrote, later.Carried, later.Routed = nil, nil, nil, nil
+	later.Lacked, later.Missed, later.Exceeded, later.Stalled = nil, nil, nil, nil
+	later.Control = func(*machine.World, int32, string, string) int32 { return 0 }
+	return l.baseline.LastingPileUps(now, func(pause time.Duration) sim.Census {
+		if later.Run(later.Now() + pause); later.Err() != nil {
+			return nil
+		}
+		return l.census(later)
+	})
+}

@@ -1,0 +1,42 @@
+//go:build linux && amd64
+
+package rebuilt
+
+import (
+	"debug/buildinfo"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	stacks "peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/sim"
+	"peerlab.example/peerlab/internal/sim/native/wire"
+)
+
+// Goroutines returns a paused guest's part of a sim.Census, without any effect on the run. A guest that
+// stands still in C cannot answer.
+func (p *instance) Goroutines() (all []sim.Goroutine) {
+	if p.sleeps {
+		return nil
+	}
+	if p.moveIn(); p.Ended() {
+		return nil
+	}
+	h := p.header
+	for h.Order, h.Next = wire.OrderList, wire.DoReturn; p.Turn() && h.Trap == wire.SysGoroutine; {
+		if function, place, found := stacks.UsersLine(unix.ByteSliceToString(h.Text[:]), p.program.mainModule()); found {
+			all = append(all, sim.Goroutine{Function: function, Place: place, Started: time.Duration(h.Arg[0])})
+		}
+	}
+	return all
+}
+
+func (p *Program) mainModule() string {
+	if p.build == nil {
+		p.build = new(buildinfo.BuildInfo)
+		if info, err := buildinfo.ReadFile(p.File); err == nil {
+			p.build = info
+		}
+	}
+	return p.build.Main.Path
+}

@@ -1,0 +1,102 @@
+package sim
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"peerlab.example/peerlab/internal/record"
+)
+
+// This file finds goroutines that pile up in one function of the program. An engine takes a census before the
+// first fault, and another after the last step. Most seeds need no more than that.
+//
+// But a pile may only wait for a timeout, so the peers then get more time. That must not change the verdict.
+// So it happens only in runs with Spec.Abrupt that have passed, and the coordinator must not notice it.
+
+const (
+	// A peer has a pile if it has this many more goroutines in a function than any peer had before the faults,
+	// plus two for each peer, as for the reader and the writer of a connection.
+	pileSize = 8
+	// pileMoments is in how many different milliseconds they must have started. A pool starts at once.
+	pileMoments = 3
+	// pileWait outlasts the usual timeouts.
+	pileWait = 64 * time.Second
+)
+
+// Goroutine is a goroutine of a peer, with its innermost call of the user's code.
+type Goroutine struct {
+	Function string
+	Place    string // FILE:LINE
+	Started  time.Duration
+}
+
+// Census has the goroutines of all peers by name, except for the idle workers of pools. A peer that is down has none.
+type Census map[string][]Goroutine
+
+// Baseline has the most goroutines that one peer had in each function before the faults. It also holds
+// for restarted peers, which have no goroutines yet when they start, and for peers that take over a role.
+type Baseline map[string]int
+
+// NewBaseline never returns nil.
+func NewBaseline(c Census) Baseline {
+	b := Baseline{}
+	for _, goroutines := range c {
+		for function, pile := range byFunction(goroutines) {
+			b[function] = max(b[function], len(pile))
+		}
+	}
+	return b
+}
+
+func byFunction(goroutines []Goroutine) map[string][]Goroutine {
+	piles := map[string][]Goroutine{}
+	for _, g := range goroutines {
+		piles[g.Function] = append(piles[g.Function], g)
+	}
+	return piles
+}
+
+// PileUps returns a warning for each function whose goroutines have piled up. It names the first such peer.
+func (b Baseline) PileUps(c Census) (warnings []record.Gap) {
+	const text = "goroutines pile up in %s: %s has %d, and no peer had more than %d before the faults; " +
+		"they still wait a minute after the last step, for example at %s"
+	warned := map[string]bool{}
+	for _, peer := range slices.Sorted(maps.Keys(c)) {
+		piles := byFunction(c[peer])
+		for _, function := range slices.Sorted(maps.Keys(piles)) {
+			pile, place, moments := piles[function], "", map[time.Duration]bool{}
+			for _, g := range pile {
+				place = max(place, g.Place) // the order of goroutines is not deterministic
+				moments[g.Started.Truncate(time.Millisecond)] = true
+			}
+			if len(pile) >= b[function]+pileSize+2*len(c) && len(moments) >= pileMoments && !warned[function] {
+				gap := record.Tolerated.At([]string{peer}, text, function, peer, len(pile), b[function], place)
+				warnings, warned[function] = append(warnings, gap.About("goroutines in "+function)), true
+			}
+		}
+	}
+	return warnings
+}
+
+// LastingPileUps returns the PileUps that remain after a minute. after lets the peers run for a time,
+// and then returns their census, or nil if it has failed.
+func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) []record.Gap {
+	warnings := b.PileUps(now)
+	for waited := time.Duration(0); waited < pileWait && len(warnings) > 0; {
+		pause := max(waited, time.Second)
+		waited += pause
+		warnings = b.PileUps(after(pause))
+	}
+	return warnings
+}
+
+// WarnOfPileUps records the result of find, unless a fault is still active: goroutines may rightly wait for its end.
+func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Gap) {
+	if len(book.ActiveFaults(now)) > 0 {
+		return
+	}
+	for _, gap := range find() {
+		book.Write(record.Change{Gap: &gap})
+	}
+}
