@@ -23,7 +23,11 @@ import (
 
 func TestApplications(t *testing.T) {
 	t.Parallel()
-	r := read(t, "../../docs/applications.md", strings.NewReplacer().Replace, like)
+	adapt := strings.NewReplacer()
+	if native.Check() != nil { // as the page advises
+		adapt = strings.NewReplacer("notes run --fast", "notes run --runner sim")
+	}
+	r := read(t, "../../docs/applications.md", adapt.Replace, like)
 	if r.commands < 13 || r.files < 2 {
 		t.Errorf("found only %d commands and %d files", r.commands, r.files)
 	}
