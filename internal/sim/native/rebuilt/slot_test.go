@@ -146,12 +146,16 @@ func TestVsyscallMissesTheRealClock(t *testing.T) {
 func TestGuestGivesUpItsSlot(t *testing.T) {
 	onlyInSlots(t)
 	p := build(t, "tools")
-	l := start(t, p, nil, "protect")
-	if l.Run(time.Hour); !errors.Is(l.Err(), ErrNeedsProcess) || l.out.Len() > 0 {
-		t.Errorf("got %v after %q", l.Err(), &l.out)
+	for name, want := range map[string]string{"protect": "<nil>", "much": "mapped", "remap": "true"} {
+		p.InSlot = true
+		l := start(t, p, nil, name)
+		if l.Run(time.Hour); !errors.Is(l.Err(), ErrNeedsProcess) || l.out.Len() > 0 {
+			t.Errorf("%s: got %v after %q", name, l.Err(), &l.out)
+		}
+		l.Close()
+		p.InSlot = false
+		start(t, p, nil, name).want(t, want)
 	}
-	p.InSlot = false
-	start(t, p, nil, "protect").want(t, "<nil>")
 }
 
 // TestWorldsInParallel also collects garbage all the time, whose signals interrupt the guests.

@@ -40,7 +40,7 @@ func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
 		}
 		return g.mapForRuntime(at, size, protection), true
 	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
-		if s.part(filesIn, slotSize).has(a[0], 0) || farRange.has(a[0], 0) {
+		if s.part(filesIn, slotSize).has(a[0], 0) {
 			return 0, false
 		}
 		return g.Kernel(trap, a), true
@@ -121,13 +121,13 @@ func (g *Guest) Kernel(trap uint64, a args) int64 {
 		return g.mapAnonymous(a)
 	case at%pageSize != 0:
 		return native.Status(unix.EINVAL)
-	case s.part(filesIn, slotSize).has(at, size), farRange.has(at, size):
+	case s.part(filesIn, slotSize).has(at, size):
 		return g.changeFiles(trap, a)
 	case s.part(mappingsIn, filesIn).has(at, size):
 		return g.changeMapping(trap, a)
 	case s.part(runtimeIn, mappingsIn).has(at, size):
 		return g.changeRuntimeMemory(trap, a)
-	case s.part(0, slotSize).has(at, 0): // such as the program's code
+	case s.part(0, slotSize).has(at, 0), trap == unix.SYS_MMAP: // such as the program's code, or a file that does not fit
 		return g.giveUp()
 	case trap == unix.SYS_MUNMAP:
 		return 0
@@ -139,19 +139,11 @@ func (g *Guest) Kernel(trap uint64, a args) int64 {
 
 // changeFiles makes a call of package native for a mapped file.
 func (g *Guest) changeFiles(trap uint64, a args) int64 {
-	far, protects := farRange.has(a[0], 0), trap == unix.SYS_MMAP || trap == unix.SYS_MPROTECT
-	switch {
-	case far && protects && a[2]&unix.PROT_EXEC != 0: // the guard covers only slots
-		return g.giveUp()
-	case trap == unix.SYS_MREMAP: // package native passes it on only if no file is there
+	switch trap {
+	case unix.SYS_MREMAP: // package native passes it on only if no file is there
 		return native.Status(unix.EFAULT)
-	case trap == unix.SYS_MMAP:
-		if far && !g.takeFarRange() {
-			return g.giveUp()
-		}
+	case unix.SYS_MMAP:
 		a[4], g.hasFiles = uint64(g.owner.Shared.FD), true
-	case far && !g.hasFarRange(): // MoveIn will ask for all files again
-		return native.Status(unix.ESRCH)
 	}
 	return realCall(trap, a)
 }
@@ -192,7 +184,7 @@ func (g *Guest) changeMapping(trap uint64, a args) int64 {
 	s, r := g.slot, span{a[0], a[0] + native.WholePages(a[1]), a[2]}
 	switch {
 	case trap == unix.SYS_MREMAP:
-		return g.remap(r, native.WholePages(a[2]), a[3])
+		return g.giveUp()
 	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
 		return native.Status(unix.ENOMEM) // Linux would change a part
 	}
@@ -201,30 +193,6 @@ func (g *Guest) changeMapping(trap uint64, a args) int64 {
 		s.mappings = s.mappings.without(r)
 	} else if result == 0 && trap == unix.SYS_MPROTECT {
 		s.mappings = s.mappings.with(r)
-	}
-	return result
-}
-
-// remap is mremap. It chooses the new address itself, so that the mapping stays in the slot.
-func (g *Guest) remap(old span, size, flags uint64) int64 {
-	s, to := g.slot, old.at
-	switch area := s.part(mappingsIn, filesIn); {
-	case flags&^unix.MREMAP_MAYMOVE != 0:
-		return g.giveUp()
-	case s.mappings.without(old).gap(span{at: to, end: area.end}, size) == to:
-		flags = 0
-	case flags == 0:
-		return native.Status(unix.ENOMEM)
-	default:
-		if to, flags = s.mappings.gap(area, size), flags|unix.MREMAP_FIXED; to == 0 {
-			return g.giveUp()
-		}
-	}
-	result := realCall(unix.SYS_MREMAP, args{old.at, old.size(), size, flags, to})
-	for _, r := range s.mappings {
-		if result >= 0 && r.has(old.at, 0) {
-			s.mappings = s.mappings.without(old).with(span{to, to + size, r.protection})
-		}
 	}
 	return result
 }

@@ -34,5 +34,6 @@
 //
 // Guests are not protected from the unsafe writes of others, and an unsafe access beyond the heap raises no
 // signal. Code, package variables and the program's own anonymous mappings have other addresses. A guest gives
-// up if it outgrows its addresses, or changes the protection of its code or its heap; see Owner.
+// up if it outgrows its addresses, resizes an anonymous mapping, or changes the protection of its code or its
+// heap; see Owner.
 package slot

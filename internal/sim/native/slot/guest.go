@@ -20,10 +20,10 @@ type Guest struct {
 	owner Owner
 	saved *snapshot // nil while it is in slot.present
 
-	hasFiles, usesFarRange bool // whether it has ever mapped a file; and one in farRange
-	ended                  bool
-	status                 unix.WaitStatus
-	resident               int64 // see Resident
+	hasFiles bool // whether it has ever mapped a file
+	ended    bool
+	status   unix.WaitStatus
+	resident int64 // see Resident
 
 	// Other goroutines only leave requests here, which Turn serves. Otherwise they would read the
 	// memory of a guest while a copy replaces it.
@@ -230,5 +230,5 @@ func (g *Guest) access(at uint64, size int, use func([]byte)) (errno unix.Errno)
 func (g *Guest) owns(at, size uint64) bool {
 	s := g.slot
 	return slices.ContainsFunc(s.used, func(r span) bool { return r.has(at, size) }) ||
-		s.constants.has(at, size) || s.part(mappingsIn, slotSize).has(at, size) || farRange.has(at, size) && g.hasFarRange()
+		s.constants.has(at, size) || s.part(mappingsIn, slotSize).has(at, size)
 }

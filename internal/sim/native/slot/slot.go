@@ -33,7 +33,7 @@ const (
 	mappingsIn = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
 	filesIn    = 64 << 30
 
-	// FilesSize is the number of addresses for mapped files. Further ones use the far range.
+	// FilesSize is the number of addresses for mapped files. Only a process can map more.
 	FilesSize = slotSize - filesIn
 	// MemoryMost is the highest limit of memory for which the heap has room.
 	MemoryMost = (mappingsIn - heapIn) / 2
@@ -76,11 +76,7 @@ type slot struct {
 var pool struct {
 	sync.Mutex
 	slots [slotCount]slot
-	far   *Guest // the guest that has its files in the far range, or nil
 }
-
-// farRange is where a process has the mapped files that do not fit near its heap. Slots take turns there.
-var farRange = span{at: wire.HeaderAt, end: wire.HeaderAt + native.RegionsSize}
 
 // claim returns the slot of a seat, or nil if there is none or another lineage has it.
 func claim(seat int, lineage any) *slot {

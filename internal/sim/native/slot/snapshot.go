@@ -126,38 +126,12 @@ func (g *Guest) MoveIn() (lostFiles bool, err error) {
 		s.unmapFiles()
 		s.mapper, lostFiles = g, true
 	}
-	return lostFiles || g.usesFarRange && !g.hasFarRange(), nil
+	return lostFiles, nil
 }
 
 func (s *slot) unmapFiles() {
 	if g := s.mapper; g != nil && g.hasFiles {
 		unmap(s.part(filesIn, slotSize))
-		if g.usesFarRange && g.hasFarRange() {
-			unmap(farRange)
-			pool.Lock()
-			defer pool.Unlock()
-			pool.far = nil
-		}
 	}
 	s.mapper = nil
-}
-
-func (g *Guest) hasFarRange() bool {
-	pool.Lock()
-	defer pool.Unlock()
-	return pool.far == g
-}
-
-// takeFarRange fails if a guest of another lineage has it, which may be running.
-func (g *Guest) takeFarRange() bool {
-	pool.Lock()
-	defer pool.Unlock()
-	if other := pool.far; other != nil && other != g {
-		if other.slot.lineage != g.slot.lineage {
-			return false
-		}
-		unmap(farRange)
-	}
-	pool.far, g.usesFarRange = g, true
-	return true
 }

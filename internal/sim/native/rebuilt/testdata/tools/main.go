@@ -19,7 +19,7 @@ func main() {
 		"msync": msync, "show": show, "escape": escape, "lack": lack, "work": work, "race": race, "loop": loop, "panic": crash,
 		"append": appendMapped, "scatter": scatter, "features": features, "block": block,
 		"addresses": addresses, "dirty": dirty, "overflow": overflow, "jump": jump, "grow": grow, "tick": tick, "heap": heap,
-		"protect": protect, "stray": stray, "vsyscall": func() { fmt.Println(oldTime()) },
+		"protect": protect, "much": mapMuch, "remap": remap, "stray": stray, "vsyscall": func() { fmt.Println(oldTime()) },
 	}[os.Args[1]]()
 }
 

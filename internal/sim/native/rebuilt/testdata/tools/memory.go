@@ -51,7 +51,7 @@ func addresses() {
 	for range 100 {
 		kept = [][]byte{make([]byte, 1<<20)}
 	}
-	fmt.Printf("%p %p %p %p\n", keys, kept[0], mapFile("small", 4096), mapFile("huge", 1<<38))
+	fmt.Printf("%p %p %p %p\n", keys, kept[0], mapFile("small", 4096), mapFile("huge", 1<<35))
 }
 
 // dirty prints what it finds in each kind of memory, and changes it.
@@ -66,7 +66,7 @@ func dirty() {
 
 // tick counts the seconds in each kind of memory.
 func tick() {
-	heap, mapped, small, huge := new(int), mapMemory(4096), mapFile(os.Args[2], 4096), mapFile(os.Args[2]+"-huge", 1<<38)
+	heap, mapped, small, huge := new(int), mapMemory(4096), mapFile(os.Args[2], 4096), mapFile(os.Args[2]+"-huge", 1<<35)
 	for range 3 {
 		syscall.Mprotect(mapped, syscall.PROT_NONE)
 		time.Sleep(time.Second)
@@ -84,6 +84,17 @@ func tick() {
 func protect() {
 	kept = [][]byte{make([]byte, 1<<20)}
 	fmt.Println(syscall.Mprotect(kept[0], syscall.PROT_READ))
+}
+
+// mapMuch maps a file that is larger than a slot.
+func mapMuch() {
+	mapFile("huge", 1<<38)[0]++
+	fmt.Println("mapped")
+}
+
+// remap resizes an anonymous mapping.
+func remap() {
+	fmt.Println(raw(syscall.SYS_MREMAP, uintptr(unsafe.Pointer(&mapMemory(8192)[0])), 8192, 4096) > 0)
 }
 
 // stray passes the address of a page that it does not have to system calls.

@@ -5,6 +5,7 @@ TEXT ·raw(SB), NOSPLIT, $0-40
 	MOVQ a+8(FP), DI
 	MOVQ b+16(FP), SI
 	MOVQ c+24(FP), DX
+	XORL R10, R10
 	SYSCALL
 	MOVQ AX, ret+32(FP)
 	RET
