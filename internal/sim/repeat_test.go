@@ -54,7 +54,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 		{"12", "!", "12"},
 		{"?", "12", "12"},
 		{"1?", "123!", "123 panic: processes"},
-		{"12?", "134", "12 it needs a process, and its run differs there; does it depend on memory addresses?"},
+		{"12?", "134", "12 it needs a process, and its run differs there, perhaps because it depends on memory addresses"},
 		{"1!", "123!", "123 panic: processes"},
 		{"!", "1!", "1 panic: processes"},
 		{"12!", "123", "123 warning: peerlab"},
