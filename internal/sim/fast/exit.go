@@ -29,7 +29,7 @@ func (p *process) kill(status string) {
 		return
 	}
 	p.status = status
-	p.group.SkipDisk() // its Stop has little time
+	p.group.SkipDiskAfter(0) // its Stop has little time
 	p.files, p.filesErr = p.saveFiles()
 	if status == statusKilled && !p.terminated.Load() && p.files.hasData() {
 		p.sim.limits.killedWithFiles.Store(true)

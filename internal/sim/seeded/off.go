@@ -49,8 +49,8 @@ func (Group) SetFrozen(bool) {}
 // Hurry does nothing.
 func (Group) Hurry(int64) {}
 
-// SkipDisk does nothing.
-func (Group) SkipDisk() {}
+// SkipDiskAfter does nothing.
+func (Group) SkipDiskAfter(int) {}
 
 // Goroutines knows none.
 func (Group) Goroutines() []Goroutine { return nil }

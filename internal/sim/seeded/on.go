@@ -77,8 +77,8 @@ func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
 // Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
 func (g Group) Hurry(factor int64) { g.state.Hurry(factor) }
 
-// SkipDisk takes nearly all time out of the group's later writes and syncs.
-func (g Group) SkipDisk() { g.state.SkipDisk() }
+// SkipDiskAfter takes nearly all time out of the group's writes and syncs, after that many more syncs.
+func (g Group) SkipDiskAfter(syncs int) { g.state.SkipDiskAfter(syncs) }
 
 // Goroutines returns the group's goroutines, except the caller and those in system calls. It does not affect
 // the run.

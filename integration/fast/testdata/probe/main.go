@@ -106,7 +106,7 @@ func (p *probe) Commands() []app.Spec {
 		{Name: "probe seventh", Summary: "seventh", Run: p.inSeventhRound},
 		command("vote", func() any { return votes.Won(7, 8, 9) }),
 		command("count", count), command("id", func() any { return p.peer.Self().ID }),
-		command("pid", func() any { return os.Getpid() }),
+		command("pid", func() any { return os.Getpid() }), command("sync", p.syncOften),
 		command("leak", leak), command("linger", linger), command("pool", growPool), command("shards", startShards),
 		command("lock", func() any { p.mu.Lock(); return nil }),
 		command("fatal", func() any { log.Fatal("on purpose"); return nil }),
@@ -137,6 +137,18 @@ func (p *probe) print() any {
 	logger := p.peer.Logger()
 	logger.Info().Msg("by the logger")
 	return nil
+}
+
+// syncOften returns the tenths of a second that 2,200 syncs take.
+func (p *probe) syncOften() any {
+	dir, _ := p.peer.Dir()
+	file, _ := os.Create(dir + "/synced")
+	defer file.Close()
+	start := time.Now()
+	for range 2200 {
+		file.Sync()
+	}
+	return int(time.Since(start).Round(100*time.Millisecond) / (100 * time.Millisecond))
 }
 
 func race() any {

@@ -22,13 +22,14 @@ func SeededSync() {
 	const least, spread = 100e3, 400e3 // nanoseconds
 	if gp := getg(); gp.waitsForDisk() {
 		seededAwaitDisk(gp, least+int64(gp.draw(seededOrder)%spread))
+		gp.seeded.group.syncsLeft--
 	}
 }
 
-// SkipDisk makes the group's later writes and syncs cost no more than a poll.
+// SkipDiskAfter makes the group's writes and syncs cost no more than a poll, after that many more syncs.
 //
 //go:noinline
-func (group *SeededGroup) SkipDisk() { group.skipsDisk = true }
+func (group *SeededGroup) SkipDiskAfter(syncs int) { group.limitsSyncs, group.syncsLeft = true, syncs }
 
 // waitsForDisk is true only for peers. The work of a Once takes no time, because any peer may be the first.
 func (gp *g) waitsForDisk() bool {
@@ -38,7 +39,7 @@ func (gp *g) waitsForDisk() bool {
 // seededAwaitDisk counts as an interruption, so a goroutine of a frozen group still releases its locks.
 func seededAwaitDisk(gp *g, nanoseconds int64) {
 	r := &gp.seeded
-	if r.group.skipsDisk {
+	if r.group.limitsSyncs && r.group.syncsLeft <= 0 {
 		seededPoll(seededReadCost)
 		return
 	}

@@ -22,7 +22,8 @@ type SeededGroup struct {
 	skew          int64
 	speed         int64 // see Hurry; may be 0
 	children      int
-	skipsDisk     bool
+	limitsSyncs   bool // see SkipDiskAfter
+	syncsLeft     int
 	frozen, ended bool
 	stopped       gQueue // the goroutines that could run if it were not frozen
 

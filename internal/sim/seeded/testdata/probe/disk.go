@@ -11,7 +11,7 @@ func checkDisk() {
 	plain, _ := os.Create("plain")
 	synced, _ := os.OpenFile("synced", os.O_CREATE|os.O_WRONLY|os.O_SYNC, 0o600)
 	p, killed := newProcess(1), newProcess(2)
-	killed.SkipDisk()
+	killed.SkipDiskAfter(0)
 	for name, c := range map[string]struct {
 		call func()
 		mean time.Duration
@@ -35,6 +35,16 @@ func checkDisk() {
 		must(timed(killed.run) == 0, name+" takes no time after a kill")
 		must(timed(func(f func()) { f() }) == 0, name+" takes no time in the coordinator")
 	}
+
+	limited, start := newProcess(3), time.Now()
+	limited.SkipDiskAfter(10)
+	limited.run(func() {
+		for range rounds {
+			plain.Sync()
+		}
+	})
+	took := time.Since(start)
+	must(took >= time.Millisecond && took <= 5*time.Millisecond, fmt.Sprint("ten syncs take 1 to 5 ms, not ", took))
 
 	p.Do(func() { go func() { shared.Lock(); plain.Sync(); shared.Unlock() }() })
 	time.Sleep(50 * time.Microsecond)
