@@ -69,7 +69,8 @@ type action struct{ handler, flags, restorer, mask uint64 }
 var hostHandlers [65]uint64
 
 // wrapHandlers puts onSignal before each handler of the host. It runs again and again, because os/signal
-// installs some of Go's handlers late. A late handler of C stays, since it may call the one that it found.
+// installs some of Go's handlers late. It does not wrap a handler that C code installs
+// later, because that may call onSignal itself.
 func wrapHandlers() {
 	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {
