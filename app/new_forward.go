@@ -37,8 +37,8 @@ func withMarks(m *managed) App {
 	return m
 }
 
-// running returns the value, or nil while the application is stopped.
-func (m *managed) running() any {
+// StartedValue returns the value, or nil while the application is stopped. Package peer calls it too.
+func (m *managed) StartedValue() any {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.current == nil {
@@ -58,19 +58,19 @@ func (m *managed) zero() any {
 type receiving struct{ *managed }
 
 func (r receiving) Receive(from Member, payload []byte) {
-	if value, ok := r.running().(Receiver); ok {
+	if value, ok := r.StartedValue().(Receiver); ok {
 		value.Receive(from, payload)
 	}
 }
 
 func (m *managed) Observe(e MemberEvent) {
-	if value, ok := m.running().(Observer); ok {
+	if value, ok := m.StartedValue().(Observer); ok {
 		value.Observe(e)
 	}
 }
 
 func (m *managed) Changed(e Entry) {
-	if value, ok := m.running().(Watcher); ok {
+	if value, ok := m.StartedValue().(Watcher); ok {
 		value.Changed(e)
 	}
 }

@@ -17,21 +17,11 @@ import (
 func TestNew(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "greeter")
-	run := func(dir, name string, args ...string) string {
-		t.Helper()
-		cmd := exec.CommandContext(t.Context(), name, args...)
-		cmd.Dir = dir
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s %v: %v\n%s", name, args, err, out)
-		}
-		return string(out)
-	}
-	run("../..", program.Peerlab(t), "new", dir)
-	if out, want := run(dir, "go", "test", "-vet=all", "-v", "."), "--- PASS: TestSuites/greeter/everybody_hears_alice"; !strings.Contains(out, want) {
+	run(t, "../..", program.Peerlab(t), "new", dir)
+	if out, want := run(t, dir, "go", "test", "-vet=all", "-v", "."), "--- PASS: TestSuites/greeter/everybody_hears_alice"; !strings.Contains(out, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
-	run(dir, "go", "run", ".", "coordinator", "run", "greeter.lab")
+	run(t, dir, "go", "run", ".", "coordinator", "run", "greeter.lab")
 	if testing.Short() { // the rest builds the default simulation
 		return
 	}
@@ -40,7 +30,7 @@ func TestNew(t *testing.T) {
 	steps := regexp.MustCompile(`(?m)^ +ok .*`) // including their times
 	var last []string
 	for range 2 {
-		out := run(dir, "go", "test", "-timeout", "30m", "-v", ".", "-run", "TestSuites", "-labseed", "7")
+		out := run(t, dir, "go", "test", "-timeout", "30m", "-v", ".", "-run", "TestSuites", "-labseed", "7")
 		found := steps.FindAllString(out, -1)
 		if len(found) == 0 || last != nil && strings.Join(found, "\n") != strings.Join(last, "\n") {
 			t.Fatalf("two runs with the same seed differ:\n%s\n\n%s", strings.Join(last, "\n"), out)
@@ -48,12 +38,12 @@ func TestNew(t *testing.T) {
 		last = found
 	}
 
-	if out, want := run(dir, "go", "test", "-v", ".", "-run", "TestSearch/calm", "-labseeds", "3"), "3 seeds, 0 failed"; !strings.Contains(out, want) {
+	if out, want := run(t, dir, "go", "test", "-v", ".", "-run", "TestSearch/calm", "-labseeds", "3"), "3 seeds, 0 failed"; !strings.Contains(out, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
 	const regression = "seed 7 replay default\nneeds power-cuts\npeers alice bob\nall init\nlab kill alice torn\n"
 	testfile.Write(t, filepath.Join(dir, "found.lab"), regression)
-	if out, want := run(dir, "go", "test", "-v", ".", "-run", "TestSuites/found"), "7 seeds, 0 failed"; !strings.Contains(out, want) {
+	if out, want := run(t, dir, "go", "test", "-v", ".", "-run", "TestSuites/found"), "7 seeds, 0 failed"; !strings.Contains(out, want) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
 	for suite, want := range map[string]string{
@@ -67,6 +57,18 @@ func TestNew(t *testing.T) {
 			t.Errorf("%s: got error %v, want a failure with %q in\n%s", suite, err, want, out)
 		}
 	}
+}
+
+// run runs a program that must succeed, and returns its output.
+func run(t *testing.T, dir, name string, args ...string) string {
+	t.Helper()
+	cmd := exec.CommandContext(t.Context(), name, args...)
+	cmd.Dir = dir
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%s %v: %v\n%s", name, args, err, out)
+	}
+	return string(out)
 }
 
 // addSearches adds a test that calls labtest.Explore, and its suites.
