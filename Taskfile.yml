@@ -76,7 +76,7 @@ tasks:
     cmd: go run . {{.CLI_ARGS}}
 
   generate:
-    desc: Write generated code, HELP.md and the tables in docs/ anew
+    desc: Write generated code, HELP.md, the tables in docs/ and the grammar in editor/ anew
     cmds:
       - '{{.TOOL}} buf format -w'
       - '{{.TOOL}} buf generate'
