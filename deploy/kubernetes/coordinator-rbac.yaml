@@ -1,4 +1,4 @@
-# The rights that "peerlab coordinator run --runner kubernetes" needs in a namespace, for a coordinator that runs
+# The rights that "peerlab run --runner kubernetes" needs in a namespace, for a coordinator that runs
 # there (coordinator-job.yaml). To give them to a person, bind the role to their name in the cluster.
 #
 #   kubectl -n NAMESPACE apply -f coordinator-rbac.yaml

@@ -1,5 +1,5 @@
 // Package driver runs searches for the benchmarks in examples/bugs and findings/published. It
-// starts "coordinator explore", and reads the file of --json.
+// starts "peerlab explore", and reads the file of --json.
 //
 // It is a module without dependencies, so that it cannot change the versions in findings/published.
 package driver

@@ -1,5 +1,5 @@
 // Package matrix tests each program with each runner and each ability. A cell either works, or
-// "coordinator check" refuses it with advice that works.
+// "peerlab check" refuses it with advice that works.
 //
 // Runners that need a cluster or an engine run their accepted cells in the test package that starts
 // one. That package calls Suite for each of Programs, and runs the suites with Member.

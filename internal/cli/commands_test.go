@@ -24,7 +24,7 @@ const commandsHead = `# The command line
 These are all commands of peerlab, and of a program with [your application](../applications.md).
 ` + "`--help`" + ` after a command also shows examples and exit codes. For the commands inside a peer, see
 [console commands](../../HELP.md).
-` + "`run`, `explore`, `study`, `check` and `debug` also work without the word `coordinator`." + `
+` + "`run`, `explore`, `study`, `check`, `fmt`, `debug`, `report` and `predict` also work after the word `coordinator`." + `
 
 <!-- task generate writes this page. -->
 `
@@ -47,11 +47,10 @@ func commandsPage() string {
 	})
 	flags := map[*cobra.Command]string{}
 	var models []*cobra.Command // readers look for shared flags at run and test
-	for _, c := range all {
-		if c.Name() == "run" || c.Name() == "test" {
-			flags[c] = flagsOf(c, nil, explained)
-			models = append(models, c)
-		}
+	for _, name := range []string{"run", "test"} {
+		c := all[slices.IndexFunc(all, func(c *cobra.Command) bool { return c.Name() == name })]
+		flags[c] = flagsOf(c, nil, explained)
+		models = append(models, c)
 	}
 	for _, c := range all {
 		if !slices.Contains(models, c) {
@@ -175,6 +174,19 @@ func TestHelpBeginsWithWhatPeopleNeed(t *testing.T) {
 		_, rest, _ := strings.Cut(succeeds(t, "coordinator", name, "--help"), "\nExamples:")
 		if first := strings.Split(rest, "\n\n")[1]; !strings.HasPrefix(first, "Common flags:") || !strings.Contains(first, "--runner") {
 			t.Errorf("%s: the first flags are:\n%s", name, first)
+		}
+	}
+}
+
+func TestShortAndLongFormsAreTheSameCommand(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"run", "explore", "study", "check", "fmt", "debug", "report", "predict"} {
+		short, long := succeeds(t, "help", name), succeeds(t, "help", "coordinator", name)
+		if !strings.Contains(long, "Usage:\n  peerlab coordinator "+name) {
+			t.Errorf("the long form of %s is missing:\n%s", name, long)
+		}
+		if short != strings.Replace(long, "peerlab coordinator "+name, "peerlab "+name, 1) {
+			t.Errorf("the forms differ, or the help shows a long form:\n%s\n%s", short, long)
 		}
 	}
 }

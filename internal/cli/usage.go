@@ -81,20 +81,20 @@ func unknownFlag(root, cmd *cobra.Command, err *pflag.NotExistError) error {
 	return fmt.Errorf("unknown flag %s for %q", typed, cmd.CommandPath())
 }
 
-// allCommands returns the commands below cmd, at any depth, without hidden ones and short forms.
+// allCommands returns the commands below cmd, at any depth, without hidden ones and long forms.
 func allCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
-		if c.IsAvailableCommand() && !isShortForm(c) {
+		if c.IsAvailableCommand() && !hasShortForm(c) {
 			out = append(append(out, c), allCommands(c)...)
 		}
 	}
 	return out
 }
 
-// isShortForm reports whether a command of the root is also below "coordinator".
-func isShortForm(c *cobra.Command) bool {
-	_, rest, err := c.Root().Find([]string{"coordinator", c.Name()})
-	return c.Parent() == c.Root() && err == nil && len(rest) == 0
+// hasShortForm reports whether a command below "coordinator" is also a command of the root.
+func hasShortForm(c *cobra.Command) bool {
+	_, rest, err := c.Root().Find([]string{c.Name()})
+	return c.Parent().Name() == "coordinator" && err == nil && len(rest) == 0
 }
 
 // valueRule describes the valid values for a type of flags. err says what is wrong.

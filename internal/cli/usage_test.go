@@ -30,9 +30,9 @@ func stderrOf(t *testing.T, args ...string) string {
 func TestSuggestions(t *testing.T) {
 	t.Parallel()
 	for line, want := range map[string]string{
-		"fmt x.lab":                         `did you mean "peerlab coordinator fmt x.lab"?`,
-		"x.lab":                             `did you mean "peerlab coordinator run x.lab"?`,
-		"coordinator rnu x.lab":             `did you mean "peerlab coordinator run x.lab"?`,
+		"fmtt x.lab":                        `did you mean "peerlab fmt x.lab"?`,
+		"x.lab":                             `did you mean "peerlab run x.lab"?`,
+		"coordinator rnu x.lab":             `did you mean "peerlab run x.lab"?`,
 		"coordinator peer":                  `did you mean "peerlab peer"?`,
 		"serve":                             `did you mean "peerlab coordinator serve"?`,
 		"functions deploy --project x":      `in functions/ of a peerlab checkout, run "go run ./cmd/deploy --help"`,
@@ -41,8 +41,8 @@ func TestSuggestions(t *testing.T) {
 		"peer --probe-intervall 1s":         `did you mean --probe-interval?`,
 		"--nme alice":                       `did you mean "peerlab peer --name"?`,
 		"bootstrap --gossip 127.0.0.1:1":    `did you mean "peerlab peer --gossip"?`,
-		"bootstrap --seeds 1..3":            `did you mean "peerlab coordinator explore --seeds"?`,
-		"coordinator run":                   `SUITE|DIR… is missing; for example: peerlab coordinator run examples/first.lab`,
+		"bootstrap --seeds 1..3":            `did you mean "peerlab explore --seeds"?`,
+		"coordinator run":                   `SUITE|DIR… is missing; for example: peerlab run examples/first.lab`,
 		"peer alice":                        `unexpected "alice": "peerlab peer" takes flags only`,
 		"peer --name":                       `the value of --name is missing`,
 		"coordinator run --seed -1 x.lab":   `--seed "-1": must be a whole number, 0 or more`,

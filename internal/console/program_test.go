@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -24,9 +25,35 @@ func TestOwnName(t *testing.T) {
 	}
 }
 
+func TestGoRunNamesItsDirectory(t *testing.T) {
+	root, err := filepath.EvalSymlinks(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := filepath.Join(root, "my lab")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	for shell, want := range map[string][]string{
+		dir:         {"go", "run", "example/lease"},
+		root:        {"go", "run", "-C", "my lab", "example/lease"},
+		t.TempDir(): {"go", "run", "-C", dir, "example/lease"},
+		"":          {"go", "run", "-C", dir, "example/lease"},
+	} {
+		t.Setenv("PWD", shell)
+		if got := goRunWords(&debug.BuildInfo{Path: "example/lease"}); !slices.Equal(got, want) {
+			t.Errorf("with the shell in %q: got %q, want %q", shell, got, want)
+		}
+	}
+}
+
 func TestStartWords(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
+	shell := t.TempDir()
+	t.Chdir(shell)
+	t.Setenv("PWD", shell) // Chdir does not set it on Windows
 	installed := filepath.Join(dir, "mylab.exe")
 	if err := os.WriteFile(installed, nil, 0o700); err != nil {
 		t.Fatal(err)

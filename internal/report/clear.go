@@ -21,7 +21,7 @@ const (
 	ownTAP    = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
 	ownEvents = `^\{("run":"[^"]*",)?"atNs":`
 	ownRun    = `^\{\s*"format": \d+,\s*"suite": `
-	ownSearch = `^\{\s*"format": \d+,\s*"verdict": ` // of "coordinator explore"
+	ownSearch = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
 	ownPage   = `^<!doctype html>(?s:.*) – peerlab</title>`
 	ownChart  = `^<svg [^>]* class="study">`
 	runFolder = `-\d+$` // the name of the folder of one run among several

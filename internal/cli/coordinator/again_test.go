@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,7 +26,7 @@ func TestAgain(t *testing.T) {
 	if err := flags.Parse([]string{"--latency", "wan", "--guest", "a guest.wasm"}); err != nil {
 		t.Fatal(err)
 	}
-	want := "to repeat this run: " + cmdline.Executable() + " coordinator run --runner sim --seed 7 --latency wan --guest 'a guest.wasm' --timeout 1m0s --step-timeout 1s " +
+	want := "to repeat this run: " + cmdline.Executable() + " run --runner sim --seed 7 --latency wan --guest 'a guest.wasm' --timeout 1m0s --step-timeout 1s " +
 		"--keep-going --keep-events 50 --set 'n=4 or so' x.lab"
 	if got := again(&s, setup, 7, "x.lab"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
@@ -55,6 +56,18 @@ func TestSimulationSources(t *testing.T) {
 		spec := s.Spec(&s.setup, of)
 		if d := cmp.Diff([][]byte{[]byte("peers alice\ninclude part.lab\n"), []byte("alice init\n")}, spec.Sources); d != "" {
 			t.Errorf("the simulation got other sources (-want +got):\n%s", d)
+		}
+	}
+}
+
+func TestProgramWithItsOwnCommandsKeepsTheLongForm(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]bool{
+		"mylab coordinator run a.lab": true, "mylab run a.lab": false,
+		"peerlab coordinator run a.lab": false, "peerlab.exe coordinator run a.lab": false,
+	} {
+		if words := strings.Fields(line); needsLongForm(words[0], words[1:]) != want {
+			t.Errorf("%s: got %v, want %v", line, !want, want)
 		}
 	}
 }

@@ -31,8 +31,8 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Short: "check suites without running them",
 		Long: "Reads suites and the files they include, and reports all errors with their positions.\n\n" +
 			"Exit codes: 0 no errors, 2 a suite has errors.",
-		Example: "  peerlab coordinator check examples\n" +
-			"  peerlab coordinator check --runner netns --set n=50 my.lab",
+		Example: "  peerlab check examples\n" +
+			"  peerlab check --runner netns --set n=50 my.lab",
 		Args: cmdline.Operands(1, cmdline.Many),
 		RunE: func(cmd *cobra.Command, paths []string) error {
 			if err := cmdline.OneOf("runner", opt.Runner, runnerNames()); err != nil {
@@ -186,8 +186,8 @@ func newFmt(std cmdline.Stdio) *cobra.Command {
 		Long: "Aligns the second column of suites, and prints them. With -w it changes the files; with --check it\n" +
 			"only lists files that would change.\n\n" +
 			"Exit codes: 0 done, 1 with --check if a file would change, 2 a file cannot be read.",
-		Example: "  peerlab coordinator fmt -w examples\n" +
-			"  peerlab coordinator fmt --check examples",
+		Example: "  peerlab fmt -w examples\n" +
+			"  peerlab fmt --check examples",
 		Args: cmdline.Operands(1, cmdline.Many),
 		RunE: func(_ *cobra.Command, paths []string) error {
 			files, err := suiteFiles(paths)

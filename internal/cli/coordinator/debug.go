@@ -31,8 +31,8 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"Each failed run with --fast prints such a command.\n\nTo break only in one peer, after a given time:\n\n" +
 			"  " + fmt.Sprintf(breakpointHint, "alice") + "\n\n" +
 			"Exit codes: 0 Delve has exited, 1 Delve or the build failed, 2 invalid suite or flag.",
-		Example: "  peerlab coordinator debug --seed 7 my.lab\n" +
-			"  peerlab coordinator debug --seed 7 --listen 127.0.0.1:2345 my.lab",
+		Example: "  peerlab debug --seed 7 my.lab\n" +
+			"  peerlab debug --seed 7 --listen 127.0.0.1:2345 my.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.parallel, f.seeded = 1, cmd.Flags().Changed("seed")
@@ -101,6 +101,6 @@ func debugAgain(r placing, s *lab.Setup, of *suite.Suite, seed uint64) []string 
 		return nil
 	}
 	own, _ := r.Again()
-	words := append([]string{"coordinator", "debug"}, same(phrase.Without(own, []string{"--fast"}), s, seed)...)
-	return []string{"to debug it: " + commandLine(words, of.File)}
+	words := append([]string{"debug"}, same(phrase.Without(own, []string{"--fast"}), s, seed)...)
+	return []string{"to debug it: " + coordinatorLine(words, of.File)}
 }

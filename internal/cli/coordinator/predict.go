@@ -30,10 +30,10 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 		Use:   "predict N…",
 		Short: "predict gossip performance for N peers",
 		Long: "Computes how fast messages spread among N peers, when they notice a crash, and how many packets that\n" +
-			"takes. It runs no peers. To compare with a measurement, see \"peerlab coordinator study\".\n\n" +
+			"takes. It runs no peers. To compare with a measurement, see \"peerlab study\".\n\n" +
 			"\"full sync\" means that gossip ends before all members have the message.",
-		Example: "  peerlab coordinator predict 10 100 1000\n" +
-			"  peerlab coordinator predict --profile wan --tune gossip-nodes=5 --loss 2% 300",
+		Example: "  peerlab predict 10 100 1000\n" +
+			"  peerlab predict --profile wan --tune gossip-nodes=5 --loss 2% 300",
 		Args: cmdline.Operands(1, cmdline.Many),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			timings, err := cmdline.Tuned(cmd.Flags())
@@ -68,7 +68,7 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 		return nil, fmt.Errorf("--profile: %w", err)
 	}
 	if tuning.Off {
-		return nil, errors.New("--profile: profile \"none\" has no gossip to predict; measure your overlay with \"coordinator study\"")
+		return nil, errors.New("--profile: profile \"none\" has no gossip to predict; measure your overlay with \"peerlab study\"")
 	}
 	for name, value := range timings {
 		if err := tuning.Set(name, value); err != nil {

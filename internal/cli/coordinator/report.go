@@ -151,7 +151,7 @@ func newReport(std cmdline.Stdio) *cobra.Command {
 		Short: "regenerate reports from saved runs",
 		Long: "Reads runs that were saved with --report, and writes their web pages again with this version of\n" +
 			"peerlab.",
-		Example: "  peerlab coordinator report seen/run.json",
+		Example: "  peerlab report seen/run.json",
 		Args:    cmdline.Operands(1, cmdline.Many),
 		RunE: func(_ *cobra.Command, paths []string) error {
 			for _, path := range paths {

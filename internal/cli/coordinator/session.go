@@ -37,7 +37,7 @@ func (p *plan) rounds() int {
 	return p.repeat
 }
 
-// session is one call of "coordinator run". All runs of suites in it share these fields.
+// session is one call of "peerlab run". All runs of suites in it share these fields.
 type session struct {
 	std      cmdline.Stdio
 	flags    *runFlags

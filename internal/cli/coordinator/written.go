@@ -30,7 +30,7 @@ type Store interface {
 	End(out io.Writer, run *record.Run, broken error)
 }
 
-// Run is "coordinator run" for a Written suite.
+// Run is "peerlab run" for a Written suite.
 type Run struct {
 	// Rounds is the number of runs. The first that fails is the last.
 	Rounds int
@@ -61,10 +61,10 @@ func (r *Run) Do(cmd *cobra.Command, std cmdline.Stdio, apps []func() app.App, s
 	return runSuites(cmd.Context(), std, f, apps, []string{s.File})
 }
 
-// Search is "coordinator explore" for a Written suite.
+// Search is "peerlab explore" for a Written suite.
 type Search struct{ flags exploreFlags }
 
-// AddFlags adds all flags of "coordinator explore".
+// AddFlags adds all flags of "peerlab explore".
 func (e *Search) AddFlags(flags *pflag.FlagSet) { e.flags.addFlags(flags) }
 
 // Check returns an error if a flag of cmd is wrong.

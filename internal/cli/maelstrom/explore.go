@@ -25,7 +25,7 @@ type exploreCommand struct {
 	search coordinator.Search
 }
 
-// searchFlags are the flags of "coordinator explore" that also work here. Maelstrom has its own --latency.
+// searchFlags are the flags of "peerlab explore" that also work here. Maelstrom has its own --latency.
 var searchFlags = []string{"seeds", "for", "shrink", "until-failure", "jobs", "out", "fast", "guest"}
 
 func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -81,14 +81,14 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 	err = e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
 	if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage && native.Check() != nil {
 		if _, noSource := gobuild.Find(cmd.Context(), t.bin, "."); noSource != nil {
-			cmdline.Say(t.std.Err)("%s", realNodes)
+			cmdline.Say(t.std.Err)(realNodes, cmdline.Executable())
 		}
 	}
 	return err
 }
 
 // realNodes is the advice for a node that this system cannot simulate. This command has no --runner.
-const realNodes = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: coordinator explore --runner process nodes.lab"
+const realNodes = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: %s explore --runner process nodes.lab"
 
 // again returns the command "maelstrom test" that repeats the run of a seed.
 func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) string {

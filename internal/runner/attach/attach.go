@@ -9,12 +9,12 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
 
+	"peerlab.example/peerlab/internal/console"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/network"
 	"peerlab.example/peerlab/internal/runner"
@@ -93,7 +93,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 
 // invite returns the command that runs this program with some arguments.
 func invite(args []string) string {
-	return phrase.ShellWords(append([]string{os.Args[0]}, args...)...)
+	return console.Executable() + " " + phrase.ShellWords(args...)
 }
 
 // machines are those of people. The coordinator can do nothing with them.

@@ -75,7 +75,7 @@ func TestExamplesAreFormatted(t *testing.T) {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(string(src), string(Format(src))); d != "" {
-			t.Errorf("%s is not formatted; run peerlab coordinator fmt -w (-file +formatted):\n%s", file, d)
+			t.Errorf("%s is not formatted; run peerlab fmt -w (-file +formatted):\n%s", file, d)
 		}
 	}
 }
