@@ -80,7 +80,7 @@ tasks:
     cmds:
       - '{{.TOOL}} buf format -w'
       - '{{.TOOL}} buf generate'
-      - go test ./internal/command ./internal/cli ./internal/cli/coordinator ./internal/testcoord/suite ./internal/sim/native -run IsUpToDate -update
+      - go test ./app/eval ./internal/command ./internal/cli ./internal/cli/coordinator ./internal/testcoord/suite ./internal/sim/native -run IsUpToDate -update
 
   pictures:
     desc: Take the pictures of the README again, from real runs; needs Chromium

@@ -56,7 +56,8 @@ func parseUnfinished(code string) (whole string, body *ast.BlockStmt) {
 	}
 	endings := []string{closers}
 	for i := range len(closers) + 1 {
-		endings = append(endings, closers[:i]+"{}"+closers[i:], closers[:i]+";_{}"+closers[i:])
+		endings = append(endings, closers[:i]+"{}"+closers[i:], closers[:i]+";_{}"+closers[i:],
+			closers[:i]+";{}"+closers[i:], closers[:i]+";;{}"+closers[i:])
 	}
 	for _, ending := range endings {
 		if body, err := parse(code + ending); err == nil {
@@ -87,7 +88,7 @@ func (c *completer) offer(prefix string, names typesByName) {
 // visit returns the types of a node's values. After a mistake, it goes on with the next node.
 func (c *completer) visit(n ast.Node, hint reflect.Type) (types []reflect.Type) {
 	switch n.(type) {
-	case *ast.BlockStmt, *ast.IfStmt, *ast.RangeStmt, *ast.FuncLit:
+	case *ast.BlockStmt, *ast.IfStmt, *ast.ForStmt, *ast.RangeStmt, *ast.FuncLit:
 		defer func(outer typesByName) { c.scope = outer }(maps.Clone(c.scope))
 	}
 	_ = c.frame.catch(n, func() { types = c.infer(n, hint) })
@@ -104,6 +105,10 @@ func (c *completer) infer(n ast.Node, hint reflect.Type) []reflect.Type {
 	case *ast.Ident:
 		if n.Name == cursor {
 			maps.Copy(c.offers, builtins)
+			for name := range c.frame.standard {
+				pkg, _, _ := strings.Cut(name, ".")
+				c.offers[pkg] = "package"
+			}
 			c.offer("", c.scope)
 		}
 		return []reflect.Type{c.scope[n.Name]}
@@ -144,13 +149,8 @@ func (c *completer) infer(n ast.Node, hint reflect.Type) []reflect.Type {
 func (c *completer) selector(e *ast.SelectorExpr) reflect.Type {
 	members := membersOf(c.typeOf(e.X))
 	if pkg := nameOf(e.X); e.Sel.Name == cursor {
-		for name, types := range c.frame.types.byName {
-			if rest, ok := strings.CutPrefix(name, pkg+"."); ok && c.scope[pkg] == nil && token.IsExported(rest) {
-				c.offers[rest] = "type " + types[0].Kind().String()
-			}
-		}
-		for name, d := range durations {
-			c.offer(pkg+".", typesByName{name: reflect.TypeOf(d)})
+		if c.scope[pkg] == nil {
+			c.offerPackage(pkg + ".")
 		}
 		c.offer("", members)
 		c.offer(pkg+".", c.scope)
@@ -158,11 +158,32 @@ func (c *completer) selector(e *ast.SelectorExpr) reflect.Type {
 	if t := c.scope[nameOf(e)]; t != nil {
 		return t
 	}
+	if v, ok := c.frame.standard[nameOf(e)]; ok && members[e.Sel.Name] == nil {
+		return typeOf(v)
+	}
 	return members[e.Sel.Name]
 }
 
+// offerPackage adds the predeclared names of a package, and its types that the variables lead to.
+func (c *completer) offerPackage(prefix string) {
+	add := func(name, description string) {
+		if rest, ok := strings.CutPrefix(name, prefix); ok && token.IsExported(rest) {
+			c.offers[rest] = description
+		}
+	}
+	for name, v := range c.frame.standard {
+		add(name, typeText(typeOf(v)))
+	}
+	for name, t := range standardTypes {
+		add(name, "type "+t.Kind().String())
+	}
+	for name, types := range c.frame.types.byName {
+		add(name, "type "+types[0].Kind().String())
+	}
+}
+
 func (c *completer) call(e *ast.CallExpr) (results []reflect.Type) {
-	var params []reflect.Type
+	var params, given []reflect.Type
 	if t := c.typeOf(e.Fun); t.Kind() == reflect.Func {
 		params, results = slices.Collect(t.Ins()), slices.Collect(t.Outs())
 		if t.IsVariadic() {
@@ -175,8 +196,18 @@ func (c *completer) call(e *ast.CallExpr) (results []reflect.Type) {
 		if len(params) > 0 {
 			hint = params[0]
 		}
-		if !c.visit(arg, hint)[0].Implements(contextType) && nameOf(arg) != "ctx" && len(params) > 1 {
+		t := c.visit(arg, hint)[0]
+		given = append(given, t)
+		if !t.Implements(contextType) && nameOf(arg) != "ctx" && len(params) > 1 {
 			params = params[1:]
+		}
+	}
+	if name := nameOf(e.Fun); c.scope[name] == nil && len(e.Args) > 0 {
+		switch name {
+		case "make", "new":
+			return []reflect.Type{c.resolveType(e.Args[0], nil)}
+		case "append", "min", "max":
+			return []reflect.Type{given[0]}
 		}
 	}
 	return results

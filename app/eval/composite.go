@@ -20,6 +20,8 @@ func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
 		}
 	}
 	switch {
+	case e.Type != nil && t != nil && t.Kind() == reflect.Interface: // bytes.Reader is no alias of io.Reader
+		t = f.resolveType(e.Type, nil)
 	case e.Type != nil:
 		t = f.resolveType(e.Type, t)
 	case t == nil:

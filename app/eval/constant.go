@@ -77,8 +77,8 @@ func (f *frame) checked(at ast.Node, c constValue) value {
 	return valueOf(c)
 }
 
-// fold applies an operator other than a shift to two numbers.
-func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
+// sameConstantType gives two numbers the type of their sum.
+func (f *frame) sameConstantType(at ast.Node, x, y constValue) (constValue, constValue) {
 	result := x
 	if y.typed || !x.typed && cmp.Less(x.of.Kind(), y.of.Kind()) { // int < rune < float64
 		result = y
@@ -88,6 +88,13 @@ func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
 	}
 	x, _ = as[constValue](f.checked(at, constValue{x.exact, result.of, result.typed}))
 	y, _ = as[constValue](f.checked(at, constValue{y.exact, result.of, result.typed}))
+	return x, y
+}
+
+// fold applies an operator other than a shift to two numbers.
+func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
+	x, y = f.sameConstantType(at, x, y)
+	result := x
 	if isComparison(op) {
 		return untyped(constant.MakeBool(constant.Compare(x.exact, op, y.exact)), "bool")
 	}

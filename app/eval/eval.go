@@ -48,6 +48,8 @@ type interpreter struct {
 	life context.Context   // ends when the application stops
 	show func(text string) // prints outside a line
 
+	standard map[string]value // the predeclared values of the standard library
+
 	// mu is held while typed code runs, except in calls, in channel operations and between the rounds
 	// of a loop. So concurrent callbacks cannot corrupt a map, which would end the process.
 	mu       sync.Mutex
@@ -61,6 +63,7 @@ type interpreter struct {
 func newInterpreter(life context.Context, variables map[string]any, show func(string)) *interpreter {
 	in := &interpreter{life: life, show: show, globals: map[string]value{}, lines: map[string]*line{}}
 	in.types = typeIndex{map[string][]reflect.Type{}, map[reflect.Type]bool{}}
+	in.standard = in.guardedStandard()
 	for name, v := range variables {
 		if v == nil {
 			in.globals[name] = reflect.New(anyType).Elem()

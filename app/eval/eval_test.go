@@ -49,6 +49,9 @@ var answers = [][2]string{
 	{`err := update(func(tx) { eof(); print(1) }); err == io.EOF`, `true`},
 	{`c := make(chan int, 2); c <- 1; close(c); for v := range c { print(v) }; v, ok := <-c; ok`, "1\nfalse"},
 	{`keep() == ctx && keep(1) == keep(ctx, 1, 2)`, `true`},
+	{`for i := 0; i < 3; i++ { fmt.Print(i) }; fmt.Printf("|%d\n", 3); p := fmt.Print; p("a"); 1`, "012|3\na\n1"},
+	{`parallel(1, func(i) { fmt.Println("in", i) })`, "in 0\n"},
+	{`io.Copy(io.Discard, &bytes.Reader{})`, `0`},
 	{`words := all([]string{}); words`, `[]`},
 	{`make(chan int)`, `{"(not shown)":"chan int"}`},
 	{`return name("bob"), int("12")`, `["bob",12]`},
@@ -97,7 +100,29 @@ var mistakes = [][2]string{
 	{`item.Hook = ‸func(n) { return item.Hook(n) + item.Hook(n) }; item.Hook(1)`, `recursion`},
 	{`eof(); ‸go eof()`, `not supported`},
 	{`‸var x int`, `not supported`},
-	{`‸for {}`, `needs "range"`},
+	{`for ‸1 {}`, `as a condition`},
+	{`for i := 0; i < 1; i++ {}; ‸i`, `undefined: i`},
+	{`make([]byte, ‸item.N-1)`, `not negative`},
+	{`‸make([]byte, 1<<40)`, `limit of 64 MiB`},
+	{`‸make(chan int, 1<<40)`, `limit of 64 MiB`},
+	{`‸make([]byte, 2, 1)`, `larger than the capacity`},
+	{`‸make([]byte)`, `make needs`},
+	{`‸make(int)`, `make needs`},
+	{`b := make([]struct{}, 1<<25); for { b = ‸append(b, b...) }`, `limit of 64 MiB`},
+	{`‸append(1, 2)`, `append needs`},
+	{`append([]int{}, ‸1.5)`, `cannot use`},
+	{`copy([]int{}, ‸[]byte{})`, `cannot use`},
+	{`‸delete([]int{}, 0)`, `delete needs`},
+	{`‸delete(map[any]int{1: 1}, []int{})`, `unhashable`},
+	{`‸cap("a")`, `cap needs`},
+	{`‸min()`, `min needs`},
+	{`‸max(true)`, `not defined on bool`},
+	{`‸max(item.N, time.Second)`, `mismatched`},
+	{`new(‸nil)`, `nil has no type`},
+	{`‸io.ErrClosedPipe = nil`, `cannot assign`},
+	{`‸strings.Splt("a", "")`, `did you mean "strings.Split"`},
+	{`strings.‸Repeat("ab", 1<<40)`, `limit of 64 MiB`},
+	{`m := map[int]any{}; m[0] = []any{m}; fmt.‸Println(&m)`, `contains itself`},
 	{`‸break`, `in a loop`},
 	{`‸import "os"`, `syntax error`},
 	{`atoi(‸`, `unexpected end`},
@@ -126,7 +151,16 @@ func TestComplete(t *testing.T) {
 		{`for _, word := range all(nil) { wo`, `word string`},
 		{`item.Next = &eval.Item{Name: "x", Te`, `Term *uint64`},
 		{`eval.It`, `Item type struct`},
-		{`io.E`, `EOF *errors.errorString`},
+		{`io.EO`, `EOF *errors.errorString`},
+		{`strc`, `strconv package`},
+		{`appe`, `append func([]T, ...T) []T`},
+		{`fmt.Sprintf`, `Sprintf func(string, ...any) string`},
+		{`bytes.Bu`, `Buffer type struct`},
+		{`time.Now().Add(time.Mil`, `Millisecond time.Duration`},
+		{`time.Now().UnixN`, `UnixNano func() int64`},
+		{`b := new(bytes.Buffer); b.Le`, `Len func() int`},
+		{`for x := item; x.Ne`, `Next *eval.Item`},
+		{`for x := ite`, `item *eval.Item`},
 		{`print("ite`, ``},
 		{`unknown.`, ``},
 	} {
@@ -144,7 +178,7 @@ func TestConcurrentCallbacksShareAMap(t *testing.T) {
 	s.check(t, `m := map[int]int{}; done := make(chan int)`, "")
 	s.check(t, `_ = after(0, func() { parallel(8, func(i) { for k := range 500 { m[k]++ } }); close(done) })`, "")
 	for range 20 {
-		s.answer(t.Context(), "m")
+		s.answer(t.Context(), "fmt.Sprint(m); json.Marshal(m); m")
 	}
 	s.check(t, `<-done; sum := 0; for _, n := range m { sum += n }; sum`, "4000")
 }
@@ -157,8 +191,8 @@ func TestFailedCallbacks(t *testing.T) {
 		s.check(t, `parallel(1, func(i) { item.Next.N++ }); 1`, "error: "+why)
 		s.check(t, `item.Hook = func(n) { return item.Next.N }`, "")
 		s.check(t, `item.Hook(1)`, "error: "+why)
-		s.check(t, `_ = after("1s", func() { print("later"); item.Next.N++ })`, "")
-		if got := <-s.shown + "; " + <-s.shown; got != "later; eval: a callback failed: "+why {
+		s.check(t, `_ = after("1s", func() { print("later"); fmt.Println("on"); item.Next.N++ })`, "")
+		if got := <-s.shown + " " + <-s.shown + "; " + <-s.shown; got != "later on; eval: a callback failed: "+why {
 			t.Errorf("shown: %s", got)
 		}
 	})
@@ -169,12 +203,15 @@ func TestInterrupt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSession(t)
 		s.check(t, `c := make(chan int); kept := keep(); x := 1; wait := func() { <-c }`, "")
-		for _, code := range []string{`x = <-c`, `c <- 1`, `wait()`, `parallel(2, func(i) { x = <-c })`, `block(c); x = 2`} {
+		for _, code := range []string{
+			`x = <-c`, `c <- 1`, `wait()`, `for {}`, `parallel(2, func(i) { x = <-c })`, `block(c); x = 2`,
+		} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			if got := s.answer(ctx, code); got != "error: context deadline exceeded" {
 				t.Errorf("%s: %s", code, got)
 			}
 			cancel()
+			<-time.After(time.Second)
 			synctest.Wait()
 		}
 		s.check(t, `close(c)`, "")

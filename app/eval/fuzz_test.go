@@ -28,6 +28,7 @@ func FuzzRun(f *testing.F) {
 		variables := pureVariables()
 		delete(variables, "sprint") // package fmt overflows the stack on a cyclic slice
 		s := session{interpreter: newInterpreter(t.Context(), variables, func(string) {})}
+		delete(s.standard, "time.Sleep") // its goroutine would outlive the test
 		if _, start := s.Complete(code); start > len(code) {
 			t.Errorf("completion starts at %d", start)
 		}

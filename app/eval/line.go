@@ -1,7 +1,6 @@
 package eval
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,11 +9,8 @@ import (
 	"reflect"
 	"runtime"
 	"strings"
-	"time"
 
 	"peerlab.example/peerlab/app"
-	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/valuetext"
 )
 
 // line is a running command, or a callback that a library calls outside of any.
@@ -28,6 +24,8 @@ type line struct {
 	depth   int       // the nested calls of function literals
 	ended   bool
 	gone    bool // whether the caller has stopped waiting
+
+	needsNewline bool // whether the output ends within a row
 
 	passedBy *line // for a callback, the line that gave it to the library
 }
@@ -47,6 +45,13 @@ func (in *interpreter) beginLine(out io.Writer) (l *line, end func()) {
 			l.abort(nil)
 		}
 	}
+}
+
+// currentLine returns the line of this goroutine, or nil. The caller does not hold mu.
+func (in *interpreter) currentLine() *line {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	return in.lines[goroutineID()]
 }
 
 // goroutineID tells which line has caused a callback, because libraries pass on nothing else. When a
@@ -76,6 +81,7 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 		err = f.catch(body, func() { result = f.result(ctx, body) })
 	}()
 	l := <-begun
+	defer in.finishOutput(l)
 	select {
 	case err := <-done:
 		return result, err
@@ -130,60 +136,4 @@ func (f *frame) keepLate(call *ast.CallExpr, result value) {
 	f.unlocked(func() {
 		f.show(fmt.Sprintf("eval: the interrupted %s has returned; its result is in the variable %s", f.text(call), name))
 	})
-}
-
-func (f *frame) print(call ast.Node, values []value) {
-	var out io.Writer
-	if l := cmp.Or(f.line.passedBy, f.line); l.waits() {
-		out = l.out
-	}
-	f.read(call, values, func(values []any) error {
-		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
-		words := make([]string, len(values))
-		for i, v := range values {
-			converted, err := valuetext.Convert([]value{valueOf(v)}, options)
-			if err != nil {
-				return err
-			}
-			words[i] = valuetext.ExactText(converted.Tree)
-		}
-		for text := range strings.SplitSeq(strings.Join(words, " "), "\n") {
-			if out == nil {
-				f.show(text)
-			} else {
-				fmt.Fprintln(out, phrase.Clean(text))
-			}
-		}
-		return nil
-	})
-}
-
-// read passes values to a function that prints them. That runs unlocked, because it calls methods.
-func (f *frame) read(at ast.Node, values []value, do func([]any) error) {
-	defer f.locatePanic(at)
-	plain := make([]any, len(values))
-	for i, v := range values {
-		if c, ok := as[*closure](v); ok {
-			v = valueOf(c.home.text(c.literal))
-		}
-		plain[i] = f.convert(at, v, anyType).Interface()
-	}
-	f.printing++
-	defer func() { f.printing-- }()
-	var err error
-	if f.unlocked(func() { err = do(plain) }); err != nil {
-		panic(failure{err})
-	}
-}
-
-// awaitPrinting waits until a map can be written. It gives up, because a String method or an iterator
-// may be waiting for this very code.
-func (f *frame) awaitPrinting(at ast.Node) {
-	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
-		if time.Now().After(deadline) {
-			panic(f.runtimeErrorf(at, "cannot write to a map while a value is being printed"))
-		}
-		f.unlocked(func() { time.Sleep(time.Millisecond) })
-		f.checkAborted()
-	}
 }

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
-	"time"
+	"strings"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
@@ -64,11 +64,6 @@ func (f *frame) findInBlock(name string) value {
 	return f.findLocal(name, f.outer)
 }
 
-var durations = map[string]time.Duration{
-	"time.Nanosecond": time.Nanosecond, "time.Microsecond": time.Microsecond, "time.Millisecond": time.Millisecond,
-	"time.Second": time.Second, "time.Minute": time.Minute, "time.Hour": time.Hour,
-}
-
 // find returns the variable or constant that NAME or PACKAGE.NAME stands for.
 func (f *frame) find(e ast.Expr) (v value, found bool) {
 	name := nameOf(e)
@@ -78,8 +73,8 @@ func (f *frame) find(e ast.Expr) (v value, found bool) {
 	if v, found = f.globals[name]; found {
 		return v, true
 	}
-	if d, ok := durations[name]; ok {
-		return valueOf(constValue{constant.MakeInt64(int64(d)), reflect.TypeOf(d), true}), true
+	if v, found = f.findStandard(e); found {
+		return v, true
 	}
 	switch name {
 	case "true", "false":
@@ -109,12 +104,18 @@ func nameOf(e ast.Expr) string {
 }
 
 func (f *frame) undefined(e ast.Expr) failure {
-	name, names := nameOf(e), slices.Sorted(maps.Keys(f.globals))
-	if hint := phrase.DidYouMean(name, names); hint != "" && len(name) > 2 {
+	name, known := nameOf(e), slices.Sorted(maps.Keys(f.globals))
+	if pkg, _, qualified := strings.Cut(name, "."); qualified {
+		for _, other := range slices.Sorted(maps.Keys(f.standard)) {
+			if strings.HasPrefix(other, pkg+".") {
+				known = append(known, other)
+			}
+		}
+	}
+	if hint := phrase.DidYouMean(name, known); hint != "" && len(name) > 2 {
 		return f.errorf(e, "undefined: %s%s", name, hint)
 	}
-	return f.errorf(e, "undefined: %s; code can use its variables, the names in eval.Command, "+
-		"and ctx, print, len, make and close", name)
+	return f.errorf(e, "undefined: %s; define it with :=, or add it to the names in eval.Command", name)
 }
 
 func valueOf(v any) value { return reflect.ValueOf(v) }

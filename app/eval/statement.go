@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/token"
 	"reflect"
+	"time"
 )
 
 // noJump is what a statement returns in place of token.RETURN, token.BREAK or token.CONTINUE.
@@ -48,7 +49,9 @@ func (f *frame) statement(s ast.Stmt) ([]value, token.Token) {
 		}
 		return inner.statement(s.Else)
 	case *ast.RangeStmt:
-		return f.loop(s)
+		return f.rangeLoop(s)
+	case *ast.ForStmt:
+		return f.forLoop(s)
 	case *ast.BranchStmt:
 		return nil, s.Tok
 	case *ast.ReturnStmt:
@@ -65,7 +68,38 @@ func (f *frame) condition(e ast.Expr) bool {
 	return v.Bool()
 }
 
-func (f *frame) loop(s *ast.RangeStmt) (results []value, jump token.Token) {
+// roundsPerPause is how often a "for" loop sleeps for a millisecond. Virtual time passes only while all
+// goroutines wait, so without a pause no timeout could end an endless loop in a simulation.
+const roundsPerPause = 1000
+
+func (f *frame) forLoop(s *ast.ForStmt) ([]value, token.Token) {
+	inner := f.newBlock()
+	inner.statement(s.Init)
+	for round := 1; s.Cond == nil || inner.condition(s.Cond); round++ {
+		results, jump := inner.statement(s.Body)
+		if jump == token.RETURN {
+			return results, jump
+		}
+		if jump == token.BREAK {
+			break
+		}
+		f.unlocked(func() {
+			if round%roundsPerPause == 0 {
+				time.Sleep(time.Millisecond)
+			}
+		})
+		f.checkAborted()
+		previous := inner // as in Go, each round has its own copy of the variables
+		inner = f.newBlock()
+		for l := previous.locals; l != previous.outer; l = l.previous {
+			inner.define(l.name, l.variable)
+		}
+		inner.statement(s.Post)
+	}
+	return nil, noJump
+}
+
+func (f *frame) rangeLoop(s *ast.RangeStmt) (results []value, jump token.Token) {
 	var names []ast.Expr
 	for _, name := range []ast.Expr{s.Key, s.Value} {
 		if name != nil {

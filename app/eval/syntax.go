@@ -55,8 +55,6 @@ func unsupported(n ast.Node, parents []ast.Node) string {
 	switch n := n.(type) {
 	case *ast.DeclStmt:
 		return "declarations are not supported; write: x := VALUE"
-	case *ast.ForStmt:
-		return `"for" needs "range"; write: for i := range 10 { … }`
 	case *ast.SwitchStmt, *ast.TypeSwitchStmt:
 		return `"switch" is not supported; use "if"`
 	case *ast.GoStmt, *ast.DeferStmt, *ast.SelectStmt, *ast.LabeledStmt:
@@ -80,7 +78,7 @@ func unsupported(n ast.Node, parents []ast.Node) string {
 func inLoop(parents []ast.Node) (inside bool) {
 	for _, parent := range parents {
 		switch parent.(type) {
-		case *ast.RangeStmt:
+		case *ast.ForStmt, *ast.RangeStmt:
 			inside = true
 		case *ast.FuncLit:
 			inside = false

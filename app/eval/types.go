@@ -120,15 +120,12 @@ func (f *frame) isType(e ast.Expr) bool {
 		return f.isType(e.X)
 	case *ast.StarExpr:
 		return f.isType(e.X)
-	case *ast.ArrayType, *ast.MapType, *ast.ChanType, *ast.FuncType, *ast.InterfaceType:
+	case *ast.ArrayType, *ast.MapType, *ast.ChanType, *ast.FuncType, *ast.InterfaceType, *ast.StructType:
 		return true
 	case *ast.SelectorExpr:
-		if f.types.byName[nameOf(e)] != nil {
-			x, found := f.find(e.X)
-			return !found || membersOf(typeOf(dynamic(x)))[e.Sel.Name] == nil
-		}
+		return (f.types.byName[nameOf(e)] != nil || standardTypes[nameOf(e)] != nil) && !f.isMember(e)
 	}
-	return basicTypes[nameOf(e)] != nil
+	return basicTypes[nameOf(e)] != nil || f.types.byName["main."+nameOf(e)] != nil
 }
 
 var channelDirs = map[ast.ChanDir]reflect.ChanDir{
@@ -195,6 +192,8 @@ func (f *frame) namedType(e ast.Expr, hint reflect.Type) reflect.Type {
 		return hint
 	case len(found) > 1:
 		panic(f.errorf(e, "several packages have a type %s; use it directly in an argument or a field", name))
+	case standardTypes[name] != nil:
+		return standardTypes[name]
 	}
 	if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(f.types.byName))); near != "" {
 		panic(f.errorf(e, "unknown type %s%s", name, near))

@@ -55,6 +55,7 @@ func (w world) suites(t *testing.T) {
 	w.check(t, 1, "FAIL", "coordinator", "run", suite(t, "all eval n := $I\nexpect all within 1s agree on eval n"))
 	w.check(t, 1, "not enough arguments", "coordinator", "run", suite(t, "! a eval db.Begin()"))
 	w.check(t, 1, "method Frm", "coordinator", "run", suite(t, "? a eval node.Step(&raftpb.Message{Frm: 2})"))
+	w.check(t, 1, "FAIL", "coordinator", "run", suite(t, "a within 100ms eval for i := 0; ; i++ {}"))
 	const asksOnlyB = "a eval on := false\nb eval on := true\nexpect at most 1 of all always 1s answer eval (on && db.Typo()) = true"
 	w.check(t, 1, "method Typo", "coordinator", "run", suite(t, asksOnlyB))
 	const panics = `eval db.View(func(tx) { tx.Bucket("none").Get("k") })`
@@ -68,12 +69,13 @@ const script = `x = eval s := ("a; #b $c"); s + string('"') # a comment
 eval print($x); eval 6 | 1 > 2
 eval
 n := 2; n++
+for i := 0; i < n; i++ { fmt.Print(i) }
 /echo between
 n
 quit
 echo done`
 
-const scriptOutput = `a; #b \$c"\ntrue\nbetween\n3\ndone\n`
+const scriptOutput = `a; #b \$c"\ntrue\n012\nbetween\n3\ndone\n`
 
 func (w world) scripts(t *testing.T) {
 	w.check(t, 0, scriptOutput, "peer", "-e", "init; "+script)
@@ -123,7 +125,9 @@ func (w world) prompt(t *testing.T) {
 	explore(p, "eval")
 	enter(p, "eval if true {\rprint(111 * 5)\r}\r", "555")
 	enter(p, `eval _ = after("200ms", func() { rx.Bucket("none").Get("k") })`+"\r", "nil pointer")
-	for _, blocks := range []string{"<-node.Ready(); <-node.Ready()", "db.Begin(true); db.Begin(true)", "for range 1 << 60 {}"} {
+	for _, blocks := range []string{
+		"<-node.Ready(); <-node.Ready()", "db.Begin(true); db.Begin(true)", "for range 1 << 60 {}", "for {}", `time.Sleep("1h")`,
+	} {
 		enter(p, `eval print("wait" + "ing"); `+blocks+"\r", "waiting")
 		p.Until("the line to run", func(screen string) bool { return strings.HasSuffix(screen, "waiting") })
 		p.Send("\x03")

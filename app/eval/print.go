@@ -1,0 +1,103 @@
+package eval
+
+import (
+	"cmp"
+	"fmt"
+	"go/ast"
+	"io"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/valuetext"
+)
+
+func (f *frame) print(call ast.Node, values []value) {
+	f.read(call, values, func(values []any) error {
+		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
+		words := make([]string, len(values))
+		for i, v := range values {
+			converted, err := valuetext.Convert([]value{valueOf(v)}, options)
+			if err != nil {
+				return err
+			}
+			words[i] = valuetext.ExactText(converted.Tree)
+		}
+		f.printText(f.line, strings.Join(words, " ")+"\n")
+		return nil
+	})
+}
+
+// printText writes to the command that waits for l, or else to the peer's console. l may be nil.
+// The caller does not hold mu.
+func (in *interpreter) printText(l *line, text string) {
+	if text == "" {
+		return
+	}
+	var out io.Writer
+	in.mu.Lock()
+	if l != nil {
+		if l = cmp.Or(l.passedBy, l); l.waits() {
+			out, l.needsNewline = l.out, !strings.HasSuffix(text, "\n")
+		}
+	}
+	in.mu.Unlock()
+	if out != nil {
+		fmt.Fprint(out, strings.Join(phrase.Each(strings.Split(text, "\n"), phrase.Clean), "\n"))
+		return
+	}
+	for row := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
+		in.show(row)
+	}
+}
+
+// finishOutput ends the last row that fmt.Print has begun.
+func (in *interpreter) finishOutput(l *line) {
+	in.mu.Lock()
+	needsNewline := l.needsNewline
+	in.mu.Unlock()
+	if needsNewline {
+		fmt.Fprintln(l.out)
+	}
+}
+
+// read passes values to a function that prints them. That runs unlocked, because it calls methods.
+func (f *frame) read(at ast.Node, values []value, do func([]any) error) {
+	defer f.locatePanic(at)
+	plain := make([]any, len(values))
+	for i, v := range values {
+		if c, ok := as[*closure](v); ok {
+			v = valueOf(c.home.text(c.literal))
+		}
+		plain[i] = f.convert(at, v, anyType).Interface()
+	}
+	f.printing++
+	defer func() { f.printing-- }()
+	var err error
+	if f.unlocked(func() { err = do(plain) }); err != nil {
+		panic(failure{err})
+	}
+}
+
+// beginPrinting keeps typed code from writing to maps until end. The caller does not hold mu.
+func (in *interpreter) beginPrinting() (end func()) {
+	add := func(n int) {
+		in.mu.Lock()
+		defer in.mu.Unlock()
+		in.printing += n
+	}
+	add(1)
+	return func() { add(-1) }
+}
+
+// awaitPrinting waits until a map can be written. It gives up, because a String method or an iterator
+// may be waiting for this very code.
+func (f *frame) awaitPrinting(at ast.Node) {
+	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
+		if time.Now().After(deadline) {
+			panic(f.runtimeErrorf(at, "cannot write to a map while a value is being printed"))
+		}
+		f.unlocked(func() { time.Sleep(time.Millisecond) })
+		f.checkAborted()
+	}
+}

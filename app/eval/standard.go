@@ -1,0 +1,126 @@
+package eval
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"go/ast"
+	"go/constant"
+	"io"
+	"maps"
+	"reflect"
+	"strings"
+)
+
+// standardConstant returns a constant of the generated table. Those of a basic type are untyped.
+func standardConstant(v any) value {
+	x := valueOf(v)
+	if x.Kind() == reflect.String {
+		return untyped(constant.MakeString(x.String()), "string")
+	}
+	return valueOf(constValue{constant.MakeInt64(x.Int()), x.Type(), x.Type().PkgPath() != ""})
+}
+
+// standardVariable returns a copy that keeps an interface type, and to which code cannot assign.
+func standardVariable(pointer any) value { return snapshot(valueOf(pointer).Elem()) }
+
+// findStandard returns a value of the standard library, unless the user's own names give e a meaning.
+func (f *frame) findStandard(e ast.Expr) (value, bool) {
+	v, found := f.standard[nameOf(e)]
+	if !found || f.types.byName[nameOf(e)] != nil || f.isMember(e) {
+		return value{}, false
+	}
+	return v, true
+}
+
+// isMember reports whether e is a field or a method of a variable, which may have the name of a package.
+func (f *frame) isMember(e ast.Expr) bool {
+	selector, ok := e.(*ast.SelectorExpr)
+	if !ok {
+		return false
+	}
+	x, found := f.find(selector.X)
+	if dynamic(x).IsValid() {
+		x = dynamic(x)
+	}
+	return found && membersOf(typeOf(x))[selector.Sel.Name] != nil
+}
+
+// guardedStandard returns the generated values, with replacements for the functions that could end
+// the process, or write to its standard output, which may carry a protocol.
+func (in *interpreter) guardedStandard() map[string]value {
+	sprint := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprint(a...) }
+	sprintln := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprintln(a...) }
+	sprintf := func(format string, a ...any) string { defer in.beginFormat(a)(); return fmt.Sprintf(format, a...) }
+	values := maps.Clone(standardValues)
+	for name, replacement := range map[string]any{
+		"fmt.Sprint": sprint, "fmt.Sprintln": sprintln, "fmt.Sprintf": sprintf,
+		"fmt.Print":    func(a ...any) { in.printText(in.currentLine(), sprint(a...)) },
+		"fmt.Println":  func(a ...any) { in.printText(in.currentLine(), sprintln(a...)) },
+		"fmt.Printf":   func(format string, a ...any) { in.printText(in.currentLine(), sprintf(format, a...)) },
+		"fmt.Fprint":   func(w io.Writer, a ...any) (int, error) { return w.Write([]byte(sprint(a...))) },
+		"fmt.Fprintln": func(w io.Writer, a ...any) (int, error) { return w.Write([]byte(sprintln(a...))) },
+		"fmt.Fprintf": func(w io.Writer, format string, a ...any) (int, error) {
+			return w.Write([]byte(sprintf(format, a...)))
+		},
+		"fmt.Errorf": func(format string, a ...any) error {
+			defer in.beginFormat(a)()
+			return fmt.Errorf(format, a...)
+		},
+		"json.Marshal": func(v any) ([]byte, error) { defer in.beginPrinting()(); return json.Marshal(v) },
+		"json.MarshalIndent": func(v any, prefix, indent string) ([]byte, error) {
+			defer in.beginPrinting()()
+			return json.MarshalIndent(v, prefix, indent)
+		},
+		"bytes.Repeat":   func(b []byte, n int) []byte { checkRepeat(len(b), n); return bytes.Repeat(b, n) },
+		"strings.Repeat": func(s string, n int) string { checkRepeat(len(s), n); return strings.Repeat(s, n) },
+	} {
+		values[name] = valueOf(replacement)
+	}
+	return values
+}
+
+func checkRepeat(size, count int) {
+	if size > 0 && count > maxBytes/size {
+		panic(fmt.Sprintf("the result of Repeat is larger than the limit of %d MiB", maxBytes>>20))
+	}
+}
+
+// beginFormat is beginPrinting for package fmt, which would overflow the stack on a cyclic map or slice.
+func (in *interpreter) beginFormat(args []any) (end func()) {
+	end = in.beginPrinting()
+	for _, arg := range args {
+		if nestsTooDeeply(valueOf(arg), 0) {
+			end()
+			panic("package fmt cannot format a value that contains itself; use print")
+		}
+	}
+	return end
+}
+
+// nestsTooDeeply reads only what package fmt reads: no inner pointers, and no values that format themselves.
+func nestsTooDeeply(v value, depth int) bool {
+	if depth > maxDepth {
+		return true
+	}
+	if v.IsValid() && v.CanInterface() {
+		switch v.Interface().(type) {
+		case error, fmt.Stringer, fmt.Formatter:
+			return false
+		}
+	}
+	found := false
+	visit := func(part value) bool {
+		found = nestsTooDeeply(part, depth+1)
+		return !found
+	}
+	switch kind := v.Kind(); {
+	case kind == reflect.Interface, kind == reflect.Pointer && depth == 0:
+		visit(v.Elem())
+	case kind == reflect.Struct:
+		v.Fields()(func(_ reflect.StructField, field value) bool { return visit(field) })
+	case (kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array) && !isNumber(v.Type().Elem()):
+		v.Seq2()(func(_, element value) bool { return visit(element) })
+	}
+	return found
+}
