@@ -121,6 +121,20 @@ func outsideText(code string) iter.Seq2[int, int] {
 	}
 }
 
+// EndsInComparison reports whether the last statement of code is a comparison, and whether it is the only one.
+func EndsInComparison(code string) (compares, alone bool) {
+	code = strings.TrimRight(code, "; ")
+	var outer []byte // the code outside brackets and strings
+	for at, depth := range outsideText(code) {
+		if depth == 0 {
+			outer = append(outer, code[at])
+		}
+	}
+	start := strings.LastIndexByte(string(outer), ';') + 1
+	last := strings.NewReplacer("<-", "", "<<", "", ">>", "", "==", "<", "!=", "<", "<=", "<", ">=", "<").Replace(string(outer[start:]))
+	return strings.ContainsAny(last, "<>") && !strings.Contains(last, "=") && !strings.HasSuffix(code, "}"), start == 0
+}
+
 // code reads the code after the command name. It leaves only what cannot be Go: a # comment, a last &,
 // and a ; before the same command.
 func (l *lexer) code(extent CodeExtent, name string) Word {

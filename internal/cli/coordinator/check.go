@@ -57,6 +57,9 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 					err = missing
 					continue
 				}
+				for _, warning := range s.UnreadComparisons() {
+					_, _ = fmt.Fprintln(std.Err, "warning", phrase.Clean(warning))
+				}
 				_, _ = fmt.Fprintln(std.Out, describeChecked(r, s))
 			}
 			return err

@@ -49,8 +49,8 @@ func TestActionsWithoutLab(t *testing.T) {
 	} {
 		p, place, _ := opened(t, "alice bob kill\ngroup stop = bob")
 		p.Execute(t.Context(), typed, nil)
-		if !slices.Equal(place.lines, []string{want}) || !slices.Contains(p.kept, want) {
-			t.Errorf("%s: ran %q and kept %q for save, want %q", typed, place.lines, p.kept, want)
+		if !slices.Equal(place.lines, []string{want}) || !slices.ContainsFunc(p.kept, func(l savedLine) bool { return l.text == want }) {
+			t.Errorf("%s: ran %q and kept %v for save, want %q", typed, place.lines, p.kept, want)
 		}
 	}
 }

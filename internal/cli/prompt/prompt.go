@@ -77,8 +77,8 @@ type Prompt struct {
 
 	codeMode string // the start of each line, such as "alice eval"; see applyCodeMode
 
-	saved []string // the files that save wrote
-	kept  []string // the lines that passed
+	saved []string    // the files that save wrote
+	kept  []savedLine // the lines that have run
 	seen  seen
 
 	commands []*command.Table // for each life in the record; see learnCommands
@@ -215,9 +215,10 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		passed = err == nil
 	} else {
 		before := p.seen.notice(p.place.Record(), text)
-		if passed, err = p.run(ctx, text); passed {
-			p.kept = append(append(p.kept, before...), text)
-			p.seen.mark(p.place.Record())
+		if passed, err = p.run(ctx, text); err == nil && (passed || ctx.Err() == nil) {
+			p.keepResult(text, passed, before)
+		}
+		if passed {
 			said = p.hint(text)
 		}
 	}

@@ -46,14 +46,18 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	if err != nil {
 		return err.Error(), errors.New("the build failed; the peers keep running")
 	}
-	p.kept = append(p.kept, p.seen.notice(p.place.Record(), "")...)
+	p.keepLines(p.seen.notice(p.place.Record(), "")...)
+	for i := range p.kept {
+		p.kept[i].oldBuild = true
+	}
 	defer func() { p.seen.mark(p.place.Record()) }()
 	for _, name := range names {
 		if passed, err := p.restart(ctx, name); !passed {
 			return "", cmp.Or(err, fmt.Errorf("the reload stopped at %s; fix the cause, and reload again", name))
 		}
 	}
-	said := "reloaded " + phrase.List(names)
+	p.kept = append(p.kept, savedLine{typed: "reload"}) // for "save --from"
+	said := "reloaded " + phrase.List(names) + "\nhint: to begin a test here, end with: save my.lab --from reload"
 	if hasChecks(p.suite.Vocabulary().Commands) {
 		said += "\nnote: rules and models are not reloaded; restart the lab if you changed them"
 	}
@@ -94,7 +98,7 @@ func (p *Prompt) restart(ctx context.Context, name string) (passed bool, err err
 		if passed, err := p.run(ctx, line); !passed {
 			return false, err
 		}
-		p.kept = append(p.kept, line)
+		p.keepLines(line)
 	}
 	return true, nil
 }

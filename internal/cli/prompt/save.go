@@ -1,6 +1,7 @@
 package prompt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,9 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// save writes the suite with the lines that passed, and runs it.
-func (p *Prompt) save(_ context.Context, typed string) (string, error) {
-	file, err := fileName(typed)
+// save writes the session as a suite that checks the stable answers, and runs it.
+func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
+	typed, from, hasFrom := strings.Cut(" "+typed+" ", " --from ")
+	file, err := fileName(strings.TrimSpace(typed))
 	if err != nil {
 		return "", err
 	}
@@ -25,52 +27,121 @@ func (p *Prompt) save(_ context.Context, typed string) (string, error) {
 	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
-	lines := slices.Concat(p.withoutLooks(p.kept), p.seen.notice(p.place.Record(), ""))
-	text := strings.TrimRight(string(p.suite.Sources[0]), "\n") + "\n" + strings.Join(lines, "\n") + "\n"
+	d := &draft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.kept)}
 	if !hasFile && !p.suite.Strict { // a user's file keeps its header
-		text = "strict\n" + text
+		d.header = "strict\n" + d.header
 	}
-	if err := p.cfg.WriteFile(file, suite.Format([]byte(text))); err != nil {
+	if hasFrom {
+		if d.lines, err = linesFrom(d.lines, strings.TrimSpace(from)); err != nil {
+			return "", err
+		}
+	}
+	for _, line := range p.seen.notice(p.place.Record(), "") {
+		d.lines = append(d.lines, savedLine{typed: line, text: line})
+	}
+	d.dropUnneeded()
+	unchecked, _ := d.render(noAnswers) // the file has this until the trials are over
+	if err := p.cfg.WriteFile(file, unchecked); err != nil {
 		return "", err
 	}
 	p.saved = append(p.saved, file)
-	cmd, err := p.job.Itself("coordinator", "run", "--runner", p.job.Suites.Runner, phrase.Operand(file))
+	if p.job.Suites.Runner == "attach" {
+		return file + " is saved, but was not run, and checks no answers: a run needs peers that you start", nil
+	}
+	said, err := d.finish(ctx)
+	if errors.Is(err, errInterrupted) {
+		err = cmp.Or(p.cfg.WriteFile(file, unchecked),
+			fmt.Errorf("interrupted: %s is saved, but is untested and checks no answers; save it again", file))
+	}
+	return said, err
+}
+
+// finish runs the suite, and says what it checks.
+func (d *draft) finish(ctx context.Context) (said string, err error) {
+	var result trialResult
+	if runsShell(d.prompt.suite.Steps) || slices.ContainsFunc(d.lines, func(l savedLine) bool { return l.shell && l.text != "" }) {
+		result, err = d.try(ctx, noAnswers)
+		said = d.summary(`no answers: it ran only once, because "shell" can have effects outside the lab`)
+	} else {
+		result, err = d.settle(ctx)
+		said = d.summary(d.countChecks())
+	}
 	if err != nil {
 		return "", err
 	}
-	out, err := cmd.CombinedOutput() // Ctrl-C also reaches this process
-	result := strings.TrimSpace(string(out))
-	if err != nil {
-		return result, fmt.Errorf("%s is saved, but does not pass", file)
+	output := strings.TrimSpace(result.output)
+	if !result.passed {
+		return output + "\n" + said, fmt.Errorf("%s is saved, but does not pass", d.file)
 	}
-	return file + " is saved, and passes:\n" + result[strings.LastIndexByte(result, '\n')+1:], nil
+	return d.file + " is saved, and passes:\n" + output[strings.LastIndexByte(output, '\n')+1:] + "\n" + said, nil
 }
 
-// withoutLooks leaves out the lines that only ask a peer for help or for its status, unless a later line may
-// check the answer.
-func (p *Prompt) withoutLooks(lines []string) (kept []string) {
-	for i, line := range lines {
-		who, typed, _ := strings.Cut(line, " ")
-		call, _ := p.suite.Vocabulary().Commands.Parse(typed)
+func (d *draft) countChecks() string {
+	answers, failures := 0, 0
+	for _, l := range d.lines {
+		if len(l.answers) > 0 {
+			answers++
+		} else if l.kind == failedLine && l.note == "" {
+			failures++
+		}
+	}
+	if failures == 0 {
+		return phrase.Counted(answers, "answer")
+	}
+	return phrase.Counted(answers, "answer") + " and " + phrase.Counted(failures, "failure")
+}
+
+// summary says what the suite checks, and lists what it lacks.
+func (d *draft) summary(checks string) string {
+	text := "it checks " + checks
+	for _, l := range d.lines {
+		if l.note != "" {
+			text += fmt.Sprintf("\n  %s  # %s", phrase.Cut(phrase.Clean(l.typed), 60), l.note)
+		}
+	}
+	return text
+}
+
+// linesFrom returns the lines from the latest one that begins with a text, and the earlier ones that declare names.
+func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
+	if words, err := command.Split(text); err == nil && len(words) == 1 {
+		text = words[0].Text
+	}
+	if text == "" {
+		return nil, errors.New("missing text after --from; for example: save my.lab --from reload")
+	}
+	for i, l := range slices.Backward(lines) {
+		if !strings.HasPrefix(l.typed, text) && !strings.HasPrefix(l.typed, "lab "+text) {
+			continue
+		}
+		var names []savedLine
+		for _, earlier := range lines[:i] {
+			if earlier.declares {
+				names = append(names, earlier)
+			}
+		}
+		return append(names, lines[i:]...), nil
+	}
+	return nil, fmt.Errorf("no line begins with %q; --from takes the first words of a line that has run", text)
+}
+
+// dropUnneeded leaves out commands that the latest build rejects. It also drops the lines that only ask a
+// peer for help or for its status, unless a later line may check the answer.
+func (d *draft) dropUnneeded() {
+	s, texts := d.prompt.suite, phrase.Each(d.lines, func(l savedLine) string { return l.text })
+	for i := range d.lines {
+		l := &d.lines[i]
+		if l.command == "" || l.text == "" {
+			continue
+		}
+		call, _ := s.Vocabulary().Commands.Parse(l.command)
 		looks := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
-		if _, err := p.suite.Select(who); err != nil || !looks || checksAnswer(lines[i+1:], who) {
-			kept = append(kept, line)
+		if l.oldBuild && !s.Accepts(l.text) {
+			l.leaveOut(fromOldBuild)
+		} else if looks && l.variable == "" && l.kind == passedLine && !suite.ReadsAnswer(texts[i+1:], l.who) {
+			l.leaveOut("")
 		}
 	}
-	return kept
-}
-
-// checksAnswer reports whether a line reads an output before some peers run their next command.
-func checksAnswer(lines []string, who string) bool {
-	for _, line := range lines {
-		switch typed := strings.Fields(line); {
-		case slices.Contains(typed, "output") || slices.Contains(typed, "json"):
-			return true
-		case strings.HasPrefix(line, who+" "):
-			return false
-		}
-	}
-	return false
 }
 
 // fileName returns the file that the text after "save" names. Its quotes are optional.

@@ -23,6 +23,9 @@ type answer struct {
 
 	pipe    *pipe // nil if the line has none
 	hasCode bool
+
+	step       record.Step        // the latest one that the line has ended, for "save"
+	operations []record.Operation // the commands of that step
 }
 
 // wrong shows the mistakes of a line. The caller holds mu.
@@ -73,7 +76,14 @@ func (p *Prompt) Follow(c record.Change) {
 	switch {
 	case c.Event != nil:
 		p.hear(*c.Event)
+	case c.Operation != nil && p.answer != nil:
+		if p.answer.step.Status == record.Running && c.Operation.Start >= p.answer.step.Start {
+			p.answer.operations = append(p.answer.operations, *c.Operation)
+		}
 	case c.Step != nil:
+		if p.answer != nil && c.Step.Depth == 0 && !strings.HasSuffix(c.Step.Text, "&") {
+			p.answer.step = *c.Step
+		}
 		p.step(*c.Step)
 	case c.Invariant != nil:
 		s := c.Invariant.Step()

@@ -29,8 +29,11 @@ func commonWords() map[string]word {
 			usage: "[WHO] [| grep TEXT]", about: "lists log lines and standard error",
 			args: true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
 		},
-		"why":  {about: "explains the latest failure", run: (*Prompt).why},
-		"save": {usage: "FILE.lab", about: "saves the successful lines as a suite, and runs it", args: true, run: (*Prompt).save},
+		"why": {about: "explains the latest failure", run: (*Prompt).why},
+		"save": {
+			usage: "FILE.lab [--from TEXT]", args: true, run: (*Prompt).save,
+			about: "saves the lines and their stable answers as a suite; --from begins at the latest line that starts with TEXT",
+		},
 		"help": {usage: "[WORD]", about: "explains a keyword, such as lab or expect", args: true, run: (*Prompt).help},
 		"quit": {about: "stops all peers, like Ctrl-D"}, "exit": {},
 	}

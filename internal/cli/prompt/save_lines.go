@@ -1,0 +1,239 @@
+package prompt
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"peerlab.example/peerlab/internal/command"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/expect"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// savedLine is a line of the session, with what the user saw.
+type savedLine struct {
+	typed string // identifies the line to the user
+	text  string // for the suite; "" if the line is left out
+	kind  lineKind
+	note  string // what the suite lacks of this line, and why
+
+	// These are set for a single command. who is as typed, and variable gets the result.
+	who, command, variable string
+	answers                []peerAnswer
+	retry                  retryState
+
+	declares bool // whether later lines may need a name from it
+	oldBuild bool // whether a reload has followed it
+	shell    bool // whether it runs a shell, which may have effects outside the lab
+}
+
+type lineKind int
+
+const (
+	passedLine  lineKind = iota
+	failedLine           // its text passes if the typed line fails
+	cutCodeLine          // its text has only the statements before a mistake
+)
+
+// peerAnswer is the answer of a list of peers, as a comparison such as `= "red"`.
+type peerAnswer struct{ peers, comparison string }
+
+// Both expressions match who, the timeout and the rest. commandLine first matches a variable.
+var (
+	commandLine = regexp.MustCompile(`^(?:(\w+)\s+=\s+)?([\w$]\S*(?:\s+!\S+)*)\s+(within\s+\S+\s+)?(.+)$`)
+	expectLine  = regexp.MustCompile(`^expect\s+(\S+(?:\s+!\S+)*)\s+(?:within\s+(\S+)\s+)?(.+)$`)
+)
+
+// keepLines adds lines that need no check.
+func (p *Prompt) keepLines(lines ...string) {
+	for _, line := range lines {
+		p.kept = append(p.kept, savedLine{typed: line, text: line})
+	}
+}
+
+// keepResult adds the line that has just run. before has the expectations that must precede it.
+func (p *Prompt) keepResult(text string, passed bool, before []string) {
+	line := savedLine{typed: text, text: text, declares: declaresName(text)}
+	lines := []savedLine{line}
+	if p.peers != nil && len(p.suite.Current().Steps) > 0 {
+		steps := p.suite.Current().Steps
+		line.shell = runsShell(steps)
+		p.mu.Lock()
+		seen := *p.answer
+		p.mu.Unlock()
+		lines = p.linesFor(line, steps[0], passed, seen)
+	}
+	if slices.ContainsFunc(lines, func(l savedLine) bool { return l.text != "" }) {
+		p.keepLines(before...)
+		p.seen.mark(p.place.Record())
+	}
+	p.kept = append(p.kept, lines...)
+}
+
+func declaresName(text string) bool {
+	w := strings.Fields(command.CutComment(text))
+	return len(w) > 2 && (w[0] == "group" || w[0] == "rule" || w[0] == "lab" && w[1] == "add" || len(w) == 3 && w[1] == "=")
+}
+
+func runsShell(steps []*suite.Step) bool {
+	return slices.ContainsFunc(steps, func(s *suite.Step) bool {
+		c, ok := s.Action.(suite.HasCommand)
+		return ok && c.Sends().Name == "shell" || runsShell(s.Body)
+	})
+}
+
+// linesFor returns the lines that reproduce a step.
+func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen answer) []savedLine {
+	switch action := step.Action.(type) {
+	case *suite.Command, *suite.Capture:
+		m := commandLine.FindStringSubmatch(step.Text)
+		if m != nil && !step.Background && !strings.HasPrefix(m[2], "any") {
+			line.variable, line.who, line.command = m[1], m[2], m[4]
+			if !passed {
+				return p.failedCommand(line, m[3], seen.operations)
+			}
+			if seen.pipe == nil { // the user saw only what the pipe made of it
+				p.takeAnswers(&line, seen)
+			}
+		}
+	case *suite.Expect:
+		m := expectLine.FindStringSubmatch(step.Text)
+		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.Broken {
+			line.kind, line.text = failedLine, "expect "+m[1]+" never "+cmp.Or(m[2], "5s")+" "+m[3]
+			passed = p.suite.Accepts(line.text)
+		}
+	}
+	if !passed {
+		line.text, line.note = "", cannotFail
+	}
+	return []savedLine{line}
+}
+
+const cannotFail = "left out: a suite cannot expect this failure"
+
+// failedCommand returns a line for the peers at which a command passed, and one for those where it failed.
+func (p *Prompt) failedCommand(line savedLine, within string, operations []record.Operation) (lines []savedLine) {
+	var passed, failed []string
+	for _, o := range operations {
+		switch {
+		case o.Mistake:
+			line.kind, line.note = cutCodeLine, "saved only up to its mistake"
+			if line.text = p.withoutLastStatement(line.who + " " + line.command); line.text == "" {
+				return nil // a typo
+			}
+			return []savedLine{line}
+		case o.Passed():
+			passed = append(passed, o.Peer)
+		case o.Err != "" && !o.Cancelled:
+			failed = append(failed, o.Peer)
+		}
+	}
+	rest := " " + within + line.command
+	if len(passed) > 0 {
+		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + rest, shell: line.shell})
+	}
+	line.kind, line.text = failedLine, "! "+peerList(failed)+rest
+	if len(failed) == 0 {
+		line.text, line.note = "", cannotFail
+	}
+	return append(lines, line)
+}
+
+func peerList(names []string) string {
+	return strings.Join(slices.Compact(slices.Sorted(slices.Values(names))), ",")
+}
+
+// withoutLastStatement returns a line without the last statement of its code, or "". The statements
+// before a mistake keep their effects, but no suite may expect the mistake itself.
+func (p *Prompt) withoutLastStatement(text string) string {
+	for end := strings.LastIndexByte(text, ';'); end > 0; end = strings.LastIndexByte(text, ';') {
+		if text = text[:end]; p.suite.Syntax().HasCode(text) && p.suite.Accepts(text) {
+			return text
+		}
+	}
+	return ""
+}
+
+// takeAnswers gives a line the answers of its peers, unless one of them does not belong in a suite.
+func (p *Prompt) takeAnswers(line *savedLine, seen answer) {
+	peers := map[string][]string{} // by their comparison
+	for _, out := range seen.step.Outputs {
+		text := strings.Join(out.Lines, "\n")
+		result := text
+		for _, o := range seen.operations {
+			if o.Peer == out.Peer && o.Result != nil {
+				result = *o.Result
+			}
+		}
+		fields := seen.hasCode && (strings.Contains(result, `{"`) || structField.MatchString(text))
+		if line.variable != "" {
+			text = result
+		}
+		comparison, compared := comparisonWith(text)
+		if why := p.whyUnfit(compared, line.typed, fields); why != "" {
+			line.note = "not checked: " + why
+			return
+		}
+		peers[comparison] = append(peers[comparison], out.Peer)
+	}
+	for _, comparison := range slices.Sorted(maps.Keys(peers)) {
+		line.answers = append(line.answers, peerAnswer{peerList(peers[comparison]), comparison})
+	}
+}
+
+// comparisonWith returns the comparison for an answer, and the text that it checks. In a table of plain
+// words, any time of day matches, so that such a column does not cost the check of the others.
+func comparisonWith(answer string) (comparison, compared string) {
+	if !plainWords.MatchString(answer) || !strings.Contains(answer, "\n") || !timeOfDay.MatchString(answer) {
+		return `= "` + command.Quote(" " + answer)[2:], answer // always in quotes, which compare exactly
+	}
+	pattern := regexp.QuoteMeta(timeOfDay.ReplaceAllString(answer, "@"))
+	pattern = strings.ReplaceAll(strings.Join(strings.Fields(pattern), `\s+`), "@", `\S+`)
+	return `~ /^` + pattern + `\z/`, timeOfDay.ReplaceAllString(answer, "")
+}
+
+const (
+	// longestAnswer keeps a suite readable.
+	longestAnswer = 1000
+	// shortestSecret is the length from which an environment variable's value in an answer is no accident.
+	shortestSecret = 8
+)
+
+var (
+	structField = regexp.MustCompile(`\w=`)
+	plainWords  = regexp.MustCompile(`^\w[\w\s.:-]*\w$`)
+	timeOfDay   = regexp.MustCompile(`\b\d\d:\d\d:\d\d(\.\d+)?\b`)
+	// localValue matches what may be stable here, but differs on another computer or in a simulation.
+	localValue = regexp.MustCompile(strings.Join([]string{
+		`\d+(\.\d+){3}(:\d+)?`, `\S*:\d{4,5}\b`, `\[::1?\]`, // addresses
+		`\B/[\w.-]+/[\w./-]+`, `\b[A-Z]:\\\S+`, // paths
+		`\d{4}-\d\d-\d\d`, `\d\d:\d\d:\d\d`, `\b[\d.]+(ns|µs|ms)\b`, `\b\d+\.\d+s\b`, // times
+	}, "|"))
+)
+
+// whyUnfit returns why an answer must not be saved, or "". Text that the user has typed is in the suite anyway.
+func (p *Prompt) whyUnfit(answer, line string, privateFields bool) string {
+	untyped := func(text string) bool {
+		has := func(l savedLine) bool { return strings.Contains(l.text, text) }
+		return !strings.Contains(line, text) && !slices.ContainsFunc(p.kept, has)
+	}
+	reveals := func(variable string) bool {
+		_, value, _ := strings.Cut(variable, "=")
+		return len(value) >= shortestSecret && strings.Contains(answer, value) && untyped(value)
+	}
+	switch {
+	case len(answer) > longestAnswer:
+		return "the answer is too long"
+	case slices.ContainsFunc(localValue.FindAllString(answer, -1), untyped):
+		return "the answer has an address, a path or a time"
+	case privateFields:
+		return "the answer may show unexported fields; ask for one field"
+	case slices.ContainsFunc(os.Environ(), reveals):
+		return "the answer has the value of an environment variable"
+	}
+	return ""
+}

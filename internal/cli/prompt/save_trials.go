@@ -1,0 +1,247 @@
+package prompt
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/report"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file runs a suite before it is saved, and weakens or drops the checks that fail.
+
+// trialKind is a version of the suite.
+type trialKind int
+
+const (
+	// slowTrial delays the network. An answer that depends on a message in flight may be in time on
+	// loopback, but not in a simulation.
+	slowTrial trialKind = iota
+	// repeatTrial runs each retried command once more. If that changes its answer, retries could hide a
+	// bug: a counter would count up to the expected value.
+	repeatTrial
+	// finalTrial runs the file as it is saved.
+	finalTrial
+	// noAnswers is the suite without checks of answers.
+	noAnswers
+)
+
+// retryState says whether a command is repeated until it has its answer.
+type retryState int
+
+const (
+	mayRetry retryState = iota
+	retried
+	neverRetry
+)
+
+const (
+	mostTrials  = 8
+	slowNetwork = "lab latency 20ms as trial"
+)
+
+var errInterrupted = errors.New("interrupted")
+
+// draft is a suite that is being saved.
+type draft struct {
+	prompt       *Prompt
+	file, header string
+	lines        []savedLine
+}
+
+// lineOrigin says for what a line of a trial is there.
+type lineOrigin struct {
+	line   *savedLine
+	repeat bool // see repeatTrial
+}
+
+// render returns the text of the suite, and the origin of each line after the header, by its number.
+func (d *draft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
+	text, origins := strings.Split(d.header, "\n"), map[int]lineOrigin{}
+	add := func(origin lineOrigin, lines ...string) {
+		for _, block := range lines {
+			for line := range strings.Lines(block) {
+				text = append(text, strings.TrimSuffix(line, "\n"))
+				origins[len(text)] = origin
+			}
+		}
+	}
+	slow := kind == slowTrial && d.prompt.suite.Accepts(slowNetwork)
+	for i := range d.lines {
+		l := &d.lines[i]
+		if slow && (i == 0 || strings.HasPrefix(d.lines[i-1].text, "lab heal")) {
+			add(lineOrigin{}, slowNetwork)
+		}
+		switch {
+		case kind == noAnswers:
+			add(lineOrigin{line: l}, l.text)
+		case l.retry != retried:
+			add(lineOrigin{line: l}, l.checked()...)
+		case kind == repeatTrial: // the shorter timeout leaves the saved suite a margin
+			add(lineOrigin{line: l}, d.retries(l, "5s")...)
+			if len(l.answers) > 0 {
+				add(lineOrigin{line: l, repeat: true}, l.checked()...)
+			}
+		default:
+			add(lineOrigin{line: l}, d.retries(l, "10s")...)
+		}
+	}
+	return suite.Format([]byte(strings.Join(text, "\n") + "\n")), origins
+}
+
+// checked returns the line, and an expectation for each answer.
+func (l *savedLine) checked() []string {
+	return append([]string{l.text}, phrase.Each(l.answers, func(a peerAnswer) string {
+		if l.variable != "" {
+			return "expect $" + l.variable + " " + a.comparison
+		}
+		return "expect " + a.peers + " output " + a.comparison
+	})...)
+}
+
+// retries returns lines that wait for the answers of a command, or nil if it cannot be retried.
+func (d *draft) retries(l *savedLine, timeout string) []string {
+	if l.command == "" || l.variable != "" {
+		return nil
+	}
+	s, forms := d.prompt.suite, []string{l.command}
+	if _, start, found := s.Syntax().CodeAtEnd(l.who + " " + l.command); found {
+		start -= len(l.who) + 1
+		forms = append(forms, l.command[:start]+"("+l.command[start:]+")")
+	}
+	for _, form := range forms {
+		rest := " within " + timeout + " " + form
+		lines := phrase.Each(l.answers, func(a peerAnswer) string { return "retry " + a.peers + rest + " until output " + a.comparison })
+		if len(lines) == 0 {
+			lines = []string{"retry " + l.who + rest}
+		}
+		if s.Accepts(lines[0]) {
+			return lines
+		}
+	}
+	return nil
+}
+
+// settle runs trials until two in a row need no change, and leaves the last one in the file.
+func (d *draft) settle(ctx context.Context) (last trialResult, err error) {
+	kind := slowTrial
+	for n := 1; ; n++ {
+		if last, err = d.try(ctx, kind); err != nil {
+			return last, err
+		}
+		switch changed := n < mostTrials && d.adjust(last, kind); {
+		case !changed && kind == finalTrial:
+			return last, nil
+		case !changed || n == mostTrials-1:
+			kind = finalTrial
+		default:
+			kind = repeatTrial
+		}
+	}
+}
+
+// trialResult is the outcome of one run.
+type trialResult struct {
+	passed  bool
+	output  string
+	run     *record.Run // nil if the suite did not start
+	origins map[int]lineOrigin
+}
+
+// try runs one version of the suite with the latest build.
+func (d *draft) try(ctx context.Context, kind trialKind) (result trialResult, err error) {
+	dir, err := os.MkdirTemp("", "peerlab-save-")
+	if err != nil {
+		return result, err
+	}
+	defer func() { _ = os.RemoveAll(dir) }()
+	p, file := d.prompt, d.file
+	args := []string{"coordinator", "run", "--runner", p.job.Suites.Runner}
+	if kind == slowTrial || kind == repeatTrial {
+		file = filepath.Join(filepath.Dir(file), "."+filepath.Base(dir)) // relative paths begin there
+		defer func() { _ = os.Remove(file) }()
+		args = append(args, "--keep-going")
+	}
+	text, origins := d.render(kind)
+	if err := p.cfg.WriteFile(file, text); err != nil {
+		return result, err
+	}
+	cmd, err := p.job.Itself(append(args, "--report", dir, phrase.Operand(file))...)
+	if err != nil {
+		return result, err
+	}
+	out, failure := cmd.CombinedOutput() // Ctrl-C also reaches this process
+	result = trialResult{passed: failure == nil, origins: origins}
+	for line := range strings.Lines(string(out)) {
+		if !strings.Contains(line, dir) {
+			result.output += line
+		}
+	}
+	result.run, _ = report.Read(dir) // the output says why there is none
+	if ctx.Err() != nil || result.run != nil && result.run.Interrupted {
+		return result, errInterrupted
+	}
+	return result, nil
+}
+
+// adjust changes the lines that have failed in a trial, and reports whether there were any to change.
+func (d *draft) adjust(result trialResult, kind trialKind) (changed bool) {
+	if result.run == nil {
+		for i := range d.lines { // a block may use a command that no longer exists
+			if l := &d.lines[i]; l.oldBuild && l.text != "" && !l.declares {
+				l.leaveOut(fromOldBuild)
+				changed = true
+			}
+		}
+		return changed
+	}
+	var previous *savedLine
+	disturbed := false // whether retries or a repeat may have changed later answers
+	for _, step := range result.run.Steps {
+		origin := result.origins[step.Line]
+		l := origin.line
+		if step.Status != record.Failed || step.File != "" || l == nil || l == previous || disturbed && l.retry != retried {
+			continue
+		}
+		previous, disturbed = l, disturbed || l.retry == retried
+		changed = d.weaken(origin, kind) || changed
+	}
+	return changed
+}
+
+const fromOldBuild = `left out: it fails since "reload"`
+
+// weaken makes a line that has failed demand less, and reports whether that was possible.
+func (d *draft) weaken(origin lineOrigin, kind trialKind) bool {
+	switch l := origin.line; {
+	case l.kind == cutCodeLine:
+		if l.text = d.prompt.withoutLastStatement(l.text); l.text == "" {
+			l.note = "" // a typo
+		}
+	case l.kind == passedLine && l.retry == mayRetry && d.retries(l, "5s") != nil:
+		l.retry = retried
+	case kind == slowTrial: // the delay may be to blame
+	case origin.repeat:
+		l.retry = neverRetry
+	case l.kind == failedLine && strings.HasPrefix(l.text, "!"):
+		l.text, l.note = "?"+l.text[1:], "may fail or pass: it did not fail in each run"
+	case l.kind == failedLine:
+		l.leaveOut("left out: it did not fail in the same way in each run")
+	case len(l.answers) > 0:
+		l.answers, l.retry, l.note = nil, neverRetry, "not checked: the answer varies"
+	case l.oldBuild:
+		l.leaveOut(fromOldBuild)
+	case l.retry == retried:
+		l.retry = neverRetry
+	default:
+		return false
+	}
+	return true
+}
+
+func (l *savedLine) leaveOut(why string) { *l = savedLine{typed: l.typed, note: why} }
