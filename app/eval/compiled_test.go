@@ -49,7 +49,8 @@ var compiledCases = []func() []any{
 		p, q, b := new(int), new(n), new(bytes.Buffer)
 		*p, *q = *p+1, *q+1
 		b.WriteString("a")
-		return []any{n, *p, *q, *new(n + 1), *new([2]bool), *new(*int), *new(struct{}), *new(time.Second), b.String()}
+		float, array, pointer, empty, second := new(1.5), new([2]bool), new(*int), new(struct{}), new(time.Second)
+		return []any{n, *p, *q, *float, *array, *pointer, *empty, *second, b.String()}
 	},
 	func() []any {
 		x, s, zero := uint8(7), "b", 0.0
