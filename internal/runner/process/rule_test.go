@@ -67,7 +67,7 @@ expect at most 1 of all always 1m answer status json holds = true
 	}
 	// A violation begins when its question was asked, which may be some steps before the claim.
 	nearClaim, last := r.Steps[len(r.Steps)-30], r.Steps[len(r.Steps)-1]
-	if r.Count().Failed != 1 || !strings.Contains(last.Err, "held on alice (since") {
+	if r.Count().Failed != 1 || !strings.Contains(last.Err, "s alice (since") {
 		t.Errorf("got the failures %+v, want the last step to name the two holders", r.Failures())
 	}
 	if i := r.Invariants[0]; i.Err != "" || !i.OK && i.Start < nearClaim.Start {

@@ -67,9 +67,9 @@ func TestMetricsFail(t *testing.T) {
 	for src, want := range map[string][]string{
 		"expect all within 1s metric members{state=alive} = 3":                    {"timed out after 1s", "wanted  within 1s  metric members{state=alive} = 3", "seen    alice  members is 2, of {state=alive} 2  {state=lost} 0"},
 		"expect all within 1s metric members{state=suspect} != 3":                 {"timed out after 1s", "seen    alice  there is no such members, of {state=alive} 2"},
-		"bob msg x\nexpect alice metric heard_total = 0":                          {"the predicate can no longer become true on alice", "seen    alice  heard_total is 1"},
+		"bob msg x\nexpect alice metric heard_total = 0":                          {"metric heard_total = 0 can no longer become true on alice", "seen    alice  heard_total is 1"},
 		"expect alice within 1s metric temperature < 100":                         {"timed out after 1s", "there is no temperature"},
-		"expect alice metric broken = 1":                                          {"the predicate can no longer become true on alice", "this command always fails"},
+		"expect alice metric broken = 1":                                          {"metric broken = 1 can no longer become true on alice", "this command always fails"},
 		"expect all never 5s metric members = 2":                                  {"metric members = 2 became true at "},
 		"expect all always 5s metric members = 3":                                 {"metric members = 3 is false at "},
 		"expect alice always 5s metric members = 2 &\nlab sleep 1s\nlab kill bob": {"metric members = 2 became false at alice"},

@@ -32,7 +32,6 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 		Bounds: r.Bounds(), Peers: names, Probes: probes, Limit: r.Limit.V, Line: line, Condition: r.Condition,
 	}
 	if out.Each { // the judge looks for a peer at which the condition is false
-		out.Condition = "not " + r.Condition
 		for name, probe := range probes {
 			probes[name] = probe.Not()
 		}

@@ -85,11 +85,11 @@ func TestLapsesHideNoViolation(t *testing.T) {
 		"errors beside a right answer": {src: ever + "alice become shaky / lab sleep 3s"},
 		"errors in a count": {
 			src:  "invariant at most 1 of all answer ticking json role = shaky / lab sleep 1s / alice,bob become shaky / lab sleep 3s",
-			want: says("the predicate held on alice"),
+			want: says("had answer ticking json role = shaky"),
 		},
 		"errors at each peer": {
 			src:  "invariant all within 2s answer ticking json role != shaky / lab sleep 1s / bob become shaky / lab sleep 5s",
-			want: says("false on bob (since 1.0"),
+			want: says("s bob (since 1.0"),
 		},
 		"silent until after the time": {
 			src: r + "expect all always 2s satisfy r & / lab sleep 500ms / carol dawdle 2s / lab sleep 500ms / " +
@@ -157,11 +157,11 @@ func TestEachPeer(t *testing.T) {
 	const fine = "invariant all answer fussy != bad / "
 	runRules(t, map[string]ruleCase{
 		"holds through a restart":      {src: fine + "lab sleep 1s / lab kill bob / lab sleep 1s / lab restart bob / lab sleep 1s"},
-		"false at one peer":            {src: fine + "lab sleep 1s / bob become bad / lab sleep 5ms / bob become x", want: says("the predicate was false on bob (since 1.000 s)")},
-		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("false on bob")},
-		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("the predicate was false on bob")},
+		"false at one peer":            {src: fine + "lab sleep 1s / bob become bad / lab sleep 5ms / bob become x", want: says("bob (since 1.000 s) violated answer fussy != bad")},
+		"one answer is enough":         {src: "invariant all answer role != flicker / bob become flicker / lab sleep 40s", want: says("s bob (since", ") violated")},
+		"an error":                     {src: fine + "lab sleep 1s / bob become broken / lab sleep 1s / bob become x", want: says("s bob (since", ") violated")},
 		"tolerated":                    {src: "invariant all within 2s answer role != bad / bob become bad / bob become x 1s / lab sleep 3s"},
-		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("the predicate was false on bob")},
+		"a metric":                     {src: "invariant all metric heard_total = 0 / alice,bob init / alice msg x", want: says("s bob (since", ") violated")},
 		"a metric without a value yet": {src: "invariant all metric members{state=alive} <= 3 / lab sleep 1s / all init"},
 		"expect":                       {src: "all become up 2s / expect all within 10s answer status json role = up"},
 		"expect in vain":               {src: "alice,bob become up / expect all within 1s answer role = up", want: says("timed out after 1s", `carol  got ""`)},

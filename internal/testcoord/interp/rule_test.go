@@ -56,7 +56,7 @@ func TestExpectCount(t *testing.T) {
 		"a count in a variable": {src: "n = 2 / all !bob become leader / expect $n of all role = leader as l / expect $l = alice,carol"},
 		"too many": {
 			src:  "alice,bob become leader / expect 1 of all within 1s role = leader",
-			want: says("timed out after 1s; the predicate holds on alice, bob", `seen    alice  got "leader", since 0.000 s`),
+			want: says("timed out after 1s; alice and bob had role = leader", `seen    alice  got "leader", since 0.000 s`),
 		},
 		"a value changes, and the condition stays false": {
 			src:  "bob become tired 1s / expect 1 of all within 3s role = leader",
@@ -74,11 +74,11 @@ func TestExpectCount(t *testing.T) {
 		},
 		"always": {
 			src:  "alice become leader / lab freeze carol / lab sleep 1s / lab thaw carol / bob become leader 1s / expect at most 1 of all always 5s role = leader",
-			want: says("the predicate held on alice (since 1.000 s) and bob (since 2.0", "fault   0.000 s  freeze carol, until 1.000 s"),
+			want: says("alice (since 1.000 s) and bob (since 2.0", "fault   0.000 s  freeze carol, until 1.000 s"),
 		},
 		"always, too few": {
 			src:  "all become up / expect at least 2 of all always 5s role = up & / lab kill alice / lab sleep 1s / bob become down / wait",
-			want: says("too few peers: not on alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
+			want: says("too few peers had role = up: not alice (since 0.", "bob (since 1.0", "fault   0.000 s  kill alice"),
 		},
 		"no answers": {src: "expect at most 1 of all within 1s fail = x", want: says("inconclusive", "always fails"), empty: true},
 		"events": {src: "alice emit elected term=1 / expect 1 of all event elected as l / lab kill $l / bob emit elected term=2" +
@@ -137,25 +137,25 @@ func TestInvariantCount(t *testing.T) {
 		"a short overlap, and faults that have ended": {
 			src: one + "lab kill carol / lab sleep 1s / lab restart carol / alice become leader / lab sleep 1s" +
 				" / bob become leader / lab sleep 5ms / alice become x / lab sleep 1s",
-			want: says("at 2.000 s the predicate held on alice (since 1.000 s) and bob (since 2.000 s)",
+			want: says("at 2.000 s alice (since 1.000 s) and bob (since 2.000 s) had answer role = leader",
 				"fault   0.000 s  kill carol (process only), until 1.000 s", `change  2.000 s  bob    "" → "leader"`),
 		},
 		"a short overlap without a sign": {
 			src:  one + "alice become leader / bob become leader 1013ms / alice become x 1043ms / lab sleep 2s",
 			want: says("and bob (since 1.0"),
 		},
-		"in the last step":      {src: one + "alice,bob become leader", want: says("the predicate held on alice")},
+		"in the last step":      {src: one + "alice,bob become leader", want: says("alice (since", "had answer role = leader")},
 		"answers that change":   {src: one + "alice,bob become flicker / lab sleep 30s"},
 		"a frozen leader":       {src: one + "alice become leader / lab freeze alice / bob become leader / lab sleep 1s"},
 		"a thawed leader":       {src: one + "alice become leader / lab freeze alice / bob become leader / lab thaw alice", want: says("freeze alice")},
 		"after a restart":       {src: one + "lab kill bob / lab sleep 1s / lab restart bob / all !carol become leader", want: says("and bob")},
 		"beside a hanging peer": {src: one + "carol dawdle 1h / lab sleep 1s / alice,bob become leader / lab sleep 5ms / bob become x", want: says("and bob")},
 		"slow peers":            {src: one + "all dawdle 300ms / lab sleep 1s / alice,bob become leader", want: says("and bob")},
-		"never true":            {src: one + "all become x", want: says(`inconclusive: the predicate never held on any peer`), empty: true},
+		"never true":            {src: one + "all become x", want: says(`inconclusive: no peer ever had answer role = leader`), empty: true},
 		"at none":               {src: "invariant 0 of all role = leader / all become x"},
 		"at least, once reached": {
 			src:  "invariant at least 2 of all role = up / lab sleep 1s / alice,bob become up / lab sleep 1s / lab kill bob",
-			want: says("at 2.000 s the predicate held on too few peers: not on bob (since 2.000 s) and carol (since 0.000 s)"),
+			want: says("at 2.000 s too few peers had role = up: not bob (since 2.000 s) and carol (since 0.000 s)"),
 		},
 		"a gap within the limit": {src: "invariant 1 of all within 2s role = leader / alice become leader / lab sleep 3s / bob become leader 1s / lab kill alice"},
 		"a gap beyond the limit": {src: "invariant 1 of all within 2s role = leader / alice become leader / lab sleep 3s / lab kill alice", want: says("too few")},
@@ -208,8 +208,8 @@ func TestSilenceIsNoAnswer(t *testing.T) {
 		"cut off, and needed":    {src: up + all3 + "lab partition bob | alice / bob dawdle 1h", want: says("no answer from bob")},
 		"not needed":             {src: up + "bob dawdle 1h / expect at least 2 of all always 1s role = up"},
 		"slow":                   {src: up + "all dawdle 2s / expect 3 of all always 1s role = up"},
-		"slow and wrong":         {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("held on too few peers")},
-		"slow, and one too many": {src: up + "all dawdle 2s / expect at most 1 of all always 1s role = up", want: says("the predicate held on alice")},
+		"slow and wrong":         {src: "all dawdle 2s / expect 3 of all always 1s role = up", want: says("too few peers had role = up")},
+		"slow, and one too many": {src: up + "all dawdle 2s / expect at most 1 of all always 1s role = up", want: says("alice (since", "had role = up")},
 		"slow, with another value": {
 			src: up + "bob become b / bob dawdle 1h / expect all always 1s agree on role & / lab sleep 2s / bob dawdle 0s", want: says(`bob had "b"`),
 		},

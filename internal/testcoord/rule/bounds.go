@@ -127,23 +127,26 @@ func (r Bounds) against(samples []expect.Sample, since time.Duration) []expect.S
 }
 
 // describe says how the result of against contradicts the rule at a moment.
-func (r Bounds) describe(against []expect.Sample, when time.Duration) string {
-	each := func(s expect.Sample) string { return fmt.Sprintf("%s (since %s)", s.Peer, record.Seconds(s.Since)) }
-	what := "the predicate held on "
-	switch {
-	case r.Agree:
-		what, against = "", slices.Clone(against)
+func (r *Rule) describe(against []expect.Sample, when time.Duration) string {
+	at := "at " + record.Seconds(when)
+	if r.Agree {
+		against = slices.Clone(against)
 		other := slices.IndexFunc(against, func(s expect.Sample) bool { return !s.Agrees(against[0]) })
 		against[1], against[other] = against[other], against[1] // so that a shortened list has both
-		each = func(s expect.Sample) string {
+		return at + " " + shortList(phrase.Each(against, func(s expect.Sample) string {
 			return fmt.Sprintf("%s had %s (since %s)", s.Peer, record.Quoted(s.Value), record.Seconds(s.Since))
-		}
-	case r.Each:
-		what = "the predicate was false on "
-	case !against[0].True:
-		what = "the predicate held on too few peers: not on "
+		}))
 	}
-	return fmt.Sprintf("at %s %s%s", record.Seconds(when), what, shortList(phrase.Each(against, each)))
+	peers := shortList(phrase.Each(against, func(s expect.Sample) string {
+		return fmt.Sprintf("%s (since %s)", s.Peer, record.Seconds(s.Since))
+	}))
+	switch {
+	case r.Each:
+		return fmt.Sprintf("%s %s violated %s", at, peers, r.Condition)
+	case !against[0].True:
+		return fmt.Sprintf("%s too few peers had %s: not %s", at, r.Condition, peers)
+	}
+	return fmt.Sprintf("%s %s had %s", at, peers, r.Condition)
 }
 
 // describeAll describes what each peer has.

@@ -108,13 +108,13 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 		}
 		if against = rule.against(steady, since); against != nil {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict {
-				return h.broken(against, start, rule.describe(against, start))
+				return h.broken(against, start, h.rule.describe(against, start))
 			})
 		}
 		seen = seen || !refuted || against != nil
 	}
 	if against == nil && seen {
-		h.suspicions.drop(n, rule.describe(suspects, start), suspects)
+		h.suspicions.drop(n, h.rule.describe(suspects, start), suspects)
 	}
 	return against
 }

@@ -43,7 +43,7 @@ type Rule struct {
 	Until <-chan struct{}
 	// ExactValue is set by Await if the value on which the peers agree has an exact text.
 	ExactValue string
-	// Line and Condition describe the rule in the record.
+	// Line and Condition describe the rule as typed.
 	Line      int
 	Condition string
 
@@ -66,7 +66,15 @@ func (all Probes) subject(typed string) (subject string) {
 }
 
 // subject returns the subject of the rule's readings, or "".
-func (r *Rule) subject() string { return r.Probes.subject(r.Condition) }
+func (r *Rule) subject() string { return r.Probes.subject(r.sought()) }
+
+// sought returns the condition that the probes evaluate. With Each, that is the opposite of Condition.
+func (r *Rule) sought() string {
+	if r.Each {
+		return "not " + r.Condition
+	}
+	return r.Condition
+}
 
 // probe returns the probe of any peer.
 func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }

@@ -50,8 +50,8 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		v.Summary += firstDifference(samples)
 		s.explainMoving(&v)
 	default:
-		where := cmp.Or(phrase.JoinFirst(peersOf(filter(samples, isTrue)), peersShown, ", "), "no peer")
-		v = kind.Verdict("timed out after %s; the predicate holds on %s", r.Limit, where)
+		who := cmp.Or(shortList(peersOf(filter(samples, isTrue))), "no peer")
+		v = kind.Verdict("timed out after %s; %s had %s", r.Limit, who, r.Condition)
 	}
 	if silent := peersOf(filter(samples, isSilent)); len(silent) > 0 {
 		v.Summary += "; no answer from " + shortList(silent)
@@ -302,7 +302,8 @@ func (h *holding) silence() record.Verdict {
 
 // untested says why no sample has put the rule to the test.
 func (h *holding) untested() record.Verdict {
-	why, help, r := "the predicate never held on any peer", "", h.rule
+	r := h.rule
+	why, help := "no peer ever had "+r.sought(), ""
 	switch {
 	case h.checker.resultless:
 		return h.checker.untested()
@@ -315,7 +316,7 @@ func (h *holding) untested() record.Verdict {
 	case r.Named:
 		why = "the rule was never satisfied while all running peers answered"
 	case r.Least > 1:
-		why = fmt.Sprintf("the predicate never held on %d peers", r.Least)
+		why = fmt.Sprintf("no %d peers ever had %s at the same time", r.Least, r.Condition)
 	}
 	v := record.Nothing(why)
 	v.Details, v.Help = describeAll(h.samples()), help
