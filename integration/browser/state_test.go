@@ -115,6 +115,21 @@ func TestBrowserShowsStates(t *testing.T) {
 	b.quiet(url)
 }
 
+func TestBrowserExplainsFailureFirst(t *testing.T) {
+	r := violatedRing()
+	r.Steps = []record.Step{{Line: 4, Text: "lab chaos for 30s", Status: record.Passed, Duration: 30 * time.Second}}
+	r.Invariants[0].Peers, r.Reproduce = []string{"alice"}, []string{"to repeat this run: peerlab run ring.lab"}
+	b := openTab(t, 1280, 900)
+	url := pageOf(t, r)
+	b.open(url)
+	b.shows("main > section:nth-of-type(-n+4) h2",
+		"alice: there is no ring", "Timeline", "Reproduce the failure", "State of each peer at 5.000 s")
+	b.shows("#moment-step", "✗ failure during line 4: lab chaos for 30s")
+	b.click("#state-back")
+	b.shows("#moment-step", "line 4: lab chaos for 30s")
+	b.quiet(url)
+}
+
 func TestBrowserShowsLargeAnswers(t *testing.T) {
 	g := newGenerator(1, "large", 2)
 	const answer = `{"a":1,"b":2,"c":3,"d":4,"e":5,"f":6,"raft":{"leader":"alice","term":%d,"voters":["alice","bob"],"log":{"first":1}}}`

@@ -3,6 +3,7 @@ package report
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"peerlab.example/peerlab/internal/lib/phrase"
@@ -34,6 +35,17 @@ type eventID struct {
 	Node string `json:"n"`
 	Seq  uint64 `json:"seq"`
 	At   int64  `json:"t"` // tells the lives of a peer apart
+}
+
+// headlineOf says what happened in a failure, and at which peers if its error does not name them.
+func headlineOf(s record.Step) string {
+	const peersShown = 5
+	what := cmp.Or(s.Err, s.Text)
+	named := func(peer string) bool { return strings.Contains(what, peer) }
+	if len(s.Peers) == 0 || slices.ContainsFunc(s.Peers, named) {
+		return what
+	}
+	return phrase.JoinFirst(s.Peers, peersShown, ", ") + ": " + what
 }
 
 // failureOf returns nil if nothing has failed.

@@ -29,6 +29,8 @@ type Entry struct {
 	// Status is Running, Passed or Failed.
 	Status record.Status `json:"status"`
 	Counts record.Counts `json:"counts"`
+	// Checks is Counts in words. It is empty without peers, as in a search, whose steps are only its findings.
+	Checks string `json:"checks"`
 	// First is the first failure with its reason, or "".
 	First string    `json:"first"`
 	Start time.Time `json:"start"`
@@ -52,6 +54,9 @@ func EntryOf(r *record.Run, name, link string) Entry {
 	e.Counts, e.Duration, e.Status = r.Count(), r.Duration, record.Failed
 	if r.OK() {
 		e.Status = record.Passed
+	}
+	if e.Peers > 0 {
+		e.Checks = e.Counts.String()
 	}
 	if failures := casesOf(r, r.Failures()); len(failures) > 0 {
 		e.First = bounded(failures[0].Summary())

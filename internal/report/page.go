@@ -100,8 +100,9 @@ const detailsShown = 60
 
 var helpers = template.FuncMap{
 	"took": phrase.Duration, "at": at, "clean": bounded, "short": short, "counted": phrase.Counted, "barsOf": barsOf,
-	"symbol": func(s record.Status) string { return symbols[s] },
-	"first":  func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },
+	"headlineOf": headlineOf,
+	"symbol":     func(s record.Status) string { return symbols[s] },
+	"first":      func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },
 }
 
 // pageFiles has the parts of the pages. All scripts of a page together are one program.

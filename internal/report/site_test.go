@@ -223,3 +223,14 @@ func TestIndexFile(t *testing.T) {
 		t.Error("a file was accepted as the folder")
 	}
 }
+
+func TestIndexCountsInvariants(t *testing.T) {
+	t.Parallel()
+	run := &record.Run{
+		Over: true, Peers: []string{"alice"}, Steps: []record.Step{{Status: record.Passed}},
+		Invariants: []record.Invariant{{Violations: []record.Violation{{Message: "two leaders"}}}},
+	}
+	if got, want := EntryOf(run, "", "").Checks, "1 step, 1 invariant, 1 failed"; got != want {
+		t.Errorf("got the checks %q, want %q", got, want)
+	}
+}

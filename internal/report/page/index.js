@@ -4,12 +4,12 @@ const symbols = { passed: "✓", failed: "✗", running: "▸" };
 
 function rowOf(r) {
   const name = r.link ? el("a", { href: r.link }, r.name) : el("span", null, r.name);
-  const ended = r.status !== "running", steps = r.counts.Passed + r.counts.Failed + r.counts.Skipped;
+  const ended = r.status !== "running";
   return el("tr", { class: "run", "data-status": r.status },
     el("td", { class: r.status }, `${symbols[r.status] || ""} ${r.status}`), el("td", { class: "num" }, String(r.n)),
     el("td", { class: "name" }, name, r.file ? el("p", { class: "quiet" }, r.file) : null, r.first ? el("p", { class: "error" }, r.first) : null),
-    el("td", { class: "num" }, ended ? `${r.counts.Passed} of ${steps} passed` : ""),
-    el("td", { class: "num" }, ended ? took(r.ns / 1e3) : ""), el("td", { class: "num" }, started(r.start)), el("td", { class: "num" }, String(r.peers)),
+    el("td", { class: "num" }, r.checks),
+    el("td", { class: "num" }, ended ? took(r.ns / 1e3) : ""), el("td", { class: "num" }, started(r.start)), el("td", { class: "num" }, String(r.peers || "")),
     el("td", null, r.runner), el("td", { class: "num" }, r.seed === "0" ? "" : r.seed));
 }
 

@@ -55,9 +55,11 @@ function drawSteps(g) {
         const from = Math.max(x(s.from), geo.label), to = Math.min(x(endOf(s)), geo.width - 4);
         if (to < last + 1 || !failed && left-- <= 0) continue; // another step with the same status covers it
         last = Math.max(to, from + 2);
+        const atFailure = s.from <= run.failure?.at && run.failure.at < endOf(s); // then it is not green
         g.append(titled(svg("rect", {
           x: from, y: 18 + i * 14, width: Math.max(to - from - 0.5, 2), height: 11, rx: 1.5,
-          class: `step-${s.status}` + (s === moment.step ? " chosen" : ""), click: (e) => { e.stopPropagation(); showStep(s); },
+          class: `step-${s.status}` + (s === moment.step ? " chosen" : "") + (atFailure ? " at-failure" : ""),
+          click: (e) => { e.stopPropagation(); showStep(s); },
         }), `${s.status}: ${s.line} ${s.text}\n${seconds(s.from)}, took ${took(s.took)}`));
       }
     });

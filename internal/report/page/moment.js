@@ -3,6 +3,13 @@ const moment = { t: 0, step: null, timer: 0 }; // step is the selected step, or 
 
 const stepAt = (t) => run.steps.findLast((s) => s.status !== "skipped" && s.from <= t && t <= endOf(s)) || null;
 
+// momentCaption names the step of a moment. It has no tick, because an invariant can break during a step that passes.
+function momentCaption(step, failed) {
+  if (!step) return failed ? "✗ failure" : "no step ran";
+  const prefix = step.status === "failed" ? "✗ " : failed ? "✗ failure during " : "";
+  return `${prefix}line ${step.line}: ${step.text}`;
+}
+
 function showMoment(t, step) {
   moment.t = Math.min(Math.max(t, 0), span());
   moment.step = step || stepAt(moment.t);
@@ -10,8 +17,9 @@ function showMoment(t, step) {
   slider.value = String(Math.round((moment.t / span()) * Number(slider.max)));
   slider.setAttribute("aria-valuetext", seconds(moment.t));
   $("moment-time").textContent = seconds(moment.t);
-  $("moment-step").className = s ? s.status : "quiet";
-  $("moment-step").textContent = s ? `${symbols[s.status] || ""} ${s.line}: ${s.text}` : "no step ran";
+  const failed = s?.status === "failed" || moment.t === run.failure?.at;
+  $("moment-step").className = failed ? "failed" : "quiet";
+  $("moment-step").textContent = momentCaption(s, failed);
   redrawPanels();
   markStep();
   drawBeliefs();

@@ -160,9 +160,5 @@ function steerState() {
     button.hidden = !s;
     button.addEventListener("click", () => { pickSubject(s); $("states").scrollIntoView(); });
   }
-  if (subjectNamed(run.failure?.subject)) { // the answers of a failed rule come first
-    $("timeline").before($("states"));
-    $("states-link").previousElementSibling.before($("states-link"));
-  }
   offerSubjects();
 }
