@@ -147,6 +147,9 @@ func (p *Prompt) step(s record.Step) {
 		if p.answer != nil && p.answer.hasCode { // its output has the caret
 			details = slices.Concat(s.Lines(), details)
 		}
+		if s.Hint != "" {
+			details = slices.Concat(details, []string{"help: " + s.Hint})
+		}
 		for _, line := range details {
 			p.print("      " + line)
 		}

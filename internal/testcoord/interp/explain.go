@@ -1,11 +1,13 @@
 package interp
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"peerlab.example/peerlab/app"
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
 	"peerlab.example/peerlab/internal/record"
@@ -69,6 +71,16 @@ func (f *flow) failedPeers() []string {
 		return failed
 	}
 	return f.names
+}
+
+// initHint returns advice if the current step has failed because a restarted peer has not run init.
+func (f *flow) initHint() string {
+	said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n")
+	peers := slices.DeleteFunc(slices.Clone(f.failedPeers()), func(peer string) bool { return !f.coord.LacksInit(peer) })
+	if len(peers) == 0 || !strings.Contains(said, app.ErrNotStarted.Error()) {
+		return ""
+	}
+	return fmt.Sprintf("after a restart, run %q to rejoin", strings.Join(peers, ",")+" init")
 }
 
 // programHint returns advice if the current step may have failed because of a private copy. Checks and

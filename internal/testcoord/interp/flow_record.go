@@ -46,7 +46,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
-		s.Hint = cmp.Or(s.Hint, f.programHint(s.Explanation))
+		s.Hint = cmp.Or(s.Hint, f.initHint(), f.programHint(s.Explanation))
 	}
 	f.write(record.Change{Step: s})
 	f.coord.judge.Wake()
