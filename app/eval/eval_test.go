@@ -69,6 +69,7 @@ var mistakes = [][2]string{
 	{`x := ‸y`, `undefined: y`},
 	{`‸os.Getpid()`, `undefined: os.Getpid`},
 	{`item.‸Nme`, `did you mean "Name"?`},
+	{`item.‸name`, `did you mean "Name"?`}, // as results spell it
 	{`‸item.Get`, `is a func() int; add parentheses`},
 	{`if true { ‸item.Get }; 1`, `add parentheses`},
 	{`f := func() {}; ‸f`, `add parentheses`},

@@ -161,3 +161,14 @@ a-peer-with-a-long-name  0b7ba1f4…
 		}
 	}
 }
+
+func TestOnlyTerminalsGetBracesAroundNestedRecords(t *testing.T) {
+	t.Parallel()
+	key := app.Record{{Name: "key", Value: 1}}
+	cipher := app.Record{{Name: "aead", Value: app.Record{{Name: "old", Value: key}}}, {Name: "next", Value: app.List{key, 2}}}
+	for width, want := range map[int]string{0: "c  aead=old=key=1,next=[key=1 2]\n", 80: "c  aead={old={key=1}},next=[{key=1} 2]\n"} {
+		if got := Text(app.Record{{Name: "c", Value: cipher}}, width); got != want {
+			t.Errorf("width %d: got %q, want %q", width, got, want)
+		}
+	}
+}
