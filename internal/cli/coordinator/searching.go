@@ -111,7 +111,8 @@ func (f *searching) runnerSetup() *lab.Setup {
 	return &f.setup
 }
 
-// withRunner is like simulating.during, for the chosen runner.
+// withRunner prepares the chosen runner, and calls work with a context that ends at a signal. After a
+// signal, it returns the error for the signal instead of the result of work.
 func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
 	f.needs.atOnce, f.needs.flag = f.explore.Jobs, "--jobs"
 	if more := f.explore.Last - f.explore.First; more < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
@@ -120,16 +121,17 @@ func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func
 	if f.pods > 0 || f.merge != "" {
 		f.needs.atOnce = 1 // to shrink, or for a report
 	}
-	if !f.real.chosen() {
-		return f.during(ctx, std, &f.specs()[0], work)
-	}
 	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
 	defer stop()
-	if _, err := f.real.open(std.Err); err != nil {
+	f.line, f.std = newLine(std) // the runner's remarks, too, must appear above the status line
+	if !f.real.chosen() {
+		return f.during(ctx, &f.specs()[0], work)
+	}
+	if _, err := f.real.open(f.std.Err); err != nil {
 		return err
 	}
 	defer f.real.runner.Close()
-	return f.timed(ctx, std, work)
+	return f.timed(ctx, work)
 }
 
 // printEngine names an engine that the suite has chosen, and how it has run the programs.
