@@ -89,7 +89,7 @@ func (s *session) shell(command, want string) {
 	last := command[strings.LastIndex(command, " ")+1:]
 	switch {
 	case command == "go test ./...": // CI runs it as a separate part
-	case testing.Short() && (strings.Contains(command, " grpcurl ") || strings.Contains(command, " study ")):
+	case testing.Short() && strings.Contains(command, " study "):
 	case last == "bootstrap":
 		term := s.start(command+" --listen 127.0.0.1:0", want)
 		term.UntilOutput("its address", listensOn.MatchString)

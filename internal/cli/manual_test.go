@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 
 	"peerlab.example/peerlab/app"
@@ -131,4 +132,31 @@ func (readersApp) Measure() []app.Sample { return nil }
 func (readersApp) Rules() map[string]app.Rule {
 	rule := app.NewRule("successor", func(map[string]string) error { return nil })
 	return map[string]app.Rule{"one-ring": rule, "live-successors": rule}
+}
+
+// TestStablePrefixesStay checks that the reference still promises each released prefix of a printed
+// command, and that the source still has it.
+func TestStablePrefixesStay(t *testing.T) {
+	t.Parallel()
+	var source strings.Builder
+	for _, pattern := range []string{"coordinator/*.go", "../runner/attach/*.go", "../testcoord/*/*.go", "../../labtest/*.go"} {
+		paths, _ := filepath.Glob(pattern) // fails only for a wrong pattern
+		for _, path := range paths {
+			if !strings.HasSuffix(path, "_test.go") {
+				source.WriteString(testfile.Read(t, path))
+			}
+		}
+	}
+	page := testfile.Read(t, "../../docs/reference/formats.md")
+	for _, prefix := range []string{
+		"to repeat this run:", "to repeat this run, explore only with", "to repeat the random choices:",
+		"to repeat the random choices, add", "to repeat this search:", "for the same build, first:",
+		"for a run that can be repeated exactly, try some seeds:", "to look at the failure:", "to debug it:",
+		"to stop only at one peer, and from a virtual time on:", "start such a peer with:",
+		"the command for its supervisor:", "# Run it with:",
+	} {
+		if !strings.Contains(page, "`"+prefix+"`") || !strings.Contains(source.String(), prefix) {
+			t.Errorf("the reference or the source lacks %q", prefix)
+		}
+	}
 }
