@@ -204,19 +204,28 @@ func TestInterrupt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSession(t)
 		s.check(t, `c := make(chan int); kept := keep(); x := 1; wait := func() { <-c }`, "")
-		for _, code := range []string{
-			`x = <-c`, `c <- 1`, `wait()`, `for {}`, `parallel(2, func(i) { x = <-c })`, `block(c); x = 2`,
-		} {
+		for _, code := range []string{`x = <-c`, `c <- 1`, `wait()`, `parallel(2, func(i) { x = <-c })`, `block(c); x = 2`} {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			if got := s.answer(ctx, code); got != "error: context deadline exceeded" {
 				t.Errorf("%s: %s", code, got)
 			}
 			cancel()
-			<-time.After(time.Second)
 			synctest.Wait()
 		}
 		s.check(t, `close(c)`, "")
 		synctest.Wait()
 		s.check(t, `return x, late.Name, kept.Err()`, `[1,"unblocked",null]`)
+	})
+}
+
+// synctest.Test panics if the loop is still asleep at its end.
+func TestTimeoutEndsAnEndlessLoopInVirtualTime(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 2500*time.Microsecond)
+		defer cancel()
+		if got, want := newSession(t).answer(ctx, `for {}`), "error: context deadline exceeded"; got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	})
 }

@@ -83,11 +83,10 @@ func (f *frame) forLoop(s *ast.ForStmt) ([]value, token.Token) {
 		if jump == token.BREAK {
 			break
 		}
-		f.unlocked(func() {
-			if round%roundsPerPause == 0 {
-				time.Sleep(time.Millisecond)
-			}
-		})
+		if round%roundsPerPause == 0 {
+			f.receive(valueOf(time.After(time.Millisecond)))
+		}
+		f.unlocked(func() {})
 		f.checkAborted()
 		previous := inner // as in Go, each round has its own copy of the variables
 		inner = f.newBlock()
