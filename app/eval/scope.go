@@ -105,15 +105,19 @@ func nameOf(e ast.Expr) string {
 
 func (f *frame) undefined(e ast.Expr) failure {
 	name, known := nameOf(e), slices.Sorted(maps.Keys(f.globals))
-	if pkg, _, qualified := strings.Cut(name, "."); qualified {
-		for _, other := range slices.Sorted(maps.Keys(f.standard)) {
-			if strings.HasPrefix(other, pkg+".") {
-				known = append(known, other)
-			}
-		}
-	}
-	if hint := phrase.DidYouMean(name, known); hint != "" && len(name) > 2 {
+	pkg, _, qualified := strings.Cut(name, ".")
+	inPackage := slices.DeleteFunc(slices.Sorted(maps.Keys(f.standard)), func(other string) bool {
+		return !strings.HasPrefix(other, pkg+".")
+	})
+	switch hint := phrase.DidYouMean(name, append(known, inPackage...)); {
+	case builtins[name] != "":
+		return f.errorf(e, "undefined: %s; the built-in function of that name can only be called", name)
+	case len(inPackage) > 0 && !qualified:
+		return f.errorf(e, "undefined: %s; the package of that name needs a selector, as in %s", name, inPackage[0])
+	case hint != "" && len(name) > 2:
 		return f.errorf(e, "undefined: %s%s", name, hint)
+	case qualified:
+		return f.errorf(e, "undefined: %s; add it to the names in eval.Command", name)
 	}
 	return f.errorf(e, "undefined: %s; define it with :=, or add it to the names in eval.Command", name)
 }
