@@ -69,6 +69,8 @@ func TestReload(t *testing.T) {
 	p.ask("reload", "reloaded alice and reload\n")
 	p.ask("reload probe new", "new-2")
 	p.ask("alice probe old", `^error: unknown command`)
+	p.ask("save all.lab", "all.lab is saved, and passes")
+	p.see(`alice probe old  # left out: it fails since "reload"`)
 }
 
 func TestReloadOfAServer(t *testing.T) {

@@ -17,7 +17,8 @@ import (
 
 // save writes the session as a suite that checks the stable answers, and runs it.
 func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
-	typed, from, hasFrom := strings.Cut(" "+typed+" ", " --from ")
+	before, after, once := strings.Cut(" "+typed+" ", " --once ")
+	typed, from, hasFrom := strings.Cut(before+" "+after, " --from ")
 	file, err := fileName(strings.TrimSpace(typed))
 	if err != nil {
 		return "", err
@@ -48,7 +49,7 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if p.job.Suites.Runner == "attach" {
 		return file + " is saved, but was not run, and checks no answers: a run needs peers that you start", nil
 	}
-	said, err := d.finish(ctx)
+	said, err := d.finish(ctx, once)
 	if errors.Is(err, errInterrupted) {
 		err = cmp.Or(p.cfg.WriteFile(file, unchecked),
 			fmt.Errorf("interrupted: %s is saved, but is untested and checks no answers; save it again", file))
@@ -56,12 +57,12 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	return said, err
 }
 
-// finish runs the suite, and says what it checks.
-func (d *draft) finish(ctx context.Context) (said string, err error) {
+// finish runs the suite, and says what it checks. once is for commands with effects outside the lab.
+func (d *draft) finish(ctx context.Context, once bool) (said string, err error) {
 	var result trialResult
-	if runsShell(d.prompt.suite.Steps) || slices.ContainsFunc(d.lines, func(l savedLine) bool { return l.shell && l.text != "" }) {
+	if once {
 		result, err = d.try(ctx, noAnswers)
-		said = d.summary(`no answers: it ran only once, because "shell" can have effects outside the lab`)
+		said = d.summary("no answers, because it ran only once")
 	} else {
 		result, err = d.settle(ctx)
 		said = d.summary(d.countChecks())
@@ -70,6 +71,9 @@ func (d *draft) finish(ctx context.Context) (said string, err error) {
 		return "", err
 	}
 	output := strings.TrimSpace(result.output)
+	if result.passed && d.flaky != "" {
+		return d.flaky + "\n" + said, fmt.Errorf("%s is saved, but does not pass in each run", d.file)
+	}
 	if !result.passed {
 		return output + "\n" + said, fmt.Errorf("%s is saved, but does not pass", d.file)
 	}

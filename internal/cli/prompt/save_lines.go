@@ -28,7 +28,6 @@ type savedLine struct {
 
 	declares bool // whether later lines may need a name from it
 	oldBuild bool // whether a reload has followed it
-	shell    bool // whether it runs a shell, which may have effects outside the lab
 }
 
 type lineKind int
@@ -60,12 +59,10 @@ func (p *Prompt) keepResult(text string, passed bool, before []string) {
 	line := savedLine{typed: text, text: text, declares: declaresName(text)}
 	lines := []savedLine{line}
 	if p.peers != nil && len(p.suite.Current().Steps) > 0 {
-		steps := p.suite.Current().Steps
-		line.shell = runsShell(steps)
 		p.mu.Lock()
 		seen := *p.answer
 		p.mu.Unlock()
-		lines = p.linesFor(line, steps[0], passed, seen)
+		lines = p.linesFor(line, p.suite.Current().Steps[0], passed, seen)
 	}
 	if slices.ContainsFunc(lines, func(l savedLine) bool { return l.text != "" }) {
 		p.keepLines(before...)
@@ -77,13 +74,6 @@ func (p *Prompt) keepResult(text string, passed bool, before []string) {
 func declaresName(text string) bool {
 	w := strings.Fields(command.CutComment(text))
 	return len(w) > 2 && (w[0] == "group" || w[0] == "rule" || w[0] == "lab" && w[1] == "add" || len(w) == 3 && w[1] == "=")
-}
-
-func runsShell(steps []*suite.Step) bool {
-	return slices.ContainsFunc(steps, func(s *suite.Step) bool {
-		c, ok := s.Action.(suite.HasCommand)
-		return ok && c.Sends().Name == "shell" || runsShell(s.Body)
-	})
 }
 
 // linesFor returns the lines that reproduce a step.
@@ -134,7 +124,7 @@ func (p *Prompt) failedCommand(line savedLine, within string, operations []recor
 	}
 	rest := " " + within + line.command
 	if len(passed) > 0 {
-		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + rest, shell: line.shell})
+		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + rest})
 	}
 	line.kind, line.text = failedLine, "! "+peerList(failed)+rest
 	if len(failed) == 0 {

@@ -52,6 +52,7 @@ type draft struct {
 	prompt       *Prompt
 	file, header string
 	lines        []savedLine
+	flaky        string // the output of a trial that has failed, although no line could be weakened
 }
 
 // lineOrigin says for what a line of a trial is there.
@@ -134,7 +135,11 @@ func (d *draft) settle(ctx context.Context) (last trialResult, err error) {
 		if last, err = d.try(ctx, kind); err != nil {
 			return last, err
 		}
-		switch changed := n < mostTrials && d.adjust(last, kind); {
+		changed := n < mostTrials && d.adjust(last, kind)
+		if !changed && !last.passed && kind == repeatTrial {
+			d.flaky = strings.TrimSpace(last.output)
+		}
+		switch {
 		case !changed && kind == finalTrial:
 			return last, nil
 		case !changed || n == mostTrials-1:
@@ -178,8 +183,8 @@ func (d *draft) try(ctx context.Context, kind trialKind) (result trialResult, er
 	out, failure := cmd.CombinedOutput() // Ctrl-C also reaches this process
 	result = trialResult{passed: failure == nil, origins: origins}
 	for line := range strings.Lines(string(out)) {
-		if !strings.Contains(line, dir) {
-			result.output += line
+		if !strings.Contains(line, dir) { // the report is temporary
+			result.output += strings.ReplaceAll(line, file, d.file)
 		}
 	}
 	result.run, _ = report.Read(dir) // the output says why there is none

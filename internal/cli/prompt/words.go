@@ -31,8 +31,9 @@ func commonWords() map[string]word {
 		},
 		"why": {about: "explains the latest failure", run: (*Prompt).why},
 		"save": {
-			usage: "FILE.lab [--from TEXT]", args: true, run: (*Prompt).save,
-			about: "saves the lines and their stable answers as a suite; --from begins at the latest line that starts with TEXT",
+			usage: "FILE.lab [--once] [--from TEXT]", args: true, run: (*Prompt).save,
+			about: "saves a suite, and runs it several times to find the stable answers; " +
+				"--from begins at the latest line that starts with TEXT",
 		},
 		"help": {usage: "[WORD]", about: "explains a keyword, such as lab or expect", args: true, run: (*Prompt).help},
 		"quit": {about: "stops all peers, like Ctrl-D"}, "exit": {},
