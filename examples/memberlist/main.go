@@ -13,11 +13,11 @@ import (
 	"peerlab.example/peerlab/app/eval"
 )
 
-func main() {
-	peerlab.Main(app.New("ml", start,
-		eval.Command(func(n *Node) map[string]any { return map[string]any{"list": n.list} }),
-	))
-}
+var newApp = app.New("ml", start,
+	eval.Command(func(n *Node) map[string]any { return map[string]any{"list": n.list} }),
+)
+
+func main() { peerlab.Main(newApp) }
 
 // Node is one member. It is also the memberlist.Delegate of its list.
 type Node struct {

@@ -7,20 +7,27 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/console/term/ptytest"
+	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// TestLibrary types the lines that begin with "lab>" in a terminal. Like TestServers, it is not parallel.
+// TestLibrary types the lines that begin with "lab>" in a terminal, so it is not parallel.
 func TestLibrary(t *testing.T) {
 	const start = "go run . lab"
-	r := newReader(t, strings.NewReplacer().Replace, like)
+	adapt := strings.NewReplacer()
+	if native.Check() != nil { // as the page advises
+		adapt = strings.NewReplacer("go test .", "go test . -labseed 1", " --fast", "")
+	}
+	r := newReader(t, adapt.Replace, like)
 	var lab *ptytest.Terminal
-	prompts := 0
+	prompts, planted := 0, false
 	r.follow("../../docs/library.md", func(block string) {
 		if before, welcome, starts := strings.Cut(block, "\n$ "+start+"\n"); starts {
 			r.console(before)
 			r.run("go run . version", "…") // a first build may take longer than the terminal waits
 			lab = ptytest.Start(t, r.command("TERM=xterm exec "+start+" --profile local"), 200, 120)
 			checkAnswer(t, lab, 0, welcome)
+		} else {
+			r.console(block)
 		}
 		for _, part := range strings.Split("\n"+block, "\nlab> ")[1:] {
 			line, want, _ := strings.Cut(part, "\n")
@@ -28,16 +35,38 @@ func TestLibrary(t *testing.T) {
 			lab.Send(line + "\r")
 			checkAnswer(t, lab, prompts, want)
 		}
+		switch {
+		case strings.HasPrefix(block, "lab> save "):
+			checkNewCommand(t, lab, prompts+1)
+			lab.Send("\x15\x04") // Ctrl-U, Ctrl-D
+			lab.Ends(0)
+		case strings.HasPrefix(block, "$ go test "):
+			checkPlantedBug(r)
+			planted = true
+		}
 	})
-	lab.See("hello.lab is saved")
+	if !planted {
+		t.Error("the page does not run go test")
+	}
+}
+
+// checkNewCommand checks that help and Tab know the command that reload has added. It types at prompt n.
+func checkNewCommand(t *testing.T, lab *ptytest.Terminal, n int) {
+	t.Helper()
 	lab.Send("alice help ml\r")
-	checkAnswer(t, lab, prompts+1, "…send a text to all members")
+	checkAnswer(t, lab, n, "…send a text to all members")
 	lab.Send("alice ml sa\t")
 	lab.Until("the new command", func(screen string) bool {
 		return strings.Count(screen, "lab> alice ml say") == 2
 	})
-	lab.Send("\x15\x04")
-	lab.Ends(0)
+}
+
+// checkPlantedBug makes Say skip a member, checks that the saved suite fails, and removes the bug.
+func checkPlantedBug(r *reader) {
+	r.t.Helper()
+	r.change("say.go", "-n.list.Members() {\n+n.list.Members()[1:] {\n")
+	r.run(r.adapt("go test ."), "…\n…FAIL … hello.lab:… event heard text=welcome\n…")
+	r.change("say.go", "-n.list.Members()[1:] {\n+n.list.Members() {\n")
 }
 
 // checkAnswer waits until another prompt follows prompt n, and checks the text between them. News of

@@ -121,7 +121,8 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 	}
 	if order.Disturbed {
 		const text = "this run is not deterministic: a peer has used a real socket, " +
-			"or has waited for a subprocess or a system call; app.Peer has simulated sockets"
+			"or has waited for a subprocess or a system call; " +
+			`use the sockets of app.Peer, or add the header line "needs machines"`
 		s.follow(record.Change{Gap: &record.Gap{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
 	}
 	return logs, err
