@@ -89,7 +89,9 @@ func (s *session) shell(command, want string) {
 	last := command[strings.LastIndex(command, " ")+1:]
 	switch {
 	case command == "go test ./...": // CI runs it as a separate part
-	case testing.Short() && strings.Contains(command, " study "):
+	case testing.Short() && (strings.HasPrefix(command, "grpcurl ") || strings.Contains(command, " study ")):
+	case strings.HasPrefix(command, "grpcurl "): // the reader has installed it
+		s.check(buildGrpcurl(s.t)+strings.TrimPrefix(command, "grpcurl"), want)
 	case last == "bootstrap":
 		term := s.start(command+" --listen 127.0.0.1:0", want)
 		term.UntilOutput("its address", listensOn.MatchString)
