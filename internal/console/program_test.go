@@ -48,6 +48,18 @@ func TestGoRunNamesItsDirectory(t *testing.T) {
 	}
 }
 
+func TestGoRunOfFileNamesItsPackage(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for file, want := range map[string]string{
+		filepath.Join(dir, "main.go"): ".", filepath.Join(dir, "sub", "main.go"): "./sub", "./main.go": ".", "": ".",
+	} {
+		if got := packageDir(file); got != want {
+			t.Errorf("%q: got %q, want %q", file, got, want)
+		}
+	}
+}
+
 func TestStartWords(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("PATH", dir)
