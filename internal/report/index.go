@@ -13,6 +13,9 @@ import (
 // FileIndex is the name of the page that lists several runs, next to the folders of their reports.
 const FileIndex = "index.html"
 
+// SearchStep is the text of the last step of a search in the form of a run. Its first detail is the summary line.
+const SearchStep = "the search"
+
 // indexRows is the maximum number of runs in an index. Older runs that passed are only counted.
 const indexRows = 2000
 
@@ -31,6 +34,8 @@ type Entry struct {
 	Counts record.Counts `json:"counts"`
 	// Checks is Counts in words. It is empty without peers, as in a search, whose steps are only its findings.
 	Checks string `json:"checks"`
+	// Search is the summary line of a search, or "". The index shows it instead of counting pages.
+	Search string `json:"search,omitempty"`
 	// First is the first failure with its reason, or "".
 	First string    `json:"first"`
 	Start time.Time `json:"start"`
@@ -57,6 +62,9 @@ func EntryOf(r *record.Run, name, link string) Entry {
 	}
 	if e.Peers > 0 {
 		e.Checks = e.Counts.String()
+	}
+	if n := len(r.Steps); n > 0 && r.Steps[n-1].Text == SearchStep && len(r.Steps[n-1].Details) > 0 && e.Peers == 0 {
+		e.Search = bounded(r.Steps[n-1].Details[0])
 	}
 	if failures := casesOf(r, r.Failures()); len(failures) > 0 {
 		e.First = bounded(failures[0].Summary())

@@ -150,7 +150,7 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	if r.Verdict == "FAIL" || r.Verdict == "ENDED" {
 		why = cmp.Or(why, r.summary)
 	}
-	add(record.Place{}, "the search", why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed), totalsLine(r.Totals))
+	add(record.Place{}, report.SearchStep, why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed), totalsLine(r.Totals))
 	return run
 }
 

@@ -33,8 +33,9 @@ function drawVerdict() {
   const status = failed ? "failed" : running || all.rows.length === 0 ? "running" : "passed";
   $("verdict").className = "verdict " + status;
   $("verdict").textContent = symbols[status] + " " + (all.rows.length ? status : "waiting");
-  document.title = `${symbols[status]} ${number(passed)} of ${number(passed + failed)} runs passed – peerlab`;
-  $("counts").textContent = `${number(passed)} of ${number(passed + failed)} runs passed` + (running ? `, ${running} running` : "");
+  const summary = all.rows.find((r) => r.search)?.search || `${number(passed)} of ${number(passed + failed)} runs passed`;
+  document.title = `${symbols[status]} ${summary} – peerlab`;
+  $("counts").textContent = summary + (running ? `, ${running} running` : "");
   $("left").hidden = all.left === 0;
   $("left").textContent = `${counted(all.left, "older run")} that passed ${all.left === 1 ? "is" : "are"} not listed.`;
 }
