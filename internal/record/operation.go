@@ -49,9 +49,9 @@ type Operation struct {
 	// as "read".
 	Workload int    `json:"workload,omitempty"`
 	Type     string `json:"type,omitempty"`
-	// Mistake is set if the peer rejected the line or its code. Cancelled is set after a timeout or an
-	// interruption. Neither is stored.
-	Mistake, Cancelled bool `json:"-"`
+	// Mistake is set if the peer rejected the line or its code. TimedOut is set if the command was
+	// cancelled. Neither is stored.
+	Mistake, TimedOut bool `json:"-"`
 }
 
 // Decided returns the operation with an outcome. If it has none, its other fields decide.

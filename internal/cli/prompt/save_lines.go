@@ -108,6 +108,7 @@ const cannotFail = "left out: a suite cannot expect this failure"
 // failedCommand returns a line for the peers at which a command passed, and one for those where it failed.
 func (p *Prompt) failedCommand(line savedLine, within string, operations []record.Operation) (lines []savedLine) {
 	var passed, failed []string
+	limit := within // of the line that must fail
 	for _, o := range operations {
 		switch {
 		case o.Mistake:
@@ -116,17 +117,19 @@ func (p *Prompt) failedCommand(line savedLine, within string, operations []recor
 				return nil // a typo
 			}
 			return []savedLine{line}
+		case o.TimedOut:
+			failed = append(failed, o.Peer)
+			limit = "for " + cmp.Or(strings.TrimSpace(strings.TrimPrefix(within, "within")), p.job.StepTimeout.String()) + " "
 		case o.Passed():
 			passed = append(passed, o.Peer)
-		case o.Err != "" && !o.Cancelled:
+		case o.Err != "":
 			failed = append(failed, o.Peer)
 		}
 	}
-	rest := " " + within + line.command
 	if len(passed) > 0 {
-		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + rest})
+		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + " " + within + line.command})
 	}
-	line.kind, line.text = failedLine, "! "+peerList(failed)+rest
+	line.kind, line.text = failedLine, "! "+peerList(failed)+" "+limit+line.command
 	if len(failed) == 0 {
 		line.text, line.note = "", cannotFail
 	}

@@ -45,6 +45,7 @@ func TestTrialsWeakenLines(t *testing.T) {
 		{"unstable", asked, []int{3, 2}, "alice eval n + 1"},
 		{"retries count up to the answer", asked, []int{3, 4, 3}, "alice eval n + 1"},
 		{"fails only sometimes", savedLine{text: "! alice eval f()", kind: failedLine}, []int{2}, "? alice eval f()"},
+		{"times out only sometimes", savedLine{text: "! alice for 1s eval f()", kind: failedLine}, []int{2}, ""},
 		{"mistake", savedLine{text: "alice eval x := 1; typo", kind: cutCodeLine}, []int{2}, "alice eval x := 1"},
 		{"before a reload", savedLine{text: "alice eval old()", oldBuild: true}, []int{2}, ""},
 		{"after a reload", savedLine{text: "alice eval f()"}, []int{2}, "alice eval f()"},
@@ -59,6 +60,13 @@ func TestTrialsWeakenLines(t *testing.T) {
 		if got := strings.Join(strings.Fields(string(text))[1:], " "); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
+	}
+}
+
+func TestCodeMayTimeOut(t *testing.T) {
+	t.Parallel()
+	if line := "! alice for 1s eval x := 'a'; f(x)"; !codePrompt(t).suite.Syntax().HasCode(line) {
+		t.Errorf("got no code in %q", line)
 	}
 }
 

@@ -233,7 +233,7 @@ func (d *draft) weaken(origin lineOrigin, kind trialKind) bool {
 	case kind == slowTrial: // the delay may be to blame
 	case origin.repeat:
 		l.retry = neverRetry
-	case l.kind == failedLine && strings.HasPrefix(l.text, "!"):
+	case l.kind == failedLine && strings.HasPrefix(l.text, "!") && d.prompt.suite.Accepts("?"+l.text[1:]):
 		l.text, l.note = "?"+l.text[1:], "may fail or pass: it did not fail in each run"
 	case l.kind == failedLine:
 		l.leaveOut("left out: it did not fail in the same way in each run")

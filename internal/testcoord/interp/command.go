@@ -24,7 +24,11 @@ func (f *flow) send(ctx context.Context, c *suite.Command) (crew.Commands, error
 	}
 	f.failure.topic.members = record.NamesMembers(c.Name)
 	limit := f.commandLimit(c)
-	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("not done within %s", limit))
+	late := fmt.Errorf("not done within %s", limit)
+	if c.MayTimeOut {
+		late = crew.ErrAllowedTimeout
+	}
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, late)
 	defer cancel()
 	sent := f.coord.Send(ctx, f.names, lines)
 	f.begun()

@@ -218,6 +218,13 @@ func TestCommandTimesOut(t *testing.T) {
 	wantOutput(t, l, "not done within 2s", "not done within 30s")
 }
 
+func TestCommandMayTimeOut(t *testing.T) {
+	t.Parallel()
+	src := "peers alice\n! alice for 2s sleep 1m\n! alice for 2s sleep 1s\n! alice within 2s sleep 1m\n"
+	l, r, _ := runSuite(t, src, testOptions{RunOptions: RunOptions{KeepGoing: true}}, nil)
+	wantStatuses(t, l, r, "2 ok", "3 FAIL", "4 FAIL")
+}
+
 func TestSuiteTimesOut(t *testing.T) {
 	t.Parallel()
 	l, r, err := runSuite(t, "timeout 5s\nalice sleep 20s\nalice noop\n", testOptions{}, nil)

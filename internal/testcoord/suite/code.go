@@ -50,7 +50,8 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 	default:
 		return command.CodeWord
 	}
-	if _, rest := words.Who(l); len(rest.Words) == 0 || rest.Is(0, "within") && p.nameOf(rest.After(2)) == "" {
+	_, rest := words.Who(l)
+	if len(rest.Words) == 0 || (rest.Is(0, "within") || p.beginsWithFor(rest)) && p.nameOf(rest.After(2)) == "" {
 		return command.CodeRest
 	}
 	return command.NoCode
