@@ -81,14 +81,14 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
 		m := commandLine.FindStringSubmatch(step.Text)
-		if m != nil && !step.Background && !strings.HasPrefix(m[2], "any") {
+		if m != nil && !step.Background && m[2] != "any" {
 			line.variable, line.who, line.command = m[1], m[2], m[4]
 			if !passed {
-				return p.failedCommand(line, m[3], seen.operations)
+				return p.failedCommand(line, m[3], seen)
 			}
-			if seen.pipe == nil { // the user saw only what the pipe made of it
-				p.takeAnswers(&line, seen)
-			}
+			p.takeAnswers(&line, seen)
+		} else if len(seen.step.Outputs) > 0 && !strings.HasPrefix(step.Text, "!") || step.Background {
+			line.note = `not checked: the line has "any", "?", "&" or a condition`
 		}
 	case *suite.Expect:
 		m := expectLine.FindStringSubmatch(step.Text)
@@ -99,6 +99,8 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 	}
 	if !passed {
 		line.text, line.note = "", cannotFail
+	} else if len(step.Body) > 0 {
+		line.note = "not checked: the answers in a block"
 	}
 	return []savedLine{line}
 }
@@ -106,10 +108,10 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 const cannotFail = "left out: a suite cannot expect this failure"
 
 // failedCommand returns a line for the peers at which a command passed, and one for those where it failed.
-func (p *Prompt) failedCommand(line savedLine, within string, operations []record.Operation) (lines []savedLine) {
+func (p *Prompt) failedCommand(line savedLine, within string, seen answer) (lines []savedLine) {
 	var passed, failed []string
 	limit := within // of the line that must fail
-	for _, o := range operations {
+	for _, o := range seen.operations {
 		switch {
 		case o.Mistake:
 			line.kind, line.note = cutCodeLine, "saved only up to its mistake"
@@ -127,7 +129,10 @@ func (p *Prompt) failedCommand(line savedLine, within string, operations []recor
 		}
 	}
 	if len(passed) > 0 {
-		lines = append(lines, savedLine{typed: line.typed, text: peerList(passed) + " " + within + line.command})
+		rest := savedLine{typed: line.typed, who: peerList(passed), command: line.command}
+		rest.text = rest.who + " " + within + line.command
+		p.takeAnswers(&rest, seen)
+		lines = append(lines, rest)
 	}
 	line.kind, line.text = failedLine, "! "+peerList(failed)+" "+limit+line.command
 	if len(failed) == 0 {
@@ -153,14 +158,26 @@ func (p *Prompt) withoutLastStatement(text string) string {
 
 // takeAnswers gives a line the answers of its peers, unless one of them does not belong in a suite.
 func (p *Prompt) takeAnswers(line *savedLine, seen answer) {
+	hasResult := func(o record.Operation) bool { return o.Result != nil }
+	if len(seen.step.Outputs) == 0 && !slices.ContainsFunc(seen.operations, hasResult) {
+		return
+	}
+	if seen.pipe != nil {
+		line.note = "not checked: a pipe has changed the answer"
+		return
+	}
 	peers := map[string][]string{} // by their comparison
-	for _, out := range seen.step.Outputs {
-		text := strings.Join(out.Lines, "\n")
+	for _, o := range seen.operations {
+		if !o.Passed() || o.TimedOut {
+			continue
+		}
+		text := "" // an empty answer counts, too
+		if i := slices.IndexFunc(seen.step.Outputs, func(out record.Output) bool { return out.Peer == o.Peer }); i >= 0 {
+			text = strings.Join(seen.step.Outputs[i].Lines, "\n")
+		}
 		result := text
-		for _, o := range seen.operations {
-			if o.Peer == out.Peer && o.Result != nil {
-				result = *o.Result
-			}
+		if o.Result != nil {
+			result = *o.Result
 		}
 		fields := seen.hasCode && (strings.Contains(result, `{"`) || structField.MatchString(text))
 		if line.variable != "" {
@@ -171,10 +188,13 @@ func (p *Prompt) takeAnswers(line *savedLine, seen answer) {
 			line.note = "not checked: " + why
 			return
 		}
-		peers[comparison] = append(peers[comparison], out.Peer)
+		peers[comparison] = append(peers[comparison], o.Peer)
 	}
 	for _, comparison := range slices.Sorted(maps.Keys(peers)) {
 		line.answers = append(line.answers, peerAnswer{peerList(peers[comparison]), comparison})
+	}
+	if len(line.answers) == 1 { // "$leader" may be another peer in the next run
+		line.answers[0].peers = line.who
 	}
 }
 

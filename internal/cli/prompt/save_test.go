@@ -70,6 +70,49 @@ func TestCodeMayTimeOut(t *testing.T) {
 	}
 }
 
+// answersOf returns what the prompt sees of a command with these outputs. It fails where one is "error".
+func answersOf(outputs map[string]string) (seen answer) {
+	for peer, text := range outputs {
+		o := record.Operation{Peer: peer, Start: 1, End: 2}
+		if text == "error" {
+			o.Err = text
+		} else if text != "" {
+			o.Result = &text
+			seen.step.Outputs = append(seen.step.Outputs, record.Output{Peer: peer, Lines: []string{text}})
+		}
+		seen.operations = append(seen.operations, o)
+	}
+	return seen
+}
+
+func TestEachAnswerIsCheckedOrListed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		line    string
+		outputs map[string]string
+		want    string
+	}{
+		{"all put", map[string]string{"a": "", "b": ""}, "all put"},
+		{"all get", map[string]string{"a": "x", "b": ""}, `all get; expect b output = ""; expect a output = "x"`},
+		{"all get", map[string]string{"a": "x", "b": "error"}, `a get; expect a output = "x"; ! b get`},
+		{"$leader get", map[string]string{"a": "x"}, `$leader get; expect $leader output = "x"`},
+		{"anya get", map[string]string{"anya": "x"}, `anya get; expect anya output = "x"`},
+		{"any get", map[string]string{"a": "x"}, "any get; not checked"},
+	} {
+		var got []string
+		step := &suite.Step{Text: c.line, Action: &suite.Command{}}
+		for _, l := range new(Prompt).linesFor(savedLine{text: c.line}, step, c.outputs["b"] != "error", answersOf(c.outputs)) {
+			got = append(got, l.checked()...)
+			if note, _, found := strings.Cut(l.note, ":"); found {
+				got = append(got, note)
+			}
+		}
+		if got := strings.Join(got, "; "); got != c.want {
+			t.Errorf("%s with %v: got %q, want %q", c.line, c.outputs, got, c.want)
+		}
+	}
+}
+
 func TestAnswersThatAreNotSaved(t *testing.T) {
 	t.Setenv("SAVE_TEST_TOKEN", "open-sesame")
 	p := &Prompt{kept: []savedLine{{text: "alice put /a/b 10ms"}}}
@@ -79,7 +122,9 @@ func TestAnswersThatAreNotSaved(t *testing.T) {
 		"Bearer open-sesame": false, "addr=x token=y": false, strings.Repeat("x", longestAnswer+1): false,
 	} {
 		var line savedLine
-		p.takeAnswers(&line, answer{hasCode: true, step: record.Step{Outputs: []record.Output{{Peer: "alice", Lines: []string{output}}}}})
+		seen := answersOf(map[string]string{"alice": output})
+		seen.hasCode = true
+		p.takeAnswers(&line, seen)
 		if (len(line.answers) > 0) != saved || (line.note == "") != saved {
 			t.Errorf("%q: got %v with the note %q, want saved = %v", output, line.answers, line.note, saved)
 		}
