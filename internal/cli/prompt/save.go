@@ -29,6 +29,9 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
 	d := &draft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.kept)}
+	if !own {
+		d.header = withSetParams(d.header, p.suite.Params)
+	}
 	if !hasFile && !p.suite.Strict { // a user's file keeps its header
 		d.header = "strict\n" + d.header
 	}
@@ -55,6 +58,22 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 			fmt.Errorf("interrupted: %s is saved, but is untested and checks no answers; save it again", file))
 	}
 	return said, err
+}
+
+// withSetParams returns a suite whose params have the values of --set, on which the answers may depend.
+func withSetParams(text string, params []suite.Param) string {
+	lines := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
+	var included []string
+	for _, p := range params {
+		switch line := "param " + p.Name + " = " + command.Quote(p.Value); {
+		case !p.Set:
+		case p.Line > 0:
+			lines[p.Line-1] = line
+		default:
+			included = append(included, line)
+		}
+	}
+	return strings.Join(append(included, lines...), "\n")
 }
 
 // finish runs the suite, and says what it checks. once is for commands with effects outside the lab.
