@@ -18,7 +18,7 @@ import (
 // save writes the session as a suite that checks the stable answers, and runs it.
 func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	before, after, once := strings.Cut(" "+typed+" ", " --once ")
-	typed, from, hasFrom := strings.Cut(before+" "+after, " --from ")
+	typed, from, hasFrom := strings.Cut(strings.Replace(before+" "+after, " --from=", " --from ", 1), " --from ")
 	file, err := fileName(strings.TrimSpace(typed))
 	if err != nil {
 		return "", err
@@ -139,7 +139,10 @@ func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
 		}
 		var names []savedLine
 		for _, earlier := range lines[:i] {
-			if earlier.declares {
+			uses := func(l savedLine) bool {
+				return strings.Contains(strings.ReplaceAll(l.text, "${", "$"), "$"+earlier.variable)
+			}
+			if earlier.declares || earlier.variable != "" && slices.ContainsFunc(lines[i:], uses) {
 				names = append(names, earlier)
 			}
 		}
