@@ -37,9 +37,9 @@ func NewClock() *Clock { return &Clock{start: time.Now()} }
 // steady returns a time in Unix nanoseconds that never jumps.
 func (c *Clock) steady() int64 { return c.start.UnixNano() + int64(time.Since(c.start)) }
 
-// group returns the group's time. With two medians, all members accept stamps near the early one, and
-// stamps near the late one may be right. group forgets a last stamp of a wrong clock. The lock is held.
-func (c *Clock) group() (early, late int64) {
+// groupTime returns the groupTime's time. With two medians, all members accept stamps near the early one, and
+// stamps near the late one may be right. groupTime forgets a last stamp of a wrong clock. The lock is held.
+func (c *Clock) groupTime() (early, late int64) {
 	steady := c.steady()
 	others, _ := c.others.Load().([]int64)
 	all := append([]int64{c.Now().UnixNano() - steady}, others...)
@@ -62,7 +62,7 @@ func (c *Clock) Skew(d time.Duration) { c.skew.Store(int64(d)) }
 func (c *Clock) Stamp(node string) app.Stamp {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	early, _ := c.group()
+	early, _ := c.groupTime()
 	switch now := min(c.Now().UnixNano(), early+int64(maxAhead/2)); {
 	case now > c.last.Wall:
 		c.last = app.Stamp{Wall: now}
@@ -79,7 +79,7 @@ func (c *Clock) Stamp(node string) app.Stamp {
 func (c *Clock) observe(s app.Stamp) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if _, late := c.group(); s.Wall > late+int64(maxAhead) {
+	if _, late := c.groupTime(); s.Wall > late+int64(maxAhead) {
 		return false
 	}
 	if s.Compare(c.last) > 0 {

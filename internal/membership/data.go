@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// tombstonesMost is how many deletions a full sync carries.
-	tombstonesMost = 1024
-	// formerMost is how many older deletions a member remembers for itself.
-	formerMost = 16 * tombstonesMost
+	// maxTombstones is how many deletions a full sync carries.
+	maxTombstones = 1024
+	// maxOldTombstones is how many older deletions a member remembers for itself.
+	maxOldTombstones = 16 * maxTombstones
 	// dataSlack multiplies the limits app.MaxEntries and app.MaxData for entries from other
 	// members, because both sides of a split may fill the group's data.
 	dataSlack = 2
@@ -27,37 +27,37 @@ const (
 // dataKey names an entry. Each application has its own keys.
 type dataKey struct{ app, key string }
 
-// store holds the replicated data of all applications. The last writer wins. Members that have
+// dataStore holds the replicated data of all applications. The last writer wins. Members that have
 // merged the same entries hold the same data, whatever the order.
-type store struct {
+type dataStore struct {
 	clock *Clock
 	self  string // the ID of this member
-	// tell receives each change, in order. send gossips a change. Both are called with mu held and
+	// onChange receives each change, in order. send gossips a change. Both are called with mu held and
 	// must not block.
-	tell func(dataKey, app.Entry)
-	send func(dataKey, app.Entry) error
+	onChange func(dataKey, app.Entry)
+	send     func(dataKey, app.Entry) error
 
-	mu      sync.Mutex
-	data    map[dataKey]app.Entry // guarded by mu; the latest deletions included
-	former  *lru.Cache            // the stamps of older deletions, by dataKey
-	forgot  refusals              // deletions that are not even in former
-	total   usage                 // guarded by mu
-	writers map[string]usage      // guarded by mu; by the ID of the member that wrote the values
-	hash    uint64                // guarded by mu; the sum of the hashes of all values
-	changed time.Time             // guarded by mu
+	mu            sync.Mutex
+	data          map[dataKey]app.Entry // guarded by mu; the latest deletions included
+	oldTombstones *lru.Cache            // the stamps of older deletions, by dataKey
+	evictions     rejectionLog          // deletions that are not even in former
+	total         dataUsage             // guarded by mu
+	writers       map[string]dataUsage  // guarded by mu; by the ID of the member that wrote the values
+	hash          uint64                // guarded by mu; the sum of the hashes of all values
+	changed       time.Time             // guarded by mu
 }
 
-// usage is the number of keys that have a value, and the size of keys and values.
-type usage struct{ keys, bytes int }
+// dataUsage is the number of keys that have a value, and the size of keys and values.
+type dataUsage struct{ keys, bytes int }
 
 // add adds an entry, or subtracts it if sign is -1.
-func (u usage) add(k dataKey, e app.Entry, sign int) usage {
-	return usage{u.keys + sign, u.bytes + sign*(len(k.key)+len(e.Value))}
+func (u dataUsage) add(k dataKey, e app.Entry, sign int) dataUsage {
+	return dataUsage{u.keys + sign, u.bytes + sign*(len(k.key)+len(e.Value))}
 }
 
-func newStore(clock *Clock, self string) *store {
-	former, _ := lru.New(formerMost) // fails only for sizes below 1
-	return &store{clock: clock, self: self, data: make(map[dataKey]app.Entry), former: former, writers: make(map[string]usage)}
+func newStore(clock *Clock, self string) *dataStore {
+	former, _ := lru.New(maxOldTombstones) // fails only for sizes below 1
+	return &dataStore{clock: clock, self: self, data: make(map[dataKey]app.Entry), oldTombstones: former, writers: make(map[string]dataUsage)}
 }
 
 func checkKey(k dataKey) error {
@@ -65,7 +65,7 @@ func checkKey(k dataKey) error {
 }
 
 // set writes a value of this member.
-func (s *store) set(k dataKey, value []byte) error {
+func (s *dataStore) set(k dataKey, value []byte) error {
 	if err := checkKey(k); err != nil {
 		return fmt.Errorf("set: %w", err)
 	}
@@ -75,13 +75,13 @@ func (s *store) set(k dataKey, value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := app.Entry{Key: k.key, Value: bytes.Clone(value), Stamp: app.Stamp{Node: s.self}}
-	if err := s.full(k, e, 1); err != nil {
+	if err := s.checkQuota(k, e, 1); err != nil {
 		return fmt.Errorf("set %s: %w", k.key, err)
 	}
 	return s.write(k, e)
 }
 
-func (s *store) remove(k dataKey) error {
+func (s *dataStore) remove(k dataKey) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if d, ok := s.data[k]; !ok || d.Deleted {
@@ -91,7 +91,7 @@ func (s *store) remove(k dataKey) error {
 }
 
 // write stamps an entry and stores it. The lock is held.
-func (s *store) write(k dataKey, e app.Entry) error {
+func (s *dataStore) write(k dataKey, e app.Entry) error {
 	s.clock.observe(s.data[k].Stamp) // the clock may have forgotten it
 	e.Stamp = s.clock.Stamp(s.self)
 	if err := s.send(k, e); err != nil {
@@ -101,10 +101,10 @@ func (s *store) write(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// full returns an error if the data would exceed a limit with this value. The lock is held.
+// checkQuota returns an error if the data would exceed a limit with this value. The lock is held.
 // slack multiplies the limits. This member (slack 1) may fill half of the group's data. Each other
 // member (dataSlack) may fill three quarters, because its deletions may arrive later.
-func (s *store) full(k dataKey, e app.Entry, slack int) error {
+func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	total, own := s.total, s.writers[e.Stamp.Node]
 	if old, ok := s.data[k]; ok && !old.Deleted {
 		total = total.add(k, old, -1)
@@ -124,9 +124,9 @@ func (s *store) full(k dataKey, e app.Entry, slack int) error {
 	return nil
 }
 
-// renew stamps this member's entries again if a wrong clock stamped them, because others refuse
+// restampOwnEntries stamps this member's entries again if a wrong clock stamped them, because others refuse
 // them. Call it after a full sync, so that newer values of others win.
-func (s *store) renew() {
+func (s *dataStore) restampOwnEntries() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, e := range s.data {
@@ -138,11 +138,11 @@ func (s *store) renew() {
 
 // merge stores an entry of another member, and reports whether it is new. If relay is set, merge
 // gossips a new entry. An entry that a wrong clock stamped gives way to any other.
-func (s *store) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
+func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, ok := s.data[k]
-	if at, former := s.former.Get(k); former && !ok {
+	if at, former := s.oldTombstones.Get(k); former && !ok {
 		old, ok = app.Entry{Key: k.key, Deleted: true, Stamp: at.(app.Stamp)}, true
 		if !e.Deleted && !newer(e, old) {
 			s.put(k, old)
@@ -156,7 +156,7 @@ func (s *store) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 		return false, fmt.Errorf("key %q: its time %s is more than %s ahead of the group's clocks", k.key, e.Stamp, maxAhead)
 	}
 	if !e.Deleted {
-		if err := s.full(k, e, dataSlack); err != nil {
+		if err := s.checkQuota(k, e, dataSlack); err != nil {
 			return false, fmt.Errorf("key %q: %w", k.key, err)
 		}
 	}
@@ -178,19 +178,19 @@ func newer(e, old app.Entry) bool {
 }
 
 // put stores an entry. The lock is held.
-func (s *store) put(k dataKey, e app.Entry) {
+func (s *dataStore) put(k dataKey, e app.Entry) {
 	s.drop(k)
 	if !e.Deleted {
 		s.count(k, e, 1)
-	} else if s.tombstones() >= tombstonesMost {
-		s.dropOldest()
+	} else if s.tombstones() >= maxTombstones {
+		s.retireOldestTombstone()
 	}
 	s.data[k], s.changed = e, time.Now()
-	s.tell(k, e)
+	s.onChange(k, e)
 }
 
 // drop removes an entry and leaves no tombstone. The lock is held.
-func (s *store) drop(k dataKey) {
+func (s *dataStore) drop(k dataKey) {
 	if e, ok := s.data[k]; ok && !e.Deleted {
 		s.count(k, e, -1)
 	}
@@ -198,7 +198,7 @@ func (s *store) drop(k dataKey) {
 }
 
 // count adds an entry to the totals, or subtracts it if sign is -1. The lock is held.
-func (s *store) count(k dataKey, e app.Entry, sign int) {
+func (s *dataStore) count(k dataKey, e app.Entry, sign int) {
 	s.hash += uint64(sign) * hash("%q %q %q %d %d %q", k.app, k.key, e.Value, e.Stamp.Wall, e.Stamp.Logical, e.Stamp.Node) //nolint:gosec // overflows on purpose
 	s.total = s.total.add(k, e, sign)
 	own := s.writers[e.Stamp.Node].add(k, e, sign)
@@ -208,10 +208,10 @@ func (s *store) count(k dataKey, e app.Entry, sign int) {
 }
 
 // tombstones returns the number of remembered deletions. The lock is held.
-func (s *store) tombstones() int { return len(s.data) - s.total.keys }
+func (s *dataStore) tombstones() int { return len(s.data) - s.total.keys }
 
-// dropOldest moves the oldest deletion to the former ones. The lock is held.
-func (s *store) dropOldest() {
+// retireOldestTombstone moves the oldest deletion to the former ones. The lock is held.
+func (s *dataStore) retireOldestTombstone() {
 	var oldest dataKey
 	var stamp app.Stamp
 	for k, d := range s.data {
@@ -220,13 +220,13 @@ func (s *store) dropOldest() {
 		}
 	}
 	s.drop(oldest)
-	if s.former.Add(oldest, stamp) {
-		s.forgot.add("").Msg("evicted the oldest tombstone; a member that missed the deletion may resurrect the key")
+	if s.oldTombstones.Add(oldest, stamp) {
+		s.evictions.add("").Msg("evicted the oldest tombstone; a member that missed the deletion may resurrect the key")
 	}
 }
 
 // get returns a copy of a value.
-func (s *store) get(k dataKey) ([]byte, bool) {
+func (s *dataStore) get(k dataKey) ([]byte, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	d, ok := s.data[k]
@@ -238,7 +238,7 @@ func (s *store) get(k dataKey) ([]byte, bool) {
 
 // replay calls f with copies of an application's entries, sorted by key, without deletions. No
 // change happens meanwhile.
-func (s *store) replay(application string, f func([]app.Entry)) {
+func (s *dataStore) replay(application string, f func([]app.Entry)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var out []app.Entry
@@ -253,14 +253,14 @@ func (s *store) replay(application string, f func([]app.Entry)) {
 }
 
 // counts returns the number of keys with a value, and of remembered deletions.
-func (s *store) counts() (live, deleted int) {
+func (s *dataStore) counts() (live, deleted int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.total.keys, s.tombstones()
 }
 
 // digest returns a hash of all values, and when the data last changed.
-func (s *store) digest() (uint64, time.Time) {
+func (s *dataStore) digest() (uint64, time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.hash, s.changed

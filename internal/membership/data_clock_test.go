@@ -69,7 +69,7 @@ func TestClocksOfEarlyVersions(t *testing.T) {
 func TestStoresConvergeWithAnyClocks(t *testing.T) {
 	t.Parallel()
 	property.Check(t, func(t *rapid.T) {
-		var stores []*store
+		var stores []*dataStore
 		for i := range 3 {
 			s, _, _ := newTestStore(fmt.Sprint("n", i))
 			stores = append(stores, s)
@@ -80,7 +80,7 @@ func TestStoresConvergeWithAnyClocks(t *testing.T) {
 				for _, from := range stores {
 					s.mergeAll(from)
 				}
-				s.renew()
+				s.restampOwnEntries()
 			}
 		}
 		for range rapid.IntRange(1, 40).Draw(t, "steps") {
@@ -98,7 +98,7 @@ func TestStoresConvergeWithAnyClocks(t *testing.T) {
 				}
 			case 4:
 				s.mergeAll(any.Draw(t, "from"))
-				s.renew()
+				s.restampOwnEntries()
 			}
 		}
 		for _, s := range stores {

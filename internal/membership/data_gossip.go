@@ -11,10 +11,10 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// relayMost is how many new entries of a full sync the peer gossips. After a split, only a few
+// maxSyncRelays is how many new entries of a full sync the peer gossips. After a split, only a few
 // members sync with the other side, and the others learn the entries from gossip. Further entries
 // spread by full syncs.
-const relayMost = 128
+const maxSyncRelays = 128
 
 // Set writes a key of an application, at all members. app.Data has the limits.
 func (n *Peer) Set(application, key string, value []byte) error {
@@ -46,8 +46,8 @@ func (n *Peer) Replay(application string, f func([]app.Entry)) {
 	n.store.replay(application, func(all []app.Entry) { n.queue.put(func() { f(all) }) })
 }
 
-// tellChange queues a change for OnData. The store holds its lock, which keeps the order.
-func (n *Peer) tellChange(k dataKey, e app.Entry) {
+// queueDataChange queues a change for OnData. The store holds its lock, which keeps the order.
+func (n *Peer) queueDataChange(k dataKey, e app.Entry) {
 	e.Value = slices.Clone(e.Value)
 	n.queue.put(func() { n.cfg.OnData(k.app, e) })
 }
@@ -68,10 +68,10 @@ func (n *Peer) sendEntry(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// state returns our part of a full sync, with at most that many goodbyes.
-func (n *Peer) state(goodbyes int) []byte {
+// encodeSyncState returns our part of a full sync, with at most that many goodbyes.
+func (n *Peer) encodeSyncState(goodbyes int) []byte {
 	// Marshal cannot fail, because all texts are valid UTF-8.
-	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.goodbyes.latest(goodbyes)})
+	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.leaves.latest(goodbyes)})
 	return b
 }
 
@@ -79,11 +79,11 @@ func (n *Peer) state(goodbyes int) []byte {
 func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
-		n.refuse("malformed member data", err)
+		n.logRejected("malformed member data", err)
 		return
 	}
-	relays := relayMost
-	if n.claiming.Load() || n.outbox.size() > broadcastsWaiting/2 {
+	relays := maxSyncRelays
+	if n.joining.Load() || n.outbox.size() > maxQueuedBroadcasts/2 {
 		relays = 0 // only this newcomer lacks the entries, or the outbox is half full
 	}
 	for _, p := range all.GetEntries() {
@@ -101,15 +101,15 @@ func (n *Peer) merge(p *membershipv1.Entry, relay bool) bool {
 		isNew, err = n.store.merge(k, e, relay)
 	}
 	if err != nil {
-		n.refuse("an entry", err)
+		n.logRejected("an entry", err)
 	}
 	return isNew
 }
 
-func (n *Peer) refuse(what string, err error) { n.refused.add("").Err(err).Msg("refused " + what) }
+func (n *Peer) logRejected(what string, err error) { n.refused.add("").Err(err).Msg("refused " + what) }
 
 // all returns all entries and deletions, for a full sync.
-func (s *store) all() (entries []*membershipv1.Entry) {
+func (s *dataStore) all() (entries []*membershipv1.Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for k, e := range s.data {

@@ -319,7 +319,7 @@ func TestOutboxReplacesOldVersion(t *testing.T) {
 
 func TestLargestEntryFitsIntoAPacket(t *testing.T) {
 	t.Parallel()
-	room := sealOf(strings.Repeat("g", maxGroup), "1", "a").room()
+	room := sealOf(strings.Repeat("g", maxGroup), "1", "a").maxBroadcastSize()
 	e := app.Entry{
 		Key: strings.Repeat("k", app.MaxKey), Value: make([]byte, app.MaxValue),
 		Stamp: app.Stamp{Wall: 1 << 62, Logical: 1<<32 - 1, Node: strings.Repeat("n", maxID)},
@@ -347,14 +347,14 @@ func FuzzRemoteState(f *testing.F) {
 	n := l.prepare("fuzzed")
 	f.Fuzz(func(t *testing.T, b []byte) {
 		n.store = newStore(NewClock(), "me")
-		n.store.tell = func(dataKey, app.Entry) {}
+		n.store.onChange = func(dataKey, app.Entry) {}
 		n.store.send = func(dataKey, app.Entry) error { return nil }
-		n.received(b)
+		n.receivedBroadcast(b)
 		n.receivedState(b)
-		first := n.state(0)
+		first := n.encodeSyncState(0)
 		n.receivedState(b)
 		n.store.checkSums(t)
-		if len(first) != len(n.state(0)) {
+		if len(first) != len(n.encodeSyncState(0)) {
 			t.Error("merging a state twice changes the store")
 		}
 		for k, d := range n.store.data {

@@ -16,13 +16,13 @@ import (
 )
 
 // newTestStore returns a store, and the changes that it passes to tell and send.
-func newTestStore(self string) (s *store, told, sent *[]string) {
+func newTestStore(self string) (s *dataStore, told, sent *[]string) {
 	s = newStore(NewClock(), self)
 	told, sent = new([]string), new([]string)
 	note := func(to *[]string, e app.Entry) {
 		*to = append(*to, fmt.Sprintf("%s=%s", e.Key, map[bool]string{true: "(deleted)", false: string(e.Value)}[e.Deleted]))
 	}
-	s.tell = func(_ dataKey, e app.Entry) { note(told, e) }
+	s.onChange = func(_ dataKey, e app.Entry) { note(told, e) }
 	s.send = func(_ dataKey, e app.Entry) error { note(sent, e); return nil }
 	return s, told, sent
 }
@@ -30,7 +30,7 @@ func newTestStore(self string) (s *store, told, sent *[]string) {
 // key returns a key of the chat application.
 func key(k string) dataKey { return dataKey{app: "chat", key: k} }
 
-func (s *store) mustSet(t *testing.T, k, v string) app.Entry {
+func (s *dataStore) mustSet(t *testing.T, k, v string) app.Entry {
 	t.Helper()
 	if err := s.set(key(k), []byte(v)); err != nil {
 		t.Fatal(err)
@@ -137,7 +137,7 @@ func TestStoreLimits(t *testing.T) {
 }
 
 // fill merges entries of a writer until the store refuses one or has the given number of keys.
-func (s *store) fill(writer, value string, most int) (taken int) {
+func (s *dataStore) fill(writer, value string, most int) (taken int) {
 	for ; s.total.keys < most; taken++ {
 		e := app.Entry{Key: fmt.Sprintf("%s%03d", writer[:1], taken), Value: []byte(value), Stamp: app.Stamp{Wall: 1, Node: writer}}
 		if _, err := s.merge(key(e.Key), e, true); err != nil {
@@ -171,8 +171,8 @@ func TestStoreLimitOfBytes(t *testing.T) {
 	if s.total.bytes > dataSlack*app.MaxData || s.total.bytes < dataSlack*app.MaxData-len(big)-8 {
 		t.Errorf("the store holds %d bytes, want just below %d", s.total.bytes, dataSlack*app.MaxData)
 	}
-	if b := len(stateOf(s)); b > messageMost/4 {
-		t.Errorf("a full sync has %d bytes of data, want at most %d", b, messageMost/4)
+	if b := len(stateOf(s)); b > maxStreamMessage/4 {
+		t.Errorf("a full sync has %d bytes of data, want at most %d", b, maxStreamMessage/4)
 	}
 }
 
@@ -186,20 +186,20 @@ func TestTombstones(t *testing.T) {
 	if isNew, _ := s.merge(key("x"), old, true); isNew {
 		t.Error("an old value came back")
 	}
-	for i := range tombstonesMost + 5 {
+	for i := range maxTombstones + 5 {
 		s.mustSet(t, fmt.Sprintf("k%04d", i), "1")
 		if err := s.remove(key(fmt.Sprintf("k%04d", i))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, deleted := s.counts(); deleted != tombstonesMost {
-		t.Errorf("%d deletions are remembered, want %d", deleted, tombstonesMost)
+	if _, deleted := s.counts(); deleted != maxTombstones {
+		t.Errorf("%d deletions are remembered, want %d", deleted, maxTombstones)
 	}
 	if _, ok := s.data[key("k0004")]; ok {
 		t.Error("an older deletion outlived newer ones")
 	}
-	if b := len(stateOf(s)); b > messageMost/4 {
-		t.Errorf("a full sync has %d bytes of data, want at most %d", b, messageMost/4)
+	if b := len(stateOf(s)); b > maxStreamMessage/4 {
+		t.Errorf("a full sync has %d bytes of data, want at most %d", b, maxStreamMessage/4)
 	}
 }
 
@@ -208,7 +208,7 @@ func TestDeletedKeyReturns(t *testing.T) {
 	t.Parallel()
 	s, _, sent := newTestStore("a")
 	old := s.mustSet(t, "x", "1")
-	for i := range tombstonesMost + 5 {
+	for i := range maxTombstones + 5 {
 		if err := s.remove(key("x")); err != nil {
 			t.Fatal(err)
 		}
@@ -240,7 +240,7 @@ func TestStoresConverge(t *testing.T) {
 	property.Check(t, func(t *rapid.T) {
 		keys := rapid.SampledFrom([]string{"a", "b", "c"})
 		n := rapid.IntRange(2, 4).Draw(t, "stores")
-		var stores []*store
+		var stores []*dataStore
 		for i := range n {
 			s, _, _ := newTestStore(fmt.Sprint("n", i))
 			stores = append(stores, s)
@@ -300,14 +300,14 @@ func TestStoresConverge(t *testing.T) {
 	})
 }
 
-func (s *store) mergeAll(from *store) {
+func (s *dataStore) mergeAll(from *dataStore) {
 	for k, d := range from.data {
 		_, _ = s.merge(k, d, true)
 	}
 }
 
 // checkSums compares the totals that the store keeps with a new count.
-func (s *store) checkSums(t interface{ Fatalf(string, ...any) }) {
+func (s *dataStore) checkSums(t interface{ Fatalf(string, ...any) }) {
 	bytes, deleted := 0, 0
 	for k, d := range s.data {
 		if d.Deleted {
@@ -350,7 +350,7 @@ func TestDecodeEntry(t *testing.T) {
 }
 
 // stateOf returns the data of the store as a full sync carries them.
-func stateOf(s *store) []byte {
+func stateOf(s *dataStore) []byte {
 	b, _ := proto.Marshal(&membershipv1.Sync{Entries: s.all()})
 	return b
 }

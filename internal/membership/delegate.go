@@ -22,7 +22,7 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 	m := d.announced(n)
 	d.queue.put(func() {
 		d.deliverParked(m)
-		if d.goodbyes.recall(m.ID) { // the goodbye came after NotifyAlive
+		if d.leaves.touch(m.ID) { // the goodbye came after NotifyAlive
 			d.markLeft(m.ID)
 			return
 		}
@@ -35,7 +35,7 @@ func (d delegate) NotifyUpdate(n *memberlist.Node) { d.announced(n) }
 func (d delegate) announced(n *memberlist.Node) app.Member {
 	m, _ := decodeMeta(n) // NotifyAlive has checked it
 	name, meta := n.Name, string(n.Meta)
-	d.learn(func() { d.view.announced(name, m, meta) })
+	d.updateView(func() { d.view.announced(name, m, meta) })
 	return m
 }
 
@@ -44,7 +44,7 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.listed.Add(-1)
 	d.transport.guard.passedOn.Purge()
 	name := n.Name
-	d.learn(func() { d.view.dropped(name) })
+	d.updateView(func() { d.view.dropped(name) })
 }
 
 // versions are the protocol versions that all members announce. The first three are the lowest, the
@@ -52,9 +52,9 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 // delegates' protocol, and always 0.
 var versions = [6]uint8{memberlist.ProtocolVersionMin, memberlist.ProtocolVersionMax, memberlist.ProtocolVersion2Compatible}
 
-// membersMost is how many live members a group may have. A liar can announce any number of members.
+// maxMembers is how many live members a group may have. A liar can announce any number of members.
 // Each costs memory and probes, and all must fit into a full sync (see messageMost).
-const membersMost = 5000
+const maxMembers = 5000
 
 // NotifyAlive refuses invalid announcements, foreign versions and members that have left.
 // memberlist would refuse every full sync that has a node with foreign versions.
@@ -64,15 +64,15 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
 		err = fmt.Errorf("incompatible protocol versions %v; the group uses %v", v, versions)
 	}
-	if err == nil && d.goodbyes.recall(m.ID) {
-		d.queue.put(func() { d.overtaken(m) })
+	if err == nil && d.leaves.touch(m.ID) {
+		d.queue.put(func() { d.announcedAfterLeave(m) })
 		return errLeft
 	}
-	if err == nil && d.listed.Load() >= membersMost && !d.view.entry(n.Name).listed {
-		err = fmt.Errorf("member limit reached (%d)", membersMost)
+	if err == nil && d.listed.Load() >= maxMembers && !d.view.entry(n.Name).listed {
+		err = fmt.Errorf("member limit reached (%d)", maxMembers)
 	}
 	if err != nil {
-		d.refuse("a member", err)
+		d.logRejected("a member", err)
 	}
 	return err
 }
@@ -95,13 +95,13 @@ func (d delegate) AckPayload() []byte {
 
 func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payload []byte) {
 	name, addr := n.Name, n.Address()
-	d.learn(func() { d.view.answered(name, rtt) })
+	d.updateView(func() { d.view.probeAcked(name, rtt) })
 	var theirs membershipv1.Digest
 	if len(payload) > 0 && proto.Unmarshal(payload, &theirs) == nil {
 		if c := d.cfg.Clock; theirs.Time != nil {
-			c.others.Store(d.view.clocks(name, theirs.GetTime()-c.steady()))
+			c.others.Store(d.view.recordClockOffset(name, theirs.GetTime()-c.steady()))
 		}
-		d.queue.put(func() { d.compare(addr, &theirs) })
+		d.queue.put(func() { d.compareDigests(addr, &theirs) })
 	}
 }
 
@@ -116,16 +116,16 @@ func (d delegate) NotifyMsg(b []byte) {
 		return
 	}
 	b = slices.Clone(b)
-	d.queue.put(func() { d.received(b) })
+	d.queue.put(func() { d.receivedBroadcast(b) })
 }
 
 func (d delegate) GetBroadcasts(overhead, limit int) [][]byte { return d.outbox.take(overhead, limit) }
 
 func (d delegate) LocalState(join bool) []byte {
 	if join {
-		return d.state(goodbyesAtJoin)
+		return d.encodeSyncState(leavesAtJoin)
 	}
-	return d.state(goodbyesInSync)
+	return d.encodeSyncState(leavesInSync)
 }
 
 // MergeRemoteState may block, because memberlist holds no lock meanwhile.

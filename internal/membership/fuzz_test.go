@@ -38,8 +38,8 @@ func FuzzGuard(f *testing.F) {
 				t.Errorf("a second pass refused or changed %q: got %q", once, m)
 			}
 		}
-		g.sent(b)
-		out, _ := g.message(bytes.Clone(b))
+		g.observeOutgoing(b)
+		out, _ := g.filterStreamMessage(bytes.Clone(b))
 		if most := len(b) + 64; len(out) > most { // the guard may write a longer header than it read
 			t.Errorf("%d bytes became %d", len(b), len(out))
 		}
@@ -66,8 +66,8 @@ func FuzzGossip(f *testing.F) {
 	}
 	f.Cleanup(func() { _ = n.Close() })
 	f.Fuzz(func(_ *testing.T, b []byte) {
-		n.received(b)
-		n.receivedGoodbyes(b)
+		n.receivedBroadcast(b)
+		n.receivedSyncLeaves(b)
 		n.receivedState(b)
 		_ = n.queue.take()
 	})

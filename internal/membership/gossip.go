@@ -11,11 +11,11 @@ import (
 )
 
 const (
-	// heardMost is how many of the latest broadcasts a peer remembers, to deliver each only once.
+	// maxSeenBroadcasts is how many of the latest broadcasts a peer remembers, to deliver each only once.
 	// Copies of a broadcast stop arriving within seconds.
-	heardMost = 1 << 16
-	// parkedMost is how many broadcasts may wait until their member is known.
-	parkedMost = 256
+	maxSeenBroadcasts = 1 << 16
+	// maxParked is how many broadcasts may wait until their member is known.
+	maxParked = 256
 )
 
 // Broadcast gossips payload to the application on all other members. Each member receives a
@@ -42,7 +42,7 @@ func (n *Peer) Broadcast(application string, payload []byte, queued ...func(seq 
 // send numbers and queues a broadcast of this peer.
 func (n *Peer) send(g *membershipv1.Gossip) error {
 	b, err := n.encode(g)
-	switch most := n.transport.seal.room(); {
+	switch most := n.transport.seal.maxBroadcastSize(); {
 	case err != nil:
 		return fmt.Errorf("broadcast: %w", err)
 	case len(b) > most:
@@ -58,23 +58,23 @@ func (n *Peer) encode(g *membershipv1.Gossip) ([]byte, error) {
 	return proto.Marshal(g)
 }
 
-// received handles a broadcast that arrived. It delivers a new broadcast, and passes it on, because
+// receivedBroadcast handles a broadcast that arrived. It delivers a new broadcast, and passes it on, because
 // memberlist does not.
-func (n *Peer) received(b []byte) {
+func (n *Peer) receivedBroadcast(b []byte) {
 	var g membershipv1.Gossip
-	if proto.Unmarshal(b, &g) != nil || g.GetOrigin() == n.id || len(b) > n.transport.seal.room() {
+	if proto.Unmarshal(b, &g) != nil || g.GetOrigin() == n.id || len(b) > n.transport.seal.maxBroadcastSize() {
 		return
 	}
-	relay := n.outbox.size() < relaysWaiting
+	relay := n.outbox.size() < maxQueuedRelays
 	if e := g.GetEntry(); e != nil {
 		n.merge(e, relay)
 		return
 	}
-	if repeated, _ := n.heard.ContainsOrAdd(fingerprint(b), nil); repeated {
+	if repeated, _ := n.seenBroadcasts.ContainsOrAdd(fingerprint(b), nil); repeated {
 		return
 	}
 	l := g.GetLeave()
-	if l != nil && !n.receivedGoodbye(l) {
+	if l != nil && !n.receivedLeave(l) {
 		return
 	}
 	if !relay || !n.outbox.put(b, dataKey{}) {
@@ -88,8 +88,8 @@ func (n *Peer) received(b []byte) {
 	})
 }
 
-// parked is a broadcast that waits until this peer knows the member with the ID.
-type parked struct {
+// parkedBroadcast is a broadcast that waits until this peer knows the member with the ID.
+type parkedBroadcast struct {
 	id      string
 	deliver func(app.Member)
 }
@@ -100,15 +100,15 @@ func (n *Peer) whenKnown(id string, deliver func(app.Member)) {
 		deliver(m)
 		return
 	}
-	if len(n.parked) >= parkedMost {
+	if len(n.parked) >= maxParked {
 		n.parked = slices.Delete(n.parked, 0, 1)
 		n.dropped.Add(1)
 	}
-	n.parked = append(n.parked, parked{id, deliver})
+	n.parked = append(n.parked, parkedBroadcast{id, deliver})
 }
 
 func (n *Peer) deliverParked(m app.Member) {
-	n.parked = slices.DeleteFunc(n.parked, func(p parked) bool {
+	n.parked = slices.DeleteFunc(n.parked, func(p parkedBroadcast) bool {
 		if p.id == m.ID {
 			p.deliver(m)
 		}

@@ -135,7 +135,7 @@ func TestTooManyBroadcasts(t *testing.T) {
 		p := l.many(2)
 		l.eventually(time.Minute, func() error { return allSee(p) })
 		var err error
-		for range 2 * broadcastsWaiting {
+		for range 2 * maxQueuedBroadcasts {
 			if err = p[0].Broadcast("chat", []byte("x")); err != nil {
 				break
 			}

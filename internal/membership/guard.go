@@ -20,8 +20,8 @@ import (
 // before it is sent.
 type guard struct {
 	*Peer
-	told   *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
-	intake intake
+	seenRumours *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
+	budget      receiveBudget
 
 	// passedOn has the fingerprints of the announcements that memberlist has passed on. It would
 	// decode and ignore each further copy, so the guard drops them. After memberlist has dropped a
@@ -29,18 +29,18 @@ type guard struct {
 	passedOn *lru.Cache
 }
 
-// toldMost is how many rumours the guard remembers, so that it need not read them again. When 500
+// maxSeenRumours is how many rumours the guard remembers, so that it need not read them again. When 500
 // members start at the same time, they spread a few thousand rumours.
-const toldMost = 4096
+const maxSeenRumours = 4096
 
 func newGuard(n *Peer) *guard {
-	told, _ := lru.New(toldMost) // fails only for sizes below 1
-	passedOn, _ := lru.New(toldMost)
-	return &guard{Peer: n, told: told, passedOn: passedOn, intake: intake{sizes: make(map[*stream]int)}}
+	told, _ := lru.New(maxSeenRumours) // fails only for sizes below 1
+	passedOn, _ := lru.New(maxSeenRumours)
+	return &guard{Peer: n, seenRumours: told, passedOn: passedOn, budget: receiveBudget{sizes: make(map[*stream]int)}}
 }
 
-// sent reads an outgoing packet.
-func (g *guard) sent(packet []byte) {
+// observeOutgoing reads an outgoing packet.
+func (g *guard) observeOutgoing(packet []byte) {
 	for m := range messages(packet) {
 		if len(m) == 0 || m[0] != msgAlive && m[0] != msgSuspect {
 			continue
@@ -52,11 +52,11 @@ func (g *guard) sent(packet []byte) {
 		if m[0] == msgAlive {
 			g.passedOn.Add(key, nil)
 		}
-		if repeated, _ := g.told.ContainsOrAdd(key, nil); repeated {
+		if repeated, _ := g.seenRumours.ContainsOrAdd(key, nil); repeated {
 			continue
 		}
 		if r, err := decodeRumour(m); err == nil {
-			g.learn(func() { g.view.rumour(r) })
+			g.updateView(func() { g.view.applyRumour(r) })
 		}
 	}
 }
@@ -70,7 +70,7 @@ func (g *guard) admits(m []byte) bool {
 	}
 	switch m[0] {
 	case msgCompound, msgCompress, msgCRC:
-		g.refuse("a packet", errors.New("malformed or nested gossip message"))
+		g.logRejected("a packet", errors.New("malformed or nested gossip message"))
 		return false
 	case msgAlive, msgSuspect, msgDead:
 	default:
@@ -80,50 +80,50 @@ func (g *guard) admits(m []byte) bool {
 	if g.passedOn.Contains(key) {
 		return false
 	}
-	if m[0] == msgAlive && g.told.Contains(key) {
+	if m[0] == msgAlive && g.seenRumours.Contains(key) {
 		return true
 	}
 	r, err := decodeRumour(m)
 	if err == nil {
-		err = g.check(r)
+		err = g.checkIncarnation(r)
 	}
 	if err != nil {
-		g.refuse("a rumour", err)
+		g.logRejected("a rumour", err)
 		return false
 	}
 	switch {
 	case r.kind == msgAlive:
-		g.told.Add(key, nil)
-		g.learn(func() { g.view.rumour(r) })
+		g.seenRumours.Add(key, nil)
+		g.updateView(func() { g.view.applyRumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
 		return false // a goodbye counts only with its proof: see goodbyes.go
-	case r.kind == msgDead && !g.silent(r.Node):
+	case r.kind == msgDead && !g.suspectedLongEnough(r.Node):
 		m[0] = msgSuspect
 	}
 	return true
 }
 
-// silent reports whether a peer has been suspect for so long that a live one would have answered.
+// suspectedLongEnough reports whether a peer has been suspect for so long that a live one would have answered.
 // This takes half the shortest time after which memberlist itself declares a suspect dead.
-func (g *guard) silent(node string) bool {
+func (g *guard) suspectedLongEnough(node string) bool {
 	e, t := g.view.entry(node), g.Tuning()
 	return e.State == app.Suspect && time.Since(e.since) >= time.Duration(t.SuspicionMult)*t.ProbeInterval/2
 }
 
-// answerTime is how far the clocks of other members may be behind. This peer answers a rumour about
+// refutationMargin is how far the clocks of other members may be behind. This peer answers a rumour about
 // itself with a higher incarnation, which must be below their limit, too. So it accepts only rumours
-// that are answerTime below the limit for announcements.
-const answerTime = 30 * time.Second
+// that are refutationMargin below the limit for announcements.
+const refutationMargin = 30 * time.Second
 
-// check refuses incarnations that no honest member has reached. They start at 1 and grow far less
+// checkIncarnation refuses incarnations that no honest member has reached. They start at 1 and grow far less
 // than once a second, so the limit is the time in seconds since 1970. If a liar raises a member's
 // incarnation to the limit, the member can soon answer with a higher one, because the limit grows.
 // Announcements have a higher limit, because the clock of their sender may be ahead.
-func (g *guard) check(r rumour) error {
+func (g *guard) checkIncarnation(r rumour) error {
 	limit := time.Now()
 	switch {
 	case r.Node == g.view.self:
-		limit = limit.Add(maxAhead - answerTime)
+		limit = limit.Add(maxAhead - refutationMargin)
 	case r.kind == msgAlive:
 		limit = limit.Add(maxAhead)
 	}

@@ -9,15 +9,15 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// message checks a message from a stream, and returns the message to pass to memberlist. From a
+// filterStreamMessage checks a filterStreamMessage from a stream, and returns the filterStreamMessage to pass to memberlist. From a
 // full sync, it removes refused members.
-func (g *guard) message(b []byte) ([]byte, error) {
+func (g *guard) filterStreamMessage(b []byte) ([]byte, error) {
 	var err error
 	switch {
 	case len(b) == 0:
 		err = errUnreadable
 	case b[0] == msgPushPull:
-		b, err = g.sync(b[1:])
+		b, err = g.filterFullSync(b[1:])
 	case b[0] == msgPing || b[0] == msgAck || b[0] == msgError:
 		var fields codec.Raw
 		err = codec.NewDecoderBytes(b[1:], &msgpack).Decode(&fields)
@@ -25,7 +25,7 @@ func (g *guard) message(b []byte) ([]byte, error) {
 		err = fmt.Errorf("unexpected message type %d on a stream", b[0])
 	}
 	if err != nil {
-		g.refuse("a stream", err)
+		g.logRejected("a stream", err)
 	}
 	return b, err
 }
@@ -43,8 +43,8 @@ type syncNode struct {
 	State       int
 }
 
-// sync returns a full sync without the members that are refused.
-func (g *guard) sync(b []byte) ([]byte, error) {
+// filterFullSync returns a full filterFullSync without the members that are refused.
+func (g *guard) filterFullSync(b []byte) ([]byte, error) {
 	decoder := codec.NewDecoderBytes(b, &msgpack)
 	var h syncHeader
 	if err := decoder.Decode(&h); err != nil {
@@ -67,7 +67,7 @@ func (g *guard) sync(b []byte) ([]byte, error) {
 	if len(data) != h.UserStateLen {
 		return nil, errors.New("user state length mismatch in a full sync")
 	}
-	g.receivedGoodbyes(data)
+	g.receivedSyncLeaves(data)
 	var header []byte
 	if err := codec.NewEncoderBytes(&header, &msgpack).Encode(&h); err != nil {
 		return nil, err
@@ -90,16 +90,16 @@ func (g *guard) admitsNode(b []byte) bool {
 	case n.State < 0 || n.State >= len(kinds):
 		err = fmt.Errorf("invalid member state %d", n.State)
 	default:
-		err = g.check(rumour{kind: kinds[n.State], Node: n.Name, Incarnation: n.Incarnation})
+		err = g.checkIncarnation(rumour{kind: kinds[n.State], Node: n.Name, Incarnation: n.Incarnation})
 	}
 	if err != nil {
-		g.refuse("an invalid member in a full sync", err)
+		g.logRejected("an invalid member in a full sync", err)
 		return false
 	}
 	if n.State == int(memberlist.StateLeft) {
 		return false // a goodbye counts only with its proof
 	}
 	_, id := splitNodeName(n.Name)
-	g.goodbyes.recall(id) // the answer to this sync carries the goodbye, if there is one
+	g.leaves.touch(id) // the answer to this sync carries the goodbye, if there is one
 	return true
 }

@@ -20,7 +20,7 @@ func TestRepeatedAnnouncements(t *testing.T) {
 		}
 		l.liar().tell(news, alice)
 		l.eventually(time.Second, func() error { return alice.sees(app.Alive, "alice", "ghost") })
-		g.sent(news)
+		g.observeOutgoing(news)
 		if g.admits(news) {
 			t.Error("the guard admits an announcement that memberlist has passed on")
 		}

@@ -124,7 +124,7 @@ func TestGoodbyeDuringSplit(t *testing.T) {
 				l.net.Heal()
 				for _, x := range p[1:] {
 					l.eventually(20*time.Second, func() error { return x.sees(app.Left, "a") })
-					if targets, _ := x.view.missing(nil); slices.Contains(targets, gone) {
+					if targets, _ := x.view.missingAddrs(nil); slices.Contains(targets, gone) {
 						t.Errorf("a member still looks for %v, which includes the member that left", targets)
 					}
 				}
@@ -151,7 +151,7 @@ func TestGoodbyeIsRelayed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p[1].receivedGoodbyes(state)
+		p[1].receivedSyncLeaves(state)
 		for _, x := range p[1:] {
 			l.eventually(3*time.Second, func() error { return x.sees(app.Left, "a") })
 			l.eventually(0, func() error { return x.sees(app.Alive, "x", "y", "z") })
@@ -172,7 +172,7 @@ func TestGoodbyeBeforeJoin(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		p[0].queue.put(func() { p[0].received(b) })
+		p[0].queue.put(func() { p[0].receivedBroadcast(b) })
 		<-time.After(time.Second)
 		late.join(p[1])
 		l.eventually(5*time.Second, func() error { return p[0].reported("late", "joined left") })

@@ -136,11 +136,11 @@ func TestAnswersWithAWrongClock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := testGuard()
 		highest := seconds()
-		for g.check(rumour{kind: msgSuspect, Node: g.view.self, Incarnation: highest + 1}) == nil {
+		for g.checkIncarnation(rumour{kind: msgSuspect, Node: g.view.self, Incarnation: highest + 1}) == nil {
 			highest++
 		}
 		const ahead = 20 // seconds
-		if err := g.check(rumour{kind: msgAlive, Node: "other~1", Incarnation: highest + 1 + ahead}); err != nil {
+		if err := g.checkIncarnation(rumour{kind: msgAlive, Node: "other~1", Incarnation: highest + 1 + ahead}); err != nil {
 			t.Error(err)
 		}
 	})
@@ -177,7 +177,7 @@ func TestFloodOfMembers(t *testing.T) {
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.group("alice", "bob")
 		x := l.liar()
-		p[0].listed.Add(membersMost - 1000) // members that the group does not have
+		p[0].listed.Add(maxMembers - 1000) // members that the group does not have
 		for i := range 1500 {
 			name := fmt.Sprint("ghost ", i)
 			if i < 500 {
@@ -189,8 +189,8 @@ func TestFloodOfMembers(t *testing.T) {
 			}
 		}
 		<-time.After(time.Second)
-		if got := p[0].listed.Load(); got != membersMost {
-			t.Errorf("%d members, want %d", got, membersMost)
+		if got := p[0].listed.Load(); got != maxMembers {
+			t.Errorf("%d members, want %d", got, maxMembers)
 		}
 		for _, n := range p {
 			if err := n.Set("chat", n.cfg.Name, []byte("is there")); err != nil {
@@ -258,7 +258,7 @@ func TestFloodOfBroadcasts(t *testing.T) {
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.group("alice", "bob", "carol")
 		x := l.liar()
-		for i := range 10 * broadcastsWaiting {
+		for i := range 10 * maxQueuedBroadcasts {
 			data := &membershipv1.Data{App: "noise", Payload: fmt.Append(nil, i)}
 			x.tell(gossiped(&membershipv1.Gossip{What: &membershipv1.Gossip_Data{Data: data}}, p[0]), p[1:]...)
 			if i%100 == 0 {
@@ -279,13 +279,13 @@ func TestStreamsAreBounded(t *testing.T) {
 	tr := testTransport()
 	g, forget := tr.guard, func() bool { return true }
 	var conns []*stream
-	for range intakeMost/messageMost + 5 {
-		c := &stream{Conn: &endless{}, t: tr, forget: forget}
+	for range maxReceivingBytes/maxStreamMessage + 5 {
+		c := &stream{Conn: &endless{}, t: tr, cancelAutoClose: forget}
 		conns = append(conns, c)
-		g.intake.take(c, messageMost)
+		g.budget.reserve(c, maxStreamMessage)
 	}
-	short := &stream{Conn: &endless{}, t: tr, forget: forget}
-	g.intake.take(short, 1000)
+	short := &stream{Conn: &endless{}, t: tr, cancelAutoClose: forget}
+	g.budget.reserve(short, 1000)
 	closed := 0
 	for _, c := range conns {
 		if c.Conn.(*endless).closed {
@@ -298,12 +298,12 @@ func TestStreamsAreBounded(t *testing.T) {
 	for _, c := range append(conns, short) {
 		_ = c.Close()
 	}
-	if len(g.intake.sizes) != 0 {
-		t.Errorf("after all streams are closed, intake still counts %d streams", len(g.intake.sizes))
+	if len(g.budget.sizes) != 0 {
+		t.Errorf("after all streams are closed, intake still counts %d streams", len(g.budget.sizes))
 	}
 	// A value that claims to be longer than its message does not take memory.
 	message := binary.BigEndian.AppendUint32([]byte{msgPushPull, 0x81, 0xa1, 'x', 0xc6}, math.MaxUint32)
-	if _, err := g.message(message); err == nil {
+	if _, err := g.filterStreamMessage(message); err == nil {
 		t.Error("the guard accepted a message with a value that claims to be longer than the message")
 	}
 	if _, err := (&stream{Conn: &endless{start: []byte{0xff}}, t: tr}).Read(make([]byte, 1)); !errors.Is(err, errTooLong) {

@@ -36,15 +36,15 @@ func idOf(secret []byte) string {
 }
 
 // proofOf returns the hash that a member announces to prove its addresses.
-func proofOf(secret []byte) []byte { return link("", secret[:min(randomPart, len(secret))]) }
+func proofOf(secret []byte) []byte { return chainHash("", secret[:min(randomPart, len(secret))]) }
 
 // idAt returns the ID of the member with these addresses and that proof: a UUID of version 8.
 func idAt(addr, rpcAddr string, proof []byte) string {
-	return uuid.NewHash(sha256.New(), uuid.Nil, link(addr, link(rpcAddr, proof)), 8).String()
+	return uuid.NewHash(sha256.New(), uuid.Nil, chainHash(addr, chainHash(rpcAddr, proof)), 8).String()
 }
 
-// link returns the next hash of the chain.
-func link(addr string, inner []byte) []byte {
+// chainHash returns the next hash of the chain.
+func chainHash(addr string, inner []byte) []byte {
 	first := sha256.Sum256([]byte(addr)) // fixed length, so that another pair cannot give the same input
 	sum := sha256.Sum256(append(first[:], inner...))
 	return sum[:16] // as long as an ID

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	// askedMost is how many names are checked at the same time.
-	askedMost = 64
-	// eldersMost limits how many elders of a member this peer asks. An elder is a live member with
+	// maxNameChecks is how many names are checked at the same time.
+	maxNameChecks = 64
+	// maxNameRivals limits how many elders of a member this peer asks. An elder is a live member with
 	// the same name and a better right to it. A member has more elders only if a peer restarts many
 	// times before the group notices its first crash, or if a liar invents them.
-	eldersMost = 8
-	// patience is how long this peer waits for an answer from another member with its name. It
+	maxNameRivals = 8
+	// answerTimeout is how long this peer waits for an answer from another member with its name. It
 	// covers a lost packet and a busy machine.
-	patience = time.Second
+	answerTimeout = time.Second
 )
 
 // Join joins the members at the gossip addresses, and returns how many answered. It fails if none
@@ -37,18 +37,18 @@ func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
 	if _, err := n.active(); err != nil {
 		return 0, fmt.Errorf("join: %w", err)
 	}
-	n.claiming.Store(true)
-	defer n.claiming.Store(false)
-	n.seeking.Store(true)
+	n.joining.Store(true)
+	defer n.joining.Store(false)
+	n.healing.Store(true)
 	addrs = slices.Compact(slices.Sorted(slices.Values(addrs)))
 	addrs = slices.DeleteFunc(addrs, func(a string) bool { return a == n.addr })
 	reached, errs := n.contact(ctx, addrs)
 	if err := n.claimName(ctx, n.Self(), true); err != nil {
-		n.seeking.Store(false)
+		n.healing.Store(false)
 		return len(reached), err
 	}
 	if len(reached) > 0 {
-		n.spawn(func() { n.joinCrowd(reached) })
+		n.spawn(func() { n.syncDuringMassJoin(reached) })
 		return len(reached), nil
 	}
 	return 0, errors.Join(errs...)
@@ -97,10 +97,10 @@ func (n *Peer) contactOne(ctx context.Context, addr string) error {
 
 var errNoMember = errors.New("a peer answered, but it is not a member")
 
-// Obstacle tries to join the member at an address, and returns what prevents it, such as another
+// TryJoin tries to join the member at an address, and returns what prevents it, such as another
 // token or a firewall. It returns nil if it joined, or if no member is there: the port is closed, or
 // the address is another one of this peer.
-func (n *Peer) Obstacle(ctx context.Context, addr string) error {
+func (n *Peer) TryJoin(ctx context.Context, addr string) error {
 	conn, err := n.transport.dial(ctx, addr)
 	if network.Refused(err) {
 		return nil
@@ -122,13 +122,13 @@ func (n *Peer) pushPull(addr string) error {
 		return err
 	}
 	if _, err := ml.Join([]string{addr}); err != nil {
-		return fmt.Errorf("join %s: %s", addr, reason(err, addr))
+		return fmt.Errorf("join %s: %s", addr, joinFailureReason(err, addr))
 	}
 	return nil
 }
 
-// reason extracts the cause from an error of memberlist's Join, which repeats the address.
-func reason(err error, addr string) string {
+// joinFailureReason extracts the cause from an error of memberlist's Join, which repeats the address.
+func joinFailureReason(err error, addr string) string {
 	if list, ok := err.(interface{ WrappedErrors() []error }); ok && len(list.WrappedErrors()) > 0 {
 		err = list.WrappedErrors()[0]
 	}
@@ -157,21 +157,21 @@ func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error 
 	asked := make(map[string]bool)
 	for {
 		n.barrier(ctx)
-		elders := n.view.elders(m, joining)
+		elders := n.view.nameRivals(m, joining)
 		i := slices.IndexFunc(elders, func(e app.Member) bool { return !asked[e.ID] })
-		if i < 0 || len(asked) == eldersMost {
+		if i < 0 || len(asked) == maxNameRivals {
 			return nil
 		}
 		elder := elders[i]
 		asked[elder.ID] = true
-		if n.answers(ctx, elder) {
+		if n.isReachable(ctx, elder) {
 			return fmt.Errorf("name %q %w at %s", m.Name, ErrNameTaken, elder.Addr)
 		}
 		if ctx.Err() != nil || n.ctx.Err() != nil {
 			return nil // memberlist will find out whether the elder is alive
 		}
 		n.log.Debug().Str("peer", elder.Name).Str("addr", elder.Addr).Msg("an older member with this name is unresponsive; declaring it dead")
-		n.learn(func() { n.view.crashed(elder.ID, m.ID) })
+		n.updateView(func() { n.view.markCrashed(elder.ID, m.ID) })
 	}
 }
 
@@ -184,18 +184,18 @@ func (n *Peer) checkName(m app.Member) {
 	if mine {
 		m = n.Self()
 	}
-	if mine && (n.claiming.Load() || !n.seeking.Load()) || len(n.view.elders(m, false)) == 0 {
+	if mine && (n.joining.Load() || !n.healing.Load()) || len(n.view.nameRivals(m, false)) == 0 {
 		return
 	}
 	select {
-	case n.asking <- struct{}{}:
+	case n.nameChecks <- struct{}{}:
 	default:
 		return // too many checks are running; memberlist will find out which member is alive
 	}
 	n.spawn(func() {
-		defer func() { <-n.asking }()
+		defer func() { <-n.nameChecks }()
 		if err := n.claimName(n.ctx, m, false); err != nil && mine {
-			n.taken.Do(func() {
+			n.nameTakenOnce.Do(func() {
 				n.log.Error().Err(err).Msg("name conflict; this peer should rejoin under another name")
 				if n.cfg.OnNameTaken != nil {
 					n.cfg.OnNameTaken(err)
@@ -205,9 +205,9 @@ func (n *Peer) checkName(m app.Member) {
 	})
 }
 
-// answers reports whether a member is alive. If the member's port is open, the peer pings the
+// isReachable reports whether a member is alive. If the member's port is open, the peer pings the
 // member by name, because another member may listen there.
-func (n *Peer) answers(ctx context.Context, m app.Member) bool {
+func (n *Peer) isReachable(ctx context.Context, m app.Member) bool {
 	ml, err := n.active()
 	if err != nil || m.Addr == n.addr {
 		return false
@@ -218,7 +218,7 @@ func (n *Peer) answers(ctx context.Context, m app.Member) bool {
 	}
 	_ = conn.Close()
 	to := net.UDPAddrFromAddrPort(netip.MustParseAddrPort(m.Addr))
-	end := time.Now().Add(max(patience, n.Tuning().ProbeTimeout))
+	end := time.Now().Add(max(answerTimeout, n.Tuning().ProbeTimeout))
 	for time.Now().Before(end) && ctx.Err() == nil && n.ctx.Err() == nil {
 		// Each ping waits for the probe timeout.
 		if _, err := ml.Ping(nodeName(m.Name, m.ID), to); err == nil {

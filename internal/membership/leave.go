@@ -16,21 +16,21 @@ import (
 )
 
 const (
-	// leaveLeast is the shortest timeout for memberlist's own goodbye.
-	leaveLeast = 500 * time.Millisecond
+	// minLeaveTimeout is the shortest timeout for memberlist's own goodbye.
+	minLeaveTimeout = 500 * time.Millisecond
 	// spreadRounds is how many rounds of gossip Leave waits after this peer has sent its goodbye:
 	// 1 s with the profile lan. Each round reaches up to four times as many members, so five rounds
 	// are enough for a thousand.
 	spreadRounds = 5
-	// tellMost is how many members get a goodbye directly. In larger groups, gossip is enough.
-	tellMost = 8
+	// maxDirectLeaves is how many members get a goodbye directly. In larger groups, gossip is enough.
+	maxDirectLeaves = 8
 )
 
 // SetMeta announces the applications. It does not wait for other members. Before Start, it prepares
 // the first announcement. It returns ErrTooLarge if the announcement is too long.
 func (n *Peer) SetMeta(_ context.Context, apps []string) error {
-	n.step.Lock()
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock()
+	defer n.lifecycleMu.Unlock()
 	m := n.Self()
 	if slices.Equal(m.Apps, apps) {
 		return nil
@@ -60,8 +60,8 @@ func (n *Peer) Announce(wait time.Duration) error {
 // ShutdownTransport closes only the sockets. memberlist runs on without a network, so this node and
 // the others will count each other as lost. Leave and Close still work.
 func (n *Peer) ShutdownTransport() error {
-	n.step.Lock()
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock()
+	defer n.lifecycleMu.Unlock()
 	if _, err := n.active(); err != nil {
 		return fmt.Errorf("shut down transport: %w", err)
 	}
@@ -74,15 +74,15 @@ func (n *Peer) TransportDown() bool { return n.transport.ctx.Err() != nil }
 // Leave says goodbye and waits until it has spread, or ctx ends. ErrNotSpread means that some
 // members may have missed the goodbye. After Leave, only Close may be called.
 func (n *Peer) Leave(ctx context.Context) error {
-	n.step.Lock()
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock()
+	defer n.lifecycleMu.Unlock()
 	ml, err := n.active()
 	if err != nil {
 		return nil
 	}
-	n.seeking.Store(false)
+	n.healing.Store(false)
 	alone := n.listed.Load() <= 1
-	n.sayGoodbye(ml)
+	n.broadcastLeave(ml)
 	n.left.Store(true)
 	if n.TransportDown() {
 		return fmt.Errorf("leave: the transport is shut down: %w", ErrNotSpread)
@@ -104,14 +104,14 @@ func (n *Peer) Leave(ctx context.Context) error {
 	return nil
 }
 
-// sayGoodbye gossips the goodbye, and also sends it to some members directly. Gossip alone may miss
+// broadcastLeave gossips the goodbye, and also sends it to some members directly. Gossip alone may miss
 // the live members of a small group after a split, because it also goes to recently lost members.
-func (n *Peer) sayGoodbye(ml *memberlist.Memberlist) {
+func (n *Peer) broadcastLeave(ml *memberlist.Memberlist) {
 	g := &membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: n.id, Secret: n.secret}}}
 	_ = n.send(g)
 	b, _ := proto.Marshal(g)
 	others := n.others()
-	for _, i := range rand.Perm(len(others))[:min(tellMost, len(others))] {
+	for _, i := range rand.Perm(len(others))[:min(maxDirectLeaves, len(others))] {
 		m := others[i]
 		_ = ml.SendToAddress(memberlist.Address{Addr: m.Addr, Name: nodeName(m.Name, m.ID)}, b)
 	}
@@ -121,7 +121,7 @@ func (n *Peer) sayGoodbye(ml *memberlist.Memberlist) {
 func (n *Peer) leaveTimeout(ctx context.Context) time.Duration {
 	t := n.Tuning()
 	rounds := transmits(t.RetransmitMult, n.outbox.members())
-	timeout := max(leaveLeast, 2*time.Duration(rounds)*t.GossipInterval)
+	timeout := max(minLeaveTimeout, 2*time.Duration(rounds)*t.GossipInterval)
 	if end, ok := ctx.Deadline(); ok {
 		timeout = max(time.Nanosecond, min(timeout, time.Until(end)))
 	}
@@ -133,8 +133,8 @@ func (n *Peer) Close() error {
 	n.mu.Lock()
 	n.stop() // spawn starts nothing more
 	n.mu.Unlock()
-	n.step.Lock() // waits for Leave: memberlist panics if it leaves after the shutdown
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock() // waits for Leave: memberlist panics if it leaves after the shutdown
+	defer n.lifecycleMu.Unlock()
 	var errs []error
 	if ml := n.Memberlist(); ml != nil {
 		errs = append(errs, ml.Shutdown())

@@ -23,14 +23,14 @@ const (
 	udpFailures = 30
 )
 
-// repeats keeps the log short when something happens again and again.
-type repeats struct {
+// logThrottle keeps the log short when something happens again and again.
+type logThrottle struct {
 	mu     sync.Mutex
 	logged map[string]time.Time // guarded by mu; by kind
 }
 
 // due reports whether it is time for another log line of that kind.
-func (r *repeats) due(kind string, pause time.Duration) bool {
+func (r *logThrottle) due(kind string, pause time.Duration) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Since(r.logged[kind]) < pause {
@@ -43,16 +43,16 @@ func (r *repeats) due(kind string, pause time.Duration) bool {
 	return true
 }
 
-// refusals counts refused messages. Anyone can cause them, so the log has only one of each kind from
+// rejectionLog counts refused messages. Anyone can cause them, so the log has only one of each kind from
 // time to time.
-type refusals struct {
+type rejectionLog struct {
 	log    zerolog.Logger
 	total  atomic.Uint64
-	logged repeats
+	logged logThrottle
 }
 
 // add counts a refusal. The caller completes the line for the log, which is nil if it is not due.
-func (r *refusals) add(kind string) *zerolog.Event {
+func (r *rejectionLog) add(kind string) *zerolog.Event {
 	total := r.total.Add(1)
 	if !r.logged.due(kind, refusalPause) {
 		return nil
@@ -75,7 +75,7 @@ func newLogger(ctx context.Context, to zerolog.Logger) *log.Logger {
 type logWriter struct {
 	ctx       context.Context
 	log       zerolog.Logger
-	warnings  repeats
+	warnings  logThrottle
 	udpFailed int // probes that failed over UDP, but not over TCP
 }
 

@@ -180,7 +180,7 @@ func TestJoinEndsWhenSeedKnowsNewcomer(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		seed, b, c := l.start("seed"), l.start("b"), l.start("c")
-		seed.queue.put(func() { <-time.After(patience / 2) })
+		seed.queue.put(func() { <-time.After(answerTimeout / 2) })
 		b.join(seed)
 		if err := seed.sees(app.Alive, "seed", "b"); err != nil {
 			t.Errorf("right after Join: %v", err)

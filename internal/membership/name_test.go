@@ -65,7 +65,7 @@ func TestRestartWithAddressInUse(t *testing.T) {
 				}
 				start := time.Now()
 				again.join(p[0])
-				if got := time.Since(start); got > 2*patience {
+				if got := time.Since(start); got > 2*answerTimeout {
 					t.Errorf("Join took %s, want at most 2*patience", got)
 				}
 				if err := again.SetMeta(t.Context(), nil); err != nil {

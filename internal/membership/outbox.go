@@ -7,12 +7,12 @@ import (
 )
 
 const (
-	// broadcastsWaiting is how many broadcasts may wait to be sent, from this peer and from others.
-	broadcastsWaiting = 1024
-	// relaysWaiting is how many broadcasts may wait before the peer drops broadcasts from others. The
+	// maxQueuedBroadcasts is how many broadcasts may wait to be sent, from this peer and from others.
+	maxQueuedBroadcasts = 1024
+	// maxQueuedRelays is how many broadcasts may wait before the peer drops broadcasts from others. The
 	// remaining room is for the peer's own broadcasts, so that a member that floods the group cannot
 	// silence this peer.
-	relaysWaiting = broadcastsWaiting * 7 / 8
+	maxQueuedRelays = maxQueuedBroadcasts * 7 / 8
 	// broadcastMult is the smallest RetransmitMult for broadcasts. Among 50 members, one broadcast
 	// in 60 misses a member with memberlist's factor of 4, and one in 200,000 with a factor of 8.
 	// No full sync repairs a missed broadcast.
@@ -26,10 +26,10 @@ type outbox struct {
 	mult    int
 
 	mu    sync.Mutex
-	items []outgoing // guarded by mu
+	items []queuedBroadcast // guarded by mu
 }
 
-type outgoing struct {
+type queuedBroadcast struct {
 	message []byte
 	key     dataKey // the key of the entry in the message; zero for other broadcasts
 	sent    int
@@ -44,12 +44,12 @@ func (o *outbox) put(b []byte, key dataKey) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if key != (dataKey{}) {
-		o.items = slices.DeleteFunc(o.items, func(it outgoing) bool { return it.key == key })
+		o.items = slices.DeleteFunc(o.items, func(it queuedBroadcast) bool { return it.key == key })
 	}
-	if len(o.items) >= broadcastsWaiting {
+	if len(o.items) >= maxQueuedBroadcasts {
 		return false
 	}
-	o.items = append(o.items, outgoing{message: b, key: key})
+	o.items = append(o.items, queuedBroadcast{message: b, key: key})
 	return true
 }
 
@@ -62,7 +62,7 @@ func (o *outbox) take(overhead, limit int) [][]byte {
 		return nil
 	}
 	most := transmits(o.mult, o.members())
-	slices.SortStableFunc(o.items, func(a, b outgoing) int { return a.sent - b.sent })
+	slices.SortStableFunc(o.items, func(a, b queuedBroadcast) int { return a.sent - b.sent })
 	var out [][]byte
 	for i := range o.items {
 		it := &o.items[i]
@@ -72,7 +72,7 @@ func (o *outbox) take(overhead, limit int) [][]byte {
 			out = append(out, it.message)
 		}
 	}
-	o.items = slices.DeleteFunc(o.items, func(it outgoing) bool { return it.sent >= most })
+	o.items = slices.DeleteFunc(o.items, func(it queuedBroadcast) bool { return it.sent >= most })
 	return out
 }
 

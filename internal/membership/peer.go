@@ -26,38 +26,38 @@ type Peer struct {
 	log       zerolog.Logger
 	tuning    atomic.Pointer[Tuning]
 	transport *transport
-	queue     *queue
+	queue     *jobQueue
 
 	addr   string
 	id     string // a UUID, new for each Peer
 	secret []byte // proves that the ID belongs to this peer: see identity.go
 	view   *view
-	store  *store
+	store  *dataStore
 
-	goodbyes goodbyes
+	leaves leaveCache
 
 	// Broadcasts: see gossip.go.
-	outbox *outbox
-	seq    atomic.Uint64 // of our last broadcast
-	heard  *lru.Cache    // the fingerprints of the latest broadcasts from others
-	parked []parked      // only the goroutine that owns the view uses it
+	outbox         *outbox
+	seq            atomic.Uint64     // of our last broadcast
+	seenBroadcasts *lru.Cache        // the fingerprints of the latest broadcasts from others
+	parked         []parkedBroadcast // only the goroutine that owns the view uses it
 
-	seeking  atomic.Bool   // from the first Join until Leave; the peer keeps looking for members
-	claiming atomic.Bool   // during Join, which itself checks that the name is free
-	asking   chan struct{} // has an item for each name that is being checked
-	taken    sync.Once     // calls OnNameTaken
+	healing       atomic.Bool   // from the first Join until Leave; the peer keeps looking for members
+	joining       atomic.Bool   // during Join, which itself checks that the name is free
+	nameChecks    chan struct{} // has an item for each name that is being checked
+	nameTakenOnce sync.Once     // calls OnNameTaken
 
-	doubt   doubt // only the goroutine that owns the view uses it
-	syncs   atomic.Uint64
-	heals   atomic.Uint64
-	dropped atomic.Uint64
-	refused refusals // messages that no honest member sends
+	mismatches digestMismatches // only the goroutine that owns the view uses it
+	syncs      atomic.Uint64
+	heals      atomic.Uint64
+	dropped    atomic.Uint64
+	refused    rejectionLog // messages that no honest member sends
 
-	ctx  context.Context // ends with Close
-	stop context.CancelFunc
-	mu   sync.Mutex // held to stop the peer, and to add to wg
-	wg   sync.WaitGroup
-	step sync.Mutex // held by methods that must not run at the same time, such as Start and Leave
+	ctx         context.Context // ends with Close
+	stop        context.CancelFunc
+	mu          sync.Mutex // held to stop the peer, and to add to wg
+	wg          sync.WaitGroup
+	lifecycleMu sync.Mutex // held by methods that must not run at the same time, such as Start and Leave
 
 	ml   atomic.Pointer[memberlist.Memberlist] // nil before Start
 	left atomic.Bool
@@ -93,7 +93,7 @@ func (n *Peer) Traffic() *Traffic { return &n.transport.traffic }
 
 // None stands in for a Peer while a program is in no group. It has no members and no data, and refuses
 // writes and broadcasts with ErrNotRunning. Do not call its other methods.
-var None = &Peer{view: &view{}, store: &store{
+var None = &Peer{view: &view{}, store: &dataStore{
 	clock: NewClock(), send: func(dataKey, app.Entry) error { return ErrNotRunning },
 }}
 
@@ -104,13 +104,13 @@ func Listen(ctx context.Context, cfg Config, on network.Network, log zerolog.Log
 		return nil, fmt.Errorf("membership: %w", err)
 	}
 	n := &Peer{
-		cfg:    cfg,
-		log:    log.With().Str("component", "membership").Str("node", cfg.Name).Logger(),
-		queue:  newQueue(),
-		asking: make(chan struct{}, askedMost),
+		cfg:        cfg,
+		log:        log.With().Str("component", "membership").Str("node", cfg.Name).Logger(),
+		queue:      newJobQueue(),
+		nameChecks: make(chan struct{}, maxNameChecks),
 	}
-	n.refused.log, n.goodbyes = n.log, newGoodbyes()
-	n.heard, _ = lru.New(heardMost) // fails only for sizes below 1
+	n.refused.log, n.leaves = n.log, newLeaveCache()
+	n.seenBroadcasts, _ = lru.New(maxSeenBroadcasts) // fails only for sizes below 1
 	n.tuning.Store(&cfg.Tuning)
 	n.outbox = &outbox{members: func() int { return int(n.listed.Load()) }}
 	var err error
@@ -135,8 +135,8 @@ func (n *Peer) identify(addr string) {
 	self := app.Member{ID: n.id, Name: n.cfg.Name, Addr: addr, RPCAddr: n.cfg.rpcAddr, JoinedAt: n.cfg.JoinedAt}
 	n.view = newView(self, n.Tuning)
 	n.store = newStore(n.cfg.Clock, n.id)
-	n.store.tell, n.store.send, n.store.forgot.log = n.tellChange, n.sendEntry, n.log
-	n.transport.seal = newSeal(n.cfg, n.id)
+	n.store.onChange, n.store.send, n.store.evictions.log = n.queueDataChange, n.sendEntry, n.log
+	n.transport.seal = newSealer(n.cfg, n.id)
 	n.transport.guard = newGuard(n)
 }
 
@@ -144,8 +144,8 @@ func (n *Peer) identify(addr string) {
 func (n *Peer) Start(context.Context) error { return n.start(memberlist.Create) }
 
 func (n *Peer) start(create func(*memberlist.Config) (*memberlist.Memberlist, error)) error {
-	n.step.Lock()
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock()
+	defer n.lifecycleMu.Unlock()
 	if n.Memberlist() != nil {
 		return nil
 	}
@@ -182,7 +182,7 @@ func (n *Peer) memberlistConfig() *memberlist.Config {
 	c.AwarenessMaxMultiplier = t.AwarenessMax
 	c.GossipInterval, c.GossipNodes, c.GossipToTheDeadTime = t.GossipInterval, t.GossipNodes, t.GossipToTheDead
 	c.RetransmitMult, c.PushPullInterval, c.TCPTimeout = t.RetransmitMult, t.PushPullInterval, t.StreamTimeout
-	c.UDPBufferSize = n.transport.seal.packetRoom()
+	c.UDPBufferSize = n.transport.seal.maxPacketPayload()
 	// The guard reads all packets, and compression would hardly shrink small ones.
 	c.EnableCompression = false
 	c.DNSConfigPath = ""
@@ -208,7 +208,7 @@ func (n *Peer) run() {
 			}
 		case <-tick.C:
 			n.emit(n.view.update(n.view.tick))
-			for _, node := range n.view.lingering() { // memberlist drops messages when it is busy
+			for _, node := range n.view.leftButListed() { // memberlist drops messages when it is busy
 				n.unlist(node)
 			}
 		case <-n.ctx.Done():
@@ -217,8 +217,8 @@ func (n *Peer) run() {
 	}
 }
 
-// learn changes the view and reports what changed.
-func (n *Peer) learn(change func()) {
+// updateView changes the view and reports what changed.
+func (n *Peer) updateView(change func()) {
 	n.queue.put(func() { n.emit(n.view.update(change)) })
 }
 
@@ -258,7 +258,7 @@ func (n *Peer) others() []app.Member {
 
 // Number counts the members that match. After a change, it is cheaper than Members, which then
 // makes a new list. match must not call the peer.
-func (n *Peer) Number(match func(app.Member) bool) int { return n.view.number(match) }
+func (n *Peer) Number(match func(app.Member) bool) int { return n.view.count(match) }
 
 // Member returns the member with that ID, if this peer knows it. The member may have left or be
 // lost.

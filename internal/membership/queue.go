@@ -2,22 +2,22 @@ package membership
 
 import "sync"
 
-// jobsMost is the number of waiting jobs at which the peer drops broadcasts from other members, and
+// maxQueuedJobs is the number of waiting jobs at which the peer drops broadcasts from other members, and
 // writes fail with ErrBusy.
-const jobsMost = 4096
+const maxQueuedJobs = 4096
 
-// queue holds jobs for the goroutine that owns the view, in order.
-type queue struct {
+// jobQueue holds jobs for the goroutine that owns the view, in order.
+type jobQueue struct {
 	ready chan struct{} // has an item after put
 
 	mu   sync.Mutex
 	jobs []func() // guarded by mu
 }
 
-func newQueue() *queue { return &queue{ready: make(chan struct{}, 1)} }
+func newJobQueue() *jobQueue { return &jobQueue{ready: make(chan struct{}, 1)} }
 
 // put adds a job. It never blocks.
-func (q *queue) put(job func()) {
+func (q *jobQueue) put(job func()) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.jobs = append(q.jobs, job)
@@ -28,7 +28,7 @@ func (q *queue) put(job func()) {
 }
 
 // take returns all jobs and empties the queue.
-func (q *queue) take() []func() {
+func (q *jobQueue) take() []func() {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	jobs := q.jobs
@@ -36,8 +36,8 @@ func (q *queue) take() []func() {
 	return jobs
 }
 
-func (q *queue) full() bool {
+func (q *jobQueue) full() bool {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return len(q.jobs) >= jobsMost
+	return len(q.jobs) >= maxQueuedJobs
 }

@@ -20,11 +20,11 @@ func (n *Peer) Retune(t Tuning) (needsRestart []string, err error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	n.step.Lock()
-	defer n.step.Unlock()
+	n.lifecycleMu.Lock()
+	defer n.lifecycleMu.Unlock()
 	before, running := n.Tuning(), n.Memberlist() != nil
 	if running {
-		needsRestart = t.FixTo(before)
+		needsRestart = t.RestoreFixedFields(before)
 	}
 	n.tuning.Store(&t)
 	if running && t != before {
@@ -45,8 +45,8 @@ func (n *Peer) retune() {
 	c.GossipNodes, c.GossipToTheDeadTime = t.GossipNodes, t.GossipToTheDead
 }
 
-// FixTo restores the fields that a running node cannot change, and returns their names.
-func (t *Tuning) FixTo(now Tuning) (fixed []string) {
+// RestoreFixedFields restores the fields that a running node cannot change, and returns their names.
+func (t *Tuning) RestoreFixedFields(now Tuning) (fixed []string) {
 	before := now.Fields()
 	for i, f := range t.Fields() {
 		if was := before[i].Value(); !f.live && f.Value() != was {

@@ -45,27 +45,27 @@ const (
 // after a restart.
 var errEarlierPeer = errors.New("packet for another peer")
 
-// seal seals and opens the gossip of one peer.
-type seal struct {
+// sealer seals and opens the gossip of one peer.
+type sealer struct {
 	header []byte // without the byte for plain or sealed
 	id     string // the end of the peer's ID
 	keys   func() []cipher.AEAD
 }
 
-func newSeal(cfg Config, id string) *seal {
-	return &seal{header: labelHeader(cfg.Group), id: id[len(id)-idInName:], keys: cfg.Keys}
+func newSealer(cfg Config, id string) *sealer {
+	return &sealer{header: labelHeader(cfg.Group), id: id[len(id)-idInName:], keys: cfg.Keys}
 }
 
 // mode returns the byte after the label.
-func (s *seal) mode() byte {
+func (s *sealer) mode() byte {
 	if s.keys == nil {
 		return plain
 	}
 	return sealed
 }
 
-// packetRoom returns how many bytes of a packet memberlist can use.
-func (s *seal) packetRoom() int {
+// maxPacketPayload returns how many bytes of a packet memberlist can use.
+func (s *sealer) maxPacketPayload() int {
 	n := packetSize - len(s.header) - 1
 	if s.keys != nil {
 		n -= packetOverhead
@@ -73,18 +73,18 @@ func (s *seal) packetRoom() int {
 	return n
 }
 
-// room is the size of the largest broadcast that fits into a packet. A larger one would wait for
+// maxBroadcastSize is the size of the largest broadcast that fits into a packet. A larger one would wait for
 // ever. The packet also holds the header of a compound message (2), and the length (2) and type (1)
 // of each message.
-func (s *seal) room() int { return s.packetRoom() - 2 - 2 - 1 }
+func (s *sealer) maxBroadcastSize() int { return s.maxPacketPayload() - 2 - 2 - 1 }
 
-// context returns the additional data of a sealed text: its type, its place and the label.
-func (s *seal) context(what byte, place ...[]byte) []byte {
+// additionalData returns the additional data of a sealed text: its type, its place and the label.
+func (s *sealer) additionalData(what byte, place ...[]byte) []byte {
 	return append(slices.Concat(append([][]byte{{what}}, place...)...), s.header...)
 }
 
 // open returns the plain text and the key that opens it.
-func (s *seal) open(b, context []byte) ([]byte, cipher.AEAD, error) {
+func (s *sealer) open(b, context []byte) ([]byte, cipher.AEAD, error) {
 	for _, key := range s.keys() {
 		if text, err := key.Open(nil, nil, b, context); err == nil {
 			return text, key, nil
@@ -93,8 +93,8 @@ func (s *seal) open(b, context []byte) ([]byte, cipher.AEAD, error) {
 	return nil, nil, otherToken
 }
 
-// now returns the time of the machine in seconds. The command "lab clock" does not change it.
-func now() []byte {
+// encodedNow returns the time of the machine in seconds. The command "lab clock" does not change it.
+func encodedNow() []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(time.Now().Unix())) //nolint:gosec // fits until 2106
 }
 
@@ -106,23 +106,23 @@ func checkTime(b []byte) error {
 	return nil
 }
 
-// packet returns a packet with the message for the peer with that name.
-func (s *seal) packet(message []byte, to string) []byte {
+// sealPacket returns a sealPacket with the message for the peer with that name.
+func (s *sealer) sealPacket(message []byte, to string) []byte {
 	b := make([]byte, 0, len(s.header)+1+packetOverhead+len(message))
 	b = append(b, s.header...)
 	if s.keys == nil {
 		return append(append(b, plain), message...)
 	}
-	text := slices.Concat(now(), make([]byte, idInName), message)
+	text := slices.Concat(encodedNow(), make([]byte, idInName), message)
 	copy(text[4:4+idInName], to[max(0, len(to)-idInName):])
-	return s.keys()[0].Seal(append(b, sealed), nil, text, s.context('p'))
+	return s.keys()[0].Seal(append(b, sealed), nil, text, s.additionalData('p'))
 }
 
-func (s *seal) openPacket(b []byte) ([]byte, error) {
+func (s *sealer) openPacket(b []byte) ([]byte, error) {
 	b, ok := bytes.CutPrefix(b, s.header)
 	switch {
 	case !ok:
-		return nil, stranger(b)
+		return nil, headerMismatch(b)
 	case len(b) == 0:
 		return nil, notGossip
 	case b[0] != s.mode():
@@ -130,7 +130,7 @@ func (s *seal) openPacket(b []byte) ([]byte, error) {
 	case b[0] == plain:
 		return slices.Clone(b[1:]), nil // the caller uses its buffer again
 	}
-	text, _, err := s.open(b[1:], s.context('p'))
+	text, _, err := s.open(b[1:], s.additionalData('p'))
 	switch {
 	case err != nil:
 		return nil, err

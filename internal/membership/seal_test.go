@@ -38,12 +38,12 @@ func keys(tokens string) func() []cipher.AEAD {
 }
 
 // sealOf returns the seal of a peer. id is one character, which is repeated.
-func sealOf(group, id, tokens string) *seal {
+func sealOf(group, id, tokens string) *sealer {
 	cfg := Config{Group: group}
 	if tokens != "" {
 		cfg.Keys = keys(tokens)
 	}
-	return newSeal(cfg, strings.Repeat(id, idInName))
+	return newSealer(cfg, strings.Repeat(id, idInName))
 }
 
 // TestRecordedPackets checks that only the receiver of a packet can open it, and only for a while.
@@ -51,7 +51,7 @@ func TestRecordedPackets(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		bob := sealOf("lab", "1", "a")
-		b := sealOf("lab", "2", "a").packet([]byte("hello"), nodeName("bob", "11111111"))
+		b := sealOf("lab", "2", "a").sealPacket([]byte("hello"), nodeName("bob", "11111111"))
 		if got, err := bob.openPacket(b); string(got) != "hello" || err != nil {
 			t.Errorf("a new packet: %q, %v", got, err)
 		}
@@ -118,7 +118,7 @@ func talk(t *testing.T, message []byte) (sent [][]byte, heard []byte) {
 
 // testGuard returns the guard of a peer without a network.
 func testGuard() *guard {
-	n := &Peer{goodbyes: newGoodbyes(), view: newView(memberNamed("me0"), lanTuning), queue: newQueue()}
+	n := &Peer{leaves: newLeaveCache(), view: newView(memberNamed("me0"), lanTuning), queue: newJobQueue()}
 	t := lanTuning()
 	n.tuning.Store(&t)
 	return newGuard(n)
@@ -224,7 +224,7 @@ func TestEarlierVersion(t *testing.T) {
 		if _, err := io.ReadFull(c, first); err != nil {
 			t.Fatal(err)
 		}
-		err = readRefusal(first[0], c)
+		err = readRejection(first[0], c)
 		if want := "it runs " + thisVersion() + ", but this peer runs another version"; !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
@@ -238,11 +238,11 @@ func TestJunk(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		s := &transport{strangers: refusals{log: zerolog.New(&log)}}
+		s := &transport{strangers: rejectionLog{log: zerolog.New(&log)}}
 		from := &net.UDPAddr{IP: net.IPv4(10, 0, 0, 9), Port: 1}
 		for range 20_000 {
 			_, err := sealOf("lab", "1", "a").openPacket([]byte("junk"))
-			if s.refuse(from, err) == nil {
+			if s.logRejection(from, err) == nil {
 				t.Fatal(err)
 			}
 			<-time.After(5 * time.Millisecond)
@@ -294,7 +294,7 @@ func TestRotation(t *testing.T) {
 
 func FuzzSeal(f *testing.F) {
 	s := sealOf("g", "1", "a")
-	f.Add(s.packet([]byte("hello"), "x~11111111"))
+	f.Add(s.sealPacket([]byte("hello"), "x~11111111"))
 	f.Add(append(slices.Clone(s.header), plain, 3))
 	f.Add([]byte("\xf4\x09peerlab/g\x06"))
 	f.Add([]byte("\xf4\x0apeerlab3/g\x06"))

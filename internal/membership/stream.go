@@ -14,21 +14,21 @@ import (
 )
 
 const (
-	// messageMost is the size of the largest message on a stream: a full sync with 5,000 members and
+	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000 members and
 	// as much data as a group may have.
-	messageMost = 8 << 20
-	// intakeMost limits the total size of the messages that all streams receive at the same time.
+	maxStreamMessage = 8 << 20
+	// maxReceivingBytes limits the total size of the messages that all streams receive at the same time.
 	// memberlist handles 128 full syncs at once, and most have less than 1 MiB.
-	intakeMost = 128 << 20
+	maxReceivingBytes = 128 << 20
 )
 
 // dial begins a stream that this peer opened.
-func (s *seal) dial(c net.Conn) (*stream, error) {
+func (s *sealer) dial(c net.Conn) (*stream, error) {
 	var key cipher.AEAD
 	var hello []byte
 	if s.keys != nil {
 		key = s.keys()[0]
-		hello = key.Seal(nil, nil, now(), s.context('h'))
+		hello = key.Seal(nil, nil, encodedNow(), s.additionalData('h'))
 	}
 	if _, err := c.Write(slices.Concat(s.header, []byte{s.mode()}, hello)); err != nil {
 		return nil, err
@@ -38,23 +38,23 @@ func (s *seal) dial(c net.Conn) (*stream, error) {
 		return nil, err
 	}
 	if first[0] != s.mode() {
-		return nil, readRefusal(first[0], c)
+		return nil, readRejection(first[0], c)
 	}
 	if key == nil {
-		return &stream{Conn: c, opened: true}, nil
+		return &stream{Conn: c, outbound: true}, nil
 	}
 	answer := make([]byte, key.Overhead())
 	if _, err := io.ReadFull(c, answer); err != nil {
 		return nil, err
 	}
-	if _, err := key.Open(nil, nil, answer, s.context('a', hello[:gcmNonce])); err != nil {
+	if _, err := key.Open(nil, nil, answer, s.additionalData('a', hello[:gcmNonce])); err != nil {
 		return nil, otherToken
 	}
 	return s.stream(c, key, 'd', 'r', hello, answer), nil
 }
 
 // accept begins a stream that another peer opened.
-func (s *seal) accept(c net.Conn) (*stream, error) {
+func (s *sealer) accept(c net.Conn) (*stream, error) {
 	if err := s.readHeader(c); err != nil {
 		return nil, err
 	}
@@ -66,14 +66,14 @@ func (s *seal) accept(c net.Conn) (*stream, error) {
 	if _, err := io.ReadFull(c, hello); err != nil {
 		return nil, err
 	}
-	text, key, err := s.open(hello, s.context('h'))
+	text, key, err := s.open(hello, s.additionalData('h'))
 	if err == nil {
 		err = checkTime(text)
 	}
 	if err != nil {
 		return nil, err
 	}
-	answer := key.Seal([]byte{sealed}, nil, nil, s.context('a', hello[:gcmNonce]))
+	answer := key.Seal([]byte{sealed}, nil, nil, s.additionalData('a', hello[:gcmNonce]))
 	if _, err := c.Write(answer); err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (s *seal) accept(c net.Conn) (*stream, error) {
 }
 
 // readHeader reads the label and the mode at the beginning of a stream, and checks them.
-func (s *seal) readHeader(c net.Conn) error {
+func (s *sealer) readHeader(c net.Conn) error {
 	header := make([]byte, 2, 2+255+1) // with room for the longest header
 	if _, err := io.ReadFull(c, header); err != nil {
 		return err
@@ -96,30 +96,30 @@ func (s *seal) readHeader(c net.Conn) error {
 	}
 	switch {
 	case !bytes.Equal(header[:end], s.header):
-		return stranger(header[:end])
+		return headerMismatch(header[:end])
 	case header[end] != s.mode():
 		return oneToken
 	}
 	return nil
 }
 
-func (s *seal) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer []byte) *stream {
+func (s *sealer) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer []byte) *stream {
 	return &stream{
-		Conn: c, key: key, opened: out == 'd',
-		out: s.context(out, hello[:gcmNonce], answer[:gcmNonce]),
-		in:  s.context(in, hello[:gcmNonce], answer[:gcmNonce]),
+		Conn: c, key: key, outbound: out == 'd',
+		out: s.additionalData(out, hello[:gcmNonce], answer[:gcmNonce]),
+		in:  s.additionalData(in, hello[:gcmNonce], answer[:gcmNonce]),
 	}
 }
 
 // stream carries one message of memberlist in each direction.
 type stream struct {
 	net.Conn
-	t       *transport
-	opened  bool          // by this peer
-	forget  func() bool   // see transport.open
-	key     cipher.AEAD   // nil without encryption
-	out, in []byte        // additional data of the messages
-	message *bytes.Reader // from the other end; nil before the first Read
+	t               *transport
+	outbound        bool          // by this peer
+	cancelAutoClose func() bool   // see transport.open
+	key             cipher.AEAD   // nil without encryption
+	out, in         []byte        // additional data of the messages
+	message         *bytes.Reader // from the other end; nil before the first Read
 }
 
 // Write sends a message. memberlist writes each message with a single call.
@@ -153,10 +153,10 @@ func (s *stream) receive() ([]byte, error) {
 		return nil, err
 	}
 	n := int(binary.BigEndian.Uint32(size[:]))
-	if n > messageMost {
+	if n > maxStreamMessage {
 		return nil, errTooLong
 	}
-	s.t.guard.intake.take(s, n)
+	s.t.guard.budget.reserve(s, n)
 	var body bytes.Buffer // it grows only as fast as the bytes arrive
 	if _, err := io.CopyN(&body, s.Conn, int64(n)); err != nil {
 		return nil, err
@@ -169,25 +169,25 @@ func (s *stream) receive() ([]byte, error) {
 			return nil, errChanged
 		}
 	}
-	return s.t.guard.message(text)
+	return s.t.guard.filterStreamMessage(text)
 }
 
 // Close closes the stream. memberlist answers a full sync before it adds the members in it, and then
 // closes the stream. So Join waits until the other end has closed. All versions do that.
 func (s *stream) Close() error {
 	n := s.t.guard
-	n.intake.release(s)
+	n.budget.release(s)
 	switch {
 	case s.message == nil:
-	case !s.opened:
-		ctx, cancel := context.WithTimeout(n.ctx, patience)
+	case !s.outbound:
+		ctx, cancel := context.WithTimeout(n.ctx, answerTimeout)
 		n.barrier(ctx) // now the view has the members, too
 		cancel()
-	case n.claiming.Load():
-		_ = s.SetReadDeadline(time.Now().Add(patience))
+	case n.joining.Load():
+		_ = s.SetReadDeadline(time.Now().Add(answerTimeout))
 		_, _ = s.Conn.Read(make([]byte, 1))
 	}
-	s.forget()
+	s.cancelAutoClose()
 	return s.Conn.Close()
 }
 
@@ -196,14 +196,14 @@ var (
 	errChanged = errors.New("a message was changed in transit")
 )
 
-// intake has the sizes of the messages that all streams receive. If they are too large together, it
+// receiveBudget has the sizes of the messages that all streams receive. If they are too large together, it
 // closes the stream with the largest message, so that short ones continue.
-type intake struct {
+type receiveBudget struct {
 	mu    sync.Mutex
 	sizes map[*stream]int // guarded by mu
 }
 
-func (i *intake) take(s *stream, size int) {
+func (i *receiveBudget) reserve(s *stream, size int) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	i.sizes[s] = size
@@ -214,13 +214,13 @@ func (i *intake) take(s *stream, size int) {
 			largest = o
 		}
 	}
-	if total > intakeMost {
+	if total > maxReceivingBytes {
 		delete(i.sizes, largest)
 		_ = largest.Conn.Close() // receive then fails, and memberlist closes the stream
 	}
 }
 
-func (i *intake) release(s *stream) {
+func (i *receiveBudget) release(s *stream) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	delete(i.sizes, s)

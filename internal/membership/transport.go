@@ -30,8 +30,8 @@ const (
 // no error. memberlist then treats the packet as lost, and tries other ways to reach the member.
 type transport struct {
 	net       network.Network
-	seal      *seal
-	strangers refusals // packets and streams of strangers
+	seal      *sealer
+	strangers rejectionLog // packets and streams of strangers
 	guard     *guard
 	logger    *log.Logger // memberlist's
 	tuning    func() Tuning
@@ -52,7 +52,7 @@ var _ memberlist.NodeAwareTransport = (*transport)(nil)
 // listen takes one port for packets and streams.
 func listen(ctx context.Context, on network.Network, addr string, l zerolog.Logger, tuning func() Tuning) (*transport, error) {
 	t := &transport{
-		net: on, strangers: refusals{log: l}, tuning: tuning,
+		net: on, strangers: rejectionLog{log: l}, tuning: tuning,
 		packet: make(chan *memberlist.Packet, messageBacklog),
 		stream: make(chan net.Conn),
 	}
@@ -86,7 +86,7 @@ func (t *transport) readPackets() {
 		t.traffic.PacketBytesReceived.Add(int64(n))
 		packet, err := t.seal.openPacket(buf[:n])
 		if err != nil {
-			_ = t.refuse(from, err) // packets get no answer
+			_ = t.logRejection(from, err) // packets get no answer
 			continue
 		}
 		for m := range messages(packet) {
@@ -111,7 +111,7 @@ func (t *transport) accept() {
 			}
 			continue
 		}
-		t.wg.Go(func() { t.welcome(c) })
+		t.wg.Go(func() { t.handleIncoming(c) })
 	}
 }
 
@@ -119,11 +119,11 @@ func (t *transport) accept() {
 // for streams.
 const helloTimeout = 10 * time.Second
 
-// welcome gives a stream of this group to memberlist, and tells strangers why they are refused.
-func (t *transport) welcome(c net.Conn) {
+// handleIncoming gives a stream of this group to memberlist, and tells strangers why they are refused.
+func (t *transport) handleIncoming(c net.Conn) {
 	s, err := t.open(c, helloTimeout, func(c net.Conn) (*stream, error) {
 		s, err := t.seal.accept(c)
-		if why := t.refuse(c.RemoteAddr(), err); why != nil {
+		if why := t.logRejection(c.RemoteAddr(), err); why != nil {
 			why.send(c)
 		}
 		return s, err
@@ -149,7 +149,7 @@ func (t *transport) open(c net.Conn, limit time.Duration, begin func(net.Conn) (
 		_ = c.Close()
 		return nil, err
 	}
-	s.t, s.forget = t, forget
+	s.t, s.cancelAutoClose = t, forget
 	return s, nil
 }
 
@@ -162,7 +162,7 @@ func (t *transport) FinalAdvertiseAddr(ip string, port int) (net.IP, int, error)
 }
 
 func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time, error) {
-	t.guard.sent(b)
+	t.guard.observeOutgoing(b)
 	to, err := netip.ParseAddrPort(addr.Addr)
 	if err != nil {
 		return time.Time{}, err
@@ -171,7 +171,7 @@ func (t *transport) WriteToAddress(b []byte, addr memberlist.Address) (time.Time
 	if t.ctx.Err() != nil {
 		return now, nil
 	}
-	b = t.seal.packet(b, addr.Name)
+	b = t.seal.sealPacket(b, addr.Name)
 	t.traffic.PacketsSent.Add(1)
 	t.traffic.PacketBytesSent.Add(int64(len(b)))
 	if _, err := t.pc.WriteTo(b, net.UDPAddrFromAddrPort(to)); err != nil && !errors.Is(err, net.ErrClosed) {

@@ -99,8 +99,8 @@ type Setting struct {
 	live    bool // it can change while a peer runs
 }
 
-// longest bounds each duration. A longer one is a typing mistake, and the peer would seem to hang.
-const longest = 24 * time.Hour
+// maxDuration bounds each duration. A longer one is a typing mistake, and the peer would seem to hang.
+const maxDuration = 24 * time.Hour
 
 // Fields returns all fields, in a fixed order.
 func (t *Tuning) Fields() []Setting {
@@ -171,8 +171,8 @@ func (t Tuning) Validate() error {
 	var errs []error
 	for _, f := range t.Fields() {
 		switch {
-		case f.time != nil && (*f.time <= 0 || *f.time > longest):
-			errs = append(errs, fmt.Errorf("%s is %s; it must be above 0 and at most %s", f.Name, f.Value(), longest))
+		case f.time != nil && (*f.time <= 0 || *f.time > maxDuration):
+			errs = append(errs, fmt.Errorf("%s is %s; it must be above 0 and at most %s", f.Name, f.Value(), maxDuration))
 		case f.count != nil && (*f.count < f.least || *f.count > f.most):
 			errs = append(errs, fmt.Errorf("%s is %s; it must be from %d to %d", f.Name, f.Value(), f.least, f.most))
 		}

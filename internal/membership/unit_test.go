@@ -289,7 +289,7 @@ func TestRetuneDuringSuspicion(t *testing.T) {
 		}
 		v := newView(app.Member{ID: "1", Name: "alice"}, func() Tuning { return tuning })
 		v.announced("bob~2", app.Member{ID: "2", Name: "bob"}, "")
-		v.rumour(rumour{kind: msgSuspect, Node: "bob~2", Incarnation: 1})
+		v.applyRumour(rumour{kind: msgSuspect, Node: "bob~2", Incarnation: 1})
 		tuning.SuspicionMult, tuning.SuspicionMaxMult = 1, 1
 		<-time.After(20 * time.Second)
 		if events := v.update(v.tick); len(events) > 0 {
@@ -352,12 +352,12 @@ func TestDigest(t *testing.T) {
 	announce(a, "x", "announcement")
 	same("the same announcement", true)
 	suspicion := rumour{kind: msgSuspect, Node: "x", Incarnation: 1}
-	a.rumour(suspicion)
+	a.applyRumour(suspicion)
 	same("suspected at one node", false)
-	b.rumour(suspicion)
+	b.applyRumour(suspicion)
 	same("suspected at both nodes", true)
 	a.dropped("x")
 	same("gone at one node, suspected at the other", true)
-	b.rumour(rumour{kind: msgAlive, Node: "x", Incarnation: 2})
+	b.applyRumour(rumour{kind: msgAlive, Node: "x", Incarnation: 2})
 	same("refuted at one node", false)
 }

@@ -10,10 +10,10 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// settled is the age at which a member counts as established. When two peers with the same name
+// establishedAfter is the age at which a member counts as established. When two peers with the same name
 // start at almost the same time, the older one keeps the name. An established member keeps its name
 // against any newcomer, whatever the clocks say.
-const settled = 10 * time.Second
+const establishedAfter = 10 * time.Second
 
 // entry is what this peer knows of one incarnation of a member.
 type entry struct {
@@ -23,12 +23,12 @@ type entry struct {
 	listed         bool      // memberlist lists it as alive or suspect
 	alive, suspect uint32    // SWIM incarnations of the newest alive and suspect rumours
 	since          time.Time // of the latest change of State
-	cleared        time.Time // by then, memberlist has ended the latest suspicion
-	ahead          *int64    // how far its clock is ahead of Clock.steady; nil if unknown
+	suspectUntil   time.Time // by then, memberlist has ended the latest suspicion
+	clockOffset    *int64    // how far its clock is ahead of Clock.steady; nil if unknown
 }
 
-// older orders members by age, ties by id.
-func older(a, b *app.Member) int {
+// compareAge orders members by age, ties by id.
+func compareAge(a, b *app.Member) int {
 	return cmp.Or(a.JoinedAt.Compare(b.JoinedAt), cmp.Compare(a.ID, b.ID))
 }
 
@@ -39,8 +39,8 @@ type view struct {
 
 	mu      sync.Mutex
 	entries map[string]*entry // guarded by mu; by memberlist's name
-	ids     index             // guarded by mu; the same entries by ID, which a liar can copy
-	names   index             // guarded by mu; the same entries by the name of their member
+	ids     entryIndex        // guarded by mu; the same entries by ID, which a liar can copy
+	names   entryIndex        // guarded by mu; the same entries by the name of their member
 	owners  map[string]*entry // guarded by mu; the incarnation that Members shows for each name
 	list    []app.Member      // guarded by mu; what Members returns; nil when out of date
 	changed time.Time         // guarded by mu; when memberlist last reported a change
@@ -52,16 +52,16 @@ func newView(self app.Member, tuning func() Tuning) *view {
 	node, me := nodeName(self.Name, self.ID), &entry{Member: self}
 	v := &view{
 		self: node, tuning: tuning,
-		entries: map[string]*entry{}, ids: index{}, names: index{}, owners: map[string]*entry{self.Name: me},
+		entries: map[string]*entry{}, ids: entryIndex{}, names: entryIndex{}, owners: map[string]*entry{self.Name: me},
 	}
 	v.add(node, me)
 	return v
 }
 
-// index has the entries for each key, in the order in which they were added.
-type index map[string][]*entry
+// entryIndex has the entries for each key, in the order in which they were added.
+type entryIndex map[string][]*entry
 
-func (x index) remove(key string, e *entry) {
+func (x entryIndex) remove(key string, e *entry) {
 	x[key] = slices.DeleteFunc(x[key], func(other *entry) bool { return other == e })
 	if len(x[key]) == 0 {
 		delete(x, key)
@@ -88,7 +88,7 @@ func (v *view) members() []app.Member {
 	defer v.mu.Unlock()
 	if v.list == nil {
 		v.list = slices.Grow(v.list, len(v.owners))
-		byAge := func(a, b *entry) int { return older(&a.Member, &b.Member) }
+		byAge := func(a, b *entry) int { return compareAge(&a.Member, &b.Member) }
 		for _, e := range slices.SortedFunc(maps.Values(v.owners), byAge) {
 			v.list = append(v.list, e.Member)
 		}
@@ -96,8 +96,8 @@ func (v *view) members() []app.Member {
 	return v.list
 }
 
-// number counts the members that match, without making the list that members returns.
-func (v *view) number(match func(app.Member) bool) (n int) {
+// count counts the members that match, without making the list that members returns.
+func (v *view) count(match func(app.Member) bool) (n int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, e := range v.owners {
@@ -132,16 +132,16 @@ func (v *view) entry(node string) entry {
 	return entry{}
 }
 
-// clocks notes how far the clock of a peer is ahead, and returns this for all live members.
-func (v *view) clocks(node string, ahead int64) (all []int64) {
+// recordClockOffset notes how far the clock of a peer is ahead, and returns this for all live members.
+func (v *view) recordClockOffset(node string, ahead int64) (all []int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if e := v.entries[node]; e != nil {
-		e.ahead = &ahead
+		e.clockOffset = &ahead
 	}
 	for _, e := range v.entries {
-		if e.listed && e.ahead != nil {
-			all = append(all, *e.ahead)
+		if e.listed && e.clockOffset != nil {
+			all = append(all, *e.clockOffset)
 		}
 	}
 	return all
@@ -183,9 +183,9 @@ func (v *view) find(id string) *entry {
 	return nil
 }
 
-// elders returns the live members that have the same name as m and a better right to it: older ones
+// nameRivals returns the live members that have the same name as m and a better right to it: older ones
 // and, while m joins, also established ones.
-func (v *view) elders(m app.Member, joining bool) (out []app.Member) {
+func (v *view) nameRivals(m app.Member, joining bool) (out []app.Member) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for _, e := range v.names[m.Name] {
@@ -193,16 +193,16 @@ func (v *view) elders(m app.Member, joining bool) (out []app.Member) {
 			continue
 		}
 		age := time.Since(e.JoinedAt)
-		if older(&e.Member, &m) < 0 || joining && (age < 0 || age >= settled) {
+		if compareAge(&e.Member, &m) < 0 || joining && (age < 0 || age >= establishedAfter) {
 			out = append(out, e.Member)
 		}
 	}
 	return out
 }
 
-// missing returns the addresses of seeds and lost members, except addresses that a live member
+// missingAddrs returns the addresses of seeds and lost members, except addresses that a live member
 // uses. It also returns the number of live members.
-func (v *view) missing(seeds []string) (addrs []string, live int) {
+func (v *view) missingAddrs(seeds []string) (addrs []string, live int) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	wanted := make(map[string]bool)
@@ -223,8 +223,8 @@ func (v *view) missing(seeds []string) (addrs []string, live int) {
 	return slices.Sorted(maps.Keys(wanted)), live
 }
 
-// lingering returns the nodes that have left, but that memberlist still lists.
-func (v *view) lingering() (nodes []string) {
+// leftButListed returns the nodes that have left, but that memberlist still lists.
+func (v *view) leftButListed() (nodes []string) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for node, e := range v.entries {

@@ -38,7 +38,7 @@ func BenchmarkKey(b *testing.B) {
 		for name, change := range map[string]func(){
 			"still": func() {},
 			"changed": func() {
-				v.update(func() { v.answered(node, time.Millisecond) })
+				v.update(func() { v.probeAcked(node, time.Millisecond) })
 			},
 			"joined": func() {
 				v.update(func() {
@@ -52,8 +52,8 @@ func BenchmarkKey(b *testing.B) {
 				for b.Loop() {
 					change()
 					offers, _ := table.Complete(line, len(line), live)
-					alive := v.number(func(m app.Member) bool { return m.State == app.Alive })
-					if suspect := v.number(func(m app.Member) bool { return m.State == app.Suspect }); len(offers) < 90 || alive != 1001 || suspect != 0 {
+					alive := v.count(func(m app.Member) bool { return m.State == app.Alive })
+					if suspect := v.count(func(m app.Member) bool { return m.State == app.Suspect }); len(offers) < 90 || alive != 1001 || suspect != 0 {
 						b.Fatalf("%d offers, %d alive", len(offers), alive)
 					}
 				}

@@ -49,7 +49,7 @@ func (s *story) do(step string) {
 		}
 	}
 	s.view.list = nil
-	if n := s.view.number(func(m app.Member) bool { return m.State == app.Suspect }); n != suspect {
+	if n := s.view.count(func(m app.Member) bool { return m.State == app.Suspect }); n != suspect {
 		s.t.Errorf("view.number counts %d suspects, want %d", n, suspect)
 	}
 	if d := cmp.Diff(s.view.members(), kept); d != "" {
@@ -65,7 +65,7 @@ func (s *story) do(step string) {
 func (s *story) checkIndexes(step string) {
 	v := s.view
 	entries := slices.Collect(maps.Values(v.entries))
-	for _, x := range []index{v.ids, v.names} {
+	for _, x := range []entryIndex{v.ids, v.names} {
 		indexed := slices.Concat(slices.Collect(maps.Values(x))...)
 		missing := slices.ContainsFunc(entries, func(e *entry) bool { return !slices.Contains(indexed, e) })
 		if missing || len(indexed) != len(entries) {
@@ -84,7 +84,7 @@ func (s *story) checkIndexes(step string) {
 // change does the step with the words w. The step is about the member m.
 func (s *story) change(v *view, w []string, m app.Member, node string) {
 	hear := func(kind byte, incarnation byte) {
-		v.rumour(rumour{kind: kind, Node: node, Incarnation: uint32(incarnation - '0')})
+		v.applyRumour(rumour{kind: kind, Node: node, Incarnation: uint32(incarnation - '0')})
 	}
 	switch w[0] {
 	case "joins":
@@ -95,15 +95,15 @@ func (s *story) change(v *view, w []string, m app.Member, node string) {
 	case "drops":
 		v.dropped(node)
 	case "answers":
-		v.answered(node, time.Millisecond)
+		v.probeAcked(node, time.Millisecond)
 	case "suspect":
 		hear(msgSuspect, w[2][0])
 	case "alive":
 		hear(msgAlive, w[2][0])
 	case "goodbye":
-		v.goodbye(m.ID)
+		v.markLeft(m.ID)
 	case "replaces": // w[2] does not answer, so w[1] gets its name
-		v.crashed(memberNamed(w[2]).ID, m.ID)
+		v.markCrashed(memberNamed(w[2]).ID, m.ID)
 	case "wait-long":
 		<-time.After(2 * time.Hour)
 		v.tick()
@@ -184,12 +184,12 @@ func testView(t *testing.T) {
 func TestGoneMembersAreBounded(t *testing.T) {
 	t.Parallel()
 	s := newStory(t)
-	for i := range 3 * membersMost {
+	for i := range 3 * maxMembers {
 		node := fmt.Sprint("ghost~", i)
 		s.view.add(node, &entry{Member: app.Member{Name: node, State: app.Lost}, since: time.Now()})
 	}
 	s.view.update(s.view.tick)
-	if got := len(s.view.entries); got != 2*membersMost {
-		t.Errorf("the view keeps %d members, want %d", got, 2*membersMost)
+	if got := len(s.view.entries); got != 2*maxMembers {
+		t.Errorf("the view keeps %d members, want %d", got, 2*maxMembers)
 	}
 }

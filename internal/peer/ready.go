@@ -72,7 +72,7 @@ func (p *Peer) considerFirst(ctx context.Context) error {
 	}
 	own := s.gossip().Addr()
 	for _, addr := range a.others(own) {
-		if err := s.gossip().Obstacle(ctx, addr); err != nil {
+		if err := s.gossip().TryJoin(ctx, addr); err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ var changes = map[app.State]app.Change{
 	app.Alive: app.Recovered, app.Suspect: app.Suspected, app.Left: app.HasLeft, app.Lost: app.WasLost,
 }
 
-func (v *view) set(e *entry, s app.State) {
+func (v *view) setState(e *entry, s app.State) {
 	e.State, e.since = s, time.Now()
 	owner := v.owners[e.Name]
 	if e == owner {
@@ -41,7 +41,7 @@ func (v *view) set(e *entry, s app.State) {
 	if owner != nil && owner.Live() {
 		return
 	}
-	heir := v.heir(e.Name)
+	heir := v.newestAlive(e.Name)
 	if heir == nil {
 		return
 	}
@@ -52,10 +52,10 @@ func (v *view) set(e *entry, s app.State) {
 	v.report(app.Joined, heir)
 }
 
-// heir returns the youngest incarnation that is alive, or nil.
-func (v *view) heir(name string) (heir *entry) {
+// newestAlive returns the youngest incarnation that is alive, or nil.
+func (v *view) newestAlive(name string) (heir *entry) {
 	for _, e := range v.names[name] {
-		if e.State == app.Alive && (heir == nil || older(&heir.Member, &e.Member) < 0) {
+		if e.State == app.Alive && (heir == nil || compareAge(&heir.Member, &e.Member) < 0) {
 			heir = e
 		}
 	}
@@ -78,7 +78,7 @@ func (v *view) announced(node string, m app.Member, meta string) {
 	}
 	e.RPCAddr, e.Apps, e.JoinedAt = m.RPCAddr, m.Apps, m.JoinedAt
 	if joined {
-		v.set(e, app.Alive)
+		v.setState(e, app.Alive)
 	} else if v.owners[e.Name] == e {
 		v.report(app.Updated, e)
 	}
@@ -99,24 +99,24 @@ func (v *view) dropped(node string) {
 	case v.owners[e.Name] != e:
 		v.remove(node, e)
 	case e.Live():
-		v.set(e, app.Lost)
+		v.setState(e, app.Lost)
 	}
 }
 
-// answered handles the answer to a probe.
-func (v *view) answered(node string, rtt time.Duration) {
+// probeAcked handles the answer to a probe.
+func (v *view) probeAcked(node string, rtt time.Duration) {
 	e := v.entries[node]
 	if e == nil {
 		return
 	}
 	e.RTT = rtt
 	if e.listed && e.State == app.Lost { // a mistake of v.crashed
-		v.set(e, app.Alive)
+		v.setState(e, app.Alive)
 	}
 }
 
-// rumour handles news that this peer believes: a member is alive or suspect.
-func (v *view) rumour(r rumour) {
+// applyRumour handles news that this peer believes: a member is alive or suspect.
+func (v *view) applyRumour(r rumour) {
 	v.changed = time.Now()
 	e := v.entries[r.Node]
 	if e == nil || e.Self || !e.listed || e.State == app.Left {
@@ -126,32 +126,32 @@ func (v *view) rumour(r rumour) {
 	case r.kind == msgAlive:
 		e.alive = max(e.alive, r.Incarnation)
 		if e.State != app.Alive && r.Incarnation > e.suspect {
-			v.set(e, app.Alive)
+			v.setState(e, app.Alive)
 		}
 	case r.Incarnation >= e.alive:
 		e.suspect = max(e.suspect, r.Incarnation)
 		if e.State == app.Alive {
-			e.cleared = time.Now().Add(v.maxSuspicion())
-			v.set(e, app.Suspect)
+			e.suspectUntil = time.Now().Add(v.maxSuspicion())
+			v.setState(e, app.Suspect)
 		}
 	}
 }
 
-// goodbye handles the goodbye of a member, which never comes back.
-func (v *view) goodbye(id string) {
+// markLeft handles the markLeft of a member, which never comes back.
+func (v *view) markLeft(id string) {
 	if e := v.find(id); e != nil && !e.Self && e.State != app.Left {
-		v.set(e, app.Left)
+		v.setState(e, app.Left)
 	}
 }
 
-// crashed handles an older incarnation that does not answer. by is the ID of the newer one.
-func (v *view) crashed(id, by string) {
+// markCrashed handles an older incarnation that does not answer. by is the ID of the newer one.
+func (v *view) markCrashed(id, by string) {
 	e, o := v.find(id), v.find(by)
-	if e == nil || o == nil || e.Self || !e.Live() || o.Name != e.Name || older(&e.Member, &o.Member) >= 0 {
+	if e == nil || o == nil || e.Self || !e.Live() || o.Name != e.Name || compareAge(&e.Member, &o.Member) >= 0 {
 		return
 	}
 	e.suspect = max(e.suspect, e.alive) // only a rumour with a higher incarnation refutes the loss
-	v.set(e, app.Lost)
+	v.setState(e, app.Lost)
 }
 
 // maxSuspicion returns twice the longest time that memberlist suspects a member.
@@ -168,9 +168,9 @@ func (v *view) tick() {
 	for node, e := range v.entries {
 		age := time.Since(e.since)
 		switch {
-		case e.State == app.Suspect && time.Now().After(e.cleared):
-			v.set(e, app.Alive)
-		case !e.Self && !e.listed && !e.Live() && (age > keep || len(v.entries) > 2*membersMost):
+		case e.State == app.Suspect && time.Now().After(e.suspectUntil):
+			v.setState(e, app.Alive)
+		case !e.Self && !e.listed && !e.Live() && (age > keep || len(v.entries) > 2*maxMembers):
 			v.remove(node, e)
 			delete(v.owners, e.Name)
 		}

@@ -22,22 +22,22 @@ func labelHeader(group string) []byte {
 	return append([]byte{msgLabel, byte(len(l))}, l...) //nolint:gosec // maxGroup is shorter
 }
 
-// refusal says why a packet or stream is refused.
-type refusal struct {
+// rejection says why a packet or stream is refused.
+type rejection struct {
 	reason string // "it" means the other peer
 	answer string // sent to the other peer instead of reason, unless empty; "it" means this peer
 }
 
-func (r *refusal) Error() string { return r.reason }
+func (r *rejection) Error() string { return r.reason }
 
 var (
-	notGossip  = &refusal{reason: "it does not use peerlab's gossip protocol"}
-	otherGroup = &refusal{reason: "it belongs to another group"}
-	otherToken = &refusal{reason: "it uses another token"}
-	oneToken   = &refusal{reason: "only one of the two peers has a token"}
-	otherClock = &refusal{reason: fmt.Sprintf("its clock differs by more than %s", maxAhead)}
+	notGossip  = &rejection{reason: "it does not use peerlab's gossip protocol"}
+	otherGroup = &rejection{reason: "it belongs to another group"}
+	otherToken = &rejection{reason: "it uses another token"}
+	oneToken   = &rejection{reason: "only one of the two peers has a token"}
+	otherClock = &rejection{reason: fmt.Sprintf("its clock differs by more than %s", maxAhead)}
 
-	otherVersion = &refusal{
+	otherVersion = &rejection{
 		reason: "it runs another version of peerlab; this group needs " + thisVersion(),
 		answer: "it runs " + thisVersion() + ", but this peer runs another version; use the same version for all peers",
 	}
@@ -52,8 +52,8 @@ func thisVersion() string {
 	return fmt.Sprintf("peerlab %s with gossip protocol %d", v, protocol)
 }
 
-// stranger returns why b does not begin with the header of this group.
-func stranger(b []byte) *refusal {
+// headerMismatch returns why b does not begin with the header of this group.
+func headerMismatch(b []byte) *rejection {
 	_, label, err := memberlist.RemoveLabelHeaderFromPacket(b)
 	version, _, labelled := strings.Cut(label, "/")
 	switch {
@@ -67,7 +67,7 @@ func stranger(b []byte) *refusal {
 
 // send tells the other end of a stream why it is refused. memberlist has a message for that
 // (errMsg in its net.go, v0.7.0), so peers of all versions understand it.
-func (r *refusal) send(c net.Conn) {
+func (r *rejection) send(c net.Conn) {
 	if r == notGossip {
 		return
 	}
@@ -80,8 +80,8 @@ func (r *refusal) send(c net.Conn) {
 // remoteError is the body of msgError.
 type remoteError struct{ Error string }
 
-// readRefusal reads what send wrote, after the first byte.
-func readRefusal(first byte, c io.Reader) error {
+// readRejection reads what send wrote, after the first byte.
+func readRejection(first byte, c io.Reader) error {
 	var e remoteError
 	const longest = 1 << 10 // bytes; anyone may answer
 	if first != msgError || codec.NewDecoder(io.LimitReader(c, longest), &msgpack).Decode(&e) != nil {
@@ -90,10 +90,10 @@ func readRefusal(first byte, c io.Reader) error {
 	return errors.New(e.Error)
 }
 
-// refuse counts and logs the refusal that err contains, and returns it. It returns nil for other
+// logRejection counts and logs the refusal that err contains, and returns it. It returns nil for other
 // errors.
-func (t *transport) refuse(from net.Addr, err error) *refusal {
-	why, ok := errors.AsType[*refusal](err)
+func (t *transport) logRejection(from net.Addr, err error) *rejection {
+	why, ok := errors.AsType[*rejection](err)
 	if ok {
 		t.strangers.add(why.reason).Stringer("from", from).Msg("gossip refused: " + why.reason)
 	}

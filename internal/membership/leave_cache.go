@@ -22,12 +22,12 @@ import (
 // which would otherwise probe them, gossip to them, and pass them on to newcomers.
 
 const (
-	// goodbyesMost is how many goodbyes a peer remembers. They take about 4 MB.
-	goodbyesMost = 16 << 10
-	// goodbyesAtJoin is how many goodbyes a full sync carries for a join, a heal or a repair.
-	goodbyesAtJoin = 1024
-	// goodbyesInSync is how many goodbyes a periodic full sync carries.
-	goodbyesInSync = 64
+	// maxLeaveMessages is how many goodbyes a peer remembers. They take about 4 MB.
+	maxLeaveMessages = 16 << 10
+	// leavesAtJoin is how many goodbyes a full sync carries for a join, a heal or a repair.
+	leavesAtJoin = 1024
+	// leavesInSync is how many goodbyes a periodic full sync carries.
+	leavesInSync = 64
 	// maxSecret is longer than the random bytes and both addresses.
 	maxSecret = 384
 )
@@ -35,17 +35,17 @@ const (
 // errLeft is why a peer refuses the announcement of a member that has said goodbye.
 var errLeft = errors.New("the member has left")
 
-// goodbyes holds the latest goodbyes, by the ID of their member. It is safe for concurrent use.
-type goodbyes struct{ byID *lru.Cache }
+// leaveCache holds the latest leaveCache, by the ID of their member. It is safe for concurrent use.
+type leaveCache struct{ byID *lru.Cache }
 
-func newGoodbyes() goodbyes {
-	byID, _ := lru.New(goodbyesMost) // fails only for sizes below 1
-	return goodbyes{byID}
+func newLeaveCache() leaveCache {
+	byID, _ := lru.New(maxLeaveMessages) // fails only for sizes below 1
+	return leaveCache{byID}
 }
 
 // add remembers a goodbye, and reports whether it is new. It fails if the secret does not prove the
 // ID.
-func (g goodbyes) add(l *membershipv1.Leave) (bool, error) {
+func (g leaveCache) add(l *membershipv1.Leave) (bool, error) {
 	id, secret := l.GetId(), l.GetSecret()
 	if known, ok := g.byID.Peek(id); ok && bytes.Equal(known.([]byte), secret) {
 		return false, nil
@@ -57,16 +57,16 @@ func (g goodbyes) add(l *membershipv1.Leave) (bool, error) {
 	return !known, nil
 }
 
-// recall reports whether the member has left. If so, its goodbye becomes the latest, and the next
+// touch reports whether the member has left. If so, its goodbye becomes the latest, and the next
 // full syncs carry it to the members that still speak of this member.
-func (g goodbyes) recall(id string) bool {
+func (g leaveCache) touch(id string) bool {
 	_, ok := g.byID.Get(id)
 	return ok
 }
 
 // latest returns at most that many goodbyes. The latest comes first, because early versions read
 // only the first 64.
-func (g goodbyes) latest(most int) (out []*membershipv1.Leave) {
+func (g leaveCache) latest(most int) (out []*membershipv1.Leave) {
 	ids := g.byID.Keys()
 	for _, id := range slices.Backward(ids[max(0, len(ids)-most):]) {
 		if secret, ok := g.byID.Peek(id); ok {
@@ -76,11 +76,11 @@ func (g goodbyes) latest(most int) (out []*membershipv1.Leave) {
 	return out
 }
 
-// receivedGoodbye handles a goodbye from gossip, and reports whether it is valid.
-func (n *Peer) receivedGoodbye(l *membershipv1.Leave) bool {
-	isNew, err := n.goodbyes.add(l)
+// receivedLeave handles a goodbye from gossip, and reports whether it is valid.
+func (n *Peer) receivedLeave(l *membershipv1.Leave) bool {
+	isNew, err := n.leaves.add(l)
 	if err != nil {
-		n.refuse("a leave message", err)
+		n.logRejected("a leave message", err)
 	}
 	if isNew {
 		n.whenKnown(l.GetId(), func(m app.Member) { n.markLeft(m.ID) })
@@ -88,24 +88,24 @@ func (n *Peer) receivedGoodbye(l *membershipv1.Leave) bool {
 	return err == nil
 }
 
-// receivedGoodbyes handles the goodbyes in a full sync, before memberlist sees its members. It
+// receivedSyncLeaves handles the goodbyes in a full sync, before memberlist sees its members. It
 // gossips those that change the view, because others on this side of a split lack them too.
-func (n *Peer) receivedGoodbyes(state []byte) {
+func (n *Peer) receivedSyncLeaves(state []byte) {
 	var all membershipv1.Sync
 	if proto.Unmarshal(state, &all) != nil {
 		return // receivedState reports it
 	}
 	list := all.GetGoodbyes()
-	for _, l := range slices.Backward(list[:min(goodbyesAtJoin, len(list))]) {
-		isNew, err := n.goodbyes.add(l)
+	for _, l := range slices.Backward(list[:min(leavesAtJoin, len(list))]) {
+		isNew, err := n.leaves.add(l)
 		if err != nil {
-			n.refuse("a leave message", err)
+			n.logRejected("a leave message", err)
 		}
 		if !isNew {
 			continue
 		}
 		n.queue.put(func() {
-			if n.markLeft(l.GetId()) && n.outbox.size() < broadcastsWaiting/2 {
+			if n.markLeft(l.GetId()) && n.outbox.size() < maxQueuedBroadcasts/2 {
 				// If send fails, the next full sync still carries the goodbye.
 				_ = n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: l}})
 			}
@@ -120,7 +120,7 @@ func (n *Peer) markLeft(id string) bool {
 	if !ok || m.Self {
 		return false
 	}
-	events := n.view.update(func() { n.view.goodbye(id) })
+	events := n.view.update(func() { n.view.markLeft(id) })
 	n.emit(events)
 	n.unlist(nodeName(m.Name, id))
 	return len(events) > 0
@@ -147,16 +147,16 @@ func (n *Peer) unlist(node string) {
 	}
 }
 
-// overtaken handles the announcement of a member that has left. If its goodbye or broadcasts wait
+// announcedAfterLeave handles the announcement of a member that has left. If its goodbye or broadcasts wait
 // for this announcement, the peer reports the member's short life, and delivers them.
-func (n *Peer) overtaken(m app.Member) {
-	if !slices.ContainsFunc(n.parked, func(p parked) bool { return p.id == m.ID }) {
+func (n *Peer) announcedAfterLeave(m app.Member) {
+	if !slices.ContainsFunc(n.parked, func(p parkedBroadcast) bool { return p.id == m.ID }) {
 		return
 	}
 	node := nodeName(m.Name, m.ID)
 	n.emit(n.view.update(func() {
 		n.view.announced(node, m, "")
-		n.view.goodbye(m.ID)
+		n.view.markLeft(m.ID)
 		n.view.dropped(node)
 	}))
 	m.State = app.Left

@@ -49,7 +49,7 @@ func (l *lab) shortLives(at *peer, waves int) (names []string) {
 func (p *peer) invent(goodbyes int) {
 	for range goodbyes {
 		secret := newSecret("10.9.9.9:1", "10.9.9.9:2")
-		if _, err := p.goodbyes.add(&membershipv1.Leave{Id: idOf(secret), Secret: secret}); err != nil {
+		if _, err := p.leaves.add(&membershipv1.Leave{Id: idOf(secret), Secret: secret}); err != nil {
 			p.lab.t.Fatal(err)
 		}
 	}
@@ -79,13 +79,13 @@ func TestOldNews(t *testing.T) {
 	t.Parallel()
 	for what, meanwhile := range map[string]func(l *lab, alice *peer) (asked *peer){
 		"at a newcomer": func(l *lab, alice *peer) *peer {
-			alice.invent(goodbyesAtJoin - 1)
+			alice.invent(leavesAtJoin - 1)
 			newcomer := l.start("newcomer")
 			newcomer.join(alice)
 			return newcomer
 		},
 		"after many other goodbyes": func(_ *lab, alice *peer) *peer {
-			alice.invent(2 * goodbyesAtJoin)
+			alice.invent(2 * leavesAtJoin)
 			return alice
 		},
 		"after the name was used again": func(l *lab, alice *peer) *peer {
@@ -156,12 +156,12 @@ func TestGoodbyesAreBounded(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.start("alice")
-		p.invent(goodbyesMost + 1)
-		if got := len(p.goodbyes.latest(2 * goodbyesMost)); got != goodbyesMost {
-			t.Errorf("the node remembers %d goodbyes, want %d", got, goodbyesMost)
+		p.invent(maxLeaveMessages + 1)
+		if got := len(p.leaves.latest(2 * maxLeaveMessages)); got != maxLeaveMessages {
+			t.Errorf("the node remembers %d goodbyes, want %d", got, maxLeaveMessages)
 		}
 		long := make([]byte, maxSecret+1)
-		if _, err := p.goodbyes.add(&membershipv1.Leave{Id: idOf(long), Secret: long}); err == nil {
+		if _, err := p.leaves.add(&membershipv1.Leave{Id: idOf(long), Secret: long}); err == nil {
 			t.Errorf("the node remembers a secret of %d bytes", len(long))
 		}
 	})
