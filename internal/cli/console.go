@@ -57,7 +57,7 @@ func newConsole(std cmdline.Stdio) *cobra.Command {
 			return runConsole(cmd.Context(), std, &f, args[0])
 		},
 	}
-	f.AddSettings(cmd, config.New("peerlab console", append(workbench.LookFields(), workbench.CommonFields("warn")...), nil))
+	f.AddSettings(cmd, config.New("peerlab console", append(workbench.ConsoleFields(), workbench.CommonFields("warn")...), nil))
 	addScript(cmd.Flags(), &f.exec, &f.file)
 	cmdline.Exclusive(cmd, "exec", "file")
 	return cmd

@@ -71,7 +71,9 @@ var inReleasedFiles = map[string]struct {
 	},
 }
 
-func bobAt(addr string) []peer.Acquaintance { return []peer.Acquaintance{{Name: "bob", Addr: addr}} }
+func bobAt(addr string) []peer.RememberedMember {
+	return []peer.RememberedMember{{Name: "bob", Addr: addr}}
+}
 
 // TestReleasedFiles opens the rosters, settings and runs that releases have written.
 func TestReleasedFiles(t *testing.T) {

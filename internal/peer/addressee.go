@@ -30,21 +30,21 @@ import (
 
 const addresseeKey = "peerlab-to-bin"
 
-var errStranger = status.Error(codes.NotFound, "the addressed member no longer runs there")
+var errWrongAddressee = status.Error(codes.NotFound, "the addressed member no longer runs there")
 
-// inGroup returns what identifies a peer of this group. A group has no spaces.
-func (p *Peer) inGroup(name string) string { return p.cfg.Group + " " + name }
+// qualifiedName returns what identifies a peer of this group. A group has no spaces.
+func (p *Peer) qualifiedName(name string) string { return p.cfg.Group + " " + name }
 
 func (p *Peer) checkAddressee(header metadata.MD) error {
-	if to := header.Get(addresseeKey); len(to) > 0 && to[len(to)-1] != p.inGroup(p.Name()) {
-		return errStranger
+	if to := header.Get(addresseeKey); len(to) > 0 && to[len(to)-1] != p.qualifiedName(p.Name()) {
+		return errWrongAddressee
 	}
 	return nil
 }
 
 // packetTag returns the beginning of a packet for a peer. No other packet begins with 0.
 func (p *Peer) packetTag(name string) []byte {
-	return binary.BigEndian.AppendUint32([]byte{0}, crc32.ChecksumIEEE([]byte(p.inGroup(name))))
+	return binary.BigEndian.AppendUint32([]byte{0}, crc32.ChecksumIEEE([]byte(p.qualifiedName(name))))
 }
 
 // errOldPeer is returned by whoIsAt for a peer of 7e9205a5.
@@ -54,7 +54,7 @@ var errOldPeer = errors.New("the peer's version is too old to report its identit
 func (p *Peer) whoIsAt(ctx context.Context, addr string) (app.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	c, err := p.hail(ctx, network.RPC, app.Member{RPCAddr: addr}, hello{Who: true})
+	c, err := p.dialMember(ctx, network.RPC, app.Member{RPCAddr: addr}, hello{Who: true})
 	if status.Code(err) == codes.PermissionDenied {
 		err = errOldPeer
 	}
@@ -66,7 +66,7 @@ func (p *Peer) whoIsAt(ctx context.Context, addr string) (app.Member, error) {
 	if err := json.NewDecoder(io.LimitReader(c, maxHello)).Decode(&who); err != nil {
 		return app.Member{}, err
 	}
-	m, err := p.live(who.ID)
+	m, err := p.liveMember(who.ID)
 	m.JoinedAt = who.JoinedAt
 	return m, err
 }
@@ -77,54 +77,54 @@ type identity struct {
 	JoinedAt time.Time `json:"joined_at"`
 }
 
-func (p *Peer) sayWho(c net.Conn) error {
+func (p *Peer) sendIdentity(c net.Conn) error {
 	self := p.self()
 	return errors.Join(json.NewEncoder(c).Encode(identity{self.ID, self.JoinedAt}), c.Close())
 }
 
 // A peer of 7e9205a5 drops a packet with a tag. So a sender asks each receiver whether it is that old,
 // and keeps copies of its packets until it knows. Both are limited, because strangers can invent IDs.
-const mostAsked, mostCopies = 4096, 64
+const maxProbedReceivers, maxPacketCopies = 4096, 64
 
-// receiver is what a sender knows about the peer at an address.
-type receiver struct {
+// receiverVersion is what a sender knows about the peer at an address.
+type receiverVersion struct {
 	answered, old bool
 	copies        [][]byte
 }
 
-// tagged returns a packet as its receiver needs it.
-func (p *Peer) tagged(s *packets, to app.Member, text []byte) []byte {
+// tagPacket returns a packet as its receiver needs it.
+func (p *Peer) tagPacket(s *sharedSocket, to app.Member, text []byte) []byte {
 	if !p.deps.SameBuild && p.knownAsOld(s, to.RPCAddr, text) {
 		return text
 	}
 	return append(p.packetTag(to.Name), text...)
 }
 
-func (p *Peer) knownAsOld(s *packets, addr string, text []byte) bool {
+func (p *Peer) knownAsOld(s *sharedSocket, addr string, text []byte) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := s.receivers[addr]
 	if r == nil {
-		if len(s.receivers) == mostAsked || p.ctx.Err() != nil {
+		if len(s.receivers) == maxProbedReceivers || p.ctx.Err() != nil {
 			return false
 		}
-		r = &receiver{}
+		r = &receiverVersion{}
 		s.receivers[addr] = r
-		p.group.Go(func() { p.askReceiver(s, addr, r) })
+		p.group.Go(func() { p.probeReceiver(s, addr, r) })
 	}
-	if !r.answered && len(r.copies) < mostCopies {
+	if !r.answered && len(r.copies) < maxPacketCopies {
 		r.copies = append(r.copies, text)
 	}
 	return r.old
 }
 
-// askReceiver forgets the answer after a while, because the peer may be replaced.
-func (p *Peer) askReceiver(s *packets, addr string, r *receiver) {
+// probeReceiver forgets the answer after a while, because the peer may be replaced.
+func (p *Peer) probeReceiver(s *sharedSocket, addr string, r *receiverVersion) {
 	_, err := p.whoIsAt(p.ctx, addr)
 	old := errors.Is(err, errOldPeer)
 	s.mu.Lock()
 	copies := r.copies
-	*r = receiver{answered: true, old: old}
+	*r = receiverVersion{answered: true, old: old}
 	s.mu.Unlock()
 	valid := idleAfter
 	if old {

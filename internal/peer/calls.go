@@ -58,9 +58,9 @@ type encodedCall = func(context.Context, app.Member, []byte) ([]byte, error)
 // pendingCall includes the ID of the called member, so that no other member can answer.
 type pendingCall struct{ member, id string }
 
-// calls implements app.Remote for one life of an application. It has no goroutine and no buffer: the
+// remoteCalls implements app.Remote for one life of an application. It has no goroutine and no buffer: the
 // peer's socket passes packets to receive.
-type calls struct {
+type remoteCalls struct {
 	host     *host
 	tasks    *tasks.Group
 	handlers sync.Map // name to encodedCall
@@ -74,21 +74,21 @@ type calls struct {
 	setReady func()
 }
 
-func newCalls(h *host, group *tasks.Group) *calls {
-	c := &calls{host: h, tasks: group, closed: make(chan struct{}), ready: make(chan struct{})}
+func newRemoteCalls(h *host, group *tasks.Group) *remoteCalls {
+	c := &remoteCalls{host: h, tasks: group, closed: make(chan struct{}), ready: make(chan struct{})}
 	c.setReady = sync.OnceFunc(func() { close(c.ready) })
 	return c
 }
 
 // Close ends the pending calls. It follows the application's Stop, which can thus still make calls.
-func (c *calls) Close() error {
+func (c *remoteCalls) Close() error {
 	close(c.closed)
 	return nil
 }
 
 // Remote is called by app.Remote.
 func (h *host) Remote(name string, handler encodedCall) encodedCall {
-	c := h.life.Load().calls
+	c := h.currentRun.Load().calls
 	if err := c.register(name, handler); err != nil {
 		err = fmt.Errorf("app.Remote: %w", err)
 		c.setupErr.CompareAndSwap(nil, &err)
@@ -99,18 +99,18 @@ func (h *host) Remote(name string, handler encodedCall) encodedCall {
 	}
 }
 
-func (c *calls) register(name string, handler encodedCall) error {
+func (c *remoteCalls) register(name string, handler encodedCall) error {
 	if err := checkWord("name", name); err != nil {
 		return err
 	}
 	if _, taken := c.handlers.LoadOrStore(name, handler); taken {
 		return fmt.Errorf("the name %q is in use; give each handler its own", name)
 	}
-	_, err := c.host.peer.packets()
+	_, err := c.host.peer.openSharedSocket()
 	return err
 }
 
-func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]byte, error) {
+func (c *remoteCalls) call(ctx context.Context, to app.Member, request callPacket) ([]byte, error) {
 	c.setReady()
 	select {
 	case <-c.closed:
@@ -131,7 +131,7 @@ func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]
 	if err := c.send(to, network.Call(request.name), payload); err != nil {
 		return nil, err
 	}
-	ctx, cancel := limited(ctx, callTimeout)
+	ctx, cancel := withDefaultTimeout(ctx, callTimeout)
 	defer cancel()
 	select {
 	case reply := <-replies:
@@ -148,11 +148,11 @@ func (c *calls) call(ctx context.Context, to app.Member, request callPacket) ([]
 
 func errorText(text string) string { return phrase.Clean(text[:min(len(text), maxCallError)]) }
 
-func (c *calls) send(to app.Member, kind network.Channel, payload []byte) error {
+func (c *remoteCalls) send(to app.Member, kind network.Channel, payload []byte) error {
 	if to.Self { // behind a NAT, a peer may not reach its own address
 		return c.receive(to, payload, func() {})
 	}
-	socket, err := c.host.peer.packets()
+	socket, err := c.host.peer.openSharedSocket()
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (c *calls) send(to app.Member, kind network.Channel, payload []byte) error 
 }
 
 // receive never blocks. It calls accepted before the packet has any effect, or returns why it drops it.
-func (c *calls) receive(from app.Member, payload []byte, accepted func()) error {
+func (c *remoteCalls) receive(from app.Member, payload []byte, accepted func()) error {
 	p, ok := parseCallPacket(payload)
 	if !ok {
 		return errors.New("the packet is malformed")
@@ -192,7 +192,7 @@ func (c *calls) receive(from app.Member, payload []byte, accepted func()) error 
 }
 
 // replyKind returns the message kind of a reply. Other peers must not be able to add kinds.
-func (c *calls) replyKind(handler string) network.Channel {
+func (c *remoteCalls) replyKind(handler string) network.Channel {
 	if _, known := c.handlers.Load(handler); !known {
 		return network.App
 	}
@@ -200,11 +200,11 @@ func (c *calls) replyKind(handler string) network.Channel {
 }
 
 // answer runs the handler of a request, and returns the packet for the caller.
-func (c *calls) answer(from app.Member, p callPacket) (payload []byte) {
+func (c *remoteCalls) answer(from app.Member, p callPacket) (payload []byte) {
 	failure := "the application has no handler of this name there"
 	if handler, ok := c.handlers.Load(p.name); ok {
 		failure = "the handler panicked"
-		c.host.contain("the handler of "+p.name, func() {
+		c.host.callRecovering("the handler of "+p.name, func() {
 			body, err := handler.(encodedCall)(c.tasks.Context(), from, p.body)
 			if err == nil {
 				payload, err = callPacket{p.name, callReply, p.id, body}.encode()

@@ -111,7 +111,7 @@ func TestRemoteIgnoresRepliesOfOthersAndForAnEarlierLife(t *testing.T) {
 		do("notes stop", alice)
 		do("notes start", alice)
 		time.AfterFunc(100*time.Millisecond, func() {
-			for key := range alice.apps[0].life.Load().calls.pending.Range {
+			for key := range alice.apps[0].currentRun.Load().calls.pending.Range {
 				send("greet reply " + key.(pendingCall).id + ` "from carol"`)
 			}
 		})

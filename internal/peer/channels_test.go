@@ -22,7 +22,7 @@ func reaches(from, at *testPeer, id string) map[string]bool {
 	ctx, cancel := context.WithTimeout(from.lab.t.Context(), time.Minute)
 	defer cancel()
 	own, to := from.app.peer, app.Member{ID: id, RPCAddr: at.RPCAddr()}
-	got := map[string]bool{"gossip": from.gossips() && from.Alive() > 1}
+	got := map[string]bool{"gossip": from.hasMembership() && from.Alive() > 1}
 
 	near, far := from.socket("dice"), at.socket("dice")
 	defer near.Close()

@@ -17,15 +17,15 @@ import (
 func (p *Peer) Commands() []app.Spec {
 	specs := slices.Concat(
 		[]app.Spec{p.initCommand(), p.statusCommand(), p.metricsCommand()}, p.bootstrapCommands(),
-		[]app.Spec{p.configureCommand()}, p.forMembers(p.memberSteps()...), p.memberEnds(), p.forMembers(p.shutdownTransportCommand()),
-		p.forMembers(p.memberViews()...), []app.Spec{p.localCommand()}, p.forMembers(p.healthCommand()),
-		p.forMembers(p.broadcastCommands()...), p.faultCommands(),
+		[]app.Spec{p.configureCommand()}, p.requireMembership(p.memberJoinCommands()...), p.memberLeaveCommands(), p.requireMembership(p.shutdownTransportCommand()),
+		p.requireMembership(p.memberListCommands()...), []app.Spec{p.localCommand()}, p.requireMembership(p.healthCommand()),
+		p.requireMembership(p.broadcastCommands()...), p.faultCommands(),
 	)
 	for _, h := range p.apps {
 		own := phrase.Each(h.app.Commands(), h.withMembers)
 		own = slices.Concat(p.appCommands(h, own), own)
 		if h.needsMembership() {
-			own = p.forMembers(own...)
+			own = p.requireMembership(own...)
 		}
 		specs = append(specs, own...)
 	}
@@ -64,7 +64,7 @@ func (p *Peer) initCommand() app.Spec {
 			if err := p.needsMembership("init --min-members"); err != nil && args.Int("min-members") > 1 {
 				return nil, err
 			}
-			if err := p.Init(ctx, sayTo(env), args.Bool("steps")); err != nil {
+			if err := p.Init(ctx, progressTo(env), args.Bool("steps")); err != nil {
 				return nil, err
 			}
 			return nil, p.awaitMembers(ctx, args.Int("min-members"), args.Duration("timeout"))
@@ -84,7 +84,7 @@ func (p *Peer) awaitMembers(ctx context.Context, want int, limit time.Duration) 
 		}
 		hint := ""
 		if p.dns != nil {
-			hint = "; " + p.dns.now().describe(p.dns.name)
+			hint = "; " + p.dns.latest().describe(p.dns.name)
 		} else if p.deps.Bootstrap == nil {
 			hint = "; this peer has no bootstrap service, so start it with --bootstrap HOST:PORT"
 		}
@@ -110,9 +110,9 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 			Summary: "start the " + name + " and announce it to the other members",
 			Detail:  "The peer must be in a group (see init). The command is idempotent.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
-				err := h.start(ctx, sayTo(env))
+				err := h.start(ctx, progressTo(env))
 				result := app.Record{{Name: "state", Value: name + " started"}}
-				if p.gossips() {
+				if p.hasMembership() {
 					members := p.count(func(m app.Member) bool { return m.Live() && m.Runs(name) })
 					result = append(result, app.Field{Name: "members", Value: members})
 				}
@@ -127,14 +127,14 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 	}
 }
 
-// run is the type of app.Spec.Run. The result is ignored if there is an error.
-type run = func(context.Context, *app.Env, app.Args) (any, error)
+// commandFunc is the type of app.Spec.Run. The result is ignored if there is an error.
+type commandFunc = func(context.Context, *app.Env, app.Args) (any, error)
 
-func sayTo(env *app.Env) Progress {
+func progressTo(env *app.Env) Progress {
 	return func(format string, args ...any) { _, _ = fmt.Fprintf(env.Out, format+"\n", args...) }
 }
 
-// reached returns the result of a step: the peer's state and more fields.
-func (p *Peer) reached(more ...app.Field) app.Record {
+// stateRecord returns the result of a step: the peer's state and more fields.
+func (p *Peer) stateRecord(more ...app.Field) app.Record {
 	return append(app.Record{{Name: "state", Value: p.state()}}, more...)
 }

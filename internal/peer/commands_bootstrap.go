@@ -15,7 +15,7 @@ import (
 )
 
 func (p *Peer) bootstrapCommands() []app.Spec {
-	specs := append(p.rosterPlace(), p.rosterViews()...)
+	specs := append(p.rosterSlotCommands(), p.rosterAdminCommands()...)
 	if p.deps.Bootstrap == nil {
 		err := errors.New("this peer has no bootstrap service; start it with --bootstrap HOST:PORT")
 		if p.dns != nil {
@@ -28,8 +28,8 @@ func (p *Peer) bootstrapCommands() []app.Spec {
 	return specs
 }
 
-// rosterPlace returns the commands for this peer's own place in the roster.
-func (p *Peer) rosterPlace() []app.Spec {
+// rosterSlotCommands returns the commands for this peer's own place in the roster.
+func (p *Peer) rosterSlotCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name:    "bootstrap join",
@@ -37,12 +37,12 @@ func (p *Peer) rosterPlace() []app.Spec {
 			Detail:  "Retries until the service answers, or until the peer's --bootstrap-timeout. Run \"member create\" first.",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
 				var err error
-				if p.gossips() || p.now().joined {
-					err = p.bootstrapJoin(ctx, sayTo(env))
+				if p.hasMembership() || p.snapshot().joined {
+					err = p.bootstrapJoin(ctx, progressTo(env))
 				} else {
-					err = p.joinContacts(ctx, sayTo(env))
+					err = p.joinContacts(ctx, progressTo(env))
 				}
-				return rosterTable(p.now().roster), err
+				return rosterTable(p.snapshot().roster), err
 			}),
 		},
 		{
@@ -64,7 +64,7 @@ func (p *Peer) rosterPlace() []app.Spec {
 			Name:    "bootstrap refill",
 			Summary: "ask for a slot in the roster",
 			Detail:  "The service adds this peer if a slot is free. Peers do this automatically when a peer in the roster is gone.",
-			Run: p.exclusive(p.calling(func(ctx context.Context) (rosterAnswer, error) {
+			Run: p.exclusive(p.rosterCommand(func(ctx context.Context) (rosterAnswer, error) {
 				self, err := p.rosterEntry()
 				if err != nil {
 					return nil, err
@@ -79,12 +79,12 @@ func (p *Peer) rosterPlace() []app.Spec {
 	}
 }
 
-func (p *Peer) rosterViews() []app.Spec {
+func (p *Peer) rosterAdminCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "bootstrap list", Aliases: []string{"bootstrap"}, OldNames: []string{"bootstrappeers"},
 			Summary: "show the current roster of the bootstrap service",
-			Run: p.calling(func(ctx context.Context) (rosterAnswer, error) {
+			Run: p.rosterCommand(func(ctx context.Context) (rosterAnswer, error) {
 				return p.deps.Bootstrap.List(ctx, &bootstrapv1.ListRequest{Group: p.cfg.Group})
 			}),
 		},
@@ -92,7 +92,7 @@ func (p *Peer) rosterViews() []app.Spec {
 			Name: "bootstrap local", OldNames: []string{"bootstrap locallist", "bootstraplistlocal"},
 			Summary: "show the roster as this peer last saw it",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {
-				r := p.now().roster
+				r := p.snapshot().roster
 				if r == nil {
 					return nil, errors.New("bootstrap local: this peer has not seen a roster yet; run bootstrap join (or init) first")
 				}
@@ -102,7 +102,7 @@ func (p *Peer) rosterViews() []app.Spec {
 		{
 			Name:    "bootstrap reset",
 			Summary: "remove all peers from the group's roster; its configuration stays",
-			Run: p.calling(func(ctx context.Context) (rosterAnswer, error) {
+			Run: p.rosterCommand(func(ctx context.Context) (rosterAnswer, error) {
 				return p.deps.Bootstrap.Reset(ctx, &bootstrapv1.ResetRequest{Group: p.cfg.Group})
 			}),
 		},
@@ -125,16 +125,16 @@ func (p *Peer) rosterViews() []app.Spec {
 // rosterAnswer is the answer to a call that returns the roster.
 type rosterAnswer interface{ GetRoster() *bootstrapv1.Roster }
 
-// calling returns a command that makes a call and shows the roster in the answer.
-func (p *Peer) calling(call func(context.Context) (rosterAnswer, error)) run {
+// rosterCommand returns a command that makes a call and shows the roster in the answer.
+func (p *Peer) rosterCommand(call func(context.Context) (rosterAnswer, error)) commandFunc {
 	return func(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
-		roster, err := p.answered(call(ctx))
+		roster, err := p.handleRosterAnswer(call(ctx))
 		return rosterTable(roster), err
 	}
 }
 
-// answered remembers the roster in an answer, or adds the address of the service to the error.
-func (p *Peer) answered(answer rosterAnswer, err error) (*bootstrapv1.Roster, error) {
+// handleRosterAnswer remembers the roster in an answer, or adds the address of the service to the error.
+func (p *Peer) handleRosterAnswer(answer rosterAnswer, err error) (*bootstrapv1.Roster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bootstrap service %s: %s", p.cfg.BootstrapAddr, daemon.Reason(err))
 	}
@@ -157,10 +157,10 @@ func (p *Peer) bootstrapConfig(ctx context.Context, _ *app.Env, args app.Args) (
 	var roster *bootstrapv1.Roster
 	var err error
 	if len(mask.Paths) == 0 {
-		roster, err = p.answered(p.deps.Bootstrap.List(ctx, &bootstrapv1.ListRequest{Group: p.cfg.Group}))
+		roster, err = p.handleRosterAnswer(p.deps.Bootstrap.List(ctx, &bootstrapv1.ListRequest{Group: p.cfg.Group}))
 	} else {
 		req := &bootstrapv1.UpdateConfigRequest{Group: p.cfg.Group, Config: c, UpdateMask: mask}
-		roster, err = p.answered(p.deps.Bootstrap.UpdateConfig(ctx, req))
+		roster, err = p.handleRosterAnswer(p.deps.Bootstrap.UpdateConfig(ctx, req))
 	}
 	c = roster.GetConfig()
 	return app.Record{

@@ -31,22 +31,22 @@ func (p *Peer) configureCommand() app.Spec {
 	}
 }
 
-func (p *Peer) memberSteps() []app.Spec {
+func (p *Peer) memberJoinCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "member create", OldNames: []string{"memberlist create"},
 			Summary: "open the gossip port",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
-				err := p.create(ctx, sayTo(env))
-				return p.reached(app.Field{Name: "gossip", Value: p.self().Addr}), err
+				err := p.create(ctx, progressTo(env))
+				return p.stateRecord(app.Field{Name: "gossip", Value: p.self().Addr}), err
 			}),
 		},
 		{
 			Name: "member start", OldNames: []string{"memberlist start"},
 			Summary: "start membership on the port from \"member create\"",
 			Run: p.exclusive(func(ctx context.Context, env *app.Env, _ app.Args) (any, error) {
-				err := p.start(ctx, sayTo(env))
-				return p.reached(app.Field{Name: "gossip", Value: p.self().Addr}, app.Field{Name: "alive", Value: p.Alive()}), err
+				err := p.start(ctx, progressTo(env))
+				return p.stateRecord(app.Field{Name: "gossip", Value: p.self().Addr}, app.Field{Name: "alive", Value: p.Alive()}), err
 			}),
 		},
 		{
@@ -67,7 +67,7 @@ func (p *Peer) memberSteps() []app.Spec {
 	}
 }
 
-func (p *Peer) memberEnds() []app.Spec {
+func (p *Peer) memberLeaveCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "member leave", OldNames: []string{"memberlist leave"},
@@ -107,13 +107,13 @@ func (p *Peer) memberJoin(ctx context.Context, env *app.Env, args app.Args) (any
 	var err error
 	if addrs := args.All("addr"); len(addrs) > 0 {
 		if p.dns != nil {
-			p.dns.addByHand(addrs)
+			p.dns.setManual(addrs)
 		}
-		err = p.join(ctx, sayTo(env), addrs)
+		err = p.join(ctx, progressTo(env), addrs)
 	} else {
-		err = p.joinRoster(ctx, sayTo(env))
+		err = p.joinRoster(ctx, progressTo(env))
 	}
-	return p.reached(app.Field{Name: "alive", Value: p.Alive()}), err
+	return p.stateRecord(app.Field{Name: "alive", Value: p.Alive()}), err
 }
 
 func (p *Peer) memberUpdate(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
@@ -125,7 +125,7 @@ func (p *Peer) memberUpdate(ctx context.Context, _ *app.Env, args app.Args) (any
 		return nil, fmt.Errorf("member update: %w", err)
 	}
 	self := m.Self()
-	return p.reached(app.Field{Name: "rpc", Value: self.RPCAddr}, app.Field{Name: "apps", Value: listed(self.Apps)}), nil
+	return p.stateRecord(app.Field{Name: "rpc", Value: self.RPCAddr}, app.Field{Name: "apps", Value: nonNil(self.Apps)}), nil
 }
 
 func (p *Peer) memberLeave(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
@@ -135,31 +135,31 @@ func (p *Peer) memberLeave(ctx context.Context, _ *app.Env, args app.Args) (any,
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("member leave gave up after %v", limit))
 	defer cancel()
-	return p.end(ctx, "member leave", true)
+	return p.leaveOrShutdown(ctx, "member leave", true)
 }
 
 func (p *Peer) memberShutdown(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	return p.end(ctx, "member shutdown", false)
+	return p.leaveOrShutdown(ctx, "member shutdown", false)
 }
 
-// end runs a command that leaves the group. It fails if the peer is in no group, unless the command
+// leaveOrShutdown runs a command that leaves the group. It fails if the peer is in no group, unless the command
 // has just stopped an init.
-func (p *Peer) end(ctx context.Context, command string, sayGoodbye bool) (any, error) {
-	was := p.now().members
-	ctx, release, err := p.enter(ctx, true)
+func (p *Peer) leaveOrShutdown(ctx context.Context, command string, sayGoodbye bool) (any, error) {
+	was := p.snapshot().members
+	ctx, release, err := p.beginStep(ctx, true)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
 	goodbye := "not needed: this peer had not joined the group"
-	if p.now().members != nil {
+	if p.snapshot().members != nil {
 		goodbye, err = p.leave(ctx, sayGoodbye)
 	} else if was == nil {
 		err = fmt.Errorf("%s: this peer is not in a group yet; run member create (or init) first", command)
 	}
-	return p.reached(app.Field{Name: "goodbye", Value: goodbye}), err
+	return p.stateRecord(app.Field{Name: "goodbye", Value: goodbye}), err
 }
 
 func (p *Peer) memberShutdownTransport(context.Context, *app.Env, app.Args) (any, error) {
@@ -168,7 +168,7 @@ func (p *Peer) memberShutdownTransport(context.Context, *app.Env, app.Args) (any
 		return nil, err
 	}
 	err = m.ShutdownTransport()
-	return p.reached(), err
+	return p.stateRecord(), err
 }
 
 func tuningFields() []app.Suggestion {

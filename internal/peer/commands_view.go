@@ -14,7 +14,7 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-func (p *Peer) memberViews() []app.Spec {
+func (p *Peer) memberListCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "member list", Aliases: []string{"members"}, Everyday: true,
@@ -29,7 +29,7 @@ func (p *Peer) memberViews() []app.Spec {
 				t := app.Table{Columns: []string{"name", "state", "address", "rpc", "apps", "rtt", "joined"}}
 				for _, m := range p.Members() {
 					if s := args.String("state"); s == "" || s == string(m.State) {
-						t.Add(listedName{m.Name, m.Self}, string(m.State), m.Addr, m.RPCAddr, listed(m.Apps), rtt(m), m.JoinedAt)
+						t.Add(listedName{m.Name, m.Self}, string(m.State), m.Addr, m.RPCAddr, nonNil(m.Apps), rtt(m), m.JoinedAt)
 					}
 				}
 				return t, nil
@@ -62,10 +62,10 @@ func (p *Peer) localCommand() app.Spec {
 		Summary: "show this peer's state, name and addresses",
 		Run: func(context.Context, *app.Env, app.Args) (any, error) {
 			self := p.self()
-			return p.reached(
+			return p.stateRecord(
 				app.Field{Name: "name", Value: self.Name}, app.Field{Name: "group", Value: p.cfg.Group},
 				app.Field{Name: "id", Value: self.ID}, app.Field{Name: "gossip", Value: self.Addr},
-				app.Field{Name: "rpc", Value: p.RPCAddr()}, app.Field{Name: "apps", Value: listed(self.Apps)},
+				app.Field{Name: "rpc", Value: p.RPCAddr()}, app.Field{Name: "apps", Value: nonNil(self.Apps)},
 			), nil
 		},
 	}
@@ -94,10 +94,10 @@ func (p *Peer) healthCommand() app.Spec {
 func (p *Peer) describe(m app.Member) app.Record {
 	r := app.Record{
 		{Name: "name", Value: m.Name}, {Name: "id", Value: m.ID}, {Name: "state", Value: string(m.State)},
-		{Name: "address", Value: m.Addr}, {Name: "rpc", Value: m.RPCAddr}, {Name: "apps", Value: listed(m.Apps)},
+		{Name: "address", Value: m.Addr}, {Name: "rpc", Value: m.RPCAddr}, {Name: "apps", Value: nonNil(m.Apps)},
 		{Name: "joined", Value: m.JoinedAt}, {Name: "rtt", Value: rtt(m)},
 	}
-	if n := p.now().gossip(); m.Self && n != nil {
+	if n := p.snapshot().gossip(); m.Self && n != nil {
 		s := n.Stats()
 		r = append(r, app.Field{Name: "health_score", Value: s.HealthScore},
 			app.Field{Name: "queued_broadcasts", Value: s.Queued}, app.Field{Name: "dropped", Value: s.Dropped})
@@ -121,8 +121,8 @@ func (n listedName) String() string {
 // MarshalJSON writes the name without the *.
 func (n listedName) MarshalJSON() ([]byte, error) { return json.Marshal(n.name) }
 
-// listed returns a slice that is never nil, so that JSON has [] and not null.
-func listed(names []string) []string { return append([]string{}, names...) }
+// nonNil returns a slice that is never nil, so that JSON has [] and not null.
+func nonNil(names []string) []string { return append([]string{}, names...) }
 
 func rtt(m app.Member) any {
 	if m.RTT == 0 {
@@ -149,7 +149,7 @@ func (p *Peer) statusCommand() app.Spec {
 
 // membersStatus counts the members by state, such as "3 alive, 1 lost".
 func (p *Peer) membersStatus() string {
-	if !p.gossips() {
+	if !p.hasMembership() {
 		return "not known with the profile none; bootstrap local shows the first contacts"
 	}
 	count := map[app.State]int{}
@@ -174,7 +174,7 @@ func (p *Peer) membersStatus() string {
 // bootstrapStatus asks the bootstrap service, because an older answer may no longer be true.
 func (p *Peer) bootstrapStatus(ctx context.Context) string {
 	if p.dns != nil {
-		return p.dns.now().describe(p.dns.name)
+		return p.dns.latest().describe(p.dns.name)
 	}
 	if p.deps.Bootstrap == nil {
 		return "none; to find other peers, start this one with --bootstrap HOST:PORT"

@@ -33,11 +33,11 @@ func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error)
 	if err := t.Validate(); err != nil {
 		return nil, err
 	}
-	p.tune.Lock()
-	defer p.tune.Unlock()
-	s := p.now()
+	p.tuneMu.Lock()
+	defer p.tuneMu.Unlock()
+	s := p.snapshot()
 	if s.members != nil && t.Off != p.Tuning().Off {
-		return nil, fmt.Errorf("a change to or from the profile none %s", restart)
+		return nil, fmt.Errorf("a change to or from the profile none %s", restartHint)
 	}
 	if m := s.gossip(); m != nil {
 		if needsRestart, err = m.Retune(t); err != nil {
@@ -53,19 +53,19 @@ func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error)
 }
 
 // Started reports whether membership runs, so that some of its timings cannot change.
-func (p *Peer) Started() bool { return p.now().started }
+func (p *Peer) Started() bool { return p.snapshot().started }
 
-// restart says how to change a field that cannot change while membership runs.
-const restart = "needs restart: member leave, member configure, init"
+// restartHint says how to change a field that cannot change while membership runs.
+const restartHint = "needs restart: member leave, member configure, init"
 
 // SetGossip changes the gossip address. This fails while membership listens on another address.
 func (p *Peer) SetGossip(addr string) error {
-	p.tune.Lock()
-	defer p.tune.Unlock()
+	p.tuneMu.Lock()
+	defer p.tuneMu.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.members != nil && addr != p.cfg.Gossip {
-		return fmt.Errorf("the gossip address: %s", restart)
+		return fmt.Errorf("the gossip address: %s", restartHint)
 	}
 	changed := p.cfg
 	changed.Gossip = addr
@@ -93,9 +93,9 @@ func (p *Peer) memberConfigure(_ context.Context, _ *app.Env, args app.Args) (an
 		return nil, err
 	}
 	if len(later) > 0 {
-		return nil, fmt.Errorf("member configure: %s: %s; all other changes are in effect now", strings.Join(later, ", "), restart)
+		return nil, fmt.Errorf("member configure: %s: %s; all other changes are in effect now", strings.Join(later, ", "), restartHint)
 	}
-	r := p.reached(app.Field{Name: "gossip", Value: gossip})
+	r := p.stateRecord(app.Field{Name: "gossip", Value: gossip})
 	for _, f := range t.Fields() {
 		r = append(r, app.Field{Name: f.Name, Value: f.Value()})
 	}
@@ -115,7 +115,7 @@ func applySettings(words []string, t *membership.Tuning, gossip *string) (err er
 			words = words[1:]
 			value = words[0]
 		}
-		field = strings.ToLower(hump.ReplaceAllString(field, "$1-$2"))
+		field = strings.ToLower(camelCaseBoundary.ReplaceAllString(field, "$1-$2"))
 		if field == "bind-port" {
 			*gossip, err = withPort(*gossip, value)
 		} else {
@@ -125,8 +125,8 @@ func applySettings(words []string, t *membership.Tuning, gossip *string) (err er
 	return cmp.Or(err, t.Validate())
 }
 
-// hump matches the start of a new word in a name like ProbeInterval.
-var hump = regexp.MustCompile(`([a-z])([A-Z])`)
+// camelCaseBoundary matches the start of a new word in a name like ProbeInterval.
+var camelCaseBoundary = regexp.MustCompile(`([a-z])([A-Z])`)
 
 func withPort(addr, port string) (string, error) {
 	if _, err := strconv.ParseUint(port, 10, 16); err != nil {

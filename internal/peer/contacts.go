@@ -19,8 +19,8 @@ import (
 // a peer that has learned an ID needs to store nothing to reach it. Nobody says who is alive or what
 // runs where, so each peer counts as alive, and as running the same applications as this one.
 type contacts struct {
-	places *places
-	seed   maphash.Seed
+	addrBook *addressBook
+	seed     maphash.Seed
 
 	mu      sync.Mutex
 	self    app.Member   // guarded by mu
@@ -30,9 +30,9 @@ type contacts struct {
 	noted [64]uint64 // guarded by mu
 }
 
-func newContacts(name, addr string, joinedAt time.Time, places *places) *contacts {
+func newContacts(name, addr string, joinedAt time.Time, places *addressBook) *contacts {
 	self := app.Member{ID: name + "@" + addr, Name: name, RPCAddr: addr, State: app.Alive, JoinedAt: joinedAt, Self: true}
-	return &contacts{places: places, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
+	return &contacts{addrBook: places, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
 }
 
 // parseID returns the name and the address in an ID. IDs come from other peers, so they may be any text.
@@ -84,7 +84,7 @@ func (c *contacts) Member(id string) (app.Member, bool) {
 		if _, _, ok := parseID(id); !ok {
 			return app.Member{}, false
 		}
-		c.places.note(name, addr, true)
+		c.addrBook.record(name, addr, true)
 		*noted = hash
 	}
 	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: c.self.Apps}, true
@@ -120,10 +120,10 @@ func (c *contacts) replace(others []app.Member) {
 	c.members = slices.CompactFunc(c.members, func(a, b app.Member) bool { return a.ID == b.ID })
 }
 
-// follow makes the peers of a roster the members, in the order in which they arrived. So only
+// setFromRoster makes the peers of a roster the members, in the order in which they arrived. So only
 // one peer finds itself first, even if many start at once, or their clocks differ. A peer outside the
 // roster comes last.
-func (c *contacts) follow(r *bootstrapv1.Roster) {
+func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.members = nil

@@ -13,13 +13,13 @@ import (
 
 // This file finds the contacts of a peer without membership: in the roster, in DNS, or in its memory.
 
-// mostContacts limits those from DNS and from memory.
-const mostContacts = 16
+// maxContacts limits those from DNS and from memory.
+const maxContacts = 16
 
 // joinContacts is all that a peer without membership does to join: it finds out whom to contact.
 // Calling it again does nothing.
 func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
-	if p.now().joined {
+	if p.snapshot().joined {
 		return nil
 	}
 	if err := p.createContacts(); err != nil {
@@ -29,9 +29,9 @@ func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
 		return err
 	}
 	if p.dns != nil {
-		p.lookUp(ctx, true)
+		p.updateFromDNS(ctx, true)
 	}
-	for _, e := range p.now().roster.GetPeers() {
+	for _, e := range p.snapshot().roster.GetPeers() {
 		if e.GetProtocol() != bootstrap.DirectProtocol {
 			say("note: ignoring contact %s: it uses membership, and this peer has --profile none", e.GetName())
 		}
@@ -44,16 +44,16 @@ func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
 }
 
 func (p *Peer) createContacts() error {
-	p.tune.Lock()
-	defer p.tune.Unlock()
-	if p.gossips() {
+	p.tuneMu.Lock()
+	defer p.tuneMu.Unlock()
+	if p.hasMembership() {
 		return errors.New("the profile has changed during init; run init again")
 	}
-	c := newContacts(p.cfg.Name, p.RPCAddr(), p.clock.Now(), p.places)
+	c := newContacts(p.cfg.Name, p.RPCAddr(), p.clock.Now(), p.addrBook)
 	if p.deps.Bootstrap != nil || p.dns != nil {
 		c.replace(p.recallContacts(c))
 	}
-	p.places.note(p.cfg.Name, c.self.RPCAddr, true)
+	p.addrBook.record(p.cfg.Name, c.self.RPCAddr, true)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.members == nil {
@@ -64,8 +64,8 @@ func (p *Peer) createContacts() error {
 
 // recallContacts returns the contacts of the previous start.
 func (p *Peer) recallContacts(c *contacts) (members []app.Member) {
-	p.saving.Lock()
-	defer p.saving.Unlock()
+	p.saveMu.Lock()
+	defer p.saveMu.Unlock()
 	for _, id := range p.saved.Contacts {
 		if m, valid := c.Member(id); valid {
 			members = append(members, m)
@@ -80,20 +80,20 @@ func (p *Peer) rememberContacts() {
 	ids := phrase.Each(others, func(m app.Member) string { return m.ID })
 	ids = append(ids, phrase.Without(p.saved.Contacts, ids)...)
 	now := p.saved
-	now.Contacts = ids[:min(len(ids), mostContacts)]
+	now.Contacts = ids[:min(len(ids), maxContacts)]
 	p.save(now)
 }
 
-// meetListed asks the addresses in DNS for their names. All peers ask the same few, so they agree on the
+// resolveDNSContacts asks the addresses in DNS for their names. All peers ask the same few, so they agree on the
 // oldest. Remembered contacts count only until DNS answers.
-func (p *Peer) meetListed(ctx context.Context) {
+func (p *Peer) resolveDNSContacts(ctx context.Context) {
 	c, direct := p.directory().(*contacts)
-	listed := p.dns.now()
+	listed := p.dns.latest()
 	if !direct || !listed.known {
 		return
 	}
 	var found []app.Member
-	for addrs := range slices.Chunk(listed.others(p.RPCAddr()), mostContacts) {
+	for addrs := range slices.Chunk(listed.others(p.RPCAddr()), maxContacts) {
 		found = make([]app.Member, len(addrs))
 		var asking sync.WaitGroup
 		for i, addr := range addrs {
@@ -102,7 +102,7 @@ func (p *Peer) meetListed(ctx context.Context) {
 		asking.Wait()
 		for _, m := range found {
 			if m.Name == p.Name() && !m.Self {
-				p.warnOfNamesake(m.ID)
+				p.warnOfDuplicateName(m.ID)
 			}
 		}
 		found = slices.DeleteFunc(found, func(m app.Member) bool { return m.ID == "" || m.Name == p.Name() })
@@ -111,14 +111,14 @@ func (p *Peer) meetListed(ctx context.Context) {
 		}
 	}
 	c.replace(found)
-	signal(p.news)
+	signal(p.addrsChanged)
 }
 
-// tellContacts gives Observers the contacts that are new to them. Only one goroutine calls it.
-func (p *Peer) tellContacts() {
+// notifyNewContacts gives Observers the contacts that are new to them. Only one goroutine calls it.
+func (p *Peer) notifyNewContacts() {
 	now := p.Members()
 	for _, h := range p.apps {
-		life := h.life.Load()
+		life := h.currentRun.Load()
 		observer, observes := h.app.(app.Observer)
 		if !observes || life.contacts.Load() == nil {
 			continue
@@ -126,7 +126,7 @@ func (p *Peer) tellContacts() {
 		known := *life.contacts.Swap(&now)
 		for _, m := range now {
 			if life.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
-				h.contain("Observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
+				h.callRecovering("Observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
 			}
 		}
 	}

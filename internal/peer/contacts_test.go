@@ -322,10 +322,10 @@ func TestWhatNeedsMembershipIsRefused(t *testing.T) {
 func TestTheLatestNameAtAnAddressCounts(t *testing.T) {
 	t.Parallel()
 	const addr = "10.0.0.2:1"
-	c := newContacts("alice", "10.0.0.1:1", time.Time{}, newPlaces(""))
+	c := newContacts("alice", "10.0.0.1:1", time.Time{}, newAddressBook(""))
 	for _, name := range []string{"bob", "bob", "carol", "bob"} {
-		if _, ok := c.Member(name + "@" + addr); !ok || c.places.name(addr) != name {
-			t.Fatalf("after a message of %s, faults take the address for %q", name, c.places.name(addr))
+		if _, ok := c.Member(name + "@" + addr); !ok || c.addrBook.name(addr) != name {
+			t.Fatalf("after a message of %s, faults take the address for %q", name, c.addrBook.name(addr))
 		}
 	}
 	for range 2 {

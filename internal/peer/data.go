@@ -15,50 +15,50 @@ import (
 // application may use it.
 const consoleData = "broadcast"
 
-// data is the replicated data of one application. It stays usable when the peer leaves and joins
+// appData is the replicated appData of one application. It stays usable when the peer leaves and joins
 // again.
-type data struct {
+type appData struct {
 	peer        *Peer
 	application string
 }
 
-func (d data) Set(key string, value []byte) error {
+func (d appData) Set(key string, value []byte) error {
 	if err := d.peer.needsMembership("Data"); err != nil {
 		return err
 	}
 	return d.peer.membership().Set(d.application, key, value)
 }
 
-func (d data) Delete(key string) error {
+func (d appData) Delete(key string) error {
 	if err := d.peer.needsMembership("Data"); err != nil {
 		return err
 	}
 	return d.peer.membership().Delete(d.application, key)
 }
 
-func (d data) Get(key string) ([]byte, bool) { return d.peer.membership().Get(d.application, key) }
+func (d appData) Get(key string) ([]byte, bool) { return d.peer.membership().Get(d.application, key) }
 
-func (d data) Entries() []app.Entry { return d.peer.membership().Entries(d.application) }
+func (d appData) Entries() []app.Entry { return d.peer.membership().Entries(d.application) }
 
-// clock is the peer's clock. Its stamps have the peer's current member ID.
-type clock struct{ peer *Peer }
+// appClock is the peer's appClock. Its stamps have the peer's current member ID.
+type appClock struct{ peer *Peer }
 
-func (c clock) Now() time.Time   { return c.peer.clock.Now() }
-func (c clock) Stamp() app.Stamp { return c.peer.clock.Stamp(c.peer.self().ID) }
+func (c appClock) Now() time.Time   { return c.peer.clock.Now() }
+func (c appClock) Stamp() app.Stamp { return c.peer.clock.Stamp(c.peer.self().ID) }
 
 // onData handles each change of the data, including this peer's own. It runs in the same goroutine
 // as onMember.
 func (p *Peer) onData(application string, e app.Entry) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Data{Data: &eventv1.Data{
-		App: application, Key: e.Key, Value: strings.ToValidUTF8(string(e.Value), "\uFFFD"), Deleted: e.Deleted, By: p.writer(e.Stamp.Node),
+		App: application, Key: e.Key, Value: strings.ToValidUTF8(string(e.Value), "\uFFFD"), Deleted: e.Deleted, By: p.writerName(e.Stamp.Node),
 	}}})
 	if h := p.host(application); h != nil && e.Stamp.Node != p.self().ID {
-		h.changed(e)
+		h.callWatcher(e)
 	}
 }
 
-// writer returns the name of the member with this ID, or the ID itself if the member is unknown.
-func (p *Peer) writer(id string) string {
+// writerName returns the name of the member with this ID, or the ID itself if the member is unknown.
+func (p *Peer) writerName(id string) string {
 	if m, known := p.membership().Member(id); known {
 		return m.Name
 	}
@@ -67,7 +67,7 @@ func (p *Peer) writer(id string) string {
 
 // broadcastCommands returns the commands for the keys and values that all members replicate.
 func (p *Peer) broadcastCommands() []app.Spec {
-	d := data{peer: p, application: consoleData}
+	d := appData{peer: p, application: consoleData}
 	key := app.Param{Name: "key", Kind: app.Text, Complete: func() (out []app.Suggestion) {
 		for _, e := range d.Entries() {
 			out = append(out, app.Suggestion{Text: phrase.Clean(e.Key), Description: phrase.Clean(string(e.Value))})
@@ -102,7 +102,7 @@ func (p *Peer) broadcastCommands() []app.Spec {
 			Run: func(context.Context, *app.Env, app.Args) (any, error) {
 				t := app.Table{Columns: []string{"key", "value", "by", "written"}}
 				for _, e := range d.Entries() {
-					t.Add(phrase.Clean(e.Key), phrase.Clean(string(e.Value)), phrase.Clean(p.writer(e.Stamp.Node)), e.Stamp.Time())
+					t.Add(phrase.Clean(e.Key), phrase.Clean(string(e.Value)), phrase.Clean(p.writerName(e.Stamp.Node)), e.Stamp.Time())
 				}
 				return t, nil
 			},

@@ -103,7 +103,7 @@ func TestBroadcastCommands(t *testing.T) {
 func TestBroadcastCompletionAndErrors(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		alice := l.joined("alice")
-		if err := (data{alice.Peer, consoleData}).Set("evil", []byte("a\x1b[31mred\x1b]0;title\a"+strings.Repeat("x", 99))); err != nil {
+		if err := (appData{alice.Peer, consoleData}).Set("evil", []byte("a\x1b[31mred\x1b]0;title\a"+strings.Repeat("x", 99))); err != nil {
 			t.Fatal(err)
 		}
 		table, err := command.New(alice.Commands()...)

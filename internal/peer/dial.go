@@ -21,8 +21,8 @@ type memberConn struct {
 
 // dial returns a gRPC connection to a member.
 func (p *Peer) dial(name, addr string) (grpc.ClientConnInterface, error) {
-	if !p.gossips() {
-		return lentConn{p, name, addr}, nil
+	if !p.hasMembership() {
+		return onDemandConn{p, name, addr}, nil
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -64,18 +64,18 @@ func (p *Peer) disconnect(match func(addr string) bool) {
 	}
 }
 
-// lentConn is a connection of a peer without membership. Nobody tells that peer when the other end is gone.
+// onDemandConn is a connection of a peer without membership. Nobody tells that peer when the other end is gone.
 // So each call borrows the real connection, which is closed after idleAfter without calls.
-type lentConn struct {
+type onDemandConn struct {
 	peer       *Peer
 	name, addr string
 }
 
-func (l lentConn) addressed(ctx context.Context) context.Context {
-	return metadata.AppendToOutgoingContext(ctx, addresseeKey, l.peer.inGroup(l.name))
+func (l onDemandConn) addressed(ctx context.Context) context.Context {
+	return metadata.AppendToOutgoingContext(ctx, addresseeKey, l.peer.qualifiedName(l.name))
 }
 
-func (l lentConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+func (l onDemandConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	conn, giveBack, err := l.borrow()
 	if err != nil {
 		return err
@@ -84,7 +84,7 @@ func (l lentConn) Invoke(ctx context.Context, method string, args, reply any, op
 	return conn.Invoke(l.addressed(ctx), method, args, reply, opts...)
 }
 
-func (l lentConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (l onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	conn, giveBack, err := l.borrow()
 	if err != nil {
 		return nil, err
@@ -97,7 +97,7 @@ func (l lentConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method s
 	return stream, err
 }
 
-func (l lentConn) borrow() (_ *memberConn, giveBack func(), err error) {
+func (l onDemandConn) borrow() (_ *memberConn, giveBack func(), err error) {
 	p := l.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -32,20 +32,20 @@ type directory interface {
 
 // directory returns the peer's directory, which is empty before create.
 func (p *Peer) directory() directory {
-	if d := p.now().members; d != nil {
+	if d := p.snapshot().members; d != nil {
 		return d
 	}
 	return membership.None
 }
 
 // gossip returns the directory if it is a membership, or else nil.
-func (s stay) gossip() *membership.Peer {
+func (s groupState) gossip() *membership.Peer {
 	m, _ := s.members.(*membership.Peer)
 	return m
 }
 
 // membership returns the peer's membership, or membership.None if it has none now.
-func (p *Peer) membership() *membership.Peer { return cmp.Or(p.now().gossip(), membership.None) }
+func (p *Peer) membership() *membership.Peer { return cmp.Or(p.snapshot().gossip(), membership.None) }
 
 // Members returns the members that this peer knows, oldest first. There are none before create. All
 // callers share the slice and must not change it.
@@ -54,8 +54,8 @@ func (p *Peer) Members() []app.Member { return p.directory().Members() }
 // AskMembers returns a copy of Members for an application or a service. If they come from an old
 // roster, the peer asks the bootstrap service again, so that a later call has newer ones.
 func (p *Peer) AskMembers() []app.Member {
-	if s := p.now(); !p.gossips() && s.keeper != nil && time.Since(s.seenAt) > s.roster.GetConfig().GetLease().AsDuration() {
-		signal(s.keeper.need)
+	if s := p.snapshot(); !p.hasMembership() && s.keeper != nil && time.Since(s.seenAt) > s.roster.GetConfig().GetLease().AsDuration() {
+		signal(s.keeper.refresh)
 	}
 	return slices.Clone(p.Members())
 }
@@ -72,14 +72,14 @@ func (p *Peer) count(match func(app.Member) bool) int { return p.directory().Num
 
 // self returns this peer as a member. Before create, it has only a name.
 func (p *Peer) self() app.Member {
-	if m := p.now().members; m != nil {
+	if m := p.snapshot().members; m != nil {
 		return m.Self()
 	}
 	return app.Member{Name: p.cfg.Name, Self: true}
 }
 
-// live returns the member with that ID, or an error if it is gone.
-func (p *Peer) live(id string) (app.Member, error) {
+// liveMember returns the member with that ID, or an error if it is gone.
+func (p *Peer) liveMember(id string) (app.Member, error) {
 	m, known := p.directory().Member(id)
 	switch {
 	case !known:
@@ -108,7 +108,7 @@ func (p *Peer) find(member string) (app.Member, error) {
 	switch {
 	case len(names) == 0:
 		return app.Member{}, errors.New("this peer is not in a group yet; run init first")
-	case !p.gossips():
+	case !p.hasMembership():
 		return app.Member{}, fmt.Errorf("with the profile none, this peer does not know where %q is; use its ID, such as %s", member, p.self().ID)
 	}
 	return app.Member{}, fmt.Errorf("no member is called %q%s", member, phrase.DidYouMean(member, names))
@@ -117,18 +117,18 @@ func (p *Peer) find(member string) (app.Member, error) {
 // addrOf returns the address of a service at a member, as applications see it. Without membership,
 // only an ID says where a member is.
 func (p *Peer) addrOf(m app.Member, service string) app.Addr {
-	if p.gossips() {
+	if p.hasMembership() {
 		return app.Addr{Member: m.Name, Service: service}
 	}
 	return app.Addr{Member: m.ID, Service: service}
 }
 
-// gossips reports whether the peer has membership, or will have it after create.
-func (p *Peer) gossips() bool { return !p.noMembership.Load() }
+// hasMembership reports whether the peer has membership, or will have it after create.
+func (p *Peer) hasMembership() bool { return !p.noMembership.Load() }
 
 // needsMembership returns an error if the peer has the profile none. what is the subject of the message.
 func (p *Peer) needsMembership(what string) error {
-	if p.gossips() {
+	if p.hasMembership() {
 		return nil
 	}
 	return fmt.Errorf("%s needs membership, but this peer has the profile none", what)
@@ -144,10 +144,10 @@ func (h *host) needsMembership() bool {
 }
 
 // canRun reports whether the application works with the peer's profile.
-func (h *host) canRun() bool { return h.peer.gossips() || !h.needsMembership() }
+func (h *host) canRun() bool { return h.peer.hasMembership() || !h.needsMembership() }
 
-// forMembers makes commands fail while the peer has the profile none.
-func (p *Peer) forMembers(specs ...app.Spec) []app.Spec {
+// requireMembership makes commands fail while the peer has the profile none.
+func (p *Peer) requireMembership(specs ...app.Spec) []app.Spec {
 	specs = slices.Clone(specs)
 	for i, s := range specs {
 		if s.Run == nil {

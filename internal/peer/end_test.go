@@ -29,7 +29,7 @@ func TestQuietEnd(t *testing.T) {
 		"lookup": func(l *testLab, logged func(*Config, *Deps)) {
 			p := l.peer("alice", logged, l.inZone(&zone{mute: true}, addrA))
 			_ = p.Init(cancelledAfter(time.Second), l.t.Logf)
-			if err := p.dns.now().err; err != nil {
+			if err := p.dns.latest().err; err != nil {
 				l.t.Errorf("the peer blames DNS: %v", err)
 			}
 		},
@@ -37,7 +37,7 @@ func TestQuietEnd(t *testing.T) {
 			z := &zone{addrs: []string{addrA}}
 			p := l.joined("alice", logged, l.inZone(z, addrA))
 			z.set(true)
-			<-time.After(lookupFirst + lookupTimeout/2)
+			<-time.After(lookupBackoffMin + lookupTimeout/2)
 			p.crash()
 		},
 	} {

@@ -18,27 +18,27 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// maxPlaces is how many addresses a peer remembers. The 5,000 members of the largest group have two
+// maxBookAddrs is how many addresses a peer remembers. The 5,000 members of the largest group have two
 // addresses each.
-const maxPlaces = 1 << 14
+const maxBookAddrs = 1 << 14
 
-// places knows which member is at an address, for the rules of faults. An address keeps its name
+// addressBook knows which member is at an address, for the rules of faults. An address keeps its name
 // when the member is gone, until another member is seen there. So a partition still applies to a
 // member that membership has forgotten.
-type places struct {
+type addressBook struct {
 	bootstrap map[string]bool
 	byAddr    *lru.Cache // of place
-	noting    sync.Mutex // held by note
+	recordMu  sync.Mutex // held by note
 }
 
-type place struct {
+type addressOwner struct {
 	name string
 	seen bool // membership saw the member alive here; otherwise the name may be out of date
 }
 
-func newPlaces(bootstrapAddr string) *places {
-	p := &places{bootstrap: make(map[string]bool)}
-	p.byAddr, _ = lru.New(maxPlaces) // fails only for sizes below 1
+func newAddressBook(bootstrapAddr string) *addressBook {
+	p := &addressBook{bootstrap: make(map[string]bool)}
+	p.byAddr, _ = lru.New(maxBookAddrs) // fails only for sizes below 1
 	for _, addr := range strings.Split(bootstrapAddr, ",") {
 		if u, err := url.Parse(addr); err == nil && u.Host != "" {
 			addr = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
@@ -49,30 +49,30 @@ func newPlaces(bootstrapAddr string) *places {
 }
 
 // name returns the member at an address, or "".
-func (p *places) name(addr string) string {
+func (p *addressBook) name(addr string) string {
 	if p.bootstrap[addr] {
 		return network.Bootstrap
 	}
 	at, _ := p.byAddr.Get(addr)
-	known, _ := at.(place)
+	known, _ := at.(addressOwner)
 	return known.name
 }
 
-// note records which member is at an address. If seen is false, note does not replace a member that
+// record records which member is at an address. If seen is false, record does not replace a member that
 // was seen there.
-func (p *places) note(name, addr string, seen bool) {
-	p.noting.Lock()
-	defer p.noting.Unlock()
+func (p *addressBook) record(name, addr string, seen bool) {
+	p.recordMu.Lock()
+	defer p.recordMu.Unlock()
 	at, _ := p.byAddr.Peek(addr)
-	if known, _ := at.(place); seen || !known.seen {
-		p.byAddr.Add(addr, place{name, seen})
+	if known, _ := at.(addressOwner); seen || !known.seen {
+		p.byAddr.Add(addr, addressOwner{name, seen})
 	}
 }
 
-// saw notes where a member is or was.
-func (p *places) saw(m app.Member) {
-	p.note(m.Name, m.Addr, m.Live())
-	p.note(m.Name, m.RPCAddr, m.Live())
+// recordMember notes where a member is or was.
+func (p *addressBook) recordMember(m app.Member) {
+	p.record(m.Name, m.Addr, m.Live())
+	p.record(m.Name, m.RPCAddr, m.Live())
 }
 
 // SkewClock sets how far this peer's clock is ahead of the true time. It changes the times of its
@@ -97,11 +97,11 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 	}
 }
 
-// caution says why a new fault may not do what the user expects: a name is unknown, or another
+// warnAboutFault says why a new fault may not do what the user expects: a name is unknown, or another
 // member passes on the news across a partition.
-func (p *Peer) caution(r network.Rule, say Progress) {
+func (p *Peer) warnAboutFault(r network.Rule, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
-		if !p.gossips() || !p.now().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
+		if !p.hasMembership() || !p.snapshot().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
 			continue
 		}
 		if _, err := p.find(name); err != nil {
@@ -118,15 +118,15 @@ func (p *Peer) caution(r network.Rule, say Progress) {
 			between = m.Name
 		}
 	}
-	if p.gossips() && r.Kind.Blocks() && r.On(network.Packets) && cut != "" && between != "" {
+	if p.hasMembership() && r.Kind.Blocks() && r.On(network.Packets) && cut != "" && between != "" {
 		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault %s %[3]s | *",
 			between, p.Name(), cut, r.Kind)
 	}
 }
 
-// greetBefore connects to the members whose answers a partition in one direction will block, because
+// connectBeforeFault connects to the members whose answers a partition in one direction will block, because
 // a new connection needs both directions.
-func (p *Peer) greetBefore(ctx context.Context, r network.Rule) {
+func (p *Peer) connectBeforeFault(ctx context.Context, r network.Rule) {
 	if !r.OneWay || !r.Kind.Blocks() {
 		return
 	}
@@ -136,7 +136,7 @@ func (p *Peer) greetBefore(ctx context.Context, r network.Rule) {
 	for _, m := range p.Members() {
 		for _, h := range p.apps {
 			if m.Live() && !m.Self && r.Crosses(m.Name, p.Name()) && m.Runs(h.app.Name()) && h.isRunning() {
-				greetings.Go(func() { h.greet(ctx, m) })
+				greetings.Go(func() { h.preconnect(ctx, m) })
 			}
 		}
 	}

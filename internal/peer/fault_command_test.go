@@ -47,7 +47,7 @@ func TestCautions(t *testing.T) {
 				t.Fatal(err)
 			}
 			got := ""
-			alice.caution(rule, func(format string, args ...any) { got += fmt.Sprintf(format, args...) })
+			alice.warnAboutFault(rule, func(format string, args ...any) { got += fmt.Sprintf(format, args...) })
 			if !strings.Contains(got, want) || (want == "") != (got == "") {
 				t.Errorf("%s: got %q, want %q", text, got, want)
 			}

@@ -349,13 +349,13 @@ func TestFaultCompletion(t *testing.T) {
 
 func TestPlaces(t *testing.T) {
 	t.Parallel()
-	p := newPlaces("10.0.0.1:7700,https://boot.example/x,http://[::1]:80")
-	p.note("bob", "10.0.0.2:1", false)
-	p.note("old", "10.0.0.3:1", false)
-	p.saw(app.Member{Name: "carol", Addr: "10.0.0.3:1", RPCAddr: "10.0.0.3:2", State: app.Alive})
-	p.note("old", "10.0.0.3:1", false)
-	p.saw(app.Member{Name: "gone", Addr: "10.0.0.3:1", State: app.Lost})
-	p.saw(app.Member{Name: "gone", Addr: "10.0.0.4:1", State: app.Lost})
+	p := newAddressBook("10.0.0.1:7700,https://boot.example/x,http://[::1]:80")
+	p.record("bob", "10.0.0.2:1", false)
+	p.record("old", "10.0.0.3:1", false)
+	p.recordMember(app.Member{Name: "carol", Addr: "10.0.0.3:1", RPCAddr: "10.0.0.3:2", State: app.Alive})
+	p.record("old", "10.0.0.3:1", false)
+	p.recordMember(app.Member{Name: "gone", Addr: "10.0.0.3:1", State: app.Lost})
+	p.recordMember(app.Member{Name: "gone", Addr: "10.0.0.4:1", State: app.Lost})
 	for addr, want := range map[string]string{
 		"10.0.0.1:7700": network.Bootstrap, "boot.example:443": network.Bootstrap, "[::1]:80": network.Bootstrap,
 		"10.0.0.2:1": "bob", "10.0.0.3:1": "carol", "10.0.0.3:2": "carol", "10.0.0.4:1": "gone", "10.0.0.9:9": "",
@@ -364,8 +364,8 @@ func TestPlaces(t *testing.T) {
 			t.Errorf("name of %s: got %q, want %q", addr, got, want)
 		}
 	}
-	for i := range maxPlaces {
-		p.note("x", fmt.Sprintf("10.1.%d.%d:1", i/256, i%256), true)
+	for i := range maxBookAddrs {
+		p.record("x", fmt.Sprintf("10.1.%d.%d:1", i/256, i%256), true)
 		if p.name("10.0.0.2:1") != "bob" {
 			t.Fatal("an address that faults affect was forgotten")
 		}

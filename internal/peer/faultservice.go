@@ -77,8 +77,8 @@ func faultStatus(err error) error {
 	return status.Error(code, err.Error())
 }
 
-// word returns network's name for an enum value, such as loss for KIND_LOSS.
-func word(name fmt.Stringer) string {
+// enumWord returns network's name for an enum value, such as loss for KIND_LOSS.
+func enumWord(name fmt.Stringer) string {
 	_, word, _ := strings.Cut(name.String(), "_")
 	return strings.ToLower(word)
 }
@@ -86,11 +86,11 @@ func word(name fmt.Stringer) string {
 // ruleFromProto converts a rule. Faults.Set refuses a kind or a channel that does not exist.
 func ruleFromProto(in *faultv1.Rule) network.Rule {
 	return network.Rule{
-		ID: in.GetId(), Kind: network.FaultKind(word(in.GetKind())), Delay: time.Duration(in.GetDelayNs()), Jitter: time.Duration(in.GetJitterNs()),
+		ID: in.GetId(), Kind: network.FaultKind(enumWord(in.GetKind())), Delay: time.Duration(in.GetDelayNs()), Jitter: time.Duration(in.GetJitterNs()),
 		Percent: in.GetPercent(), BytesPerSecond: in.GetBytesPerSecond(), OneWay: in.GetOneWay(), For: time.Duration(in.GetForNs()),
 		Groups:   phrase.Each(in.GetGroups(), (*faultv1.Group).GetNames),
 		Except:   phrase.Each(in.GetExcept(), func(e *faultv1.Link) [2]string { return [2]string{e.GetA(), e.GetB()} }),
-		Channels: phrase.Each(in.GetChannels(), func(c faultv1.Channel) network.Channel { return network.Channel(word(c)) }),
+		Channels: phrase.Each(in.GetChannels(), func(c faultv1.Channel) network.Channel { return network.Channel(enumWord(c)) }),
 	}
 }
 

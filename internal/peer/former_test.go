@@ -66,7 +66,7 @@ func TestStaleRosterIsCheckedSoon(t *testing.T) {
 		begun := time.Now()
 		l.joined("alice", remembering(memory))
 		bob.sees("alice", "bob")
-		if took := time.Since(begun); took > contactMost/2 {
+		if took := time.Since(begun); took > keeperBackoffMax/2 {
 			t.Errorf("bob found alice only after %s", took)
 		}
 	})
@@ -95,19 +95,19 @@ func TestNamesakeKeepsRosterEntry(t *testing.T) {
 func TestOldAddressesAreForgotten(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		const old = "10.0.0.99:1"
-		memory := &testMemory{kept: Remembered{Members: []Acquaintance{{Addr: old}}}}
+		memory := &testMemory{kept: Remembered{Members: []RememberedMember{{Addr: old}}}}
 		alice := l.joined("alice", remembering(memory))
 		if !slices.Contains(alice.remembered(), old) {
 			t.Error("a peer that is alone does not try the old address")
 		}
-		if r, _ := memory.Load(); !slices.Contains(r.Members, Acquaintance{Addr: old}) {
+		if r, _ := memory.Load(); !slices.Contains(r.Members, RememberedMember{Addr: old}) {
 			t.Errorf("a peer that is alone saved %v, want the old address among them", r.Members)
 		}
 		l.joined("bob")
 		alice.sees("alice", "bob")
 		<-time.After(5 * time.Second)
 		r, _ := memory.Load()
-		if slices.Contains(alice.remembered(), old) || slices.Contains(r.Members, Acquaintance{Addr: old}) {
+		if slices.Contains(alice.remembered(), old) || slices.Contains(r.Members, RememberedMember{Addr: old}) {
 			t.Errorf("alice tries %v and saved %v, want the old address in neither", alice.remembered(), r.Members)
 		}
 	})

@@ -49,7 +49,7 @@ func (s *scripted) Close() error {
 func framed(messages ...proto.Message) []byte {
 	c := script(nil)
 	for _, m := range messages {
-		_ = newFrames(c).write(m) // a buffer takes everything
+		_ = newFrameConn(c).write(m) // a buffer takes everything
 	}
 	return c.answer.Bytes()
 }
@@ -59,7 +59,7 @@ func newPayloads(b []byte) (payloads []string) {
 	var last uint64
 	for len(b) >= 4 {
 		size, req := int64(binary.BigEndian.Uint32(b)), &appv1.DeliverRequest{}
-		if b = b[4:]; size == 0 || size > int64(min(len(b), mostFrame)) || proto.Unmarshal(b[:size], req) != nil {
+		if b = b[4:]; size == 0 || size > int64(min(len(b), maxFrame)) || proto.Unmarshal(b[:size], req) != nil {
 			break
 		}
 		for _, m := range req.GetMessages() {
@@ -85,21 +85,21 @@ func FuzzFrames(f *testing.F) {
 	f.Add([]byte("\xff\xff\xff\xff"))
 	f.Add([]byte("\x00\x00\x00\x04\xffwhat"))
 	h := realPeer(f, "alice", daemon.SecurityConfig{})
-	claim, notes := h.peer.claim(h.Self()), h.app.(*recorder)
+	claim, notes := h.peer.claimFor(h.Self()), h.app.(*recorder)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		claim.Epoch++ // so that all messages are new
 		h.beginEpoch(claim.GetFrom(), claim.GetEpoch())
 		notes.mu.Lock()
 		notes.notes = nil
 		notes.mu.Unlock()
-		h.serveMail(t.Context(), script(b), claim)
+		h.serveMessages(t.Context(), script(b), claim)
 		got := slices.DeleteFunc(notes.heard(), func(s string) bool { return !strings.HasPrefix(s, "alice says ") })
 		if want := newPayloads(b); !slices.Equal(got, want) {
 			t.Errorf("the application received %q, want %q", got, want)
 		}
 
 		var err error
-		for sender := (sentMail{newFrames(script(b))}); err == nil; {
+		for sender := (frameSender{newFrameConn(script(b))}); err == nil; {
 			_, err = sender.Recv()
 		}
 		if _, coded := status.FromError(err); !coded && !errors.Is(err, io.EOF) {
@@ -118,12 +118,12 @@ func FuzzHello(f *testing.F) {
 		f.Add(seed)
 	}
 	p := realPeer(f, "alice", daemon.SecurityConfig{}).peer
-	claim := p.claim(p.self())
+	claim := p.claimFor(p.self())
 	truth := fmt.Sprintf(`"from":%q,"to":%q,"epoch":%d`, claim.GetFrom(), claim.GetTo(), claim.GetEpoch())
 	f.Fuzz(func(t *testing.T, text string) {
 		b := []byte(strings.ReplaceAll(text, "$CLAIM", truth))
 		c := script(b)
-		if p.welcome(t.Context(), c) == nil {
+		if p.acceptHandshake(t.Context(), c) == nil {
 			<-c.closed
 		}
 		var said hello
@@ -132,7 +132,7 @@ func FuzzHello(f *testing.F) {
 			t.Errorf("the peer accepted %q", b)
 		}
 
-		_, err := introduce(script(b), nil, "", hello{})
+		_, err := handshake(script(b), nil, "", hello{})
 		if want := bytes.HasPrefix(b, []byte{byte(codes.OK)}); (err == nil) != want {
 			t.Errorf("the answer %q gave the error %v", b, err)
 		}

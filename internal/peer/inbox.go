@@ -32,9 +32,9 @@ var (
 	errHungUp   = status.Error(codes.Unavailable, "the sender has a newer connection, or seems gone")
 )
 
-// heard records what an application has received from one member. It is kept when a connection ends
+// senderState records what an application has received from one member. It is kept when a connection ends
 // or the application stops, so that a message that is sent again is not received twice.
-type heard struct {
+type senderState struct {
 	epoch  uint64        // the latest epoch that the member confirmed
 	busy   chan struct{} // holds a value while an inbox passes a request to the application
 	last   uint64        // guarded by busy; the number of the latest message
@@ -42,9 +42,9 @@ type heard struct {
 	inbox  *inbox        // guarded by host.mu; the latest one; nil if the member has not connected since it was gone
 }
 
-// dismiss closes the member's connection, and gives up the message that waits for the turn. The
+// closeInbox closes the member's connection, and gives up the message that waits for the turn. The
 // caller holds host.mu. past may be nil.
-func (past *heard) dismiss() {
+func (past *senderState) closeInbox() {
 	if past != nil && past.inbox != nil {
 		past.inbox.hangUp()
 		past.inbox.giveUp()
@@ -52,12 +52,12 @@ func (past *heard) dismiss() {
 	}
 }
 
-// heardFrom returns what was received from a member. It returns nil if the member has not confirmed
+// confirmedSender returns what was received from a member. It returns nil if the member has not confirmed
 // the epoch, or has begun a newer one.
-func (h *host) heardFrom(id string, epoch uint64) *heard {
+func (h *host) confirmedSender(id string, epoch uint64) *senderState {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if past := h.heard[id]; past != nil && past.epoch == epoch {
+	if past := h.senders[id]; past != nil && past.epoch == epoch {
 		return past
 	}
 	return nil
@@ -67,27 +67,27 @@ func (h *host) heardFrom(id string, epoch uint64) *heard {
 func (h *host) beginEpoch(id string, epoch uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if past := h.heard[id]; past != nil && past.epoch == epoch {
+	if past := h.senders[id]; past != nil && past.epoch == epoch {
 		return
 	}
-	for old, past := range h.heard {
+	for old, past := range h.senders {
 		if old == id || h.mayForget(old, past) {
-			past.dismiss()
-			delete(h.heard, old)
+			past.closeInbox()
+			delete(h.senders, old)
 		}
 	}
-	h.heard[id] = &heard{epoch: epoch, busy: make(chan struct{}, 1)}
+	h.senders[id] = &senderState{epoch: epoch, busy: make(chan struct{}, 1)}
 }
 
-// maxHeard is how many senders a peer without membership remembers before it forgets those whose
+// maxSenders is how many senders a peer without membership remembers before it forgets those whose
 // connections have ended.
-const maxHeard = 256
+const maxSenders = 256
 
 // mayForget reports whether a member will send no message again that the application has. The caller
 // holds mu.
-func (h *host) mayForget(id string, past *heard) bool {
-	if !h.peer.gossips() { // senders never repeat a message
-		return len(h.heard) > maxHeard && past.inbox != nil && past.inbox.connected.Err() != nil
+func (h *host) mayForget(id string, past *senderState) bool {
+	if !h.peer.hasMembership() { // senders never repeat a message
+		return len(h.senders) > maxSenders && past.inbox != nil && past.inbox.connected.Err() != nil
 	}
 	_, known := h.peer.directory().Member(id)
 	return !known
@@ -95,45 +95,45 @@ func (h *host) mayForget(id string, past *heard) bool {
 
 // inbox passes the messages of one connection or gRPC stream to the application.
 type inbox struct {
-	host  *host
-	mail  receiving
-	claim *appv1.ConfirmRequest
-	past  *heard
+	host   *host
+	stream receiveStream
+	claim  *appv1.ConfirmRequest
+	sender *senderState
 
-	connected context.Context // ends when the connection must be closed
-	hangUp    context.CancelFunc
-	present   context.Context // ends when the sender is gone; its inboxes share it
-	giveUp    context.CancelFunc
+	connected  context.Context // ends when the connection must be closed
+	hangUp     context.CancelFunc
+	senderLive context.Context // ends when the sender is gone; its inboxes share it
+	giveUp     context.CancelFunc
 
 	next  *appv1.DeliverResponse // not sent yet
 	since time.Time              // when the work on the messages in next began; zero if next is urgent
 }
 
 // openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call hangUp.
-func (h *host) openInbox(ctx context.Context, mail receiving, claim *appv1.ConfirmRequest) (*inbox, error) {
+func (h *host) openInbox(ctx context.Context, mail receiveStream, claim *appv1.ConfirmRequest) (*inbox, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	past := h.heard[claim.GetFrom()]
+	past := h.senders[claim.GetFrom()]
 	if past == nil || past.epoch != claim.GetEpoch() {
 		return nil, errNewEpoch
 	}
-	in := &inbox{host: h, mail: mail, claim: claim, past: past, next: &appv1.DeliverResponse{}}
+	in := &inbox{host: h, stream: mail, claim: claim, sender: past, next: &appv1.DeliverResponse{}}
 	in.connected, in.hangUp = context.WithCancel(ctx)
 	if old := past.inbox; old != nil {
 		old.hangUp()
-		in.present, in.giveUp = old.present, old.giveUp
+		in.senderLive, in.giveUp = old.senderLive, old.giveUp
 	} else {
-		in.present, in.giveUp = context.WithCancel(context.Background())
+		in.senderLive, in.giveUp = context.WithCancel(context.Background())
 	}
 	past.inbox = in
 	return in, nil
 }
 
-// receiveMail passes a request and all further ones to the application. It responds when the sender
+// receiveAll passes a request and all further ones to the application. It responds when the sender
 // asks for it, and at the end.
-func (in *inbox) receiveMail(req *appv1.DeliverRequest) error {
+func (in *inbox) receiveAll(req *appv1.DeliverRequest) error {
 	for {
-		from, err := in.host.peer.source(in.claim)
+		from, err := in.host.peer.claimedSender(in.claim)
 		if err == nil && len(req.GetMessages()) > 0 {
 			err = in.accept(from, req.GetMessages())
 		}
@@ -143,7 +143,7 @@ func (in *inbox) receiveMail(req *appv1.DeliverRequest) error {
 		if err != nil {
 			return err
 		}
-		if req, err = in.mail.Recv(); errors.Is(err, io.EOF) {
+		if req, err = in.stream.Recv(); errors.Is(err, io.EOF) {
 			return in.respond()
 		} else if err != nil {
 			return err
@@ -154,20 +154,20 @@ func (in *inbox) receiveMail(req *appv1.DeliverRequest) error {
 // accept passes messages to the application, except those that it already has. It notes in the next
 // response which messages the application has received, even if it returns an error.
 func (in *inbox) accept(from app.Member, batch []*appv1.Message) error {
-	if err := in.host.take(in.connected, in.past.busy); err != nil {
+	if err := in.host.acquire(in.connected, in.sender.busy); err != nil {
 		return err
 	}
-	defer func() { <-in.past.busy }()
+	defer func() { <-in.sender.busy }()
 	for _, m := range batch {
 		if len(m.GetPayload()) > app.MaxSend {
 			return status.Errorf(codes.InvalidArgument, "the message has %d bytes; the limit is %d", len(m.GetPayload()), app.MaxSend)
 		}
-		if m.GetSeq() <= in.past.last {
+		if m.GetSeq() <= in.sender.last {
 			in.since = time.Time{} // the sender has missed a response
 		} else if err := in.pass(from, m); err != nil {
 			return err
 		}
-		if slices.Contains(in.past.failed, m.GetSeq()) {
+		if slices.Contains(in.sender.failed, m.GetSeq()) {
 			in.next.Failed = append(in.next.Failed, m.GetSeq())
 		}
 		in.next.Received = m.GetSeq()
@@ -187,13 +187,13 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 		}
 		in.since = time.Now()
 	}
-	h, past := in.host, in.past
-	if err := h.take(in.present, h.turn); err != nil {
+	h, past := in.host, in.sender
+	if err := h.acquire(in.senderLive, h.turn); err != nil {
 		return err
 	}
-	defer h.yield()
+	defer h.releaseTurn()
 	past.last = m.GetSeq()
-	h.traceReceived(h.describeLetter(from, app.Member{Name: h.peer.Name()}, in.claim.GetEpoch(), m))
+	h.traceReceived(h.describeQueued(from, app.Member{Name: h.peer.Name()}, in.claim.GetEpoch(), m))
 	if !h.receive(from, m.GetPayload()) {
 		past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
 	}
@@ -207,5 +207,5 @@ func (in *inbox) respond() error {
 	}
 	answer := in.next
 	in.next = &appv1.DeliverResponse{}
-	return in.mail.Send(answer)
+	return in.stream.Send(answer)
 }

@@ -111,7 +111,7 @@ func TestOneConnectionForEachSender(t *testing.T) {
 		alice, bob := l.joined("alice", mailing(&a)), l.joined("bob", mailing(&b))
 		to := alice.member(bob)
 		bob.member(alice)
-		plain, err := alice.hail(context.Background(), network.RPC, to, hello{App: "mail"})
+		plain, err := alice.dialMember(context.Background(), network.RPC, to, hello{App: "mail"})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -128,7 +128,7 @@ func TestOneConnectionForEachSender(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		claim := alice.Peer.claim(to)
+		claim := alice.Peer.claimFor(to)
 		if err := stream.Send(&appv1.DeliverRequest{App: "mail", From: claim.GetFrom(), To: claim.GetTo(), Epoch: claim.GetEpoch()}); err != nil {
 			t.Fatal(err)
 		}

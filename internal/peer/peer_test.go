@@ -100,7 +100,7 @@ func TestNameTaken(t *testing.T) {
 		if !errors.Is(err, membership.ErrNameTaken) || !strings.Contains(err.Error(), alice.membership().Addr()) {
 			t.Errorf("got error %v, want %v with the address of the first alice", err, membership.ErrNameTaken)
 		}
-		if second.now().members != nil {
+		if second.snapshot().members != nil {
 			t.Error("the refused peer is still a member")
 		}
 		l.roster("alice")
@@ -146,7 +146,7 @@ func TestJoinWithStaleRoster(t *testing.T) {
 
 func TestOneKeeperForEachPeer(t *testing.T) {
 	inLab(t, func(l *testLab) {
-		memory := &testMemory{kept: Remembered{Members: []Acquaintance{{Addr: "10.0.0.99:1"}}}}
+		memory := &testMemory{kept: Remembered{Members: []RememberedMember{{Addr: "10.0.0.99:1"}}}}
 		l.stopService()
 		alice := l.peer("alice", func(_ *Config, d *Deps) { d.Memory = memory })
 		for range 2 {
@@ -247,7 +247,7 @@ func TestSlowMemory(t *testing.T) {
 		close(memory.slow)
 		alice.leave()
 		r, err := memory.Load()
-		if want := []Acquaintance{{"bob", bob.membership().Addr()}, {"carol", carol.membership().Addr()}}; err != nil || !slices.Equal(r.Members, want) {
+		if want := []RememberedMember{{"bob", bob.membership().Addr()}, {"carol", carol.membership().Addr()}}; err != nil || !slices.Equal(r.Members, want) {
 			t.Errorf("saved %v, error %v, want %v", r, err, want)
 		}
 	})

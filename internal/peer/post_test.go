@@ -157,7 +157,7 @@ func TestPostWithFailures(t *testing.T) {
 // heardUpTo returns the number of the latest message from a peer.
 func (m *mail) heardUpTo(from *testPeer) uint64 {
 	in, id := m.peer.(*host), from.membership().Self().ID
-	if h := in.heardFrom(id, from.epoch(id, m.peer.Self().ID)); h != nil {
+	if h := in.confirmedSender(id, from.epoch(id, m.peer.Self().ID)); h != nil {
 		h.busy <- struct{}{}
 		defer func() { <-h.busy }()
 		return h.last

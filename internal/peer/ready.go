@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// firstAfter is how long a peer waits for others when DNS leaves open whether there are any. It
+// assumeFirstAfter is how long a peer waits for others when DNS leaves open whether there are any. It
 // covers the 30 s for which the DNS of Kubernetes remembers that a name does not exist, and one more
 // lookup.
-const firstAfter = 40 * time.Second
+const assumeFirstAfter = 40 * time.Second
 
 // Ready returns nil once the peer has found a member, or knows that it is the first of its group.
 // Otherwise it returns what the peer waits for. One member is enough, because it knows the others,
@@ -20,14 +20,14 @@ const firstAfter = 40 * time.Second
 // A peer stays ready until it leaves. Otherwise, one broken instance would put the other one of two
 // out of service.
 func (p *Peer) Ready() error {
-	s := p.now()
+	s := p.snapshot()
 	switch {
 	case !s.joined:
 		return errors.New("the peer has not joined its group")
 	case s.ready || p.Alive() > 1:
 		return nil
 	case p.dns != nil:
-		if a := p.dns.now(); a.err != nil || !slices.Equal(a.addrs, []string{p.self().Addr}) {
+		if a := p.dns.latest(); a.err != nil || !slices.Equal(a.addrs, []string{p.self().Addr}) {
 			return fmt.Errorf("the peer has found no member yet: %s", a.describe(p.dns.name))
 		}
 	case p.deps.Bootstrap != nil:
@@ -43,13 +43,13 @@ func (p *Peer) Ready() error {
 
 // noteReady makes the peer stay ready if it is ready now.
 func (p *Peer) noteReady() {
-	if s := p.now(); !s.ready && p.Ready() == nil {
+	if s := p.snapshot(); !s.ready && p.Ready() == nil {
 		p.setReady(s)
 	}
 }
 
 // setReady makes the peer ready, unless it has left since s.
-func (p *Peer) setReady(s stay) {
+func (p *Peer) setReady(s groupState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.members == s.members {
@@ -57,16 +57,16 @@ func (p *Peer) setReady(s stay) {
 	}
 }
 
-// considerFirst runs after each lookup. After firstAfter, a peer that is alone counts as the first
+// checkIfFirst runs after each lookup. After firstAfter, a peer that is alone counts as the first
 // of its group in two cases:
 //
 //   - DNS lists nobody. It may list only instances that are ready.
 //   - DNS lists this peer, and no member is at the other addresses. They may not have started yet.
 //
-// considerFirst returns an error if a member may be at an address, but the peer cannot join it.
-func (p *Peer) considerFirst(ctx context.Context) error {
+// checkIfFirst returns an error if a member may be at an address, but the peer cannot join it.
+func (p *Peer) checkIfFirst(ctx context.Context) error {
 	p.noteReady()
-	s, a := p.now(), p.dns.now()
+	s, a := p.snapshot(), p.dns.latest()
 	if !s.joined || s.ready || !a.known {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (p *Peer) considerFirst(ctx context.Context) error {
 			return err
 		}
 	}
-	if time.Since(s.since) >= firstAfter && (len(a.addrs) == 0 && a.err == nil || slices.Contains(a.addrs, own)) {
+	if time.Since(s.since) >= assumeFirstAfter && (len(a.addrs) == 0 && a.err == nil || slices.Contains(a.addrs, own)) {
 		p.setReady(s)
 	}
 	return nil

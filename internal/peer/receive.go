@@ -30,15 +30,15 @@ var (
 	errBusy     = errors.New("a call of Receive from before the last stop is still running")
 )
 
-// life is the time between a start and a stop of the application.
-type life struct {
+// appRun is the time between a start and a stop of the application.
+type appRun struct {
 	context.Context
 	end    context.CancelFunc // prevents further calls of Receive
 	missed []app.MemberEvent  // changes during Start; only membership's goroutine uses it
 	// contacts are the members that the application knows, if it has started without membership.
 	contacts atomic.Pointer[[]app.Member]
 	tasks    *tasks.Group // of app.Every and app.Remote
-	calls    *calls
+	calls    *remoteCalls
 }
 
 // startReceiving takes the turn and accepts messages. They wait until the caller calls yield.
@@ -48,20 +48,20 @@ func (h *host) startReceiving() error {
 	default:
 		return errBusy
 	}
-	l := &life{tasks: tasks.New(context.Background())}
-	l.tasks.Guard, l.calls = h.contain, newCalls(h, l.tasks)
+	l := &appRun{tasks: tasks.New(context.Background())}
+	l.tasks.Guard, l.calls = h.callRecovering, newRemoteCalls(h, l.tasks)
 	l.Context, l.end = context.WithCancel(context.Background())
-	h.life.Store(l)
+	h.currentRun.Store(l)
 	return nil
 }
 
 // stopReceiving prevents further calls of Receive. It waits up to receiveGrace for a running call,
 // and returns false if that call is still running.
 func (h *host) stopReceiving(ctx context.Context) bool {
-	h.life.Load().end()
+	h.currentRun.Load().end()
 	select {
 	case h.turn <- struct{}{}:
-		h.yield()
+		h.releaseTurn()
 		return true
 	case <-time.After(receiveGrace):
 	case <-ctx.Done():
@@ -69,12 +69,12 @@ func (h *host) stopReceiving(ctx context.Context) bool {
 	return false
 }
 
-func (h *host) yield() { <-h.turn }
+func (h *host) releaseTurn() { <-h.turn }
 
-// take waits until it can put a value into lock, which is the turn or heard.busy. Callers succeed in
-// the order of their calls. take fails when the application is stopped, or ctx ends.
-func (h *host) take(ctx context.Context, lock chan struct{}) error {
-	running, taken := h.life.Load(), true
+// acquire waits until it can put a value into lock, which is the turn or heard.busy. Callers succeed in
+// the order of their calls. acquire fails when the application is stopped, or ctx ends.
+func (h *host) acquire(ctx context.Context, lock chan struct{}) error {
+	running, taken := h.currentRun.Load(), true
 	select {
 	case lock <- struct{}{}: // much cheaper than the select below
 	default:
@@ -100,13 +100,13 @@ func (h *host) take(ctx context.Context, lock chan struct{}) error {
 
 // receive returns false if Receive panicked.
 func (h *host) receive(from app.Member, payload []byte) (ok bool) {
-	return h.contain("Receive", func() { h.app.(app.Receiver).Receive(from, payload) })
+	return h.callRecovering("Receive", func() { h.app.(app.Receiver).Receive(from, payload) })
 }
 
 // broadcast passes a broadcast to the application when the application is idle. If maxBroadcasts
 // already wait, the new broadcast is dropped and logged as an event.
 func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
-	life := h.life.Load()
+	life := h.currentRun.Load()
 	traced := h.describeBroadcast(from, h.peer.cfg.Name, seq, payload)
 	if _, ok := h.app.(app.Receiver); !ok || life.Err() != nil {
 		h.traceDropped(traced, "the application does not receive messages", "")
@@ -122,19 +122,19 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	}
 	go func() { // this goroutine ends when the application stops, unless Receive never returns
 		defer h.broadcasts.Add(-1)
-		if h.take(life, h.turn) != nil {
+		if h.acquire(life, h.turn) != nil {
 			h.traceDropped(traced, "the application has stopped", "")
 			return
 		}
-		defer h.yield()
+		defer h.releaseTurn()
 		h.traceReceived(traced)
 		h.receive(from, payload)
 	}()
 }
 
-// contain calls an application. If the application panics, contain logs and reports the panic, and
+// callRecovering calls an application. If the application panics, callRecovering logs and reports the panic, and
 // returns false, so that the peer keeps running.
-func (h *host) contain(callback string, call func()) (ok bool) {
+func (h *host) callRecovering(callback string, call func()) (ok bool) {
 	defer func() {
 		if !ok {
 			p := command.Panic{Callback: callback, Value: fmt.Sprint(recover()), Stack: debug.Stack()}

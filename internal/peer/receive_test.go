@@ -145,8 +145,8 @@ func TestForgetsUnknownSenders(t *testing.T) {
 		for i := range 1000 {
 			h.beginEpoch(fmt.Sprint("unknown ", i), 1)
 		}
-		if n := len(h.heard); n > 40 || h.heard[id] == nil {
-			t.Errorf("%d senders are remembered; alice is one of them: %t", n, h.heard[id] != nil)
+		if n := len(h.senders); n > 40 || h.senders[id] == nil {
+			t.Errorf("%d senders are remembered; alice is one of them: %t", n, h.senders[id] != nil)
 		}
 	})
 }

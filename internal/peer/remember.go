@@ -10,12 +10,12 @@ import (
 const (
 	// rememberPause bounds how often Memory is written to, because many members may join at once.
 	rememberPause = 20 * time.Millisecond
-	// remembersMost is how many addresses are saved. Some of them should still work at the next
+	// maxRemembered is how many addresses are saved. Some of them should still work at the next
 	// start, and trying them all should not take long.
-	remembersMost = 8
+	maxRemembered = 8
 )
 
-func (p *Peer) recall() {
+func (p *Peer) loadRemembered() {
 	if p.deps.Memory == nil {
 		return
 	}
@@ -23,14 +23,14 @@ func (p *Peer) recall() {
 	if err != nil {
 		p.log.Warn().Err(err).Msg("cannot read cached member addresses")
 	}
-	p.saving.Lock()
+	p.saveMu.Lock()
 	p.saved = r
-	p.saving.Unlock()
+	p.saveMu.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, m := range r.Members {
-		p.places.note(m.Name, m.Addr, false)
-		p.known = append(p.known, m.Addr)
+		p.addrBook.record(m.Name, m.Addr, false)
+		p.knownAddrs = append(p.knownAddrs, m.Addr)
 	}
 }
 
@@ -39,15 +39,15 @@ func (p *Peer) remembered() []string {
 	own := p.self().Addr
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(p.known), func(a string) bool { return a == own })
+	return slices.DeleteFunc(slices.Clone(p.knownAddrs), func(a string) bool { return a == own })
 }
 
-// rememberNews calls rememberNow when the addresses may have changed, until the peer closes. It has
+// rememberLoop calls rememberNow when the addresses may have changed, until the peer closes. It has
 // its own goroutine, because the goroutine that reports members must not wait for the disk.
-func (p *Peer) rememberNews() {
+func (p *Peer) rememberLoop() {
 	for {
 		select {
-		case <-p.news:
+		case <-p.addrsChanged:
 			p.rememberNow()
 		case <-p.ctx.Done():
 			return
@@ -60,9 +60,9 @@ func (p *Peer) rememberNews() {
 // It drops the addresses of earlier starts once this peer has met a member, because another group
 // may use them by then.
 func (p *Peer) rememberNow() {
-	p.saving.Lock()
-	defer p.saving.Unlock()
-	if !p.gossips() {
+	p.saveMu.Lock()
+	defer p.saveMu.Unlock()
+	if !p.hasMembership() {
 		p.rememberContacts()
 		return
 	}
@@ -75,12 +75,12 @@ func (p *Peer) rememberNow() {
 	id, roster := p.self().ID, p.rosterAddrs()
 	p.mu.Lock()
 	if len(met) > 0 {
-		p.known = nil
+		p.knownAddrs = nil
 	}
-	p.known = toRemember(roster, met, p.known)
+	p.knownAddrs = toRemember(roster, met, p.knownAddrs)
 	now := Remembered{ID: id}
-	for _, a := range p.known {
-		now.Members = append(now.Members, Acquaintance{Name: p.places.name(a), Addr: a})
+	for _, a := range p.knownAddrs {
+		now.Members = append(now.Members, RememberedMember{Name: p.addrBook.name(a), Addr: a})
 	}
 	p.mu.Unlock()
 	p.save(now)
@@ -102,9 +102,9 @@ func (p *Peer) save(now Remembered) {
 // toRemember chooses the addresses to save: some of the roster, members that this peer has met, the
 // rest of the roster, and then older addresses.
 func toRemember(roster, met, known []string) (addrs []string) {
-	half := roster[:min(len(roster), remembersMost/2)]
+	half := roster[:min(len(roster), maxRemembered/2)]
 	for _, a := range slices.Concat(half, met, roster, known) {
-		if len(addrs) < remembersMost && !slices.Contains(addrs, a) {
+		if len(addrs) < maxRemembered && !slices.Contains(addrs, a) {
 			addrs = append(addrs, a)
 		}
 	}

@@ -23,7 +23,7 @@ const (
 )
 
 // post queues a message in the outbox for its receiver.
-func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
+func (h *host) post(to app.Member, l *queuedMessage) (_ *outbox, err error) {
 	defer func() { err = sendError(to, err) }()
 	size := len(l.GetPayload())
 	if size > app.MaxSend {
@@ -34,7 +34,7 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 	if h.tracing() {
 		known, _ := h.peer.directory().Member(to.ID) // the caller may have given only the ID
 		self, to.Name = h.Self(), cmp.Or(known.Name, to.Name)
-		if !h.peer.gossips() {
+		if !h.peer.hasMembership() {
 			epoch = h.peer.epoch(self.ID, to.ID)
 		}
 	}
@@ -51,7 +51,7 @@ func (h *host) post(to app.Member, l *letter) (_ *outbox, err error) {
 	}
 	h.lastSeq++
 	l.Seq = h.lastSeq
-	l.traced = h.describeLetter(self, to, epoch, l.Message)
+	l.traced = h.describeQueued(self, to, epoch, l.Message)
 	h.traceSent(l.traced)
 	o.queue = append(o.queue, l)
 	o.bytes += size
@@ -66,34 +66,34 @@ func (h *host) outbox(to app.Member) (*outbox, error) {
 	}
 	o := h.outboxes[to.ID]
 	if o == nil {
-		m, err := h.peer.live(to.ID)
+		m, err := h.peer.liveMember(to.ID)
 		if err != nil {
 			return nil, err
 		}
 		o = &outbox{host: h, to: to.ID, wake: make(chan struct{}, 1)}
-		o.apart = fmt.Errorf("%w: %s does not respond", errNotYet, m.RPCAddr)
+		o.connErr = fmt.Errorf("%w: %s does not respond", errNotYet, m.RPCAddr)
 		o.ctx, o.giveUp = context.WithCancelCause(context.Background())
-		o.met, o.meet = context.WithCancel(context.Background())
+		o.handshakeDone, o.endHandshake = context.WithCancel(context.Background())
 		h.outboxes[to.ID] = o
-		h.couriers.Go(o.run)
+		h.outboxWorkers.Go(o.run)
 	}
 	return o, nil
 }
 
 func (h *host) Post(to app.Member, payload []byte, done func(error)) error {
-	l := &letter{Message: &appv1.Message{Payload: payload}}
+	l := &queuedMessage{Message: &appv1.Message{Payload: payload}}
 	if done != nil {
-		l.done = func(err error) { h.contain("the function given to Post", func() { done(err) }) }
+		l.done = func(err error) { h.callRecovering("the function given to Post", func() { done(err) }) }
 	}
 	_, err := h.post(to, l)
 	return err
 }
 
 func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
-	ctx, cancel := limited(ctx, sendTimeout)
+	ctx, cancel := withDefaultTimeout(ctx, sendTimeout)
 	defer cancel()
 	received := make(chan error, 1)
-	l := &letter{Message: &appv1.Message{Payload: payload}, done: func(err error) { received <- err }}
+	l := &queuedMessage{Message: &appv1.Message{Payload: payload}, done: func(err error) { received <- err }}
 	o, err := h.post(to, l)
 	if err != nil {
 		return err
@@ -101,24 +101,24 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 	select {
 	case err = <-received:
 	case <-ctx.Done():
-		o.remove(func(other *letter) bool { return other == l }) // the member may already have received it
-		err = fmt.Errorf("%s: %w", o.silence(), ctx.Err())
+		o.remove(func(other *queuedMessage) bool { return other == l }) // the member may already have received it
+		err = fmt.Errorf("%s: %w", o.explainTimeout(), ctx.Err())
 		h.traceDropped(l.traced, err.Error(), "")
 	}
 	return sendError(to, err)
 }
 
-// silence says why the member may not have answered yet.
-func (o *outbox) silence() string {
+// explainTimeout says why the member may not have answered yet.
+func (o *outbox) explainTimeout() string {
 	m, _ := o.peer.directory().Member(o.to)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
 	case m.State == app.Suspect:
 		return "no answer: the member is suspect, so it may be frozen, overloaded or cut off"
-	case o.apart != nil:
-		return o.apart.Error()
-	case !o.peer.gossips():
+	case o.connErr != nil:
+		return o.connErr.Error()
+	case !o.peer.hasMembership():
 		return "no answer: the member may be gone, cut off or slow"
 	}
 	return "no answer: the member is connected and alive, so its application may be slow"
@@ -138,23 +138,23 @@ func (h *host) flush(ctx context.Context) {
 			o.giveUp(errors.New("no answer before the application stopped"))
 		}
 	})()
-	h.couriers.Wait()
+	h.outboxWorkers.Wait()
 }
 
-// gone gives up the messages for and from a member that has left or was lost. If it comes back, it
+// memberGone gives up the messages for and from a member that has left or was lost. If it comes back, it
 // gets a new outbox and a new inbox.
-func (h *host) gone(m app.Member) {
+func (h *host) memberGone(m app.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.heard[m.ID].dismiss()
+	h.senders[m.ID].closeInbox()
 	if o := h.outboxes[m.ID]; o != nil {
 		delete(h.outboxes, m.ID)
 		o.giveUp(fmt.Errorf("%w: %s", app.ErrGone, m.State))
 	}
 }
 
-// limited adds a deadline to a context without one.
-func limited(ctx context.Context, most time.Duration) (context.Context, context.CancelFunc) {
+// withDefaultTimeout adds a deadline to a context without one.
+func withDefaultTimeout(ctx context.Context, most time.Duration) (context.Context, context.CancelFunc) {
 	if _, ok := ctx.Deadline(); ok {
 		return context.WithCancel(ctx)
 	}

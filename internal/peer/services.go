@@ -23,9 +23,9 @@ type endpoint struct {
 	packets bool
 }
 
-// add registers a listener, packet socket or connection of the application. The host closes it when
+// addOpen registers a listener, packet socket or connection of the application. The host closes it when
 // the application stops.
-func (h *host) add(c io.Closer, e endpoint) error {
+func (h *host) addOpen(c io.Closer, e endpoint) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.open == nil {
@@ -38,14 +38,14 @@ func (h *host) add(c io.Closer, e endpoint) error {
 	return nil
 }
 
-// connected wraps a connection in an appConn, and registers the appConn.
-func (h *host) connected(c net.Conn, local, remote app.Addr) (net.Conn, error) {
+// newAppConn wraps a connection in an appConn, and registers the appConn.
+func (h *host) newAppConn(c net.Conn, local, remote app.Addr) (net.Conn, error) {
 	conn := &appConn{Conn: c, local: local, remote: remote, host: h}
-	return conn, h.add(conn, endpoint{})
+	return conn, h.addOpen(conn, endpoint{})
 }
 
-// closed removes a listener, packet socket or connection that the application closes.
-func (h *host) closed(c io.Closer) {
+// removeOpen removes a listener, packet socket or connection that the application closes.
+func (h *host) removeOpen(c io.Closer) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.open, c)
@@ -74,7 +74,7 @@ func (c *appConn) LocalAddr() net.Addr  { return c.local }
 func (c *appConn) RemoteAddr() net.Addr { return c.remote }
 
 func (c *appConn) Close() error {
-	c.host.closed(c)
+	c.host.removeOpen(c)
 	return c.Conn.Close()
 }
 
@@ -133,13 +133,13 @@ func (l *listener) Addr() net.Addr { return l.addr }
 
 func (h *host) Listen(service string) (net.Listener, error) {
 	l := newListener(h.peer.addrOf(h.Self(), service))
-	l.onClose = func() { h.closed(l) }
+	l.onClose = func() { h.removeOpen(l) }
 	err := checkWord("service", service)
 	if err == nil {
 		_, err = h.peer.memberTLS()
 	}
 	if err == nil {
-		err = h.add(l, endpoint{service: service})
+		err = h.addOpen(l, endpoint{service: service})
 	}
 	if err != nil {
 		return nil, fmt.Errorf("listen %s: %w", l.addr, err)
@@ -147,15 +147,15 @@ func (h *host) Listen(service string) (net.Listener, error) {
 	return l, nil
 }
 
-// entrance is the network of the peer's gRPC server. The server shares its port with the
+// sharedPortNetwork is the network of the peer's gRPC server. The server shares its port with the
 // connections between applications.
-type entrance struct {
+type sharedPortNetwork struct {
 	network.Network
 	peer *Peer
 }
 
 // Listen returns a listener for the connections that are for gRPC.
-func (e entrance) Listen(ctx context.Context, addr string) (net.Listener, error) {
+func (e sharedPortNetwork) Listen(ctx context.Context, addr string) (net.Listener, error) {
 	all, err := e.Network.Listen(ctx, addr)
 	if err != nil {
 		return nil, err
@@ -169,14 +169,14 @@ func (e entrance) Listen(ctx context.Context, addr string) (net.Listener, error)
 				_ = sleep.For(l.ctx, 10*time.Millisecond)
 				continue
 			}
-			e.peer.group.Go(func() { e.peer.sort(l, c) })
+			e.peer.group.Go(func() { e.peer.routeConn(l, c) })
 		}
 	})
 	return l, nil
 }
 
-// sort decides by the first byte whether a connection is for an application or for gRPC.
-func (p *Peer) sort(grpc *listener, c net.Conn) {
+// routeConn decides by the first byte whether a connection is for an application or for gRPC.
+func (p *Peer) routeConn(grpc *listener, c net.Conn) {
 	defer context.AfterFunc(grpc.ctx, func() { _ = c.Close() })()
 	first := make([]byte, 1)
 	_ = c.SetReadDeadline(time.Now().Add(helloTimeout))
@@ -184,20 +184,20 @@ func (p *Peer) sort(grpc *listener, c net.Conn) {
 	_ = c.SetReadDeadline(time.Time{})
 	switch {
 	case err == nil && first[0] != appConnection:
-		grpc.offer(grpc.ctx, begunConn{c, io.MultiReader(bytes.NewReader(first), c)})
+		grpc.offer(grpc.ctx, peekedConn{c, io.MultiReader(bytes.NewReader(first), c)})
 		return
 	case err == nil:
-		err = p.welcome(grpc.ctx, c)
+		err = p.acceptHandshake(grpc.ctx, c)
 	}
 	if err != nil {
 		_ = c.Close()
 	}
 }
 
-// begunConn is a connection whose first byte was read already.
-type begunConn struct {
+// peekedConn is a connection whose first byte was read already.
+type peekedConn struct {
 	net.Conn
 	all io.Reader
 }
 
-func (c begunConn) Read(b []byte) (int, error) { return c.all.Read(b) }
+func (c peekedConn) Read(b []byte) (int, error) { return c.all.Read(b) }

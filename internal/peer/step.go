@@ -17,13 +17,13 @@ type interruptedError struct{}
 func (interruptedError) Error() string        { return "stopped, because the peer is leaving the group" }
 func (interruptedError) Is(target error) bool { return target == context.Canceled }
 
-// stepPatience is how long a step waits before it checks why the running step does not end.
-const stepPatience = time.Second
+// stepCheckInterval is how long a step waits before it checks why the running step does not end.
+const stepCheckInterval = time.Second
 
-// enter waits until no other step runs, and begins a step. A step that leaves the group stops the
+// beginStep waits until no other step runs, and begins a step. A step that leaves the group stops the
 // running step. Any other step fails if the running step waits for a bootstrap service that does not
 // answer. The returned context ends when the peer closes.
-func (p *Peer) enter(ctx context.Context, leaving bool) (_ context.Context, release func(), err error) {
+func (p *Peer) beginStep(ctx context.Context, leaving bool) (_ context.Context, release func(), err error) {
 	for waiting := true; waiting; {
 		if stop := p.stopStep.Load(); stop != nil && leaving {
 			(*stop)(ErrInterrupted)
@@ -33,8 +33,8 @@ func (p *Peer) enter(ctx context.Context, leaving bool) (_ context.Context, rele
 			waiting = false
 		case <-ctx.Done():
 			return nil, nil, fmt.Errorf("another step of %s is still running: %w", p.cfg.Name, context.Cause(ctx))
-		case <-time.After(stepPatience):
-			if !leaving && p.unreached.Load() {
+		case <-time.After(stepCheckInterval):
+			if !leaving && p.awaitingBootstrap.Load() {
 				return nil, nil, fmt.Errorf("an earlier step is still waiting for the bootstrap service %s, which does not answer; "+
 					"start the service, or stop waiting with member leave", p.cfg.BootstrapAddr)
 			}
@@ -54,9 +54,9 @@ func (p *Peer) enter(ctx context.Context, leaving bool) (_ context.Context, rele
 }
 
 // exclusive returns a command that runs while no other step runs.
-func (p *Peer) exclusive(f run) run {
+func (p *Peer) exclusive(f commandFunc) commandFunc {
 	return func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
-		ctx, release, err := p.enter(ctx, false)
+		ctx, release, err := p.beginStep(ctx, false)
 		if err != nil {
 			return nil, err
 		}

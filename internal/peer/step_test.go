@@ -27,8 +27,8 @@ func TestEveryStepWhileInitWaits(t *testing.T) {
 			<-time.After(10 * time.Second)
 			start := time.Now()
 			o := w.run.Execute(context.Background(), s.line, &app.Env{Out: io.Discard})
-			if took := time.Since(start); took > 2*stepPatience {
-				t.Errorf("%s took %v, want at most %v", s.line, took, 2*stepPatience)
+			if took := time.Since(start); took > 2*stepCheckInterval {
+				t.Errorf("%s took %v, want at most %v", s.line, took, 2*stepCheckInterval)
 			}
 			waited := o.Err != nil && strings.Contains(o.Err.Error(), serviceAddr+", which does not answer; start the service, or stop waiting with member leave")
 			out := slices.Contains([]string{"member leave", "member leave --timeout 1s", "member shutdown", "member delete"}, s.line)
@@ -67,18 +67,18 @@ func isStep(line string) bool {
 func TestStepsWaitForEachOther(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		w := l.walker("alice")
-		ctx, release, err := w.enter(context.Background(), false)
+		ctx, release, err := w.beginStep(context.Background(), false)
 		if err != nil {
 			t.Fatal(err)
 		}
 		done := make(chan error, 1)
 		go func() { done <- w.run.Execute(context.Background(), "member create", &app.Env{Out: io.Discard}).Err }()
-		<-time.After(10 * stepPatience)
+		<-time.After(10 * stepCheckInterval)
 		release()
 		if err := <-done; err != nil || ctx.Err() == nil {
 			t.Errorf("member create returned %v, want nil; the context of the step before has the error %v, want one", err, ctx.Err())
 		}
-		ctx, release, err = w.enter(context.Background(), true)
+		ctx, release, err = w.beginStep(context.Background(), true)
 		if err != nil {
 			t.Fatal(err)
 		}

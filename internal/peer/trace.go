@@ -29,20 +29,20 @@ func (h *host) describe(via, from, to string, payload []byte) *eventv1.Message {
 	}
 }
 
-// describeLetter describes a message of Send or Post.
-func (h *host) describeLetter(from, to app.Member, epoch uint64, letter *appv1.Message) *eventv1.Message {
+// describeQueued describes a message of Send or Post.
+func (h *host) describeQueued(from, to app.Member, epoch uint64, letter *appv1.Message) *eventv1.Message {
 	if !h.tracing() {
 		return nil
 	}
 	m := h.describe(event.ViaSend, from.Name, to.Name, letter.GetPayload())
-	m.Id, m.Seq = from.ID+h.process(epoch)+"/"+strconv.FormatUint(letter.GetSeq(), 10), letter.GetSeq()
+	m.Id, m.Seq = from.ID+h.startSuffix(epoch)+"/"+strconv.FormatUint(letter.GetSeq(), 10), letter.GetSeq()
 	return m
 }
 
-// process returns a part of a message's ID that differs between the starts of its sender. Only peers
+// startSuffix returns a part of a message's ID that differs between the starts of its sender. Only peers
 // without membership need it, since their IDs may stay the same. It has half of a secret epoch.
-func (h *host) process(epoch uint64) string {
-	if h.peer.gossips() {
+func (h *host) startSuffix(epoch uint64) string {
+	if h.peer.hasMembership() {
 		return ""
 	}
 	return "/" + strconv.FormatUint(epoch>>32, 36)
@@ -82,7 +82,7 @@ func (h *host) traceSent(m *eventv1.Message) {
 	}
 	if m.GetVia() == event.ViaPacket {
 		m.Seq = h.packets.Add(1)
-		m.Id += h.process(h.peer.startNumber) + "/" + strconv.FormatUint(m.GetSeq(), 10)
+		m.Id += h.startSuffix(h.peer.startNumber) + "/" + strconv.FormatUint(m.GetSeq(), 10)
 	}
 	m.Receivers = []string{m.GetTo()}
 	h.peer.deps.Events.Trace(&eventv1.Event{What: &eventv1.Event_Sent{Sent: m}})

@@ -23,7 +23,7 @@ const noOwnLevel = "default"
 // logCommands are the commands that show and change the log of a peer.
 type logCommands struct {
 	*daemon.Logs
-	folder string // where remote callers may write log files; if empty, they may not write any
+	dir string // where remote callers may write log files; if empty, they may not write any
 }
 
 func (l logCommands) specs() []app.Spec {
@@ -55,12 +55,12 @@ func (l logCommands) specs() []app.Spec {
 			Run:    l.tail,
 		},
 		{
-			Name: "log on", Local: l.folder == "", Summary: "also append the log to a file", Example: "log on peer.log",
+			Name: "log on", Local: l.dir == "", Summary: "also append the log to a file", Example: "log on peer.log",
 			Detail: "In a suite, the file is in the suite's directory.",
 			Params: []app.Param{{Name: "file", Kind: app.File}}, Run: l.on,
 		},
 		{
-			Name: "log off", Local: l.folder == "", Summary: "stop writing the log to a file", Example: "log off",
+			Name: "log off", Local: l.dir == "", Summary: "stop writing the log to a file", Example: "log off",
 			Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, l.ToFile("") },
 		},
 	}
@@ -112,14 +112,14 @@ func (l logCommands) on(_ context.Context, env *app.Env, args app.Args) (any, er
 	if !env.Remote {
 		return nil, l.ToFile(file)
 	}
-	root, err := os.OpenRoot(l.folder)
+	root, err := os.OpenRoot(l.dir)
 	if err != nil {
 		return nil, fmt.Errorf("log on: %w", err)
 	}
 	defer func() { _ = root.Close() }()
 	f, err := root.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600) // refuses paths and links that leave l.folder
 	if err != nil {
-		return nil, fmt.Errorf("log on: only files in %s can be used: %w", l.folder, err)
+		return nil, fmt.Errorf("log on: only files in %s can be used: %w", l.dir, err)
 	}
-	return nil, errors.Join(f.Close(), l.ToFile(filepath.Join(l.folder, file)))
+	return nil, errors.Join(f.Close(), l.ToFile(filepath.Join(l.dir, file)))
 }

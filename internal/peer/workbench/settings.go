@@ -28,7 +28,7 @@ func Settings(apps []func() app.App) *config.Table {
 		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until signalled"},
 		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands and eval here"},
 	})
-	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), LookFields(), console)
+	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), ConsoleFields(), console)
 	return config.New("peerlab peer", fields, func(get func(string) string) error {
 		_, err := Tuning(get)
 		return err
@@ -163,8 +163,8 @@ func CommonFields(level string, components ...string) []config.Field {
 	return append(group("log", log), group("security", security)...)
 }
 
-// LookFields returns the settings of every console.
-func LookFields() []config.Field {
+// ConsoleFields returns the settings of every console.
+func ConsoleFields() []config.Field {
 	return group("console", []config.Field{
 		{Key: "output", Kind: app.Enum, Values: command.Formats(), Default: string(command.FormatTable), Live: config.Always, Summary: "format of results"},
 		{

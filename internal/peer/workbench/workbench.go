@@ -42,9 +42,9 @@ type Config struct {
 	Output *console.Output
 	// Interactive is set when a person sits at a terminal.
 	Interactive bool
-	// LogFolder is the folder where remote callers may write log files. If it is empty, they may
+	// LogDir is the folder where remote callers may write log files. If it is empty, they may
 	// not write any.
-	LogFolder string
+	LogDir string
 	// NoShell is copied to console.Builtins, which explains it.
 	NoShell string
 	// Commands saves memory if a process has many peers. It may be nil.
@@ -60,13 +60,13 @@ type Workbench struct {
 	Bootstrap bootstrapv1.BootstrapServiceClient
 	Events    *event.Log
 
-	hangUp func() error // closes the connections of Bootstrap
-	log    zerolog.Logger
+	closeBootstrap func() error // closes the connections of Bootstrap
+	log            zerolog.Logger
 }
 
 // New makes a peer and starts nothing.
 func New(c Config) (*Workbench, error) {
-	l := &Workbench{hangUp: func() error { return nil }, Events: c.Deps.Events, log: c.Logs.Logger()}
+	l := &Workbench{closeBootstrap: func() error { return nil }, Events: c.Deps.Events, log: c.Logs.Logger()}
 	deps := c.Deps
 	deps.Log, deps.Print = l.log, c.Output.Show
 	for _, a := range c.Apps {
@@ -76,7 +76,7 @@ func New(c Config) (*Workbench, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--bootstrap: %w", err)
 	}
-	l.Bootstrap, l.hangUp = guide.Service, guide.Close
+	l.Bootstrap, l.closeBootstrap = guide.Service, guide.Close
 	deps.Bootstrap, deps.Lookup = guide.Service, guide.Lookup
 	live := command.Live{Members: func() []app.Member { return l.Peer.Members() }, Files: console.CompleteFiles}
 	l.Executor = &command.Executor{Live: live, Done: l.logCommand, AllowCode: c.Values.Bool("allow-shell")}
@@ -84,14 +84,14 @@ func New(c Config) (*Workbench, error) {
 	service := console.NewService(l.Executor)
 	l.Peer, err = peer.New(c.Peer, deps, func(r grpc.ServiceRegistrar) { consolev1.RegisterConsoleServiceServer(r, service) })
 	if err != nil {
-		return nil, errors.Join(err, l.hangUp())
+		return nil, errors.Join(err, l.closeBootstrap())
 	}
 	l.Session = console.NewSession(console.SessionConfig{
 		Engine: l.Executor, Output: c.Output, Events: console.LogEvents(l.Events),
 		Interactive: c.Interactive, KeepGoing: c.Values.Bool("keep-going"),
 	})
 	builtins := &console.Builtins{AllowShell: c.Values.Bool("allow-shell"), NoShell: c.NoShell}
-	specs := slices.Concat(l.Peer.Commands(), l.settingCommands(c.Values, c.Logs), builtins.Specs(), logCommands{c.Logs, c.LogFolder}.specs())
+	specs := slices.Concat(l.Peer.Commands(), l.settingCommands(c.Values, c.Logs), builtins.Specs(), logCommands{c.Logs, c.LogDir}.specs())
 	if l.Executor.Table, err = c.Commands.New(specs...); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
@@ -104,7 +104,7 @@ func New(c Config) (*Workbench, error) {
 func (l *Workbench) Close() error {
 	err := l.Peer.Close()
 	l.Session.Close()
-	return errors.Join(err, l.hangUp())
+	return errors.Join(err, l.closeBootstrap())
 }
 
 // logCommand adds a finished command to the event log.
@@ -133,8 +133,8 @@ func Table(apps []func() app.App) (*command.Table, error) {
 	}
 	l, err := New(Config{
 		Peer: PeerConfig(values), Values: values, Apps: apps, Logs: logs, Output: console.NewOutput(io.Discard, io.Discard),
-		Deps:      peer.Deps{Faults: network.NewFaults(network.NewMemory().Host("127.0.0.1"), 0), Events: event.New("", 1)},
-		LogFolder: ".", // allows "log on" in suites
+		Deps:   peer.Deps{Faults: network.NewFaults(network.NewMemory().Host("127.0.0.1"), 0), Events: event.New("", 1)},
+		LogDir: ".", // allows "log on" in suites
 	})
 	if err != nil {
 		return nil, err

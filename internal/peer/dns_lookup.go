@@ -12,13 +12,13 @@ import (
 const (
 	// lookupTimeout is how long one lookup may take.
 	lookupTimeout = 5 * time.Second
-	// lookupHurried is how long a peer waits for DNS when it has addresses to call already.
-	lookupHurried = 500 * time.Millisecond
-	// A peer that is alone looks again after lookupFirst, and then waits twice as long each time, up
+	// lookupShortTimeout is how long a peer waits for DNS when it has addresses to call already.
+	lookupShortTimeout = 500 * time.Millisecond
+	// A peer that is alone looks again after lookupBackoffMin, and then waits twice as long each time, up
 	// to lookupAlone. A peer with company looks again after lookupMost.
-	lookupFirst = time.Second
-	lookupAlone = 4 * time.Second
-	lookupMost  = 30 * time.Second
+	lookupBackoffMin = time.Second
+	lookupBackoffMax = 4 * time.Second
+	lookupInterval   = 30 * time.Second
 	// warnAgain is the time between two warnings about the same trouble.
 	warnAgain = 5 * time.Minute
 )
@@ -36,16 +36,16 @@ func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []s
 	return slices.Compact(addrs), err
 }
 
-// lookUp brings the listing up to date. In a hurry, it ends soon after the first address of another
+// updateFromDNS brings the listing up to date. In a hurry, it ends soon after the first address of another
 // peer has arrived. A lookup that the caller cancels says nothing about DNS, so it changes nothing.
-func (p *Peer) lookUp(ctx context.Context, hurry bool) {
+func (p *Peer) updateFromDNS(ctx context.Context, hurry bool) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	own := p.self().Addr
 	var enough *time.Timer
 	addrs, err := p.askDNS(limited, func(addr string) {
 		if hurry && enough == nil && addr != own {
-			enough = time.AfterFunc(lookupHurried, cancel)
+			enough = time.AfterFunc(lookupShortTimeout, cancel)
 		}
 	})
 	if enough != nil {
@@ -53,23 +53,23 @@ func (p *Peer) lookUp(ctx context.Context, hurry bool) {
 	}
 	if ctx.Err() == nil {
 		p.dns.update(addrs, err, p.Members())
-		p.meetListed(ctx)
+		p.resolveDNSContacts(ctx)
 	}
 }
 
-// refresh runs before membership calls missing addresses, because DNS may have dropped them since
+// refreshDNS runs before membership calls missing addresses, because DNS may have dropped them since
 // the last lookup. It ignores a slow or partial answer.
-func (p *Peer) refresh(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, lookupHurried)
+func (p *Peer) refreshDNS(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, lookupShortTimeout)
 	defer cancel()
 	if addrs, err := p.askDNS(ctx, func(string) {}); err == nil && ctx.Err() == nil {
 		p.dns.update(addrs, nil, p.Members())
 	}
 }
 
-// keepLooking repeats the lookup until the peer closes, because members may get new addresses.
+// pollDNS repeats the lookup until the peer closes, because members may get new addresses.
 // Membership tries the addresses that it does not know.
-func (p *Peer) keepLooking() {
+func (p *Peer) pollDNS() {
 	var due time.Time // of the next lookup with company
 	warned := make(map[string]time.Time)
 	warn := func(err error, text string) {
@@ -78,22 +78,22 @@ func (p *Peer) keepLooking() {
 			p.log.Warn().Err(err).Str("bootstrap", p.dns.name).Msg(text)
 		}
 	}
-	for wait := lookupFirst; sleep.For(p.ctx, wait) == nil; wait = min(2*wait, lookupAlone) {
-		if !p.now().joined || p.count(isAlive) > 1 && time.Now().Before(due) {
+	for wait := lookupBackoffMin; sleep.For(p.ctx, wait) == nil; wait = min(2*wait, lookupBackoffMax) {
+		if !p.snapshot().joined || p.count(isAlive) > 1 && time.Now().Before(due) {
 			continue
 		}
-		due = time.Now().Add(lookupMost)
-		p.lookUp(p.ctx, false)
-		p.tellContacts()
-		switch a := p.dns.now(); {
+		due = time.Now().Add(lookupInterval)
+		p.updateFromDNS(p.ctx, false)
+		p.notifyNewContacts()
+		switch a := p.dns.latest(); {
 		case a.err != nil:
 			warn(a.err, "DNS lookup failed; retrying")
 		case len(a.addrs) == 0 && p.Alive() <= 1:
 			warn(nil, "this peer is alone, and "+a.describe(p.dns.name))
-		case !p.gossips() && p.Alive() <= 1 && len(a.others(p.RPCAddr())) > 0:
+		case !p.hasMembership() && p.Alive() <= 1 && len(a.others(p.RPCAddr())) > 0:
 			warn(nil, "no peer of this group responds at the DNS addresses; with --profile none, use the --listen port")
 		}
-		if err := p.considerFirst(p.ctx); err != nil {
+		if err := p.checkIfFirst(p.ctx); err != nil {
 			warn(err, "this peer is alone: cannot join a peer found in DNS")
 		}
 	}

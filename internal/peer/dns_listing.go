@@ -9,24 +9,24 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// listing is what a peer knows from DNS.
-type listing struct {
+// dnsListing is what a peer knows from DNS.
+type dnsListing struct {
 	name string // such as dns:shop.example:7946
 
-	mu     sync.Mutex
-	last   answer          // guarded by mu
-	once   map[string]bool // guarded by mu; addresses of members that DNS lists or has listed
-	byHand []string        // guarded by mu; the addresses of the latest "member join"
+	mu         sync.Mutex
+	last       dnsAnswer       // guarded by mu
+	everListed map[string]bool // guarded by mu; addresses of members that DNS lists or has listed
+	manual     []string        // guarded by mu; the addresses of the latest "member join"
 }
 
-// answer is the result of the lookups so far.
-type answer struct {
+// dnsAnswer is the result of the lookups so far.
+type dnsAnswer struct {
 	known bool     // DNS has answered at least once
 	addrs []string // of the latest lookup that DNS answered, sorted
 	err   error    // of the latest lookup
 }
 
-func (l *listing) now() answer {
+func (l *dnsListing) latest() dnsAnswer {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.last
@@ -34,7 +34,7 @@ func (l *listing) now() answer {
 
 // update stores the result of a lookup. If it failed and found nothing, the earlier addresses stay
 // in use, so that splits heal while DNS is down.
-func (l *listing) update(addrs []string, err error, members []app.Member) {
+func (l *dnsListing) update(addrs []string, err error, members []app.Member) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.last.err = err
@@ -43,27 +43,27 @@ func (l *listing) update(addrs []string, err error, members []app.Member) {
 	}
 	once := make(map[string]bool)
 	for _, m := range members {
-		once[m.Addr] = l.once[m.Addr]
+		once[m.Addr] = l.everListed[m.Addr]
 	}
 	for _, a := range addrs {
 		once[a] = true
 	}
-	l.last.known, l.last.addrs, l.once = true, addrs, once
+	l.last.known, l.last.addrs, l.everListed = true, addrs, once
 }
 
-func (l *listing) addByHand(addrs []string) {
+func (l *dnsListing) setManual(addrs []string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.byHand = addrs
+	l.manual = addrs
 }
 
 // others returns the listed addresses except own.
-func (a answer) others(own string) []string {
+func (a dnsAnswer) others(own string) []string {
 	return slices.DeleteFunc(slices.Clone(a.addrs), func(addr string) bool { return addr == own })
 }
 
 // describe says what DNS has answered for a name.
-func (a answer) describe(name string) string {
+func (a dnsAnswer) describe(name string) string {
 	switch {
 	case len(a.addrs) > 0:
 		return fmt.Sprintf("DNS lists %s for %s", someOf(a.addrs), name)
@@ -82,12 +82,12 @@ func someOf(addrs []string) string { return phrase.JoinFirst(addrs, 3, ", ") }
 // addresses count only until DNS answers, because another deployment may have them by now.
 func (p *Peer) seedsInDNS() []string {
 	own, l := p.self().Addr, p.dns
-	if !l.now().known {
+	if !l.latest().known {
 		return p.remembered()
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return append(l.last.others(own), l.byHand...)
+	return append(l.last.others(own), l.manual...)
 }
 
 // mayCall reports whether membership may look for a member at an address. An address that DNS does
@@ -99,5 +99,5 @@ func (p *Peer) mayCall(addr string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	_, listed := slices.BinarySearch(l.last.addrs, addr)
-	return listed || slices.Contains(l.byHand, addr) || !l.once[addr] && !l.once[own]
+	return listed || slices.Contains(l.manual, addr) || !l.everListed[addr] && !l.everListed[own]
 }

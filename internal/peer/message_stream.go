@@ -27,30 +27,30 @@ import (
 // The gRPC method Deliver does the same for members that do not know such connections, and for labs
 // with TLS and without a CA. It needs twice the CPU time.
 
-// sending is the sender's end of a way for messages.
-type sending interface {
+// sendStream is the sender's end of a way for messages.
+type sendStream interface {
 	Send(*appv1.DeliverRequest) error
 	// Recv returns io.EOF after the last response, and all other errors with a gRPC code.
 	Recv() (*appv1.DeliverResponse, error)
 	CloseSend() error
 }
 
-// receiving is the receiver's end.
-type receiving interface {
+// receiveStream is the receiver's end.
+type receiveStream interface {
 	// Recv returns io.EOF if no more messages come.
 	Recv() (*appv1.DeliverRequest, error)
 	Send(*appv1.DeliverResponse) error
 }
 
-// openMail opens a way for messages to a member. It ends with ctx. All errors have a gRPC code.
-func (h *host) openMail(ctx context.Context, to app.Member) (sending, error) {
+// openSendStream opens a way for messages to a member. It ends with ctx. All errors have a gRPC code.
+func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, error) {
 	if _, err := h.peer.memberTLS(); err == nil {
 		hailing, cancel := context.WithTimeout(ctx, sendTimeout)
 		defer cancel()
-		c, err := h.peer.hail(hailing, network.RPC, to, hello{App: h.app.Name()})
+		c, err := h.peer.dialMember(hailing, network.RPC, to, hello{App: h.app.Name()})
 		if err == nil {
 			context.AfterFunc(ctx, func() { _ = c.Close() })
-			return sentMail{newFrames(c)}, nil
+			return frameSender{newFrameConn(c)}, nil
 		}
 		if s, answered := status.FromError(err); !answered {
 			return nil, status.Error(codes.Unavailable, err.Error())
@@ -62,40 +62,42 @@ func (h *host) openMail(ctx context.Context, to app.Member) (sending, error) {
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
-	stream, err := appv1.NewAppServiceClient(conn).Deliver(ctx, grpc.WaitForReady(h.peer.gossips()))
+	stream, err := appv1.NewAppServiceClient(conn).Deliver(ctx, grpc.WaitForReady(h.peer.hasMembership()))
 	if err != nil {
 		return nil, err
 	}
-	claim := h.peer.claim(to)
+	claim := h.peer.claimFor(to)
 	_ = stream.Send(&appv1.DeliverRequest{App: h.app.Name(), From: claim.GetFrom(), To: claim.GetTo(), Epoch: claim.GetEpoch()}) // Recv returns the error
 	return stream, nil
 }
 
-// mostFrame limits the size of a frame. It has several messages, or one of up to app.MaxSend bytes.
-const mostFrame = app.MaxSend + batchBytes
+// maxFrame limits the size of a frame. It has several messages, or one of up to app.MaxSend bytes.
+const maxFrame = app.MaxSend + batchBytes
 
-// frames reads and writes frames. It keeps its buffers, unless a large message needed them.
-type frames struct {
+// frameConn reads and writes frameConn. It keeps its buffers, unless a large message needed them.
+type frameConn struct {
 	net.Conn
 	reader  *bufio.Reader
 	in, out []byte
 }
 
-func newFrames(c net.Conn) *frames { return &frames{Conn: c, reader: bufio.NewReaderSize(c, 4<<10)} }
+func newFrameConn(c net.Conn) *frameConn {
+	return &frameConn{Conn: c, reader: bufio.NewReaderSize(c, 4<<10)}
+}
 
-func (f *frames) write(m proto.Message) error {
+func (f *frameConn) write(m proto.Message) error {
 	b, err := proto.MarshalOptions{}.MarshalAppend(append(f.out[:0], 0, 0, 0, 0), m)
 	if err != nil {
 		return err
 	}
 	binary.BigEndian.PutUint32(b, uint32(len(b)-4)) //nolint:gosec // at most mostFrame
-	f.out = keep(b)
+	f.out = reusableBuffer(b)
 	_, err = f.Write(b)
 	return err
 }
 
 // read returns io.EOF for an empty frame, or if the other end has closed the connection.
-func (f *frames) read(m proto.Message) error {
+func (f *frameConn) read(m proto.Message) error {
 	head, err := f.reader.Peek(4)
 	if err != nil {
 		return err
@@ -105,32 +107,32 @@ func (f *frames) read(m proto.Message) error {
 	switch {
 	case size == 0:
 		return io.EOF
-	case size > mostFrame:
-		return status.Errorf(codes.InvalidArgument, "a frame has %d bytes; the limit is %d", size, mostFrame)
+	case size > maxFrame:
+		return status.Errorf(codes.InvalidArgument, "a frame has %d bytes; the limit is %d", size, maxFrame)
 	}
 	b := slices.Grow(f.in[:0], size)[:size]
-	f.in = keep(b)
+	f.in = reusableBuffer(b)
 	if _, err := io.ReadFull(f.reader, b); err != nil {
 		return err
 	}
 	return proto.Unmarshal(b, m)
 }
 
-// keep returns a buffer for the next frame, or nil if it is too large to keep.
-func keep(b []byte) []byte {
+// reusableBuffer returns a buffer for the next frame, or nil if it is too large to reusableBuffer.
+func reusableBuffer(b []byte) []byte {
 	if cap(b) > batchBytes {
 		return nil
 	}
 	return b[:0]
 }
 
-// sentMail is the sender's end of a plain connection.
-type sentMail struct{ *frames }
+// frameSender is the sender's end of a plain connection.
+type frameSender struct{ *frameConn }
 
-func (s sentMail) Send(r *appv1.DeliverRequest) error { return s.write(r) }
-func (s sentMail) CloseSend() error                   { return s.write(&appv1.DeliverRequest{}) }
+func (s frameSender) Send(r *appv1.DeliverRequest) error { return s.write(r) }
+func (s frameSender) CloseSend() error                   { return s.write(&appv1.DeliverRequest{}) }
 
-func (s sentMail) Recv() (*appv1.DeliverResponse, error) {
+func (s frameSender) Recv() (*appv1.DeliverResponse, error) {
 	r := &appv1.DeliverResponse{}
 	err := s.read(r)
 	switch {
@@ -142,25 +144,25 @@ func (s sentMail) Recv() (*appv1.DeliverResponse, error) {
 	return r, err
 }
 
-// receivedMail is the receiver's end of a plain connection.
-type receivedMail struct{ *frames }
+// frameReceiver is the receiver's end of a plain connection.
+type frameReceiver struct{ *frameConn }
 
-func (r receivedMail) Send(a *appv1.DeliverResponse) error { return r.write(a) }
+func (r frameReceiver) Send(a *appv1.DeliverResponse) error { return r.write(a) }
 
-func (r receivedMail) Recv() (*appv1.DeliverRequest, error) {
+func (r frameReceiver) Recv() (*appv1.DeliverRequest, error) {
 	req := &appv1.DeliverRequest{}
 	return req, r.read(req)
 }
 
-// serveMail receives the messages on a plain connection until it ends.
-func (h *host) serveMail(ctx context.Context, c net.Conn, claim *appv1.ConfirmRequest) {
+// serveMessages receives the messages on a plain connection until it ends.
+func (h *host) serveMessages(ctx context.Context, c net.Conn, claim *appv1.ConfirmRequest) {
 	defer func() { _ = c.Close() }()
-	mail := receivedMail{newFrames(c)}
+	mail := frameReceiver{newFrameConn(c)}
 	in, err := h.openInbox(ctx, mail, claim)
 	if err == nil {
 		defer in.hangUp()
 		defer context.AfterFunc(in.connected, func() { _ = c.Close() })()
-		err = in.receiveMail(&appv1.DeliverRequest{})
+		err = in.receiveAll(&appv1.DeliverRequest{})
 	}
 	if s := status.Convert(err); s.Code() != codes.OK {
 		_ = mail.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone

@@ -14,7 +14,7 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// keeper helps to fill the roster of the bootstrap service with live members. Each peer has one.
+// rosterKeeper helps to fill the roster of the bootstrap service with live members. Each peer has one.
 //
 //   - The peers in the roster and the oldest other members call Refill three times per lease. This
 //     renews their entry, or adds one if there is room.
@@ -29,13 +29,13 @@ import (
 // Without membership, nobody knows who is gone or old. A peer outside the roster then calls after a
 // random time of up to idleLeases, so that a free place is soon taken, and thousands of peers do not
 // flood the service. It also calls when an application asks for members, at most once per lease.
-type keeper struct {
-	peer *Peer
-	self *bootstrapv1.Peer
-	wake chan struct{} // holds a value when a place may be free
-	need chan struct{} // holds a value when an application has got members from an old roster
-	stop context.CancelFunc
-	done chan struct{}
+type rosterKeeper struct {
+	peer    *Peer
+	self    *bootstrapv1.Peer
+	wake    chan struct{} // holds a value when a place may be free
+	refresh chan struct{} // holds a value when an application has got members from an old roster
+	stop    context.CancelFunc
+	done    chan struct{}
 }
 
 // startKeeper starts the keeper, unless it is running already. Its close method stops it.
@@ -46,7 +46,7 @@ func (p *Peer) startKeeper(self *bootstrapv1.Peer) {
 		return
 	}
 	ctx, cancel := context.WithCancel(p.ctx)
-	k := &keeper{peer: p, self: self, wake: make(chan struct{}, 1), need: make(chan struct{}, 1), stop: cancel, done: make(chan struct{})}
+	k := &rosterKeeper{peer: p, self: self, wake: make(chan struct{}, 1), refresh: make(chan struct{}, 1), stop: cancel, done: make(chan struct{})}
 	p.keeper = k
 	p.group.Go(func() {
 		defer close(k.done)
@@ -54,14 +54,14 @@ func (p *Peer) startKeeper(self *bootstrapv1.Peer) {
 	})
 }
 
-func (k *keeper) close() {
+func (k *rosterKeeper) close() {
 	k.stop()
 	<-k.done
 }
 
 // leave gives up the place in the roster. It calls the service even if the last known roster does
 // not list this peer, because another peer's Refill or an operator may have changed the roster.
-func (k *keeper) leave(ctx context.Context) {
+func (k *rosterKeeper) leave(ctx context.Context) {
 	k.close()
 	p := k.peer
 	resp, err := p.deps.Bootstrap.Leave(ctx, &bootstrapv1.LeaveRequest{Group: p.cfg.Group, Id: k.self.GetId()})
@@ -74,43 +74,43 @@ func (k *keeper) leave(ctx context.Context) {
 	}
 }
 
-func (k *keeper) gone(m app.Member) {
-	r := k.peer.now().roster
+func (k *rosterKeeper) gone(m app.Member) {
+	r := k.peer.snapshot().roster
 	if entryOf(r, m.ID) != nil || k.peer.rank(m) < int(r.GetConfig().GetMaxPeers()) {
 		signal(k.wake)
 	}
 }
 
-// After a failed call, the keeper waits for contactFirst, and then twice as long each time, up to
-// contactMost. It does the same while isLonely returns true.
+// After a failed call, the keeper waits for keeperBackoffMin, and then twice as long each time, up to
+// keeperBackoffMax. It does the same while isLonely returns true.
 const (
-	contactFirst = time.Second
-	contactMost  = 30 * time.Second
+	keeperBackoffMin = time.Second
+	keeperBackoffMax = 30 * time.Second
 )
 
 // idleLeases is the longest time between two calls of a peer without membership, in leases.
 const idleLeases = 10
 
 // pause returns the time until the next call, if all goes well.
-func (k *keeper) pause(r *bootstrapv1.Roster) time.Duration {
+func (k *rosterKeeper) pause(r *bootstrapv1.Roster) time.Duration {
 	lease := r.GetConfig().GetLease().AsDuration()
-	if lease > 0 && !k.peer.gossips() && entryOf(r, k.self.GetId()) == nil {
+	if lease > 0 && !k.peer.hasMembership() && entryOf(r, k.self.GetId()) == nil {
 		return 1 + rand.N(idleLeases*lease)
 	}
-	return cmp.Or(lease/3, contactMost)
+	return cmp.Or(lease/3, keeperBackoffMax)
 }
 
-func (k *keeper) run(ctx context.Context) {
+func (k *rosterKeeper) run(ctx context.Context) {
 	answered := true
-	for retry := contactFirst; ; {
-		r := k.peer.now().roster
-		wait, lonely := k.pause(r), k.isLonely(r)
+	for retry := keeperBackoffMin; ; {
+		r := k.peer.snapshot().roster
+		wait, lonely := k.pause(r), k.isIsolated(r)
 		if answered && r != nil && !lonely {
-			retry = contactFirst
+			retry = keeperBackoffMin
 		} else {
-			wait, retry = min(wait, retry), min(2*retry, contactMost)
+			wait, retry = min(wait, retry), min(2*retry, keeperBackoffMax)
 		}
-		need := k.need
+		need := k.refresh
 		if !answered {
 			need = nil // the pauses must grow
 		}
@@ -119,11 +119,11 @@ func (k *keeper) run(ctx context.Context) {
 			return
 		case <-k.wake:
 		case <-need:
-			if time.Since(k.peer.now().seenAt) < r.GetConfig().GetLease().AsDuration() {
+			if time.Since(k.peer.snapshot().seenAt) < r.GetConfig().GetLease().AsDuration() {
 				continue // it has asked during the last call
 			}
 		case <-time.After(wait - rand.N(wait/10+1)): // keeps peers from calling at the same time
-			if lonely && !k.isLonely(r) {
+			if lonely && !k.isIsolated(r) {
 				continue // other members have appeared
 			}
 		}
@@ -134,7 +134,7 @@ func (k *keeper) run(ctx context.Context) {
 		if asked := daemon.RetryAfter(err); asked > 0 {
 			_ = sleep.For(ctx, asked) // the next round notices the end of ctx
 		} else if err == nil {
-			k.peer.tellContacts()
+			k.peer.notifyNewContacts()
 			k.peer.warnOfIgnored(ctx, k.self)
 		} else if answered {
 			k.peer.log.Warn().Str("error", daemon.Reason(err)).Msg("the bootstrap service is not responding; retrying")
@@ -143,24 +143,24 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// isLonely reports whether the roster names others while this peer is alone.
-func (k *keeper) isLonely(r *bootstrapv1.Roster) bool {
+// isIsolated reports whether the roster names others while this peer is alone.
+func (k *rosterKeeper) isIsolated(r *bootstrapv1.Roster) bool {
 	return k.peer.Alive() <= 1 && slices.ContainsFunc(r.GetPeers(), func(e *bootstrapv1.Peer) bool { return e.GetId() != k.self.GetId() })
 }
 
 // call calls the service if this peer has never reached the service, is in the roster, or is old
 // enough to ask for a free place.
-func (k *keeper) call(ctx context.Context) error {
+func (k *rosterKeeper) call(ctx context.Context) error {
 	p := k.peer
-	r := p.now().roster
-	if r == nil || k.isLonely(r) && formerEntry(r, k.self) != nil { // a fault may have hidden that it is dead
+	r := p.snapshot().roster
+	if r == nil || k.isIsolated(r) && formerEntry(r, k.self) != nil { // a fault may have hidden that it is dead
 		return p.enroll(ctx, k.self)
 	}
 	candidates := int(r.GetConfig().GetMaxPeers()) - 1 + int(r.GetConfig().GetMinRefillCandidates())
-	if p.gossips() && entryOf(r, k.self.GetId()) == nil && p.rank(p.self()) >= candidates {
+	if p.hasMembership() && entryOf(r, k.self.GetId()) == nil && p.rank(p.self()) >= candidates {
 		return nil
 	}
-	_, err := p.answered(p.deps.Bootstrap.Refill(ctx, &bootstrapv1.RefillRequest{Group: p.cfg.Group, Candidate: k.self}))
+	_, err := p.handleRosterAnswer(p.deps.Bootstrap.Refill(ctx, &bootstrapv1.RefillRequest{Group: p.cfg.Group, Candidate: k.self}))
 	return err
 }
 

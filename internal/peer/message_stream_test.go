@@ -25,12 +25,12 @@ func TestMailNeedsToken(t *testing.T) {
 		if err := a.peer.Send(context.Background(), alice.member(bob), []byte("hello")); err != nil {
 			t.Fatal(err)
 		}
-		claim := alice.Peer.claim(alice.member(bob))
+		claim := alice.Peer.claimFor(alice.member(bob))
 		other, err := daemon.LoadSecurity(daemon.SecurityConfig{Token: "another token of a lab"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		guess := other.GossipKeys(alice.cfg.Group)()[0].Seal(nil, nil, nil, proven(claim))
+		guess := other.GossipKeys(alice.cfg.Group)()[0].Seal(nil, nil, nil, proofInput(claim))
 		for _, what := range []hello{{App: "mail", Claim: claim}, {Claim: claim}, {Claim: claim, Proof: guess}, {App: "mail", Claim: claim, Proof: guess}, {}} {
 			c, err := l.network.Host("10.0.0.99").Dial(context.Background(), network.RPC, bob.RPCAddr())
 			if err != nil {
@@ -59,7 +59,7 @@ func TestWrongFrames(t *testing.T) {
 			"\x00\x00\x00\x04\xffwhat": codes.Unknown,
 			"\x00\x00\x00\x00":         codes.OK, // the end
 		} {
-			c, err := alice.hail(context.Background(), network.RPC, to, hello{App: "mail"})
+			c, err := alice.dialMember(context.Background(), network.RPC, to, hello{App: "mail"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -67,7 +67,7 @@ func TestWrongFrames(t *testing.T) {
 				t.Fatal(err)
 			}
 			answer := &appv1.DeliverResponse{}
-			_ = newFrames(c).read(answer) // io.EOF without an answer
+			_ = newFrameConn(c).read(answer) // io.EOF without an answer
 			if got := codes.Code(answer.GetCode()); got != want {
 				t.Errorf("after %q, bob answers %v, want the code %v", text, answer, want)
 			}
