@@ -217,7 +217,7 @@ func (r *Run) apply(c Change) {
 	case c.Graph != nil:
 		r.Graphs = append(r.Graphs, *c.Graph)
 	case c.Gap != nil:
-		r.Gaps = append(r.Gaps, *c.Gap)
+		r.Warnings = append(r.Warnings, *c.Gap)
 		if c.Gap.Topic == NotDeterministic {
 			r.Settings.Deterministic = false
 		}

@@ -66,9 +66,9 @@ func (g Gap) About(topic string) Gap {
 	return g
 }
 
-// Inconclusive is the Gap.Strict of a gap that shows no failure, but leaves too little for a pass. The check of
+// StrictInconclusive is the Gap.Strict of a gap that shows no failure, but leaves too little for a pass. The check of
 // a strict suite is then Empty.
-const Inconclusive FailureKind = "inconclusive"
+const StrictInconclusive FailureKind = "inconclusive"
 
 // FailsStrict returns the gap as one that fails a strict suite, with this kind.
 func (g Gap) FailsStrict(kind FailureKind) Gap {
@@ -81,10 +81,10 @@ func (g Gap) IsStrict() bool { return g.Strict != "" }
 
 // Unsupported returns the gaps of that kind, the latest first. They may explain any failure of the run.
 func (r *Run) Unsupported() []Gap {
-	return slices.DeleteFunc(slices.Clone(r.Gaps), func(g Gap) bool { return g.Kind != Unsupported })
+	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Gap) bool { return g.Kind != Unsupported })
 }
 
-// Warnings returns a line for each gap.
-func Warnings(gaps []Gap) []string {
+// WarningLines returns a line for each gap.
+func WarningLines(gaps []Gap) []string {
 	return phrase.Each(gaps, func(g Gap) string { return "warning: " + g.Text })
 }

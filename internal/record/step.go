@@ -133,7 +133,7 @@ func (s Step) same(o Step) bool {
 type Counts struct {
 	Passed, Failed, Skipped, Running int // steps
 	Problems                         int // such as a peer that died
-	Held, Violated, Unjudged         int // invariants
+	Held, Violated, Inconclusive     int // invariants
 }
 
 // Count counts steps, problems and invariants.
@@ -154,7 +154,7 @@ func (r *Run) Count() Counts {
 		case !i.OK:
 			c.Violated++
 		case i.Result == Empty:
-			c.Unjudged++
+			c.Inconclusive++
 		default:
 			c.Held++
 		}
@@ -165,7 +165,7 @@ func (r *Run) Count() Counts {
 // String returns, for example, "9 steps, 2 invariants, 1 failed, 2 skipped".
 func (c Counts) String() string {
 	out := phrase.Counted(c.Passed+c.Failed+c.Skipped+c.Running, "step")
-	if invariants := c.Held + c.Violated + c.Unjudged; invariants > 0 {
+	if invariants := c.Held + c.Violated + c.Inconclusive; invariants > 0 {
 		out += ", " + phrase.Counted(invariants, "invariant")
 	}
 	for _, of := range []struct {
@@ -176,8 +176,8 @@ func (c Counts) String() string {
 			out += fmt.Sprintf(", %d %s", of.n, of.what)
 		}
 	}
-	if c.Unjudged > 0 {
-		out += fmt.Sprintf(", %d with nothing to judge", c.Unjudged)
+	if c.Inconclusive > 0 {
+		out += fmt.Sprintf(", %d with nothing to judge", c.Inconclusive)
 	}
 	if c.Problems > 0 {
 		out += ", " + phrase.Counted(c.Problems, "problem") + " with peers"

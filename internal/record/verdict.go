@@ -80,7 +80,7 @@ type CheckResult struct {
 func (c *CheckResult) Set(v Verdict) {
 	c.Result, c.FailureKind, c.Empty = v.Result, v.Kind, v.Result == Empty
 	c.Gaps = slices.Concat(c.Gaps, v.Gaps)
-	c.Details = slices.Concat(c.Details, v.Details, Warnings(v.Gaps))
+	c.Details = slices.Concat(c.Details, v.Details, WarningLines(v.Gaps))
 	if v.Basis != "" {
 		c.Details = append(c.Details, v.Basis)
 	}

@@ -44,7 +44,7 @@ func newTestSuite(r *record.Run) testSuite {
 		}
 		seen[pair{s.Section, s.Text}] = true
 		if s.Status == record.Failed { // CI tools show each case alone
-			s.Details = slices.Concat(s.Details, record.Warnings(r.Unsupported()))
+			s.Details = slices.Concat(s.Details, record.WarningLines(r.Unsupported()))
 		}
 		return s
 	})}

@@ -68,7 +68,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 		for _, s := range book.Run().Steps {
 			fmt.Fprint(&got, int(s.Start))
 		}
-		for _, g := range book.Run().Gaps {
+		for _, g := range book.Run().Warnings {
 			got.WriteString(" warning: " + g.Topic)
 		}
 		if broke, ok := errors.AsType[*BrokenError](err); ok {

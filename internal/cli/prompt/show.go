@@ -93,7 +93,7 @@ func (p *Prompt) Follow(c record.Change) {
 		p.step(s)
 	case c.Measure != nil && len(p.place.Record().Running) == 0: // a step shows its own
 		p.print(c.Measure.String())
-		for _, warning := range record.Warnings(c.Measure.Gaps) {
+		for _, warning := range record.WarningLines(c.Measure.Gaps) {
 			p.print(warning)
 		}
 	case c.Problem != nil:

@@ -77,7 +77,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 			}
 		}
 	}
-	add(record.Place{}, "", r.Gaps...)
+	add(record.Place{}, "", r.Warnings...)
 	failed := slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return s.Result != record.Empty })
 	for _, s := range r.Results() {
 		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}

@@ -43,7 +43,7 @@ func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 		{Line: 5, Text: "load", CheckResult: record.CheckResult{Gaps: gaps(record.Thin, "bob")}},
 	}
 	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, CheckResult: record.CheckResult{Gaps: gaps(record.Silent, "bob")}}}
-	run.Gaps = []record.Gap{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
+	run.Warnings = []record.Gap{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
 	return run, nil
 }
 

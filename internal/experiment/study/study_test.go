@@ -276,7 +276,7 @@ func TestOverloadedRuns(t *testing.T) {
 	t.Parallel()
 	s, err := results(t.Context(), grid(t, sizes, "n=3,5"), 1, changed(func(r *record.Run, n int, seed uint64) error {
 		if n == 5 && seed == 1 {
-			r.Gaps = []record.Gap{record.Overloaded.At(nil, "of the run")}
+			r.Warnings = []record.Gap{record.Overloaded.At(nil, "of the run")}
 			r.Measures[0].Gaps = []record.Gap{record.Overloaded.At(nil, "of the news")}
 		}
 		return nil

@@ -102,7 +102,7 @@ func (s *Screen) step(step record.Step, took string) {
 		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		if !slices.Contains(record.Warnings(step.Gaps), l) || s.isNew(l) || step.Status == record.Failed {
+		if !slices.Contains(record.WarningLines(step.Gaps), l) || s.isNew(l) || step.Status == record.Failed {
 			s.line("%s%s%s", indent, in, phrase.Clean(l))
 		}
 	}
@@ -167,7 +167,7 @@ func (s *Screen) measures(r *record.Run) {
 			word, code = "warn", yellow
 		}
 		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
-		for _, warning := range record.Warnings(m.Gaps) {
+		for _, warning := range record.WarningLines(m.Gaps) {
 			if s.isNew(warning) {
 				s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
 			}

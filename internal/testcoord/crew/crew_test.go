@@ -110,7 +110,7 @@ func TestMissedEventsAreAGap(t *testing.T) {
 	c := New([]string{"alice", "bob"}, Options{Book: book})
 	c.peers["bob"].Missed = 3
 	c.Close()
-	if gaps := book.Run().Gaps; len(gaps) != 1 || gaps[0].Kind != record.Incomplete || gaps[0].Peers[0] != "bob" {
+	if gaps := book.Run().Warnings; len(gaps) != 1 || gaps[0].Kind != record.Incomplete || gaps[0].Peers[0] != "bob" {
 		t.Errorf("got the gaps %v, want only that the events of bob are incomplete", gaps)
 	}
 }

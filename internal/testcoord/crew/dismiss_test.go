@@ -57,7 +57,7 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 					t.Fatal(err)
 				}
 				err := stop(c, names)
-				if gaps := fmt.Sprint(book.Run().Gaps); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != tt.warns {
+				if gaps := fmt.Sprint(book.Run().Warnings); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != tt.warns {
 					t.Errorf("after %q: got the error %v and the warnings %s", tt.line, err, gaps)
 				}
 			})
@@ -93,7 +93,7 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := c.Dismiss(names)
-		if gaps := fmt.Sprint(book.Run().Gaps); err != nil || !strings.Contains(gaps, "a did not exit within") {
+		if gaps := fmt.Sprint(book.Run().Warnings); err != nil || !strings.Contains(gaps, "a did not exit within") {
 			t.Errorf("got the error %v and the warnings %s, want only a warning", err, gaps)
 		}
 	})

@@ -55,7 +55,7 @@ func TestRaceOfARealPeerIsAWarning(t *testing.T) {
 			c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
 			err := c.Start(t.Context(), names)
 			c.Close()
-			if gaps := fmt.Sprint(book.Run().Gaps); err != nil || !book.Run().OK() || strings.Contains(gaps, "data race") != warns {
+			if gaps := fmt.Sprint(book.Run().Warnings); err != nil || !book.Run().OK() || strings.Contains(gaps, "data race") != warns {
 				t.Errorf("after %q: got the error %v and the warnings %s", line, err, gaps)
 			}
 		})

@@ -53,7 +53,7 @@ func TestTooManyEventsOfLinesAreMissed(t *testing.T) {
 	c, log := logging(10)
 	log(strings.Repeat("event=deliver\n", 12))
 	c.Close()
-	if gaps := c.opt.Book.Run().Gaps; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "exceeded the event limit by 2;") {
+	if gaps := c.opt.Book.Run().Warnings; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "exceeded the event limit by 2;") {
 		t.Errorf("got %d missed events and the gaps %v, want 2 and a gap for them", c.Missed(), gaps)
 	}
 }
@@ -81,7 +81,7 @@ func TestEventsOfUntidyLines(t *testing.T) {
 		if countKind(c, "deliver") != 2 || c.peers["alice"].Events[0].GetCustom().GetFields()["id"] != "007" {
 			t.Errorf("%s: got %d events, want 2 with the id 007", name, countKind(c, "deliver"))
 		}
-		if gaps := c.opt.Book.Run().Gaps; len(gaps) > 1 || (len(gaps) == 1) != tt.gap {
+		if gaps := c.opt.Book.Run().Warnings; len(gaps) > 1 || (len(gaps) == 1) != tt.gap {
 			t.Errorf("%s: got the gaps %v, want one: %t", name, gaps, tt.gap)
 		}
 	}

@@ -109,8 +109,8 @@ func TestRespawn(t *testing.T) {
 		if starts != "a@0s a@3s a@6s" || len(run.Problems) > 0 {
 			t.Errorf("got the starts %s and the problems %v, want three starts and no problem", starts, run.Problems)
 		}
-		if len(run.Gaps) != 2 || run.Gaps[0].Kind != record.Respawned || run.Gaps[0].Topic == "" {
-			t.Errorf("got the gaps %v, want one for each crash, with its kind", run.Gaps)
+		if len(run.Warnings) != 2 || run.Warnings[0].Kind != record.Respawned || run.Warnings[0].Topic == "" {
+			t.Errorf("got the gaps %v, want one for each crash, with its kind", run.Warnings)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {

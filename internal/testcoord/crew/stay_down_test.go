@@ -78,8 +78,8 @@ func TestCorruptedPeerStaysDown(t *testing.T) {
 				t.Errorf("%s: got %s with error %v and the problems %v, want %s", name, got, err, run.Problems, tt.want)
 			}
 			warns := func(g record.Gap) bool { return strings.HasPrefix(g.Text, "a stays down") }
-			if got == "down" && !slices.ContainsFunc(run.Gaps, warns) {
-				t.Errorf("%s: got the gaps %v, want one that says so", name, run.Gaps)
+			if got == "down" && !slices.ContainsFunc(run.Warnings, warns) {
+				t.Errorf("%s: got the gaps %v, want one that says so", name, run.Warnings)
 			}
 		})
 	}

@@ -17,7 +17,7 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 		return v
 	}
 	v.Result, v.Kind, v.Summary = record.Broken, v.Gaps[i].Strict, v.Gaps[i].Text
-	if v.Kind == record.Inconclusive {
+	if v.Kind == record.StrictInconclusive {
 		v.Result, v.Kind, v.Summary = record.Empty, "", "inconclusive: "+v.Summary
 	} else if v.Evidence == nil {
 		v.Evidence = &record.Evidence{Peers: v.Gaps[i].Peers}

@@ -78,7 +78,7 @@ func TestPeersCountWithoutAMeter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := newLab(t, "peers alice\nexpect alice always 1s metric net_sent_bytes_total = 42\n", testOptions{})
 		l.runner.options = []agent.Option{agent.WithTraffic(own)}
-		if r, err := l.run(t.Context()); err != nil || !r.OK() || len(r.Gaps) != 1 {
+		if r, err := l.run(t.Context()); err != nil || !r.OK() || len(r.Warnings) != 1 {
 			t.Fatalf("error %v, want a pass with one warning\n%s", err, l.out.String())
 		}
 		wantOutput(t, l, "alice opened its own socket at 127.0.0.1:4001, which the net_… metrics do not count")

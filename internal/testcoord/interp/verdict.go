@@ -31,7 +31,7 @@ func (f *flow) decide(v record.Verdict) error {
 // warn adds gaps to the step, apart from those of its verdict.
 func (f *flow) warn(gaps []record.Gap) {
 	f.rec.Gaps = append(f.rec.Gaps, gaps...)
-	f.trace.Details = append(f.trace.Details, record.Warnings(gaps)...)
+	f.trace.Details = append(f.trace.Details, record.WarningLines(gaps)...)
 }
 
 // unlessIdle replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may

@@ -93,5 +93,5 @@ func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
 		return record.Gap{}, false
 	}
 	g := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
-	return g.FailsStrict(record.Inconclusive), true
+	return g.FailsStrict(record.StrictInconclusive), true
 }
