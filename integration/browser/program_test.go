@@ -38,7 +38,7 @@ func twoLeaders() *record.Run {
 	g.packet(18600*ms, "the other way", "bob", "alice", false)
 	g.packet(19*time.Second, "vote", "carol", "bob", true)
 	g.Emit(20*time.Second, "bob", &eventv1.Event{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{Kind: "<b>elected"}}})
-	g.Run.Truths = []record.Truth{
+	g.Run.Truths = []record.ConditionSpan{
 		{Line: 2, Text: "metric leader = 1", Peer: "alice", From: time.Second, To: 21 * time.Second},
 		{Line: 2, Text: "metric leader = 1", Peer: "bob", From: 20 * time.Second, To: 30 * time.Second},
 	}

@@ -28,7 +28,7 @@ type Overlay struct {
 	// Seed chooses the peers from which paths start, if there are more than MaxPathStarts.
 	Seed uint64
 	// Gaps say what the views lack. Each measure has them.
-	Gaps []record.Gap
+	Gaps []record.Warning
 }
 
 // GraphParts are the measures of a graph.

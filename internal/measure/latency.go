@@ -67,7 +67,7 @@ func (q *endQueues) settle(start Mark) (last time.Duration) {
 	peers, eachOwes, answered := q.endPeers(start), q.Due != "" || start.Remote != "", false
 	for _, name := range peers {
 		if end, ok := q.takeEnd(start, name); ok {
-			sample := record.Lasting(name, min(start.At, end.At), end.At)
+			sample := record.DurationSample(name, min(start.At, end.At), end.At)
 			sample.Key = start.Text
 			q.samples, last, answered = append(q.samples, sample), max(last, end.At), true
 		} else if eachOwes {

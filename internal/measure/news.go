@@ -41,7 +41,7 @@ func NewsOf(r *record.Run, events []record.Event) []News {
 	all = append(all, messageNews(events)...)
 	for _, n := range all {
 		for i, s := range n.Knew {
-			n.Knew[i] = record.Lasting(s.Peer, n.Knew[0].To, s.To)
+			n.Knew[i] = record.DurationSample(s.Peer, n.Knew[0].To, s.To)
 		}
 	}
 	return all

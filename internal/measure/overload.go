@@ -62,7 +62,7 @@ func (o *Overload) spoils(from, to time.Duration) bool {
 func OfTime(m record.Measure) bool { return m.Unit == record.Nanoseconds || m.Unit == record.PerSecond }
 
 // Gaps returns a gap if the lack of CPU has spoilt a measure of time.
-func (o *Overload) Gaps(m record.Measure) []record.Gap {
+func (o *Overload) Gaps(m record.Measure) []record.Warning {
 	if !OfTime(m) {
 		return nil
 	}
@@ -79,11 +79,11 @@ func (o *Overload) Gaps(m record.Measure) []record.Gap {
 		return nil
 	}
 	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --runner sim"
-	return []record.Gap{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
+	return []record.Warning{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
 }
 
 // RunGap returns the gap of a run between two times, or nil. With force, any lack of CPU is enough.
-func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Gap {
+func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Warning {
 	lack := o.until(to) - o.until(from)
 	if !force && (lack < shortestOverload || !o.spoils(from, to)) {
 		return nil

@@ -24,15 +24,15 @@ func TestOverloadOfMeasures(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	o := loaded(0, 49, 50, 100, 0, 0, 90, 0) // lacks CPU from 2 s to 4 s, and from 6 s to 7 s
-	calm, busy := record.Lasting("", 0, 2*s), record.Lasting("", 2*s, 3*s)
+	calm, busy := record.DurationSample("", 0, 2*s), record.DurationSample("", 2*s, 3*s)
 	for name, test := range map[string]struct {
 		samples []record.Sample
 		want    string
 	}{
-		"calm":           {[]record.Sample{calm, record.Lasting("", 4*s, 6*s)}, ""},
-		"a quarter":      {[]record.Sample{record.Lasting("", 4*s, 8*s)}, "1 of 1 value"},
-		"a fifth":        {[]record.Sample{record.Lasting("", 4*s, 9*s)}, ""},
-		"no time":        {[]record.Sample{record.Lasting("", 3*s, 3*s), record.Lasting("", 5*s, 5*s)}, "1 of 2 values"},
+		"calm":           {[]record.Sample{calm, record.DurationSample("", 4*s, 6*s)}, ""},
+		"a quarter":      {[]record.Sample{record.DurationSample("", 4*s, 8*s)}, "1 of 1 value"},
+		"a fifth":        {[]record.Sample{record.DurationSample("", 4*s, 9*s)}, ""},
+		"no time":        {[]record.Sample{record.DurationSample("", 3*s, 3*s), record.DurationSample("", 5*s, 5*s)}, "1 of 2 values"},
 		"reported later": {[]record.Sample{{From: 5 * s, To: 5 * s, Value: record.Number(2 * s)}}, "1 of 1 value"},
 		"one in 20":      {append(slices.Repeat([]record.Sample{calm}, 19), busy), "1 of 20 values"},
 		"one in 21":      {append(slices.Repeat([]record.Sample{calm}, 20), busy), ""},

@@ -61,11 +61,11 @@ func (t Taken) Continued(later Taken) (_ Taken, ok bool) {
 
 // joinGaps keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.
 // The step of each round has all its gaps.
-func joinGaps(earlier, later []record.Gap) []record.Gap {
+func joinGaps(earlier, later []record.Warning) []record.Warning {
 	const kept = 3
 	all := slices.Clone(earlier)
 	for _, gap := range later {
-		differs := func(g record.Gap) bool { return g.Kind != gap.Kind || g.Topic != gap.Topic }
+		differs := func(g record.Warning) bool { return g.Kind != gap.Kind || g.Topic != gap.Topic }
 		switch alike := len(slices.DeleteFunc(slices.Clone(earlier), differs)); {
 		case alike < kept:
 			all = append(all, gap)

@@ -61,7 +61,7 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; select a number, or other peers"
 		first := unfit[0]
 		gap := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
-		if m.Gaps = []record.Gap{gap}; len(m.Samples) == 0 {
+		if m.Gaps = []record.Warning{gap}; len(m.Samples) == 0 {
 			m.Gaps, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
 		}
 	}

@@ -13,7 +13,7 @@ func Waits(r *record.Run) []record.Measure {
 		if samples[s.Text] == nil {
 			names = append(names, s.Text)
 		}
-		samples[s.Text] = append(samples[s.Text], record.Lasting("", s.Start, s.Start+s.Duration))
+		samples[s.Text] = append(samples[s.Text], record.DurationSample("", s.Start, s.Start+s.Duration))
 	}
 	var all []record.Measure
 	for _, name := range names {

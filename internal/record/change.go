@@ -30,7 +30,7 @@ type Change struct {
 	// Operation has ended, or was abandoned.
 	Operation *Operation `json:",omitempty"`
 	// Truth has ended.
-	Truth *Truth `json:",omitempty"`
+	Truth *ConditionSpan `json:",omitempty"`
 	// Reading differs from the one before it.
 	Reading *Reading `json:",omitempty"`
 	// Watch has ended.
@@ -45,7 +45,7 @@ type Change struct {
 	Measure *Measure `json:",omitempty"`
 	Graph   *Graph   `json:",omitempty"`
 	// Gap belongs to no step or invariant. People who watch the run get it as a note.
-	Gap *Gap `json:",omitempty"`
+	Gap *Warning `json:",omitempty"`
 	// KeptUnsynced sets Run.KeptUnsynced.
 	KeptUnsynced bool `json:",omitempty"`
 	// RealFiles replaces Run.RealFiles.
@@ -81,11 +81,11 @@ type Book struct {
 	Reread    func(*Run, *Step) []Reading
 	followers []func(Change)
 
-	mu     sync.Mutex
-	run    Run                    // guarded by mu
-	faults []Event                // guarded by mu; the events of the run that are about faults
-	lives  map[lifeKey]int        // guarded by mu; the indexes in run.Lives
-	began  func(peer string) bool // guarded by mu; whether the run had a peer at its beginning
+	mu            sync.Mutex
+	run           Run                    // guarded by mu
+	faults        []Event                // guarded by mu; the events of the run that are about faults
+	lives         map[lifeKey]int        // guarded by mu; the indexes in run.Lives
+	isInitialPeer func(peer string) bool // guarded by mu; whether the run had a peer at its beginning
 }
 
 // lifeKey identifies a Life.
@@ -99,7 +99,7 @@ func New(head Run, followers ...func(Change)) *Book {
 	head.Format = Format
 	b := &Book{run: head, followers: followers}
 	b.indexLives()
-	b.tell(Change{Begin: &head})
+	b.notifyFollowers(Change{Begin: &head})
 	return b
 }
 
@@ -108,7 +108,7 @@ func (b *Book) Write(c Change) {
 	if c.Step != nil {
 		s := *c.Step // a copy, because the caller may change the step later
 		if !b.Verbose {
-			s = s.brief()
+			s = s.withShortOutputs()
 		}
 		b.reread(&s)
 		c.Step = &s
@@ -119,12 +119,12 @@ func (b *Book) Write(c Change) {
 	case c.Begin != nil:
 		b.indexLives()
 	case c.Life != nil:
-		b.live(*c.Life)
+		b.updateLife(*c.Life)
 	case c.Event != nil && c.Event.GetFault() != nil:
 		b.faults = append(b.faults, *c.Event)
 	}
 	b.mu.Unlock()
-	b.tell(c)
+	b.notifyFollowers(c)
 }
 
 func (b *Book) reread(s *Step) {
@@ -147,7 +147,7 @@ func (b *Book) SetSimulated(now time.Duration) {
 	}
 }
 
-func (b *Book) tell(c Change) {
+func (b *Book) notifyFollowers(c Change) {
 	for _, follow := range b.followers {
 		follow(c)
 	}
@@ -182,7 +182,7 @@ func (r *Run) apply(c Change) {
 		r.Sections[len(r.Sections)-1] = *c.SectionEnd
 	case c.Step != nil:
 		r.Phase = ""
-		r.Running = slices.DeleteFunc(r.Running, c.Step.same)
+		r.Running = slices.DeleteFunc(r.Running, c.Step.sameExecution)
 		if c.Step.Status == Running {
 			r.Running = append(r.Running, *c.Step)
 		} else {
@@ -213,7 +213,7 @@ func (r *Run) apply(c Change) {
 	case c.Invariant != nil:
 		r.Invariants = append(r.Invariants, *c.Invariant)
 	case c.Measure != nil:
-		r.measure(*c.Measure)
+		r.setMeasure(*c.Measure)
 	case c.Graph != nil:
 		r.Graphs = append(r.Graphs, *c.Graph)
 	case c.Gap != nil:
@@ -232,7 +232,7 @@ func (r *Run) apply(c Change) {
 	}
 }
 
-func (r *Run) measure(m Measure) {
+func (r *Run) setMeasure(m Measure) {
 	if i := slices.IndexFunc(r.Measures, func(old Measure) bool { return old.Name == m.Name }); i >= 0 {
 		r.Measures[i] = m
 	} else {
@@ -242,14 +242,14 @@ func (r *Run) measure(m Measure) {
 
 // indexLives indexes the lives and the peers that a run has at its beginning.
 func (b *Book) indexLives() {
-	b.lives, b.began = map[lifeKey]int{}, phrase.In(b.run.Peers)
+	b.lives, b.isInitialPeer = map[lifeKey]int{}, phrase.In(b.run.Peers)
 	for i, l := range b.run.Lives {
 		b.lives[lifeKey{l.Peer, l.From}] = i
 	}
 }
 
-// live adds a life, or replaces its earlier state. The caller holds the lock.
-func (b *Book) live(l Life) {
+// updateLife adds a life, or replaces its earlier state. The caller holds the lock.
+func (b *Book) updateLife(l Life) {
 	r, key := &b.run, lifeKey{l.Peer, l.From}
 	if i, ok := b.lives[key]; ok {
 		r.Lives[i] = l
@@ -257,7 +257,7 @@ func (b *Book) live(l Life) {
 	}
 	b.lives[key] = len(r.Lives)
 	r.Lives = append(r.Lives, l)
-	if !b.began(l.Peer) && !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
+	if !b.isInitialPeer(l.Peer) && !slices.Contains(r.Peers, l.Peer) { // somebody has added it at a prompt
 		r.Peers = append(slices.Clone(r.Peers), l.Peer)
 	}
 }

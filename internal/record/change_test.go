@@ -123,7 +123,7 @@ func TestBriefSteps(t *testing.T) {
 
 func TestRunInJSON(t *testing.T) {
 	t.Parallel()
-	m := Measure{Name: "sent", Samples: []Sample{Lasting("alice", ms, 3*ms), {Value: Never}}, Summary: Summary{Max: Never}}
+	m := Measure{Name: "sent", Samples: []Sample{DurationSample("alice", ms, 3*ms), {Value: Never}}, Summary: Summary{Max: Never}}
 	want := New(Run{Suite: "chat", Seed: 1<<64 - 1, Peers: []string{"alice"}, Start: time.Unix(1, 2).UTC()})
 	for _, c := range []Change{
 		{Section: &Section{Title: "talk"}}, {Step: &Step{Line: 1, Text: "all init", Status: Failed, CheckResult: CheckResult{Err: "no"}, Explanation: Explanation{Causes: []string{"a fault"}}}},

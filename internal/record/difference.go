@@ -107,12 +107,12 @@ func (d Difference) String() string {
 		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
 	}
 	text := fmt.Sprintf("%s %s → %s", phrase.Cut(d.Field, most), phrase.Cut(string(from), most), phrase.Cut(string(to), most))
-	return escaped(strings.TrimPrefix(text, " "))
+	return escapeUnprintable(strings.TrimPrefix(text, " "))
 }
 
-// escaped writes the characters that a terminal must not get as JSON does. Without them, a change could look
+// escapeUnprintable writes the characters that a terminal must not get as JSON does. Without them, a change could look
 // like none.
-func escaped(text string) string {
+func escapeUnprintable(text string) string {
 	var out strings.Builder
 	for _, r := range text {
 		if phrase.Clean(string(r)) == string(r) {

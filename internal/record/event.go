@@ -27,8 +27,8 @@ func (e Event) String() string {
 	return fmt.Sprintf("%.3fs %s: %s", e.At.Seconds(), e.GetNode(), event.Line(e.Event))
 }
 
-// axis has the fields of an event that the coordinator adds.
-type axis struct {
+// coordinatorFields has the fields of an event that the coordinator adds.
+type coordinatorFields struct {
 	At   time.Duration `json:"atNs"`
 	Life int           `json:"life,omitempty"`
 }
@@ -37,7 +37,7 @@ type axis struct {
 // protobuf's JSON. These are in the order of the schema, so that the same event always gives the
 // same bytes.
 func (e Event) MarshalJSON() ([]byte, error) {
-	head, _ := json.Marshal(axis{e.At, e.Life}) // numbers can always be encoded
+	head, _ := json.Marshal(coordinatorFields{e.At, e.Life}) // numbers can always be encoded
 	body, err := protojson.Marshal(e.Event)
 	if err != nil {
 		return nil, fmt.Errorf("event %d of %q: %w", e.GetSeq(), e.GetNode(), err)
@@ -51,7 +51,7 @@ func (e Event) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON reads what MarshalJSON wrote. It ignores unknown fields.
 func (e *Event) UnmarshalJSON(text []byte) error {
-	var a axis
+	var a coordinatorFields
 	if err := json.Unmarshal(text, &a); err != nil {
 		return err
 	}
@@ -63,8 +63,8 @@ func (e *Event) UnmarshalJSON(text []byte) error {
 // peers. The difference is below a millisecond unless the machine is busy.
 const Skew = 5 * time.Millisecond
 
-// life identifies a process of a peer.
-type life struct {
+// processKey identifies a process of a peer.
+type processKey struct {
 	peer string
 	n    int
 }
@@ -75,10 +75,10 @@ type life struct {
 // coordinator has added keep their time, except lines with a time of their own. Each message
 // appears once, and has one ID at both ends.
 func (r *Run) Aligned() []Event {
-	shifts := map[life]time.Duration{}
+	shifts := map[processKey]time.Duration{}
 	for _, e := range r.Events {
 		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.OfLine() {
-			of := life{e.GetNode(), e.Life}
+			of := processKey{e.GetNode(), e.Life}
 			if shift, known := shifts[of]; !known || e.At-mono < shift {
 				shifts[of] = e.At - mono
 			}
@@ -88,7 +88,7 @@ func (r *Run) Aligned() []Event {
 	alignLines(out)
 	for i, e := range out {
 		if mono := time.Duration(e.GetMonoNs()); mono != 0 && !e.OfLine() {
-			out[i].At = mono + shifts[life{e.GetNode(), e.Life}]
+			out[i].At = mono + shifts[processKey{e.GetNode(), e.Life}]
 		}
 	}
 	slices.SortStableFunc(out, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
@@ -102,12 +102,12 @@ func (e Event) OfLine() bool { return e.GetLogLine() != nil || event.FromLine(e.
 // alignLines moves lines to the time at which they were written. If that is known, their MonoNs has it, on the
 // clock of the run. Other lines were written before the next line of their process.
 func alignLines(events []Event) {
-	next := map[life]Event{}
+	next := map[processKey]Event{}
 	for i, e := range slices.Backward(events) {
 		if !e.OfLine() {
 			continue
 		}
-		of := life{e.GetNode(), e.Life}
+		of := processKey{e.GetNode(), e.Life}
 		if written := time.Duration(e.GetMonoNs()); written != 0 {
 			events[i].At, next[of] = written, e
 		} else if later, ok := next[of]; ok && e.At <= later.At { // an Excerpt stores some lines out of order
@@ -147,7 +147,7 @@ func (r *Run) Until(end time.Duration) *History {
 		h.Lives[l.Peer] = append(h.Lives[l.Peer], l)
 	}
 	for _, e := range r.Aligned() {
-		if e.At <= end && !e.Overheard() {
+		if e.At <= end && !e.CapturedOutside() {
 			h.Events = append(h.Events, e)
 			h.Of[e.GetNode()] = append(h.Of[e.GetNode()], e)
 		}
@@ -158,15 +158,15 @@ func (r *Run) Until(end time.Duration) *History {
 
 // LifeAt returns the latest life of a peer at time t, and whether it was still running.
 func (h *History) LifeAt(peer string, t time.Duration) (l Life, running bool) {
-	if n := h.begun(peer, t); n > 0 {
+	if n := h.livesStarted(peer, t); n > 0 {
 		l = h.Lives[peer][n-1]
 		running = !l.Ended() || t < l.To
 	}
 	return l, running
 }
 
-// begun returns how many lives of a peer had started at time t.
-func (h *History) begun(peer string, t time.Duration) int {
+// livesStarted returns how many lives of a peer had started at time t.
+func (h *History) livesStarted(peer string, t time.Duration) int {
 	n := 0
 	for _, l := range h.Lives[peer] {
 		if l.From <= t {
@@ -179,7 +179,7 @@ func (h *History) begun(peer string, t time.Duration) int {
 // MembersAt returns the members as a peer saw them at time t. A restarted peer sees none at first.
 func (h *History) MembersAt(peer string, t time.Duration) Members {
 	out := Members{}
-	life := h.begun(peer, t) - 1
+	life := h.livesStarted(peer, t) - 1
 	for _, e := range h.Of[peer] {
 		if e.Life == life && e.At <= t {
 			out.Take(e)

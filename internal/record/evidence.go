@@ -64,9 +64,9 @@ func (e *Evidence) Complete() (at time.Duration) {
 	return at
 }
 
-// Truth is a time during which the condition of a rule was true at a peer. For an event, From and To are
+// ConditionSpan is a time during which the condition of a rule was true at a peer. For an event, From and To are
 // the same.
-type Truth struct {
+type ConditionSpan struct {
 	// Line is the line of the rule, and Text its condition, such as "metric leader = 1".
 	Line int           `json:"line"`
 	Text string        `json:"text"`

@@ -2,9 +2,9 @@ package record
 
 import "slices"
 
-// Overheard reports whether the lab has recorded the event from outside of its peer: a line of the
+// CapturedOutside reports whether the lab has recorded the event from outside of its peer: a line of the
 // log, or the fate of a socket.
-func (e Event) Overheard() bool { return e.GetLogLine() != nil || e.GetNetTrace() != nil }
+func (e Event) CapturedOutside() bool { return e.GetLogLine() != nil || e.GetNetTrace() != nil }
 
 // An Excerpt keeps this many events of the beginning and of the end.
 const (
@@ -16,7 +16,7 @@ const (
 // the latest at the end of the run. It is not safe for concurrent use.
 type Excerpt struct {
 	first, last []Event
-	left        uint64
+	omitted     uint64
 }
 
 // Add adds an event, and reports whether it belongs in the record at once.
@@ -27,17 +27,17 @@ func (x *Excerpt) Add(e Event) bool {
 	}
 	if x.last = append(x.last, e); len(x.last) > excerptLast {
 		x.last = x.last[1:]
-		x.left++
+		x.omitted++
 	}
 	return false
 }
 
 // Pending returns what End would add to the record: the latest events, and how many were left out.
-func (x *Excerpt) Pending() (latest []Event, left uint64) { return slices.Clip(x.last), x.left }
+func (x *Excerpt) Pending() (latest []Event, left uint64) { return slices.Clip(x.last), x.omitted }
 
 // Clone returns a copy.
 func (x *Excerpt) Clone() Excerpt {
-	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.left}
+	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.omitted}
 }
 
 // End writes the latest events, and the number of those that were left out, under a plural such as
@@ -46,8 +46,8 @@ func (x *Excerpt) End(what string, write func(Change)) []Event {
 	for _, e := range x.last {
 		write(Change{Event: &e})
 	}
-	if x.left > 0 {
-		write(Change{LeftOut: map[string]uint64{what: x.left}})
+	if x.omitted > 0 {
+		write(Change{LeftOut: map[string]uint64{what: x.omitted}})
 	}
 	kept := slices.Concat(x.first, x.last)
 	*x = Excerpt{}

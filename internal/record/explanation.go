@@ -168,9 +168,9 @@ func (all Faults) LinesAround(loss Loss) []string {
 // Until returns the fault without its start, such as "loss 10% at bob, until 2.500 s".
 func (e Episode) Until(format func(time.Duration) string) string {
 	if e.Over && !e.instant() {
-		return e.what() + ", until " + format(e.To)
+		return e.description() + ", until " + format(e.To)
 	}
-	return e.what()
+	return e.description()
 }
 
 // instant reports whether the fault has no length.
@@ -178,7 +178,7 @@ func (e Episode) instant() bool {
 	return e.Kind == event.Router || e.Kind == event.Reset || e.Kind == event.Move || e.Kind == event.Corrupt
 }
 
-func (e Episode) what() string {
+func (e Episode) description() string {
 	if e.How != "" {
 		return e.Text + " (" + e.How + ")"
 	}
@@ -190,7 +190,7 @@ func (e Episode) what() string {
 
 // String returns, for example, "loss 10% at bob, from 1.000 s to 2.500 s".
 func (e Episode) String() string {
-	text := e.what()
+	text := e.description()
 	switch {
 	case e.instant():
 		return fmt.Sprintf("%s, at %s", text, Seconds(e.From))

@@ -20,12 +20,12 @@ type Fault struct {
 
 	fields *eventv1.Fault
 	life   int
-	lifted bool // whether an event has ended it
+	healed bool // whether an event has ended it
 }
 
 func (h *History) findFaults() {
 	type rule struct {
-		life
+		processKey
 		text string
 	}
 	active := map[rule]int{} // indexes in h.faults
@@ -34,7 +34,7 @@ func (h *History) findFaults() {
 		if f == nil {
 			continue
 		}
-		r := rule{life{e.GetNode(), e.Life}, f.GetRule()}
+		r := rule{processKey{e.GetNode(), e.Life}, f.GetRule()}
 		i, is := active[r]
 		switch {
 		case f.GetActive() && !is:
@@ -45,7 +45,7 @@ func (h *History) findFaults() {
 			active[r] = len(h.faults)
 			h.faults = append(h.faults, fault)
 		case !f.GetActive() && is:
-			h.faults[i].To, h.faults[i].Over, h.faults[i].lifted = e.At, true, true
+			h.faults[i].To, h.faults[i].Over, h.faults[i].healed = e.At, true, true
 			delete(active, r)
 		}
 	}
@@ -96,7 +96,7 @@ func (h *History) Episodes() (out Faults) {
 	for _, f := range h.faults {
 		one := episodeOf(f)
 		i, known := latest[one.Text]
-		if !known || f.From > out[i].To && !h.resumes(out[i], f) {
+		if !known || f.From > out[i].To && !h.continuesAfterRestart(out[i], f) {
 			latest[one.Text], out = len(out), append(out, one)
 			continue
 		}
@@ -104,7 +104,7 @@ func (h *History) Episodes() (out Faults) {
 		e.To, e.Over, e.Due, e.At = max(e.To, f.To), e.Over && f.Over, max(e.Due, one.Due), append(e.At, f)
 	}
 	for i, e := range out {
-		out[i].Only = h.only(e)
+		out[i].Only = h.affectedSubset(e)
 		for n, side := range e.Sides {
 			e.Sides[n] = network.WithoutRanges(side, h.Peers)
 		}
@@ -136,31 +136,31 @@ func episodeOf(f Fault) Episode {
 	return e
 }
 
-// only returns the value of e.Only.
-func (h *History) only(e Episode) []string {
+// affectedSubset returns the value of e.Only.
+func (h *History) affectedSubset(e Episode) []string {
 	if len(e.Sides) > 0 {
 		return nil
 	}
 	peers := slices.Compact(slices.Sorted(slices.Values(phrase.Each(e.At, func(f Fault) string { return f.Peer }))))
 	for _, peer := range h.Peers {
 		_, has := slices.BinarySearch(peers, peer)
-		if l, running := h.LifeAt(peer, e.From); !has && running && l.ready() <= e.From {
+		if l, running := h.LifeAt(peer, e.From); !has && running && l.readyTime() <= e.From {
 			return peers
 		}
 	}
 	return nil
 }
 
-// resumes reports whether a peer has lost a fault with its process, and got it again at its next start.
-func (h *History) resumes(e Episode, f Fault) bool {
+// continuesAfterRestart reports whether a peer has lost a fault with its process, and got it again at its next start.
+func (h *History) continuesAfterRestart(e Episode, f Fault) bool {
 	const soon = time.Second
 	lives := h.Lives[f.Peer]
-	lost := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.lifted }
-	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].ready()+soon && slices.ContainsFunc(e.At, lost)
+	lost := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.healed }
+	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].readyTime()+soon && slices.ContainsFunc(e.At, lost)
 }
 
-// ready is Ready, or From if that is unknown, as in older records. It is To if the process never took commands.
-func (l Life) ready() time.Duration {
+// readyTime is Ready, or From if that is unknown, as in older records. It is To if the process never took commands.
+func (l Life) readyTime() time.Duration {
 	if l.neverReady() {
 		return l.To
 	}
@@ -189,7 +189,7 @@ func (h *History) outages() (out []Episode) {
 				e.How += ", during its " + l.Interrupted
 			}
 			if e.Over = i+1 < len(lives) && lives[i+1].State != Starting; e.Over {
-				e.To = lives[i+1].ready()
+				e.To = lives[i+1].readyTime()
 			}
 			if e.Kind != "" {
 				out = append(out, e)

@@ -22,8 +22,8 @@ type Member struct {
 	// Since is when State last changed. Doubted is when it last changed from alive.
 	Since, Doubted time.Duration
 
-	starts map[string]app.State // by ID
-	own    string               // the current ID, if this member is the peer itself
+	stateByID map[string]app.State // by ID
+	ownID     string               // the current ID, if this member is the peer itself
 }
 
 // Take updates the members with an event of the peer. A peer that leaves forgets all members.
@@ -33,18 +33,18 @@ func (v Members) Take(e Event) {
 		return
 	}
 	m, itself := v[about.GetPeer()], about.GetPeer() == e.GetNode()
-	if itself && state == app.Left && (m.own == "" || m.own == about.GetId()) {
+	if itself && state == app.Left && (m.ownID == "" || m.ownID == about.GetId()) {
 		clear(v)
 		m = Member{}
 	}
-	if itself && m.own == "" && e.GetJoined() != nil {
-		m.own = about.GetId()
+	if itself && m.ownID == "" && e.GetJoined() != nil {
+		m.ownID = about.GetId()
 	}
-	if m.starts == nil {
-		m.starts = map[string]app.State{}
+	if m.stateByID == nil {
+		m.stateByID = map[string]app.State{}
 	}
-	m.starts[about.GetId()] = state
-	for _, s := range m.starts {
+	m.stateByID[about.GetId()] = state
+	for _, s := range m.stateByID {
 		if s == app.Alive || s == app.Suspect && state != app.Alive {
 			state = s
 		}

@@ -39,21 +39,21 @@ func withoutRepeats(events []Event) []Event {
 	return slices.DeleteFunc(events, func(e Event) bool { return own.Repeats(e.Event) })
 }
 
-// equalPackets are the "sent" events of packets with the same sender, receiver and content.
-type equalPackets struct {
-	later    []Event // not sent yet
-	underWay []Event
+// identicalPackets are the "sent" events of packets with the same sender, receiver and content.
+type identicalPackets struct {
+	unsent   []Event // not sent yet
+	inFlight []Event
 	arrived  Event // the latest
 }
 
 // arrive returns the packet that arrives at a time: the newest that is under way, or else a duplicate.
-func (p *equalPackets) arrive(at time.Duration) *eventv1.Message {
+func (p *identicalPackets) arrive(at time.Duration) *eventv1.Message {
 	const skew = time.Millisecond
-	for len(p.later) > 0 && p.later[0].At <= at+skew {
-		p.underWay, p.later = append(p.underWay, p.later[0]), p.later[1:]
+	for len(p.unsent) > 0 && p.unsent[0].At <= at+skew {
+		p.inFlight, p.unsent = append(p.inFlight, p.unsent[0]), p.unsent[1:]
 	}
-	if n := len(p.underWay) - 1; n >= 0 {
-		p.arrived, p.underWay = p.underWay[n], p.underWay[:n]
+	if n := len(p.inFlight) - 1; n >= 0 {
+		p.arrived, p.inFlight = p.inFlight[n], p.inFlight[:n]
 	}
 	return p.arrived.GetSent()
 }
@@ -61,7 +61,7 @@ func (p *equalPackets) arrive(at time.Duration) *eventv1.Message {
 // pairPackets gives the events of receivers the IDs of the packets that were sent. A sender's ID is
 // CHECKSUM/NUMBER, but a receiver knows only the checksum. The events are in the order of their times.
 func pairPackets(events []Event) {
-	dropped, sent := map[string]bool{}, map[string]*equalPackets{}
+	dropped, sent := map[string]bool{}, map[string]*identicalPackets{}
 	for _, e := range events {
 		if m := e.GetDropped(); m.GetVia() == event.ViaPacket {
 			dropped[m.GetId()] = true
@@ -71,9 +71,9 @@ func pairPackets(events []Event) {
 		if m := e.GetSent(); m.GetVia() == event.ViaPacket && !dropped[m.GetId()] {
 			sum, _, _ := strings.Cut(m.GetId(), "/")
 			if sent[sum] == nil {
-				sent[sum] = &equalPackets{}
+				sent[sum] = &identicalPackets{}
 			}
-			sent[sum].later = append(sent[sum].later, e)
+			sent[sum].unsent = append(sent[sum].unsent, e)
 		}
 	}
 	for i, e := range events {

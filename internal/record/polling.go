@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// Polled is an event that stands for Count events. The last of them came at Until.
-type Polled struct {
+// FoldedEvent is an event that stands for Count events. The last of them came at Until.
+type FoldedEvent struct {
 	Event
 	Count int
 	Until time.Duration
 }
 
 // Repeats returns a text such as " (12 times until 3.100 s)", or "" for a single event.
-func (p Polled) Repeats() string {
+func (p FoldedEvent) Repeats() string {
 	if p.Count < 2 {
 		return ""
 	}
@@ -22,18 +22,18 @@ func (p Polled) Repeats() string {
 
 // FoldPolling folds the events of a command that a process has repeated with the same error or none, and with no
 // other command in between.
-func FoldPolling(events []Event) (out []Polled) {
-	latest := map[life]int{} // the index in out of the latest command
+func FoldPolling(events []Event) (out []FoldedEvent) {
+	latest := map[processKey]int{} // the index in out of the latest command
 	for _, e := range events {
 		if c := e.GetCommand(); c != nil {
-			of := life{e.GetNode(), e.Life}
+			of := processKey{e.GetNode(), e.Life}
 			if i, ok := latest[of]; ok && out[i].GetCommand().GetLine() == c.GetLine() && out[i].GetCommand().GetError() == c.GetError() {
 				out[i].Count, out[i].Until = out[i].Count+1, e.At
 				continue
 			}
 			latest[of] = len(out)
 		}
-		out = append(out, Polled{e, 1, e.At})
+		out = append(out, FoldedEvent{e, 1, e.At})
 	}
 	return out
 }

@@ -72,7 +72,7 @@ func (i Invariant) Step() Step {
 	}
 	if !i.OK {
 		s.Status = Failed
-	} else if i.Result == Empty {
+	} else if i.Result == Inconclusive {
 		s.Status = Skipped
 	}
 	if s.Details = slices.Clone(i.Details); i.Basis != "" {

@@ -45,7 +45,7 @@ func (r *Run) States(subject string, moment time.Duration) States {
 		s.Transitions = append(s.Transitions, t)
 	}
 	slices.SortStableFunc(s.Transitions, func(a, b Transition) int { return cmp.Compare(a.At, b.At) })
-	s.Restless = restless(s.Transitions)
+	s.Restless = findRestlessFields(s.Transitions)
 	return s
 }
 
@@ -69,16 +69,16 @@ func (s States) Notable(t Transition) []Difference {
 	return out
 }
 
-// pace says when a field is restless: it changes this often at one peer, and its pauses are at most this long
+// changeRate says when a field is restless: it changes this often at one peer, and its pauses are at most this long
 // for three quarters of the time.
-type pace struct {
-	changes int
-	pause   time.Duration
+type changeRate struct {
+	minChanges int
+	maxPause   time.Duration
 }
 
-// restless returns the fields that change all the time. A field that only grows is a clock or a counter. Other
+// findRestlessFields returns the fields that change all the time. A field that only grows is a clock or a counter. Other
 // fields must be much faster, because a state also changes often while faults go on.
-func restless(all []Transition) (fields []string) {
+func findRestlessFields(all []Transition) (fields []string) {
 	type course struct {
 		times map[string][]time.Duration // of its changes, by peer
 		falls bool
@@ -104,7 +104,7 @@ func restless(all []Transition) (fields []string) {
 		}
 	}
 	for field, c := range courses {
-		if !c.falls && (pace{6, 5 * time.Second}).keptBy(c.times, answering) || (pace{20, time.Second}).keptBy(c.times, answering) {
+		if !c.falls && (changeRate{6, 5 * time.Second}).reachedBy(c.times, answering) || (changeRate{20, time.Second}).reachedBy(c.times, answering) {
 			fields = append(fields, field)
 		}
 	}
@@ -112,19 +112,19 @@ func restless(all []Transition) (fields []string) {
 	return fields
 }
 
-// keptBy reports whether the changes of a field have this pace. answering is how long each peer had a value.
-func (p pace) keptBy(changes map[string][]time.Duration, answering map[string]time.Duration) bool {
+// reachedBy reports whether the changes of a field have this pace. answering is how long each peer had a value.
+func (p changeRate) reachedBy(changes map[string][]time.Duration, answering map[string]time.Duration) bool {
 	var busy, total time.Duration
 	most := 0
 	for peer, times := range changes {
 		most, total = max(most, len(times)), total+answering[peer]
 		for i := 1; i < len(times); i++ {
-			if pause := times[i] - times[i-1]; pause <= p.pause {
+			if pause := times[i] - times[i-1]; pause <= p.maxPause {
 				busy += pause
 			}
 		}
 	}
-	return most >= p.changes && busy >= total/4*3
+	return most >= p.minChanges && busy >= total/4*3
 }
 
 // grows reports whether a field is a number that has grown, or a text that looks like a time or a duration.

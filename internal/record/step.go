@@ -106,8 +106,8 @@ func Stack(details []string) []string {
 // outputKept is the maximum number of lines of a failed command's output.
 const outputKept = 20
 
-// brief returns the step with only the last lines of the outputs of failed commands.
-func (s Step) brief() Step {
+// withShortOutputs returns the step with only the last lines of the outputs of failed commands.
+func (s Step) withShortOutputs() Step {
 	var kept []Output
 	for _, o := range s.Outputs {
 		if !o.Failed {
@@ -125,7 +125,7 @@ func (s Step) brief() Step {
 // Explained returns the explanation of a failure, and then Lines.
 func (s Step) Explained() []string { return append(s.Explanation.Lines(), s.Lines()...) }
 
-func (s Step) same(o Step) bool {
+func (s Step) sameExecution(o Step) bool {
 	return s.Line == o.Line && s.Start == o.Start && s.File == o.File && s.Round == o.Round
 }
 
@@ -153,7 +153,7 @@ func (r *Run) Count() Counts {
 		switch {
 		case !i.OK:
 			c.Violated++
-		case i.Result == Empty:
+		case i.Result == Inconclusive:
 			c.Inconclusive++
 		default:
 			c.Held++

@@ -44,16 +44,16 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 		asked := phrase.In(evidence.Asked)
 		maps.DeleteFunc(states.Latest, func(peer string, _ Reading) bool { return !asked(peer) })
 	}
-	peers := states.choose(r.Peers, evidence.Peers)
-	changes, most := states.changes(peers, faults), changesShown
+	peers := states.peersToShow(r.Peers, evidence.Peers)
+	changes, most := states.describeChanges(peers, faults), changesShown
 	if len(changes) == 0 { // nothing could drown
 		states.Restless, most = nil, leastChanges
-		changes = states.changes(peers, faults)
+		changes = states.describeChanges(peers, faults)
 	}
-	faults = faults.together()
+	faults = faults.mergeSimultaneousKills()
 	out.States = states.Lines(r.Peers, evidence.Peers)
 	sinceFaults := slices.IndexFunc(changes, func(c Part) bool { return len(faults) > 0 && *c.At >= faults[0].From })
-	out.Changes, out.Faults = window(changes[max(0, sinceFaults, len(changes)-most):], faults)
+	out.Changes, out.Faults = selectShown(changes[max(0, sinceFaults, len(changes)-most):], faults)
 
 	count := func(n int, noun string) {
 		if n > 0 {
@@ -64,15 +64,15 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	count(len(changes)-len(out.Changes), "earlier change")
 	count(len(states.Latest)-len(peers), "more peer")
 	if len(states.Restless) > 0 {
-		names := phrase.Each(states.Restless, func(field string) string { return cmp.Or(escaped(phrase.Shorten(field)), "the value") })
+		names := phrase.Each(states.Restless, func(field string) string { return cmp.Or(escapeUnprintable(phrase.Shorten(field)), "the value") })
 		out.leftOut = append(out.leftOut, "frequent changes to "+phrase.JoinFirst(names, fieldsShown, ", "))
 	}
 	return out
 }
 
-// window returns the changes and the faults to show together. If the faults between the changes are too many,
+// selectShown returns the changes and the faults to show together. If the faults between the changes are too many,
 // both begin later.
-func window(changes []Part, faults Faults) ([]Part, Faults) {
+func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
 	if len(between) <= len(latest) {
@@ -87,8 +87,8 @@ func window(changes []Part, faults Faults) ([]Part, Faults) {
 	return changes, faults.withCorruptions(between)
 }
 
-// together makes one episode of equal kills that began and ended at the same time.
-func (all Faults) together() (out Faults) {
+// mergeSimultaneousKills makes one episode of equal kills that began and ended at the same time.
+func (all Faults) mergeSimultaneousKills() (out Faults) {
 	for _, e := range all {
 		if n := len(out) - 1; n >= 0 && e.Kind == Kill && out[n].Kind == Kill && e.How == out[n].How && e.Over == out[n].Over &&
 			max(e.From-out[n].From, (e.To-out[n].To).Abs()) < time.Millisecond {
@@ -133,9 +133,9 @@ func (t Timeline) LeftOut() string {
 
 // Lines returns the latest reading of each of all peers. If they are too many, it prefers those of first.
 func (s States) Lines(all, first []string) []string {
-	shown := s.choose(all, first)
+	shown := s.peersToShow(all, first)
 	lines := phrase.Each(shown, func(peer string) string {
-		return fmt.Sprintf("%-*s  %s", widest(shown), peer, s.Latest[peer].text())
+		return fmt.Sprintf("%-*s  %s", maxNameWidth(shown), peer, s.Latest[peer].text())
 	})
 	if more := len(s.Latest) - len(shown); more > 0 {
 		lines = append(lines, "… and "+phrase.Counted(more, "more peer"))
@@ -143,8 +143,8 @@ func (s States) Lines(all, first []string) []string {
 	return lines
 }
 
-// choose returns as many peers with readings as there is room for, in the order of all. It prefers those of first.
-func (s States) choose(all, first []string) []string {
+// peersToShow returns as many peers with readings as there is room for, in the order of all. It prefers those of first.
+func (s States) peersToShow(all, first []string) []string {
 	chosen := map[string]bool{}
 	for _, peer := range slices.Concat(first, all) {
 		if _, read := s.Latest[peer]; read && len(chosen) < peersShown {
@@ -154,7 +154,7 @@ func (s States) choose(all, first []string) []string {
 	return slices.DeleteFunc(slices.Clone(all), func(peer string) bool { return !chosen[peer] })
 }
 
-func widest(names []string) (n int) {
+func maxNameWidth(names []string) (n int) {
 	for _, name := range names {
 		n = max(n, len(name))
 	}
@@ -167,24 +167,24 @@ func (r Reading) text() string {
 		return "no answer: " + phrase.Shorten(r.Lack)
 	}
 	if more := len([]rune(r.Value)) - valueShown; more > 0 {
-		return fmt.Sprintf("%s (%s)", escaped(phrase.Cut(r.Value, valueShown)), phrase.Counted(more, "more character"))
+		return fmt.Sprintf("%s (%s)", escapeUnprintable(phrase.Cut(r.Value, valueShown)), phrase.Counted(more, "more character"))
 	}
-	return escaped(r.Value)
+	return escapeUnprintable(r.Value)
 }
 
-// vague returns a remark if the time of a change is not known, and otherwise "".
-func (r Reading) vague() string {
+// uncertaintyRemark returns a remark if the time of a change is not known, and otherwise "".
+func (r Reading) uncertaintyRemark() string {
 	if r.Unread == 0 {
 		return ""
 	}
 	return fmt.Sprintf(" (or earlier: not sampled since %s)", Seconds(r.At-r.Unread))
 }
 
-// changes describes the transitions of some peers. It leaves out restless fields, and what the faults say already.
-func (s States) changes(peers []string, faults Faults) (out []Part) {
+// describeChanges describes the transitions of some peers. It leaves out restless fields, and what the faults say already.
+func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
 	begun, lacked := map[string]bool{}, map[string]bool{} // lacked is set after a Lack that no fault explains
 	for _, t := range s.Transitions {
-		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.silence(t.Peer, t.At) {
+		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.explainSilence(t.Peer, t.At) {
 			continue
 		}
 		text := phrase.JoinFirst(phrase.Each(s.Notable(t), Difference.String), fieldsShown, "; ")
@@ -194,16 +194,16 @@ func (s States) changes(peers []string, faults Faults) (out []Part) {
 			text = "now answers " + t.text()
 		}
 		if text != "" && begun[t.Peer] {
-			text += t.vague()
-			out = append(out, Part{At: &t.At, Text: fmt.Sprintf("%-*s  %s", widest(peers), t.Peer, text)})
+			text += t.uncertaintyRemark()
+			out = append(out, Part{At: &t.At, Text: fmt.Sprintf("%-*s  %s", maxNameWidth(peers), t.Peer, text)})
 		}
 		begun[t.Peer], lacked[t.Peer] = true, t.Value == ""
 	}
 	return out
 }
 
-// silence reports whether a fault explains why a peer did not answer at a time.
-func (all Faults) silence(peer string, at time.Duration) bool {
+// explainSilence reports whether a fault explains why a peer did not answer at a time.
+func (all Faults) explainSilence(peer string, at time.Duration) bool {
 	const ending = 250 * time.Millisecond // a peer stops answering before its process has ended
 	return slices.ContainsFunc(all, func(e Episode) bool {
 		frozen := e.Kind == event.Freeze && e.At[0].Peer == peer

@@ -38,9 +38,9 @@ func RequestsDuring(faults Faults, operations []Operation) (n RequestCounts) {
 	return n
 }
 
-// few reports whether less than 30% of the requests succeeded. A store that serves only at one of
+// fewSucceeded reports whether less than 30% of the requests succeeded. A store that serves only at one of
 // three peers stays above that, and a handful of requests says nothing.
-func (n RequestCounts) few() bool {
+func (n RequestCounts) fewSucceeded() bool {
 	const enough, percent = 20, 30
 	return n.Requests >= enough && 100*n.OK < percent*n.Requests
 }
@@ -51,7 +51,7 @@ func Untested(keptUnsynced bool, duringFaults RequestCounts) string {
 	if keptUnsynced {
 		parts = append(parts, `power loss (killed peers kept their unsynced data; see "needs power-cuts")`)
 	}
-	if n := duringFaults; n.few() {
+	if n := duringFaults; n.fewSucceeded() {
 		parts = append(parts, fmt.Sprintf("progress during faults (only %d of %d requests succeeded)", n.OK, n.Requests))
 	}
 	if parts == nil {

@@ -44,13 +44,13 @@ func (g *Gossip) upgrade() {
 // oldResult returns "" unless the step is known to have had a verdict.
 func (s *Step) oldResult() Result {
 	switch {
-	case s.Empty:
-		return Empty
+	case s.OnlyInconclusive:
+		return Inconclusive
 	case s.Kind != WorkloadStep:
 	case s.Status == Passed:
-		return Held
+		return CheckPassed
 	case strings.HasPrefix(s.Err, "invalid: "):
-		return Broken
+		return CheckViolated
 	case strings.HasPrefix(s.Err, "unknown: "):
 		return Undecided
 	}
@@ -60,11 +60,11 @@ func (s *Step) oldResult() Result {
 func (i *Invariant) oldResult() Result {
 	switch {
 	case i.OK:
-		return Held
+		return CheckPassed
 	case len(i.Violations) > 0:
-		return Broken
-	case i.Empty:
-		return Empty
+		return CheckViolated
+	case i.OnlyInconclusive:
+		return Inconclusive
 	}
 	return Undecided
 }

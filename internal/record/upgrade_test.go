@@ -24,7 +24,7 @@ func TestUpgrade(t *testing.T) {
 	}
 	r.Upgrade()
 	got := phrase.Each(r.Results(), func(s Step) Result { return s.Result })
-	if want := []Result{"", Empty, Held, Broken, Undecided, Held, Empty, Undecided, Broken}; !slices.Equal(got, want) {
+	if want := []Result{"", Inconclusive, CheckPassed, CheckViolated, Undecided, CheckPassed, Inconclusive, Undecided, CheckViolated}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	if got := r.Invariants[3].Peers; !slices.Equal(got, []string{"bob"}) {

@@ -12,10 +12,10 @@ type Result string
 
 // The results of a check.
 const (
-	Held   Result = "held"
-	Broken Result = "broken"
-	// Empty means that nothing has put the check to the test.
-	Empty Result = "empty"
+	CheckPassed   Result = "held"
+	CheckViolated Result = "broken"
+	// Inconclusive means that nothing has put the check to the test.
+	Inconclusive Result = "empty"
 	// Undecided means that the check gave up, could not run, or lacked events.
 	Undecided Result = "undecided"
 )
@@ -29,7 +29,7 @@ func (k FailureKind) IsPanic() bool { return strings.HasPrefix(string(k), "panic
 
 // Verdict returns the verdict Broken with this kind and a summary.
 func (k FailureKind) Verdict(format string, args ...any) Verdict {
-	v := Broken.Verdict(format, args...)
+	v := CheckViolated.Verdict(format, args...)
 	v.Kind = k
 	return v
 }
@@ -40,7 +40,7 @@ type Verdict struct {
 	Result Result
 	Kind   FailureKind
 	// Gaps are what the check did not see or could not judge. The other fields do not repeat their texts.
-	Gaps []Gap
+	Gaps []Warning
 	// Summary is one line, such as "13 of 95 values were lost".
 	Summary string
 	// Basis says with numbers what the verdict rests on, and Help what to change. Both may be empty.
@@ -70,16 +70,16 @@ type CheckResult struct {
 	Result Result `json:"result,omitempty"`
 	// FailureKind is set only for a failure.
 	FailureKind FailureKind `json:"failure_kind,omitempty"`
-	Gaps        []Gap       `json:"gaps,omitempty"`
-	// Empty is set if the check failed only because it had nothing to judge.
-	Empty bool `json:"empty,omitempty"`
+	Warnings    []Warning   `json:"gaps,omitempty"`
+	// OnlyInconclusive is set if the check failed only because it had nothing to judge.
+	OnlyInconclusive bool `json:"empty,omitempty"`
 }
 
 // Set records a verdict, and keeps earlier details and gaps. It leaves Err to the caller, who may
 // know more than the summary says.
 func (c *CheckResult) Set(v Verdict) {
-	c.Result, c.FailureKind, c.Empty = v.Result, v.Kind, v.Result == Empty
-	c.Gaps = slices.Concat(c.Gaps, v.Gaps)
+	c.Result, c.FailureKind, c.OnlyInconclusive = v.Result, v.Kind, v.Result == Inconclusive
+	c.Warnings = slices.Concat(c.Warnings, v.Gaps)
 	c.Details = slices.Concat(c.Details, v.Details, WarningLines(v.Gaps))
 	if v.Basis != "" {
 		c.Details = append(c.Details, v.Basis)
@@ -102,13 +102,13 @@ const MostViolations = 20
 func Violated(all []Violation) Verdict {
 	first := all[0]
 	return Verdict{
-		Result: Broken, Kind: first.Kind, Summary: first.Message, At: first.At,
+		Result: CheckViolated, Kind: first.Kind, Summary: first.Message, At: first.At,
 		Violations: all[:min(len(all), MostViolations)], Evidence: first.Evidence(),
 	}
 }
 
-// Nothing returns the verdict Empty with a reason.
-func Nothing(why string) Verdict { return Empty.Verdict("inconclusive: %s", why) }
+// InconclusiveVerdict returns the verdict Empty with a reason.
+func InconclusiveVerdict(why string) Verdict { return Inconclusive.Verdict("inconclusive: %s", why) }
 
 // LostEvents returns the verdict of a check that lacks events.
 func LostEvents(n uint64) Verdict {

@@ -20,7 +20,7 @@ func fieldsOf(path string, t reflect.Type) []string {
 	case t.Implements(reflect.TypeFor[json.Marshaler]()): // has its own format
 		return nil
 	case t == reflect.TypeFor[record.Part](), t == reflect.TypeFor[record.Operation]() && path != ".operations[]",
-		t == reflect.TypeFor[record.Gap]() && path != ".gaps[]":
+		t == reflect.TypeFor[record.Warning]() && path != ".gaps[]":
 		return nil // the table describes it elsewhere
 	case t.Kind() == reflect.Slice:
 		return fieldsOf(path+"[]", t.Elem())

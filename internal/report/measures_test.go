@@ -18,11 +18,11 @@ import (
 
 func TestPartsAndGapsAreGrouped(t *testing.T) {
 	t.Parallel()
-	silent, sampled := record.Gap{Text: "silent"}, record.Gap{Text: "sampled"}
+	silent, sampled := record.Warning{Text: "silent"}, record.Warning{Text: "sampled"}
 	r := &record.Run{Graphs: []record.Graph{{Name: "shape"}, {Name: "bare"}}, Measures: []record.Measure{
-		{Name: "shape.degree", Gaps: []record.Gap{silent, silent}},
-		{Name: "a.b", Window: time.Second, Gaps: []record.Gap{silent}},
-		{Name: "shape.path", Gaps: []record.Gap{silent, sampled}},
+		{Name: "shape.degree", Gaps: []record.Warning{silent, silent}},
+		{Name: "a.b", Window: time.Second, Gaps: []record.Warning{silent}},
+		{Name: "shape.path", Gaps: []record.Warning{silent, sampled}},
 		{Name: "a.b.half"},
 		{Name: "plain"},
 		{Name: "plain.half"},
@@ -41,7 +41,7 @@ func TestManySamplesKeepThePageSmall(t *testing.T) {
 	t.Parallel()
 	samples := make([]record.Sample, 100_000)
 	for i := range samples {
-		samples[i] = record.Lasting(fmt.Sprint("p", i), 0, time.Duration(i*i))
+		samples[i] = record.DurationSample(fmt.Sprint("p", i), 0, time.Duration(i*i))
 	}
 	plain, spread := measure.New("plain", record.Nanoseconds, samples), measure.New("spread", record.Nanoseconds, samples)
 	spread.Window = time.Minute

@@ -78,8 +78,8 @@ type Point struct {
 // StudyGap stands for the gaps of one kind in the runs of a point.
 type StudyGap struct {
 	// Text is the step or the invariant, or "".
-	Text string         `json:"text,omitempty"`
-	Kind record.GapKind `json:"kind"`
+	Text string             `json:"text,omitempty"`
+	Kind record.WarningKind `json:"kind"`
 	// Runs is the number of runs with such a gap. Example is the text of one, in the run of Seed.
 	Runs    int    `json:"runs"`
 	Seed    uint64 `json:"seed"`

@@ -36,7 +36,7 @@ func traceOf(r *record.Run) trace {
 	focus := t.Failure.focus(r)
 	polls := foldPolls(r)
 	ops := thin(polls, pageOperations, func(p poll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
-	truths := thin(r.Truths, pageTruths, func(t record.Truth) time.Duration { return max(t.From-focus, focus-t.To) })
+	truths := thin(r.Truths, pageTruths, func(t record.ConditionSpan) time.Duration { return max(t.From-focus, focus-t.To) })
 	faults, noRoom := faultsOf(r, focus)
 	t.Operations, t.Truths, t.Faults = phrase.Each(ops, poll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {
@@ -118,7 +118,7 @@ func latenciesOf(ops []record.Operation) map[int]latency {
 		}
 		counts[o.Workload]++
 		if o.Passed() {
-			passed[o.Workload] = append(passed[o.Workload], record.Lasting(o.Peer, o.Start, o.End))
+			passed[o.Workload] = append(passed[o.Workload], record.DurationSample(o.Peer, o.Start, o.End))
 		}
 	}
 	out := map[int]latency{}
@@ -137,6 +137,6 @@ type truth struct {
 	To   int64  `json:"to"`
 }
 
-func truthOf(t record.Truth) truth {
+func truthOf(t record.ConditionSpan) truth {
 	return truth{t.Line, short(t.Text), short(t.Peer), t.From.Microseconds(), t.To.Microseconds()}
 }

@@ -58,7 +58,7 @@ func byFunction(goroutines []Goroutine) map[string][]Goroutine {
 }
 
 // PileUps returns a warning for each function whose goroutines have piled up. It names the first such peer.
-func (b Baseline) PileUps(c Census) (warnings []record.Gap) {
+func (b Baseline) PileUps(c Census) (warnings []record.Warning) {
 	const text = "goroutines pile up in %s: %s has %d, and no peer had more than %d before the faults; " +
 		"they still wait a minute after the last step, for example at %s"
 	warned := map[string]bool{}
@@ -81,7 +81,7 @@ func (b Baseline) PileUps(c Census) (warnings []record.Gap) {
 
 // LastingPileUps returns the PileUps that remain after a minute. after lets the peers run for a time,
 // and then returns their census, or nil if it has failed.
-func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) []record.Gap {
+func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) []record.Warning {
 	warnings := b.PileUps(now)
 	for waited := time.Duration(0); waited < pileWait && len(warnings) > 0; {
 		pause := max(waited, time.Second)
@@ -92,7 +92,7 @@ func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) [
 }
 
 // WarnOfPileUps records the result of find, unless a fault is still active: goroutines may rightly wait for its end.
-func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Gap) {
+func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Warning) {
 	if len(book.ActiveFaults(now)) > 0 {
 		return
 	}

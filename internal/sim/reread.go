@@ -30,7 +30,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	r, err := own.Replay(ctx, &spec, record.New(record.Run{Peers: run.Peers}))
 	same := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
 	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, same) ||
-		slices.ContainsFunc(r.Run.Warnings, func(g record.Gap) bool { return g.Topic == record.NotDeterministic }) {
+		slices.ContainsFunc(r.Run.Warnings, func(g record.Warning) bool { return g.Topic == record.NotDeterministic }) {
 		return nil
 	}
 	subject, asked, moments := failed.Evidence.Subject, phrase.In(failed.Evidence.Asked), r.Run.UnreadMoments(*failed)

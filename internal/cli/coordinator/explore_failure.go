@@ -45,7 +45,7 @@ var neededFaults = map[chaos.Class]string{
 func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
 	included := func(fault record.TimedFault) bool { return fault.File != "" }
 	switch s := g.Shrunk; {
-	case g.Result == record.Empty: // it is never shrunk
+	case g.Result == record.Inconclusive: // it is never shrunk
 	case s == nil && len(f.explore.Suite.Chaos) > 0 && g.Run != nil && slices.ContainsFunc(g.Run.TimedFaults, included):
 		lines = []string{`to shrink the fault schedule, move "lab chaos" or "lab churn" from the included file into the suite`}
 	case s == nil:

@@ -36,7 +36,7 @@ func TestInconclusiveSearchSaysHowToRepeatIt(t *testing.T) {
 	t.Parallel()
 	var f exploreFlags
 	f.explore.Suite, f.explore.Real = &suite.Suite{File: "a.lab"}, true
-	failure := newSearchFailure(&explore.Group{Result: record.Empty, Seeds: []uint64{7}})
+	failure := newSearchFailure(&explore.Group{Result: record.Inconclusive, Seeds: []uint64{7}})
 	if lines, err := f.nextSteps(failure); err != nil || !strings.Contains(strings.Join(lines, "\n"), "--seed 7") {
 		t.Errorf("got error %v and the advice %q, want a command with --seed 7", err, lines)
 	}

@@ -26,7 +26,7 @@ type results struct {
 
 // resultsOf returns the results of a run. broken is the error of the runner.
 func resultsOf(run *record.Run, broken error) *results {
-	r := &results{run: run, verdict: record.Broken, finished: run.Over && !run.Interrupted && broken == nil}
+	r := &results{run: run, verdict: record.CheckViolated, finished: run.Over && !run.Interrupted && broken == nil}
 	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == record.WorkloadStep }); i >= 0 {
 		r.step = run.Steps[i]
 	}
@@ -35,18 +35,18 @@ func resultsOf(run *record.Run, broken error) *results {
 		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
 	}
 	_, succeeded := r.stats()
-	unjudged := r.step.Result == record.Empty || r.step.Result == record.Undecided
+	unjudged := r.step.Result == record.Inconclusive || r.step.Result == record.Undecided
 	switch {
 	case !r.finished, len(run.Problems) == 0 && unjudged && succeeded:
 		r.verdict = record.Undecided
 	case run.OK():
-		r.verdict = record.Held
+		r.verdict = record.CheckPassed
 	}
 	return r
 }
 
 // ednVerdicts are the values of the key :valid?.
-var ednVerdicts = map[record.Result]string{record.Held: "true", record.Broken: "false", record.Undecided: ":unknown"}
+var ednVerdicts = map[record.Result]string{record.CheckPassed: "true", record.CheckViolated: "false", record.Undecided: ":unknown"}
 
 // ednOutcomes are Maelstrom's words for outcomes.
 var ednOutcomes = map[record.Outcome]string{record.OutcomeOK: "ok", record.OutcomeFailed: "fail", record.OutcomeUnknown: "info"}

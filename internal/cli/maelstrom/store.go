@@ -106,9 +106,9 @@ func (s *store) copyLatest() error {
 
 // lastWords end Maelstrom's output. Scripts look for them.
 var lastWords = map[record.Result]string{
-	record.Held:      "Everything looks good!",
-	record.Broken:    "Analysis invalid!",
-	record.Undecided: "Errors occurred during analysis, but no anomalies found.",
+	record.CheckPassed:   "Everything looks good!",
+	record.CheckViolated: "Analysis invalid!",
+	record.Undecided:     "Errors occurred during analysis, but no anomalies found.",
 }
 
 // End saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.

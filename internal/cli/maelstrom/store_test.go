@@ -30,7 +30,7 @@ func endedRun(failure string) *record.Run {
 		step.Status = record.Failed
 	}
 	word, _, _ := strings.Cut(failure, ":")
-	step.Result = map[string]record.Result{"": record.Held, "invalid": record.Broken, "unknown": record.Empty}[word]
+	step.Result = map[string]record.Result{"": record.CheckPassed, "invalid": record.CheckViolated, "unknown": record.Inconclusive}[word]
 	return &record.Run{Over: true, Peers: []string{"n0"}, Steps: []record.Step{step}, Operations: []record.Operation{
 		{Peer: "n0", Line: `{"type":"read"}`, Type: "read", Outcome: record.OutcomeOK, Start: 2e9, End: 3e9, Result: new(strings.Repeat("1,", 5000))},
 		{Peer: "n0", Line: `{"type":"add"}`, Type: "add", Outcome: record.OutcomeFailed, Start: 1e9, End: 4e9, Err: "<b>\x1b\n"},

@@ -20,7 +20,7 @@ import (
 const linesListed = 40
 
 // traced reports whether the lab has recorded an event by itself. There can be very many of them.
-func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.Overheard() }
+func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
 
 // matcher parses a text such as "message from=alice". Its result also matches traced events.
 func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
@@ -90,7 +90,7 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	if p.piped() {
 		return p.list(run, phrase.Each(found, record.Event.String), "event"), nil
 	}
-	folded := phrase.Each(record.FoldPolling(found), func(e record.Polled) string { return e.String() + e.Repeats() })
+	folded := phrase.Each(record.FoldPolling(found), func(e record.FoldedEvent) string { return e.String() + e.Repeats() })
 	return p.list(run, folded, "event"), nil
 }
 

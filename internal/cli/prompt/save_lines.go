@@ -92,7 +92,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 		}
 	case *suite.Expect:
 		m := expectLine.FindStringSubmatch(step.Text)
-		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.Broken {
+		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.CheckViolated {
 			line.kind, line.text = failedLine, "expect "+m[1]+" never "+cmp.Or(m[2], "5s")+" "+m[3]
 			passed = p.suite.Accepts(line.text)
 		}

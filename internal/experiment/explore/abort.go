@@ -15,7 +15,7 @@ const simulationBroke = "the simulation aborted"
 // failure, because peers often hang or crash during the teardown after one. run may be nil.
 func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
 	if run != nil {
-		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.Broken {
+		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.CheckViolated {
 			g.Details = slices.Concat([]string{"later, " + simulationBroke + ": " + broke.Why}, g.Details, abortStacks(broke))
 			return g
 		}

@@ -46,7 +46,7 @@ func (e *explorer) measure(r *record.Run) {
 		}
 		e.addPooled(one)
 	}
-	whole := measure.New("the whole run", record.Nanoseconds, []record.Sample{record.Lasting("", 0, lastStep(r))})
+	whole := measure.New("the whole run", record.Nanoseconds, []record.Sample{record.DurationSample("", 0, lastStep(r))})
 	for _, m := range append(waitsByLine(r), whole) {
 		e.addPooled(&pooled{Name: m.Name, Counts: measure.TallyOf(m)})
 	}

@@ -291,7 +291,7 @@ func (e *explorer) count(o outcome) {
 	switch {
 	case failure == nil:
 		e.measure(run)
-	case failure.Result == record.Empty:
+	case failure.Result == record.Inconclusive:
 		if run.OK() {
 			e.measure(run)
 		} else {
@@ -350,7 +350,7 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v variant) (run *
 		return nil, nil, err
 	}
 	failure = firstFailure(run, e.cfg.Suite.File)
-	if failure != nil && (err == nil || failure.Result != record.Empty) { // a search can pass with Empty runs
+	if failure != nil && (err == nil || failure.Result != record.Inconclusive) { // a search can pass with Empty runs
 		failure.spec, failure.variant = &spec, v
 		return run, failure, nil
 	}

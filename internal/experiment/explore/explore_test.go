@@ -81,7 +81,7 @@ func TestBroken(t *testing.T) {
 // one invariant: held, broken, undecided, empty, or empty and skipped.
 func TestResults(t *testing.T) {
 	t.Parallel()
-	results := map[rune]record.Result{'h': record.Held, 'b': record.Broken, 'u': record.Undecided, 'e': record.Empty, 's': record.Empty}
+	results := map[rune]record.Result{'h': record.CheckPassed, 'b': record.CheckViolated, 'u': record.Undecided, 'e': record.Inconclusive, 's': record.Inconclusive}
 	for seeds, want := range map[string]string{ // runs, failed, empty, undecided, ok
 		"h h":       "2 0 0 0 true",
 		"e e":       "2 0 2 0 false",
@@ -113,7 +113,7 @@ func TestGroups(t *testing.T) {
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		i := record.Invariant{Name: "linearizable", Place: record.Place{Line: 2}, CheckResult: record.CheckResult{Result: record.Undecided, Err: "gave up"}}
 		if seed > 3 {
-			i.Result, i.Violations = record.Broken, []record.Violation{{Message: "a stale read"}}
+			i.Result, i.Violations = record.CheckViolated, []record.Violation{{Message: "a stale read"}}
 		}
 		if seed == 6 {
 			i.File = "rules.lab"
@@ -204,7 +204,7 @@ func TestErrorIsNotEmpty(t *testing.T) {
 		if seed != 2 {
 			return run, nil
 		}
-		run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, CheckResult: record.CheckResult{Result: record.Empty}}}
+		run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, CheckResult: record.CheckResult{Result: record.Inconclusive}}}
 		return run, lost
 	}))
 	if !errors.Is(err, lost) {

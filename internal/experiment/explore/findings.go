@@ -52,7 +52,7 @@ func (f *Findings) OK() bool {
 // Failures returns the groups that keep the exploration from passing.
 func (f *Findings) Failures() []*Group {
 	allVoid := f.void > 0 && f.void == f.Runs
-	return slices.DeleteFunc(slices.Concat(f.Groups, f.Unjudged), func(g *Group) bool { return g.Result == record.Empty && !allVoid })
+	return slices.DeleteFunc(slices.Concat(f.Groups, f.Unjudged), func(g *Group) bool { return g.Result == record.Inconclusive && !allVoid })
 }
 
 // Starved reports whether a fifth of the runs or more had nothing to judge. If all had, the likely reason is a
@@ -186,9 +186,9 @@ func (g *Group) takeSample(from *Group) {
 // firstFailure returns a new group for a run in which something has not held, or nil. A check without a
 // verdict counts only if nothing is broken. file is the main file of the suite.
 func firstFailure(r *record.Run, file string) *Group {
-	empty := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Empty || !s.Outside() })
+	empty := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Inconclusive || !s.Outside() })
 	all := append(r.Failures(), empty...) // some invariants do not fail the run if they are Empty
-	for _, result := range []record.Result{record.Broken, record.Undecided, record.Empty} {
+	for _, result := range []record.Result{record.CheckViolated, record.Undecided, record.Inconclusive} {
 		for _, s := range all {
 			if resultOf(s) == result {
 				return newGroup(r, crashBehind(r, s), file)
@@ -216,10 +216,10 @@ func crashBehind(r *record.Run, failure record.Step) record.Step {
 
 // resultOf returns the result of a failure. A failure without a verdict, such as a command, is Broken.
 func resultOf(s record.Step) record.Result {
-	if s.Result == record.Empty || s.Result == record.Undecided {
+	if s.Result == record.Inconclusive || s.Result == record.Undecided {
 		return s.Result
 	}
-	return record.Broken
+	return record.CheckViolated
 }
 
 // withMissing puts what a run has missed before the details of its failure, which summaries cut. r may be nil.
@@ -227,7 +227,7 @@ func withMissing(r *record.Run, details []string) []string {
 	if r == nil || len(r.Unsupported()) == 0 {
 		return details
 	}
-	calls := phrase.Each(r.Unsupported(), func(g record.Gap) string { return g.Topic })
+	calls := phrase.Each(r.Unsupported(), func(g record.Warning) string { return g.Topic })
 	return append([]string{"missing on simulated machines, the latest first: " + strings.Join(calls, "; ")}, details...)
 }
 
@@ -246,7 +246,7 @@ func newGroup(r *record.Run, s record.Step, file string) *Group {
 		g.key = s.Text
 	}
 	g.key += string(result) + " " + string(g.Kind)
-	if result != record.Broken {
+	if result != record.CheckViolated {
 		g.What += " has no verdict"
 	}
 	g.What = g.WithKind(g.What)

@@ -91,7 +91,7 @@ func (g *Gathering) add(to *gathered, s *shardFile) error {
 		to.best = *s
 	}
 	for _, group := range s.Groups {
-		if group.Result != record.Empty && g.known[group.Key] == 0 {
+		if group.Result != record.Inconclusive && g.known[group.Key] == 0 {
 			g.known[group.Key] = group.Seeds[0]
 			cfg.Found(group.group())
 		}

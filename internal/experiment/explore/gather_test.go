@@ -93,7 +93,7 @@ func TestOnePanicAtSeveralPeersIsOneGroup(t *testing.T) {
 
 func TestAbortDoesNotReplaceAFailure(t *testing.T) {
 	t.Parallel()
-	for result, want := range map[record.Result]record.FailureKind{record.Broken: "lost-values", record.Empty: "panic-no"} {
+	for result, want := range map[record.Result]record.FailureKind{record.CheckViolated: "lost-values", record.Inconclusive: "panic-no"} {
 		cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
 			step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
 			step.Set(record.Verdict{Result: result, Kind: "lost-values"})
@@ -111,7 +111,7 @@ func TestAbortAfterAFailureKeepsItsStacks(t *testing.T) {
 	t.Parallel()
 	cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
 		step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
-		step.Set(record.Verdict{Result: record.Broken, Details: []string{"proof"}})
+		step.Set(record.Verdict{Result: record.CheckViolated, Details: []string{"proof"}})
 		broke := &sim.BrokenError{Why: "panic: no", Stacks: "noise\npanic: no\n\ngoroutine 1\nmain.stop()\n"}
 		return &record.Run{Steps: []record.Step{step}}, broke
 	})

@@ -186,7 +186,7 @@ func (m *merging) add(s *shardFile) {
 func (m *merging) addGroup(s shardGroup) {
 	groups, count := &m.found.Groups, &m.found.Failed
 	switch s.Result {
-	case record.Empty:
+	case record.Inconclusive:
 		groups, count = &m.found.Unjudged, &m.found.Empty
 	case record.Undecided:
 		groups, count = &m.found.Unjudged, &m.found.Undecided

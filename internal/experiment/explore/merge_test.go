@@ -48,8 +48,8 @@ func mixed(t testing.TB) Config {
 			{Line: 2, Kind: record.SometimesStep, Text: "once", Status: record.Passed, Seen: spec.Seed == 13},
 			{Line: 3, Kind: record.SometimesStep, Text: "never", Status: record.Passed, Duration: time.Duration(spec.Seed%1000) * time.Millisecond},
 		}
-		run.Operations, run.Warnings = []record.Operation{{}}, []record.Gap{record.Silent.At(nil, "in %d", spec.Seed)}
-		if result, ok := map[uint64]record.Result{1: record.Empty, 2: record.Undecided}[spec.Seed%10]; ok {
+		run.Operations, run.Warnings = []record.Operation{{}}, []record.Warning{record.Silent.At(nil, "in %d", spec.Seed)}
+		if result, ok := map[uint64]record.Result{1: record.Inconclusive, 2: record.Undecided}[spec.Seed%10]; ok {
 			run.Invariants = []record.Invariant{{CheckResult: record.CheckResult{Result: result}}}
 		}
 		return run, nil
@@ -95,7 +95,7 @@ func TestShardsWithNothingToJudge(t *testing.T) {
 			if seed == judged {
 				return passed(), nil
 			}
-			return &record.Run{Over: true, Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Empty}}}}, nil
+			return &record.Run{Over: true, Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Inconclusive}}}}, nil
 		})
 		if found, err := Merge(t.Context(), cfg, origin, writeShards(t, cfg, 2)); err != nil || found.OK() != want {
 			t.Errorf("if seed %d is judged: got error %v and findings %+v, want OK to be %t", judged, err, found, want)

@@ -47,7 +47,7 @@ func (e *explorer) repeat(ctx context.Context, g *Group) {
 
 // explainDifference returns the warning for a sample whose run with processes has another checksum. It
 // blames peerlab only if slots and processes each keep to their own run.
-func (e *explorer) explainDifference(ctx context.Context, g *Group, ofProcesses string) record.Gap {
+func (e *explorer) explainDifference(ctx context.Context, g *Group, ofProcesses string) record.Warning {
 	const rounds = 3 // a program that tosses a real coin gets through them in one of 64 cases
 	for range rounds {
 		withSlots, _ := e.rerun(ctx, g, false)

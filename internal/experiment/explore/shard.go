@@ -91,7 +91,7 @@ func (s *shardGroup) group() *Group {
 // failed returns the number of seeds in which something was broken.
 func (s *shardFile) failed() (n int) {
 	for _, g := range s.Groups {
-		if g.Result == record.Broken {
+		if g.Result == record.CheckViolated {
 			n += len(g.Seeds)
 		}
 	}

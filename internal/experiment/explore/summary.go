@@ -51,7 +51,7 @@ func brokeOff(r *record.Run) bool {
 	if len(r.Problems) > 0 || !r.Over {
 		return true
 	}
-	first := slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed && !s.Empty })
+	first := slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed && !s.OnlyInconclusive })
 	return first >= 0 && slices.ContainsFunc(r.Steps[first:], func(s record.Step) bool {
 		check := s.Kind == record.ExpectStep || s.Kind == record.SometimesStep || s.Result != ""
 		return s.Status != record.Passed && (!check || s.Round != "")

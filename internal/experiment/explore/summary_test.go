@@ -27,7 +27,7 @@ func measuring(t *testing.T) Config {
 		}
 		reached := measure.New("reached", record.Share, []record.Sample{{Value: record.Number(seed) / 10}})
 		nothing := measure.New("nothing", record.Nanoseconds, nil)
-		nothing.Gaps = []record.Gap{record.Unmeasured.At(nil, "in %d", seed)}
+		nothing.Gaps = []record.Warning{record.Unmeasured.At(nil, "in %d", seed)}
 		if seed > 4 {
 			delay.Gaps = nothing.Gaps
 		}
@@ -143,7 +143,7 @@ func TestBrokeOff(t *testing.T) {
 		"the last check":       {record.Run{Steps: []record.Step{failed}}, false},
 		"only checks are left": {record.Run{Steps: []record.Step{failed, step(record.ExpectStep, record.Skipped)}}, false},
 		"an earlier condition": {record.Run{Steps: []record.Step{skipped, failed}}, false},
-		"an invariant":         {record.Run{Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Broken}}}}, false},
+		"an invariant":         {record.Run{Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.CheckViolated}}}}, false},
 		"a step is left":       {record.Run{Steps: []record.Step{failed, skipped}}, true},
 		"rounds are left":      {record.Run{Steps: []record.Step{inLoop}}, true},
 		"a command":            {record.Run{Steps: []record.Step{step(record.CommandStep, record.Failed)}}, true},

@@ -29,10 +29,10 @@ type GapSum struct {
 	// Place and Text are those of the step or invariant. They are empty for the gaps of a whole run.
 	// The gaps of a measure have no Place, but its name in Measure.
 	record.Place
-	Measure string         `json:"measure,omitempty"`
-	Text    string         `json:"text,omitempty"`
-	Kind    record.GapKind `json:"kind"`
-	Topic   string         `json:"topic,omitempty"`
+	Measure string             `json:"measure,omitempty"`
+	Text    string             `json:"text,omitempty"`
+	Kind    record.WarningKind `json:"kind"`
+	Topic   string             `json:"topic,omitempty"`
 	// Count is the number of gaps, and Runs the number of runs with any.
 	Count int `json:"count"`
 	Runs  int `json:"runs"`
@@ -42,7 +42,7 @@ type GapSum struct {
 }
 
 // unjudged is the kind of gap that a search adds for a line with nothing to judge.
-const unjudged record.GapKind = "unjudged"
+const unjudged record.WarningKind = "unjudged"
 
 // NoTotals returns the totals of no run. Their JSON has no null.
 func NoTotals() Totals {
@@ -70,7 +70,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 			t.addGap(GapSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}
 	}
-	add := func(at record.Place, text string, gaps ...record.Gap) {
+	add := func(at record.Place, text string, gaps ...record.Warning) {
 		for _, g := range gaps {
 			if !ofMeasures[g.Text] {
 				t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
@@ -78,12 +78,12 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		}
 	}
 	add(record.Place{}, "", r.Warnings...)
-	failed := slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return s.Result != record.Empty })
+	failed := slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return s.Result != record.Inconclusive })
 	for _, s := range r.Results() {
 		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}
-		add(at, s.Text, s.Gaps...)
-		if s.Result == record.Empty && !failed { // a failure often leaves later checks nothing to judge
-			add(at, s.Text, record.Gap{Kind: unjudged, Text: s.Err})
+		add(at, s.Text, s.Warnings...)
+		if s.Result == record.Inconclusive && !failed { // a failure often leaves later checks nothing to judge
+			add(at, s.Text, record.Warning{Kind: unjudged, Text: s.Err})
 		}
 	}
 	for i := range t.Gaps {

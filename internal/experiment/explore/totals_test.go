@@ -34,16 +34,16 @@ func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	if seed%2 == 1 {
 		return run, nil
 	}
-	gaps := func(kind record.GapKind, peer string) []record.Gap {
-		return []record.Gap{kind.At([]string{peer}, "%s in %d", peer, seed)}
+	gaps := func(kind record.WarningKind, peer string) []record.Warning {
+		return []record.Warning{kind.At([]string{peer}, "%s in %d", peer, seed)}
 	}
 	run.Steps = []record.Step{
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Gaps: gaps(record.Silent, "alice")}},
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Gaps: gaps(record.Silent, "bob")}},
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Gaps: gaps(record.Thin, "bob")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "alice")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "bob")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Thin, "bob")}},
 	}
-	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, CheckResult: record.CheckResult{Gaps: gaps(record.Silent, "bob")}}}
-	run.Warnings = []record.Gap{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
+	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "bob")}}}
+	run.Warnings = []record.Warning{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
 	return run, nil
 }
 
@@ -83,9 +83,9 @@ func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		run := passed()
-		run.Invariants = []record.Invariant{{Place: record.Place{Line: 2}, Text: "guard", OK: true, CheckResult: record.CheckResult{Result: record.Empty, Err: "no message"}}}
+		run.Invariants = []record.Invariant{{Place: record.Place{Line: 2}, Text: "guard", OK: true, CheckResult: record.CheckResult{Result: record.Inconclusive, Err: "no message"}}}
 		if seed > 4 {
-			run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, CheckResult: record.CheckResult{Result: record.Empty, Err: "no answer"}}}
+			run.Steps = []record.Step{{Line: 5, Text: "check", Status: record.Failed, CheckResult: record.CheckResult{Result: record.Inconclusive, Err: "no answer"}}}
 		}
 		if seed == 1 {
 			run.Problems = []record.Problem{{Text: "alice died"}}

@@ -79,7 +79,7 @@ all init
 func measured(n int, seed uint64) *record.Run {
 	var news, packets []record.Sample
 	for i := range n {
-		news = append(news, record.Lasting("", time.Second, time.Second*time.Duration(1+int(seed)*i)))
+		news = append(news, record.DurationSample("", time.Second, time.Second*time.Duration(1+int(seed)*i)))
 		packets = append(packets, record.Sample{Value: record.Number(n)})
 	}
 	return &record.Run{
@@ -174,7 +174,7 @@ func TestFailedRuns(t *testing.T) {
 			r.Measures[0] = measure.Summed(r.Measures[0])
 		case n == 5 && seed == 2:
 			r.Steps[0].Status, r.Steps[0].Err = record.Failed, "no"
-			r.Measures[0].Gaps = []record.Gap{record.Unmeasured.At(nil, "p2 has no value")}
+			r.Measures[0].Gaps = []record.Warning{record.Unmeasured.At(nil, "p2 has no value")}
 		case n == 7 && seed == 1:
 			return &sim.BrokenError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
 		}
@@ -205,7 +205,7 @@ func TestGapsOfASpread(t *testing.T) {
 	t.Parallel()
 	g := grid(t, sizes+"measure spread from publish to deliver per id within 1s\n", "n=3")
 	s, err := results(t.Context(), g, 1, changed(func(r *record.Run, _ int, _ uint64) error {
-		whole := record.Measure{Name: "spread", Unit: record.Nanoseconds, Gaps: []record.Gap{record.Unmeasured.At(nil, "left out 1 of 2 keys")}}
+		whole := record.Measure{Name: "spread", Unit: record.Nanoseconds, Gaps: []record.Warning{record.Unmeasured.At(nil, "left out 1 of 2 keys")}}
 		r.Measures = append(r.Measures, whole, measure.New("spread.reached", record.Share, []record.Sample{{Value: 1}}))
 		return nil
 	}))
@@ -276,8 +276,8 @@ func TestOverloadedRuns(t *testing.T) {
 	t.Parallel()
 	s, err := results(t.Context(), grid(t, sizes, "n=3,5"), 1, changed(func(r *record.Run, n int, seed uint64) error {
 		if n == 5 && seed == 1 {
-			r.Warnings = []record.Gap{record.Overloaded.At(nil, "of the run")}
-			r.Measures[0].Gaps = []record.Gap{record.Overloaded.At(nil, "of the news")}
+			r.Warnings = []record.Warning{record.Overloaded.At(nil, "of the run")}
+			r.Measures[0].Gaps = []record.Warning{record.Overloaded.At(nil, "of the news")}
 		}
 		return nil
 	}))

@@ -37,7 +37,7 @@ func HostileRun() *record.Run {
 			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, CheckResult: record.CheckResult{Err: s}}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, CheckResult: record.CheckResult{Details: []string{s}}})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
 		unit := []record.Unit{record.PerSecond, record.Nanoseconds}[i%2]
-		r.Measures = append(r.Measures, measure.New(s, unit, []record.Sample{record.Lasting(s, 0, ms)}))
+		r.Measures = append(r.Measures, measure.New(s, unit, []record.Sample{record.DurationSample(s, 0, ms)}))
 		r.Measures, r.Graphs = append(r.Measures, hostileSpread(s)...), append(r.Graphs, hostileGraph(s))
 		r.Lives = append(r.Lives, record.Life{Peer: s, To: 5 * ms, End: s})
 		clean := strings.ToValidUTF8(s, "?")
@@ -65,7 +65,7 @@ func HostileRun() *record.Run {
 func hostileSpread(s string) []record.Measure {
 	samples := []record.Sample{{Peer: s, Key: s, Value: 1}, {Peer: s, Key: s, Value: record.Never}}
 	spread := measure.New("spread "+s, record.Nanoseconds, samples)
-	spread.Window, spread.Gaps = time.Second, []record.Gap{{Text: s}}
+	spread.Window, spread.Gaps = time.Second, []record.Warning{{Text: s}}
 	return []record.Measure{spread, measure.New(spread.Name+".half", record.Unit(s), samples)}
 }
 

@@ -54,7 +54,7 @@ func (s *Screen) fold(c record.Change) bool {
 
 // isNews reports whether a step has a kind of warning, or a reason to be skipped, that its line has not shown.
 func (f *folded) isNews(step *record.Step) bool {
-	kinds := phrase.Each(step.Gaps, func(g record.Gap) string { return string(g.Kind) + g.Topic })
+	kinds := phrase.Each(step.Warnings, func(g record.Warning) string { return string(g.Kind) + g.Topic })
 	key := fmt.Sprintln(step.File, step.Line, step.Err, kinds)
 	known := f.warned[key]
 	f.warned[key] = true

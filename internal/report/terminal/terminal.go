@@ -102,7 +102,7 @@ func (s *Screen) step(step record.Step, took string) {
 		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		if !slices.Contains(record.WarningLines(step.Gaps), l) || s.isNew(l) || step.Status == record.Failed {
+		if !slices.Contains(record.WarningLines(step.Warnings), l) || s.isNew(l) || step.Status == record.Failed {
 			s.line("%s%s%s", indent, in, phrase.Clean(l))
 		}
 	}

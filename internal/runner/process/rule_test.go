@@ -84,7 +84,7 @@ peers alice bob
 invariant at most 1 of all answer role = leader
 lab sleep 1h
 `, ignore)
-	if failed := r.Failures(); err != nil || len(failed) != 1 || failed[0].Empty || !strings.Contains(failed[0].Err, "was not run") {
+	if failed := r.Failures(); err != nil || len(failed) != 1 || failed[0].OnlyInconclusive || !strings.Contains(failed[0].Err, "was not run") {
 		t.Errorf("got error %v and the failures %+v, want only that of the invariant", err, failed)
 	}
 }

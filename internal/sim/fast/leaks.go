@@ -72,7 +72,7 @@ func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 		return c
 	}
 	s.crew.SkipGoodbye(func() {
-		sim.WarnOfPileUps(book, s.crew.Now(), func() []record.Gap {
+		sim.WarnOfPileUps(book, s.crew.Now(), func() []record.Warning {
 			s.cutOff.Store(true)
 			return before.LastingPileUps(after(0), after)
 		})

@@ -38,12 +38,12 @@ func talked(t *testing.T, steps string) *record.Run {
 func TestLogLinesAreOnlyInTheRecord(t *testing.T) {
 	t.Parallel()
 	run := talked(t, "lab sleep 3s\nalice init\n")
-	lines := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !e.Overheard() })
+	lines := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !e.CapturedOutside() })
 	const want = `alice: log_line level=info text="here I am component=talker node=alice"`
 	if len(lines) != 1 || !strings.HasSuffix(lines[0].String(), want) || lines[0].At.Seconds() < 3 {
 		t.Errorf("got the lines %v, want after 3 s only %s", lines, want)
 	}
-	if slices.ContainsFunc(run.Until(run.Duration).Events, record.Event.Overheard) {
+	if slices.ContainsFunc(run.Until(run.Duration).Events, record.Event.CapturedOutside) {
 		t.Error("invariants and explanations see log lines")
 	}
 }

@@ -61,7 +61,7 @@ func TestResetNeedsAConnection(t *testing.T) {
 			t.Errorf("%s: got the faults %v, want one reset", line, got)
 		}
 		failures := simulated(t, specOfText(t, "x.lab", twoMembers+line, nil)).Failures()
-		if len(failures) != 1 || failures[0].Result != record.Empty {
+		if len(failures) != 1 || failures[0].Result != record.Inconclusive {
 			t.Errorf("%s: got the failures %+v, want that it has reached nothing", line, failures)
 		}
 	}

@@ -34,7 +34,7 @@ func (l *lab) countBeforeFaults(w *machine.World) {
 }
 
 // pileUps handles sim.PileUps. The peers get their extra time in a copy of the world, which reports to nobody.
-func (l *lab) pileUps(w *machine.World) []record.Gap {
+func (l *lab) pileUps(w *machine.World) []record.Warning {
 	if l.baseline == nil {
 		return nil
 	}

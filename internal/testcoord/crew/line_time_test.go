@@ -71,7 +71,7 @@ func TestOwnTimes(t *testing.T) {
 			}
 			got := map[bool]seconds{}
 			for _, e := range c.opt.Book.Run().Aligned() {
-				got[e.Overheard()] = append(got[e.Overheard()], float64(e.At.Milliseconds())/1000)
+				got[e.CapturedOutside()] = append(got[e.CapturedOutside()], float64(e.At.Milliseconds())/1000)
 			}
 			if !slices.Equal(got[true], test.want) || !slices.Equal(got[false], test.want) {
 				t.Errorf("%s: got lines at %v and events at %v, want %v", name, got[true], got[false], test.want)

@@ -82,7 +82,7 @@ func (l *LogLines) End() []*eventv1.Event {
 }
 
 // Gap returns a gap if a line was too long for all its fields, but only once. Otherwise, it returns nil.
-func (l *LogLines) Gap(peer string) *record.Gap {
+func (l *LogLines) Gap(peer string) *record.Warning {
 	if !l.lossy || l.warned {
 		return nil
 	}

@@ -77,7 +77,7 @@ func TestCorruptedPeerStaysDown(t *testing.T) {
 			if got != tt.want {
 				t.Errorf("%s: got %s with error %v and the problems %v, want %s", name, got, err, run.Problems, tt.want)
 			}
-			warns := func(g record.Gap) bool { return strings.HasPrefix(g.Text, "a stays down") }
+			warns := func(g record.Warning) bool { return strings.HasPrefix(g.Text, "a stays down") }
 			if got == "down" && !slices.ContainsFunc(run.Warnings, warns) {
 				t.Errorf("%s: got the gaps %v, want one that says so", name, run.Warnings)
 			}

@@ -125,12 +125,12 @@ func (t Comparison) fitOfText(got string) Fit {
 
 // Gaps returns the gap of a check that has passed with a value of no peer, if that is no real value or only a
 // part of the text fits.
-func (t Comparison) Gaps(got string) []record.Gap {
+func (t Comparison) Gaps(got string) []record.Warning {
 	switch {
 	case t.void(got):
-		return []record.Gap{record.Valueless.At(nil, "it is %s, which is no value", record.Quoted(got)).FailsStrict(NoValue)}
+		return []record.Warning{record.Valueless.At(nil, "it is %s, which is no value", record.Quoted(got)).FailsStrict(NoValue)}
 	case t.fitOfText(got) == Near:
-		return []record.Gap{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
+		return []record.Warning{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
 	}
 	return nil
 }

@@ -71,23 +71,23 @@ func (f *Fits) Add(peer string, fit Fit, seen string) {
 func (f *Fits) Amend(v *record.Verdict) {
 	switch {
 	case len(f.unfit) > 0:
-		if !f.compared && (v.Result == record.Held || v.Result == record.Empty) {
+		if !f.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
 			details, gaps := v.Details, v.Gaps
-			*v = record.Nothing("no value could be compared")
+			*v = record.InconclusiveVerdict("no value could be compared")
 			v.Kind, v.Details, v.Gaps = Uncomparable, details, gaps
 		}
 		v.Gaps = append(v.Gaps, gapOf("values could not be compared at", f.unfit))
-	case len(f.lacking) > 0 && !f.compared && v.Result == record.Held:
+	case len(f.lacking) > 0 && !f.compared && v.Result == record.CheckPassed:
 		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
 	}
-	if f.absent != "" && !f.present && !f.compared && v.Result == record.Held {
-		*v = record.Nothing("there was never a value to compare at " + phrase.Clean(f.absent))
+	if f.absent != "" && !f.present && !f.compared && v.Result == record.CheckPassed {
+		*v = record.InconclusiveVerdict("there was never a value to compare at " + phrase.Clean(f.absent))
 		v.Kind = Uncomparable
 	}
-	if len(f.near) > 0 && v.Result == record.Held {
+	if len(f.near) > 0 && v.Result == record.CheckPassed {
 		v.Gaps = append(v.Gaps, gapOf("the text matches only partially at", f.near))
 	}
-	if len(f.hidden) > 0 && v.Result == record.Held {
+	if len(f.hidden) > 0 && v.Result == record.CheckPassed {
 		gap := gapOf("unexported fields leave nothing to compare in {} at", f.hidden)
 		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
 		v.Gaps = append(v.Gaps, gap.FailsStrict(NoValue))
@@ -95,7 +95,7 @@ func (f *Fits) Amend(v *record.Verdict) {
 }
 
 // gapOf returns a gap at some peers, with what the first has as an example.
-func gapOf(what string, seen map[string]string) record.Gap {
+func gapOf(what string, seen map[string]string) record.Warning {
 	peers := slices.Sorted(maps.Keys(seen))
 	example := phrase.Clean(seen[peers[0]])
 	if len(peers) > 1 {

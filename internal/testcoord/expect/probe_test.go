@@ -27,8 +27,8 @@ func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 	}
 	var fits Fits
 	fits.Add("alice", Hidden, "got {}")
-	v := record.Verdict{Result: record.Held}
-	if fits.Amend(&v); v.Result != record.Held || len(v.Gaps) != 1 {
+	v := record.Verdict{Result: record.CheckPassed}
+	if fits.Amend(&v); v.Result != record.CheckPassed || len(v.Gaps) != 1 {
 		t.Errorf("got %+v, want a pass with a warning", v)
 	}
 	path, _ := readPath(".term")
@@ -78,10 +78,10 @@ func TestStructWithoutShownFields(t *testing.T) {
 		"satisfy": {AppRule("r", app.Rule{Command: "status"}), false},
 	} {
 		var fits Fits
-		v := record.Verdict{Result: record.Held}
+		v := record.Verdict{Result: record.CheckPassed}
 		fits.Add("alice", tt.probe.Look(nil, reply).Fit, "")
 		fits.Amend(&v)
-		if got := slices.ContainsFunc(v.Gaps, record.Gap.IsStrict); got != tt.fails {
+		if got := slices.ContainsFunc(v.Gaps, record.Warning.IsStrict); got != tt.fails {
 			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Gaps, tt.fails)
 		}
 	}

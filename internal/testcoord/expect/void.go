@@ -79,7 +79,7 @@ func (w *Watch) LacksValue(i int) bool {
 }
 
 // NoValueGaps returns one gap for the peers that have given no real value, if there are any.
-func NoValueGaps(lacking []Sample) []record.Gap {
+func NoValueGaps(lacking []Sample) []record.Warning {
 	if len(lacking) == 0 {
 		return nil
 	}
@@ -89,13 +89,13 @@ func NoValueGaps(lacking []Sample) []record.Gap {
 	}
 	gap := gapOf("there is no value at", seen)
 	gap.Kind = record.Valueless
-	return []record.Gap{gap.FailsStrict(NoValue)}
+	return []record.Warning{gap.FailsStrict(NoValue)}
 }
 
 // NoteValueless adds to a verdict that peers lack a real value at the end of the check, unless it has
 // failed anyway. If a gap already says so in other words, that one fails a strict suite.
 func NoteValueless(v *record.Verdict, lacking []Sample) {
-	if len(lacking) == 0 || v.Result != record.Held && v.Result != record.Empty {
+	if len(lacking) == 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return
 	}
 	gap := NoValueGaps(lacking)[0]

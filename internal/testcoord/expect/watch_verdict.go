@@ -33,13 +33,13 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	if left := settle - time.Since(w.since); left > 0 {
 		return v, left
 	}
-	return record.Verdict{Result: record.Held}, 0
+	return record.Verdict{Result: record.CheckPassed}, 0
 }
 
 // expire returns the verdict at the end of the time.
 func (w *Watch) expire() record.Verdict {
 	if down := w.onlyDown(); len(down) > 0 {
-		return record.Verdict{Result: record.Held, Basis: "skipped because they were down: " + list(down)}
+		return record.Verdict{Result: record.CheckPassed, Basis: "skipped because they were down: " + list(down)}
 	}
 	for _, p := range w.peers {
 		if p.over { // its time may have run out
@@ -56,14 +56,14 @@ func (w *Watch) expire() record.Verdict {
 		case p.want.verdict(p) == unknown:
 			return NoAnswer.Verdict("%s has not answered within %s", p.Name, w.Limit)
 		case w.lasts() && !p.judged:
-			return record.Nothing(p.Name + ": " + p.want.seen(p))
+			return record.InconclusiveVerdict(p.Name + ": " + p.want.seen(p))
 		}
 	}
 	switch {
 	case w.lasts() && !w.judged:
-		return record.Nothing("the peers were down throughout")
+		return record.InconclusiveVerdict("the peers were down throughout")
 	case w.lasts() || w.bad == 0: // also if it is suspended, because pauses are short near the end
-		return record.Verdict{Result: record.Held, Basis: w.basis()}
+		return record.Verdict{Result: record.CheckPassed, Basis: w.basis()}
 	}
 	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
 }

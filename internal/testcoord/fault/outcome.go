@@ -14,7 +14,7 @@ type Outcome struct {
 	// Details are lines for the report of the step.
 	Details []string
 	// Gaps are the faults of a List that did not happen, unless Verdict names them.
-	Gaps []record.Gap
+	Gaps []record.Warning
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
 	Verdict *record.Verdict
@@ -28,7 +28,7 @@ const stallNeeds = "a stall takes effect only at a lock or file write, so run a 
 
 // empty returns the verdict on faults that have put nothing to the test.
 func empty(format string, args ...any) *record.Verdict {
-	return new(record.Empty.Verdict(format, args...))
+	return new(record.Inconclusive.Verdict(format, args...))
 }
 
 // leftOut returns the verdict on a List that has left out faults for some reasons.
@@ -41,18 +41,18 @@ func leftOut(result record.Result, reasons []string) *record.Verdict {
 func (p *play) outcome(err error, interrupted bool) Outcome {
 	out, neverKept := Outcome{Faults: p.faults}, p.neverKept(p.Limits)
 	for _, why := range p.skipped {
-		out.Gaps = append(out.Gaps, record.Gap{Kind: record.Unapplied, Text: why})
+		out.Gaps = append(out.Gaps, record.Warning{Kind: record.Unapplied, Text: why})
 	}
 	switch {
 	case len(p.beyond) > 0 && (err == nil || interrupted):
 		out.Verdict = leftOut(record.Undecided, p.beyond)
 	case err != nil:
 	case len(p.late) > 0:
-		out.Verdict = leftOut(record.Empty, p.late)
+		out.Verdict = leftOut(record.Inconclusive, p.late)
 	case (p.wanted || p.refused > 0) && !p.reached.Load():
 		out.Verdict = p.missed()
 	case len(p.skipped) > 0 && !p.reached.Load():
-		out.Gaps, out.Verdict = nil, leftOut(record.Empty, p.skipped)
+		out.Gaps, out.Verdict = nil, leftOut(record.Inconclusive, p.skipped)
 	case neverKept != "":
 		out.Verdict = empty("no peer could be taken down because of %s", neverKept)
 	case p.churn != nil:

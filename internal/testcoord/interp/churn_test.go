@@ -19,7 +19,7 @@ import (
 // gapsOfSteps returns the texts of the gaps of all steps.
 func gapsOfSteps(r *result) (texts []string) {
 	for _, s := range r.Steps {
-		for _, g := range s.Gaps {
+		for _, g := range s.Warnings {
 			texts = append(texts, g.Text)
 		}
 	}

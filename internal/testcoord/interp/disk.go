@@ -59,6 +59,6 @@ func (c *Coordinator) judgeSyncFaults() {
 			continue
 		}
 		line := record.Invariant{Name: "disk", Place: l.step.Place, Text: l.step.Text, Start: c.Now()}
-		c.decideInvariant(line, record.Empty.Verdict("%s; %s", why, fault.SyncNeeds), topic{}, false)
+		c.decideInvariant(line, record.Inconclusive.Verdict("%s; %s", why, fault.SyncNeeds), topic{}, false)
 	}
 }

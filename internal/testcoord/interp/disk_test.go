@@ -79,7 +79,7 @@ func TestDiskFaultsMustReachSomething(t *testing.T) {
 	} {
 		l, r, _ := runSuite(t, "peers alice idle\n"+strings.ReplaceAll(c.lines, " / ", "\n"), onSimulatedDisks, nil)
 		wantOutput(t, l, c.want)
-		if failures := r.Failures(); r.OK() != c.passes || !c.passes && !failures[0].Empty {
+		if failures := r.Failures(); r.OK() != c.passes || !c.passes && !failures[0].OnlyInconclusive {
 			t.Errorf("%s: want passed=%v, or else inconclusive\n%s", c.lines, c.passes, l.out.String())
 		}
 	}

@@ -97,13 +97,13 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 	for _, r := range lines.rules {
 		got := <-r.verdict
 		v := got.Verdict
-		unbroken := v.Result == record.Held || v.Result == record.Empty
+		unbroken := v.Result == record.CheckPassed || v.Result == record.Inconclusive
 		if unbroken && got.cut != nil && c.nothingWrong() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
 			v.Gaps = got.Gaps
 		}
 		line := record.Invariant{Name: r.Name(), Place: r.Place, Text: r.Text, Start: c.Now()}
-		if v.Result == record.Broken { // so that its consequences come after it
+		if v.Result == record.CheckViolated { // so that its consequences come after it
 			line.Start = v.At
 		}
 		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
@@ -115,7 +115,7 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 // has failed or was interrupted owes none. Other suites get none, because their checks could notice.
 func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
 	complete := c.nothingWrong()
-	var silent []record.Gap
+	var silent []record.Warning
 	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
 		silent = workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, c.Present(), i.History)
 	}
@@ -126,7 +126,7 @@ func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant
 		v.Gaps = silent
 	}
 	if !complete || ctx.Err() != nil {
-		v.Gaps = slices.DeleteFunc(v.Gaps, record.Gap.IsStrict)
+		v.Gaps = slices.DeleteFunc(v.Gaps, record.Warning.IsStrict)
 	}
 	return v
 }
@@ -135,7 +135,7 @@ func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant
 func (e *ending) noteQuestion(v record.Verdict) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if v.Result == record.Empty && v.Question != "" && !slices.Contains(e.questions, v.Question) {
+	if v.Result == record.Inconclusive && v.Question != "" && !slices.Contains(e.questions, v.Question) {
 		e.questions = append(e.questions, v.Question)
 	}
 }
@@ -149,7 +149,7 @@ func (c *Coordinator) askAgain(ctx context.Context) {
 		if !c.nothingWrong() {
 			return
 		}
-		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.Broken {
+		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.CheckViolated {
 			c.Report(v, c.Present()...)
 		}
 	}

@@ -42,7 +42,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 	}
 	s.Set(f.verdict)
 	if s.Status == record.Failed {
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.Broken {
+		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.CheckViolated {
 			s.FailureKind = timeLimit
 		}
 		s.Explanation = f.coord.explain(f.failure, f.failedPeers())
@@ -50,7 +50,7 @@ func (f *flow) end(ctx context.Context, err error) bool {
 	}
 	f.write(record.Change{Step: s})
 	f.coord.judge.Wake()
-	return err == nil || s.Empty && f.tell == nil && !f.failure.final
+	return err == nil || s.OnlyInconclusive && f.tell == nil && !f.failure.final
 }
 
 // statusOf returns the status of a step that has returned err, and the error to show for it. A step counts

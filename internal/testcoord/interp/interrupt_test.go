@@ -62,7 +62,7 @@ func TestInterruptionComesTooLate(t *testing.T) {
 	for _, phase := range []string{"start", "stop"} {
 		line, why := "lab kill alice 2s into "+phase, "the "+phase+" of alice took less than 2s"
 		want := "the kill came too late: " + why
-		if r, out := runSlowly(t, line); r.Steps[1].Result != record.Empty || !strings.Contains(out, want) {
+		if r, out := runSlowly(t, line); r.Steps[1].Result != record.Inconclusive || !strings.Contains(out, want) {
 			t.Errorf("%s: got\n%s\nwant a failure with %q", line, out, want)
 		}
 		want = "interrupted nothing: " + why

@@ -72,7 +72,7 @@ func TestLimitsOfSeveralLines(t *testing.T) {
 		}
 		seed := rapid.Uint64().Draw(rt, "seed")
 		l, r, _ := runSuite(t, src+"wait\n", testOptions{RunOptions: RunOptions{Seed: seed, KeepGoing: true}}, nil)
-		if slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return !s.Empty }) {
+		if slices.ContainsFunc(r.Failures(), func(s record.Step) bool { return !s.OnlyInconclusive }) {
 			rt.Fatalf("%s\n%s", src, l.out.String())
 		}
 		all := absences(r)
@@ -161,7 +161,7 @@ func TestLimitsFailTheStep(t *testing.T) {
 		block + "lab kill b,c at 8s for 1s\nend":                                                              "b, c would be down",
 	} {
 		l, r, _ := runSuite(t, "peers a b c\nall init\n"+lines, testOptions{}, nil)
-		if failed := r.Failures(); len(failed) == 0 || failed[0].Result == record.Broken || len(lives(r, "c")) > 1 {
+		if failed := r.Failures(); len(failed) == 0 || failed[0].Result == record.CheckViolated || len(lives(r, "c")) > 1 {
 			t.Errorf("%q: got the failures %+v, want one without a verdict", lines, failed)
 		}
 		wantOutput(t, l, want)

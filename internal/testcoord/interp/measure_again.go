@@ -24,7 +24,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 	}
 	before := f.coord.rounds.joined(a.Name)
 	if before.Count == 0 {
-		return f.decide(record.Nothing(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
+		return f.decide(record.InconclusiveVerdict(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
 	}
 	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
 	if err != nil {
@@ -41,10 +41,10 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 		}
 		now.LeftOut.Add("peers without an earlier value", f.newcomers(a, before))
 		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
-		if v.Result == record.Held && before.Unit != record.PerSecond { // a storm outlives a restart
+		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a storm outlives a restart
 			v = f.coord.despiteRestarts(v, before, now)
 		}
-		if v.Result == record.Held || waited >= a.Limit.V {
+		if v.Result == record.CheckPassed || waited >= a.Limit.V {
 			v.Gaps = slices.Concat(before.Gaps, now.Gaps)
 			return f.decide(v)
 		}
@@ -59,7 +59,7 @@ func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expec
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
-	if i := slices.IndexFunc(now.Gaps, func(g record.Gap) bool { return g.Kind == record.Uncompared }); i >= 0 {
+	if i := slices.IndexFunc(now.Gaps, func(g record.Warning) bool { return g.Kind == record.Uncompared }); i >= 0 {
 		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Gaps[i].Text)
 	}
 	earlier, show := byPeer(largestOfEach(before)), before.Format
@@ -79,9 +79,9 @@ func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expec
 		peers = phrase.Each(silent, peerOfSample)
 		v = expect.NoAnswer.Verdict("%s has no value: %s", silent[0].Peer, silent[0].Seen)
 	case now.Count == 0:
-		return record.Nothing(now.Why)
+		return record.InconclusiveVerdict(now.Why)
 	default:
-		return record.Held.Verdict("%s; the largest was %s", now, show(before.Max))
+		return record.CheckPassed.Verdict("%s; the largest was %s", now, show(before.Max))
 	}
 	v.Details, v.Evidence = []string{"wanted  " + a.Shown.V}, &record.Evidence{Peers: peers}
 	if len(excess) > 1 {
@@ -133,7 +133,7 @@ func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measu
 		}
 	}
 	if !aged {
-		return record.Nothing("all peers have only just restarted; let them run for longer")
+		return record.InconclusiveVerdict("all peers have only just restarted; let them run for longer")
 	}
 	if len(restarted) > 0 {
 		v.Basis = "a restart may hide earlier leaks on " + phrase.JoinFirst(restarted, 5, ", ")

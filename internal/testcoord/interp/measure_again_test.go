@@ -67,7 +67,7 @@ func TestMeasureAgain(t *testing.T) {
 func TestMeasureAgainWithoutPeers(t *testing.T) {
 	t.Parallel()
 	const src = "peers alice\nalice become 1\nmeasure m of metric process_goroutines\nlab kill alice\nexpect measure m again <= 2x"
-	if l, r, _ := runSuite(t, src, testOptions{}, nil); r.OK() || !r.Steps[3].Empty {
+	if l, r, _ := runSuite(t, src, testOptions{}, nil); r.OK() || !r.Steps[3].OnlyInconclusive {
 		t.Errorf("want an inconclusive step\n%s", l.out.String())
 	}
 }

@@ -69,9 +69,9 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	order := measure.Compare(got, want)
 	shown := measure.UnitOf(a.Statistic, m.Unit).Format(got)
 	if expect.Compares(a.Bound.V.Op, order) {
-		return record.Held.Verdict("%s", m)
+		return record.CheckPassed.Verdict("%s", m)
 	}
-	v := record.Broken.Verdict("%s is %s", a.Statistic, shown)
+	v := record.CheckViolated.Verdict("%s is %s", a.Statistic, shown)
 	v.Details = append([]string{wanted, "seen    " + m.String()}, worst(m, order)...)
 	return v
 }

@@ -48,7 +48,7 @@ func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
 		c.addMeasure(m)
 	}
 	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
-		return f.decide(record.Nothing("no peer is running"))
+		return f.decide(record.InconclusiveVerdict("no peer is running"))
 	}
 	return f.warnOrFail(overlay.Gaps)
 }
@@ -138,8 +138,8 @@ func (r *viewReader) useless(running int) error {
 	return nil
 }
 
-func (r *viewReader) gaps() (all []record.Gap) {
-	add := func(kind record.GapKind, f findings, format string) {
+func (r *viewReader) gaps() (all []record.Warning) {
+	add := func(kind record.WarningKind, f findings, format string) {
 		if len(f.peers) > 0 {
 			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, gapPeers, ", "), f.example).About("neighbours"))
 		}

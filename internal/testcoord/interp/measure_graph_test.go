@@ -84,7 +84,7 @@ func TestGapsOfManyRounds(t *testing.T) {
 	if got := measureNamed(t, r, "shape.path").Gaps; len(got) != 4 || got[3].Text != more {
 		t.Errorf("got %+v, want the gaps of three rounds, and %q", got, more)
 	}
-	if got := r.Steps[len(r.Steps)-1].Gaps; len(got) != 1 {
+	if got := r.Steps[len(r.Steps)-1].Warnings; len(got) != 1 {
 		t.Errorf("got %+v at the last step, want its gap", got)
 	}
 }
@@ -102,7 +102,7 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 	t.Parallel()
 	for name, test := range map[string]struct {
 		lines string
-		kind  record.GapKind
+		kind  record.WarningKind
 		text  string
 	}{
 		"silent":  {"a dawdle 1h\nmeasure shape graph role", record.Silent, "the graph omits the links of a: no answer (a: no response yet)"},

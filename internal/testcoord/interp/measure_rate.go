@@ -29,10 +29,10 @@ func (f *flow) runRate(ctx context.Context, r *suite.Rate) (err error) {
 	}
 	f.coord.addMeasure(m)
 	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
-		return f.decide(record.Nothing(m.Why))
+		return f.decide(record.InconclusiveVerdict(m.Why))
 	}
 	f.trace.Detail("%s", m)
-	return f.decide(record.Verdict{Result: record.Held, Gaps: m.Gaps})
+	return f.decide(record.Verdict{Result: record.CheckPassed, Gaps: m.Gaps})
 }
 
 // takeRate measures the rate at the peers of the flow.

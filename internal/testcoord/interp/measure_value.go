@@ -26,9 +26,9 @@ func (f *flow) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error
 		return nil
 	}
 	if m.Count == 0 {
-		return f.decide(record.Nothing(m.Why))
+		return f.decide(record.InconclusiveVerdict(m.Why))
 	}
-	verdict := record.Held.Verdict("%s", m)
+	verdict := record.CheckPassed.Verdict("%s", m)
 	verdict.Gaps = m.Gaps
 	return f.decide(verdict)
 }

@@ -46,6 +46,6 @@ func (c *Coordinator) judgeMessageKinds() {
 		line := record.Invariant{Name: "fault", Place: named.step.Place, Text: named.step.Text, Start: c.Now()}
 		const why = "the fault reached nothing: no peer sent %s; the message kinds of this run: %s"
 		known := cmp.Or(phrase.JoinFirst(texts, 20, ", "), "none")
-		c.decideInvariant(line, record.Empty.Verdict(why, named.kind, known), topic{}, false)
+		c.decideInvariant(line, record.Inconclusive.Verdict(why, named.kind, known), topic{}, false)
 	}
 }

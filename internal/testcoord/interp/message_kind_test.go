@@ -19,7 +19,7 @@ func TestMessageKindsMustExist(t *testing.T) {
 	} {
 		src := "peers alice bob\n" + strings.ReplaceAll(lines, " / ", "\n") + "\nlab sleep 1s"
 		l, r, _ := runSuite(t, src, testOptions{}, nil)
-		if r.OK() != (unsent == "") || !r.OK() && !r.Failures()[0].Empty {
+		if r.OK() != (unsent == "") || !r.OK() && !r.Failures()[0].OnlyInconclusive {
 			t.Errorf("%s: want passed=%v, or else inconclusive\n%s", lines, unsent == "", l.out.String())
 		}
 		if unsent != "" {

@@ -70,7 +70,7 @@ func (c *Coordinator) noteOverload(ready bool) {
 	if ready {
 		since = c.began
 	}
-	var gap *record.Gap
+	var gap *record.Warning
 	c.readLoad(func(o *measure.Overload) {
 		marked := slices.ContainsFunc(c.opt.Book.Run().Measures, record.Measure.Overloaded)
 		gap = o.RunGap(since, c.Now(), marked)

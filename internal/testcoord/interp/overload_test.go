@@ -45,7 +45,7 @@ measure heard rate heard_total for 3s
 				marked = append(marked, m.Name)
 			}
 		}
-		warned := slices.ContainsFunc(r.Warnings, func(g record.Gap) bool { return g.Kind == record.Overloaded })
+		warned := slices.ContainsFunc(r.Warnings, func(g record.Warning) bool { return g.Kind == record.Overloaded })
 		if warned != test.run || !slices.Equal(marked, test.measures) {
 			t.Errorf("%+v: got the gaps %v, and marks at %q", test, r.Warnings, marked)
 		}

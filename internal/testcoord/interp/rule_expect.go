@@ -37,7 +37,7 @@ func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 	case e.Sometimes && v.Result != record.Undecided: // it fails if the peers cannot run its command
 		f.noteSeen(v)
 		return nil
-	case v.Result != record.Held:
+	case v.Result != record.CheckPassed:
 		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
 	case e.As != "":
 		if err := f.coord.set(e.As, command.Variable{Text: value, Exact: r.ExactValue}); err != nil {

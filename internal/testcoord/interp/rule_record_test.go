@@ -43,7 +43,7 @@ func TestIntervals(t *testing.T) {
 			if err != nil || r.OK() {
 				t.Fatalf("want a failure, got the error %v\n%s", err, &l.out)
 			}
-			got := phrase.Each(r.Truths, func(u record.Truth) string {
+			got := phrase.Each(r.Truths, func(u record.ConditionSpan) string {
 				const step = 250 * time.Millisecond
 				return fmt.Sprintf("%d %s: %s %s-%s", u.Line, u.Text, u.Peer, u.From.Round(step), u.To.Round(step))
 			})

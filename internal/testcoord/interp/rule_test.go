@@ -36,8 +36,8 @@ func runRules(t *testing.T, cases map[string]ruleCase) {
 				t.Fatalf("passed %v, error %v\n%s", r.OK(), err, l.out.String())
 			}
 			wantOutput(t, l, tt.want...)
-			if failed := r.Failures(); len(failed) > 0 && failed[0].Empty != tt.empty {
-				t.Errorf("Empty is %v, want %v\n%s", failed[0].Empty, tt.empty, l.out.String())
+			if failed := r.Failures(); len(failed) > 0 && failed[0].OnlyInconclusive != tt.empty {
+				t.Errorf("Empty is %v, want %v\n%s", failed[0].OnlyInconclusive, tt.empty, l.out.String())
 			}
 		})
 	}
@@ -254,7 +254,7 @@ func TestRuleWithoutClient(t *testing.T) {
 	for line, want := range map[string]record.Result{
 		"expect at most 1 of all role = leader":            record.Undecided,
 		"expect at most 1 of all always 1s role = leader":  record.Undecided,
-		"expect at least 1 of all always 1s role = leader": record.Held,
+		"expect at least 1 of all always 1s role = leader": record.CheckPassed,
 	} {
 		l, r, _ := runSuite(t, "peers alice bob\nalice become leader\n"+line, testOptions{Commands: commands}, nil)
 		if got := r.Steps[1].Result; got != want {
@@ -285,7 +285,7 @@ sometimes 1 of all role = leader
 sometimes 2 of all role = leader
 sometimes all agree on fail
 `, testOptions{}, nil)
-	seen := phrase.Each(r.Steps, func(s record.Step) bool { return s.Seen || s.Empty })
+	seen := phrase.Each(r.Steps, func(s record.Step) bool { return s.Seen || s.OnlyInconclusive })
 	if err != nil || !r.OK() || !slices.Equal(seen, []bool{false, true, false, false}) {
 		t.Errorf("error %v, seen %v, want only the second step\n%s", err, seen, l.out.String())
 	}

@@ -36,17 +36,17 @@ func runVerdicts(t *testing.T, cases map[string]verdictCase) {
 
 func verdictOfRule(r *record.Run) string {
 	var parts []string
-	add := func(result record.Result, kind record.FailureKind, gaps []record.Gap) {
+	add := func(result record.Result, kind record.FailureKind, gaps []record.Warning) {
 		parts = append(parts, string(result), string(kind))
 		for _, gap := range gaps {
 			parts = append(parts, string(gap.Kind)+":"+strings.Join(gap.Peers, ","))
 		}
 	}
 	for _, s := range r.Steps {
-		add(s.Result, s.FailureKind, s.Gaps)
+		add(s.Result, s.FailureKind, s.Warnings)
 	}
 	for _, i := range r.Invariants {
-		add(i.Result, i.FailureKind, i.Gaps)
+		add(i.Result, i.FailureKind, i.Warnings)
 	}
 	return strings.Join(strings.Fields(strings.Join(parts, " ")), " ")
 }

@@ -27,7 +27,7 @@ func (f *flow) runSometimes(ctx context.Context, s *suite.Sometimes) error {
 // noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
 func (f *flow) noteSeen(verdicts ...record.Verdict) {
 	verdicts = phrase.Each(verdicts, f.coord.applyStrict)
-	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.Held }); i >= 0 {
+	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.CheckPassed }); i >= 0 {
 		f.rec.Seen, verdicts = true, verdicts[i:i+1]
 	} else {
 		f.trace.Detail("not true in this run")
@@ -37,6 +37,6 @@ func (f *flow) noteSeen(verdicts ...record.Verdict) {
 	}
 	// Under chaos, some peer is often away. A slow client misses the answers of all.
 	if !slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind != expect.NoAnswer }) {
-		f.warn([]record.Gap{record.Silent.At(nil, `some peers timed out; a slow client needs a longer "within"`)})
+		f.warn([]record.Warning{record.Silent.At(nil, `some peers timed out; a slow client needs a longer "within"`)})
 	}
 }

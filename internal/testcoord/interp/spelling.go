@@ -14,7 +14,7 @@ import (
 func (c *Coordinator) noteMisfits(complete bool) {
 	run := c.RecordToJudge()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
-		c.opt.Book.Write(record.Change{Gap: &record.Gap{Kind: record.Uncompared, Text: note}})
+		c.opt.Book.Write(record.Change{Gap: &record.Warning{Kind: record.Uncompared, Text: note}})
 	}
 	decides := complete && c.Missed() == 0 && len(run.Failures()) == 0
 	kind := c.suite.Program.Kind
@@ -32,7 +32,7 @@ func (c *Coordinator) noteMisfits(complete bool) {
 
 // failSpelling records that a line had nothing to judge. A search fails only if that is so in all its runs.
 func (c *Coordinator) failSpelling(s *suite.Step, d expect.Doubt) {
-	v := record.Nothing(d.Why)
+	v := record.InconclusiveVerdict(d.Why)
 	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}
 	line := record.Invariant{Name: "spelling", Place: s.Place, Text: "spelling of " + d.Name, Start: c.Now()}
 	c.decideInvariant(line, v, topic{}, false)

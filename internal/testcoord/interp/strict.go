@@ -12,13 +12,13 @@ import (
 // gap with a record.Gap.Strict fails a check that has held or was inconclusive. Otherwise such gaps
 // stay warnings.
 func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
-	i := slices.IndexFunc(v.Gaps, record.Gap.IsStrict)
-	if !c.suite.Strict || i < 0 || v.Result != record.Held && v.Result != record.Empty {
+	i := slices.IndexFunc(v.Gaps, record.Warning.IsStrict)
+	if !c.suite.Strict || i < 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return v
 	}
-	v.Result, v.Kind, v.Summary = record.Broken, v.Gaps[i].Strict, v.Gaps[i].Text
+	v.Result, v.Kind, v.Summary = record.CheckViolated, v.Gaps[i].Strict, v.Gaps[i].Text
 	if v.Kind == record.StrictInconclusive {
-		v.Result, v.Kind, v.Summary = record.Empty, "", "inconclusive: "+v.Summary
+		v.Result, v.Kind, v.Summary = record.Inconclusive, "", "inconclusive: "+v.Summary
 	} else if v.Evidence == nil {
 		v.Evidence = &record.Evidence{Peers: v.Gaps[i].Peers}
 	}
@@ -27,8 +27,8 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 }
 
 // warnOrFail is like warn, but one of the gaps may fail a strict suite.
-func (f *flow) warnOrFail(gaps []record.Gap) error {
-	if v := f.coord.applyStrict(record.Verdict{Result: record.Held, Gaps: gaps}); v.Result != record.Held {
+func (f *flow) warnOrFail(gaps []record.Warning) error {
+	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Gaps: gaps}); v.Result != record.CheckPassed {
 		return f.decide(v)
 	}
 	f.warn(gaps)
@@ -37,7 +37,7 @@ func (f *flow) warnOrFail(gaps []record.Gap) error {
 
 // withValueless adds to the gaps of a measure that some of the asked peers lack a value, unless faults excuse
 // them. If a gap already says so in other words, that one fails a strict suite.
-func (c *Coordinator) withValueless(gaps []record.Gap, lacking []expect.Sample, asked []string) []record.Gap {
+func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
 	owing := c.judge.Owing(lacking, asked)
 	for i, gap := range gaps {
 		inGap := phrase.In(gap.Peers)

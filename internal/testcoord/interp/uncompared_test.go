@@ -33,18 +33,18 @@ func runWithRoles(t *testing.T, lines string, alice, bob string) (checkEnd, stri
 	if err != nil {
 		t.Fatal(err)
 	}
-	var gaps []record.Gap
+	var gaps []record.Warning
 	for _, step := range r.Steps {
-		gaps = append(gaps, step.Gaps...)
+		gaps = append(gaps, step.Warnings...)
 	}
 	for _, line := range r.Invariants {
-		gaps = append(gaps, line.Gaps...)
+		gaps = append(gaps, line.Warnings...)
 	}
 	out := l.out.String()
 	switch failed := r.Failures(); {
 	case len(failed) > 0:
-		return pick(failed[0].Empty, judgesNothing, isBroken), out
-	case slices.ContainsFunc(gaps, func(g record.Gap) bool { return g.Kind == record.Uncompared }):
+		return pick(failed[0].OnlyInconclusive, judgesNothing, isBroken), out
+	case slices.ContainsFunc(gaps, func(g record.Warning) bool { return g.Kind == record.Uncompared }):
 		return passesWithGap, out
 	}
 	return passes, out

@@ -36,7 +36,7 @@ func TestRunGoesOnAfterNothingToJudge(t *testing.T) {
 		empty + " / expect alice event lost":                                  "EF",
 	} {
 		l, r, err := runSuite(t, "peers alice bob carol\n"+strings.ReplaceAll(src, " / ", "\n")+"\n", testOptions{}, nil)
-		letters := phrase.Each(r.Failures(), func(s record.Step) string { return pick(s.Empty, "E", "F") })
+		letters := phrase.Each(r.Failures(), func(s record.Step) string { return pick(s.OnlyInconclusive, "E", "F") })
 		if got := strings.Join(letters, ""); got != want || err != nil {
 			t.Errorf("%s: got %s and the error %v, want %s\n%s", src, got, err, want, &l.out)
 		}

@@ -38,7 +38,7 @@ func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
 	if len(values) > 1 && !expect.ProvesAgreement(sent.Answer(0)) {
 		gap := record.Valueless.At(f.names, "$%s is %s, which is empty or not shown in full, so the peers may differ",
 			a.Name, record.Quoted(values[0].Text))
-		if err := f.warnOrFail([]record.Gap{gap.FailsStrict(expect.NoValue)}); err != nil {
+		if err := f.warnOrFail([]record.Warning{gap.FailsStrict(expect.NoValue)}); err != nil {
 			return err
 		}
 	}

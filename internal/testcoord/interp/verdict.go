@@ -13,14 +13,14 @@ import (
 func (f *flow) decide(v record.Verdict) error {
 	v = f.unlessIdle(f.coord.applyStrict(v))
 	f.coord.ending.noteQuestion(v)
-	if v.Result == record.Held {
+	if v.Result == record.CheckPassed {
 		if v.Summary != "" {
 			f.trace.Detail("%s", v.Summary)
 		}
 		f.verdict = v
 		return nil
 	}
-	if v.Result == record.Empty && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
+	if v.Result == record.Inconclusive && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
 		f.coord.idle.Store(f.step)
 	}
 	f.verdict = record.Verdict{Result: v.Result} // all that remains if the step is interrupted
@@ -29,8 +29,8 @@ func (f *flow) decide(v record.Verdict) error {
 }
 
 // warn adds gaps to the step, apart from those of its verdict.
-func (f *flow) warn(gaps []record.Gap) {
-	f.rec.Gaps = append(f.rec.Gaps, gaps...)
+func (f *flow) warn(gaps []record.Warning) {
+	f.rec.Warnings = append(f.rec.Warnings, gaps...)
 	f.trace.Details = append(f.trace.Details, record.WarningLines(gaps)...)
 }
 
@@ -41,14 +41,14 @@ func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
 	if idle == nil || v.Kind != expect.MissingEvent {
 		return v
 	}
-	v.Result, v.Kind = record.Empty, ""
+	v.Result, v.Kind = record.Inconclusive, ""
 	v.Gaps = append(v.Gaps, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
 	return v
 }
 
 // nothingWrong reports whether nothing has failed so far, except for checks with nothing to judge.
 func (c *Coordinator) nothingWrong() bool {
-	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.Empty })
+	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.OnlyInconclusive })
 }
 
 // conclude makes the outcome of faults the result of the step.
@@ -73,9 +73,9 @@ func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, a
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary
 	}
-	line.OK = v.Result == record.Held || v.Result == record.Empty && mayBeEmpty
+	line.OK = v.Result == record.CheckPassed || v.Result == record.Inconclusive && mayBeEmpty
 	if line.OK {
-		line.Empty = false
+		line.OnlyInconclusive = false
 	} else {
 		line.Explanation = c.explainInvariant(v, about)
 	}

@@ -32,8 +32,8 @@ func TestWritesThatHangGetAWarning(t *testing.T) {
 		<-r.ctx.Done()
 		return nil, errBusy
 	}))
-	if len(step.Gaps) != 1 || step.Gaps[0].Kind != record.Unacknowledged {
-		t.Errorf("got the gaps %v\n%s", step.Gaps, &l.out)
+	if len(step.Warnings) != 1 || step.Warnings[0].Kind != record.Unacknowledged {
+		t.Errorf("got the gaps %v\n%s", step.Warnings, &l.out)
 	}
 }
 
@@ -71,7 +71,7 @@ func TestDeadStoreIsMoreThanNothingToJudge(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			l, r := runAtStore(t, strings.ReplaceAll(c.steps, " / ", "\n"), c.quirk)
-			got := phrase.Each(r.Failures(), func(s record.Step) string { return pick(s.Empty, "empty", string(s.FailureKind)) })
+			got := phrase.Each(r.Failures(), func(s record.Step) string { return pick(s.OnlyInconclusive, "empty", string(s.FailureKind)) })
 			slices.Sort(got)
 			if want := pick(c.dead, "empty no-recovery", "empty"); strings.Join(got, " ") != want {
 				t.Errorf("got %q, want %q\n%s", got, want, &l.out)
@@ -121,7 +121,7 @@ func TestOnlyFaultsThatMatterExcuseAWorkload(t *testing.T) {
 			t.Parallel()
 			l, _, step := runStore(t, strings.ReplaceAll(c.steps, " / ", "\n"), c.quirk)
 			got := string(step.Result) + " " + string(step.FailureKind)
-			if len(step.Gaps) > 0 && step.FailureKind == "" && step.Gaps[0].Kind == record.Silent {
+			if len(step.Warnings) > 0 && step.FailureKind == "" && step.Warnings[0].Kind == record.Silent {
 				got += string(record.Silent)
 			}
 			if got = strings.TrimSpace(got); got != c.want {

@@ -41,20 +41,20 @@ func TestWorkloadsDemandRecovery(t *testing.T) {
 		result record.Result
 		want   string
 	}{
-		"set":                   {set + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"register":              {register + restart, all, record.Broken, "invalid: no peer has recovered"},
-		"the error that stays":  {set + restart, gone, record.Broken, "list: the set is gone"},
-		"reads fail, too":       {set + restart, all, record.Broken, "list: " + errBusy.Error()},
-		"without faults":        {set + " rate 50", all, record.Broken, "no peer has recovered"},
-		"with a mild fault":     {"lab latency 5ms\n" + register, all, record.Broken, "no peer has recovered"},
-		"one key":               {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.Broken, "get k2"},
-		"set, a peer is out":    {"lab kill bob\n" + set + " rate 80", all, record.Empty, `"kill bob" is still active`},
-		"register, the same":    {"lab freeze bob\n" + register, all, record.Held, `"freeze bob" is still active`},
-		"set, one peer":         {set + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
-		"no more writes":        {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.Broken, "no peer has recovered"},
-		"register, one peer":    {register + restart, carol, record.Broken, "1 of 3 peers no longer answer"},
-		"read-only, some asked": {register + " rate 50 at alice bob", failingFrom(func(r request) bool { return r.name != "get" }), record.Broken, "no peer has recovered"},
-		"late":                  {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.Held, ""},
+		"set":                   {set + restart, all, record.CheckViolated, "invalid: no peer has recovered"},
+		"register":              {register + restart, all, record.CheckViolated, "invalid: no peer has recovered"},
+		"the error that stays":  {set + restart, gone, record.CheckViolated, "list: the set is gone"},
+		"reads fail, too":       {set + restart, all, record.CheckViolated, "list: " + errBusy.Error()},
+		"without faults":        {set + " rate 50", all, record.CheckViolated, "no peer has recovered"},
+		"with a mild fault":     {"lab latency 5ms\n" + register, all, record.CheckViolated, "no peer has recovered"},
+		"one key":               {register, failingFrom(func(r request) bool { return r.args[0] == "k2" }), record.CheckViolated, "get k2"},
+		"set, a peer is out":    {"lab kill bob\n" + set + " rate 80", all, record.Inconclusive, `"kill bob" is still active`},
+		"register, the same":    {"lab freeze bob\n" + register, all, record.CheckPassed, `"freeze bob" is still active`},
+		"set, one peer":         {set + restart, carol, record.CheckViolated, "1 of 3 peers no longer answer"},
+		"no more writes":        {set + restart, failingFrom(func(r request) bool { return r.name == "add" }), record.CheckViolated, "no peer has recovered"},
+		"register, one peer":    {register + restart, carol, record.CheckViolated, "1 of 3 peers no longer answer"},
+		"read-only, some asked": {register + " rate 50 at alice bob", failingFrom(func(r request) bool { return r.name != "get" }), record.CheckViolated, "no peer has recovered"},
+		"late":                  {register + restart, failingFrom(func(r request) bool { return r.n < 260 }), record.CheckPassed, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -87,20 +87,20 @@ func TestFinalWriteOfASet(t *testing.T) {
 		read func(n int, all string) (any, error) // carol's nth read after the final write
 		want record.Result
 	}{
-		"is late":           {func(_ int, all string) (any, error) { return strings.Replace(all, last, "", 1), nil }, record.Held},
-		"erases the others": {func(int, string) (any, error) { return last, nil }, record.Broken},
+		"is late":           {func(_ int, all string) (any, error) { return strings.Replace(all, last, "", 1), nil }, record.CheckPassed},
+		"erases the others": {func(int, string) (any, error) { return last, nil }, record.CheckViolated},
 		"hides them briefly": {func(n int, all string) (any, error) {
 			if n == 1 {
 				return last, nil
 			}
 			return all, nil
-		}, record.Held},
+		}, record.CheckPassed},
 		"erases them, and then reads fail": {func(n int, _ string) (any, error) {
 			if n == 1 {
 				return last, nil
 			}
 			return nil, errBusy
-		}, record.Broken},
+		}, record.CheckViolated},
 	} {
 		var reads atomic.Int32
 		l, _, step := runStore(t, set, only("list", func(r request) (any, error) {
@@ -136,7 +136,7 @@ func TestRequestsWaitForAFrozenPeer(t *testing.T) {
 			waiting = append(waiting, o.Type)
 		}
 	}
-	if len(waiting) != 2 || !slices.Contains(waiting, "read") || thaw.Duration < time.Millisecond || step.Result != record.Held {
+	if len(waiting) != 2 || !slices.Contains(waiting, "read") || thaw.Duration < time.Millisecond || step.Result != record.CheckPassed {
 		t.Errorf("got %q before a thaw of %s, and %s; want a read, a write, and a pass\n%s", waiting, thaw.Duration, step.Result, &l.out)
 	}
 }
@@ -146,7 +146,7 @@ func TestRequestsForAPeerThatStaysFrozen(t *testing.T) {
 	t.Parallel()
 	const steps = "workload register read get write put rate 10 key-count 3 availability total for 3s &\nlab sleep 2700ms\nlab freeze bob"
 	l, _, step := runStore(t, steps, nil)
-	if step.Result != record.Broken || !strings.Contains(step.Err, "availability") {
+	if step.Result != record.CheckViolated || !strings.Contains(step.Err, "availability") {
 		t.Errorf("got %s: %s; want too little availability\n%s", step.Result, step.Err, &l.out)
 	}
 	if want := "3 more did not succeed, 3 during faults"; !strings.Contains(l.out.String(), want) {
@@ -198,11 +198,11 @@ func TestWorkloadsSayIfTheyRestOnLittle(t *testing.T) {
 		register + " key-count 1": {slow, "read/write pairs overlap, so the evidence is weak"},
 	} {
 		_, _, step := runStore(t, steps, c.quirk)
-		if step.Result != record.Held || !strings.Contains(strings.Join(step.Details, "\n"), c.want) {
+		if step.Result != record.CheckPassed || !strings.Contains(strings.Join(step.Details, "\n"), c.want) {
 			t.Errorf("%s: got %s %q, want %q", steps, step.Err, step.Details, c.want)
 		}
 	}
-	if _, _, step := runStore(t, register, nil); !strings.HasPrefix(step.Details[0], "3 keys, all linearizable") || step.Gaps != nil {
+	if _, _, step := runStore(t, register, nil); !strings.HasPrefix(step.Details[0], "3 keys, all linearizable") || step.Warnings != nil {
 		t.Errorf("got %q for a store that answers at once", step.Details)
 	}
 }
@@ -268,7 +268,7 @@ func TestCutReadIsNoLoss(t *testing.T) {
 	for want, answer := range map[string]any{"was truncated at about 1 MiB": command.CutText(long), "values were lost": long} {
 		quirk := rewrite("list", func(any) (any, error) { return answer, nil })
 		_, _, step := runStore(t, "workload set add add read list rate 5 recovery 1s for 1s", quirk)
-		if !strings.Contains(step.Err, want) || (step.Result == record.Broken) != (answer == long) {
+		if !strings.Contains(step.Err, want) || (step.Result == record.CheckViolated) != (answer == long) {
 			t.Errorf("got %s: %s, want %q", step.Result, step.Err, want)
 		}
 	}
@@ -305,7 +305,7 @@ func TestOnlyTheLeaderNeedsToAnswer(t *testing.T) {
 		return r.do()
 	}
 	for _, load := range []string{register, set} {
-		if l, _, step := runStore(t, load+" serving any", rotating); step.Result != record.Held || len(step.Gaps) > 0 {
+		if l, _, step := runStore(t, load+" serving any", rotating); step.Result != record.CheckPassed || len(step.Warnings) > 0 {
 			t.Errorf("%s: got %s, want a pass without a warning\n%s", load, step.Result, &l.out)
 		}
 	}

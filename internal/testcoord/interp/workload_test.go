@@ -173,7 +173,7 @@ func TestWorkloadsFailWrongPrograms(t *testing.T) {
 			t.Parallel()
 			l, r, _ := runStore(t, c.steps, c.quirk)
 			failed := slices.IndexFunc(r.Steps, func(s record.Step) bool { return s.Status == record.Failed })
-			if failed < 0 || r.Steps[failed].Empty != c.empty || !strings.Contains(l.out.String(), c.want) {
+			if failed < 0 || r.Steps[failed].OnlyInconclusive != c.empty || !strings.Contains(l.out.String(), c.want) {
 				t.Errorf("want a failure with %q, and Empty = %t\n%s", c.want, c.empty, &l.out)
 			}
 		})

@@ -32,7 +32,7 @@ func TestTracedMessages(t *testing.T) {
 		for _, name := range all {
 			r, want := tracedMess(via), slices.Contains(broken, name)
 			got := parse(t, "invariant "+name).Judge(&r.Run).Result
-			if got != map[bool]record.Result{true: record.Broken, false: record.Empty}[want] {
+			if got != map[bool]record.Result{true: record.CheckViolated, false: record.Inconclusive}[want] {
 				t.Errorf("%s via %s: got %s, want a violation: %v", name, via, got, want)
 			}
 		}

@@ -70,7 +70,7 @@ func usersOf(run *record.Run, keys map[string][]Operation) []string {
 
 // unreadGap returns a gap if some key has had no result since its last write, or since the last restart of a
 // peer that uses the data.
-func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
+func (h *History) unreadGap(run *record.Run) (record.Warning, bool) {
 	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()
 	peers := usersOf(run, keys)
 	var restarted time.Duration
@@ -90,7 +90,7 @@ func (h *History) unreadGap(run *record.Run) (record.Gap, bool) {
 		}
 	}
 	if unread == nil {
-		return record.Gap{}, false
+		return record.Warning{}, false
 	}
 	g := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
 	return g.FailsStrict(record.StrictInconclusive), true

@@ -24,7 +24,7 @@ type Config struct {
 	Lenient bool
 	// Note tells the user what a program does wrong. It is called once for each kind of mistake,
 	// and may be nil.
-	Note func(record.Gap)
+	Note func(record.Warning)
 	// Carried is called for each message, and may be nil. lost is the fault that drops it at
 	// once, or "". It must not block.
 	Carried func(m Message, lost string)

@@ -44,7 +44,7 @@ func inLab(t *testing.T, names string, test func(t *testing.T, l *lab)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		l := &lab{got: map[string]chan string{}, out: map[string]*Node{}}
-		l.Wire = New(Config{Nodes: strings.Fields(names), Seed: 1, Note: func(g record.Gap) { l.notes = append(l.notes, g.Text) }})
+		l.Wire = New(Config{Nodes: strings.Fields(names), Seed: 1, Note: func(g record.Warning) { l.notes = append(l.notes, g.Text) }})
 		defer l.Close()
 		for _, name := range l.Nodes {
 			in, stdin := io.Pipe()
@@ -152,7 +152,7 @@ func TestNotes(t *testing.T) {
 func TestTell(t *testing.T) {
 	t.Parallel()
 	var got []string
-	w := New(Config{Note: func(g record.Gap) { got = append(got, g.Text) }})
+	w := New(Config{Note: func(g record.Warning) { got = append(got, g.Text) }})
 	for i := range 2 {
 		w.Tell("n0 has %v", SuchAs("gaps", i))
 		w.Tell("n1 has %v", fmt.Errorf("a list with %w", SuchAs("gaps", i)))

@@ -35,7 +35,7 @@ func newNodes(b *base) *nodes {
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
 		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
-		Note: func(gap record.Gap) { b.run.Book.Write(record.Change{Gap: &gap}) },
+		Note: func(gap record.Warning) { b.run.Book.Write(record.Change{Gap: &gap}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
 	return n

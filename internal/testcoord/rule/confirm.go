@@ -66,11 +66,11 @@ func (s *suspicions) survived(n int, took time.Duration, verdict func() record.V
 // the peers. But such a token also causes many brief suspicions, so each of those demands two more checks.
 func (s *suspicions) lasted() bool { return s.checks >= fewestChecks+2*s.brief }
 
-func (s *suspicions) gaps() []record.Gap {
+func (s *suspicions) gaps() []record.Warning {
 	if s.seen == 0 {
 		return nil
 	}
-	return []record.Gap{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s; use an event rule for an exact check",
+	return []record.Warning{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s; use an event rule for an exact check",
 		phrase.Counted(s.seen, "time"), s.first)}
 }
 

@@ -35,11 +35,11 @@ func (j *Judge) awaitTally(ctx context.Context, r *Rule) (found []string, v reco
 	case lost > 0 && (fragile || why != ""):
 		return nil, record.LostEvents(lost)
 	case !r.Agree && r.Least == 0 && t.untested() != "":
-		return nil, record.Nothing(t.untested())
+		return nil, record.InconclusiveVerdict(t.untested())
 	case why != "":
 		return nil, t.kindOfUnmet().Verdict("timed out after %s; %s", r.Limit, why)
 	}
-	return t.result(), record.Verdict{Result: record.Held}
+	return t.result(), record.Verdict{Result: record.CheckPassed}
 }
 
 // holdTally follows the events until over is closed. If too few peers have logged one by then, the others get
@@ -61,11 +61,11 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 	case lost > 0:
 		return record.LostEvents(lost)
 	case t.untested() != "" && (r.isInvariant() || r.Least == 0):
-		return record.Nothing(t.untested())
+		return record.InconclusiveVerdict(t.untested())
 	case tooFew != "":
 		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: j.peers.Now()}})
 	}
-	return record.Verdict{Result: record.Held, Basis: "checked " + phrase.Counted(t.events, "event")}
+	return record.Verdict{Result: record.CheckPassed, Basis: "checked " + phrase.Counted(t.events, "event")}
 }
 
 // awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".

@@ -21,7 +21,7 @@ type watching struct {
 	asking  sync.WaitGroup
 	subject string // of the readings
 	names   []string
-	hang    *record.Gap // guarded like the Watch; for the first long silence, or nil
+	hang    *record.Warning // guarded like the Watch; for the first long silence, or nil
 
 	explaining sync.Mutex
 	explains   func(peer string) bool // guarded by explaining; may be nil
@@ -79,13 +79,13 @@ func (j *Judge) Expect(
 			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
 		}
 	}
-	if v = w.decide(ctx, limited, news); v.Result != record.Held {
+	if v = w.decide(ctx, limited, news); v.Result != record.CheckPassed {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	} else if lacking := w.failing(); len(lacking) > 0 {
 		v = noValue(lacking, lacking)
 	}
 	locked(func() {
-		if v.Result == record.Held && e.When != expect.Within && w.hang != nil {
+		if v.Result == record.CheckPassed && e.When != expect.Within && w.hang != nil {
 			v.Gaps = append(v.Gaps, *w.hang)
 		}
 	})
@@ -141,7 +141,7 @@ func (w *watching) noteValueless(v *record.Verdict) {
 		owing = w.judge.unexcused(lacking, w.names)
 	}
 	expect.NoteValueless(v, owing)
-	if excused := phrase.Without(peersOf(lacking), peersOf(owing)); len(excused) > 0 && v.Result == record.Held {
+	if excused := phrase.Without(peersOf(lacking), peersOf(owing)); len(excused) > 0 && v.Result == record.CheckPassed {
 		v.Basis = strings.TrimSuffix("no value at "+shortList(excused)+" when the check ended; "+v.Basis, "; ")
 	}
 }

@@ -128,7 +128,7 @@ func (s *sampler) mayHang(got expect.Sample) bool {
 }
 
 // uncompared returns the gap for the rounds in which the values were apart, but changed too fast to judge.
-func (h *holding) uncompared() []record.Gap {
+func (h *holding) uncompared() []record.Warning {
 	if h.tooFast == 0 {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (h *holding) uncompared() []record.Gap {
 	if h.tooFastSince > 0 && h.now()-h.tooFastSince > h.rule.grace() { // they were never seen to agree again
 		gap = gap.FailsStrict(expect.Uncomparable)
 	}
-	return []record.Gap{gap}
+	return []record.Warning{gap}
 }
 
 // explainMoving adds to the verdict on peers that were never seen to agree that they may only lag.

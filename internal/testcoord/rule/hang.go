@@ -13,7 +13,7 @@ import (
 type hang struct {
 	// checked is when the faults were last looked at, and explained when they last explained the silence.
 	checked, explained time.Duration
-	gap                *record.Gap // for the first such silence, or nil
+	gap                *record.Warning // for the first such silence, or nil
 }
 
 // noteHang notes if silent peers have kept the rule from being judged for long, although no fault explains that.
@@ -35,7 +35,7 @@ func (h *holding) noteHang(samples []expect.Sample) {
 	}
 }
 
-func hangGap(peers []string, at time.Duration) *record.Gap {
+func hangGap(peers []string, at time.Duration) *record.Warning {
 	return new(record.Silent.At(peers, "at %s, %s had not answered for more than %s, and no fault explains that; check the log",
 		record.Seconds(at), shortList(peers), askAgain))
 }

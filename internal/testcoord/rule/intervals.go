@@ -19,7 +19,7 @@ func (j *Judge) recordInterval(r *Rule, peer string, from, to time.Duration, bre
 		j.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
 		return
 	}
-	j.book.Write(record.Change{Truth: &record.Truth{Line: r.Line, Text: r.sought(), Peer: peer, From: from, To: to}})
+	j.book.Write(record.Change{Truth: &record.ConditionSpan{Line: r.Line, Text: r.sought(), Peer: peer, From: from, To: to}})
 }
 
 // recordEvents records an interval without length for each event that made the condition true.

@@ -95,7 +95,7 @@ func (j *Judge) watched(subject string, from time.Duration) {
 
 // explain adds the readings of some peers to the evidence of a verdict that fails.
 func (r *readings) explain(v *record.Verdict, subject string, probes Probes, peers []string) {
-	if subject == "" || v.Result == record.Held {
+	if subject == "" || v.Result == record.CheckPassed {
 		return
 	}
 	r.flush(subject, peers)

@@ -19,7 +19,7 @@ func TestFailureKeepsItsReadings(t *testing.T) {
 		got := expect.Sample{Peer: "alice", Presence: expect.Answered, State: strconv.Itoa(n) + padding, Number: int64(n)}
 		r.add("status", got, time.Duration(n))
 	}
-	v := record.Broken.Verdict("wrong")
+	v := record.CheckViolated.Verdict("wrong")
 	r.explain(&v, "status", nil, []string{"alice"})
 
 	run := book.Run()

@@ -39,7 +39,7 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 			v.Summary += ", and " + found.wrong
 		}
 	case found.right:
-		return record.Verdict{Result: record.Held}
+		return record.Verdict{Result: record.CheckPassed}
 	case found.wrong != "":
 		v = found.kind.Verdict("timed out after %s; %s", r.Limit, found.wrong)
 	default:
@@ -52,9 +52,9 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 // untested says why the function has judged nothing.
 func (c *checker) untested() record.Verdict {
 	if !c.resultless {
-		return record.Nothing("no peer answered")
+		return record.InconclusiveVerdict("no peer answered")
 	}
-	v := record.Nothing(expect.ErrNoResult.Error())
+	v := record.InconclusiveVerdict(expect.ErrNoResult.Error())
 	v.Help = noResultHelp
 	return v
 }

@@ -40,9 +40,9 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 		if r.Agree && present[0].Exact != present[0].Value {
 			r.ExactValue = present[0].Exact
 		}
-		return found, record.Verdict{Result: record.Held}
+		return found, record.Verdict{Result: record.CheckPassed}
 	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
-		v = record.Nothing("too few peers answered within " + r.Limit.String())
+		v = record.InconclusiveVerdict("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
 		v = kind.Verdict("too few peers returned a value within %s", r.Limit)
 	case r.Agree:
@@ -102,7 +102,7 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	}
 	err := h.run(ctx, over, func() bool {
 		switch {
-		case h.verdict.Result == record.Broken:
+		case h.verdict.Result == record.CheckViolated:
 		case r.Named:
 			h.judgeTogether(ctx)
 		default:
@@ -110,14 +110,14 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 		}
 		return h.checker.err == nil && h.goesOn()
 	})
-	if h.verdict.Result != record.Broken && h.suspicions.lasted() {
+	if h.verdict.Result != record.CheckViolated && h.suspicions.lasted() {
 		h.verdict = h.suspicions.longest
 	}
 	if ctx.Err() == nil {
 		r.owing = h.owing()
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
-	if h.verdict.Result != record.Broken { // else the suspicions have come true
+	if h.verdict.Result != record.CheckViolated { // else the suspicions have come true
 		v.Gaps = slices.Concat(v.Gaps, h.uncompared(), h.suspicions.gaps())
 	}
 	return v
@@ -149,7 +149,7 @@ func (h *holding) conclude(err error) record.Verdict {
 	if lacking := phrase.Without(h.leftOut(), peersOf(r.owing)); len(lacking) > 0 { // a gap names the others
 		basis += "; no value at " + shortList(lacking)
 	}
-	return record.Verdict{Result: record.Held, Basis: basis, Gaps: h.unheard()}
+	return record.Verdict{Result: record.CheckPassed, Basis: basis, Gaps: h.unheard()}
 }
 
 // judgeRound looks for a violation in the latest samples.
@@ -198,7 +198,7 @@ const followBreak = 250 * time.Millisecond
 func (h *holding) goesOn() bool {
 	r, now := h.rule, h.now()
 	switch {
-	case h.verdict.Result == record.Broken: // further rounds only show for how long it stays broken
+	case h.verdict.Result == record.CheckViolated: // further rounds only show for how long it stays broken
 		lingers := now < h.verdict.At+followBreak && len(filter(h.samples(), isTrue)) > r.Most
 		return !r.Agree && (lingers || r.isInvariant() && !h.over)
 	case !h.over:
@@ -318,10 +318,10 @@ func (h *holding) untested() record.Verdict {
 	case r.Least > 1:
 		why = fmt.Sprintf("no %d peers ever had %s at the same time", r.Least, r.Condition)
 	}
-	v := record.Nothing(why)
+	v := record.InconclusiveVerdict(why)
 	v.Details, v.Help = describeAll(h.samples()), help
 	if !r.isInvariant() && r.Least > 0 {
-		v.Result, v.Kind, v.Summary = record.Broken, tooFewPeers, why // it had to be true from the start
+		v.Result, v.Kind, v.Summary = record.CheckViolated, tooFewPeers, why // it had to be true from the start
 	}
 	return v
 }
@@ -335,13 +335,13 @@ func (h *holding) leftOut() []string {
 }
 
 // unheard returns the gap for peers that hang at the end, or did so before.
-func (h *holding) unheard() []record.Gap {
+func (h *holding) unheard() []record.Warning {
 	if silent := peersOf(filter(h.samples(), isSilent)); len(silent) > 0 && h.doubted >= 0 {
 		const text = "no answer from %s since %s; check the log for a hang"
-		return []record.Gap{record.Silent.At(silent, text, shortList(silent), record.Seconds(h.doubted))}
+		return []record.Warning{record.Silent.At(silent, text, shortList(silent), record.Seconds(h.doubted))}
 	}
 	if h.hang.gap != nil {
-		return []record.Gap{*h.hang.gap}
+		return []record.Warning{*h.hang.gap}
 	}
 	return nil
 }

@@ -75,7 +75,7 @@ func (s *Surveyor) note(probes Probes, samples []expect.Sample) {
 
 // Gaps returns what the surveys could not compare, and the peers that still owe a value. Call it after the
 // last survey.
-func (s *Surveyor) Gaps(ctx context.Context) []record.Gap {
+func (s *Surveyor) Gaps(ctx context.Context) []record.Warning {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.fits == nil {
@@ -83,7 +83,7 @@ func (s *Surveyor) Gaps(ctx context.Context) []record.Gap {
 	}
 	var compared record.Verdict
 	s.fits.amend(&compared)
-	v := record.Verdict{Result: record.Held, Gaps: compared.Gaps}
+	v := record.Verdict{Result: record.CheckPassed, Gaps: compared.Gaps}
 	expect.NoteValueless(&v, s.owing(ctx))
 	return v.Gaps
 }

@@ -60,7 +60,7 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 
 // ReadKeys sends the final reads of a history to the running peers, and repeats each until it returns a value, or
 // the usual time for recovery is over. It records the reads that did, and returns a gap for the peers that owe one.
-func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Gap {
+func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Warning {
 	h := usualHistory(lab, peers)
 	if of.AnyServes {
 		h.Serving = "any"

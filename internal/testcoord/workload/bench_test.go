@@ -27,7 +27,7 @@ func BenchmarkRegisterWithCas(b *testing.B) {
 				}
 			}
 			for b.Loop() {
-				if v := w.checkOrder(); v.Result == record.Broken {
+				if v := w.checkOrder(); v.Result == record.CheckViolated {
 					b.Fatal(v.Summary)
 				}
 			}

@@ -127,9 +127,9 @@ func (w *counter) check() record.Verdict {
 		return nothing(nil, "no final read succeeded")
 	case len(unread) > 0:
 		w.noteUnread(unread)
-		return record.Held.Verdict("the nodes that answered report %d", sum)
+		return record.CheckPassed.Verdict("the nodes that answered report %d", sum)
 	}
-	return record.Held.Verdict("every node reports %d", sum)
+	return record.CheckPassed.Verdict("every node reports %d", sum)
 }
 
 // advice says what to change if a sum is wrong.

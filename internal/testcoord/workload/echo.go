@@ -26,7 +26,7 @@ func (w echo) check() record.Verdict {
 			return proven(bad(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
 		}
 	}
-	return record.Held.Verdict("%d answers, all correct", len(w.ops))
+	return record.CheckPassed.Verdict("%d answers, all correct", len(w.ops))
 }
 
 // uniqueIDs checks that no ID is given out twice.
@@ -57,7 +57,7 @@ func (w uniqueIDs) check() record.Verdict {
 		}
 	}
 	if twice == 0 {
-		return record.Held.Verdict("%d different IDs", len(first))
+		return record.CheckPassed.Verdict("%d different IDs", len(first))
 	}
 	const help = "build each ID from the node name, a counter, and a value that changes on restart"
 	return proven(bad(repeatedID, help, details, "%d of %d IDs are duplicates", twice, len(first)+twice), pair...)

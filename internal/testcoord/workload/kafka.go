@@ -219,7 +219,7 @@ func (w *kafka) check() record.Verdict {
 	w.checkCommits(found)
 	if len(found) == 0 {
 		w.noteBehind()
-		return record.Held.Verdict("%d messages, none lost or out of order", len(sent))
+		return record.CheckPassed.Verdict("%d messages, none lost or out of order", len(sent))
 	}
 	var kinds, details []string
 	var shown []*operation

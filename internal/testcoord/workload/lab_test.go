@@ -80,7 +80,7 @@ func (l *lab) run(name string, more ...[2]string) record.Verdict {
 	if err != nil {
 		l.t.Fatal(err)
 	}
-	if v.Result == record.Broken && v.Kind == "" {
+	if v.Result == record.CheckViolated && v.Kind == "" {
 		l.t.Errorf("%q has no kind", v.Summary)
 	}
 	return v
@@ -99,7 +99,7 @@ func withNodes(t *testing.T, name string, spoil func(s *shared, node string, req
 		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0", "n1", "n2"}, Seed: 1})
 		defer w.Close()
 		l := newLab(w)
-		l.t, l.nodes, w.Note = t, s, func(g record.Gap) { l.notes = append(l.notes, g.Text) }
+		l.t, l.nodes, w.Note = t, s, func(g record.Warning) { l.notes = append(l.notes, g.Text) }
 		for _, id := range w.Nodes {
 			in, stdin := io.Pipe()
 			stdout := w.Connect(id, stdin)

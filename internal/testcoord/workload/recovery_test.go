@@ -37,7 +37,7 @@ func (l *lab) lack(id, field string, until time.Duration) {
 func TestFinalReadsWaitForTheFaults(t *testing.T) {
 	t.Parallel()
 	for name, field := range map[string]string{"broadcast": "messages", "g-counter": "value"} {
-		for until, want := range map[time.Duration]record.Result{65 * time.Second: record.Held, time.Hour: record.Broken} {
+		for until, want := range map[time.Duration]record.Result{65 * time.Second: record.CheckPassed, time.Hour: record.CheckViolated} {
 			withNodes(t, name, nil, func(l *lab) {
 				l.wire.Lenient = true
 				l.kill(2*time.Second, time.Minute)
@@ -54,8 +54,8 @@ func TestFinalReadsWaitForTheFaults(t *testing.T) {
 func TestMissingValuesNeverPass(t *testing.T) {
 	t.Parallel()
 	for fault, want := range map[string]record.Result{
-		"latency 300ms": record.Broken, "loss 20%": record.Broken, "kill n0": record.Broken,
-		"partition n0 | n2": record.Broken, "partition n1 | *": record.Empty,
+		"latency 300ms": record.CheckViolated, "loss 20%": record.CheckViolated, "kill n0": record.CheckViolated,
+		"partition n0 | n2": record.CheckViolated, "partition n1 | *": record.Inconclusive,
 	} {
 		withNodes(t, "broadcast", nil, func(l *lab) {
 			if fault == "kill n0" {
@@ -107,9 +107,9 @@ func TestRecovery(t *testing.T) {
 				withNodes(t, name, nil, func(l *lab) {
 					test.prepare(l)
 					v := l.run(name)
-					right := (v.Result == record.Broken) == test.broken && strings.Contains(said(v), test.want)
+					right := (v.Result == record.CheckViolated) == test.broken && strings.Contains(said(v), test.want)
 					if !right || test.broken != (v.Kind == noRecovery) ||
-						!test.broken && test.want == "" && v.Result != record.Held {
+						!test.broken && test.want == "" && v.Result != record.CheckPassed {
 						t.Errorf("got %s: %s", v.Result, v.Summary)
 					}
 				})
@@ -124,7 +124,7 @@ func TestLateStart(t *testing.T) {
 	for _, name := range []string{"unique-ids", "broadcast", "g-counter", "lin-kv", "kafka", "txn-list-append"} {
 		withNodes(t, name, nil, func(l *lab) {
 			l.silence(0, 9*time.Second, "n")
-			if v := l.run(name); v.Result == record.Broken {
+			if v := l.run(name); v.Result == record.CheckViolated {
 				t.Errorf("%s: got %s", name, v.Summary)
 			}
 		})
@@ -156,7 +156,7 @@ func TestSilentNodeIsNamed(t *testing.T) {
 		withNodes(t, name, nil, func(l *lab) {
 			l.silence(2*time.Second, time.Hour, "n1")
 			v := l.run(name, [2]string{"time-limit", "20"}, [2]string{"rate", "10"})
-			if v.Result != record.Held || !strings.Contains(v.Basis, "n1 answered no re") {
+			if v.Result != record.CheckPassed || !strings.Contains(v.Basis, "n1 answered no re") {
 				t.Errorf("%s: got %s", name, v.Summary)
 			}
 		})
@@ -172,7 +172,7 @@ func TestSecondWorkload(t *testing.T) {
 			withNodes(t, name, nil, func(l *lab) {
 				short := [2]string{"time-limit", "2"}
 				for range 2 {
-					if v := l.run(name, short); v.Result != record.Held || len(l.notes) > 0 {
+					if v := l.run(name, short); v.Result != record.CheckPassed || len(l.notes) > 0 {
 						t.Fatalf("got %s and the notes %q", v.Summary, l.notes)
 					}
 				}
@@ -181,7 +181,7 @@ func TestSecondWorkload(t *testing.T) {
 					return
 				}
 				l.nodes.spoil = func(s *shared, _ string, _, _ object) { s.values, s.sum = s.values[:values], sum }
-				if v := l.run(name, short); v.Result != record.Broken || v.At == 0 || v.Evidence == nil {
+				if v := l.run(name, short); v.Result != record.CheckViolated || v.At == 0 || v.Evidence == nil {
 					t.Errorf("got %+v for nodes that store nothing more", v)
 				}
 			})
@@ -267,8 +267,8 @@ func TestEachNodeShowsTheFinalWrite(t *testing.T) {
 				settings = append(settings, [2]string{"consistency-models", "read-uncommitted"})
 			}
 			v := l.run(c.name, settings...)
-			got := strings.Join(phrase.Each(v.Gaps, func(g record.Gap) string { return cmp.Or(string(g.Strict), "warning") }), " ")
-			if v.Result != record.Held || got != string(c.want) {
+			got := strings.Join(phrase.Each(v.Gaps, func(g record.Warning) string { return cmp.Or(string(g.Strict), "warning") }), " ")
+			if v.Result != record.CheckPassed || got != string(c.want) {
 				t.Errorf("%s until %s, serving %s: got %q (%s), want %q", c.name, c.until, c.serving, got, said(v), c.want)
 			}
 		})

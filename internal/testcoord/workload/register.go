@@ -119,5 +119,5 @@ func (w *register) check() record.Verdict {
 		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", given, w.keys)
 	}
 	w.noteThin(invariant.Overlap(histories...))
-	return record.Held.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))
+	return record.CheckPassed.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))
 }

@@ -23,16 +23,16 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 		case byType[what].ok() > 0:
 		case !MustSucceed(what):
 			r.wire.Tell("no %s succeeded, which Maelstrom does not detect", what)
-		case found.Result != record.Broken:
+		case found.Result != record.CheckViolated:
 			found, empty = bad("", "", r.firstError(what), "no %s succeeded", what), true
 		}
 	}
 	if found = r.judge(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen
-		found.Result = record.Empty
+		found.Result = record.Inconclusive
 	}
 	for _, id := range r.wire.Nodes {
 		const many = 1000
-		if n := r.wire.Unread(id); n > many && found.Result != record.Held {
+		if n := r.wire.Unread(id); n > many && found.Result != record.CheckPassed {
 			found.Help = fmt.Sprintf("%s has %d unread messages, because the nodes send too many. "+
 				"Forward only what is new, and retry less often", id, n)
 			break
@@ -45,7 +45,7 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 	}
 	perOp := float64(after-before) / float64(max(len(r.ops), 1))
 	found.Details = append(found.Details, fmt.Sprintf("%.2f messages between servers per operation", perOp))
-	if len(r.late) > 0 && found.Result == record.Held {
+	if len(r.late) > 0 && found.Result == record.CheckPassed {
 		found.Details = append(found.Details, r.spread(perOp)...)
 	}
 	return found

@@ -97,9 +97,9 @@ func (w *set) check() record.Verdict {
 	}
 	w.late, w.partial = slices.Sorted(slices.Values(late)), len(unread) > 0
 	if w.partial {
-		return record.Held.Verdict("%d values", len(values))
+		return record.CheckPassed.Verdict("%d values", len(values))
 	}
-	return record.Held.Verdict("%d values, none lost", len(values))
+	return record.CheckPassed.Verdict("%d values, none lost", len(values))
 }
 
 // latencies returns how long each stable value took until no read lacked it.

@@ -58,7 +58,7 @@ func (w *transactions) perform(c *client, o *operation) {
 // spreadFinalWrite writes to a new key, and reads it at each node until all show the value, or the time for
 // recovery is over. It returns a gap for those that do not, unless a fault excuses them. These transactions are
 // not part of the history.
-func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Gap {
+func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	if len(w.ops) == 0 {
 		return nil
 	}
@@ -88,10 +88,10 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Gap {
 	case len(behind) == 0:
 		return nil
 	case !written:
-		return []record.Gap{record.Unacknowledged.At(behind, "no node acknowledged the final write").FailsStrict(noRecovery)}
+		return []record.Warning{record.Unacknowledged.At(behind, "no node acknowledged the final write").FailsStrict(noRecovery)}
 	}
 	g := record.Unconfirmed.At(behind, "%s did not show the final write, to key %s, in time", phrase.Ranges(behind), key)
-	return []record.Gap{g.FailsStrict(replicaBehind)}
+	return []record.Warning{g.FailsStrict(replicaBehind)}
 }
 
 // outcomes translates outcomes for the checker.
@@ -131,7 +131,7 @@ func (w *transactions) check() record.Verdict {
 	case len(history) == 0:
 		return nothing(nil, "no transaction was sent")
 	case len(kinds) == 0:
-		return record.Held.Verdict("%d transactions, no anomaly that %s forbids", len(history), models)
+		return record.CheckPassed.Verdict("%d transactions, no anomaly that %s forbids", len(history), models)
 	}
 	found := bad(anomaly, help, details, "the history violates %s: %s", models, strings.Join(kinds, ", "))
 	return proven(found, shown...)

@@ -68,41 +68,41 @@ var verdicts = map[string]struct {
 	verdict  record.Result
 	want     string
 }{
-	"0 for a key without a value": {"txn-rw-register", change("txn", zeroForNull), "", record.Held, "return null"},
-	"null for a key without one":  {"lin-kv", nullAtFirst, "", record.Held, "all linearizable"},
+	"0 for a key without a value": {"txn-rw-register", change("txn", zeroForNull), "", record.CheckPassed, "return null"},
+	"null for a key without one":  {"lin-kv", nullAtFirst, "", record.CheckPassed, "all linearizable"},
 	"a text for a number": {
-		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", record.Broken, "not linearizable",
+		"lin-kv", often("value", func(*shared, any) any { return "1" }), "", record.CheckViolated, "not linearizable",
 	},
 	"null for a sum": {
-		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", record.Broken, "invalid: no read succeeded",
+		"g-counter", change("read", func(_ string, _, a object) { a["value"] = nil }), "", record.CheckViolated, "invalid: no read succeeded",
 	},
 	"an extra field in topology_ok": {
 		"broadcast", change("topology", func(_ string, r, a object) { a["topology"] = r["topology"] }), "",
-		record.Broken, `topology_ok has an extra field "topology"`,
+		record.CheckViolated, `topology_ok has an extra field "topology"`,
 	},
 	"a wrong type for topology_ok": {
-		"broadcast", change("topology", func(_ string, _, a object) { a["type"] = "ok" }), "", record.Broken, `not "topology_ok"`,
+		"broadcast", change("topology", func(_ string, _, a object) { a["type"] = "ok" }), "", record.CheckViolated, `not "topology_ok"`,
 	},
-	"no topology_ok": {"broadcast", change("topology", ignore), "", record.Broken, "n0 did not accept its topology"},
+	"no topology_ok": {"broadcast", change("topology", ignore), "", record.CheckViolated, "n0 did not accept its topology"},
 	"topology without a client": {
 		"broadcast", change("topology", func(node string, r, a object) {
 			if node == "n2" {
 				refuse(node, r, a)
 			}
-		}), "concurrency 1", record.Broken, "n2 did not accept its topology",
+		}), "concurrency 1", record.CheckViolated, "n2 did not accept its topology",
 	},
-	"nodes that are never read": {"g-set", nil, "concurrency 1", record.Held, "no final read from n1 n2"},
-	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", record.Broken, "within the timeout of 5s"},
-	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.Broken, "all commits failed"},
-	"no committed offsets":      {"kafka", change("list_committed_offsets", refuse), "", record.Held, "no list_committed_offsets succeeded"},
-	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.Held, "none lost"},
-	"no room for large values":  {"broadcast", dropValues, "", record.Broken, "at 0 in Maelstrom"},
-	"rate 0":                    {"lin-kv", nil, "rate 0", record.Held, "nothing was checked"},
-	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.Held, "every node reports 0"},
-	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Empty, "no value was read"},
-	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", record.Empty, "nothing was checked"},
-	"too low a rate":            {"echo", nil, "rate 0.00001", record.Empty, "no request was sent"},
-	"a model with a blind spot": {"txn-list-append", nil, "consistency-models PL-2,PL-CS", record.Held, "also forbids G-cursor"},
+	"nodes that are never read": {"g-set", nil, "concurrency 1", record.CheckPassed, "no final read from n1 n2"},
+	"a final poll is too slow":  {"kafka", change("poll", slowFinalPoll), "", record.CheckViolated, "within the timeout of 5s"},
+	"no commit works":           {"kafka", change("commit_offsets", refuse), "", record.CheckViolated, "all commits failed"},
+	"no committed offsets":      {"kafka", change("list_committed_offsets", refuse), "", record.CheckPassed, "no list_committed_offsets succeeded"},
+	"-1 for no commit":          {"kafka", change("list_committed_offsets", noCommits), "", record.CheckPassed, "none lost"},
+	"no room for large values":  {"broadcast", dropValues, "", record.CheckViolated, "at 0 in Maelstrom"},
+	"rate 0":                    {"lin-kv", nil, "rate 0", record.CheckPassed, "nothing was checked"},
+	"rate 0 with final reads":   {"g-counter", nil, "rate 0", record.CheckPassed, "every node reports 0"},
+	"rate 0 without values":     {"broadcast", nil, "rate 0", record.Inconclusive, "no value was read"},
+	"rate 0 with transactions":  {"txn-list-append", nil, "rate 0", record.Inconclusive, "nothing was checked"},
+	"too low a rate":            {"echo", nil, "rate 0.00001", record.Inconclusive, "no request was sent"},
+	"a model with a blind spot": {"txn-list-append", nil, "consistency-models PL-2,PL-CS", record.CheckPassed, "also forbids G-cursor"},
 }
 
 func TestVerdicts(t *testing.T) {
@@ -133,7 +133,7 @@ func TestLostAtOneNode(t *testing.T) {
 					l.lack(empty, field, until)
 					v := l.run(name, [2]string{"rate", "10"})
 					named := strings.Contains(strings.Join(v.Details, "\n"), empty+" did not")
-					if v.Kind != want || named != (want != "") || want == "" && (v.Result != record.Held || v.Gaps != nil) {
+					if v.Kind != want || named != (want != "") || want == "" && (v.Result != record.CheckPassed || v.Gaps != nil) {
 						t.Errorf("%s: %s has no values for %s: got %s", name, empty, until, said(v))
 					}
 				})
@@ -145,7 +145,7 @@ func TestLostAtOneNode(t *testing.T) {
 func TestInterruptedTopologyBlamesNobody(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0"}, Note: func(g record.Gap) { t.Error(g.Text) }})
+		w := maelstrom.New(maelstrom.Config{Nodes: []string{"n0"}, Note: func(g record.Warning) { t.Error(g.Text) }})
 		s, err := New("broadcast")
 		if err != nil {
 			t.Fatal(err)

@@ -146,7 +146,7 @@ func TestValid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, notes := judgeNodes(t, name, nil)
-			if r.Result != record.Held || len(notes) > 0 {
+			if r.Result != record.CheckPassed || len(notes) > 0 {
 				t.Errorf("got %+v and the notes %q, want a valid run without notes", r, notes)
 			}
 		})
@@ -198,7 +198,7 @@ func TestInvalid(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, _ := judgeNodes(t, name, test.spoil)
-			if r.Result != record.Broken || !strings.Contains(r.Summary, test.want) {
+			if r.Result != record.CheckViolated || !strings.Contains(r.Summary, test.want) {
 				t.Errorf("got %+v, want an invalid run with %q", r, test.want)
 			}
 			if test.want == "were lost" || name == "lin-kv" {
@@ -257,7 +257,7 @@ func TestAdvice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r, _ := judgeNodes(t, test.workload, test.spoil); r.Result != record.Broken || !strings.Contains(r.Help, test.want) {
+			if r, _ := judgeNodes(t, test.workload, test.spoil); r.Result != record.CheckViolated || !strings.Contains(r.Help, test.want) {
 				t.Errorf("got %+v, want an invalid run and the help %q", r, test.want)
 			}
 		})
@@ -289,7 +289,7 @@ func TestMistakes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			r, notes := judgeNodes(t, "echo", test.spoil)
-			if r.Result != record.Broken || !strings.Contains(strings.Join(notes, "\n"), test.want) {
+			if r.Result != record.CheckViolated || !strings.Contains(strings.Join(notes, "\n"), test.want) {
 				t.Errorf("got %+v and the notes %q, want an invalid run and %q", r, notes, test.want)
 			}
 		})
@@ -304,7 +304,7 @@ func TestForgottenKeys(t *testing.T) {
 			clear(s.keys)
 		}
 	})
-	if r.Result != record.Held || !strings.Contains(strings.Join(notes, "\n"), "a write was lost") {
+	if r.Result != record.CheckPassed || !strings.Contains(strings.Join(notes, "\n"), "a write was lost") {
 		t.Errorf("got %+v and the notes %q, want a valid run with a note", r, notes)
 	}
 }

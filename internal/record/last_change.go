@@ -40,7 +40,7 @@ func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 		states := r.States(subject, moment)
 		for _, t := range slices.Backward(states.Transitions) {
 			if len(states.Notable(t)) > 0 {
-				take(t.At-t.Unread, t.At, t.Peer+" changed its answer to "+phrase.Shorten(subject)+t.vague())
+				take(t.At-t.Unread, t.At, t.Peer+" changed its answer to "+phrase.Shorten(subject)+t.uncertaintyRemark())
 			}
 		}
 	}

@@ -37,8 +37,8 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	asked := phrase.In(s.Asked)
 	return func(peer string) (Episode, bool) {
 		for _, e := range all {
-			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && asked(e.halted())
-			mayRefuse := s.Errors && e.Kind == event.Clock && e.machine() == peer
+			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && asked(e.haltedPeer())
+			mayRefuse := s.Errors && e.Kind == event.Clock && e.machinePeer() == peer
 			if awaited || mayRefuse || e.Hinders(peer) {
 				return e, true
 			}
@@ -50,7 +50,7 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 // Hinders reports whether the fault halts a peer, or is severe on one of its links.
 func (e Episode) Hinders(peer string) bool {
 	if e.Network.Kind == "" {
-		return e.halted() == peer
+		return e.haltedPeer() == peer
 	}
 	if len(e.Sides) == 0 { // it hits all links of some peers, so at least one link of each other peer
 		return severe(e.Network)
@@ -63,7 +63,7 @@ func (e Episode) Hinders(peer string) bool {
 // Separates reports whether the fault can keep two peers from talking for seconds.
 func (e Episode) Separates(a, b string) bool {
 	if e.Network.Kind == "" {
-		return e.halted() == a || e.halted() == b
+		return e.haltedPeer() == a || e.haltedPeer() == b
 	}
 	applied := e.Only == nil || slices.Contains(e.Only, a) || slices.Contains(e.Only, b)
 	return applied && severe(e.Network) && (e.Network.Crosses(a, b) || e.Network.Crosses(b, a))
@@ -76,17 +76,17 @@ func severe(r network.Rule) bool {
 		r.Kind == network.Loss && r.Percent >= lossy || r.Kind == network.Bandwidth && r.BytesPerSecond < narrow
 }
 
-// halted returns the peer that the fault keeps from working, or "". A program that has ended by itself and
+// haltedPeer returns the peer that the fault keeps from working, or "". A program that has ended by itself and
 // waits for its respawn has no such excuse.
-func (e Episode) halted() string {
+func (e Episode) haltedPeer() string {
 	if e.Kind == event.Freeze || e.Kind == event.Stall || e.Kind == event.Disk {
-		return e.machine()
+		return e.machinePeer()
 	}
 	return e.Down
 }
 
-// machine returns the peer of a fault of a machine.
-func (e Episode) machine() string { return e.At[0].Peer }
+// machinePeer returns the peer of a fault of a machinePeer.
+func (e Episode) machinePeer() string { return e.At[0].Peer }
 
 // largestGroup returns how many of the peers work and all reach each other, and a fault that keeps out another
 // one. It prefers peers with few broken links, so it may miss a larger group.
@@ -105,7 +105,7 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 	}
 	halts := map[string]int{} // the first index in all, by peer
 	for i, e := range slices.Backward(all) {
-		halts[e.halted()] = i
+		halts[e.haltedPeer()] = i
 	}
 	peers = slices.Clone(peers)
 	slices.SortStableFunc(peers, func(a, b string) int { return cmp.Compare(broken[a], broken[b]) })

@@ -7,9 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Gap is something that peerlab did not see or could not judge. A pass says less with it.
-type Gap struct {
-	Kind GapKind `json:"kind"`
+// Warning is something that peerlab did not see or could not judge. A pass says less with it.
+type Warning struct {
+	Kind WarningKind `json:"kind"`
 	// Topic tells unrelated gaps of one kind and line apart. It is the same in every run, and may be empty.
 	Topic string `json:"topic,omitempty"`
 	// Peers are the peers that it is about, as far as they are known.
@@ -21,47 +21,47 @@ type Gap struct {
 	Strict FailureKind `json:"strict_failure_kind,omitempty"`
 }
 
-// GapKind is the sort of a gap. A search groups the gaps of a line by it.
-type GapKind string
+// WarningKind is the sort of a gap. A search groups the gaps of a line by it.
+type WarningKind string
 
 // The kinds of gaps.
 const (
 	// Silent means that running peers gave no answer.
-	Silent GapKind = "silent"
+	Silent WarningKind = "silent"
 	// Uncompared means that answers or events did not fit the test, or were cut.
-	Uncompared GapKind = "uncompared"
+	Uncompared WarningKind = "uncompared"
 	// Valueless means that running peers had no real value at the end of a check, such as an error or null.
-	Valueless GapKind = "valueless"
+	Valueless WarningKind = "valueless"
 	// Unconfirmed means that a violation was seen but could not be proven, or that a measure rests on a guess.
-	Unconfirmed GapKind = "unconfirmed"
+	Unconfirmed WarningKind = "unconfirmed"
 	// Unacknowledged means that the peers stopped taking writes.
-	Unacknowledged GapKind = "unacknowledged"
+	Unacknowledged WarningKind = "unacknowledged"
 	// Thin means that a verdict rests on few answers. Only older records have it.
-	Thin GapKind = "thin"
+	Thin WarningKind = "thin"
 	// Incomplete means that events did not reach the record, or that traffic was not counted.
-	Incomplete GapKind = "incomplete"
+	Incomplete WarningKind = "incomplete"
 	// Respawned means that a program has ended by itself, and was started again.
-	Respawned GapKind = "respawned"
+	Respawned WarningKind = "respawned"
 	// Tolerated means that something was wrong, but fails no check.
-	Tolerated GapKind = "tolerated"
+	Tolerated WarningKind = "tolerated"
 	// Unmeasured means that a measure has no value for some peers or events.
-	Unmeasured GapKind = "unmeasured"
+	Unmeasured WarningKind = "unmeasured"
 	// Unapplied means that a peer did not get a fault or a file that the suite asks for.
-	Unapplied GapKind = "unapplied"
+	Unapplied WarningKind = "unapplied"
 	// Overloaded means that the machine lacked CPU, which distorts times.
-	Overloaded GapKind = "overloaded"
+	Overloaded WarningKind = "overloaded"
 	// Unsupported means that a program of a failed run has asked for a system call, flag, option or file that
 	// the simulation lacks. The topic names it.
-	Unsupported GapKind = "unsupported"
+	Unsupported WarningKind = "unsupported"
 )
 
 // At returns a gap of this kind at some peers.
-func (k GapKind) At(peers []string, format string, args ...any) Gap {
-	return Gap{Kind: k, Peers: peers, Text: fmt.Sprintf(format, args...)}
+func (k WarningKind) At(peers []string, format string, args ...any) Warning {
+	return Warning{Kind: k, Peers: peers, Text: fmt.Sprintf(format, args...)}
 }
 
 // About returns the gap with a topic.
-func (g Gap) About(topic string) Gap {
+func (g Warning) About(topic string) Warning {
 	g.Topic = topic
 	return g
 }
@@ -71,20 +71,20 @@ func (g Gap) About(topic string) Gap {
 const StrictInconclusive FailureKind = "inconclusive"
 
 // FailsStrict returns the gap as one that fails a strict suite, with this kind.
-func (g Gap) FailsStrict(kind FailureKind) Gap {
+func (g Warning) FailsStrict(kind FailureKind) Warning {
 	g.Strict = kind
 	return g
 }
 
 // IsStrict reports whether the gap fails a strict suite.
-func (g Gap) IsStrict() bool { return g.Strict != "" }
+func (g Warning) IsStrict() bool { return g.Strict != "" }
 
 // Unsupported returns the gaps of that kind, the latest first. They may explain any failure of the run.
-func (r *Run) Unsupported() []Gap {
-	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Gap) bool { return g.Kind != Unsupported })
+func (r *Run) Unsupported() []Warning {
+	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Warning) bool { return g.Kind != Unsupported })
 }
 
 // WarningLines returns a line for each gap.
-func WarningLines(gaps []Gap) []string {
-	return phrase.Each(gaps, func(g Gap) string { return "warning: " + g.Text })
+func WarningLines(gaps []Warning) []string {
+	return phrase.Each(gaps, func(g Warning) string { return "warning: " + g.Text })
 }
