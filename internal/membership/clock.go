@@ -37,8 +37,10 @@ func NewClock() *Clock { return &Clock{start: time.Now()} }
 // steady returns a time in Unix nanoseconds that never jumps.
 func (c *Clock) steady() int64 { return c.start.UnixNano() + int64(time.Since(c.start)) }
 
-// groupTime returns the groupTime's time. With two medians, all members accept stamps near the early one, and
-// stamps near the late one may be right. groupTime forgets a last stamp of a wrong clock. The lock is held.
+// groupTime returns the median of the members' clocks. An even number of members has two medians:
+// all members accept stamps near the early one, and stamps near the late one may still be right. If
+// the last stamp is too far ahead of both, a wrong clock made it, and groupTime resets it. The lock
+// is held.
 func (c *Clock) groupTime() (early, late int64) {
 	steady := c.steady()
 	others, _ := c.others.Load().([]int64)

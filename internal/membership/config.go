@@ -77,7 +77,7 @@ func DefaultConfig(rpcAddr string) Config {
 	}
 }
 
-// checkText refuses text that could disturb a terminal or a log, or that is too long.
+// checkText rejects text that could disturb a terminal or a log, or that is too long.
 func checkText(what, s string, most int) error {
 	switch {
 	case s == "":

@@ -17,10 +17,10 @@ import (
 const (
 	// maxTombstones is how many deletions a full sync carries.
 	maxTombstones = 1024
-	// maxOldTombstones is how many older deletions a member remembers for itself.
+	// maxOldTombstones is how many older deletions a member remembers, without sending them.
 	maxOldTombstones = 16 * maxTombstones
 	// dataSlack multiplies the limits app.MaxEntries and app.MaxData for entries from other
-	// members, because both sides of a split may fill the group's data.
+	// members, because both sides of a partition may fill the group's data.
 	dataSlack = 2
 )
 
@@ -40,7 +40,7 @@ type dataStore struct {
 	mu            sync.Mutex
 	data          map[dataKey]app.Entry // guarded by mu; the latest deletions included
 	oldTombstones *lru.Cache            // the stamps of older deletions, by dataKey
-	evictions     rejectionLog          // deletions that are not even in former
+	evictions     rejectionLog          // counts the deletions that oldTombstones has evicted
 	total         dataUsage             // guarded by mu
 	writers       map[string]dataUsage  // guarded by mu; by the ID of the member that wrote the values
 	hash          uint64                // guarded by mu; the sum of the hashes of all values
@@ -101,9 +101,11 @@ func (s *dataStore) write(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// checkQuota returns an error if the data would exceed a limit with this value. The lock is held.
-// slack multiplies the limits. This member (slack 1) may fill half of the group's data. Each other
-// member (dataSlack) may fill three quarters, because its deletions may arrive later.
+// checkQuota returns ErrFull if storing e would exceed a limit. The lock is held.
+//
+// slack multiplies the limits. It is 1 for a write of this member, which may fill half of the
+// group's data. It is dataSlack for a write of another member, which may fill three quarters,
+// because its deletions may still be on their way.
 func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	total, own := s.total, s.writers[e.Stamp.Node]
 	if old, ok := s.data[k]; ok && !old.Deleted {
@@ -124,8 +126,9 @@ func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	return nil
 }
 
-// restampOwnEntries stamps this member's entries again if a wrong clock stamped them, because others refuse
-// them. Call it after a full sync, so that newer values of others win.
+// restampOwnEntries gives new stamps to the entries that this member wrote while its clock was
+// wrong, because other members reject those. Call it after a full sync, so that newer values of
+// other members win.
 func (s *dataStore) restampOwnEntries() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -137,13 +140,13 @@ func (s *dataStore) restampOwnEntries() {
 }
 
 // merge stores an entry of another member, and reports whether it is new. If relay is set, merge
-// gossips a new entry. An entry that a wrong clock stamped gives way to any other.
+// gossips a new entry. A stored entry whose stamp is too far ahead loses against any other.
 func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, ok := s.data[k]
-	if at, former := s.oldTombstones.Get(k); former && !ok {
-		old, ok = app.Entry{Key: k.key, Deleted: true, Stamp: at.(app.Stamp)}, true
+	if stamp, wasDeleted := s.oldTombstones.Get(k); wasDeleted && !ok {
+		old, ok = app.Entry{Key: k.key, Deleted: true, Stamp: stamp.(app.Stamp)}, true
 		if !e.Deleted && !newer(e, old) {
 			s.put(k, old)
 			_ = s.send(k, old) // a member that missed the deletion has brought the value back
@@ -210,7 +213,7 @@ func (s *dataStore) count(k dataKey, e app.Entry, sign int) {
 // tombstones returns the number of remembered deletions. The lock is held.
 func (s *dataStore) tombstones() int { return len(s.data) - s.total.keys }
 
-// retireOldestTombstone moves the oldest deletion to the former ones. The lock is held.
+// retireOldestTombstone moves the oldest deletion from data to oldTombstones. The lock is held.
 func (s *dataStore) retireOldestTombstone() {
 	var oldest dataKey
 	var stamp app.Stamp

@@ -11,9 +11,9 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// maxSyncRelays is how many new entries of a full sync the peer gossips. After a split, only a few
-// members sync with the other side, and the others learn the entries from gossip. Further entries
-// spread by full syncs.
+// maxSyncRelays is how many new entries of a full sync the peer gossips. After a partition, only a
+// few members sync with the other side, and the others learn the entries from gossip. Further
+// entries spread by full syncs.
 const maxSyncRelays = 128
 
 // Set writes a key of an application, at all members. app.Data has the limits.
@@ -68,14 +68,14 @@ func (n *Peer) sendEntry(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// encodeSyncState returns our part of a full sync, with at most that many goodbyes.
-func (n *Peer) encodeSyncState(goodbyes int) []byte {
+// encodeSyncState returns this peer's part of a full sync, with at most maxLeaves leave messages.
+func (n *Peer) encodeSyncState(maxLeaves int) []byte {
 	// Marshal cannot fail, because all texts are valid UTF-8.
-	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.leaves.latest(goodbyes)})
+	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.leaves.latest(maxLeaves)})
 	return b
 }
 
-// receivedState handles the entries in a full sync. The guard has handled its goodbyes.
+// receivedState handles the entries in a full sync. The guard has handled its leave messages.
 func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
@@ -93,7 +93,7 @@ func (n *Peer) receivedState(b []byte) {
 	}
 }
 
-// merge stores an entry of another member, and reports whether it is new. See store.merge.
+// merge stores an entry of another member, and reports whether it is new. See dataStore.merge.
 func (n *Peer) merge(p *membershipv1.Entry, relay bool) bool {
 	k, e, err := decodeEntry(p)
 	isNew := false

@@ -22,7 +22,7 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 	m := d.announced(n)
 	d.queue.put(func() {
 		d.deliverParked(m)
-		if d.leaves.touch(m.ID) { // the goodbye came after NotifyAlive
+		if d.leaves.touch(m.ID) { // the leave message came after NotifyAlive
 			d.markLeft(m.ID)
 			return
 		}
@@ -52,12 +52,12 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 // delegates' protocol, and always 0.
 var versions = [6]uint8{memberlist.ProtocolVersionMin, memberlist.ProtocolVersionMax, memberlist.ProtocolVersion2Compatible}
 
-// maxMembers is how many live members a group may have. A liar can announce any number of members.
-// Each costs memory and probes, and all must fit into a full sync (see messageMost).
+// maxMembers is how many live members a group may have. A malicious member can announce any number
+// of members. Each costs memory and probes, and all must fit into a full sync (see maxStreamMessage).
 const maxMembers = 5000
 
-// NotifyAlive refuses invalid announcements, foreign versions and members that have left.
-// memberlist would refuse every full sync that has a node with foreign versions.
+// NotifyAlive rejects invalid announcements, other protocol versions and members that have left.
+// memberlist would reject every full sync that has a node with other versions.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	d.retune()
 	m, err := d.decode(n)

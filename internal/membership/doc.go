@@ -1,7 +1,7 @@
 // Package membership knows the members of a group. It runs memberlist (SWIM with Lifeguard), and
 // adds what memberlist lacks: it distinguishes members that left from members that were lost,
-// reports suspicions, heals splits, repairs missed gossip, replicates data, and does not believe
-// liars.
+// reports suspicions, heals partitions, repairs missed gossip, replicates data, and rejects forged
+// messages.
 //
 //	cfg := membership.DefaultConfig("127.0.0.1:7000")
 //	cfg.Name = "alice"
@@ -10,7 +10,7 @@
 //	joined, err := n.Join(ctx, []string{"127.0.0.1:7946"})
 //	err = n.SetMeta(ctx, []string{"chat"})
 //	err = n.Set("notes", "colour", []byte("blue"))
-//	err = n.Leave(ctx)           // says goodbye; otherwise, the others report alice as lost
+//	err = n.Leave(ctx)           // without this, the others report alice as lost
 //	err = n.Close()
 //
 // # The parts
@@ -21,10 +21,10 @@
 //
 // # Trust
 //
-// memberlist believes everything. The seal (seal.go) refuses packets and streams of strangers, and
-// the guard (guard.go) drops what no honest member sends. The ID of a member proves its addresses
-// and its goodbye (identity.go). A liar can still invent members, and write broadcasts and data in
-// the name of others.
+// memberlist believes everything. The sealer (seal.go) rejects packets and streams from outside the
+// group, and the guard (guard.go) drops what no honest member sends. The ID of a member proves its
+// addresses and its leave message (identity.go). A malicious member can still invent members, and
+// write broadcasts and data in the name of others.
 //
 // # Repair
 //
@@ -34,14 +34,16 @@
 // profile lan, and 20 of 20 with the profile local. With these syncs, 0 of 100 took that long
 // (TestMassJoinTail).
 //
-// # Goodbyes
+// # Graceful leave
 //
-// A peer remembers the latest goodbyes, and refuses all later news of their members (goodbyes.go).
-// Full syncs carry goodbyes to newcomers, and to members that still list a member that has left.
+// A peer remembers the latest leave messages, and rejects all later gossip about their members
+// (leave_cache.go). Full syncs carry leave messages to newcomers, and to members that still list a
+// member that has left.
 //
 // # Data
 //
 // For each key, the last writer wins, by the stamp of a hybrid logical clock (clock.go). So members
 // that have merged the same entries hold the same data, whatever the order. Entries are gossiped
-// like broadcasts, and full syncs carry all entries and deletions, for newcomers and after a split.
+// like broadcasts, and full syncs carry all entries and deletions, for newcomers and after a
+// partition.
 package membership

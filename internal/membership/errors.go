@@ -17,7 +17,7 @@ var (
 	ErrFull = errors.New("the group has no room for more data")
 	// ErrBusy means that too many broadcasts wait to be sent, or that OnData does not keep up.
 	ErrBusy = errors.New("too many broadcasts wait to be sent")
-	// ErrNotSpread means that a goodbye had no time to reach every member.
+	// ErrNotSpread means that a leave message had no time to reach every member.
 	ErrNotSpread = errors.New("the goodbye may not have reached every member; some may report this peer as lost")
 	// ErrNotRunning means that the peer was not started, has left or is closed.
 	ErrNotRunning = fmt.Errorf("%w: membership does not run; run member start (or init) first", app.ErrNotStarted)

@@ -33,8 +33,8 @@ func (n *Peer) Broadcast(application string, payload []byte, queued ...func(seq 
 	if err := n.send(g); err != nil {
 		return err
 	}
-	for _, tell := range queued {
-		tell(g.GetSeq())
+	for _, notify := range queued {
+		notify(g.GetSeq())
 	}
 	return nil
 }

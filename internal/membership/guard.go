@@ -10,14 +10,15 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// guard reads all messages between memberlist and the network.
+// guard filters all messages between memberlist and the network.
 //
-// It drops messages that no honest member sends, because memberlist believes everything: one packet
-// with the highest incarnation would make a live member lost for good.
+// It drops messages that no honest member sends, because memberlist trusts everything: one packet
+// with the highest incarnation number would make a live member lost forever.
 //
-// It also reports rumours. memberlist does not report suspicions, but it gossips them. Refutations
-// are reported as soon as they arrive, because memberlist's queue (v0.7.0) can lose a message
-// before it is sent.
+// It also tells the view about rumours, which are SWIM's alive, suspect and dead messages.
+// memberlist has no callback for suspicions, but it gossips them, so the guard finds them in
+// outgoing packets. Refutations are reported as soon as they arrive, because memberlist's queue
+// (v0.7.0) can lose a message before it is sent.
 type guard struct {
 	*Peer
 	seenRumours *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
@@ -39,7 +40,7 @@ func newGuard(n *Peer) *guard {
 	return &guard{Peer: n, seenRumours: told, passedOn: passedOn, budget: receiveBudget{sizes: make(map[*stream]int)}}
 }
 
-// observeOutgoing reads an outgoing packet.
+// observeOutgoing passes the alive and suspect messages of an outgoing packet to the view.
 func (g *guard) observeOutgoing(packet []byte) {
 	for m := range messages(packet) {
 		if len(m) == 0 || m[0] != msgAlive && m[0] != msgSuspect {
@@ -61,9 +62,9 @@ func (g *guard) observeOutgoing(packet []byte) {
 	}
 }
 
-// admits reports whether to pass a received message to memberlist. It turns a reported death into a
-// suspicion, which the member can refute. The death passes only if this peer has suspected the
-// member for a while.
+// admits reports whether to pass a received message to memberlist. It rewrites a dead message into
+// a suspect message, which the member can refute. The dead message passes only if this peer has
+// suspected the member for a while.
 func (g *guard) admits(m []byte) bool {
 	if len(m) == 0 {
 		return false
@@ -96,7 +97,7 @@ func (g *guard) admits(m []byte) bool {
 		g.seenRumours.Add(key, nil)
 		g.updateView(func() { g.view.applyRumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
-		return false // a goodbye counts only with its proof: see goodbyes.go
+		return false // anyone can forge memberlist's own leave message: see leave_cache.go
 	case r.kind == msgDead && !g.suspectedLongEnough(r.Node):
 		m[0] = msgSuspect
 	}
@@ -110,15 +111,15 @@ func (g *guard) suspectedLongEnough(node string) bool {
 	return e.State == app.Suspect && time.Since(e.since) >= time.Duration(t.SuspicionMult)*t.ProbeInterval/2
 }
 
-// refutationMargin is how far the clocks of other members may be behind. This peer answers a rumour about
-// itself with a higher incarnation, which must be below their limit, too. So it accepts only rumours
-// that are refutationMargin below the limit for announcements.
+// refutationMargin is how far the clocks of other members may be behind. This peer refutes a rumour
+// about itself with a higher incarnation number, which must pass their checkIncarnation too. So for
+// rumours about itself, its limit is lower by this margin.
 const refutationMargin = 30 * time.Second
 
-// checkIncarnation refuses incarnations that no honest member has reached. They start at 1 and grow far less
-// than once a second, so the limit is the time in seconds since 1970. If a liar raises a member's
-// incarnation to the limit, the member can soon answer with a higher one, because the limit grows.
-// Announcements have a higher limit, because the clock of their sender may be ahead.
+// checkIncarnation rejects incarnation numbers that no honest member has reached. They start at 1
+// and grow far less than once a second, so the limit is the Unix time in seconds. If an attacker
+// raises a member's number to the limit, the member can soon refute with a higher one, because the
+// limit grows. Alive messages have a higher limit, because the clock of their sender may be ahead.
 func (g *guard) checkIncarnation(r rumour) error {
 	limit := time.Now()
 	switch {

@@ -9,8 +9,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// filterStreamMessage checks a filterStreamMessage from a stream, and returns the filterStreamMessage to pass to memberlist. From a
-// full sync, it removes refused members.
+// filterStreamMessage checks a message from a stream, and returns the message to pass to
+// memberlist. It removes rejected members from a full sync.
 func (g *guard) filterStreamMessage(b []byte) ([]byte, error) {
 	var err error
 	switch {
@@ -43,7 +43,7 @@ type syncNode struct {
 	State       int
 }
 
-// filterFullSync returns a full filterFullSync without the members that are refused.
+// filterFullSync returns a full sync without the members that admitsNode rejects.
 func (g *guard) filterFullSync(b []byte) ([]byte, error) {
 	decoder := codec.NewDecoderBytes(b, &msgpack)
 	var h syncHeader
@@ -97,9 +97,9 @@ func (g *guard) admitsNode(b []byte) bool {
 		return false
 	}
 	if n.State == int(memberlist.StateLeft) {
-		return false // a goodbye counts only with its proof
+		return false // only a leave message with the member's secret counts
 	}
 	_, id := splitNodeName(n.Name)
-	g.leaves.touch(id) // the answer to this sync carries the goodbye, if there is one
+	g.leaves.touch(id) // the answer to this sync carries the leave message, if there is one
 	return true
 }

@@ -100,9 +100,9 @@ func TestLargeSplitsHeal(t *testing.T) {
 	}
 }
 
-// TestGoodbyeDuringSplit checks that a member that left during a split counts as left on the other
+// TestLeaveDuringSplit checks that a member that left during a split counts as left on the other
 // side too, once the split heals. The others stop looking for it.
-func TestGoodbyeDuringSplit(t *testing.T) {
+func TestLeaveDuringSplit(t *testing.T) {
 	t.Parallel()
 	for _, profile := range []string{"lan", "local", "fast"} {
 		t.Run(profile, func(t *testing.T) {
@@ -133,9 +133,9 @@ func TestGoodbyeDuringSplit(t *testing.T) {
 	}
 }
 
-// TestGoodbyeIsRelayed checks that a peer gossips a new goodbye from a full sync. Without that,
+// TestLeaveIsRelayed checks that a peer gossips a new leave message from a full sync. Without that,
 // others would learn it only from their own full syncs, up to half a minute later.
-func TestGoodbyeIsRelayed(t *testing.T) {
+func TestLeaveIsRelayed(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.group("a", "x", "y", "z")
@@ -159,9 +159,9 @@ func TestGoodbyeIsRelayed(t *testing.T) {
 	})
 }
 
-// TestGoodbyeBeforeJoin checks that a goodbye may arrive before the news that the member has
+// TestLeaveBeforeJoin checks that a leave message may arrive before the news that the member has
 // joined.
-func TestGoodbyeBeforeJoin(t *testing.T) {
+func TestLeaveBeforeJoin(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.group("alice", "bob")

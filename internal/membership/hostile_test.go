@@ -251,7 +251,7 @@ func TestFullSyncs(t *testing.T) {
 	})
 }
 
-// TestFloodOfBroadcasts checks that a member can broadcast and say goodbye while a liar sends more
+// TestFloodOfBroadcasts checks that a member can broadcast and leave while a liar sends more
 // broadcasts than the group can relay.
 func TestFloodOfBroadcasts(t *testing.T) {
 	t.Parallel()

@@ -11,7 +11,7 @@ import (
 )
 
 // Members do not sign messages. Instead, hashes prove that a member owns its addresses, and that a
-// goodbye comes from the member itself. The ID of a member is a chain of hashes:
+// leave message comes from the member itself. The ID of a member is a chain of hashes:
 //
 //	ID = hash(gossip address, hash(gRPC address, hash(random bytes)))
 //

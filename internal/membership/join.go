@@ -18,9 +18,9 @@ import (
 const (
 	// maxNameChecks is how many names are checked at the same time.
 	maxNameChecks = 64
-	// maxNameRivals limits how many elders of a member this peer asks. An elder is a live member with
-	// the same name and a better right to it. A member has more elders only if a peer restarts many
-	// times before the group notices its first crash, or if a liar invents them.
+	// maxNameRivals limits how many rivals of a member this peer pings. A rival is a live member
+	// with the same name and a better right to it. A member has more rivals only if a peer restarts
+	// many times before the group notices its first crash, or if an attacker invents them.
 	maxNameRivals = 8
 	// answerTimeout is how long this peer waits for an answer from another member with its name. It
 	// covers a lost packet and a busy machine.
@@ -98,8 +98,8 @@ func (n *Peer) contactOne(ctx context.Context, addr string) error {
 var errNoMember = errors.New("a peer answered, but it is not a member")
 
 // TryJoin tries to join the member at an address, and returns what prevents it, such as another
-// token or a firewall. It returns nil if it joined, or if no member is there: the port is closed, or
-// the address is another one of this peer.
+// token or a firewall. It returns nil if it joined, or if no member is there: the port is closed,
+// or the address is another one of this peer.
 func (n *Peer) TryJoin(ctx context.Context, addr string) error {
 	conn, err := n.transport.dial(ctx, addr)
 	if network.Refused(err) {
@@ -138,9 +138,9 @@ func joinFailureReason(err error, addr string) string {
 	// written when the connection closed.
 	closed := []string{"EOF", "broken pipe", "connection reset by peer"}
 	if slices.ContainsFunc(closed, func(end string) bool { return strings.HasSuffix(text, end) }) {
-		return "it closed the connection; does it have the profile none, or does it run an earlier version of peerlab? This is " + thisVersion()
+		return "the contact closed the connection; it may use --profile none, or an older version than " + thisVersion()
 	}
-	// A peer that refuses this peer says why. Another program at the address may send any text, so
+	// A peer that rejects this peer says why. Another program at the address may send any text, so
 	// only printable characters are kept.
 	text = strings.TrimPrefix(text, "remote error: ")
 	return strings.Map(func(r rune) rune {
@@ -157,21 +157,21 @@ func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error 
 	asked := make(map[string]bool)
 	for {
 		n.barrier(ctx)
-		elders := n.view.nameRivals(m, joining)
-		i := slices.IndexFunc(elders, func(e app.Member) bool { return !asked[e.ID] })
+		rivals := n.view.nameRivals(m, joining)
+		i := slices.IndexFunc(rivals, func(e app.Member) bool { return !asked[e.ID] })
 		if i < 0 || len(asked) == maxNameRivals {
 			return nil
 		}
-		elder := elders[i]
-		asked[elder.ID] = true
-		if n.isReachable(ctx, elder) {
-			return fmt.Errorf("name %q %w at %s", m.Name, ErrNameTaken, elder.Addr)
+		rival := rivals[i]
+		asked[rival.ID] = true
+		if n.isReachable(ctx, rival) {
+			return fmt.Errorf("name %q %w at %s", m.Name, ErrNameTaken, rival.Addr)
 		}
 		if ctx.Err() != nil || n.ctx.Err() != nil {
-			return nil // memberlist will find out whether the elder is alive
+			return nil // memberlist will find out whether the rival is alive
 		}
-		n.log.Debug().Str("peer", elder.Name).Str("addr", elder.Addr).Msg("an older member with this name is unresponsive; declaring it dead")
-		n.updateView(func() { n.view.markCrashed(elder.ID, m.ID) })
+		n.log.Debug().Str("peer", rival.Name).Str("addr", rival.Addr).Msg("an older member with this name is unresponsive; declaring it dead")
+		n.updateView(func() { n.view.markCrashed(rival.ID, m.ID) })
 	}
 }
 

@@ -16,13 +16,14 @@ import (
 )
 
 const (
-	// minLeaveTimeout is the shortest timeout for memberlist's own goodbye.
+	// minLeaveTimeout is the shortest timeout for memberlist's own leave message.
 	minLeaveTimeout = 500 * time.Millisecond
-	// spreadRounds is how many rounds of gossip Leave waits after this peer has sent its goodbye:
-	// 1 s with the profile lan. Each round reaches up to four times as many members, so five rounds
-	// are enough for a thousand.
+	// spreadRounds is how many rounds of gossip Leave waits after this peer has sent its leave
+	// message: 1 s with the profile lan. Each round reaches up to four times as many members, so
+	// five rounds are enough for a thousand.
 	spreadRounds = 5
-	// maxDirectLeaves is how many members get a goodbye directly. In larger groups, gossip is enough.
+	// maxDirectLeaves is how many members get a leave message directly. In larger groups, gossip is
+	// enough.
 	maxDirectLeaves = 8
 )
 
@@ -71,8 +72,8 @@ func (n *Peer) ShutdownTransport() error {
 // TransportDown reports whether the sockets are closed.
 func (n *Peer) TransportDown() bool { return n.transport.ctx.Err() != nil }
 
-// Leave says goodbye and waits until it has spread, or ctx ends. ErrNotSpread means that some
-// members may have missed the goodbye. After Leave, only Close may be called.
+// Leave broadcasts a leave message and waits until it has spread, or ctx ends. ErrNotSpread means
+// that some members may have missed it. After Leave, only Close may be called.
 func (n *Peer) Leave(ctx context.Context) error {
 	n.lifecycleMu.Lock()
 	defer n.lifecycleMu.Unlock()
@@ -89,7 +90,7 @@ func (n *Peer) Leave(ctx context.Context) error {
 	}
 	err = ml.Leave(n.leaveTimeout(ctx))
 	if err != nil {
-		// This is normal if all members leave at once: nobody is left to receive a goodbye.
+		// This is normal if all members leave at once: nobody is left to receive the message.
 		n.log.Debug().Err(err).Msg("the leave broadcast did not complete")
 	}
 	if alone {
@@ -98,14 +99,15 @@ func (n *Peer) Leave(ctx context.Context) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	defer context.AfterFunc(n.ctx, stop)()
-	if late := sleep.For(ctx, spreadRounds*n.Tuning().GossipInterval); err != nil || late != nil {
+	if waitErr := sleep.For(ctx, spreadRounds*n.Tuning().GossipInterval); err != nil || waitErr != nil {
 		return fmt.Errorf("leave: %w", ErrNotSpread)
 	}
 	return nil
 }
 
-// broadcastLeave gossips the goodbye, and also sends it to some members directly. Gossip alone may miss
-// the live members of a small group after a split, because it also goes to recently lost members.
+// broadcastLeave gossips the leave message, and also sends it to some members directly. After a
+// partition, gossip alone may miss the live members of a small group, because it also goes to
+// recently lost members.
 func (n *Peer) broadcastLeave(ml *memberlist.Memberlist) {
 	g := &membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: n.id, Secret: n.secret}}}
 	_ = n.send(g)
@@ -117,7 +119,7 @@ func (n *Peer) broadcastLeave(ml *memberlist.Memberlist) {
 	}
 }
 
-// leaveTimeout returns twice the time that memberlist needs to send its goodbye.
+// leaveTimeout returns twice the time that memberlist needs to send its leave message.
 func (n *Peer) leaveTimeout(ctx context.Context) time.Duration {
 	t := n.Tuning()
 	rounds := transmits(t.RetransmitMult, n.outbox.members())

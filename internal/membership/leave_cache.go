@@ -16,26 +16,28 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// A goodbye is final, but news that its member is alive can arrive at any time later: from gossip,
-// or from a member that was frozen or cut off. So a peer remembers goodbyes apart from its view,
-// also those of members that it never knew, and refuses these members. It also tells memberlist,
-// which would otherwise probe them, gossip to them, and pass them on to newcomers.
+// A graceful leave is final, but a stale alive message can arrive at any later time: from gossip,
+// or from a member that was frozen or partitioned. So a peer keeps leave messages in a cache that
+// is separate from its view, even those of members that it never knew, and rejects these members.
+// It also tells memberlist, which would otherwise probe them, gossip to them, and pass them on to
+// newcomers.
 
 const (
-	// maxLeaveMessages is how many goodbyes a peer remembers. They take about 4 MB.
+	// maxLeaveMessages is how many leave messages a peer remembers. They take about 4 MB.
 	maxLeaveMessages = 16 << 10
-	// leavesAtJoin is how many goodbyes a full sync carries for a join, a heal or a repair.
+	// leavesAtJoin is how many leave messages a full sync carries for a join, a heal or a repair.
 	leavesAtJoin = 1024
-	// leavesInSync is how many goodbyes a periodic full sync carries.
+	// leavesInSync is how many leave messages a periodic full sync carries.
 	leavesInSync = 64
 	// maxSecret is longer than the random bytes and both addresses.
 	maxSecret = 384
 )
 
-// errLeft is why a peer refuses the announcement of a member that has said goodbye.
+// errLeft is returned for the announcement of a member that has left.
 var errLeft = errors.New("the member has left")
 
-// leaveCache holds the latest leaveCache, by the ID of their member. It is safe for concurrent use.
+// leaveCache holds the latest leave messages, by the ID of their member. It is safe for concurrent
+// use.
 type leaveCache struct{ byID *lru.Cache }
 
 func newLeaveCache() leaveCache {
@@ -43,8 +45,8 @@ func newLeaveCache() leaveCache {
 	return leaveCache{byID}
 }
 
-// add remembers a goodbye, and reports whether it is new. It fails if the secret does not prove the
-// ID.
+// add remembers a leave message, and reports whether it is new. It fails if the secret does not
+// prove the ID.
 func (g leaveCache) add(l *membershipv1.Leave) (bool, error) {
 	id, secret := l.GetId(), l.GetSecret()
 	if known, ok := g.byID.Peek(id); ok && bytes.Equal(known.([]byte), secret) {
@@ -57,18 +59,18 @@ func (g leaveCache) add(l *membershipv1.Leave) (bool, error) {
 	return !known, nil
 }
 
-// touch reports whether the member has left. If so, its goodbye becomes the latest, and the next
-// full syncs carry it to the members that still speak of this member.
+// touch reports whether the member has left. If so, its leave message becomes the latest, so that
+// the next full syncs carry it to the members that still gossip about this member.
 func (g leaveCache) touch(id string) bool {
 	_, ok := g.byID.Get(id)
 	return ok
 }
 
-// latest returns at most that many goodbyes. The latest comes first, because early versions read
+// latest returns at most limit leave messages. The latest comes first, because early versions read
 // only the first 64.
-func (g leaveCache) latest(most int) (out []*membershipv1.Leave) {
+func (g leaveCache) latest(limit int) (out []*membershipv1.Leave) {
 	ids := g.byID.Keys()
-	for _, id := range slices.Backward(ids[max(0, len(ids)-most):]) {
+	for _, id := range slices.Backward(ids[max(0, len(ids)-limit):]) {
 		if secret, ok := g.byID.Peek(id); ok {
 			out = append(out, &membershipv1.Leave{Id: id.(string), Secret: secret.([]byte)})
 		}
@@ -76,7 +78,7 @@ func (g leaveCache) latest(most int) (out []*membershipv1.Leave) {
 	return out
 }
 
-// receivedLeave handles a goodbye from gossip, and reports whether it is valid.
+// receivedLeave handles a leave message from gossip, and reports whether it is valid.
 func (n *Peer) receivedLeave(l *membershipv1.Leave) bool {
 	isNew, err := n.leaves.add(l)
 	if err != nil {
@@ -88,8 +90,9 @@ func (n *Peer) receivedLeave(l *membershipv1.Leave) bool {
 	return err == nil
 }
 
-// receivedSyncLeaves handles the goodbyes in a full sync, before memberlist sees its members. It
-// gossips those that change the view, because others on this side of a split lack them too.
+// receivedSyncLeaves handles the leave messages in a full sync, before memberlist sees its members.
+// It gossips those that change the view, because the other members on this side of a partition lack
+// them too.
 func (n *Peer) receivedSyncLeaves(state []byte) {
 	var all membershipv1.Sync
 	if proto.Unmarshal(state, &all) != nil {
@@ -106,15 +109,15 @@ func (n *Peer) receivedSyncLeaves(state []byte) {
 		}
 		n.queue.put(func() {
 			if n.markLeft(l.GetId()) && n.outbox.size() < maxQueuedBroadcasts/2 {
-				// If send fails, the next full sync still carries the goodbye.
+				// If send fails, the next full sync still carries the leave message.
 				_ = n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: l}})
 			}
 		})
 	}
 }
 
-// markLeft applies a remembered goodbye to the view and to memberlist, and reports whether the list
-// of members changed. Only the goroutine that owns the view calls it.
+// markLeft applies a cached leave message to the view and to memberlist, and reports whether the
+// list of members changed. Only the goroutine that owns the view calls it.
 func (n *Peer) markLeft(id string) bool {
 	m, ok := n.view.byID(id)
 	if !ok || m.Self {
@@ -134,7 +137,7 @@ func (n *Peer) unlist(node string) {
 		return
 	}
 	// The view may lack the member's last incarnation. This one is higher than any honest one, and
-	// still passes guard.check at other members.
+	// still passes guard.checkIncarnation at other members.
 	high := uint32(time.Now().Add(-2 * maxAhead).Unix()) //nolint:gosec // fits until 2106
 	var body []byte
 	dead := rumour{Node: node, From: node, Incarnation: max(high, e.alive, e.suspect)}
@@ -147,8 +150,9 @@ func (n *Peer) unlist(node string) {
 	}
 }
 
-// announcedAfterLeave handles the announcement of a member that has left. If its goodbye or broadcasts wait
-// for this announcement, the peer reports the member's short life, and delivers them.
+// announcedAfterLeave handles an announcement that arrives after its member's leave message. If
+// that message or broadcasts of the member are parked, the peer reports that the member joined and
+// left, and delivers them.
 func (n *Peer) announcedAfterLeave(m app.Member) {
 	if !slices.ContainsFunc(n.parked, func(p parkedBroadcast) bool { return p.id == m.ID }) {
 		return

@@ -11,9 +11,9 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// quit says goodbye and closes the peer.
+// quit leaves gracefully and closes the peer.
 func (p *peer) quit() {
-	_ = p.Leave(p.lab.t.Context()) // members that leave together may miss each other's goodbye
+	_ = p.Leave(p.lab.t.Context()) // members that leave together may miss each other's leave message
 	_ = p.Close()
 }
 
@@ -45,9 +45,9 @@ func (l *lab) shortLives(at *peer, waves int) (names []string) {
 	return names
 }
 
-// invent makes the peer remember that many further goodbyes.
-func (p *peer) invent(goodbyes int) {
-	for range goodbyes {
+// invent makes the peer remember that many further leave messages.
+func (p *peer) invent(count int) {
+	for range count {
 		secret := newSecret("10.9.9.9:1", "10.9.9.9:2")
 		if _, err := p.leaves.add(&membershipv1.Leave{Id: idOf(secret), Secret: secret}); err != nil {
 			p.lab.t.Fatal(err)
@@ -73,8 +73,8 @@ func TestShortLives(t *testing.T) {
 	}
 }
 
-// TestOldNews checks that a member that missed a goodbye does not bring the leaver back, and gets
-// the goodbye in its next full sync.
+// TestOldNews checks that a member that missed a leave message does not bring the leaver back, and gets
+// the leave message in its next full sync.
 func TestOldNews(t *testing.T) {
 	t.Parallel()
 	for what, meanwhile := range map[string]func(l *lab, alice *peer) (asked *peer){
@@ -84,7 +84,7 @@ func TestOldNews(t *testing.T) {
 			newcomer.join(alice)
 			return newcomer
 		},
-		"after many other goodbyes": func(_ *lab, alice *peer) *peer {
+		"after many other leave messages": func(_ *lab, alice *peer) *peer {
 			alice.invent(2 * leavesAtJoin)
 			return alice
 		},
@@ -128,7 +128,7 @@ func TestOldNews(t *testing.T) {
 	}
 }
 
-// TestBroadcastOfAShortLife checks that a broadcast is delivered even if it and the goodbye overtake
+// TestBroadcastOfAShortLife checks that a broadcast is delivered even if it and the leave message overtake
 // the news that their member has joined.
 func TestBroadcastOfAShortLife(t *testing.T) {
 	t.Parallel()
@@ -152,13 +152,13 @@ func TestBroadcastOfAShortLife(t *testing.T) {
 	})
 }
 
-func TestGoodbyesAreBounded(t *testing.T) {
+func TestLeaveCacheIsBounded(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.start("alice")
 		p.invent(maxLeaveMessages + 1)
 		if got := len(p.leaves.latest(2 * maxLeaveMessages)); got != maxLeaveMessages {
-			t.Errorf("the node remembers %d goodbyes, want %d", got, maxLeaveMessages)
+			t.Errorf("the node remembers %d leave messages, want %d", got, maxLeaveMessages)
 		}
 		long := make([]byte, maxSecret+1)
 		if _, err := p.leaves.add(&membershipv1.Leave{Id: idOf(long), Secret: long}); err == nil {

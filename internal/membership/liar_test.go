@@ -138,15 +138,15 @@ var lies = map[string]func(victim *peer) []byte{
 		a.Meta, _ = proto.Marshal(&membershipv1.Meta{RpcAddr: p.cfg.rpcAddr, JoinedAt: 1, Proof: proofOf(p.secret)})
 		return pack(msgAlive, a)
 	},
-	"memberlist's goodbye": func(p *peer) []byte {
+	"memberlist's leave message": func(p *peer) []byte {
 		a := p.accused(seconds())
 		a.From = a.Node
 		return pack(msgDead, a)
 	},
-	"goodbye without a secret": func(p *peer) []byte {
+	"leave message without a secret": func(p *peer) []byte {
 		return gossiped(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: p.id}}}, p)
 	},
-	"goodbye with a wrong secret": func(p *peer) []byte {
+	"leave message with a wrong secret": func(p *peer) []byte {
 		return gossiped(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: &membershipv1.Leave{Id: p.id, Secret: make([]byte, 16)}}}, p)
 	},
 	"broadcast with the highest sequence number": func(p *peer) []byte {

@@ -23,7 +23,7 @@ const (
 	udpFailures = 30
 )
 
-// logThrottle keeps the log short when something happens again and again.
+// logThrottle limits how often the log repeats a line of one kind.
 type logThrottle struct {
 	mu     sync.Mutex
 	logged map[string]time.Time // guarded by mu; by kind
@@ -43,15 +43,15 @@ func (r *logThrottle) due(kind string, pause time.Duration) bool {
 	return true
 }
 
-// rejectionLog counts refused messages. Anyone can cause them, so the log has only one of each kind from
-// time to time.
+// rejectionLog counts rejected messages. Anyone can cause them, so it logs each kind at most once
+// per refusalPause.
 type rejectionLog struct {
 	log    zerolog.Logger
 	total  atomic.Uint64
 	logged logThrottle
 }
 
-// add counts a refusal. The caller completes the line for the log, which is nil if it is not due.
+// add counts a rejection. The caller completes the line for the log, which is nil if it is not due.
 func (r *rejectionLog) add(kind string) *zerolog.Event {
 	total := r.total.Add(1)
 	if !r.logged.due(kind, refusalPause) {

@@ -90,9 +90,9 @@ func TestLostAndLeftDiffer(t *testing.T) {
 	})
 }
 
-// TestForgedGoodbye checks that nodes ignore the goodbye of memberlist itself, because anyone can
+// TestForgedLeave checks that nodes ignore the leave message of memberlist itself, because anyone can
 // forge it.
-func TestForgedGoodbye(t *testing.T) {
+func TestForgedLeave(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		p := l.group("alice", "bob", "carol")

@@ -61,8 +61,8 @@ func messages(b []byte) iter.Seq[[]byte] {
 	}
 }
 
-// rumour is a change of a member's state. A peer gossips only changes that it believes. The exported
-// fields have the names of memberlist's messages.
+// rumour is SWIM's alive, suspect or dead message about a member. A peer gossips only those that it
+// has accepted. The exported fields have the names of memberlist's messages.
 type rumour struct {
 	kind        byte // msgSuspect, msgAlive or msgDead
 	Node        string

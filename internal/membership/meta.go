@@ -19,7 +19,7 @@ import (
 const idInName = 8
 
 // nodeName returns the name of a node in memberlist. It contains the ID, so nobody can announce a
-// known node with another ID. The name also changes with each restart, because memberlist refuses a
+// known node with another ID. The name also changes with each restart, because memberlist rejects a
 // known name at another address.
 func nodeName(name, id string) string { return name + "~" + id }
 

@@ -66,7 +66,7 @@ type Peer struct {
 	memberlistConf *memberlist.Config // set by Start; only retune changes it
 }
 
-// Stats are the figures of a peer.
+// Stats are the counters and gauges of a peer.
 type Stats struct {
 	HealthScore int    // memberlist's: 0 is healthy, and each point slows the node's own probes
 	Queued      int    // broadcasts that wait to be sent, or to be sent again
@@ -91,8 +91,8 @@ type Traffic struct {
 // Traffic returns the counters of the peer.
 func (n *Peer) Traffic() *Traffic { return &n.transport.traffic }
 
-// None stands in for a Peer while a program is in no group. It has no members and no data, and refuses
-// writes and broadcasts with ErrNotRunning. Do not call its other methods.
+// None stands in for a Peer while a program is in no group. It has no members and no data, and
+// rejects writes and broadcasts with ErrNotRunning. Do not call its other methods.
 var None = &Peer{view: &view{}, store: &dataStore{
 	clock: NewClock(), send: func(dataKey, app.Entry) error { return ErrNotRunning },
 }}
@@ -217,7 +217,8 @@ func (n *Peer) run() {
 	}
 }
 
-// updateView changes the view and reports what changed.
+// updateView queues a change of the view. The goroutine that owns the view makes it, and reports
+// the resulting events.
 func (n *Peer) updateView(change func()) {
 	n.queue.put(func() { n.emit(n.view.update(change)) })
 }
@@ -267,7 +268,7 @@ func (n *Peer) Member(id string) (app.Member, bool) { return n.view.byID(id) }
 // Named returns the member that Members lists with that name. Do not change its Apps.
 func (n *Peer) Named(name string) (app.Member, bool) { return n.view.byName(name) }
 
-// Stats returns the current figures.
+// Stats returns the current values.
 func (n *Peer) Stats() Stats {
 	health := 0
 	if ml := n.Memberlist(); ml != nil {

@@ -22,7 +22,7 @@ func labelHeader(group string) []byte {
 	return append([]byte{msgLabel, byte(len(l))}, l...) //nolint:gosec // maxGroup is shorter
 }
 
-// rejection says why a packet or stream is refused.
+// rejection says why a packet or stream from outside the group is rejected.
 type rejection struct {
 	reason string // "it" means the other peer
 	answer string // sent to the other peer instead of reason, unless empty; "it" means this peer
@@ -65,7 +65,7 @@ func headerMismatch(b []byte) *rejection {
 	return otherGroup
 }
 
-// send tells the other end of a stream why it is refused. memberlist has a message for that
+// send tells the other end of a stream why it is rejected. memberlist has a message for that
 // (errMsg in its net.go, v0.7.0), so peers of all versions understand it.
 func (r *rejection) send(c net.Conn) {
 	if r == notGossip {
@@ -90,7 +90,7 @@ func readRejection(first byte, c io.Reader) error {
 	return errors.New(e.Error)
 }
 
-// logRejection counts and logs the refusal that err contains, and returns it. It returns nil for other
+// logRejection counts, logs and returns the rejection that err contains. It returns nil for other
 // errors.
 func (t *transport) logRejection(from net.Addr, err error) *rejection {
 	why, ok := errors.AsType[*rejection](err)

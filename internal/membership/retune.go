@@ -45,9 +45,10 @@ func (n *Peer) retune() {
 	c.GossipNodes, c.GossipToTheDeadTime = t.GossipNodes, t.GossipToTheDead
 }
 
-// RestoreFixedFields restores the fields that a running node cannot change, and returns their names.
-func (t *Tuning) RestoreFixedFields(now Tuning) (fixed []string) {
-	before := now.Fields()
+// RestoreFixedFields resets the fields that a running node cannot change to their current values.
+// It returns the names of those that differed.
+func (t *Tuning) RestoreFixedFields(current Tuning) (fixed []string) {
+	before := current.Fields()
 	for i, f := range t.Fields() {
 		if was := before[i].Value(); !f.live && f.Value() != was {
 			fixed = append(fixed, f.Name)

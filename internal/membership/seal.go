@@ -10,7 +10,7 @@ import (
 )
 
 // This is how gossip looks on the wire. Everything begins with a header that anyone can read: the
-// label (see strangers.go) and one byte, plain or sealed. On a stream, the receiver first answers
+// label (see rejection.go) and one byte, plain or sealed. On a stream, the receiver first answers
 // with the same byte. Then each side sends one message, with its size (4 bytes) in front.
 //
 // With keys, AES-GCM seals every text with a new random nonce. Additional data bind the text to its
@@ -45,7 +45,8 @@ const (
 // after a restart.
 var errEarlierPeer = errors.New("packet for another peer")
 
-// sealer seals and opens the gossip of one peer.
+// sealer encrypts and decrypts the gossip of one peer. Without keys, it only adds and checks the
+// header.
 type sealer struct {
 	header []byte // without the byte for plain or sealed
 	id     string // the end of the peer's ID
@@ -78,15 +79,16 @@ func (s *sealer) maxPacketPayload() int {
 // of each message.
 func (s *sealer) maxBroadcastSize() int { return s.maxPacketPayload() - 2 - 2 - 1 }
 
-// additionalData returns the additional data of a sealed text: its type, its place and the label.
-func (s *sealer) additionalData(what byte, place ...[]byte) []byte {
-	return append(slices.Concat(append([][]byte{{what}}, place...)...), s.header...)
+// additionalData returns the AEAD additional data of a sealed text: the letter for its type, the
+// earlier nonces of its stream, and the label.
+func (s *sealer) additionalData(letter byte, nonces ...[]byte) []byte {
+	return append(slices.Concat(append([][]byte{{letter}}, nonces...)...), s.header...)
 }
 
 // open returns the plain text and the key that opens it.
-func (s *sealer) open(b, context []byte) ([]byte, cipher.AEAD, error) {
+func (s *sealer) open(b, additionalData []byte) ([]byte, cipher.AEAD, error) {
 	for _, key := range s.keys() {
-		if text, err := key.Open(nil, nil, b, context); err == nil {
+		if text, err := key.Open(nil, nil, b, additionalData); err == nil {
 			return text, key, nil
 		}
 	}
@@ -106,7 +108,7 @@ func checkTime(b []byte) error {
 	return nil
 }
 
-// sealPacket returns a sealPacket with the message for the peer with that name.
+// sealPacket returns a packet with the message for the peer with that name.
 func (s *sealer) sealPacket(message []byte, to string) []byte {
 	b := make([]byte, 0, len(s.header)+1+packetOverhead+len(message))
 	b = append(b, s.header...)

@@ -22,7 +22,7 @@ const (
 	maxReceivingBytes = 128 << 20
 )
 
-// dial begins a stream that this peer opened.
+// dial performs the handshake of an outgoing stream. seal.go describes the format.
 func (s *sealer) dial(c net.Conn) (*stream, error) {
 	var key cipher.AEAD
 	var hello []byte
@@ -53,7 +53,7 @@ func (s *sealer) dial(c net.Conn) (*stream, error) {
 	return s.stream(c, key, 'd', 'r', hello, answer), nil
 }
 
-// accept begins a stream that another peer opened.
+// accept performs the handshake of an incoming stream.
 func (s *sealer) accept(c net.Conn) (*stream, error) {
 	if err := s.readHeader(c); err != nil {
 		return nil, err
@@ -115,7 +115,7 @@ func (s *sealer) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer
 type stream struct {
 	net.Conn
 	t               *transport
-	outbound        bool          // by this peer
+	outbound        bool          // whether this peer opened the stream
 	cancelAutoClose func() bool   // see transport.open
 	key             cipher.AEAD   // nil without encryption
 	out, in         []byte        // additional data of the messages
@@ -175,15 +175,15 @@ func (s *stream) receive() ([]byte, error) {
 // Close closes the stream. memberlist answers a full sync before it adds the members in it, and then
 // closes the stream. So Join waits until the other end has closed. All versions do that.
 func (s *stream) Close() error {
-	n := s.t.guard
-	n.budget.release(s)
+	g := s.t.guard
+	g.budget.release(s)
 	switch {
 	case s.message == nil:
 	case !s.outbound:
-		ctx, cancel := context.WithTimeout(n.ctx, answerTimeout)
-		n.barrier(ctx) // now the view has the members, too
+		ctx, cancel := context.WithTimeout(g.ctx, answerTimeout)
+		g.barrier(ctx) // now the view has the members, too
 		cancel()
-	case n.joining.Load():
+	case g.joining.Load():
 		_ = s.SetReadDeadline(time.Now().Add(answerTimeout))
 		_, _ = s.Conn.Read(make([]byte, 1))
 	}
@@ -196,8 +196,8 @@ var (
 	errChanged = errors.New("a message was changed in transit")
 )
 
-// receiveBudget has the sizes of the messages that all streams receive. If they are too large together, it
-// closes the stream with the largest message, so that short ones continue.
+// receiveBudget limits the total size of the messages that all streams are receiving. Above
+// maxReceivingBytes, it closes the stream with the largest message, so that small ones get through.
 type receiveBudget struct {
 	mu    sync.Mutex
 	sizes map[*stream]int // guarded by mu

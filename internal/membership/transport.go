@@ -31,7 +31,7 @@ const (
 type transport struct {
 	net       network.Network
 	seal      *sealer
-	strangers rejectionLog // packets and streams of strangers
+	strangers rejectionLog // packets and streams from outside the group
 	guard     *guard
 	logger    *log.Logger // memberlist's
 	tuning    func() Tuning
@@ -119,7 +119,8 @@ func (t *transport) accept() {
 // for streams.
 const helloTimeout = 10 * time.Second
 
-// handleIncoming gives a stream of this group to memberlist, and tells strangers why they are refused.
+// handleIncoming passes a stream of this group to memberlist. It tells other callers why they are
+// rejected.
 func (t *transport) handleIncoming(c net.Conn) {
 	s, err := t.open(c, helloTimeout, func(c net.Conn) (*stream, error) {
 		s, err := t.seal.accept(c)
@@ -142,14 +143,14 @@ func (t *transport) handleIncoming(c net.Conn) {
 // ends memberlist's goroutine for the stream. memberlist later sets its own deadline.
 func (t *transport) open(c net.Conn, limit time.Duration, begin func(net.Conn) (*stream, error)) (*stream, error) {
 	_ = c.SetDeadline(time.Now().Add(limit))
-	forget := context.AfterFunc(t.ctx, func() { _ = c.Close() })
+	cancelAutoClose := context.AfterFunc(t.ctx, func() { _ = c.Close() })
 	s, err := begin(c)
 	if err != nil {
-		forget()
+		cancelAutoClose()
 		_ = c.Close()
 		return nil, err
 	}
-	s.t, s.cancelAutoClose = t, forget
+	s.t, s.cancelAutoClose = t, cancelAutoClose
 	return s, nil
 }
 

@@ -163,7 +163,7 @@ func (f Setting) set(value string) error {
 }
 
 // Validate lists all problems, one per line. If a rule compares two fields, both or neither of them
-// must be able to change while a peer runs. Otherwise, FixTo could break the rule.
+// must be able to change while a peer runs. Otherwise, RestoreFixedFields could break the rule.
 func (t Tuning) Validate() error {
 	if t.Off && t.Name() == "" {
 		return errors.New("the profile none has no gossip, so it has no timings to change; choose another profile")

@@ -27,7 +27,7 @@ type entry struct {
 	clockOffset    *int64    // how far its clock is ahead of Clock.steady; nil if unknown
 }
 
-// compareAge orders members by age, ties by id.
+// compareAge orders members oldest first, and those of equal age by ID.
 func compareAge(a, b *app.Member) int {
 	return cmp.Or(a.JoinedAt.Compare(b.JoinedAt), cmp.Compare(a.ID, b.ID))
 }
@@ -39,7 +39,7 @@ type view struct {
 
 	mu      sync.Mutex
 	entries map[string]*entry // guarded by mu; by memberlist's name
-	ids     entryIndex        // guarded by mu; the same entries by ID, which a liar can copy
+	ids     entryIndex        // guarded by mu; the same entries by ID, which an attacker can copy
 	names   entryIndex        // guarded by mu; the same entries by the name of their member
 	owners  map[string]*entry // guarded by mu; the incarnation that Members shows for each name
 	list    []app.Member      // guarded by mu; what Members returns; nil when out of date
@@ -132,7 +132,8 @@ func (v *view) entry(node string) entry {
 	return entry{}
 }
 
-// recordClockOffset notes how far the clock of a peer is ahead, and returns this for all live members.
+// recordClockOffset stores how far the clock of a peer is ahead, and returns the known offsets of
+// all live members.
 func (v *view) recordClockOffset(node string, ahead int64) (all []int64) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

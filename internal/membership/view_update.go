@@ -32,6 +32,8 @@ var changes = map[app.State]app.Change{
 	app.Alive: app.Recovered, app.Suspect: app.Suspected, app.Left: app.HasLeft, app.Lost: app.WasLost,
 }
 
+// setState changes the state of an incarnation. If no live incarnation then owns the name, the
+// newest one that is alive takes it over, and is reported as joined.
 func (v *view) setState(e *entry, s app.State) {
 	e.State, e.since = s, time.Now()
 	owner := v.owners[e.Name]
@@ -41,25 +43,25 @@ func (v *view) setState(e *entry, s app.State) {
 	if owner != nil && owner.Live() {
 		return
 	}
-	heir := v.newestAlive(e.Name)
-	if heir == nil {
+	next := v.newestAlive(e.Name)
+	if next == nil {
 		return
 	}
 	if owner != nil && !owner.listed {
 		v.remove(nodeName(owner.Name, owner.ID), owner)
 	}
-	v.owners[e.Name] = heir
-	v.report(app.Joined, heir)
+	v.owners[e.Name] = next
+	v.report(app.Joined, next)
 }
 
-// newestAlive returns the youngest incarnation that is alive, or nil.
-func (v *view) newestAlive(name string) (heir *entry) {
+// newestAlive returns the most recently started incarnation that is alive, or nil.
+func (v *view) newestAlive(name string) (newest *entry) {
 	for _, e := range v.names[name] {
-		if e.State == app.Alive && (heir == nil || compareAge(&heir.Member, &e.Member) < 0) {
-			heir = e
+		if e.State == app.Alive && (newest == nil || compareAge(&newest.Member, &e.Member) < 0) {
+			newest = e
 		}
 	}
-	return heir
+	return newest
 }
 
 // announced handles a peer that joined or changed its announcement. The address cannot change,
@@ -84,8 +86,8 @@ func (v *view) announced(node string, m app.Member, meta string) {
 	}
 }
 
-// dropped handles a node that memberlist no longer considers alive. A node that did not say goodbye
-// is lost.
+// dropped handles a node that memberlist no longer considers alive. A node that sent no leave
+// message is lost.
 func (v *view) dropped(node string) {
 	v.changed = time.Now()
 	e := v.entries[node]
@@ -103,19 +105,20 @@ func (v *view) dropped(node string) {
 	}
 }
 
-// probeAcked handles the answer to a probe.
+// probeAcked handles the ack of a probe.
 func (v *view) probeAcked(node string, rtt time.Duration) {
 	e := v.entries[node]
 	if e == nil {
 		return
 	}
 	e.RTT = rtt
-	if e.listed && e.State == app.Lost { // a mistake of v.crashed
+	if e.listed && e.State == app.Lost { // markCrashed was wrong
 		v.setState(e, app.Alive)
 	}
 }
 
-// applyRumour handles news that this peer believes: a member is alive or suspect.
+// applyRumour handles an alive or suspect message that memberlist has accepted. As in SWIM, only an
+// alive message with a higher incarnation number refutes a suspicion.
 func (v *view) applyRumour(r rumour) {
 	v.changed = time.Now()
 	e := v.entries[r.Node]
@@ -137,17 +140,18 @@ func (v *view) applyRumour(r rumour) {
 	}
 }
 
-// markLeft handles the markLeft of a member, which never comes back.
+// markLeft handles the leave message of a member. A member that has left never comes back.
 func (v *view) markLeft(id string) {
 	if e := v.find(id); e != nil && !e.Self && e.State != app.Left {
 		v.setState(e, app.Left)
 	}
 }
 
-// markCrashed handles an older incarnation that does not answer. by is the ID of the newer one.
+// markCrashed marks an older incarnation as lost, because it does not answer. by is the ID of the
+// newer one.
 func (v *view) markCrashed(id, by string) {
-	e, o := v.find(id), v.find(by)
-	if e == nil || o == nil || e.Self || !e.Live() || o.Name != e.Name || compareAge(&e.Member, &o.Member) >= 0 {
+	e, newer := v.find(id), v.find(by)
+	if e == nil || newer == nil || e.Self || !e.Live() || newer.Name != e.Name || compareAge(&e.Member, &newer.Member) >= 0 {
 		return
 	}
 	e.suspect = max(e.suspect, e.alive) // only a rumour with a higher incarnation refutes the loss

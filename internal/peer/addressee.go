@@ -19,22 +19,24 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Without membership, an ID outlives its peer, and a stranger may get the address. So all traffic says
-// for whom it is meant, and in which group:
+// Without membership, an ID outlives its peer, and an unrelated peer may get the address. So all
+// traffic says for whom it is meant, and in which group:
 //
 //   - a plain connection in its hello;
 //   - a gRPC call in the header addresseeKey;
 //   - a packet through its encryption, or without a token in a tag.
 //
-// Peers of 7e9205a5 leave that out, and their traffic is accepted.
+// Peers of the old release 7e9205a5 omit that, and their traffic is accepted.
 
 const addresseeKey = "peerlab-to-bin"
 
 var errWrongAddressee = status.Error(codes.NotFound, "the addressed member no longer runs there")
 
-// qualifiedName returns what identifies a peer of this group. A group has no spaces.
+// qualifiedName returns "GROUP NAME", which identifies a peer of this group. A group's name has no
+// spaces.
 func (p *Peer) qualifiedName(name string) string { return p.cfg.Group + " " + name }
 
+// checkAddressee rejects a gRPC call that is meant for another peer.
 func (p *Peer) checkAddressee(header metadata.MD) error {
 	if to := header.Get(addresseeKey); len(to) > 0 && to[len(to)-1] != p.qualifiedName(p.Name()) {
 		return errWrongAddressee
@@ -82,17 +84,18 @@ func (p *Peer) sendIdentity(c net.Conn) error {
 	return errors.Join(json.NewEncoder(c).Encode(identity{self.ID, self.JoinedAt}), c.Close())
 }
 
-// A peer of 7e9205a5 drops a packet with a tag. So a sender asks each receiver whether it is that old,
-// and keeps copies of its packets until it knows. Both are limited, because strangers can invent IDs.
+// A peer of release 7e9205a5 drops tagged packets. So a sender probes the version of each receiver,
+// and keeps copies of its packets until it knows, to resend them without a tag. The numbers of
+// receivers and of copies are limited, because an attacker can invent IDs.
 const maxProbedReceivers, maxPacketCopies = 4096, 64
 
-// receiverVersion is what a sender knows about the peer at an address.
+// receiverVersion is the result of probing the peer at an address.
 type receiverVersion struct {
 	answered, old bool
 	copies        [][]byte
 }
 
-// tagPacket returns a packet as its receiver needs it.
+// tagPacket puts the receiver's tag before a packet, unless the receiver is too old for tags.
 func (p *Peer) tagPacket(s *sharedSocket, to app.Member, text []byte) []byte {
 	if !p.deps.SameBuild && p.knownAsOld(s, to.RPCAddr, text) {
 		return text
@@ -100,6 +103,8 @@ func (p *Peer) tagPacket(s *sharedSocket, to app.Member, text []byte) []byte {
 	return append(p.packetTag(to.Name), text...)
 }
 
+// knownAsOld reports whether the peer at an address is known to drop tagged packets. The first call
+// starts a probe. Until that ends, knownAsOld returns false and keeps a copy of the packet.
 func (p *Peer) knownAsOld(s *sharedSocket, addr string, text []byte) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -118,7 +123,8 @@ func (p *Peer) knownAsOld(s *sharedSocket, addr string, text []byte) bool {
 	return r.old
 }
 
-// probeReceiver forgets the answer after a while, because the peer may be replaced.
+// probeReceiver finds out whether a receiver is old, and if so, resends the kept packets without a
+// tag. It forgets the result after a while, because the peer may be replaced.
 func (p *Peer) probeReceiver(s *sharedSocket, addr string, r *receiverVersion) {
 	_, err := p.whoIsAt(p.ctx, addr)
 	old := errors.Is(err, errOldPeer)
@@ -126,15 +132,15 @@ func (p *Peer) probeReceiver(s *sharedSocket, addr string, r *receiverVersion) {
 	copies := r.copies
 	*r = receiverVersion{answered: true, old: old}
 	s.mu.Unlock()
-	valid := idleAfter
+	cacheFor := idleAfter
 	if old {
 		for _, text := range copies {
 			_, _ = s.Send(network.Packets, text, addr) // packets can be lost
 		}
 	} else if err != nil {
-		valid = time.Second
+		cacheFor = time.Second
 	}
-	_ = sleep.For(p.ctx, valid)
+	_ = sleep.For(p.ctx, cacheFor)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.receivers, addr)

@@ -58,8 +58,8 @@ type encodedCall = func(context.Context, app.Member, []byte) ([]byte, error)
 // pendingCall includes the ID of the called member, so that no other member can answer.
 type pendingCall struct{ member, id string }
 
-// remoteCalls implements app.Remote for one life of an application. It has no goroutine and no buffer: the
-// peer's socket passes packets to receive.
+// remoteCalls implements app.Remote from one start of an application to its stop. It has no
+// goroutine and no buffer: the peer's socket passes packets to receive.
 type remoteCalls struct {
 	host     *host
 	tasks    *tasks.Group
@@ -191,7 +191,8 @@ func (c *remoteCalls) receive(from app.Member, payload []byte, accepted func()) 
 	return nil
 }
 
-// replyKind returns the message kind of a reply. Other peers must not be able to add kinds.
+// replyKind returns the message kind of a reply, which faults can select. An unknown handler gets
+// the general kind, so that other peers cannot create arbitrarily many kinds.
 func (c *remoteCalls) replyKind(handler string) network.Channel {
 	if _, known := c.handlers.Load(handler); !known {
 		return network.App

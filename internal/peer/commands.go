@@ -134,7 +134,7 @@ func progressTo(env *app.Env) Progress {
 	return func(format string, args ...any) { _, _ = fmt.Fprintf(env.Out, format+"\n", args...) }
 }
 
-// stateRecord returns the result of a step: the peer's state and more fields.
+// stateRecord returns the result of a lifecycle command: the peer's state, and then more fields.
 func (p *Peer) stateRecord(more ...app.Field) app.Record {
 	return append(app.Record{{Name: "state", Value: p.state()}}, more...)
 }

@@ -28,7 +28,7 @@ func (p *Peer) bootstrapCommands() []app.Spec {
 	return specs
 }
 
-// rosterSlotCommands returns the commands for this peer's own place in the roster.
+// rosterSlotCommands returns the commands for this peer's own slot in the roster.
 func (p *Peer) rosterSlotCommands() []app.Spec {
 	return []app.Spec{
 		{

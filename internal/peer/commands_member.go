@@ -144,22 +144,22 @@ func (p *Peer) memberShutdown(ctx context.Context, _ *app.Env, _ app.Args) (any,
 	return p.leaveOrShutdown(ctx, "member shutdown", false)
 }
 
-// leaveOrShutdown runs a command that leaves the group. It fails if the peer is in no group, unless the command
-// has just stopped an init.
-func (p *Peer) leaveOrShutdown(ctx context.Context, command string, sayGoodbye bool) (any, error) {
-	was := p.snapshot().members
+// leaveOrShutdown implements "member leave" (graceful) and "member shutdown". It fails if the peer
+// is in no group, unless it has just interrupted an init.
+func (p *Peer) leaveOrShutdown(ctx context.Context, command string, graceful bool) (any, error) {
+	membersBefore := p.snapshot().members
 	ctx, release, err := p.beginStep(ctx, true)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	goodbye := "not needed: this peer had not joined the group"
+	leaveStatus := "not needed: this peer had not joined the group"
 	if p.snapshot().members != nil {
-		goodbye, err = p.leave(ctx, sayGoodbye)
-	} else if was == nil {
+		leaveStatus, err = p.leave(ctx, graceful)
+	} else if membersBefore == nil {
 		err = fmt.Errorf("%s: this peer is not in a group yet; run member create (or init) first", command)
 	}
-	return p.stateRecord(app.Field{Name: "goodbye", Value: goodbye}), err
+	return p.stateRecord(app.Field{Name: "goodbye", Value: leaveStatus}), err
 }
 
 func (p *Peer) memberShutdownTransport(context.Context, *app.Env, app.Args) (any, error) {

@@ -16,8 +16,9 @@ import (
 )
 
 // contacts is the directory of a peer without membership. The ID of such a peer is name@ip:port, so
-// a peer that has learned an ID needs to store nothing to reach it. Nobody says who is alive or what
-// runs where, so each peer counts as alive, and as running the same applications as this one.
+// a peer that has learned an ID needs to store nothing to reach it. There is no failure detector
+// and no announcement, so each peer counts as alive, and as running the same applications as this
+// one.
 type contacts struct {
 	addrBook *addressBook
 	seed     maphash.Seed
@@ -25,14 +26,15 @@ type contacts struct {
 	mu      sync.Mutex
 	self    app.Member   // guarded by mu
 	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
-	// noted has the hashes of IDs that Member has checked and noted, because each packet needs two calls.
-	// The address selects the entry, so a new name at an address replaces the old one.
+	// noted caches the hashes of IDs that Member has already validated and recorded, because each
+	// packet needs two calls. The address selects the entry, so a new name at an address replaces
+	// the old one.
 	noted [64]uint64 // guarded by mu
 }
 
-func newContacts(name, addr string, joinedAt time.Time, places *addressBook) *contacts {
+func newContacts(name, addr string, joinedAt time.Time, addrBook *addressBook) *contacts {
 	self := app.Member{ID: name + "@" + addr, Name: name, RPCAddr: addr, State: app.Alive, JoinedAt: joinedAt, Self: true}
-	return &contacts{addrBook: places, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
+	return &contacts{addrBook: addrBook, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
 }
 
 // parseID returns the name and the address in an ID. IDs come from other peers, so they may be any text.
@@ -67,7 +69,8 @@ func (c *contacts) Number(match func(app.Member) bool) (n int) {
 	return n
 }
 
-// Member also notes the member's place, so that faults apply to everything that the peer sends there.
+// Member parses an ID. It also records the address in the address book, so that faults apply to
+// everything that the peer sends there.
 func (c *contacts) Member(id string) (app.Member, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -111,7 +114,7 @@ func (c *contacts) SetMeta(_ context.Context, apps []string) error {
 
 func (*contacts) Close() error { return nil }
 
-// replace makes some peers the members, oldest first, until there is a roster.
+// replace sets the contacts, sorted oldest first. A roster replaces them when it arrives.
 func (c *contacts) replace(others []app.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -74,7 +74,7 @@ func (p *Peer) recallContacts(c *contacts) (members []app.Member) {
 	return members
 }
 
-// rememberContacts saves the current contacts, and then earlier ones. The caller holds saving.
+// rememberContacts saves the current contacts, and then earlier ones. The caller holds saveMu.
 func (p *Peer) rememberContacts() {
 	others := slices.DeleteFunc(slices.Clone(p.Members()), func(m app.Member) bool { return m.Self })
 	ids := phrase.Each(others, func(m app.Member) string { return m.ID })
@@ -84,8 +84,9 @@ func (p *Peer) rememberContacts() {
 	p.save(now)
 }
 
-// resolveDNSContacts asks the addresses in DNS for their names. All peers ask the same few, so they agree on the
-// oldest. Remembered contacts count only until DNS answers.
+// resolveDNSContacts asks the peers that DNS lists for their identities, and makes them the
+// contacts. All peers ask the same few addresses, so they agree on the oldest. Once DNS has
+// answered, the remembered contacts are dropped.
 func (p *Peer) resolveDNSContacts(ctx context.Context) {
 	c, direct := p.directory().(*contacts)
 	listed := p.dns.latest()
@@ -114,18 +115,19 @@ func (p *Peer) resolveDNSContacts(ctx context.Context) {
 	signal(p.addrsChanged)
 }
 
-// notifyNewContacts gives Observers the contacts that are new to them. Only one goroutine calls it.
+// notifyNewContacts gives each Observer a Joined event for the contacts that it does not know yet.
+// Only one goroutine calls it.
 func (p *Peer) notifyNewContacts() {
 	now := p.Members()
 	for _, h := range p.apps {
-		life := h.currentRun.Load()
+		run := h.currentRun.Load()
 		observer, observes := h.app.(app.Observer)
-		if !observes || life.contacts.Load() == nil {
+		if !observes || run.contacts.Load() == nil {
 			continue
 		}
-		known := *life.contacts.Swap(&now)
+		known := *run.contacts.Swap(&now)
 		for _, m := range now {
-			if life.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
+			if run.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
 				h.callRecovering("Observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
 			}
 		}

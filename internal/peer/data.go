@@ -15,7 +15,7 @@ import (
 // application may use it.
 const consoleData = "broadcast"
 
-// appData is the replicated appData of one application. It stays usable when the peer leaves and joins
+// appData is the replicated data of one application. It stays usable when the peer leaves and joins
 // again.
 type appData struct {
 	peer        *Peer
@@ -40,7 +40,7 @@ func (d appData) Get(key string) ([]byte, bool) { return d.peer.membership().Get
 
 func (d appData) Entries() []app.Entry { return d.peer.membership().Entries(d.application) }
 
-// appClock is the peer's appClock. Its stamps have the peer's current member ID.
+// appClock is the peer's clock. Its stamps have the peer's current member ID.
 type appClock struct{ peer *Peer }
 
 func (c appClock) Now() time.Time   { return c.peer.clock.Now() }

@@ -15,7 +15,7 @@ import (
 // memberConn is the gRPC connection to a member. All applications share it.
 type memberConn struct {
 	*grpc.ClientConn
-	calls int         // guarded by Peer.mu; the running calls of a lentConn
+	calls int         // guarded by Peer.mu; the running calls of an onDemandConn
 	idle  *time.Timer // guarded by Peer.mu; runs from the end of the last such call
 }
 
@@ -64,8 +64,9 @@ func (p *Peer) disconnect(match func(addr string) bool) {
 	}
 }
 
-// onDemandConn is a connection of a peer without membership. Nobody tells that peer when the other end is gone.
-// So each call borrows the real connection, which is closed after idleAfter without calls.
+// onDemandConn is a gRPC connection of a peer without membership. Such a peer never learns that the
+// other end is gone. So each call borrows the real connection, which is closed after idleAfter
+// without calls.
 type onDemandConn struct {
 	peer       *Peer
 	name, addr string

@@ -146,7 +146,7 @@ func (h *host) needsMembership() bool {
 // canRun reports whether the application works with the peer's profile.
 func (h *host) canRun() bool { return h.peer.hasMembership() || !h.needsMembership() }
 
-// requireMembership makes commands fail while the peer has the profile none.
+// requireMembership wraps commands, so that they fail while the peer has the profile none.
 func (p *Peer) requireMembership(specs ...app.Spec) []app.Spec {
 	specs = slices.Clone(specs)
 	for i, s := range specs {

@@ -33,7 +33,7 @@ func (l *dnsListing) latest() dnsAnswer {
 }
 
 // update stores the result of a lookup. If it failed and found nothing, the earlier addresses stay
-// in use, so that splits heal while DNS is down.
+// in use, so that partitions heal while DNS is down.
 func (l *dnsListing) update(addrs []string, err error, members []app.Member) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,14 +41,14 @@ func (l *dnsListing) update(addrs []string, err error, members []app.Member) {
 	if err != nil && len(addrs) == 0 {
 		return
 	}
-	once := make(map[string]bool)
+	everListed := make(map[string]bool)
 	for _, m := range members {
-		once[m.Addr] = l.everListed[m.Addr]
+		everListed[m.Addr] = l.everListed[m.Addr]
 	}
 	for _, a := range addrs {
-		once[a] = true
+		everListed[a] = true
 	}
-	l.last.known, l.last.addrs, l.everListed = true, addrs, once
+	l.last.known, l.last.addrs, l.everListed = true, addrs, everListed
 }
 
 func (l *dnsListing) setManual(addrs []string) {
@@ -90,10 +90,12 @@ func (p *Peer) seedsInDNS() []string {
 	return append(l.last.others(own), l.manual...)
 }
 
-// mayCall reports whether membership may look for a member at an address. An address that DNS does
-// not list may belong to another deployment. Splits still heal, because the side without a listed
-// member calls the other side. DNS may also list only a few seeds, and all of them may be gone. So
-// members that it has never listed keep calling each other.
+// mayCall reports whether membership may try to reach a member at an address.
+//
+// An address that DNS does not list may belong to another deployment, so it is usually forbidden.
+// Partitions still heal, because the side without a listed member calls the other side. But DNS may
+// list only a few seeds, and all of them may be gone. So two members may also call each other if
+// DNS has never listed either.
 func (p *Peer) mayCall(addr string) bool {
 	own, l := p.self().Addr, p.dns
 	l.mu.Lock()

@@ -14,8 +14,8 @@ const (
 	lookupTimeout = 5 * time.Second
 	// lookupShortTimeout is how long a peer waits for DNS when it has addresses to call already.
 	lookupShortTimeout = 500 * time.Millisecond
-	// A peer that is alone looks again after lookupBackoffMin, and then waits twice as long each time, up
-	// to lookupAlone. A peer with company looks again after lookupMost.
+	// A peer that is alone repeats the lookup with exponential backoff, from lookupBackoffMin to
+	// lookupBackoffMax. A peer that knows other members repeats it every lookupInterval.
 	lookupBackoffMin = time.Second
 	lookupBackoffMax = 4 * time.Second
 	lookupInterval   = 30 * time.Second
@@ -36,8 +36,9 @@ func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []s
 	return slices.Compact(addrs), err
 }
 
-// updateFromDNS brings the listing up to date. In a hurry, it ends soon after the first address of another
-// peer has arrived. A lookup that the caller cancels says nothing about DNS, so it changes nothing.
+// updateFromDNS looks up the members in DNS, and stores the result. If hurry is set, it ends soon
+// after the first address of another peer has arrived. A lookup that the caller cancels says
+// nothing about DNS, so it changes nothing.
 func (p *Peer) updateFromDNS(ctx context.Context, hurry bool) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
@@ -70,7 +71,7 @@ func (p *Peer) refreshDNS(ctx context.Context) {
 // pollDNS repeats the lookup until the peer closes, because members may get new addresses.
 // Membership tries the addresses that it does not know.
 func (p *Peer) pollDNS() {
-	var due time.Time // of the next lookup with company
+	var due time.Time // of the next lookup, unless the peer is alone
 	warned := make(map[string]time.Time)
 	warn := func(err error, text string) {
 		if time.Since(warned[text]) >= warnAgain && p.ctx.Err() == nil {

@@ -22,13 +22,13 @@ import (
 // addresses each.
 const maxBookAddrs = 1 << 14
 
-// addressBook knows which member is at an address, for the rules of faults. An address keeps its name
-// when the member is gone, until another member is seen there. So a partition still applies to a
-// member that membership has forgotten.
+// addressBook maps addresses to the names of members, because faults name members but apply to
+// addresses. An address keeps its name when the member is gone, until another member is seen there.
+// So a partition still applies to a member that membership has forgotten.
 type addressBook struct {
 	bootstrap map[string]bool
-	byAddr    *lru.Cache // of place
-	recordMu  sync.Mutex // held by note
+	byAddr    *lru.Cache // of addressOwner
+	recordMu  sync.Mutex // held by record
 }
 
 type addressOwner struct {
@@ -58,7 +58,7 @@ func (p *addressBook) name(addr string) string {
 	return known.name
 }
 
-// record records which member is at an address. If seen is false, record does not replace a member that
+// record stores which member is at an address. If seen is false, it does not replace a member that
 // was seen there.
 func (p *addressBook) record(name, addr string, seen bool) {
 	p.recordMu.Lock()
@@ -69,7 +69,7 @@ func (p *addressBook) record(name, addr string, seen bool) {
 	}
 }
 
-// recordMember notes where a member is or was.
+// recordMember records both addresses of a member, which may be gone.
 func (p *addressBook) recordMember(m app.Member) {
 	p.record(m.Name, m.Addr, m.Live())
 	p.record(m.Name, m.RPCAddr, m.Live())
@@ -97,8 +97,8 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 	}
 }
 
-// warnAboutFault says why a new fault may not do what the user expects: a name is unknown, or another
-// member passes on the news across a partition.
+// warnAboutFault says why a new fault may not do what the user expects: a name is unknown, or
+// another member relays gossip across the partition.
 func (p *Peer) warnAboutFault(r network.Rule, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
 		if !p.hasMembership() || !p.snapshot().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
@@ -108,37 +108,38 @@ func (p *Peer) warnAboutFault(r network.Rule, say Progress) {
 			say("note: %v", err)
 		}
 	}
-	var cut, between string
+	var cutOff, relay string
 	for _, m := range p.Members() {
 		switch {
 		case m.Self || !m.Live():
 		case r.Crosses(p.Name(), m.Name) || r.Crosses(m.Name, p.Name()):
-			cut = m.Name
+			cutOff = m.Name
 		default:
-			between = m.Name
+			relay = m.Name
 		}
 	}
-	if p.hasMembership() && r.Kind.Blocks() && r.On(network.Packets) && cut != "" && between != "" {
+	if p.hasMembership() && r.Kind.Blocks() && r.On(network.Packets) && cutOff != "" && relay != "" {
 		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault %s %[3]s | *",
-			between, p.Name(), cut, r.Kind)
+			relay, p.Name(), cutOff, r.Kind)
 	}
 }
 
-// connectBeforeFault connects to the members whose answers a partition in one direction will block, because
-// a new connection needs both directions.
+// connectBeforeFault prepares a one-way partition. It connects to the members whose traffic to this
+// peer will be blocked. Afterwards the handshake would fail, because it needs both directions, and
+// so messages could not flow in the open direction either.
 func (p *Peer) connectBeforeFault(ctx context.Context, r network.Rule) {
 	if !r.OneWay || !r.Kind.Blocks() {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	var greetings sync.WaitGroup
+	var connecting sync.WaitGroup
 	for _, m := range p.Members() {
 		for _, h := range p.apps {
 			if m.Live() && !m.Self && r.Crosses(m.Name, p.Name()) && m.Runs(h.app.Name()) && h.isRunning() {
-				greetings.Go(func() { h.preconnect(ctx, m) })
+				connecting.Go(func() { h.preconnect(ctx, m) })
 			}
 		}
 	}
-	greetings.Wait()
+	connecting.Wait()
 }

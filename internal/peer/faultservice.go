@@ -83,7 +83,7 @@ func enumWord(name fmt.Stringer) string {
 	return strings.ToLower(word)
 }
 
-// ruleFromProto converts a rule. Faults.Set refuses a kind or a channel that does not exist.
+// ruleFromProto converts a rule. Faults.Set rejects a kind or a channel that does not exist.
 func ruleFromProto(in *faultv1.Rule) network.Rule {
 	return network.Rule{
 		ID: in.GetId(), Kind: network.FaultKind(enumWord(in.GetKind())), Delay: time.Duration(in.GetDelayNs()), Jitter: time.Duration(in.GetJitterNs()),

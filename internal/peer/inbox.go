@@ -16,15 +16,16 @@ import (
 )
 
 // A busy receiver reads nothing, so a sender's connection may time out again and again. The sender
-// then connects anew, and repeats all messages without a response. Three rules keep it moving:
+// then connects anew, and repeats all unacknowledged messages. Three rules guarantee progress:
 //
 //   - A new connection closes the previous one.
-//   - A message that waits for the turn keeps its place, even if its connection is closed.
+//   - A message that waits for host.turn keeps its place, even if its connection is closed.
 //   - Repeated messages do not wait for the turn.
 //
 // So a sender has one connection, and at most one more handler, which finishes a single message.
 
-// respondAfter is how long a receiver works through messages before it responds unasked.
+// respondAfter is how long a receiver may process messages before it acknowledges them without a
+// request.
 const respondAfter = 3 * askEvery
 
 var (
@@ -32,8 +33,8 @@ var (
 	errHungUp   = status.Error(codes.Unavailable, "the sender has a newer connection, or seems gone")
 )
 
-// senderState records what an application has received from one member. It is kept when a connection ends
-// or the application stops, so that a message that is sent again is not received twice.
+// senderState records what an application has received from one member. It outlives connections and
+// stops of the application, so that a resent message is not received twice.
 type senderState struct {
 	epoch  uint64        // the latest epoch that the member confirmed
 	busy   chan struct{} // holds a value while an inbox passes a request to the application
@@ -42,13 +43,13 @@ type senderState struct {
 	inbox  *inbox        // guarded by host.mu; the latest one; nil if the member has not connected since it was gone
 }
 
-// closeInbox closes the member's connection, and gives up the message that waits for the turn. The
-// caller holds host.mu. past may be nil.
-func (past *senderState) closeInbox() {
-	if past != nil && past.inbox != nil {
-		past.inbox.hangUp()
-		past.inbox.giveUp()
-		past.inbox = nil
+// closeInbox closes the member's connection, and abandons the message that waits for the turn. The
+// caller holds host.mu. sender may be nil.
+func (sender *senderState) closeInbox() {
+	if sender != nil && sender.inbox != nil {
+		sender.inbox.hangUp()
+		sender.inbox.giveUp()
+		sender.inbox = nil
 	}
 }
 
@@ -57,8 +58,8 @@ func (past *senderState) closeInbox() {
 func (h *host) confirmedSender(id string, epoch uint64) *senderState {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if past := h.senders[id]; past != nil && past.epoch == epoch {
-		return past
+	if sender := h.senders[id]; sender != nil && sender.epoch == epoch {
+		return sender
 	}
 	return nil
 }
@@ -67,13 +68,13 @@ func (h *host) confirmedSender(id string, epoch uint64) *senderState {
 func (h *host) beginEpoch(id string, epoch uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if past := h.senders[id]; past != nil && past.epoch == epoch {
+	if sender := h.senders[id]; sender != nil && sender.epoch == epoch {
 		return
 	}
-	for old, past := range h.senders {
-		if old == id || h.mayForget(old, past) {
-			past.closeInbox()
-			delete(h.senders, old)
+	for otherID, sender := range h.senders {
+		if otherID == id || h.mayForget(otherID, sender) {
+			sender.closeInbox()
+			delete(h.senders, otherID)
 		}
 	}
 	h.senders[id] = &senderState{epoch: epoch, busy: make(chan struct{}, 1)}
@@ -83,11 +84,11 @@ func (h *host) beginEpoch(id string, epoch uint64) {
 // connections have ended.
 const maxSenders = 256
 
-// mayForget reports whether a member will send no message again that the application has. The caller
-// holds mu.
-func (h *host) mayForget(id string, past *senderState) bool {
+// mayForget reports whether the state of a sender can be dropped, because the sender will never
+// resend a message that the application has already received. The caller holds mu.
+func (h *host) mayForget(id string, sender *senderState) bool {
 	if !h.peer.hasMembership() { // senders never repeat a message
-		return len(h.senders) > maxSenders && past.inbox != nil && past.inbox.connected.Err() != nil
+		return len(h.senders) > maxSenders && sender.inbox != nil && sender.inbox.connected.Err() != nil
 	}
 	_, known := h.peer.directory().Member(id)
 	return !known
@@ -110,22 +111,22 @@ type inbox struct {
 }
 
 // openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call hangUp.
-func (h *host) openInbox(ctx context.Context, mail receiveStream, claim *appv1.ConfirmRequest) (*inbox, error) {
+func (h *host) openInbox(ctx context.Context, stream receiveStream, claim *appv1.ConfirmRequest) (*inbox, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	past := h.senders[claim.GetFrom()]
-	if past == nil || past.epoch != claim.GetEpoch() {
+	sender := h.senders[claim.GetFrom()]
+	if sender == nil || sender.epoch != claim.GetEpoch() {
 		return nil, errNewEpoch
 	}
-	in := &inbox{host: h, stream: mail, claim: claim, sender: past, next: &appv1.DeliverResponse{}}
+	in := &inbox{host: h, stream: stream, claim: claim, sender: sender, next: &appv1.DeliverResponse{}}
 	in.connected, in.hangUp = context.WithCancel(ctx)
-	if old := past.inbox; old != nil {
+	if old := sender.inbox; old != nil {
 		old.hangUp()
 		in.senderLive, in.giveUp = old.senderLive, old.giveUp
 	} else {
 		in.senderLive, in.giveUp = context.WithCancel(context.Background())
 	}
-	past.inbox = in
+	sender.inbox = in
 	return in, nil
 }
 
@@ -187,15 +188,15 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 		}
 		in.since = time.Now()
 	}
-	h, past := in.host, in.sender
+	h, sender := in.host, in.sender
 	if err := h.acquire(in.senderLive, h.turn); err != nil {
 		return err
 	}
 	defer h.releaseTurn()
-	past.last = m.GetSeq()
+	sender.last = m.GetSeq()
 	h.traceReceived(h.describeQueued(from, app.Member{Name: h.peer.Name()}, in.claim.GetEpoch(), m))
 	if !h.receive(from, m.GetPayload()) {
-		past.failed = append(past.failed[max(0, len(past.failed)-maxQueued):], past.last)
+		sender.failed = append(sender.failed[max(0, len(sender.failed)-maxQueued):], sender.last)
 	}
 	return nil
 }

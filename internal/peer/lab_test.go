@@ -145,7 +145,7 @@ func (p *testPeer) mustInit() {
 	}
 }
 
-// crash ends a peer without a goodbye.
+// crash stops a peer without a leave message.
 func (p *testPeer) crash() {
 	p.once.Do(func() {
 		if err := errors.Join(p.Close(), p.conn.Close()); err != nil {
@@ -154,7 +154,7 @@ func (p *testPeer) crash() {
 	})
 }
 
-// leave ends a peer with a goodbye.
+// leave shuts a peer down gracefully.
 func (p *testPeer) leave() {
 	if err := p.Leave(context.Background()); err != nil {
 		p.lab.t.Errorf("leave %s: %v", p.Name(), err)

@@ -27,7 +27,7 @@ import (
 // The gRPC method Deliver does the same for members that do not know such connections, and for labs
 // with TLS and without a CA. It needs twice the CPU time.
 
-// sendStream is the sender's end of a way for messages.
+// sendStream is the sender's end of a message stream, over a plain connection or gRPC.
 type sendStream interface {
 	Send(*appv1.DeliverRequest) error
 	// Recv returns io.EOF after the last response, and all other errors with a gRPC code.
@@ -42,12 +42,12 @@ type receiveStream interface {
 	Send(*appv1.DeliverResponse) error
 }
 
-// openSendStream opens a way for messages to a member. It ends with ctx. All errors have a gRPC code.
+// openSendStream opens a message stream to a member. It ends with ctx. All errors have a gRPC code.
 func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, error) {
 	if _, err := h.peer.memberTLS(); err == nil {
-		hailing, cancel := context.WithTimeout(ctx, sendTimeout)
+		dialCtx, cancel := context.WithTimeout(ctx, sendTimeout)
 		defer cancel()
-		c, err := h.peer.dialMember(hailing, network.RPC, to, hello{App: h.app.Name()})
+		c, err := h.peer.dialMember(dialCtx, network.RPC, to, hello{App: h.app.Name()})
 		if err == nil {
 			context.AfterFunc(ctx, func() { _ = c.Close() })
 			return frameSender{newFrameConn(c)}, nil
@@ -74,7 +74,7 @@ func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, e
 // maxFrame limits the size of a frame. It has several messages, or one of up to app.MaxSend bytes.
 const maxFrame = app.MaxSend + batchBytes
 
-// frameConn reads and writes frameConn. It keeps its buffers, unless a large message needed them.
+// frameConn reads and writes frames. It keeps its buffers, unless a large message needed them.
 type frameConn struct {
 	net.Conn
 	reader  *bufio.Reader
@@ -90,7 +90,7 @@ func (f *frameConn) write(m proto.Message) error {
 	if err != nil {
 		return err
 	}
-	binary.BigEndian.PutUint32(b, uint32(len(b)-4)) //nolint:gosec // at most mostFrame
+	binary.BigEndian.PutUint32(b, uint32(len(b)-4)) //nolint:gosec // at most maxFrame
 	f.out = reusableBuffer(b)
 	_, err = f.Write(b)
 	return err
@@ -118,7 +118,7 @@ func (f *frameConn) read(m proto.Message) error {
 	return proto.Unmarshal(b, m)
 }
 
-// reusableBuffer returns a buffer for the next frame, or nil if it is too large to reusableBuffer.
+// reusableBuffer returns a buffer for the next frame, or nil if it is too large to keep.
 func reusableBuffer(b []byte) []byte {
 	if cap(b) > batchBytes {
 		return nil
@@ -157,14 +157,14 @@ func (r frameReceiver) Recv() (*appv1.DeliverRequest, error) {
 // serveMessages receives the messages on a plain connection until it ends.
 func (h *host) serveMessages(ctx context.Context, c net.Conn, claim *appv1.ConfirmRequest) {
 	defer func() { _ = c.Close() }()
-	mail := frameReceiver{newFrameConn(c)}
-	in, err := h.openInbox(ctx, mail, claim)
+	stream := frameReceiver{newFrameConn(c)}
+	in, err := h.openInbox(ctx, stream, claim)
 	if err == nil {
 		defer in.hangUp()
 		defer context.AfterFunc(in.connected, func() { _ = c.Close() })()
 		err = in.receiveAll(&appv1.DeliverRequest{})
 	}
 	if s := status.Convert(err); s.Code() != codes.OK {
-		_ = mail.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone
+		_ = stream.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone
 	}
 }

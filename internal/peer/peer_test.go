@@ -253,8 +253,8 @@ func TestSlowMemory(t *testing.T) {
 	})
 }
 
-// TestGoodbyeBeforeSaving checks that a slow Memory does not delay the goodbye.
-func TestGoodbyeBeforeSaving(t *testing.T) {
+// TestLeaveBeforeSaving checks that a slow Memory does not delay the leave message.
+func TestLeaveBeforeSaving(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		memory := &testMemory{slow: make(chan struct{})}
 		alice := l.joined("alice", func(_ *Config, d *Deps) { d.Memory = memory })

@@ -8,9 +8,8 @@ import (
 	"time"
 )
 
-// assumeFirstAfter is how long a peer waits for others when DNS leaves open whether there are any. It
-// covers the 30 s for which the DNS of Kubernetes remembers that a name does not exist, and one more
-// lookup.
+// assumeFirstAfter is how long a peer waits for other members if DNS does not show whether there
+// are any. It covers the 30 s of negative caching in the DNS of Kubernetes, and one more lookup.
 const assumeFirstAfter = 40 * time.Second
 
 // Ready returns nil once the peer has found a member, or knows that it is the first of its group.
@@ -57,7 +56,7 @@ func (p *Peer) setReady(s groupState) {
 	}
 }
 
-// checkIfFirst runs after each lookup. After firstAfter, a peer that is alone counts as the first
+// checkIfFirst runs after each lookup. After assumeFirstAfter, a peer that is alone counts as the first
 // of its group in two cases:
 //
 //   - DNS lists nobody. It may list only instances that are ready.

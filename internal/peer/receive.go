@@ -30,7 +30,7 @@ var (
 	errBusy     = errors.New("a call of Receive from before the last stop is still running")
 )
 
-// appRun is the time between a start and a stop of the application.
+// appRun is the state of an application from one start to its stop. Its context ends with the stop.
 type appRun struct {
 	context.Context
 	end    context.CancelFunc // prevents further calls of Receive
@@ -41,7 +41,7 @@ type appRun struct {
 	calls    *remoteCalls
 }
 
-// startReceiving takes the turn and accepts messages. They wait until the caller calls yield.
+// startReceiving takes the turn and accepts messages. They wait until the caller calls releaseTurn.
 func (h *host) startReceiving() error {
 	select {
 	case h.turn <- struct{}{}:
@@ -71,8 +71,8 @@ func (h *host) stopReceiving(ctx context.Context) bool {
 
 func (h *host) releaseTurn() { <-h.turn }
 
-// acquire waits until it can put a value into lock, which is the turn or heard.busy. Callers succeed in
-// the order of their calls. acquire fails when the application is stopped, or ctx ends.
+// acquire waits until it can put a value into lock, which is host.turn or senderState.busy. Callers
+// succeed in the order of their calls. acquire fails when the application is stopped, or ctx ends.
 func (h *host) acquire(ctx context.Context, lock chan struct{}) error {
 	running, taken := h.currentRun.Load(), true
 	select {
@@ -106,9 +106,9 @@ func (h *host) receive(from app.Member, payload []byte) (ok bool) {
 // broadcast passes a broadcast to the application when the application is idle. If maxBroadcasts
 // already wait, the new broadcast is dropped and logged as an event.
 func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
-	life := h.currentRun.Load()
+	run := h.currentRun.Load()
 	traced := h.describeBroadcast(from, h.peer.cfg.Name, seq, payload)
-	if _, ok := h.app.(app.Receiver); !ok || life.Err() != nil {
+	if _, ok := h.app.(app.Receiver); !ok || run.Err() != nil {
 		h.traceDropped(traced, "the application does not receive messages", "")
 		return
 	}
@@ -122,7 +122,7 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	}
 	go func() { // this goroutine ends when the application stops, unless Receive never returns
 		defer h.broadcasts.Add(-1)
-		if h.acquire(life, h.turn) != nil {
+		if h.acquire(run, h.turn) != nil {
 			h.traceDropped(traced, "the application has stopped", "")
 			return
 		}

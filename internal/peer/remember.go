@@ -86,7 +86,7 @@ func (p *Peer) rememberNow() {
 	p.save(now)
 }
 
-// save writes to Memory if something has changed. The caller holds saving.
+// save writes to Memory if something has changed. The caller holds saveMu.
 func (p *Peer) save(now Remembered) {
 	same := now.ID == p.saved.ID && slices.Equal(now.Members, p.saved.Members) && slices.Equal(now.Contacts, p.saved.Contacts)
 	if p.deps.Memory == nil || same {

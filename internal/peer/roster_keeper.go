@@ -23,16 +23,16 @@ import (
 //     addresses may have changed.
 //
 // A peer outside the roster calls only if fewer than max_peers-1+min_refill_candidates live members
-// are older. So at least min_refill_candidates peers ask for a free place. The other members do not
+// are older. So at least min_refill_candidates peers ask for a free slot. The other members do not
 // call, and may learn late that max_peers has grown.
 //
 // Without membership, nobody knows who is gone or old. A peer outside the roster then calls after a
-// random time of up to idleLeases, so that a free place is soon taken, and thousands of peers do not
+// random time of up to idleLeases, so that a free slot is soon taken, and thousands of peers do not
 // flood the service. It also calls when an application asks for members, at most once per lease.
 type rosterKeeper struct {
 	peer    *Peer
 	self    *bootstrapv1.Peer
-	wake    chan struct{} // holds a value when a place may be free
+	wake    chan struct{} // holds a value when a slot may be free
 	refresh chan struct{} // holds a value when an application has got members from an old roster
 	stop    context.CancelFunc
 	done    chan struct{}
@@ -59,7 +59,7 @@ func (k *rosterKeeper) close() {
 	<-k.done
 }
 
-// leave gives up the place in the roster. It calls the service even if the last known roster does
+// leave gives up the slot in the roster. It calls the service even if the last known roster does
 // not list this peer, because another peer's Refill or an operator may have changed the roster.
 func (k *rosterKeeper) leave(ctx context.Context) {
 	k.close()
@@ -74,6 +74,7 @@ func (k *rosterKeeper) leave(ctx context.Context) {
 	}
 }
 
+// gone wakes the keeper if a member that has left or was lost may have freed a slot.
 func (k *rosterKeeper) gone(m app.Member) {
 	r := k.peer.snapshot().roster
 	if entryOf(r, m.ID) != nil || k.peer.rank(m) < int(r.GetConfig().GetMaxPeers()) {
@@ -82,7 +83,7 @@ func (k *rosterKeeper) gone(m app.Member) {
 }
 
 // After a failed call, the keeper waits for keeperBackoffMin, and then twice as long each time, up to
-// keeperBackoffMax. It does the same while isLonely returns true.
+// keeperBackoffMax. It does the same while isIsolated returns true.
 const (
 	keeperBackoffMin = time.Second
 	keeperBackoffMax = 30 * time.Second
@@ -104,26 +105,26 @@ func (k *rosterKeeper) run(ctx context.Context) {
 	answered := true
 	for retry := keeperBackoffMin; ; {
 		r := k.peer.snapshot().roster
-		wait, lonely := k.pause(r), k.isIsolated(r)
-		if answered && r != nil && !lonely {
+		wait, isolated := k.pause(r), k.isIsolated(r)
+		if answered && r != nil && !isolated {
 			retry = keeperBackoffMin
 		} else {
 			wait, retry = min(wait, retry), min(2*retry, keeperBackoffMax)
 		}
-		need := k.refresh
+		refresh := k.refresh
 		if !answered {
-			need = nil // the pauses must grow
+			refresh = nil // the pauses must grow
 		}
 		select {
 		case <-ctx.Done():
 			return
 		case <-k.wake:
-		case <-need:
+		case <-refresh:
 			if time.Since(k.peer.snapshot().seenAt) < r.GetConfig().GetLease().AsDuration() {
-				continue // it has asked during the last call
+				continue // the last call has already refreshed the roster
 			}
 		case <-time.After(wait - rand.N(wait/10+1)): // keeps peers from calling at the same time
-			if lonely && !k.isIsolated(r) {
+			if isolated && !k.isIsolated(r) {
 				continue // other members have appeared
 			}
 		}
@@ -149,11 +150,11 @@ func (k *rosterKeeper) isIsolated(r *bootstrapv1.Roster) bool {
 }
 
 // call calls the service if this peer has never reached the service, is in the roster, or is old
-// enough to ask for a free place.
+// enough to ask for a free slot.
 func (k *rosterKeeper) call(ctx context.Context) error {
 	p := k.peer
 	r := p.snapshot().roster
-	if r == nil || k.isIsolated(r) && formerEntry(r, k.self) != nil { // a fault may have hidden that it is dead
+	if r == nil || k.isIsolated(r) && formerEntry(r, k.self) != nil { // a fault may have kept enroll from removing the old entry
 		return p.enroll(ctx, k.self)
 	}
 	candidates := int(r.GetConfig().GetMaxPeers()) - 1 + int(r.GetConfig().GetMinRefillCandidates())

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxQueued and maxQueuedBytes limit the messages that wait for one member. Post and Send refuse
-	// more with app.ErrFull.
+	// maxQueued and maxQueuedBytes limit the messages that wait for one member. Post and Send
+	// reject more with app.ErrFull.
 	maxQueued      = 4096
 	maxQueuedBytes = 4 << 20
 	// sendTimeout is how long Send waits if its context has no deadline.
@@ -129,7 +129,7 @@ func (h *host) flush(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, flushWait)
 	defer cancel()
 	if h.peer.ctx.Err() != nil {
-		cancel() // the peer closes without a goodbye
+		cancel() // the peer is not leaving gracefully
 	}
 	defer context.AfterFunc(ctx, func() {
 		h.mu.Lock()

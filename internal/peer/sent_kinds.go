@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// sentKinds logs each message kind that a peer sends once, so that the coordinator can tell a misspelled kind
-// in a fault. It cannot ask at the end of the run, because the sender may be dead by then. Nothing is logged
-// until a fault names a kind.
+// sentKinds logs an event the first time that a peer sends each message kind. With these events,
+// the coordinator detects a fault that names a misspelled kind. It cannot ask at the end of the run
+// instead, because the sender may be down by then. Nothing is logged until a fault names a kind.
 type sentKinds struct {
 	mu    sync.Mutex
 	kinds []network.Channel // guarded by mu

@@ -41,13 +41,13 @@ func (p *Peer) beginStep(ctx context.Context, leaving bool) (_ context.Context, 
 		}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
-	forget := context.AfterFunc(p.ctx, func() { cancel(nil) })
+	unregister := context.AfterFunc(p.ctx, func() { cancel(nil) })
 	if !leaving { // no other step stops one that leaves the group
 		p.stopStep.Store(&cancel)
 	}
 	return ctx, func() {
 		p.stopStep.Store(nil)
-		forget()
+		unregister()
 		cancel(nil)
 		<-p.busy
 	}, nil

@@ -30,17 +30,18 @@ func (h *host) describe(via, from, to string, payload []byte) *eventv1.Message {
 }
 
 // describeQueued describes a message of Send or Post.
-func (h *host) describeQueued(from, to app.Member, epoch uint64, letter *appv1.Message) *eventv1.Message {
+func (h *host) describeQueued(from, to app.Member, epoch uint64, queued *appv1.Message) *eventv1.Message {
 	if !h.tracing() {
 		return nil
 	}
-	m := h.describe(event.ViaSend, from.Name, to.Name, letter.GetPayload())
-	m.Id, m.Seq = from.ID+h.startSuffix(epoch)+"/"+strconv.FormatUint(letter.GetSeq(), 10), letter.GetSeq()
+	m := h.describe(event.ViaSend, from.Name, to.Name, queued.GetPayload())
+	m.Id, m.Seq = from.ID+h.startSuffix(epoch)+"/"+strconv.FormatUint(queued.GetSeq(), 10), queued.GetSeq()
 	return m
 }
 
-// startSuffix returns a part of a message's ID that differs between the starts of its sender. Only peers
-// without membership need it, since their IDs may stay the same. It has half of a secret epoch.
+// startSuffix returns the part of a message's ID that tells the starts of its sender apart. Only
+// peers without membership need it, since their IDs may stay the same. It reveals only half of the
+// epoch, which is a secret.
 func (h *host) startSuffix(epoch uint64) string {
 	if h.peer.hasMembership() {
 		return ""
@@ -48,7 +49,7 @@ func (h *host) startSuffix(epoch uint64) string {
 	return "/" + strconv.FormatUint(epoch>>32, 36)
 }
 
-// describeBroadcast describes a broadcast. Its numbers are not those of letters.
+// describeBroadcast describes a broadcast. Broadcasts are numbered separately from Send and Post.
 func (h *host) describeBroadcast(from app.Member, to string, seq uint64, payload []byte) *eventv1.Message {
 	if !h.tracing() {
 		return nil

@@ -37,7 +37,7 @@ type Option func(*agent)
 func WhenAttached(tell func()) Option { return func(a *agent) { a.attached = tell } }
 
 // Attach takes part in a run until the coordinator ends the run or a command tells the peer to
-// quit. An error means that the coordinator refuses the peer, that ctx has ended, or that the
+// quit. An error means that the coordinator rejects the peer, that ctx has ended, or that the
 // connection is lost. quit reports whether a command told the peer to quit.
 //
 // All commands have ended when Attach returns. The peer should then leave its group and end, even
@@ -108,7 +108,7 @@ type agent struct {
 	looks   map[string]int // only for receive; see looksPerCommand
 
 	mu       sync.Mutex
-	stopping bool              // guarded by mu; whether to refuse new commands
+	stopping bool              // guarded by mu; whether to reject new commands
 	cancels  map[uint64]func() // guarded by mu; the running commands
 }
 

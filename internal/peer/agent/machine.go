@@ -11,7 +11,7 @@ const MachineEnv = "LAB_MACHINE"
 const TrustEnv = "LAB_TRUST_COORDINATOR"
 
 // Machine has the settings that a service's peer needs on its machine of a run. The fields are empty
-// if the run has no wish. All but Links are those of peer.Config.
+// if the run does not set them. All but Links are those of peer.Config.
 type Machine struct {
 	Listen, Gossip, Data, Profile               string
 	TokenFile, TLSCert, TLSKey, TLSCA, TLSCAKey string

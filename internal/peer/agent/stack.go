@@ -39,24 +39,25 @@ func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <
 	if r.GetQuiet() {
 		return cancel
 	}
-	look := func() { a.sendStack(r, a.waitLines()) }
+	dumpStacks := func() { a.sendStack(r, a.waitLines()) }
 	return func() {
 		defer cancel()
 		if a.takeEarlyLook(r) {
-			look()
+			dumpStacks()
 			return
 		}
 		time.AfterFunc(stuckAfter, func() {
 			select {
 			case <-ended:
 			default:
-				look()
+				dumpStacks()
 			}
 		})
 	}
 }
 
-// takeEarlyLook reports whether to read the stacks before a command is cancelled, and counts that look.
+// takeEarlyLook reports whether to read the stacks before a command is cancelled, and counts that
+// dump.
 func (a *agent) takeEarlyLook(r *testcoordv1.Run) bool {
 	if a.onlyIfStuck != nil && a.onlyIfStuck(r.GetStep()) {
 		return false

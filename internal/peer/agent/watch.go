@@ -16,8 +16,8 @@ const (
 	longestPause  = 100 * time.Millisecond
 )
 
-// watch repeats a command until its result changes. This costs far less than a question of the
-// coordinator each time. Commands and events of applications end a pause early.
+// watch repeats a command until its result changes. This costs far less than polling by the
+// coordinator. Commands and events of applications end a pause early.
 func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 	start, early := time.Now(), false
 	return a.exec.Repeat(ctx, r.GetLine(), func(result string) bool {

@@ -106,7 +106,7 @@ func (l logCommands) tail(_ context.Context, env *app.Env, args app.Args) (any, 
 	return nil, nil
 }
 
-// on runs "log on". Remote callers can only use files in l.folder.
+// on runs "log on". Remote callers can only use files in l.dir.
 func (l logCommands) on(_ context.Context, env *app.Env, args app.Args) (any, error) {
 	file := args.String("file")
 	if !env.Remote {
@@ -117,7 +117,7 @@ func (l logCommands) on(_ context.Context, env *app.Env, args app.Args) (any, er
 		return nil, fmt.Errorf("log on: %w", err)
 	}
 	defer func() { _ = root.Close() }()
-	f, err := root.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600) // refuses paths and links that leave l.folder
+	f, err := root.OpenFile(file, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600) // refuses paths and links that leave l.dir
 	if err != nil {
 		return nil, fmt.Errorf("log on: only files in %s can be used: %w", l.dir, err)
 	}

@@ -29,7 +29,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Config configures a Workbench. All fields but Interactive, LogFolder and NoShell are required.
+// Config configures a Workbench. All fields but Interactive, LogDir and NoShell are required.
 type Config struct {
 	Peer peer.Config
 	// Deps has the things that differ between processes and simulations. New sets Apps, Log, Print
@@ -42,7 +42,7 @@ type Config struct {
 	Output *console.Output
 	// Interactive is set when a person sits at a terminal.
 	Interactive bool
-	// LogDir is the folder where remote callers may write log files. If it is empty, they may
+	// LogDir is the directory where remote callers may write log files. If it is empty, they may
 	// not write any.
 	LogDir string
 	// NoShell is copied to console.Builtins, which explains it.
@@ -100,7 +100,7 @@ func New(c Config) (*Workbench, error) {
 	return l, nil
 }
 
-// Close stops everything. The peer does not say goodbye: see peer.Peer.Leave.
+// Close stops everything. The peer does not leave gracefully: see peer.Peer.Leave.
 func (l *Workbench) Close() error {
 	err := l.Peer.Close()
 	l.Session.Close()
