@@ -83,7 +83,11 @@ func transfer(do readOrWrite, hasOffset bool) func(*instance, []uint64) uint64 {
 }
 
 func (p *instance) fdSync(f *machine.File, _ []uint64) uint64 { return errnos[p.Sync(f)] }
-func (p *instance) fdClose(arg []uint64) uint64               { return errnos[p.Process.Close(int32(arg[0]))] }
+
+func (p *instance) fdClose(arg []uint64) uint64 {
+	fd := int32(arg[0])
+	return errnos[p.Process.Close(fd)]
+}
 
 // pendingSync and syncRange finish a write with O_SYNC.
 func (p *instance) pendingSync(f *machine.File, arg []uint64) uint64 {
@@ -128,14 +132,19 @@ func (p *instance) fdFdstatGet(f *machine.File, arg []uint64) uint64 {
 }
 
 func (*instance) fdFdstatSetFlags(f *machine.File, arg []uint64) uint64 {
-	f.Flags = f.Flags&(machine.Read|machine.Write) | fdFlags.decode(arg[1])
+	flags := fdFlags.decode(arg[1])
+	f.Flags = f.Flags&(machine.Read|machine.Write) | flags
 	return 0
 }
 
-func (p *instance) fdFilestatGet(f *machine.File, arg []uint64) uint64 { return p.stat(f, arg[1]) }
+func (p *instance) fdFilestatGet(f *machine.File, arg []uint64) uint64 {
+	out := arg[1]
+	return p.stat(f, out)
+}
 
 func (p *instance) fdFilestatSetSize(f *machine.File, arg []uint64) uint64 {
-	return errnos[p.Resize(f, int64(arg[1]))]
+	size := int64(arg[1])
+	return errnos[p.Resize(f, size)]
 }
 
 // fdPrestatGet and fdPrestatDirName tell a program that starts which open file is the root directory.

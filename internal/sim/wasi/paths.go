@@ -39,7 +39,8 @@ func onPath(do func(*instance, *machine.File, []uint64) uint64) func(*instance, 
 // the rights to inherit.
 func (p *instance) pathOpen(arg []uint64) uint64 {
 	path, lookup, mode, out := p.path(arg[0], arg[2], arg[3]), arg[1], arg[6], arg[8]
-	how := openFlags.decode(arg[4]) | rights.decode(arg[5]) | fdFlags.decode(arg[7])
+	oflags, baseRights, fdflags := arg[4], arg[5], arg[7]
+	how := openFlags.decode(oflags) | rights.decode(baseRights) | fdFlags.decode(fdflags)
 	if lookup&symlinkFollow == 0 {
 		how |= machine.NoFollow
 	}
@@ -48,7 +49,8 @@ func (p *instance) pathOpen(arg []uint64) uint64 {
 }
 
 func (p *instance) pathSymlink(arg []uint64) uint64 {
-	return errnos[p.Symlink(string(p.bytes(arg[0], arg[1])), p.path(arg[2], arg[3], arg[4]))]
+	target, path := string(p.bytes(arg[0], arg[1])), p.path(arg[2], arg[3], arg[4])
+	return errnos[p.Symlink(target, path)]
 }
 
 func (p *instance) pathReadlink(arg []uint64) uint64 {
@@ -62,22 +64,29 @@ func (p *instance) pathReadlink(arg []uint64) uint64 {
 }
 
 func (p *instance) pathLink(f *machine.File, arg []uint64) uint64 {
-	return errnos[p.Link(f, p.path(arg[4], arg[5], arg[6]))]
+	newPath := p.path(arg[4], arg[5], arg[6])
+	return errnos[p.Link(f, newPath)]
 }
 
 func (p *instance) pathRename(arg []uint64) uint64 {
-	return errnos[p.Rename(p.path(arg[0], arg[1], arg[2]), p.path(arg[3], arg[4], arg[5]), machine.Replace)]
+	oldPath, newPath := p.path(arg[0], arg[1], arg[2]), p.path(arg[3], arg[4], arg[5])
+	return errnos[p.Rename(oldPath, newPath, machine.Replace)]
 }
 
 func (p *instance) pathUnlinkFile(arg []uint64) uint64 {
-	return errnos[p.Remove(p.path(arg[0], arg[1], arg[2]), false)]
+	path := p.path(arg[0], arg[1], arg[2])
+	return errnos[p.Remove(path, false)]
 }
 
 func (p *instance) pathRemoveDirectory(arg []uint64) uint64 {
-	return errnos[p.Remove(p.path(arg[0], arg[1], arg[2]), true)]
+	path := p.path(arg[0], arg[1], arg[2])
+	return errnos[p.Remove(path, true)]
 }
 
-func (p *instance) pathFilestatGet(f *machine.File, arg []uint64) uint64 { return p.stat(f, arg[4]) }
+func (p *instance) pathFilestatGet(f *machine.File, arg []uint64) uint64 {
+	out := arg[4]
+	return p.stat(f, out)
+}
 
 // pathFilestatSetTimes ignores its flags, because Go always gives both times.
 func (*instance) pathFilestatSetTimes(f *machine.File, arg []uint64) uint64 {

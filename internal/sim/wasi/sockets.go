@@ -53,11 +53,15 @@ func (p *instance) writeAddrs(at uint64, all ...netip.AddrPort) {
 
 // address writes the address of this machine.
 func (p *instance) address(arg []uint64) uint64 {
-	p.writeAddrs(arg[0], netip.AddrPortFrom(p.Machine.Address(), 0))
+	out := arg[0]
+	p.writeAddrs(out, netip.AddrPortFrom(p.Machine.Address(), 0))
 	return 0
 }
 
-func (p *instance) socket(arg []uint64) uint64 { return uint64(p.NewSocket(machine.Protocol(arg[0]))) }
+func (p *instance) socket(arg []uint64) uint64 {
+	protocol := machine.Protocol(arg[0])
+	return uint64(p.NewSocket(protocol))
+}
 
 // bind gives a socket the first of two addresses. The socket then connects to the second one, or listens.
 // bind overwrites both addresses with those that the socket now has.
@@ -80,9 +84,10 @@ func (*instance) status(s *machine.Socket, _ []uint64) uint64 { return errnos[s.
 
 // accept returns the next connection of a listener, and writes its two addresses.
 func (p *instance) accept(s *machine.Socket, arg []uint64) uint64 {
+	out := arg[1]
 	fd, errno := p.Accept(s)
 	if c := p.Socket(fd); c != nil {
-		p.writeAddrs(arg[1], c.Local(), c.Remote())
+		p.writeAddrs(out, c.Local(), c.Remote())
 	}
 	return sized(int(fd), errno)
 }
@@ -97,12 +102,14 @@ func (p *instance) receive(s *machine.Socket, arg []uint64) uint64 {
 }
 
 func (p *instance) send(s *machine.Socket, arg []uint64) uint64 {
-	return sized(s.Send(p.bytes(arg[1], arg[2]), p.readAddr(arg[3])))
+	data, to := p.bytes(arg[1], arg[2]), p.readAddr(arg[3])
+	return sized(s.Send(data, to))
 }
 
 func (*instance) sockShutdown(s *machine.Socket, arg []uint64) uint64 {
 	const reads, writes = 1, 2
-	return errnos[s.Shutdown(arg[1]&reads != 0, arg[1]&writes != 0)]
+	how := arg[1]
+	return errnos[s.Shutdown(how&reads != 0, how&writes != 0)]
 }
 
 func (*instance) setOption(s *machine.Socket, arg []uint64) uint64 {

@@ -34,7 +34,8 @@ func (p *instance) lacks(arg []uint64) uint64 {
 }
 
 func (p *instance) mkdir(arg []uint64) uint64 {
-	return errnos[p.Mkdir(p.path(arg[0], arg[1], arg[2]), arg[3])]
+	path, mode := p.path(arg[0], arg[1], arg[2]), arg[3]
+	return errnos[p.Mkdir(path, mode)]
 }
 
 func (p *instance) makeSocket(arg []uint64) uint64 {
@@ -47,8 +48,15 @@ func (p *instance) allocate(f *machine.File, arg []uint64) uint64 {
 	return errnos[p.Allocate(f, mode, offset, length)]
 }
 
-func (p *instance) statfs(f *machine.File, arg []uint64) uint64  { return p.fileSystem(f, arg[4]) }
-func (p *instance) fstatfs(f *machine.File, arg []uint64) uint64 { return p.fileSystem(f, arg[1]) }
+func (p *instance) statfs(f *machine.File, arg []uint64) uint64 {
+	out := arg[4]
+	return p.fileSystem(f, out)
+}
+
+func (p *instance) fstatfs(f *machine.File, arg []uint64) uint64 {
+	out := arg[1]
+	return p.fileSystem(f, out)
+}
 
 // fileSystem fills a syscall.Statfs_t.
 func (p *instance) fileSystem(f *machine.File, out uint64) uint64 {
@@ -57,8 +65,15 @@ func (p *instance) fileSystem(f *machine.File, out uint64) uint64 {
 		machine.PageSize, machine.PageSize, machine.MaxNameLength, fs.Flags)
 }
 
-func (*instance) chmod(f *machine.File, arg []uint64) uint64  { return errnos[f.Chmod(arg[4])] }
-func (*instance) fchmod(f *machine.File, arg []uint64) uint64 { return errnos[f.Chmod(arg[1])] }
+func (*instance) chmod(f *machine.File, arg []uint64) uint64 {
+	mode := arg[4]
+	return errnos[f.Chmod(mode)]
+}
+
+func (*instance) fchmod(f *machine.File, arg []uint64) uint64 {
+	mode := arg[1]
+	return errnos[f.Chmod(mode)]
+}
 
 func (p *instance) lock(f *machine.File, arg []uint64) uint64 {
 	family, lockType := arg[1], arg[2]
@@ -73,8 +88,9 @@ func (p *instance) findLock(f *machine.File, arg []uint64) uint64 {
 }
 
 func (p *instance) pipe(arg []uint64) uint64 {
+	out := arg[0]
 	r, w := p.Pipe()
-	return p.put(arg[0], uint64(r), uint64(w))
+	return p.put(out, uint64(r), uint64(w))
 }
 
 // mmap begins a mapping. The guest provides the memory for it, which may be less than it has claimed.
@@ -89,8 +105,9 @@ func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
 }
 
 func (p *instance) munmap(arg []uint64) uint64 {
-	delete(p.claimed, arg[0])
-	p.Unmap(arg[0])
+	at := arg[0]
+	delete(p.claimed, at)
+	p.Unmap(at)
 	return 0
 }
 
