@@ -39,8 +39,8 @@ func (k FailureKind) Verdict(format string, args ...any) Verdict {
 type Verdict struct {
 	Result Result
 	Kind   FailureKind
-	// Gaps are what the check did not see or could not judge. The other fields do not repeat their texts.
-	Gaps []Warning
+	// Warnings are what the check did not see or could not judge. The other fields do not repeat their texts.
+	Warnings []Warning
 	// Summary is one line, such as "13 of 95 values were lost".
 	Summary string
 	// Basis says with numbers what the verdict rests on, and Help what to change. Both may be empty.
@@ -79,8 +79,8 @@ type CheckResult struct {
 // know more than the summary says.
 func (c *CheckResult) Set(v Verdict) {
 	c.Result, c.FailureKind, c.OnlyInconclusive = v.Result, v.Kind, v.Result == Inconclusive
-	c.Warnings = slices.Concat(c.Warnings, v.Gaps)
-	c.Details = slices.Concat(c.Details, v.Details, WarningLines(v.Gaps))
+	c.Warnings = slices.Concat(c.Warnings, v.Warnings)
+	c.Details = slices.Concat(c.Details, v.Details, WarningLines(v.Warnings))
 	if v.Basis != "" {
 		c.Details = append(c.Details, v.Basis)
 	}

@@ -32,7 +32,7 @@ func (r *routers) report(p nat.Passage) {
 		return
 	}
 	if r.ledger.Add(r.crew.Now(), p); p.Why != "" {
-		r.crew.Overhear(event.RouterDrop(p))
+		r.crew.CaptureEvent(event.RouterDrop(p))
 	}
 }
 

@@ -129,7 +129,7 @@ func (m *machine) dir() string {
 
 func (m *machine) Addresses() crew.Addresses {
 	at := m.network.Addresses(m.name)
-	at.Folder, at.Memory, at.Logs = m.dir(), m.folder.of(m.name, "memory"), m.suites
+	at.Dir, at.Memory, at.Logs = m.dir(), m.folder.of(m.name, "memory"), m.suites
 	at.Local = true
 	return at
 }

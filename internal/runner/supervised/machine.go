@@ -41,7 +41,7 @@ func (m *machine) Addresses() crew.Addresses {
 	}
 	h, s := m.hello, m.hello.GetSecrets()
 	return crew.Addresses{
-		Host: h.GetHost(), Port: int(h.GetPort()), Listen: h.GetListen(), Gossip: h.GetGossip(), Folder: h.GetFolder(),
+		Host: h.GetHost(), Port: int(h.GetPort()), Listen: h.GetListen(), Gossip: h.GetGossip(), Dir: h.GetFolder(),
 		Secrets: &daemon.SecurityConfig{
 			TokenFile: s.GetToken(), CertFile: s.GetCert(), KeyFile: s.GetKey(), CAFile: s.GetCa(), CAKeyFile: s.GetCaKey(),
 			Insecure: s.GetInsecure(),

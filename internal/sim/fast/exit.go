@@ -126,7 +126,7 @@ func (p *process) Discards(path string) bool {
 	if !p.Dead() {
 		return false
 	}
-	return p.ended.Load() || !strings.HasPrefix(path, p.at.Folder+string(filepath.Separator))
+	return p.ended.Load() || !strings.HasPrefix(path, p.at.Dir+string(filepath.Separator))
 }
 
 // Own implements seeded.System.

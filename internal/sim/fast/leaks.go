@@ -71,7 +71,7 @@ func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 		}
 		return c
 	}
-	s.crew.SkipGoodbye(func() {
+	s.crew.SkipGracefulShutdown(func() {
 		sim.WarnOfPileUps(book, s.crew.Now(), func() []record.Warning {
 			s.cutOff.Store(true)
 			return before.LastingPileUps(after(0), after)

@@ -49,7 +49,7 @@ func (p *place) ip() string { return *cmp.Or(p.moved.Load(), &p.first) }
 // so that one can inherit a whole address.
 func (p *place) Addresses() crew.Addresses {
 	ip := p.ip()
-	at := crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Folder: p.sim.dir(p.name)}
+	at := crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Dir: p.sim.dir(p.name)}
 	if slices.Contains(p.sim.suite.Needs, suite.CanMove) {
 		at.Listen, at.Gossip = ip+":7800", ip+":7946"
 	}

@@ -111,7 +111,7 @@ func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
 	for _, e := range lines {
 		l.add(w, peer, w.Now(), e, &l.trace.peers[peer].log)
 	}
-	if gap := l.trace.peers[peer].lines.Gap(l.peers[peer]); gap != nil {
+	if gap := l.trace.peers[peer].lines.TruncationWarning(l.peers[peer]); gap != nil {
 		l.write(record.Change{Gap: gap})
 	}
 }

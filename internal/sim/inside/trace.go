@@ -21,7 +21,7 @@ func trace(c *interp.Coordinator, kind program.Kind) {
 	c.OnReveal = func() {
 		fetching.Lock()
 		defer fetching.Unlock()
-		c.Reveal(fetch(sim.Reveal, sim.RevealedFile)...)
+		c.ExposeLogLines(fetch(sim.Reveal, sim.RevealedFile)...)
 	}
 	c.ErrorLog = func() []record.Event {
 		fetching.Lock()
@@ -32,7 +32,7 @@ func trace(c *interp.Coordinator, kind program.Kind) {
 		for range more {
 			fetching.Lock()
 			for _, e := range fetch(sim.Overheard, sim.OverheardFile) {
-				c.Overhear(e.Event)
+				c.CaptureEvent(e.Event)
 			}
 			fetching.Unlock()
 		}

@@ -24,7 +24,7 @@ func (c *Crew) Number(name string) int { return c.peer(name).number }
 func (c *Crew) Present() []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return c.peers[name].later })
+	return slices.DeleteFunc(slices.Clone(c.names), func(name string) bool { return c.peers[name].awaitsAdd })
 }
 
 // peer returns the peer with a name, or nil.
@@ -52,7 +52,7 @@ func (c *Crew) Prepare(name string) error {
 
 // newPeer returns a peer that has not started.
 func (c *Crew) newPeer(name string, later bool) *peer {
-	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, later: later, totals: totals{mu: NewTurn()}}
+	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, awaitsAdd: later, totals: trafficTotals{mu: NewChanMutex()}}
 	p.address = Address{Peer: name}
 	if c.opt.Machine != nil {
 		p.machine = c.opt.Machine(name)
@@ -64,7 +64,7 @@ func (c *Crew) newPeer(name string, later bool) *peer {
 
 // Add starts peers of Options.Later or of Prepare. The active faults of the network apply to them.
 func (c *Crew) Add(ctx context.Context, names []string) error {
-	if err := c.admit(names); err != nil {
+	if err := c.markAdded(names); err != nil {
 		return err
 	}
 	if err := c.Start(ctx, names); err != nil {
@@ -73,17 +73,17 @@ func (c *Crew) Add(ctx context.Context, names []string) error {
 	return c.faults.sendTo(ctx, c, names)
 }
 
-// admit makes peers present, unless one of them is so already.
-func (c *Crew) admit(names []string) error {
+// markAdded makes peers present, unless one of them is so already.
+func (c *Crew) markAdded(names []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range names {
-		if !c.peers[name].later {
+		if !c.peers[name].awaitsAdd {
 			return fmt.Errorf("%s was already added; to start it again, write: lab restart %[1]s", name)
 		}
 	}
 	for _, name := range names {
-		c.peers[name].later = false
+		c.peers[name].awaitsAdd = false
 	}
 	return nil
 }

@@ -24,7 +24,7 @@ func (c *Crew) Moved(name, alias string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.peers[name]
-	return slices.Contains(p.left, alias) || alias != p.id && strings.HasPrefix(alias, name+"@") && slices.Contains(p.aliases, alias)
+	return slices.Contains(p.formerHosts, alias) || alias != p.id && strings.HasPrefix(alias, name+"@") && slices.Contains(p.aliases, alias)
 }
 
 // Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and

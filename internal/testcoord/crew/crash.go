@@ -16,18 +16,18 @@ import (
 
 var (
 	// goFrame matches a call in a stack of Go, and goRuntime the calls that lead from a mistake to its panic.
-	goFrame   = pattern(`^(\S+)\(.*\)$`)
-	goRuntime = pattern(`^(panic\(|runtime[./]|internal/)`)
+	goFrame   = lazyRegexp(`^(\S+)\(.*\)$`)
+	goRuntime = lazyRegexp(`^(panic\(|runtime[./]|internal/)`)
 	// rustPanic matches the line before the message. Until Rust 1.72, this line had the message in quotes.
-	rustPanic   = pattern(`^thread '.*panicked at (?:'(.*)', )?(\S+:\d+):\d+:?$`)
-	pythonFrame = pattern(`^  File ".*", line \d+, in (\S+)`)
-	// afterword matches what follows the message of a crash: a stack, a hint, or the comment of a wrapper.
-	afterword  = pattern(`^(\s|$|[})\]]+$|note: |stack backtrace:|Node\.js v|exit status \d|Aborted\b)`)
-	exitStatus = pattern(`^exit status \d+`)
+	rustPanic   = lazyRegexp(`^thread '.*panicked at (?:'(.*)', )?(\S+:\d+):\d+:?$`)
+	pythonFrame = lazyRegexp(`^  File ".*", line \d+, in (\S+)`)
+	// crashTrailer matches what follows the message of a crash: a stack, a hint, or the comment of a wrapper.
+	crashTrailer = lazyRegexp(`^(\s|$|[})\]]+$|note: |stack backtrace:|Node\.js v|exit status \d|Aborted\b)`)
+	exitStatus   = lazyRegexp(`^exit status \d+`)
 	// abruptEnd matches the status after a signal, also as a shell passes it on. abort is the one signal that
 	// programs send to themselves, after a message.
-	abruptEnd = pattern(`^signal: |^exit status 1(29|[3-5]\d)$`)
-	abort     = pattern(`^signal: abort|^exit status 134$`)
+	abruptEnd = lazyRegexp(`^signal: |^exit status 1(29|[3-5]\d)$`)
+	abort     = lazyRegexp(`^signal: abort|^exit status 134$`)
 )
 
 // reportWithin is how many lines other threads may log after the report of a crash.
@@ -65,7 +65,7 @@ func mayHaveReported(status string) bool {
 // GoPanic returns the kind of the last panic or fatal error in the output of a Go program, or "".
 func GoPanic(output, peers []string) record.FailureKind {
 	for at, line := range slices.Backward(output) {
-		if !lastWords.MatchString(line) {
+		if !goCrashHeader.MatchString(line) {
 			continue
 		}
 		kind := Symptom(line, peers)
@@ -74,7 +74,7 @@ func GoPanic(output, peers []string) record.FailureKind {
 		}
 		for _, frame := range output[at+1:] {
 			if call := goFrame().FindStringSubmatch(frame); call != nil && !goRuntime().MatchString(frame) {
-				return inPlace(kind, call[1])
+				return withLocation(kind, call[1])
 			}
 		}
 		return kind
@@ -87,7 +87,7 @@ func GoPanic(output, peers []string) record.FailureKind {
 func lastMessage(output, peers []string) record.FailureKind {
 	entries := 0
 	for at, line := range slices.Backward(output) {
-		if afterword().MatchString(line) {
+		if crashTrailer().MatchString(line) {
 			continue
 		}
 		if kind := reportAt(output, at, peers); kind != "" {
@@ -109,14 +109,14 @@ func lastMessage(output, peers []string) record.FailureKind {
 func reportAt(output []string, at int, peers []string) record.FailureKind {
 	line := output[at]
 	if old := rustPanic().FindStringSubmatch(line); old != nil {
-		return inPlace(Symptom("panic "+old[1], peers), old[2])
+		return withLocation(Symptom("panic "+old[1], peers), old[2])
 	}
 	for i, before := range slices.Backward(output[:at]) {
 		if rust := rustPanic().FindStringSubmatch(before); len(rust) > 1 && rust[1] == "" && i == at-1 {
-			return inPlace(Symptom("panic "+line, peers), rust[2])
+			return withLocation(Symptom("panic "+line, peers), rust[2])
 		}
 		if python := pythonFrame().FindStringSubmatch(before); python != nil {
-			return inPlace(Symptom(line, peers), python[1])
+			return withLocation(Symptom(line, peers), python[1])
 		}
 		if !strings.HasPrefix(before, " ") {
 			break

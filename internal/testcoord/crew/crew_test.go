@@ -97,7 +97,7 @@ func TestLargeEventsAreLimited(t *testing.T) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range []*eventv1.Event{large(), large(), large(), large(), {}} {
-		c.take(p.instance, e)
+		c.storeEvent(p.instance, e)
 	}
 	if len(p.Events) != 3 || p.dropped != 2 || p.Missed != 2 {
 		t.Errorf("%d events are stored and %d dropped, want 3 and 2", len(p.Events), p.dropped)

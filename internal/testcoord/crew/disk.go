@@ -110,7 +110,7 @@ func (c *Crew) Corrupt(name string, what Corruption) (*Damage, error) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		c.peers[name].corrupted = true
-		c.addInstant(c.peers[name], event.Corrupt, "("+damage.String()+")")
+		c.addInstantFault(c.peers[name], event.Corrupt, "("+damage.String()+")")
 	}
 	return damage, nil
 }

@@ -32,7 +32,7 @@ func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
 	i.askToEnd(why)
-	if i.asked = c.Now(); i.State == record.Frozen {
+	if i.stopAskedAt = c.Now(); i.State == record.Frozen {
 		_ = c.freeze(i, false) // if this fails, the peer is killed below
 	}
 	session := i.session
@@ -41,7 +41,7 @@ func (c *Crew) end(i *instance, why string) error {
 	case session != nil:
 		return c.endAttached(i, session)
 	case i.process == nil:
-		c.giveUp(i)
+		c.markEnded(i)
 		return nil
 	}
 	limit := killGrace // nothing depends on a peer at the end of the run
@@ -65,7 +65,7 @@ func (c *Crew) end(i *instance, why string) error {
 }
 
 // panicStatus matches the status after a Go panic: 2, or an abort with GOTRACEBACK=crash.
-var panicStatus = pattern(`^exit status (2|134)$|^signal: abort`)
+var panicStatus = lazyRegexp(`^exit status (2|134)$|^signal: abort`)
 
 // panicOf returns the kind of the panic with which a process has ended, or "".
 func (c *Crew) panicOf(i *instance) record.FailureKind {
@@ -92,10 +92,10 @@ func (e *killedError) Unwrap() error { return &record.Verdict{Summary: e.Error()
 func (c *Crew) endAttached(i *instance, s *session) error {
 	s.send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_End{End: &testcoordv1.End{}}})
 	switch {
-	case within(i.ended, c.endTimeout()):
+	case closedWithin(i.ended, c.endTimeout()):
 		return c.failedAtEnd(i)
 	case i.process == nil:
-		c.giveUp(i)
+		c.markEnded(i)
 		return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 	}
 	endProcess(i.process, killGrace)
@@ -103,8 +103,8 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 	return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 }
 
-// giveUp records the end of a peer whose process belongs to a person.
-func (c *Crew) giveUp(i *instance) {
+// markEnded records the end of a peer whose process belongs to a person.
+func (c *Crew) markEnded(i *instance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.instanceEnded(i)
@@ -113,7 +113,7 @@ func (c *Crew) giveUp(i *instance) {
 // endProcess asks a process to end, and kills it after a time. The process may have ended already.
 func endProcess(p Process, limit time.Duration) (killed bool) {
 	_ = p.Signal(Terminate)
-	if within(p.Done(), limit) {
+	if closedWithin(p.Done(), limit) {
 		return false
 	}
 	_ = p.Signal(Kill)
@@ -131,12 +131,12 @@ func (c *Crew) failedAtEnd(i *instance) error {
 	return nil
 }
 
-// SkipGoodbye makes Close kill the peers instead of asking them to end, unless the run has failed.
+// SkipGracefulShutdown makes Close kill the peers instead of asking them to end, unless the run has failed.
 // Before the kills, it calls lastLook.
-func (c *Crew) SkipGoodbye(lastLook func()) {
+func (c *Crew) SkipGracefulShutdown(lastLook func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lastLook = lastLook
+	c.beforeFinalKill = lastLook
 }
 
 // endAbruptly kills a peer at the end of a run. The record must not take that for a fault.
@@ -148,21 +148,21 @@ func (c *Crew) endAbruptly(i *instance) {
 	<-i.ended
 }
 
-// crashesNow waits a moment for the end of a server whose last command has failed. A client often notices a crash
+// awaitImminentCrash waits a moment for the end of a server whose last command has failed. A client often notices a crash
 // first, and the crash would go unreported if the server were asked to end.
-func (c *Crew) crashesNow(i *instance) bool {
+func (c *Crew) awaitImminentCrash(i *instance) bool {
 	const noticedWithin = 500 * time.Millisecond
 	c.mu.Lock()
 	failed := i.peer.Err != ""
 	c.mu.Unlock()
-	return failed && i.process != nil && !c.opt.Program.Attaches() && within(i.ended, noticedWithin)
+	return failed && i.process != nil && !c.opt.Program.Attaches() && closedWithin(i.ended, noticedWithin)
 }
 
 // Close ends all peers in parallel, and waits for all goroutines.
 func (c *Crew) Close() {
 	c.mu.Lock()
 	c.closed = true
-	instances, lastLook := slices.Clone(c.instances), c.lastLook
+	instances, lastLook := slices.Clone(c.instances), c.beforeFinalKill
 	c.mu.Unlock()
 	passed := c.opt.Book.Run().OK()
 	abrupt := lastLook != nil && passed
@@ -176,7 +176,7 @@ func (c *Crew) Close() {
 			ending.Go(func() { c.endAbruptly(i) })
 		case !isClosed(i.ended):
 			ending.Go(func() {
-				if passed || !c.crashesNow(i) {
+				if passed || !c.awaitImminentCrash(i) {
 					i.endErr = c.end(i, "end")
 				}
 			})
@@ -191,10 +191,10 @@ func (c *Crew) Close() {
 	c.group.Wait() // from here on, nothing changes the instances
 	c.mu.Lock()
 	c.endLogs()
-	c.writeLeftOut()
+	c.flushOmittedCount()
 	c.mu.Unlock()
 	failed := slices.DeleteFunc(instances, func(i *instance) bool { return i.endErr == nil })
-	c.problems(namesOf(failed), func(n int) (record.Verdict, time.Duration) {
+	c.reportProblems(namesOf(failed), func(n int) (record.Verdict, time.Duration) {
 		i := failed[n]
 		return record.Verdict{Summary: i.endErr.Error(), Kind: KindOf(i.endErr), Details: c.tail(i.process)}, i.To
 	})
@@ -212,7 +212,7 @@ func (c *Crew) warnOfRaces() {
 		return i.process == nil || !slices.Contains(i.process.Tail(math.MaxInt), "WARNING: DATA RACE")
 	})
 	if names := slices.Compact(slices.Sorted(slices.Values(namesOf(racy)))); len(names) > 0 {
-		c.warn(record.Tolerated.At(names, "the log of %s reports a data race", some(names)).About("race"))
+		c.warn(record.Tolerated.At(names, "the log of %s reports a data race", shortList(names)).About("race"))
 	}
 }
 
@@ -228,7 +228,7 @@ func (c *Crew) warnOfAllMissed() {
 		c.warnOfMissed(c.peer(name))
 	}
 	if others := lacking[shown:]; len(others) > 0 {
-		c.warn(record.Incomplete.At(others, "events are also missing from %s", some(others)))
+		c.warn(record.Incomplete.At(others, "events are also missing from %s", shortList(others)))
 	}
 }
 
@@ -238,9 +238,9 @@ func (c *Crew) warnOfMissed(p *peer) {
 	switch {
 	case p.dropped > 0:
 		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events", p.Name, p.dropped, p.counted()))
-	case p.ofLines.asked.refused > 0:
+	case p.lineEvents.neededBudget.refused > 0:
 		c.warn(record.Incomplete.At(at, "the log lines of %s exceeded the event limit by %d; raise --keep-events",
-			p.Name, p.ofLines.asked.refused))
+			p.Name, p.lineEvents.neededBudget.refused))
 	default:
 		c.warn(record.Incomplete.At(at, "%d events of %s were lost on the way to the coordinator; emit fewer", p.Missed, p.Name))
 	}
@@ -257,7 +257,7 @@ func (c *Crew) ReportStart(err error) {
 		f = &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
 	}
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })
-	c.problem(*f, c.Now(), down...)
+	c.reportProblem(*f, c.Now(), down...)
 }
 
 // ReportDeaths records the peers that panicked or ended unexpectedly since the last call. It reports
@@ -268,7 +268,7 @@ func (c *Crew) ReportDeaths() bool {
 	deaths := c.deaths
 	c.deaths = nil
 	c.mu.Unlock()
-	c.problems(namesOf(deaths), func(n int) (record.Verdict, time.Duration) {
+	c.reportProblems(namesOf(deaths), func(n int) (record.Verdict, time.Duration) {
 		i := deaths[n]
 		return record.Verdict{Summary: i.peer.Name + " " + i.outcome, Kind: c.crashKind(i.process), Details: c.tail(i.process)}, i.To
 	})

@@ -51,24 +51,24 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 }
 
 // Report records a failure at some peers that does not belong to a step, and has happened just now.
-func (c *Crew) Report(f record.Verdict, peers ...string) { c.problem(f, c.Now(), peers...) }
+func (c *Crew) Report(f record.Verdict, peers ...string) { c.reportProblem(f, c.Now(), peers...) }
 
-// problems records the failures of some peers: the first ones each by itself, and all others as one. describe
+// reportProblems records the failures of some peers: the first ones each by itself, and all others as one. describe
 // returns the failure of peer n, and its time.
-func (c *Crew) problems(peers []string, describe func(n int) (record.Verdict, time.Duration)) {
+func (c *Crew) reportProblems(peers []string, describe func(n int) (record.Verdict, time.Duration)) {
 	for n, peer := range peers {
 		f, at := describe(n)
 		if more := len(peers) - n - 1; n == FailuresShown && more > 0 {
 			f.Summary += "; " + phrase.Counted(more, "more peer") + " failed, too: " + phrase.Ranges(peers[n+1:])
-			c.problem(f, at, peers[n:]...)
+			c.reportProblem(f, at, peers[n:]...)
 			return
 		}
-		c.problem(f, at, peer)
+		c.reportProblem(f, at, peer)
 	}
 }
 
-// problem records a failure that does not belong to a step. peers are those at which it happened.
-func (c *Crew) problem(f record.Verdict, at time.Duration, peers ...string) {
+// reportProblem records a failure that does not belong to a step. peers are those at which it happened.
+func (c *Crew) reportProblem(f record.Verdict, at time.Duration, peers ...string) {
 	run, failed := c.opt.Book.Run(), phrase.In(peers)
 	for i, l := range run.Lives {
 		if l.To == at && failed(l.Peer) {

@@ -24,8 +24,8 @@ func TestStrangersAreNoted(t *testing.T) {
 		{peer: c.peers["alice"], done: &testcoordv1.Done{ResultJson: `{"id":"1","unaffected":["127.0.0.1:7000"]}`}},
 		{peer: c.peers["bob"], done: &testcoordv1.Done{ResultJson: `{"id":"1"}`}},
 	}
-	c.faults.noteStrangers(c, sent, "faults")
-	c.faults.noteStrangers(c, sent, "faults")
+	c.faults.warnOfUnaffectedSockets(c, sent, "faults")
+	c.faults.warnOfUnaffectedSockets(c, sent, "faults")
 	want := []string{"alice opened its own socket at 127.0.0.1:7000, which faults do not affect; use --runner netns to include it"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got notes %q, want %q", got, want)

@@ -29,8 +29,8 @@ func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	return c.faults.sendTo(ctx, c, names)
 }
 
-// headStart is the time in which requests can reach a frozen peer before it goes on.
-const headStart = 20 * time.Millisecond
+// thawLeadTime is the time in which requests can reach a frozen peer before it goes on.
+const thawLeadTime = 20 * time.Millisecond
 
 // Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on, or when
 // it ends. Commands that are sent then wait in its sockets, as those of real clients would.
@@ -56,8 +56,8 @@ func (i *instance) announceThaw() bool {
 	return true
 }
 
-// beginHeadStart lets commands reach a frozen peer from now on, so that thaw need not wait for them.
-func (c *Crew) beginHeadStart(i *instance) {
+// releaseQueuedRequests lets commands reach a frozen peer from now on, so that thaw need not wait for them.
+func (c *Crew) releaseQueuedRequests(i *instance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if i.State == record.Frozen && i.thawing == nil {
@@ -71,7 +71,7 @@ func (c *Crew) thaw(i *instance) error {
 	defer c.mu.Unlock()
 	if i.announceThaw() {
 		c.mu.Unlock()
-		within(i.ended, headStart)
+		closedWithin(i.ended, thawLeadTime)
 		c.mu.Lock()
 		if i.State != record.Frozen { // another step has ended or thawed it
 			return nil
@@ -97,7 +97,7 @@ func (c *Crew) freeze(i *instance, frozen bool) error {
 	}
 	i.announceThaw()
 	i.State, i.thawing = state, nil
-	c.changed(i)
+	c.recordLife(i)
 	c.addFault(i, event.MachineFault(event.Freeze, i.peer.Name, "", frozen))
 	return nil
 }

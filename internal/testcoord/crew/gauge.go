@@ -51,7 +51,7 @@ func (c *Crew) answerGauge(ctx context.Context, i *instance, g Gauge) command.Ou
 }
 
 // Read implements Gauged.
-func (r *respawning) Read(ctx context.Context, g Gauge) (uint64, error) {
+func (r *respawningProcess) Read(ctx context.Context, g Gauge) (uint64, error) {
 	p, _ := r.state()
 	return readGauge(ctx, p, g)
 }

@@ -15,7 +15,7 @@ import (
 // If it is over before that time, the peer goes on running, and hit is false.
 func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error) {
 	init := c.initOf(name)
-	i, err := c.switchOn(ctx, name)
+	i, err := c.powerOn(ctx, name)
 	if err != nil {
 		return false, err
 	}
@@ -34,7 +34,7 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 // If the stop is over by then, hit is false.
 func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) (err error) {
-		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.dismiss(i) })
+		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.stopForFault(i) })
 		return err
 	})
 	return hit, err
@@ -56,7 +56,7 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 		defer close(over)
 		failure = run()
 	})
-	if within(over, after) && (failure != nil || !paused.Load()) || !c.markInterrupted(i, phase) {
+	if closedWithin(over, after) && (failure != nil || !paused.Load()) || !c.markInterrupted(i, phase) {
 		<-over
 		return false, failure
 	}
@@ -78,9 +78,9 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 	return true
 }
 
-// lateHello is how long a peer that was killed before it attached still counts as ending. Its Hello may be on the way,
+// lateHelloGrace is how long a peer that was killed before it attached still counts as ending. Its Hello may be on the way,
 // and must not be taken for that of the next start.
-const lateHello = 100 * time.Millisecond
+const lateHelloGrace = 100 * time.Millisecond
 
 // Took returns how long a peer has last needed for a phase, without the lab's waiting between its start and its init.
 // It guesses the time of the first stop.
@@ -92,7 +92,7 @@ func (c *Crew) Took(name string, phase chaos.Phase) time.Duration {
 		case phase == chaos.Starting && isClosed(i.up) && i.Interrupted != string(phase):
 			return i.Ready - i.From + i.initTook
 		case phase == chaos.Stopping && i.End == "stop":
-			return i.To - i.asked
+			return i.To - i.stopAskedAt
 		}
 	}
 	if phase == chaos.Stopping {

@@ -14,17 +14,17 @@ import (
 // leftOutOfLines is the key in record.Run.LeftOut for events of log lines that no check needs.
 const leftOutOfLines = "events of log lines"
 
-// mostUnkeptKinds limits lineEvents.unkept, because some programs have their whole message in the field "event".
-const mostUnkeptKinds = 1000
+// maxTrackedKinds limits lineEvents.unkept, because some programs have their whole message in the field "event".
+const maxTrackedKinds = 1000
 
-// room counts events against a limit.
-type room struct {
+// eventBudget counts events against a limit.
+type eventBudget struct {
 	count, bytes int
 	refused      uint64
 }
 
 // admit counts an event, and reports whether it fits.
-func (r *room) admit(e *eventv1.Event, most int) bool {
+func (r *eventBudget) admit(e *eventv1.Event, most int) bool {
 	size := proto.Size(e)
 	if r.refused > 0 || r.count >= most || r.bytes+size > keepBytes {
 		r.refused++
@@ -36,9 +36,9 @@ func (r *room) admit(e *eventv1.Event, most int) bool {
 
 // lineEvents counts the events that the log lines of a peer have named.
 type lineEvents struct {
-	asked  room
-	stored int               // of all kinds
-	unkept map[string]uint64 // by kind; those that nobody had asked for
+	neededBudget  eventBudget
+	stored        int               // of all kinds
+	droppedByKind map[string]uint64 // by kind; those that nobody had asked for
 }
 
 // AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when the suite has
@@ -46,38 +46,38 @@ type lineEvents struct {
 func (c *Crew) AskFor(asks func(kind string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.asks = asks
+	c.needsKind = asks
 	for _, p := range c.peers {
-		for kind, n := range p.ofLines.unkept {
+		for kind, n := range p.lineEvents.droppedByKind {
 			if asks(kind) {
-				p.ofLines.asked.refused += n
+				p.lineEvents.neededBudget.refused += n
 				p.Missed += n
-				delete(p.ofLines.unkept, kind)
+				delete(p.lineEvents.droppedByKind, kind)
 			}
 		}
 	}
 }
 
-// takeFromLine stores an event that a log line has named, if there is room. The caller holds the lock.
-func (c *Crew) takeFromLine(i *instance, e *eventv1.Event) {
-	if i.twins.repeats(e, c.Now()) {
+// storeLineEvent stores an event that a log line has named, if there is room. The caller holds the lock.
+func (c *Crew) storeLineEvent(i *instance, e *eventv1.Event) {
+	if i.duplicates.isDuplicate(e, c.Now()) {
 		return
 	}
 	p, kind := i.peer, e.GetCustom().GetKind()
-	asked := c.asks != nil && c.asks(kind)
+	asked := c.needsKind != nil && c.needsKind(kind)
 	switch {
-	case asked && p.ofLines.asked.admit(e, c.opt.KeepEvents), !asked && c.unasked.admit(e, c.opt.KeepEvents):
-		p.ofLines.stored++
-		c.add(i, e)
+	case asked && p.lineEvents.neededBudget.admit(e, c.opt.KeepEvents), !asked && c.unneededBudget.admit(e, c.opt.KeepEvents):
+		p.lineEvents.stored++
+		c.appendEvent(i, e)
 	case asked:
 		p.Missed++
-		c.offer(i, e)
+		c.offerToRetainers(i, e)
 		c.notify(p, nil)
 	default:
-		if p.ofLines.unkept == nil {
-			p.ofLines.unkept = map[string]uint64{}
+		if p.lineEvents.droppedByKind == nil {
+			p.lineEvents.droppedByKind = map[string]uint64{}
 		}
-		if unkept := p.ofLines.unkept; unkept[kind] > 0 || len(unkept) < mostUnkeptKinds {
+		if unkept := p.lineEvents.droppedByKind; unkept[kind] > 0 || len(unkept) < maxTrackedKinds {
 			unkept[kind]++
 		}
 		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{leftOutOfLines: 1}})

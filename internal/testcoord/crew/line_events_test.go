@@ -12,7 +12,9 @@ import (
 func logging(keep int) (c *Crew, log func(text string)) {
 	c = New([]string{"alice"}, Options{Book: record.New(record.Run{}), KeepEvents: keep})
 	c.AskFor(func(kind string) bool { return kind == "deliver" })
-	return c, func(text string) { _, _ = overheard{crew: c, instance: c.peers["alice"].instance}.Write([]byte(text)) }
+	return c, func(text string) {
+		_, _ = logCapturingMachine{crew: c, instance: c.peers["alice"].instance}.Write([]byte(text))
+	}
 }
 
 func countKind(c *Crew, kind string) (n int) {
@@ -37,7 +39,7 @@ func TestChattyLinesTakeNoRoom(t *testing.T) {
 	t.Parallel()
 	c, log := logging(10)
 	log(strings.Repeat("event=tick\n", 25) + strings.Repeat("event=deliver\n", 10))
-	c.Reveal()
+	c.ExposeLogLines()
 	left := c.opt.Book.Run().LeftOut[leftOutOfLines]
 	if got := countKind(c, "deliver"); got != 10 || left != 15 || c.Missed() != 0 || c.peers["alice"].counted() != 35 {
 		t.Errorf("got %d events, %d left out and %d missed, want 10, 15 and 0", got, left, c.Missed())
@@ -71,7 +73,7 @@ func TestEventsOfUntidyLines(t *testing.T) {
 		"colours":     {"\x1b[32mINF\x1b[0m got \x1b[36mevent=\x1b[0mdeliver\tid=007\r\n", false},
 		"long":        {`{"body":"` + strings.Repeat("é", 50_000) + `","event":"deliver","id":"007"}` + "\r\n", false},
 		"many fields": {`{"all":{` + nested.String() + `"z":1},"event":"deliver","id":"007"}` + "\n", true},
-		"endless":     {"event=deliver id=007 body=" + strings.Repeat("x", scanMost) + "\n", true},
+		"endless":     {"event=deliver id=007 body=" + strings.Repeat("x", maxScanBytes) + "\n", true},
 	} {
 		c, log := logging(0)
 		for range 2 {

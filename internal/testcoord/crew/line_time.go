@@ -25,8 +25,8 @@ const (
 
 // lineClock finds out when a process has written its lines, which a busy coordinator reads late.
 type lineClock struct {
-	agrees bool          // whether the clock of the process is known not to lag
-	latest time.Duration // the previous result
+	trusted bool          // whether the clock of the process is known not to lag
+	latest  time.Duration // the previous result
 }
 
 // written returns the latest time of the run at which a line can have been written, or 0 if the line does not
@@ -40,11 +40,11 @@ func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall
 	late := wall.Sub(stamp)
 	switch {
 	case late.Abs() <= record.Skew:
-		c.agrees = true
+		c.trusted = true
 	case late > now-born+step: // before the process began
-		c.agrees = false
+		c.trusted = false
 	}
-	if !c.agrees {
+	if !c.trusted {
 		return 0
 	}
 	c.latest = max(c.latest, now-(max(late, step)-step))

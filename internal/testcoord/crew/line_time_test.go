@@ -60,7 +60,7 @@ func TestOwnTimes(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) { // begins at 2000-01-01T00:00:00Z
 			c := New([]string{"alice"}, Options{Book: record.New(record.Run{}), Clocks: test.clocks})
-			log := overheard{crew: c, instance: c.peers["alice"].instance}
+			log := logCapturingMachine{crew: c, instance: c.peers["alice"].instance}
 			for _, stamp := range test.stamps {
 				_ = sleep.For(t.Context(), 10*time.Second)
 				if stamp == "-1" {

@@ -9,8 +9,8 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// giveLinks gives Options.Links to a peer that has attached.
-func (c *Crew) giveLinks(ctx context.Context, name string) error {
+// applyLinks gives Options.Links to a peer that has attached.
+func (c *Crew) applyLinks(ctx context.Context, name string) error {
 	if c.opt.Links.Empty() {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (c *Crew) NoteUnlinked(ctx context.Context) {
 	sent := c.sendLinks(ctx, c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && !s.Frozen }))
 	c.faults.mu.Lock()
 	defer c.faults.mu.Unlock()
-	c.faults.noteStrangers(c, sent, "links")
+	c.faults.warnOfUnaffectedSockets(c, sent, "links")
 }
 
 // sendLinks sends Options.Links to peers, and waits for their answers.

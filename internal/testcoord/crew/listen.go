@@ -26,8 +26,8 @@ func (c *Crew) Listen(match func(record.Event) bool) (events <-chan record.Event
 	}
 }
 
-// tellListeners passes an event on. The caller holds the lock.
-func (c *Crew) tellListeners(e record.Event) {
+// notifyListeners passes an event on. The caller holds the lock.
+func (c *Crew) notifyListeners(e record.Event) {
 	for _, l := range c.listeners {
 		if len(l.events) < cap(l.events) && l.match(e) {
 			l.events <- e
@@ -35,13 +35,13 @@ func (c *Crew) tellListeners(e record.Event) {
 	}
 }
 
-// tellCommand tells listeners that a command has ended which the coordinator ran for a peer, so that chaos can
+// notifyCommandEnded tells listeners that a command has ended which the coordinator ran for a peer, so that chaos can
 // follow it. Peers log such an event only for their own commands. The questions of rules do not count. The caller
 // holds the lock.
-func (c *Crew) tellCommand(k *call) {
+func (c *Crew) notifyCommandEnded(k *call) {
 	if k.line == "" {
 		return
 	}
 	ended := &eventv1.Command{Line: k.line, Ok: k.done.GetError() == "", Error: k.done.GetError(), DurationNs: int64(k.end - k.start)}
-	c.tellListeners(record.Event{At: k.end, Event: &eventv1.Event{Node: k.peer.Name, What: &eventv1.Event_Command{Command: ended}}})
+	c.notifyListeners(record.Event{At: k.end, Event: &eventv1.Event{Node: k.peer.Name, What: &eventv1.Event_Command{Command: ended}}})
 }

@@ -20,9 +20,9 @@ const LeftOutLines = "log lines"
 
 // These limits of a line are in bytes.
 const (
-	lineMost   = 1000    // of its text, and of each value
-	scanMost   = 1 << 20 // in which fields are found
-	fieldsMost = 8 << 10 // of all names and values
+	maxLineBytes   = 1000    // of its text, and of each value
+	maxScanBytes   = 1 << 20 // in which fields are found
+	maxFieldsBytes = 8 << 10 // of all names and values
 )
 
 var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
@@ -49,7 +49,7 @@ func (l *LogLines) Clone() LogLines {
 func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 	for line := range bytes.Lines(b) {
 		line, whole := bytes.CutSuffix(line, []byte("\n"))
-		l.begun = append(l.begun, line[:min(len(line), scanMost-len(l.begun))]...)
+		l.begun = append(l.begun, line[:min(len(line), maxScanBytes-len(l.begun))]...)
 		l.length += len(line)
 		if whole {
 			events = append(events, l.End()...)
@@ -62,34 +62,34 @@ func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 func (l *LogLines) End() []*eventv1.Event {
 	begun, length := l.begun, l.length
 	l.begun, l.length = nil, 0
-	text := strings.TrimRight(string(begun[:min(length, lineMost)]), " \t\r") + cutMark(length-lineMost)
+	text := strings.TrimRight(string(begun[:min(length, maxLineBytes)]), " \t\r") + cutMark(length-maxLineBytes)
 	level, text := event.LevelOf(colors.ReplaceAllString(text, ""))
 	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
 	}
 	line := &eventv1.LogLine{Level: level, Text: printable(text)}
-	if length > lineMost {
-		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-scanMost)
+	if length > maxLineBytes {
+		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-maxScanBytes)
 		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
-		line.Level, line.Fields = cmp.Or(level, event.LevelIn(all)), fitting(all)
-		l.lossy = l.lossy || len(line.Fields) < len(all) || length > scanMost && strings.ContainsAny(text, "={")
+		line.Level, line.Fields = cmp.Or(level, event.LevelIn(all)), fieldsThatFit(all)
+		l.lossy = l.lossy || len(line.Fields) < len(all) || length > maxScanBytes && strings.ContainsAny(text, "={")
 	}
 	events := []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: line}}}
-	if named := event.OfLine(line); named != nil && (length <= lineMost || len(line.Fields) > 0) {
+	if named := event.OfLine(line); named != nil && (length <= maxLineBytes || len(line.Fields) > 0) {
 		events = append(events, named)
 	}
 	return events
 }
 
-// Gap returns a gap if a line was too long for all its fields, but only once. Otherwise, it returns nil.
-func (l *LogLines) Gap(peer string) *record.Warning {
+// TruncationWarning returns a gap if a line was too long for all its fields, but only once. Otherwise, it returns nil.
+func (l *LogLines) TruncationWarning(peer string) *record.Warning {
 	if !l.lossy || l.warned {
 		return nil
 	}
 	l.warned = true
 	return new(record.Incomplete.At([]string{peer},
 		"a log line of %s was truncated: peerlab reads %d MiB of a line, and keeps %d KiB of its fields",
-		peer, scanMost>>20, fieldsMost>>10).About("long lines"))
+		peer, maxScanBytes>>20, maxFieldsBytes>>10).About("long lines"))
 }
 
 // cutMark returns the end of a text that lacks n bytes, or "".
@@ -102,9 +102,9 @@ func cutMark(n int) string {
 
 func printable(text string) string { return phrase.Clean(strings.ReplaceAll(text, "\t", "    ")) }
 
-// fitting returns the fields of a long line, as far as there is room. The kind comes first, and nested and
+// fieldsThatFit returns the fields of a long line, as far as there is room. The kind comes first, and nested and
 // long fields come last. The result shares no memory with the line.
-func fitting(all map[string]string) map[string]string {
+func fieldsThatFit(all map[string]string) map[string]string {
 	depth := func(name string) int {
 		if name == event.KindField {
 			return -1
@@ -114,10 +114,10 @@ func fitting(all map[string]string) map[string]string {
 	names := slices.SortedFunc(maps.Keys(all), func(a, b string) int {
 		return cmp.Or(depth(a)-depth(b), len(all[a])-len(all[b]), strings.Compare(a, b))
 	})
-	kept, room := map[string]string{}, fieldsMost
+	kept, room := map[string]string{}, maxFieldsBytes
 	for _, name := range names {
 		value := all[name]
-		value = strings.ToValidUTF8(value[:min(len(value), lineMost)], "") + cutMark(len(value)-lineMost)
+		value = strings.ToValidUTF8(value[:min(len(value), maxLineBytes)], "") + cutMark(len(value)-maxLineBytes)
 		if size := len(name) + len(value); size <= room {
 			kept[strings.Clone(name)], room = strings.Clone(value), room-size
 		}

@@ -18,7 +18,7 @@ func TestLogLines(t *testing.T) {
 	t.Parallel()
 	l := LogLines{Own: true}
 	var got []string
-	long := strings.Repeat("x", lineMost)
+	long := strings.Repeat("x", maxLineBytes)
 	for _, piece := range []string{
 		"12:00:01 WRN no quo", "rum component=lease\r\n\n12:00:02 INF joined component=peer node=a\n",
 		`{"level":"error","msg":"a"}` + "\ntime=1 level=INFO msg=b\n2030/01/01 00:00:00 DEBUG c\n",

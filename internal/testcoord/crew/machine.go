@@ -54,9 +54,9 @@ type Addresses struct {
 	// Listen and Gossip are the addresses for a member's gRPC and gossip. They are empty if free
 	// ports on loopback will do.
 	Listen, Gossip string
-	// Folder is on the disk that SetDisk breaks. Memory is a folder that never breaks. Logs is
+	// Dir is on the disk that SetDisk breaks. Memory is a folder that never breaks. Logs is
 	// where "log on" may write.
-	Folder, Memory, Logs string
+	Dir, Memory, Logs string
 	// Local is set if the machine is simulated, or is the computer of the coordinator.
 	Local bool
 	// Secrets has the files of the machine with the run's secrets. If it is nil, those of the coordinator work.

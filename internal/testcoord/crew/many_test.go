@@ -64,7 +64,7 @@ func TestLimitsGrowWithThePeers(t *testing.T) {
 		for range 5 {
 			c.TraceMessage("p1", &eventv1.Event{What: &eventv1.Event_Sent{Sent: &eventv1.Message{Via: event.ViaPacket}}})
 		}
-		run := c.RecordToJudge()
+		run := c.RecordForChecks()
 		if kept, left := len(run.Events), run.LeftOut[record.MessageEvents]; needed && kept != 5 || !needed && left != 5 {
 			t.Errorf("with NeedsTrace=%v, %d events are kept and %d left out", needed, kept, left)
 		}

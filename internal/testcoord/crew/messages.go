@@ -18,8 +18,8 @@ const (
 	keepMessageBytes = 64 << 20
 )
 
-// messages is the state of the trace of messages.
-type messages struct {
+// messageTrace is the state of the trace of messageTrace.
+type messageTrace struct {
 	own          record.OwnMessages
 	count, bytes int
 	// leftOut are not in the record yet, which got the previous ones at written.
@@ -44,12 +44,12 @@ func (c *Crew) TraceMessage(name string, e *eventv1.Event) {
 	defer c.mu.Unlock()
 	if p := c.peers[name]; p != nil && p.instance != nil && !isClosed(p.instance.ended) {
 		e.Time = timestamppb.Now()
-		c.takeMessage(p.instance, e)
+		c.storeMessage(p.instance, e)
 	}
 }
 
-// takeMessage stores a traced event about a message, if there is room. The caller holds the lock.
-func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
+// storeMessage stores a traced event about a message, if there is room. The caller holds the lock.
+func (c *Crew) storeMessage(i *instance, e *eventv1.Event) {
 	m, scale := &c.messages, 1
 	if c.opt.NeedsTrace {
 		scale = c.scale
@@ -57,28 +57,28 @@ func (c *Crew) takeMessage(i *instance, e *eventv1.Event) {
 	switch {
 	case m.own.Repeats(e):
 	case m.count >= KeepMessages*scale || m.bytes/scale >= keepMessageBytes:
-		c.offer(i, e)
-		c.leaveOutMessages(i.peer, 1)
+		c.offerToRetainers(i, e)
+		c.countOmittedMessages(i.peer, 1)
 	default:
 		m.count, m.bytes = m.count+1, m.bytes+proto.Size(e)
 		i.peer.traced++
 		e.Node = i.peer.Name
-		c.add(i, e)
+		c.appendEvent(i, e)
 	}
 }
 
-// leaveOutMessages counts traced events that are not stored. The caller holds the lock.
-func (c *Crew) leaveOutMessages(p *peer, n uint64) {
+// countOmittedMessages counts traced events that are not stored. The caller holds the lock.
+func (c *Crew) countOmittedMessages(p *peer, n uint64) {
 	p.LeftOut += n
 	c.messages.leftOut += n
 	if c.messages.written == 0 || c.Now() > c.messages.written+time.Second { // there may be millions
-		c.writeLeftOut()
+		c.flushOmittedCount()
 	}
 	c.notify(p, nil)
 }
 
-// writeLeftOut brings the record's count of traced events without room up to date. The caller holds the lock.
-func (c *Crew) writeLeftOut() {
+// flushOmittedCount brings the record's count of traced events without room up to date. The caller holds the lock.
+func (c *Crew) flushOmittedCount() {
 	if m := &c.messages; m.leftOut > 0 {
 		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{record.MessageEvents: m.leftOut}})
 		m.leftOut, m.written = 0, c.Now()

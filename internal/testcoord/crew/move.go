@@ -11,23 +11,23 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// residence has the addresses of a peer. Crew.moving guards it, except for arriving, which Crew.mu guards.
-type residence struct {
-	address  Address
-	round    int       // of its latest fresh address
-	had      []Address // where it has run, the latest last
-	arriving bool      // whether it is about to start at its address
+// addressState has the addresses of a peer. Crew.moving guards it, except for arriving, which Crew.mu guards.
+type addressState struct {
+	address       Address
+	round         int       // of its latest fresh address
+	pastAddresses []Address // where it has run, the latest last
+	arriving      bool      // whether it is about to start at its address
 }
 
-// occupy keeps other peers from taking the address of one that starts.
-func (c *Crew) occupy(p *peer) {
+// claimAddress keeps other peers from taking the address of one that starts.
+func (c *Crew) claimAddress(p *peer) {
 	c.moving.Lock()
 	defer c.moving.Unlock()
-	p.had = append(slices.DeleteFunc(p.had, func(a Address) bool { return a == p.address }), p.address)
-	c.reserve(p)
+	p.pastAddresses = append(slices.DeleteFunc(p.pastAddresses, func(a Address) bool { return a == p.address }), p.address)
+	c.reserveAddress(p)
 }
 
-func (c *Crew) reserve(p *peer) {
+func (c *Crew) reserveAddress(p *peer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.arriving = true
@@ -57,15 +57,15 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	defer c.moving.Unlock()
 	p := c.peer(name)
 	if to == "" {
-		defer c.reserve(p)
+		defer c.reserveAddress(p)
 		return true, c.moveToFresh(p)
 	}
 	former := c.peer(to)
 	if former == nil { // a variable has named it
 		return false, fmt.Errorf("move %s: unknown peer %q", name, to)
 	}
-	for _, a := range slices.Backward(former.had) {
-		holder, inUse := c.holder(a)
+	for _, a := range slices.Backward(former.pastAddresses) {
+		holder, inUse := c.addressHolder(a)
 		if !inUse && holder != p {
 			return true, c.inherit(p, a, holder, to)
 		}
@@ -75,7 +75,7 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 
 // inherit gives a peer an address that a former one had. Its holder, which may be nil, gets a fresh one.
 func (c *Crew) inherit(p *peer, a Address, holder *peer, former string) error {
-	defer c.reserve(p)
+	defer c.reserveAddress(p)
 	if holder != nil {
 		if err := c.moveToFresh(holder); err != nil {
 			return err
@@ -84,8 +84,8 @@ func (c *Crew) inherit(p *peer, a Address, holder *peer, former string) error {
 	return c.moveTo(p, a, ", which "+former+" had")
 }
 
-// holder returns the peer that has an address, or nil. inUse is set if it runs there, or is about to.
-func (c *Crew) holder(a Address) (_ *peer, inUse bool) {
+// addressHolder returns the peer that has an address, or nil. inUse is set if it runs there, or is about to.
+func (c *Crew) addressHolder(a Address) (_ *peer, inUse bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, p := range c.peers {
@@ -101,7 +101,7 @@ func (c *Crew) moveToFresh(p *peer) error {
 	for range Rounds {
 		p.round = (p.round + 1) % Rounds
 		a := Address{p.Name, p.round}
-		if holder, _ := c.holder(a); holder == nil {
+		if holder, _ := c.addressHolder(a); holder == nil {
 			return c.moveTo(p, a, "")
 		}
 	}
@@ -129,10 +129,10 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 	if at.Host == from.Host {
 		old = []string{net.JoinHostPort(from.Host, strconv.Itoa(from.Port)), from.Gossip}
 	}
-	p.left = slices.DeleteFunc(append(p.left, old...), func(alias string) bool { return alias == "" || inherited(alias) })
+	p.formerHosts = slices.DeleteFunc(append(p.formerHosts, old...), func(alias string) bool { return alias == "" || inherited(alias) })
 	for _, other := range c.peers {
 		other.aliases = slices.DeleteFunc(other.aliases, inherited)
 	}
-	c.addInstant(p, event.Move, "to "+place+remark)
+	c.addInstantFault(p, event.Move, "to "+place+remark)
 	return nil
 }

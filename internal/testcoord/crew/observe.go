@@ -26,7 +26,7 @@ func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply 
 	}
 	return record.Reply{
 		Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String(), Life: k.instance.n + 1,
-		Invalid: k.done.GetUsage() || k.err != nil, Watchable: k.instance.session != nil && !k.traffic && !c.runsHere(k.peer, question),
+		Invalid: k.done.GetUsage() || k.err != nil, Watchable: k.instance.session != nil && !k.traffic && !c.runsAtCoordinator(k.peer, question),
 		Cut: k.cut, Unshown: k.unshown(), WrongCode: k.done.GetWrongCode(),
 	}, true
 }
@@ -78,7 +78,7 @@ func (c *Crew) Uptime(name string) Uptime {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p := c.peers[name]
-	up := Uptime{Starts: p.Starts, Earlier: p.lived, Total: p.lived}
+	up := Uptime{Starts: p.Starts, Earlier: p.pastUptime, Total: p.pastUptime}
 	if i := p.instance; i != nil && isClosed(i.ended) {
 		up.Earlier -= i.To - i.From
 	} else if i != nil {

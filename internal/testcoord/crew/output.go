@@ -12,10 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// tailMost is the number of bytes to keep of each peer's output. It must be small, because the
+// maxTailBytes is the number of bytes to keep of each peer's output. It must be small, because the
 // process of a simulation has at most 4 GiB of memory, and holds several copies of all logs when it
 // sends them.
-const tailMost = 256 << 10
+const maxTailBytes = 256 << 10
 
 // OutputTail keeps the end of the output of a process. Its method Tail implements Process.Tail.
 type OutputTail struct {
@@ -36,8 +36,8 @@ func (t *OutputTail) Write(b []byte) (int, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.end = append(t.end, b...)
-	if len(t.end) > tailMost {
-		kept := t.end[len(t.end)-tailMost/2:] // drop half, so that copying is rare
+	if len(t.end) > maxTailBytes {
+		kept := t.end[len(t.end)-maxTailBytes/2:] // drop half, so that copying is rare
 		if _, lines, found := bytes.Cut(kept, []byte("\n")); found && len(lines) > 0 {
 			kept = lines
 		}
@@ -51,7 +51,7 @@ func (t *OutputTail) Write(b []byte) (int, error) {
 func (t *OutputTail) Log() string {
 	kept, left := t.kept()
 	if left > 0 {
-		return fmt.Sprintf("(%d earlier bytes omitted: a simulation keeps the last %d to %d KiB of each log)\n%s", left, tailMost>>11, tailMost>>10, kept)
+		return fmt.Sprintf("(%d earlier bytes omitted: a simulation keeps the last %d to %d KiB of each log)\n%s", left, maxTailBytes>>11, maxTailBytes>>10, kept)
 	}
 	return kept
 }
@@ -79,9 +79,9 @@ const (
 	panicShown = 24 // lines of the panic, which begins with the innermost frames
 )
 
-// lastWords matches the line with which Go begins the report of a panic, a fatal error or a signal. Go reports no
+// goCrashHeader matches the line with which Go begins the report of a panic, a fatal error or a signal. Go reports no
 // SIGTERM, but many servers log "SIGTERM: …".
-var lastWords = regexp.MustCompile(`^(panic|fatal error|SIG(QUIT|ILL|TRAP|ABRT|BUS|FPE|SEGV|STKFLT|EMT|SYS)): `)
+var goCrashHeader = regexp.MustCompile(`^(panic|fatal error|SIG(QUIT|ILL|TRAP|ABRT|BUS|FPE|SEGV|STKFLT|EMT|SYS)): `)
 
 // tail returns the output that explains the failure of a process. Programs in other languages get as
 // many lines as a panic, because a stack trace of JavaScript begins with the error.
@@ -102,12 +102,12 @@ func tail(p Process, n int) []string {
 		return nil
 	}
 	for at, line := range slices.Backward(lines) {
-		if lastWords.MatchString(line) {
+		if goCrashHeader.MatchString(line) {
 			return phrase.FirstLines(lines[at:], panicShown)
 		}
 	}
 	// Call Tail again instead of cutting lines: its first line may say where the process runs.
-	return slices.Concat(phrase.Each(p.Tail(n), readable)...)
+	return slices.Concat(phrase.Each(p.Tail(n), expandLoggedStack)...)
 }
 
 // cutLine shortens a line that nobody would read to its end.

@@ -27,7 +27,7 @@ func TestOutputTail(t *testing.T) {
 	if !strings.HasSuffix(all.String(), "\n"+kept) {
 		t.Errorf("the log does not continue with the last whole lines, but with %.40q", kept)
 	}
-	if len(kept) < tailMost/2-100 || len(kept) > tailMost {
+	if len(kept) < maxTailBytes/2-100 || len(kept) > maxTailBytes {
 		t.Errorf("%d bytes were kept", len(kept))
 	}
 	if d := cmp.Diff([]string{"line 39998 of a log", "line 39999 of a log"}, log.Tail(2)); d != "" {
@@ -42,7 +42,7 @@ func TestShortTail(t *testing.T) {
 	if got := log.Tail(3); got != nil || log.Log() != "" {
 		t.Errorf("an empty log has %q", got)
 	}
-	text := strings.Repeat("x\n", tailMost/2)
+	text := strings.Repeat("x\n", maxTailBytes/2)
 	_, _ = log.Write([]byte(text))
 	if log.Log() != text {
 		t.Errorf("a log below the limit is not complete: %.40q", log.Log())
@@ -54,11 +54,11 @@ func TestShortTail(t *testing.T) {
 func TestTailOfOneLine(t *testing.T) {
 	t.Parallel()
 	var log OutputTail
-	_, _ = log.Write([]byte("first\n" + strings.Repeat("x", 2*tailMost) + "\n"))
-	if got := log.Tail(3); len(got) != 1 || len(got[0]) != tailMost/2-1 || strings.Trim(got[0], "x") != "" {
+	_, _ = log.Write([]byte("first\n" + strings.Repeat("x", 2*maxTailBytes) + "\n"))
+	if got := log.Tail(3); len(got) != 1 || len(got[0]) != maxTailBytes/2-1 || strings.Trim(got[0], "x") != "" {
 		t.Errorf("%d lines, the first %.40q", len(got), got)
 	}
-	if want := fmt.Sprintf("(%d earlier bytes omitted: ", 2*tailMost+7-tailMost/2); !strings.HasPrefix(log.Log(), want) {
+	if want := fmt.Sprintf("(%d earlier bytes omitted: ", 2*maxTailBytes+7-maxTailBytes/2); !strings.HasPrefix(log.Log(), want) {
 		t.Errorf("the log begins with %.40q, want %q", log.Log(), want)
 	}
 }

@@ -18,15 +18,15 @@ type recoveredPanic struct {
 	at      time.Duration
 }
 
-// takePanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
+// recordPanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
 // decides, because it may expect a failure. The caller holds the lock.
-func (c *Crew) takePanic(i *instance, m *testcoordv1.Panic) {
-	if k := i.calls[m.GetStep()]; k != nil && !k.aside && k.err == nil {
+func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
+	if k := i.calls[m.GetStep()]; k != nil && !k.internal && k.err == nil {
 		k.panicked = true
 		return
 	}
 	p, stack := i.peer, stackDetails(m.GetStack())
-	kind := inPlace(Symptom("panic: "+m.GetValue(), c.names), topFunction(stack))
+	kind := withLocation(Symptom("panic: "+m.GetValue(), c.names), topFunction(stack))
 	// A broken application may panic at every message.
 	if slices.Contains(p.panicKinds, kind) || len(p.panicKinds) == FailuresShown {
 		return
@@ -43,7 +43,7 @@ func (c *Crew) reportPanics() bool {
 	c.panics = nil
 	c.mu.Unlock()
 	peers := phrase.Each(panics, func(p recoveredPanic) string { return p.peer })
-	c.problems(peers, func(n int) (record.Verdict, time.Duration) { return panics[n].verdict, panics[n].at })
+	c.reportProblems(peers, func(n int) (record.Verdict, time.Duration) { return panics[n].verdict, panics[n].at })
 	return len(panics) > 0
 }
 

@@ -52,7 +52,7 @@ func (c *Crew) askToReset(ctx context.Context, name string, r network.Rule, _ ui
 	defer cancel()
 	done, _ := c.Ask(ctx, name, "fault "+r.String())
 	if done.GetUsage() {
-		return "", errOlder
+		return "", errOlderPeer
 	}
 	var result struct{ Peer string }
 	_ = json.Unmarshal([]byte(done.GetResultJson()), &result) // nothing if it has failed
@@ -81,10 +81,10 @@ func (c *Crew) CheckFault(ctx context.Context, kind network.FaultKind) error {
 	defer cancel()
 	return Each(c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && !s.Frozen }), func(name string) error {
 		if done, _ := c.Ask(ctx, name, "help fault "+string(kind)); done.GetError() != "" && ctx.Err() == nil {
-			return fmt.Errorf("%s: %w", name, errOlder)
+			return fmt.Errorf("%s: %w", name, errOlderPeer)
 		}
 		return nil
 	})
 }
 
-var errOlder = errors.New("the peer runs an older peerlab, which does not support this fault; upgrade it")
+var errOlderPeer = errors.New("the peer runs an older peerlab, which does not support this fault; upgrade it")

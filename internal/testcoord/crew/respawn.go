@@ -14,29 +14,29 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// respawning is a Process that starts its program again when it ends by itself, as a service manager does. The
+// respawningProcess is a Process that starts its program again when it ends by itself, as a service manager does. The
 // peer counts as up meanwhile, so its commands fail as those of real clients would. It gives up only on corrupted
 // data: see stay_down.go.
-type respawning struct {
-	crew  *Crew
-	of    *instance
-	pause time.Duration
-	start starter
-	asked context.Context // ends when a signal asks the program to end
-	ask   context.CancelFunc
-	done  chan struct{}
+type respawningProcess struct {
+	crew        *Crew
+	instance    *instance
+	pause       time.Duration
+	start       startFunc
+	stopping    context.Context // ends when a signal asks the program to end
+	requestStop context.CancelFunc
+	done        chan struct{}
 
 	mu      sync.Mutex
 	current Process // guarded by mu, like the fields below
-	history history
+	history respawnHistory
 	failed  string // why it could not start again
 }
 
-// starter starts the program of a peer. The context limits only the start.
-type starter func(context.Context) (Process, error)
+// startFunc starts the program of a peer. The context limits only the start.
+type startFunc func(context.Context) (Process, error)
 
-// history describes the starts of a respawning process.
-type history struct {
+// respawnHistory describes the starts of a respawning process.
+type respawnHistory struct {
 	runs    bool
 	frozen  bool
 	since   time.Duration // the latest start, freeze or thaw
@@ -49,7 +49,7 @@ type history struct {
 
 // uptime returns how long the latest start has run, or 0 if it is over. A frozen program cannot crash, so
 // that time does not count.
-func (h history) uptime(now time.Duration) time.Duration {
+func (h respawnHistory) uptime(now time.Duration) time.Duration {
 	switch {
 	case !h.runs:
 		return 0
@@ -60,12 +60,12 @@ func (h history) uptime(now time.Duration) time.Duration {
 }
 
 // respawn keeps a started program running.
-func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start starter) Process {
-	r := &respawning{
-		crew: c, of: i, pause: pause, start: start, done: make(chan struct{}),
-		current: first, history: history{runs: true, since: c.Now()},
+func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start startFunc) Process {
+	r := &respawningProcess{
+		crew: c, instance: i, pause: pause, start: start, done: make(chan struct{}),
+		current: first, history: respawnHistory{runs: true, since: c.Now()},
 	}
-	r.asked, r.ask = context.WithCancel(context.Background())
+	r.stopping, r.requestStop = context.WithCancel(context.Background())
 	c.group.Go(func() {
 		defer close(r.done)
 		for p := first; p != nil; p = r.next() {
@@ -77,19 +77,19 @@ func (c *Crew) respawn(i *instance, first Process, pause time.Duration, start st
 }
 
 // ended records the end of one start.
-func (r *respawning) ended(p Process) {
-	now, died, status := r.crew.Now(), r.asked.Err() == nil, cmp.Or(p.Status(), "exit status 0")
+func (r *respawningProcess) ended(p Process) {
+	now, died, status := r.crew.Now(), r.stopping.Err() == nil, cmp.Or(p.Status(), "exit status 0")
 	switch {
 	case !died:
-	case r.loops(now) && r.crew.leaveDown(r.of, p):
-		r.ask() // cancels the next start
+	case r.inCrashLoop(now) && r.crew.staysDownIfCorrupted(r.instance, p):
+		r.requestStop() // cancels the next start
 	default:
 		kind := r.crew.crashKind(p)
-		gap := record.Respawned.At([]string{r.of.Peer}, "%s exited on its own at %s (%s); restarting after %s",
-			r.of.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
+		gap := record.Respawned.At([]string{r.instance.Peer}, "%s exited on its own at %s (%s); restarting after %s",
+			r.instance.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
 		gap.Topic = string(kind) // so that a frequent crash does not hide a rare one
 		r.crew.warn(gap)
-		r.record(status, true)
+		r.recordPause(status, true)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -101,23 +101,23 @@ func (r *respawning) ended(p Process) {
 	}
 }
 
-// loops reports whether the latest start is a respawn that has not stayed up yet.
-func (r *respawning) loops(now time.Duration) bool {
+// inCrashLoop reports whether the latest start is a respawn that has not stayed up yet.
+func (r *respawningProcess) inCrashLoop(now time.Duration) bool {
 	_, h := r.state()
-	return h.deaths > 0 && h.uptime(now) < steady
+	return h.deaths > 0 && h.uptime(now) < steadyUptime
 }
 
-// record records the begin or the end of the pause after a death.
-func (r *respawning) record(status string, active bool) {
+// recordPause records the begin or the end of the pause after a death.
+func (r *respawningProcess) recordPause(status string, active bool) {
 	r.crew.mu.Lock()
 	defer r.crew.mu.Unlock()
-	r.crew.addFault(r.of, event.MachineFault(event.Respawn, r.of.Peer, "after "+status, active))
+	r.crew.addFault(r.instance, event.MachineFault(event.Respawn, r.instance.Peer, "after "+status, active))
 }
 
 // next starts the program after the pause, once the peer is not frozen. It returns nil if the peer must end.
-func (r *respawning) next() Process {
+func (r *respawningProcess) next() Process {
 	for waits := true; waits; {
-		if within(r.asked.Done(), r.pause) {
+		if closedWithin(r.stopping.Done(), r.pause) {
 			return nil
 		}
 		r.mu.Lock()
@@ -125,8 +125,8 @@ func (r *respawning) next() Process {
 		r.mu.Unlock()
 	}
 	_, h := r.state()
-	r.record(h.last, false)
-	p, err := r.start(context.WithoutCancel(r.asked)) // without the lock, because the crew holds its own while it freezes
+	r.recordPause(h.last, false)
+	p, err := r.start(context.WithoutCancel(r.stopping)) // without the lock, because the crew holds its own while it freezes
 	r.mu.Lock()
 	if err != nil {
 		r.failed = fmt.Sprintf("%s, and it did not start again: %v", h.last, err)
@@ -139,34 +139,34 @@ func (r *respawning) next() Process {
 		_ = p.Signal(Freeze) // fails if it has ended
 	}
 	r.mu.Unlock()
-	if r.asked.Err() != nil {
+	if r.stopping.Err() != nil {
 		_ = p.Signal(Kill)
 	}
 	return p
 }
 
 // state returns the latest start, and the history up to it.
-func (r *respawning) state() (Process, history) {
+func (r *respawningProcess) state() (Process, respawnHistory) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.current, r.history
 }
 
-func (r *respawning) Done() <-chan struct{} { return r.done }
+func (r *respawningProcess) Done() <-chan struct{} { return r.done }
 
-func (r *respawning) Status() string {
+func (r *respawningProcess) Status() string {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return cmp.Or(r.failed, r.current.Status())
 }
 
-func (r *respawning) Tail(n int) []string {
+func (r *respawningProcess) Tail(n int) []string {
 	p, _ := r.state()
 	return p.Tail(n)
 }
 
 // Signal also works during the pause: it cancels the next start, or holds it back.
-func (r *respawning) Signal(s Signal) (err error) {
+func (r *respawningProcess) Signal(s Signal) (err error) {
 	if s == Freeze || s == Thaw {
 		r.mu.Lock()
 		h, now := &r.history, r.crew.Now()
@@ -175,7 +175,7 @@ func (r *respawning) Signal(s Signal) (err error) {
 		err = r.current.Signal(s)
 		r.mu.Unlock()
 	} else {
-		r.ask()
+		r.requestStop()
 		p, _ := r.state()
 		err = p.Signal(s)
 	}
@@ -186,7 +186,7 @@ func (r *respawning) Signal(s Signal) (err error) {
 }
 
 // Stall implements Staller. A stall ends with its start.
-func (r *respawning) Stall(s Stall, paused func(site string)) (end func()) {
+func (r *respawningProcess) Stall(s Stall, paused func(site string)) (end func()) {
 	p, _ := r.state()
 	if staller, ok := p.(Staller); ok {
 		return staller.Stall(s, paused)

@@ -12,7 +12,7 @@ import (
 // crew has noticed the end. Otherwise the next steps could still see the old roster.
 func (c *Crew) ForgetRoster(ctx context.Context, do func(context.Context) error) error {
 	c.mu.Lock()
-	broke, known := c.broke, c.roster >= 0
+	broke, known := c.rosterEnded, c.roster >= 0
 	c.mu.Unlock()
 	if err := do(ctx); err != nil || !known {
 		return err
@@ -51,8 +51,8 @@ func (c *Crew) setRoster(size int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.roster = size; size < 0 {
-		close(c.broke)
-		c.broke = make(chan struct{})
+		close(c.rosterEnded)
+		c.rosterEnded = make(chan struct{})
 	}
 	for _, p := range c.peers {
 		p.Roster = size

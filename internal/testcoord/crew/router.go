@@ -30,12 +30,12 @@ func (c *Crew) ResetRouter(ctx context.Context, name string, action nat.Action) 
 	if action == nat.Move {
 		c.peers[name].moves++
 	}
-	c.addInstant(c.peers[name], event.Router, string(action))
+	c.addInstantFault(c.peers[name], event.Router, string(action))
 	return nil
 }
 
-// addInstant records a fault without a length, also if the peer is down. The caller holds the lock.
-func (c *Crew) addInstant(p *peer, kind, detail string) {
+// addInstantFault records a fault without a length, also if the peer is down. The caller holds the lock.
+func (c *Crew) addInstantFault(p *peer, kind, detail string) {
 	if p.instance != nil && !c.closed {
 		c.addFault(p.instance, event.MachineFault(kind, p.Name, detail, true))
 		c.addFault(p.instance, event.MachineFault(kind, p.Name, detail, false))

@@ -50,8 +50,8 @@ func (k *call) titledStack() []string {
 // loggedStack matches the field "stack" of a log entry, as text or as JSON.
 var loggedStack = regexp.MustCompile(`(?: stack=|,"stack":)("(?:[^"\\]|\\.)*")`)
 
-// readable returns a line of a peer's output for people. A log entry with a stack becomes several lines.
-func readable(line string) []string {
+// expandLoggedStack returns a line of a peer's output for people. A log entry with a stack becomes several lines.
+func expandLoggedStack(line string) []string {
 	field := loggedStack.FindStringSubmatch(line)
 	if field == nil {
 		return []string{cutLine(line)}

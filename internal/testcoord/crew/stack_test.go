@@ -14,7 +14,7 @@ func TestStackInLogIsReadable(t *testing.T) {
 		`ERR late stack="1 goroutine [select] at\n  /my/app.go:9  main.stop"`: `ERR late`,
 	} {
 		want := []string{title, "  1 goroutine [select] at", "    /my/app.go:9  main.stop"}
-		if got := readable(line); !slices.Equal(got, want) {
+		if got := expandLoggedStack(line); !slices.Equal(got, want) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

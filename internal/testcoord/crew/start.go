@@ -19,7 +19,7 @@ const DefaultStartTimeout = 30 * time.Second
 // Start starts peers and waits until all take commands. The first failure ends the wait.
 func (c *Crew) Start(ctx context.Context, names []string) error {
 	for len(names) > 0 {
-		first := c.first(names)
+		first := c.withoutDependencies(names)
 		if err := c.startWithin(ctx, first, c.opt.StartTimeout); err != nil {
 			return err
 		}
@@ -28,8 +28,8 @@ func (c *Crew) Start(ctx context.Context, names []string) error {
 	return nil
 }
 
-// first returns those of some peers that wait for none of the others. Options.After must have no circle.
-func (c *Crew) first(names []string) []string {
+// withoutDependencies returns those of some peers that wait for none of the others. Options.After must have no circle.
+func (c *Crew) withoutDependencies(names []string) []string {
 	if c.opt.After == nil {
 		return names
 	}
@@ -52,11 +52,11 @@ func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Durat
 	if err == nil || ctx.Err() != nil || limited.Err() == nil {
 		return err
 	}
-	return c.late(names, errs, limit)
+	return c.startTimeoutError(names, errs, limit)
 }
 
-// late returns the error for the peers that did not start in time. errs has the result of each name.
-func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
+// startTimeoutError returns the error for the peers that did not start in time. errs has the result of each name.
+func (c *Crew) startTimeoutError(names []string, errs []error, limit time.Duration) error {
 	var missing, details []string
 	attached := true // whether all have attached, as far as they do that
 	for n, name := range names {
@@ -79,7 +79,7 @@ func (c *Crew) late(names []string, errs []error, limit time.Duration) error {
 		return &record.Verdict{Summary: c.notAttached(missing), Kind: notAttached, Details: details}
 	}
 	return &record.Verdict{
-		Summary: fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), some(missing)),
+		Summary: fmt.Sprintf("not ready within %s: %s", phrase.Duration(limit), shortList(missing)),
 		Kind:    notReady,
 		Details: append(details, "help: to give a program more time, write: ready within 2m …"),
 	}
@@ -92,16 +92,16 @@ func (c *Crew) instanceOf(name string) *instance {
 }
 
 func (c *Crew) startPeer(ctx context.Context, name string) error {
-	i, err := c.switchOn(ctx, name)
+	i, err := c.powerOn(ctx, name)
 	if err != nil {
 		return err
 	}
 	return c.awaitStart(ctx, i)
 }
 
-// switchOn plugs in the machine of a peer, and starts its process.
-func (c *Crew) switchOn(ctx context.Context, name string) (i *instance, err error) {
-	c.occupy(c.peer(name))
+// powerOn plugs in the machine of a peer, and starts its process.
+func (c *Crew) powerOn(ctx context.Context, name string) (i *instance, err error) {
+	c.claimAddress(c.peer(name))
 	if err = c.plugIn(c.peer(name)); err == nil {
 		i, err = c.launch(ctx, name)
 	}
@@ -148,7 +148,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 				return context.Cause(ctx)
 			}
 		}
-		if err := c.giveLinks(ctx, i.peer.Name); err != nil {
+		if err := c.applyLinks(ctx, i.peer.Name); err != nil {
 			return err
 		}
 	}
@@ -198,7 +198,7 @@ func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 			return nil, context.Cause(ctx)
 		}
 		c.resetTraffic(ctx, i)
-		return c.opt.Program.Start(ctx, name, overheard{p.machine, c, i})
+		return c.opt.Program.Start(ctx, name, logCapturingMachine{p.machine, c, i})
 	}
 	process, err := start(ctx)
 	if err == nil && c.opt.Respawn != nil && c.opt.Respawn(name) > 0 {

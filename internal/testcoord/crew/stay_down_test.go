@@ -40,7 +40,7 @@ func TestCorruptedPeerStaysDown(t *testing.T) {
 		"it has no respawn":          {lives: []time.Duration{forever, refuses}, steps: restart, noRespawn: true, want: "fails"},
 		"it exits after it is ready": {lives: []time.Duration{forever, brief}, steps: restart, want: "down"},
 		"it exits once":              {lives: []time.Duration{forever, refuses, forever}, steps: restart, want: "up"},
-		"it exits rarely":            {lives: []time.Duration{steady + brief, steady + brief, forever}, steps: restart, want: "up"},
+		"it exits rarely":            {lives: []time.Duration{steadyUptime + brief, steadyUptime + brief, forever}, steps: restart, want: "up"},
 		"it gets a new disk": {lives: []time.Duration{forever, refuses, refuses, forever}, want: "up",
 			steps: func(ctx context.Context, c *Crew) error { return errors.Join(c.Restart(ctx, a), c.Renew(ctx, a)) }},
 		"it loops on a new disk": {lives: []time.Duration{forever, brief}, want: "fails",

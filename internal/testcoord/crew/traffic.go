@@ -15,14 +15,14 @@ import (
 // Meter returns what the machine of a peer has sent and received. The counts never decrease.
 type Meter func(ctx context.Context, name string) (network.Traffic, error)
 
-// reading is a result of a Meter.
-type reading struct {
+// trafficReading is a result of a Meter.
+type trafficReading struct {
 	network.Traffic
 	err error
 }
 
 // plus returns r with the growth between two other readings.
-func (r reading) plus(from, to reading) reading {
+func (r trafficReading) plus(from, to trafficReading) trafficReading {
 	r.SentBytes += to.SentBytes - from.SentBytes
 	r.SentPackets += to.SentPackets - from.SentPackets
 	r.ReceivedBytes += to.ReceivedBytes - from.ReceivedBytes
@@ -31,16 +31,16 @@ func (r reading) plus(from, to reading) reading {
 	return r
 }
 
-// totals add up the traffic of a peer's lives, without what its machine counts between them.
-type totals struct {
-	mu      Turn     // also held while the Meter is read, so that the sum never falls
-	ended   reading  // guarded by mu; the sum of the lives that are over
-	atStart *reading // guarded by mu; nil between lives
+// trafficTotals add up the traffic of a peer's lives, without what its machine counts between them.
+type trafficTotals struct {
+	mu      ChanMutex       // also held while the Meter is read, so that the sum never falls
+	ended   trafficReading  // guarded by mu; the sum of the lives that are over
+	atStart *trafficReading // guarded by mu; nil between lives
 }
 
-func (c *Crew) meter(ctx context.Context, p *peer) reading {
+func (c *Crew) meter(ctx context.Context, p *peer) trafficReading {
 	counts, err := c.opt.Meter(ctx, p.Name)
-	return reading{counts, err}
+	return trafficReading{counts, err}
 }
 
 // resetTraffic makes the counts of an instance begin at 0. An error fails only the questions for them.
@@ -55,7 +55,7 @@ func (c *Crew) resetTraffic(ctx context.Context, i *instance) {
 	t.atStart = cmp.Or(t.atStart, &now) // a respawn begins no new life
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	i.atStart = now
+	i.trafficAtStart = now
 }
 
 // endTraffic adds the traffic of a life to the totals, once its process has ended.
@@ -83,9 +83,9 @@ func (c *Crew) TotalTraffic(ctx context.Context, name string) (network.Traffic, 
 // readMeter answers agent.TrafficQuestion in place of a peer.
 func (c *Crew) readMeter(ctx context.Context, i *instance) command.Outcome {
 	c.mu.Lock()
-	start := i.atStart
+	start := i.trafficAtStart
 	c.mu.Unlock()
-	got := reading{}.plus(start, c.meter(ctx, i.peer))
+	got := trafficReading{}.plus(start, c.meter(ctx, i.peer))
 	if got.err != nil {
 		return command.Outcome{Err: got.err}
 	}

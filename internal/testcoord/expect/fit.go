@@ -72,25 +72,25 @@ func (f *Fits) Amend(v *record.Verdict) {
 	switch {
 	case len(f.unfit) > 0:
 		if !f.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
-			details, gaps := v.Details, v.Gaps
+			details, gaps := v.Details, v.Warnings
 			*v = record.InconclusiveVerdict("no value could be compared")
-			v.Kind, v.Details, v.Gaps = Uncomparable, details, gaps
+			v.Kind, v.Details, v.Warnings = Uncomparable, details, gaps
 		}
-		v.Gaps = append(v.Gaps, gapOf("values could not be compared at", f.unfit))
+		v.Warnings = append(v.Warnings, gapOf("values could not be compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.CheckPassed:
-		v.Gaps = append(v.Gaps, gapOf("there was never a value to compare at", f.lacking))
+		v.Warnings = append(v.Warnings, gapOf("there was never a value to compare at", f.lacking))
 	}
 	if f.absent != "" && !f.present && !f.compared && v.Result == record.CheckPassed {
 		*v = record.InconclusiveVerdict("there was never a value to compare at " + phrase.Clean(f.absent))
 		v.Kind = Uncomparable
 	}
 	if len(f.near) > 0 && v.Result == record.CheckPassed {
-		v.Gaps = append(v.Gaps, gapOf("the text matches only partially at", f.near))
+		v.Warnings = append(v.Warnings, gapOf("the text matches only partially at", f.near))
 	}
 	if len(f.hidden) > 0 && v.Result == record.CheckPassed {
 		gap := gapOf("unexported fields leave nothing to compare in {} at", f.hidden)
 		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
-		v.Gaps = append(v.Gaps, gap.FailsStrict(NoValue))
+		v.Warnings = append(v.Warnings, gap.FailsStrict(NoValue))
 	}
 }
 

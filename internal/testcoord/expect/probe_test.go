@@ -28,7 +28,7 @@ func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 	var fits Fits
 	fits.Add("alice", Hidden, "got {}")
 	v := record.Verdict{Result: record.CheckPassed}
-	if fits.Amend(&v); v.Result != record.CheckPassed || len(v.Gaps) != 1 {
+	if fits.Amend(&v); v.Result != record.CheckPassed || len(v.Warnings) != 1 {
 		t.Errorf("got %+v, want a pass with a warning", v)
 	}
 	path, _ := readPath(".term")
@@ -81,8 +81,8 @@ func TestStructWithoutShownFields(t *testing.T) {
 		v := record.Verdict{Result: record.CheckPassed}
 		fits.Add("alice", tt.probe.Look(nil, reply).Fit, "")
 		fits.Amend(&v)
-		if got := slices.ContainsFunc(v.Gaps, record.Warning.IsStrict); got != tt.fails {
-			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Gaps, tt.fails)
+		if got := slices.ContainsFunc(v.Warnings, record.Warning.IsStrict); got != tt.fails {
+			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Warnings, tt.fails)
 		}
 	}
 	if ProvesAgreement(&record.Peer{Ran: true, Result: reply.Result, Unshown: reply.Unshown}) {

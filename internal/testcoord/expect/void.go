@@ -99,11 +99,11 @@ func NoteValueless(v *record.Verdict, lacking []Sample) {
 		return
 	}
 	gap := NoValueGaps(lacking)[0]
-	for i, old := range v.Gaps {
+	for i, old := range v.Warnings {
 		if old.Kind == record.Uncompared && slices.Equal(old.Peers, gap.Peers) {
-			v.Gaps[i] = old.FailsStrict(NoValue)
+			v.Warnings[i] = old.FailsStrict(NoValue)
 			return
 		}
 	}
-	v.Gaps = append(v.Gaps, gap)
+	v.Warnings = append(v.Warnings, gap)
 }

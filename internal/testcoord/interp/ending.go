@@ -100,7 +100,7 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 		unbroken := v.Result == record.CheckPassed || v.Result == record.Inconclusive
 		if unbroken && got.cut != nil && c.nothingWrong() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
-			v.Gaps = got.Gaps
+			v.Warnings = got.Warnings
 		}
 		line := record.Invariant{Name: r.Name(), Place: r.Place, Text: r.Text, Start: c.Now()}
 		if v.Result == record.CheckViolated { // so that its consequences come after it
@@ -119,14 +119,14 @@ func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant
 	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
 		silent = workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, c.Present(), i.History)
 	}
-	run := c.RecordToJudge()
+	run := c.RecordForChecks()
 	run.Missed = c.Missed()
 	v := i.Judge(run)
 	if silent != nil { // the other gaps follow from it
-		v.Gaps = silent
+		v.Warnings = silent
 	}
 	if !complete || ctx.Err() != nil {
-		v.Gaps = slices.DeleteFunc(v.Gaps, record.Warning.IsStrict)
+		v.Warnings = slices.DeleteFunc(v.Warnings, record.Warning.IsStrict)
 	}
 	return v
 }

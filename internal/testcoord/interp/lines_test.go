@@ -30,7 +30,7 @@ waiting for event=deliver
 		time.Sleep(time.Second)
 		for _, e := range new(crew.LogLines).Add([]byte(log)) {
 			e.Node = "alice"
-			l.c.Overhear(e)
+			l.c.CaptureEvent(e)
 		}
 	})
 	return r.Failed == 0, l.out.String()
@@ -53,7 +53,7 @@ func TestLevelsOfALogWithoutLevels(t *testing.T) {
 				time.Sleep(time.Second)
 				for _, e := range new(crew.LogLines).Add([]byte(log)) {
 					e.Node = "alice"
-					l.c.Overhear(e)
+					l.c.CaptureEvent(e)
 				}
 			})
 			if out := l.out.String(); r.OK() != want || strings.Contains(out, "no log line has a level") == want {
@@ -131,7 +131,7 @@ func TestEventOfLogLineCausesNoQuestion(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 			e := event.OfLine(&eventv1.LogLine{Text: "event=request"})
 			e.Node = "alice"
-			l.c.Overhear(e)
+			l.c.CaptureEvent(e)
 		}
 	})
 	_, basis, _ := strings.Cut(l.out.String(), "based on ")

@@ -45,7 +45,7 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 			v = f.coord.despiteRestarts(v, before, now)
 		}
 		if v.Result == record.CheckPassed || waited >= a.Limit.V {
-			v.Gaps = slices.Concat(before.Gaps, now.Gaps)
+			v.Warnings = slices.Concat(before.Gaps, now.Gaps)
 			return f.decide(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {

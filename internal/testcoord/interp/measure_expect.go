@@ -47,7 +47,7 @@ func (f *flow) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) err
 		return err
 	}
 	v := judgeMeasure(a, m, want)
-	v.Gaps = m.Gaps
+	v.Warnings = m.Gaps
 	return f.decide(v)
 }
 

@@ -32,7 +32,7 @@ func (f *flow) runRate(ctx context.Context, r *suite.Rate) (err error) {
 		return f.decide(record.InconclusiveVerdict(m.Why))
 	}
 	f.trace.Detail("%s", m)
-	return f.decide(record.Verdict{Result: record.CheckPassed, Gaps: m.Gaps})
+	return f.decide(record.Verdict{Result: record.CheckPassed, Warnings: m.Gaps})
 }
 
 // takeRate measures the rate at the peers of the flow.

@@ -17,7 +17,7 @@ import (
 func (c *Coordinator) spareEvents(measures []*expect.Measure) {
 	for _, m := range measures {
 		if !m.Step && m.Whole == nil {
-			c.spared.Store(m.Name, c.Spare(m.Uses, m.UsesTraced()))
+			c.spared.Store(m.Name, c.RetainEvents(m.Uses, m.UsesTraced()))
 		}
 	}
 }
@@ -30,11 +30,11 @@ type closedMeasure struct {
 
 // measureEvents measures the events so far. lost counts those that it may lack.
 func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Taken, lost uint64) {
-	run := c.RecordToJudge()
+	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
 	var more []record.Event
 	if spared, ok := c.spared.Load(m.Name); ok {
-		more, lost = spared.(*crew.Spared).Events() //nolint:forcetypeassert // see spareEvents
+		more, lost = spared.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see spareEvents
 	}
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]

@@ -29,7 +29,7 @@ func (f *flow) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error
 		return f.decide(record.InconclusiveVerdict(m.Why))
 	}
 	verdict := record.CheckPassed.Verdict("%s", m)
-	verdict.Gaps = m.Gaps
+	verdict.Warnings = m.Gaps
 	return f.decide(verdict)
 }
 

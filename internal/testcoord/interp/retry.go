@@ -55,7 +55,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 	w := expect.NewWatch(want, answers)
 	if err == nil {
 		v, _ := w.State(true)
-		v = record.Verdict{Result: record.CheckPassed, Gaps: v.Gaps} // the peers may have ended since their answers
+		v = record.Verdict{Result: record.CheckPassed, Warnings: v.Warnings} // the peers may have ended since their answers
 		expect.NoteValueless(&v, w.Valueless())
 		return f.decide(v)
 	}

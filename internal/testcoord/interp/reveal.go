@@ -8,7 +8,7 @@ func (c *Coordinator) reveal() {
 		return
 	}
 	c.revealing.Do(func() {
-		c.Reveal()
+		c.ExposeLogLines()
 		if c.OnReveal != nil {
 			c.OnReveal()
 		}

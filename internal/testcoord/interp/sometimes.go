@@ -33,7 +33,7 @@ func (f *flow) noteSeen(verdicts ...record.Verdict) {
 		f.trace.Detail("not true in this run")
 	}
 	for _, v := range verdicts {
-		f.warn(v.Gaps)
+		f.warn(v.Warnings)
 	}
 	// Under chaos, some peer is often away. A slow client misses the answers of all.
 	if !slices.ContainsFunc(verdicts, func(v record.Verdict) bool { return v.Kind != expect.NoAnswer }) {

@@ -12,7 +12,7 @@ import (
 // noteMisfits points out tests of events that could never hold, such as those of a misspelled field. A line with a
 // name that is likely misspelled had nothing to judge. That fails the run, unless it is incomplete or has failed.
 func (c *Coordinator) noteMisfits(complete bool) {
-	run := c.RecordToJudge()
+	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
 		c.opt.Book.Write(record.Change{Gap: &record.Warning{Kind: record.Uncompared, Text: note}})
 	}

@@ -12,23 +12,23 @@ import (
 // gap with a record.Gap.Strict fails a check that has held or was inconclusive. Otherwise such gaps
 // stay warnings.
 func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
-	i := slices.IndexFunc(v.Gaps, record.Warning.IsStrict)
+	i := slices.IndexFunc(v.Warnings, record.Warning.IsStrict)
 	if !c.suite.Strict || i < 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return v
 	}
-	v.Result, v.Kind, v.Summary = record.CheckViolated, v.Gaps[i].Strict, v.Gaps[i].Text
+	v.Result, v.Kind, v.Summary = record.CheckViolated, v.Warnings[i].Strict, v.Warnings[i].Text
 	if v.Kind == record.StrictInconclusive {
 		v.Result, v.Kind, v.Summary = record.Inconclusive, "", "inconclusive: "+v.Summary
 	} else if v.Evidence == nil {
-		v.Evidence = &record.Evidence{Peers: v.Gaps[i].Peers}
+		v.Evidence = &record.Evidence{Peers: v.Warnings[i].Peers}
 	}
-	v.Gaps = slices.Concat(v.Gaps[:i], v.Gaps[i+1:])
+	v.Warnings = slices.Concat(v.Warnings[:i], v.Warnings[i+1:])
 	return v
 }
 
 // warnOrFail is like warn, but one of the gaps may fail a strict suite.
 func (f *flow) warnOrFail(gaps []record.Warning) error {
-	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Gaps: gaps}); v.Result != record.CheckPassed {
+	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: gaps}); v.Result != record.CheckPassed {
 		return f.decide(v)
 	}
 	f.warn(gaps)

@@ -42,7 +42,7 @@ func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
 		return v
 	}
 	v.Result, v.Kind = record.Inconclusive, ""
-	v.Gaps = append(v.Gaps, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
+	v.Warnings = append(v.Warnings, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
 	return v
 }
 

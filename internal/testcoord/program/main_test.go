@@ -30,7 +30,7 @@ type machine struct {
 }
 
 func (*machine) Addresses() crew.Addresses {
-	return crew.Addresses{Host: "10.0.0.1", Port: 80, Folder: "/dir"}
+	return crew.Addresses{Host: "10.0.0.1", Port: 80, Dir: "/dir"}
 }
 
 func (m *machine) Dial(ctx context.Context, _ string) (net.Conn, error) {

@@ -26,7 +26,7 @@ func (own) Attaches() bool { return true }
 func (o own) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	at := m.Addresses()
 	args := slices.Concat(PeerArgs(o.spec, o.run, name), logArgs, flags(
-		"--listen", at.Listen, "--gossip", at.Gossip, "--memory", at.Memory, "--data", at.Folder, "--log-folder", at.Logs,
+		"--listen", at.Listen, "--gossip", at.Gossip, "--memory", at.Memory, "--data", at.Dir, "--log-folder", at.Logs,
 	))
 	c := crew.Command{Args: args}
 	if at.Local {

@@ -24,7 +24,7 @@ func (s service) Start(ctx context.Context, name string, m crew.Machine) (crew.P
 		return nil, err
 	}
 	text, err := json.Marshal(agent.Machine{
-		Listen: at.Listen, Gossip: at.Gossip, Data: at.Folder, Profile: s.spec.Profile, Insecure: secrets.Insecure,
+		Listen: at.Listen, Gossip: at.Gossip, Data: at.Dir, Profile: s.spec.Profile, Insecure: secrets.Insecure,
 		TokenFile: secrets.TokenFile, TLSCert: secrets.CertFile, TLSKey: secrets.KeyFile, TLSCA: secrets.CAFile, TLSCAKey: secrets.CAKeyFile,
 		Links: s.run.Links,
 	})

@@ -86,7 +86,7 @@ func (j *Judge) Expect(
 	}
 	locked(func() {
 		if v.Result == record.CheckPassed && e.When != expect.Within && w.hang != nil {
-			v.Gaps = append(v.Gaps, *w.hang)
+			v.Warnings = append(v.Warnings, *w.hang)
 		}
 	})
 	w.noteValueless(&v)

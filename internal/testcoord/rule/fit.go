@@ -41,6 +41,6 @@ func (f *fits) addRound(samples []expect.Sample, together bool) {
 func (f *fits) amend(v *record.Verdict) {
 	if f.Amend(v); f.answered && len(f.unseen) > 0 {
 		fields := phrase.Each(f.unseen, record.Quoted)
-		v.Gaps = append(v.Gaps, record.Uncompared.At(nil, "the expression reads %s, which is missing from every answer; jq treats that as null, so check the spelling", shortList(fields)))
+		v.Warnings = append(v.Warnings, record.Uncompared.At(nil, "the expression reads %s, which is missing from every answer; jq treats that as null, so check the spelling", shortList(fields)))
 	}
 }

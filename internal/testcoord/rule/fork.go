@@ -148,6 +148,6 @@ func (s *sampler) explainMoving(v *record.Verdict) {
 	moving := peersOfCourses(slices.DeleteFunc(slices.Clone(c.courses), func(one course) bool { return !one.moves() }))
 	if len(moving) > 0 && c.forked(s.rule.grace()) == nil {
 		v.Help = "stop the load before this line, which waits until the values are equal"
-		v.Gaps = append(v.Gaps, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))
+		v.Warnings = append(v.Warnings, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))
 	}
 }

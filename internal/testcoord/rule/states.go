@@ -118,7 +118,7 @@ func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) 
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.CheckViolated { // else the suspicions have come true
-		v.Gaps = slices.Concat(v.Gaps, h.uncompared(), h.suspicions.gaps())
+		v.Warnings = slices.Concat(v.Warnings, h.uncompared(), h.suspicions.gaps())
 	}
 	return v
 }
@@ -149,7 +149,7 @@ func (h *holding) conclude(err error) record.Verdict {
 	if lacking := phrase.Without(h.leftOut(), peersOf(r.owing)); len(lacking) > 0 { // a gap names the others
 		basis += "; no value at " + shortList(lacking)
 	}
-	return record.Verdict{Result: record.CheckPassed, Basis: basis, Gaps: h.unheard()}
+	return record.Verdict{Result: record.CheckPassed, Basis: basis, Warnings: h.unheard()}
 }
 
 // judgeRound looks for a violation in the latest samples.

@@ -83,9 +83,9 @@ func (s *Surveyor) Gaps(ctx context.Context) []record.Warning {
 	}
 	var compared record.Verdict
 	s.fits.amend(&compared)
-	v := record.Verdict{Result: record.CheckPassed, Gaps: compared.Gaps}
+	v := record.Verdict{Result: record.CheckPassed, Warnings: compared.Warnings}
 	expect.NoteValueless(&v, s.owing(ctx))
-	return v.Gaps
+	return v.Warnings
 }
 
 // owing returns the peers that owe a value. A strict suite asks the lacking peers again, and waits, because a

@@ -88,7 +88,7 @@ func (l *lab) run(name string, more ...[2]string) record.Verdict {
 
 // said returns the summary of a verdict, and its warnings.
 func said(v record.Verdict) string {
-	return strings.Join(append([]string{v.Summary}, record.WarningLines(v.Gaps)...), "; ")
+	return strings.Join(append([]string{v.Summary}, record.WarningLines(v.Warnings)...), "; ")
 }
 
 // withNodes calls test in virtual time, with three nodes for a workload.

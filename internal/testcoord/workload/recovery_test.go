@@ -42,7 +42,7 @@ func TestFinalReadsWaitForTheFaults(t *testing.T) {
 				l.wire.Lenient = true
 				l.kill(2*time.Second, time.Minute)
 				l.lack("n1", field, until)
-				if v := l.run(name); v.Result != want || v.Gaps != nil {
+				if v := l.run(name); v.Result != want || v.Warnings != nil {
 					t.Errorf("%s: n1 lacks something for %s: got %s", name, until, said(v))
 				}
 			})
@@ -267,7 +267,7 @@ func TestEachNodeShowsTheFinalWrite(t *testing.T) {
 				settings = append(settings, [2]string{"consistency-models", "read-uncommitted"})
 			}
 			v := l.run(c.name, settings...)
-			got := strings.Join(phrase.Each(v.Gaps, func(g record.Warning) string { return cmp.Or(string(g.Strict), "warning") }), " ")
+			got := strings.Join(phrase.Each(v.Warnings, func(g record.Warning) string { return cmp.Or(string(g.Strict), "warning") }), " ")
 			if v.Result != record.CheckPassed || got != string(c.want) {
 				t.Errorf("%s until %s, serving %s: got %q (%s), want %q", c.name, c.until, c.serving, got, said(v), c.want)
 			}

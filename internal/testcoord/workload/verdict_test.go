@@ -133,7 +133,7 @@ func TestLostAtOneNode(t *testing.T) {
 					l.lack(empty, field, until)
 					v := l.run(name, [2]string{"rate", "10"})
 					named := strings.Contains(strings.Join(v.Details, "\n"), empty+" did not")
-					if v.Kind != want || named != (want != "") || want == "" && (v.Result != record.CheckPassed || v.Gaps != nil) {
+					if v.Kind != want || named != (want != "") || want == "" && (v.Result != record.CheckPassed || v.Warnings != nil) {
 						t.Errorf("%s: %s has no values for %s: got %s", name, empty, until, said(v))
 					}
 				})

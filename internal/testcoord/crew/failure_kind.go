@@ -32,21 +32,21 @@ func KindOf(err error) record.FailureKind {
 	return ""
 }
 
-// pattern compiles an expression when it is first used. Each simulated peer would otherwise do that at its start.
-func pattern(expression string) func() *regexp.Regexp {
+// lazyRegexp compiles an expression when it is first used. Each simulated peer would otherwise do that at its start.
+func lazyRegexp(expression string) func() *regexp.Regexp {
 	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(expression) })
 }
 
 var (
-	plainWord = pattern(`[\pL\d]+`)
+	plainWord = lazyRegexp(`[\pL\d]+`)
 	// messageField matches a field with a message, in a line of JSON or of keys and values.
-	messageField = pattern(`"?\b(?:msg|message|err|error)(?:=|": ?)"((?:[^"\\]|\\.)*)"`)
+	messageField = lazyRegexp(`"?\b(?:msg|message|err|error)(?:=|": ?)"((?:[^"\\]|\\.)*)"`)
 	// hangUp matches the errors with which a client notices that its server is gone. Chance picks one of them.
-	hangUp = pattern(`(?i)^.*(connection refused|connection reset by peer|broken pipe|": EOF)(\n|$)`)
+	hangUp = lazyRegexp(`(?i)^.*(connection refused|connection reset by peer|broken pipe|": EOF)(\n|$)`)
 	// enclosed matches text in quotes or brackets, which is usually a value.
-	enclosed = pattern(`"(?:[^"\\]|\\.)*"|\B'[^']*'|\[[^\]]*\]`)
-	// variable matches a number, a path, a field, a long token, the name of a file or a host, and a part of a date.
-	variable = pattern(`[\d/\\=]|\pL{40}|\.[a-z]{1,4}\W*$|` +
+	enclosed = lazyRegexp(`"(?:[^"\\]|\\.)*"|\B'[^']*'|\[[^\]]*\]`)
+	// variablePart matches a number, a path, a field, a long token, the name of a file or a host, and a part of a date.
+	variablePart = lazyRegexp(`[\d/\\=]|\pL{40}|\.[a-z]{1,4}\W*$|` +
 		`^\W*(Mon|Tue|Wed|Thu|Fri|Sat|Sun|Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|AM|PM)\W*$`)
 )
 
@@ -62,7 +62,7 @@ func Symptom(message string, peers []string) record.FailureKind {
 	})
 	var words []string
 	for word := range strings.FieldsSeq(enclosed().ReplaceAllString(line, " ")) {
-		if !variable().MatchString(word) && !namesPeer(word, peers) {
+		if !variablePart().MatchString(word) && !namesPeer(word, peers) {
 			words = append(words, plainWord().FindAllString(word, -1)...)
 		}
 	}
@@ -76,8 +76,8 @@ func namesPeer(word string, peers []string) bool {
 	return slices.ContainsFunc(peers, func(name string) bool { return strings.Contains(whole, spaced(name)) })
 }
 
-// inPlace returns a kind with the function or the line in which the program has failed. place may be "".
-func inPlace(kind record.FailureKind, place string) record.FailureKind {
+// withLocation returns a kind with the function or the line in which the program has failed. place may be "".
+func withLocation(kind record.FailureKind, place string) record.FailureKind {
 	if words := plainWord().FindAllString(place[strings.LastIndexAny(place, `/\`)+1:], -1); words != nil {
 		return kind + "-in-" + slug(words)
 	}
@@ -100,7 +100,7 @@ func (k *call) kind() record.FailureKind {
 	case k.done.GetError() == "":
 		return didNotFail
 	case k.stack != nil: // it has panicked
-		return inPlace(Symptom(k.done.GetError(), k.peers), topFunction(k.stack))
+		return withLocation(Symptom(k.done.GetError(), k.peers), topFunction(k.stack))
 	case hangUp().MatchString(k.done.GetError()):
 		return hungUp
 	}

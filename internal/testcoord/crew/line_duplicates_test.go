@@ -24,8 +24,8 @@ func TestEmittedAndLoggedCountsOnce(t *testing.T) {
 		{emitted, line("term=1"), time.Minute, false},
 		{emitted, emitted, 0, false},
 	} {
-		var seen twins
-		if seen.repeats(tt.first, 0) || seen.repeats(tt.second, tt.after) != tt.want || seen.repeats(tt.second, tt.after) {
+		var seen duplicateFilter
+		if seen.isDuplicate(tt.first, 0) || seen.isDuplicate(tt.second, tt.after) != tt.want || seen.isDuplicate(tt.second, tt.after) {
 			t.Errorf("case %d: want %t, and only for the second event", i, tt.want)
 		}
 	}

@@ -10,27 +10,27 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// twins finds the events that a process both emits and logs. Either can arrive first, and only that one counts.
+// duplicateFilter finds the events that a process both emits and logs. Either can arrive first, and only that one counts.
 // It has the recent events that are without a twin so far.
-type twins map[twinKey][]record.Event
+type duplicateFilter map[duplicateKey][]record.Event
 
-type twinKey struct {
+type duplicateKey struct {
 	kind   string
 	logged bool
 }
 
-// repeats reports whether an event is the second of two twins.
-func (t *twins) repeats(e *eventv1.Event, now time.Duration) bool {
-	if *t == nil || len(*t) > mostUnkeptKinds {
-		*t = twins{}
+// isDuplicate reports whether an event is the second of two twins.
+func (t *duplicateFilter) isDuplicate(e *eventv1.Event, now time.Duration) bool {
+	if *t == nil || len(*t) > maxTrackedKinds {
+		*t = duplicateFilter{}
 	}
-	own := twinKey{e.GetCustom().GetKind(), event.FromLine(e)}
-	other := twinKey{own.kind, !own.logged}
+	own := duplicateKey{e.GetCustom().GetKind(), event.FromLine(e)}
+	other := duplicateKey{own.kind, !own.logged}
 	recent := func(all []record.Event) []record.Event {
 		return all[sort.Search(len(all), func(i int) bool { return all[i].At > now-time.Second }):]
 	}
 	earlier := recent((*t)[other])
-	if i := slices.IndexFunc(earlier, func(first record.Event) bool { return standsFor(first.Event, e) }); i >= 0 {
+	if i := slices.IndexFunc(earlier, func(first record.Event) bool { return coversFields(first.Event, e) }); i >= 0 {
 		(*t)[other] = slices.Delete(earlier, i, i+1)
 		return true
 	}
@@ -38,8 +38,8 @@ func (t *twins) repeats(e *eventv1.Event, now time.Duration) bool {
 	return false
 }
 
-// standsFor reports whether the first event has the fields of the second. A line may have more, such as its time.
-func standsFor(first, second *eventv1.Event) bool {
+// coversFields reports whether the first event has the fields of the second. A line may have more, such as its time.
+func coversFields(first, second *eventv1.Event) bool {
 	for name, value := range second.GetCustom().GetFields() {
 		if had, found := first.GetCustom().GetFields()[name]; had != value && (found || !event.FromLine(second)) {
 			return false

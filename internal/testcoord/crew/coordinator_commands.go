@@ -12,8 +12,8 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// runsHere reports whether the coordinator runs this line for a peer.
-func (c *Crew) runsHere(p *peer, line string) bool {
+// runsAtCoordinator reports whether the coordinator runs this line for a peer.
+func (c *Crew) runsAtCoordinator(p *peer, line string) bool {
 	if line == agent.TrafficQuestion {
 		return c.opt.Meter != nil
 	}
@@ -28,8 +28,8 @@ func (c *Crew) runsHere(p *peer, line string) bool {
 	return spec != nil
 }
 
-// runHere starts one of the commands that the coordinator runs for a peer. The caller holds the lock.
-func (c *Crew) runHere(k *call, line string) {
+// runAtCoordinator starts one of the commands that the coordinator runs for a peer. The caller holds the lock.
+func (c *Crew) runAtCoordinator(k *call, line string) {
 	ctx, cancel := context.WithCancel(context.Background())
 	k.cancel = cancel
 	c.group.Go(func() {
@@ -51,14 +51,14 @@ func (c *Crew) runHere(k *call, line string) {
 		}
 		k.cut = record.Cut{Output: o.Cut, Result: o.Cut}
 		k.addOutput(strings.ToValidUTF8(out.String(), "\ufffd"))
-		k.end, k.done = c.tick(), &testcoordv1.Done{ResultJson: o.JSON, Usage: o.Usage(), NoEffect: command.NoEffect(o.Err)}
+		k.end, k.done = c.nextTimestamp(), &testcoordv1.Done{ResultJson: o.JSON, Usage: o.Usage(), NoEffect: command.NoEffect(o.Err)}
 		if o.Err != nil {
 			k.done.Error = strings.ToValidUTF8(o.Err.Error(), "\ufffd")
 		}
 		if errors.Is(o.Err, ErrNotRun) {
 			k.err = o.Err
 		}
-		c.tellCommand(k)
-		c.settle(k.instance)
+		c.notifyCommandEnded(k)
+		c.finishCalls(k.instance)
 	})
 }

@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// steady is how long a program must run to count as staying up. Docker uses the same time.
-const steady = 10 * time.Second
+// steadyUptime is how long a program must run to count as staying up. Docker uses the same time.
+const steadyUptime = 10 * time.Second
 
 // AwaitSteady waits until each peer that has respawned stays up and is ready. It reports the others, so that
 // Options.Respawn cannot hide a program that keeps crashing.
@@ -36,7 +36,7 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 	unsteady := slices.DeleteFunc(slices.Clone(names), func(name string) bool {
 		return errs[c.Number(name)-1] == nil || c.downAndCorrupted(name)
 	})
-	c.problems(unsteady, func(n int) (record.Verdict, time.Duration) {
+	c.reportProblems(unsteady, func(n int) (record.Verdict, time.Duration) {
 		name := unsteady[n]
 		h, err := c.historyOf(name), errs[c.Number(name)-1]
 		text := fmt.Sprintf("%s %v; it exited on its own %s, most recently with %s", name, err, phrase.Counted(h.deaths, "time"), h.last)
@@ -56,12 +56,12 @@ func (c *Crew) NoteVersion(names []string, version string) {
 
 // historyOf adds up the histories of all instances of a peer. The uptime of one version does not excuse the
 // deaths of a later one. Deaths that corruption has explained do not count.
-func (c *Crew) historyOf(name string) (sum history) {
+func (c *Crew) historyOf(name string) (sum respawnHistory) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	longest := map[string]time.Duration{} // by version
 	for _, i := range c.peers[name].lives {
-		r, ok := i.process.(*respawning)
+		r, ok := i.process.(*respawningProcess)
 		if !ok || i.endedBy == staysDown {
 			continue
 		}
@@ -77,18 +77,18 @@ func (c *Crew) historyOf(name string) (sum history) {
 
 // awaitSteady returns what keeps the latest instance of a peer from counting as up.
 func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
-	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", phrase.Duration(steady))
-	r, ok := i.process.(*respawning)
+	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", phrase.Duration(steadyUptime))
+	r, ok := i.process.(*respawningProcess)
 	if !ok || !c.Awake(name) {
-		if c.historyOf(name).longest < steady { // the run cannot wait for it
+		if c.historyOf(name).longest < steadyUptime { // the run cannot wait for it
 			return unsteady
 		}
 		return nil
 	}
-	ctx, stop := context.WithTimeout(ctx, r.pause+steady+c.opt.StartTimeout)
+	ctx, stop := context.WithTimeout(ctx, r.pause+steadyUptime+c.opt.StartTimeout)
 	defer stop()
 	for {
-		if p, h := r.state(); h.uptime(c.Now()) >= steady {
+		if p, h := r.state(); h.uptime(c.Now()) >= steadyUptime {
 			var err error
 			if h.deaths > 0 { // the crew has seen only the first start become ready
 				err = c.opt.Program.Ready(ctx, name, i.peer.machine)

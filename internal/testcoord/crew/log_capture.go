@@ -15,14 +15,14 @@ import (
 // LeftOutTraces is the key in record.Run.LeftOut for events "net_trace".
 const LeftOutTraces = "connections and packets"
 
-// overheard is a machine whose program's log goes into the record.
-type overheard struct {
+// logCapturingMachine is a machine whose program's log goes into the record.
+type logCapturingMachine struct {
 	Machine
 	crew     *Crew
 	instance *instance
 }
 
-func (m overheard) Exec(ctx context.Context, c Command) (Process, error) {
+func (m logCapturingMachine) Exec(ctx context.Context, c Command) (Process, error) {
 	m.crew.mu.Lock()
 	m.instance.lines.Own = c.File == ""
 	m.crew.mu.Unlock()
@@ -31,7 +31,7 @@ func (m overheard) Exec(ctx context.Context, c Command) (Process, error) {
 }
 
 // Write never fails.
-func (m overheard) Write(b []byte) (int, error) {
+func (m logCapturingMachine) Write(b []byte) (int, error) {
 	m.crew.mu.Lock()
 	defer m.crew.mu.Unlock()
 	if !isClosed(m.instance.ended) {
@@ -46,33 +46,33 @@ func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 	for _, e := range lines {
 		if line := e.GetLogLine(); line != nil && c.opt.Clocks != SimulatedClocks {
 			wall := time.Now()
-			written = i.stamps.written(line, i.From, wall.Sub(c.start), wall)
+			written = i.lineTimes.written(line, i.From, wall.Sub(c.start), wall)
 		}
 		e.MonoNs = int64(written) // see record.Run.Aligned
-		c.overhear(i, e, &i.peer.log)
+		c.capture(i, e, &i.peer.log)
 	}
-	if gap := i.lines.Gap(i.peer.Name); gap != nil {
+	if gap := i.lines.TruncationWarning(i.peer.Name); gap != nil {
 		c.warn(*gap)
 	}
 }
 
-// overhear records an event from outside of a peer. Until Reveal, an excerpt bounds such events, except
+// capture records an event from outside of a peer. Until Reveal, an excerpt bounds such events, except
 // those that log lines name. The caller holds the lock.
-func (c *Crew) overhear(i *instance, e *eventv1.Event, x *record.Excerpt) {
+func (c *Crew) capture(i *instance, e *eventv1.Event, x *record.Excerpt) {
 	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
-	if c.revealed || event.FromLine(e) {
-		c.take(i, e)
+	if c.logLinesExposed || event.FromLine(e) {
+		c.storeEvent(i, e)
 	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); x.Add(taken) {
 		c.opt.Book.Write(record.Change{Event: &taken})
 	}
 }
 
-// Reveal makes log lines ordinary events, which expectations see and KeepEvents limits. Until
+// ExposeLogLines makes log lines ordinary events, which expectations see and KeepEvents limits. Until
 // then, they are only in the record. earlier are such events that the runner has put in the record.
-func (c *Crew) Reveal(earlier ...record.Event) {
+func (c *Crew) ExposeLogLines(earlier ...record.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.revealed = true
+	c.logLinesExposed = true
 	for _, e := range append(c.endLogs(), earlier...) {
 		if p := c.peers[e.GetNode()]; p != nil {
 			p.Events = append(p.Events, e)
@@ -80,12 +80,12 @@ func (c *Crew) Reveal(earlier ...record.Event) {
 	}
 }
 
-// Overhear records an event that the runner has seen at a peer.
-func (c *Crew) Overhear(e *eventv1.Event) {
+// CaptureEvent records an event that the runner has seen at a peer.
+func (c *Crew) CaptureEvent(e *eventv1.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if p := c.peers[e.GetNode()]; p != nil && p.instance != nil && !c.closed {
-		c.overhear(p.instance, e, &p.net)
+		c.capture(p.instance, e, &p.net)
 	}
 }
 

@@ -1,0 +1,59 @@
+package crew
+
+import (
+	"slices"
+
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/record"
+	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
+)
+
+// maxRetainedEvents limits the events of one Spared, times words.Scale.
+const maxRetainedEvents = 1_000_000
+
+// RetainedEvents keeps the events that a measure needs, if the record has no room for them.
+type RetainedEvents struct {
+	crew   *Crew
+	match  func(*eventv1.Event) bool
+	traced bool
+
+	events    []record.Event // guarded by the lock of the crew
+	accounted uint64         // guarded by the lock of the crew; the events that were kept, or did not match
+}
+
+// RetainEvents keeps matching events from now on. Traced messages match only if traced is set. match is called with
+// the lock of the crew.
+func (c *Crew) RetainEvents(match func(*eventv1.Event) bool, traced bool) *RetainedEvents {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := &RetainedEvents{crew: c, match: match, traced: traced}
+	c.retainers = append(c.retainers, s)
+	return s
+}
+
+// offerToRetainers passes on an event that exceeds a limit of the record. The caller holds the lock.
+func (c *Crew) offerToRetainers(i *instance, e *eventv1.Event) {
+	e.Node = i.peer.Name
+	for _, s := range c.retainers {
+		switch {
+		case !s.traced && event.TracedVia(e) != "":
+		case !s.match(e):
+			s.accounted++
+		case len(s.events) < maxRetainedEvents*c.scale:
+			s.accounted++
+			s.events = append(s.events, record.Event{At: c.Now(), Life: i.n, Event: e})
+		}
+	}
+}
+
+// Events returns the events so far. lost counts those that may match, but are neither here nor in the record.
+func (s *RetainedEvents) Events() (events []record.Event, lost uint64) {
+	s.crew.mu.Lock()
+	defer s.crew.mu.Unlock()
+	for _, p := range s.crew.peers {
+		if lost += p.Missed; s.traced {
+			lost += p.LeftOut
+		}
+	}
+	return slices.Clip(s.events), lost - s.accounted
+}
