@@ -92,7 +92,7 @@ func TestBrowserShowsRouters(t *testing.T) {
 		g.Emit(time.Second, "alice", &eventv1.Event{What: &eventv1.Event_Fault{Fault: move}})
 	}
 	old := netip.MustParseAddrPort("100.64.0.1:4000")
-	g.Emit(2*time.Second, "bob", event.RouterDrop(nat.Passage{Router: "alice", From: "bob", To: "alice", Address: old, Why: nat.Moved}))
+	g.Emit(2*time.Second, "bob", event.RouterDrop(nat.Packet{Router: "alice", From: "bob", To: "alice", Address: old, Why: nat.Moved}))
 	b := openTab(t, 1280, 900)
 	url := pageOf(t, g.Finish(3*time.Second))
 	b.open(url)

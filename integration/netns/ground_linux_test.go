@@ -52,11 +52,11 @@ func (g kernelGround) host(name string) string { return g.Addr(name).String() }
 
 func (g kernelGround) set(t *testing.T, rule string) {
 	t.Helper()
-	r, err := network.ParseRule(rule)
+	r, err := network.ParseFault(rule)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := g.Set(t.Context(), []network.Rule{r}); err != nil {
+	if err := g.Set(t.Context(), []network.Fault{r}); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -125,7 +125,7 @@ func (g rulesGround) host(name string) string { return g.hosts[name] }
 
 func (g rulesGround) set(t *testing.T, rule string) {
 	t.Helper()
-	r, err := network.ParseRule(rule)
+	r, err := network.ParseFault(rule)
 	if err != nil {
 		t.Fatal(err)
 	}

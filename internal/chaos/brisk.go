@@ -20,7 +20,7 @@ type briskStyle struct {
 	pace time.Duration // the longest time for which a peer is isolated or down
 	due  time.Duration // when the next fault begins, unless a rest holds it back
 	// delays are active most of the time, so that other faults meet messages in flight.
-	delays      []network.Rule
+	delays      []network.Fault
 	delaysUntil time.Duration
 	// These are the probabilities of the two restarts of planRestart.
 	witnessRestart, healedRestart float64
@@ -59,7 +59,7 @@ func (g *Generator) becomeBrisk() {
 
 func (g *Generator) addDelay(mean time.Duration, percent float64) {
 	mean = rounded(min(mean, g.longest()/2))
-	g.delays = append(g.delays, network.Rule{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
+	g.delays = append(g.delays, network.Fault{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
 }
 
 // renewDelays returns the delays as faults, unless these are still active. free are the peers whose

@@ -26,7 +26,7 @@ func TestCutOff(t *testing.T) {
 		"latency 1h":                              "",
 		"partition a | b c except a b except a c": "",
 	} {
-		r, err := network.ParseRule(text)
+		r, err := network.ParseFault(text)
 		if got := strings.Join(CutOff([]string{"a", "b", "c", "d"}, r), " "); err != nil || got != want {
 			t.Errorf("%s: got %q and the error %v, want %q", text, got, err, want)
 		}

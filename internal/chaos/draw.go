@@ -210,7 +210,7 @@ func (g *Generator) death() Death {
 
 // rules completes a fault of the network.
 func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
-	r, everywhere := network.Rule{Kind: network.FaultKind(f.Kind)}, 0.0
+	r, everywhere := network.Fault{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
 		r.Delay, everywhere = g.length(Latency), 0.1
@@ -232,7 +232,7 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 		r.Percent, everywhere = float64(10*(1+g.random.IntN(8))), 0.5
 	case Unreachable:
 		if g.chance(0.6) { // a pulled cable: only that peer gets errors
-			f.Rule = network.Rule{Kind: r.Kind, Groups: [][]string{peers[:1], {network.Others}}, OneWay: true}
+			f.Rule = network.Fault{Kind: r.Kind, Groups: [][]string{peers[:1], {network.Others}}, OneWay: true}
 			return []Fault{f}
 		}
 	case Bandwidth:

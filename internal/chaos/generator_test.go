@@ -66,7 +66,7 @@ func TestLimits(t *testing.T) {
 			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
 				t.Fatalf("%s at %s lasts %s", f, f.At, f.For)
 			}
-			if _, err := network.CheckRule(f.Rule); f.Kind.OfNetwork() && err != nil {
+			if _, err := network.CheckFault(f.Rule); f.Kind.OfNetwork() && err != nil {
 				t.Fatalf("%s: %v", f, err)
 			}
 		}
@@ -207,7 +207,7 @@ func TestRing(t *testing.T) {
 		seen := map[string]bool{}
 		for _, from := range peers {
 			near := slices.DeleteFunc(slices.Clone(peers), func(to string) bool {
-				return slices.ContainsFunc(ring(peers), func(sides [][]string) bool { return (&network.Rule{Groups: sides}).Crosses(from, to) })
+				return slices.ContainsFunc(ring(peers), func(sides [][]string) bool { return (&network.Fault{Groups: sides}).Crosses(from, to) })
 			})
 			if key := fmt.Sprint(near); len(near) <= len(peers)/2 || seen[key] {
 				t.Errorf("of %d peers, %s sees %v", len(peers), from, near)

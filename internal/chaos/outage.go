@@ -25,7 +25,7 @@ func (g *Generator) outage(f Fault, peers []string) Fault {
 	f.Kind, f.For = Partition, rounded(min(g.longest()/2+g.upTo(g.longest()/2), g.Length-f.At))
 	f.OfOutage = true
 	n := 1 + g.random.IntN(min(max(1, len(peers)/2), mostNamed))
-	f.Rule = network.Rule{Kind: network.Partition, Groups: [][]string{g.sorted(peers[:n]), {network.Others}}}
+	f.Rule = network.Fault{Kind: network.Partition, Groups: [][]string{g.sorted(peers[:n]), {network.Others}}}
 
 	restarts := [][]string{peers[:n], peers[n:min(len(peers), n+mostNamed)]}
 	if g.chance(0.5) { // some peers go on running

@@ -12,6 +12,6 @@ func (k Kind) NeedsTwoPeers() bool { return k.Parts()[0].splits() || k == Reset 
 
 // reset completes the reset of a connection between the peer of a fault and any other one.
 func reset(f Fault) Fault {
-	rule := network.Rule{Kind: network.Reset, Groups: [][]string{f.Peers, {network.Others}}}
+	rule := network.Fault{Kind: network.Reset, Groups: [][]string{f.Peers, {network.Others}}}
 	return Fault{Kind: Reset, Rule: rule, At: f.At}
 }

@@ -30,7 +30,7 @@ func TestDialSlowNetwork(t *testing.T) {
 			t.Fatal(err)
 		}
 		faults := network.NewFaults(memory.Host("127.0.0.2"), 1)
-		if _, err := faults.Set(network.Rule{Kind: network.Latency, Delay: 1500 * time.Millisecond}); err != nil {
+		if _, err := faults.Set(network.Fault{Kind: network.Latency, Delay: 1500 * time.Millisecond}); err != nil {
 			t.Fatal(err)
 		}
 		conn, err := Dial(faults, nil, srv.Addr())

@@ -18,7 +18,7 @@ func TestNetworkFault(t *testing.T) {
 		"partition alice bob | *", "latency 1s±10ms alice -> bob on rpc for 3s as slow",
 		"loss 12.5% except alice bob", "bandwidth 1KB/s",
 	} {
-		rule, err := network.ParseRule(text)
+		rule, err := network.ParseFault(text)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 )
 
 // RouterDrop returns the event about a packet that a router has dropped. It belongs to the sender.
-func RouterDrop(p nat.Passage) *eventv1.Event {
+func RouterDrop(p nat.Packet) *eventv1.Event {
 	return &eventv1.Event{Node: p.From, What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
 		What: "dropped", Protocol: p.Protocol(), From: p.From, To: p.To, Port: uint32(p.Address.Port()), Count: 1,
 		Router: p.Router, Reason: string(p.Why), Address: p.Address.String(),
@@ -16,9 +16,9 @@ func RouterDrop(p nat.Passage) *eventv1.Event {
 }
 
 // DropOf is the reverse of RouterDrop. ok is false for other traces.
-func DropOf(t *eventv1.NetTrace) (p nat.Passage, ok bool) {
+func DropOf(t *eventv1.NetTrace) (p nat.Packet, ok bool) {
 	address, err := netip.ParseAddrPort(t.GetAddress())
-	return nat.Passage{
+	return nat.Packet{
 		Router: t.GetRouter(), From: t.GetFrom(), To: t.GetTo(), TCP: t.GetProtocol() == "tcp", Address: address,
 		Why: nat.Reason(t.GetReason()),
 	}, err == nil

@@ -67,7 +67,7 @@ func (s *splitNetwork) Partition(groups ...[]string) {
 	for _, f := range s.faults {
 		f.HealAll()
 		if len(groups) > 0 {
-			_, _ = f.Set(network.Rule{Kind: network.Partition, Groups: append(groups[:len(groups):len(groups)], []string{network.Others})})
+			_, _ = f.Set(network.Fault{Kind: network.Partition, Groups: append(groups[:len(groups):len(groups)], []string{network.Others})})
 		}
 	}
 }

@@ -35,7 +35,7 @@ func CheckAddr(addr string) error {
 // address, so that all defaults and examples work there.
 func withLoopback(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
-	if err != nil || host != "127.0.0.1" && host != "localhost" || !lacks("127.0.0.1") || lacks("::1") {
+	if err != nil || host != "127.0.0.1" && host != "localhost" || !lacksAddress("127.0.0.1") || lacksAddress("::1") {
 		return addr
 	}
 	return net.JoinHostPort("::1", port)
@@ -44,8 +44,8 @@ func withLoopback(addr string) string {
 // Loopback returns 127.0.0.1, or ::1 on a machine that has no other loopback address.
 func Loopback() string { return HostOf(withLoopback("127.0.0.1:0")) }
 
-// lacks reports whether this machine, or the network namespace of this thread, has no such address.
-func lacks(ip string) bool {
+// lacksAddress reports whether this machine, or the network namespace of this thread, has no such address.
+func lacksAddress(ip string) bool {
 	c, err := net.ListenUDP("udp", &net.UDPAddr{IP: net.ParseIP(ip)})
 	if err == nil {
 		_ = c.Close()

@@ -17,16 +17,16 @@ type Carrier struct {
 	begin time.Time
 	pipes map[string][]*pipe // by host, for pipesOf; nil unless a Memory owns the carrier
 
-	wakes    []time.Duration // when its timers fire, the earliest last
-	late     time.Duration   // see Late
-	settling bool
+	timers     []time.Duration // when its timers fire, the earliest last
+	late       time.Duration   // see Late
+	delivering bool
 }
 
 // Cargo is what a Carrier carries.
 type Cargo interface {
 	transit.Load
 	// Happened may send more cargo. It must not block.
-	Happened(transit.Outcome)
+	Happened(transit.Event)
 }
 
 // NewCarrier returns a carrier whose random choices depend on the seed.
@@ -38,12 +38,12 @@ func NewCarrier(seed uint64, mu *sync.Mutex) *Carrier {
 // Send sends a packet with size bytes of data. What takes no time happens before Send returns, unless
 // Cargo.Happened has called it.
 func (c *Carrier) Send(cargo Cargo, size int) {
-	c.do(func(now time.Duration) { c.model.Send(now, cargo, size) })
+	c.updateModel(func(now time.Duration) { c.model.Send(now, cargo, size) })
 }
 
 // Review calls a function that changes paths, and applies the change to the cargo that is under way.
 func (c *Carrier) Review(change func()) {
-	c.do(func(now time.Duration) {
+	c.updateModel(func(now time.Duration) {
 		change()
 		c.model.Review(now)
 	})
@@ -51,7 +51,7 @@ func (c *Carrier) Review(change func()) {
 
 // reviewHost is Review for a change that affects only the paths from and to one host.
 func (c *Carrier) reviewHost(host string, change func()) {
-	c.do(func(now time.Duration) {
+	c.updateModel(func(now time.Duration) {
 		change()
 		c.model.ReviewHost(now, host)
 	})
@@ -59,7 +59,7 @@ func (c *Carrier) reviewHost(host string, change func()) {
 
 // EmptyUplink forgets the packets that wait for the uplink of a host. The host must have no streams.
 func (c *Carrier) EmptyUplink(host string) {
-	c.do(func(time.Duration) { c.model.EmptyUplink(host) })
+	c.updateModel(func(time.Duration) { c.model.EmptyUplink(host) })
 }
 
 // SetSeed replaces the seed.
@@ -71,60 +71,60 @@ func (c *Carrier) Traffic(host string) Traffic { return c.model.Traffic(host) }
 // Late returns the longest time that cargo was late because the machine was busy.
 func (c *Carrier) Late() time.Duration { return c.late }
 
-// do changes the model at the current time.
-func (c *Carrier) do(change func(now time.Duration)) {
+// updateModel changes the model at the current time.
+func (c *Carrier) updateModel(change func(now time.Duration)) {
 	now := c.now().Sub(c.begin)
-	c.settle(now) // a real timer may be late
+	c.deliverAndSetTimer(now) // a real timer may be late
 	change(now)
-	c.settle(now)
+	c.deliverAndSetTimer(now)
 }
 
-// settle reports all outcomes up to now, and sets a timer for the next.
-func (c *Carrier) settle(now time.Duration) {
-	if c.settling {
+// deliverAndSetTimer reports all outcomes up to now, and sets a timer for the next.
+func (c *Carrier) deliverAndSetTimer(now time.Duration) {
+	if c.delivering {
 		return
 	}
-	if wait, ok := c.report(now); ok {
-		c.after(wait, c.wake)
+	if wait, ok := c.deliverDue(now); ok {
+		c.after(wait, c.onTimer)
 	}
 }
 
-// report reports all outcomes up to now. If no timer fires in time for the next, the caller must
+// deliverDue reports all outcomes up to now. If no timer fires in time for the next, the caller must
 // call it again after the wait.
-func (c *Carrier) report(now time.Duration) (wait time.Duration, ok bool) {
+func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 	if due, ok := c.model.Due(); ok {
 		c.late = max(c.late, now-due)
 	}
-	c.settling = true
+	c.delivering = true
 	for o, ok := c.model.Next(now); ok; o, ok = c.model.Next(now) {
 		o.Load.(Cargo).Happened(o) //nolint:forcetypeassert // the model has no other loads
 	}
-	c.settling = false
-	for len(c.wakes) > 0 && c.wakes[len(c.wakes)-1] <= now {
-		c.wakes = c.wakes[:len(c.wakes)-1]
+	c.delivering = false
+	for len(c.timers) > 0 && c.timers[len(c.timers)-1] <= now {
+		c.timers = c.timers[:len(c.timers)-1]
 	}
 	// A timer is never moved to an earlier time, because Go's runtime then visits all timers. In a
 	// simulation, those are the timers of all peers.
 	at, ok := c.model.Due()
-	if !ok || len(c.wakes) > 0 && c.wakes[len(c.wakes)-1] <= at {
+	if !ok || len(c.timers) > 0 && c.timers[len(c.timers)-1] <= at {
 		return 0, false
 	}
-	c.wakes = append(c.wakes, at)
+	c.timers = append(c.timers, at)
 	return c.begin.Add(at).Sub(c.now()), true
 }
 
-// wake handles a timer. It sleeps through short waits, because each timer starts a new goroutine,
+// onTimer handles a timer. It sleeps through short waits, because each timer starts a new goroutine,
 // whose stack has to grow.
-func (c *Carrier) wake() {
+func (c *Carrier) onTimer() {
 	for {
 		c.mu.Lock()
-		wait, ok := c.report(c.now().Sub(c.begin))
+		wait, ok := c.deliverDue(c.now().Sub(c.begin))
 		c.mu.Unlock()
 		if !ok {
 			return
 		}
 		if wait > time.Millisecond {
-			c.after(wait, c.wake)
+			c.after(wait, c.onTimer)
 			return
 		}
 		time.Sleep(wait)
@@ -138,7 +138,7 @@ type datagram struct {
 	lostBy  string
 }
 
-func (d *datagram) Happened(o transit.Outcome) {
+func (d *datagram) Happened(o transit.Event) {
 	if o.What == transit.Arrived {
 		d.deliver()
 	} else {

@@ -18,9 +18,9 @@ func TestPartitionedStream(t *testing.T) {
 		// Writes succeed until the buffer is full, and then wait for the deadline.
 		start := time.Now()
 		_ = near.SetDeadline(start.Add(3 * time.Second))
-		data := noise(2 * lineBytes)
+		data := noise(2 * maxSendBuffer)
 		n, err := near.Write(data)
-		if n < lineBytes || n > lineBytes+20_000 || !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != 3*time.Second {
+		if n < maxSendBuffer || n > maxSendBuffer+20_000 || !errors.Is(err, os.ErrDeadlineExceeded) || time.Since(start) != 3*time.Second {
 			l.t.Errorf("wrote %d bytes after %s, %v; want a full buffer and a timeout after 3s", n, time.Since(start), err)
 		}
 		if _, err := far.Write([]byte("answer")); err != nil {
@@ -48,8 +48,8 @@ func TestPartitionedStream(t *testing.T) {
 
 		f.HealAll()
 		_ = far.SetReadDeadline(time.Time{})
-		got := make([]byte, lineBytes)
-		if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, data[:lineBytes]) {
+		got := make([]byte, maxSendBuffer)
+		if _, err := io.ReadFull(far, got); err != nil || !bytes.Equal(got, data[:maxSendBuffer]) {
 			l.t.Errorf("the written data did not arrive intact after healing: error %v", err)
 		}
 		if n, err := near.Read(got); string(got[:n]) != "answer" || err != nil {

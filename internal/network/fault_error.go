@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// RuleError is a mistake in the text of a rule.
-type RuleError struct {
+// ParseError is a mistake in the text of a rule.
+type ParseError struct {
 	// Col is the column of the wrong word, in bytes from 1. If the text ends too early, Col is the
 	// column after the text.
 	Col int
@@ -23,12 +23,12 @@ type RuleError struct {
 }
 
 // Error returns the column, the message and the example.
-func (e *RuleError) Error() string {
+func (e *ParseError) Error() string {
 	return fmt.Sprintf("column %d: %s; such as: %s", e.Col, e.Msg, e.Example)
 }
 
-// ruleExamples has a correct rule of each kind.
-var ruleExamples = map[FaultKind]string{
+// faultExamples has a correct rule of each kind.
+var faultExamples = map[FaultKind]string{
 	Partition: "partition alice bob | carol",
 	Latency:   "latency 100ms±20ms alice -> bob on packets for 10s",
 	Loss:      "loss 10% alice <-> bob",
@@ -40,27 +40,27 @@ var ruleExamples = map[FaultKind]string{
 	Reset:       "reset alice <-> bob",
 }
 
-// wrong reports a mistake at a byte of the text.
-func (p *ruleParser) wrong(at int, format string, args ...any) {
+// failAt reports a mistake at a byte of the text.
+func (p *faultParser) failAt(at int, format string, args ...any) {
 	if p.err == nil {
-		example := cmp.Or(ruleExamples[p.rule.Kind], ruleExamples[Partition])
-		p.err = &RuleError{Col: at + 1, Msg: fmt.Sprintf(format, args...), Example: example}
+		example := cmp.Or(faultExamples[p.fault.Kind], faultExamples[Partition])
+		p.err = &ParseError{Col: at + 1, Msg: fmt.Sprintf(format, args...), Example: example}
 	}
 	p.words = nil
 }
 
-// wrongAmount reports the amount that was read last, with examples.
-func (p *ruleParser) wrongAmount(text, what, examples string) {
+// failAmount reports the amount that was read last, with examples.
+func (p *faultParser) failAmount(text, what, examples string) {
 	if p.err == nil {
-		p.wrong(p.last.at, "%q is not %s such as %s", text, what, examples)
+		p.failAt(p.last.at, "%q is not %s such as %s", text, what, examples)
 		p.err.MsgHasExample = true
 	}
 }
 
-// unlike reports that the last word should have been one of the choices.
-func (p *ruleParser) unlike(choices []string, format string, args ...any) {
+// failChoice reports that the last word should have been one of the choices.
+func (p *faultParser) failChoice(choices []string, format string, args ...any) {
 	if p.err == nil {
-		p.wrong(p.last.at, format, args...)
+		p.failAt(p.last.at, format, args...)
 		p.err.Word, p.err.Choices = p.last.text, choices
 	}
 }

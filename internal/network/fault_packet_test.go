@@ -39,7 +39,7 @@ func (l *faultLab) at(ip string) *Faults {
 		inner = struct{ Network }{inner}
 	}
 	f := NewFaults(inner, 42)
-	f.Bind(l.byAddr[ip], func(addr string) string { return l.byAddr[address(addr).host()] }, nil)
+	f.Bind(l.byAddr[ip], func(addr string) string { return l.byAddr[memoryAddr(addr).host()] }, nil)
 	l.t.Cleanup(func() { _ = f.Close() })
 	return f
 }
@@ -47,7 +47,7 @@ func (l *faultLab) at(ip string) *Faults {
 // set sets a rule and returns its ID.
 func set(t testing.TB, f *Faults, text string) string {
 	t.Helper()
-	r, err := ParseRule(text)
+	r, err := ParseFault(text)
 	if err == nil {
 		r, err = f.Set(r)
 	}

@@ -9,7 +9,7 @@ import (
 
 func TestRangesInRules(t *testing.T) {
 	t.Parallel()
-	r, err := ParseRule("partition p[2..5000] q[08..100] | *")
+	r, err := ParseFault("partition p[2..5000] q[08..100] | *")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -22,7 +22,7 @@ func TestRangesInRules(t *testing.T) {
 		}
 	}
 	for text, twice := range map[string]string{"p[1..50] | p[50..90]": "p50", "p[20..30] | p[1..50]": "p20", "p7 | p[1..50]": "p7"} {
-		if _, err := ParseRule("partition " + text); err == nil || !strings.Contains(err.Error(), twice+" is given twice") {
+		if _, err := ParseFault("partition " + text); err == nil || !strings.Contains(err.Error(), twice+" is given twice") {
 			t.Errorf("%s: got %v, want that %s is given twice", text, err, twice)
 		}
 	}

@@ -16,7 +16,7 @@ func TestRuleLifecycle(t *testing.T) {
 		f := NewFaults(NewMemory().Host(alice), 1)
 		defer func() { _ = f.Close() }()
 		var told []string
-		f.Bind("alice", func(string) string { return "" }, func(r Rule, active bool) { told = append(told, fmt.Sprintf("%s %v", r, active)) })
+		f.Bind("alice", func(string) string { return "" }, func(r Fault, active bool) { told = append(told, fmt.Sprintf("%s %v", r, active)) })
 		check := func(what string, want ...string) {
 			t.Helper()
 			if !slices.Equal(told, want) {
@@ -65,20 +65,20 @@ func TestRuleLifecycle(t *testing.T) {
 func TestRuleLimit(t *testing.T) {
 	t.Parallel()
 	f := NewFaults(NewMemory().Host(alice), 1)
-	for range maxRules {
+	for range maxFaults {
 		set(t, f, "partition for 1h")
 	}
-	if _, err := f.Set(Rule{Kind: Partition}); err == nil {
+	if _, err := f.Set(Fault{Kind: Partition}); err == nil {
 		t.Error("a rule beyond the limit was accepted")
 	}
-	if _, err := f.Set(Rule{Kind: Partition, ID: "1"}); err != nil {
+	if _, err := f.Set(Fault{Kind: Partition, ID: "1"}); err != nil {
 		t.Errorf("a rule could not be replaced: %v", err)
 	}
-	if _, err := f.Set(Rule{Kind: Loss, ID: "1"}); err == nil {
+	if _, err := f.Set(Fault{Kind: Loss, ID: "1"}); err == nil {
 		t.Error("a rule without a percentage was accepted")
 	}
 	_ = f.Close()
-	if _, err := f.Set(Rule{Kind: Partition}); !errors.Is(err, ErrFaultsClosed) {
+	if _, err := f.Set(Fault{Kind: Partition}); !errors.Is(err, ErrFaultsClosed) {
 		t.Errorf("Set after Close: got %v, want ErrFaultsClosed", err)
 	}
 }
@@ -126,7 +126,7 @@ func BenchmarkPacketWithoutRules(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			msg, to := make([]byte, 1000), net.Addr(address(bob+":1"))
+			msg, to := make([]byte, 1000), net.Addr(memoryAddr(bob+":1"))
 			b.ReportAllocs()
 			for b.Loop() {
 				_, _ = pc.WriteTo(msg, to)

@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// lineBytes is how many bytes of a connection can be unsent or unread in one direction before its writer
+	// maxSendBuffer is how many bytes of a connection can be unsent or unread in one direction before its writer
 	// waits. It is Linux's default limit for the send buffer of a socket (the third value of
 	// net.ipv4.tcp_wmem).
-	lineBytes = 4 << 20
+	maxSendBuffer = 4 << 20
 	// chunkBytes is how many bytes a detour moves at once.
 	chunkBytes = 16 << 10
 	// linger is how long a closed connection tries in vain to send what was written before. Linux
@@ -25,10 +25,10 @@ const (
 // address is Unreachable, it fails at once.
 func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
 	route := faultRoute{faults: f, ch: ch, addr: addr}
-	if f.plain() || f.ctx.Err() != nil {
+	if f.isPassThrough() || f.ctx.Err() != nil {
 		return route.dial(ctx)
 	}
-	if route.refusal() != nil {
+	if route.unreachableFault() != nil {
 		return nil, dialError(ctx, "tcp", addr, noRoute("connect"))
 	}
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -36,7 +36,7 @@ func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, e
 	stop := context.AfterFunc(f.ctx, cancel)
 	defer stop()
 	if f.host == nil {
-		if err := f.carrier.shakeHands(ctx, route); err != nil {
+		if err := f.carrier.handshake(ctx, route); err != nil {
 			return nil, dialError(ctx, string(ch), addr, err)
 		}
 	}
@@ -86,8 +86,8 @@ func (l faultListener) Accept() (net.Conn, error) {
 // wrap returns a connection that takes this route.
 func (r faultRoute) wrap(conn net.Conn) *faultConn {
 	c := &faultConn{Conn: conn, route: r, faults: r.faults}
-	c.out.pipe, c.in.pipe = r.faults.carrier.newPipes(r, lineBytes)
-	if r.hindered() { // the delay of incoming bytes starts when they arrive, not when they are read
+	c.out.pipe, c.in.pipe = r.faults.carrier.newPipes(r, maxSendBuffer)
+	if r.connNeedsCarrier() { // the delay of incoming bytes starts when they arrive, not when they are read
 		c.readAhead(nil, nil)
 	}
 	return c
@@ -97,11 +97,11 @@ func (r faultRoute) wrap(conn net.Conn) *faultConn {
 // then on, the bytes pass through a detour.
 type faultConn struct {
 	net.Conn
-	route   faultRoute
-	faults  *Faults
-	out, in detour
-	closed  atomic.Bool
-	broken  atomic.Bool // set by reset
+	route    faultRoute
+	faults   *Faults
+	out, in  detour
+	closed   atomic.Bool
+	wasReset atomic.Bool // set by reset
 }
 
 // detour sends the bytes of one direction of a connection through a pipe. It lasts until the connection
@@ -111,9 +111,9 @@ type detour struct {
 	taken atomic.Bool
 }
 
-// take begins a detour, unless the detour has begun already. It runs move in a new goroutine, for
+// startDetour begins a detour, unless the detour has begun already. It runs move in a new goroutine, for
 // which Faults.Close waits.
-func (c *faultConn) take(d *detour, move func()) {
+func (c *faultConn) startDetour(d *detour, move func()) {
 	if !d.taken.CompareAndSwap(false, true) {
 		return
 	}
@@ -133,15 +133,15 @@ func (c *faultConn) take(d *detour, move func()) {
 
 func (c *faultConn) Write(b []byte) (int, error) {
 	if !c.out.taken.Load() {
-		if !c.route.hindered() {
+		if !c.route.connNeedsCarrier() {
 			n, err := c.Conn.Write(b)
 			c.faults.traffic.sent.addStream(n)
-			if err != nil && c.broken.Load() {
+			if err != nil && c.wasReset.Load() {
 				err = c.resetError("write")
 			}
 			return n, err
 		}
-		c.take(&c.out, c.send)
+		c.startDetour(&c.out, c.send)
 	}
 	return c.out.write(b)
 }
@@ -173,7 +173,7 @@ func (c *faultConn) Read(b []byte) (int, error) {
 		switch {
 		case err != nil && c.closed.Load():
 			return n, net.ErrClosed
-		case !c.route.hindered(), errors.Is(err, os.ErrDeadlineExceeded):
+		case !c.route.connNeedsCarrier(), errors.Is(err, os.ErrDeadlineExceeded):
 			c.faults.traffic.received.addStream(n)
 			return n, err
 		}
@@ -189,7 +189,7 @@ func (c *faultConn) readInner(b []byte) (int, error) {
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 		c.faults.dialled.Delete(c)
 	}
-	if err != nil && c.broken.Load() {
+	if err != nil && c.wasReset.Load() {
 		err = c.resetError("read")
 	}
 	return n, err
@@ -199,7 +199,7 @@ func (c *faultConn) readInner(b []byte) (int, error) {
 // if there was one.
 func (c *faultConn) readAhead(first []byte, err error) {
 	_, _ = c.in.write(first)
-	c.take(&c.in, func() {
+	c.startDetour(&c.in, func() {
 		buf := make([]byte, chunkBytes)
 		for err == nil {
 			var n int
@@ -215,13 +215,13 @@ func (c *faultConn) readAhead(first []byte, err error) {
 
 // Close implements net.Conn. Like a kernel, it still sends what was written before.
 func (c *faultConn) Close() error {
-	sends := c.out.taken.Load() || c.route.hindered()
+	sends := c.out.taken.Load() || c.route.connNeedsCarrier()
 	if c.closed.Swap(true) {
 		return net.ErrClosed
 	}
 	c.faults.dialled.Delete(c)
 	if sends {
-		c.take(&c.out, c.send)
+		c.startDetour(&c.out, c.send)
 		sends = c.out.end(net.ErrClosed) == nil
 	}
 	if !sends {
@@ -268,9 +268,9 @@ func (c *faultConn) SetDeadline(t time.Time) error {
 }
 
 func (c *faultConn) SetReadDeadline(t time.Time) error {
-	return errors.Join(c.in.limit(&c.in.reader, t), c.Conn.SetReadDeadline(t))
+	return errors.Join(c.in.setDeadline(&c.in.reader, t), c.Conn.SetReadDeadline(t))
 }
 
 func (c *faultConn) SetWriteDeadline(t time.Time) error {
-	return errors.Join(c.out.limit(&c.out.writer, t), c.Conn.SetWriteDeadline(t))
+	return errors.Join(c.out.setDeadline(&c.out.writer, t), c.Conn.SetWriteDeadline(t))
 }

@@ -90,7 +90,7 @@ func TestGRPCInVirtualTime(t *testing.T) {
 		c, h := serve(t, m.Host("10.0.0.1"), faults, "10.0.0.1:0")
 		checkGRPC(t, c, h)
 
-		if _, err := faults.Set(network.Rule{Kind: network.Partition}); err != nil {
+		if _, err := faults.Set(network.Fault{Kind: network.Partition}); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)

@@ -9,31 +9,31 @@ import (
 	"sync/atomic"
 )
 
-// inbound limits the accepted connections of a process, so that strangers who open connections
+// inboundLimiter limits the accepted connections of a process, so that strangers who open connections
 // cannot use up all file descriptors. A source may have any number of connections while there is
 // room, because all peers of a lab may share one address. At the limit, each new connection closes
 // an old one. Connections that never sent anything go first. After them, the source with the most
 // connections loses its quietest one. An honest client connects again.
 //
 // The count of accepted connections serves as a clock. It costs a Read only two atomic loads.
-type inbound struct {
-	most     int
+type inboundLimiter struct {
+	maxConns int
 	accepted atomic.Uint64
 
 	mu   sync.Mutex
 	open map[*inboundConn]struct{} // guarded by mu
 }
 
-func newInbound(most int) *inbound {
-	return &inbound{most: most, open: map[*inboundConn]struct{}{}}
+func newInboundLimiter(most int) *inboundLimiter {
+	return &inboundLimiter{maxConns: most, open: map[*inboundConn]struct{}{}}
 }
 
 // listen returns the listener with this limit. Several listeners may share one limit.
-func (in *inbound) listen(l net.Listener) net.Listener { return inboundListener{l, in} }
+func (in *inboundLimiter) listen(l net.Listener) net.Listener { return inboundListener{l, in} }
 
 type inboundListener struct {
 	net.Listener
-	limit *inbound
+	limit *inboundLimiter
 }
 
 func (l inboundListener) Accept() (net.Conn, error) {
@@ -45,11 +45,11 @@ func (l inboundListener) Accept() (net.Conn, error) {
 }
 
 // add counts a connection, and makes room for it.
-func (in *inbound) add(c net.Conn) net.Conn {
+func (in *inboundLimiter) add(c net.Conn) net.Conn {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if len(in.open) >= in.most {
-		worst := in.worst()
+	if len(in.open) >= in.maxConns {
+		worst := in.connToEvict()
 		delete(in.open, worst)
 		_ = worst.Conn.Close() // its owner gets an error from Read
 	}
@@ -58,17 +58,17 @@ func (in *inbound) add(c net.Conn) net.Conn {
 	return out
 }
 
-// sample is how many connections are compared to find the one to close. Comparing all would take a
+// evictionSample is how many connections are compared to find the one to close. Comparing all would take a
 // millisecond for each connection of an attacker. A map returns them in random order.
-const sample = 64
+const evictionSample = 64
 
-// worst returns the connection to close. The lock is held.
-func (in *inbound) worst() *inboundConn {
+// connToEvict returns the connection to close. The lock is held.
+func (in *inboundLimiter) connToEvict() *inboundConn {
 	var some []*inboundConn
 	from := map[string]int{}
 	for c := range in.open {
 		some = append(some, c)
-		if from[c.from]++; len(some) == sample {
+		if from[c.from]++; len(some) == evictionSample {
 			break
 		}
 	}
@@ -77,10 +77,10 @@ func (in *inbound) worst() *inboundConn {
 
 type inboundConn struct {
 	net.Conn
-	limit  *inbound
-	from   string        // its Source
-	number uint64        // the first accepted connection is 1
-	heard  atomic.Uint64 // the value of accepted when this connection last sent something; 0 if it never did
+	limit      *inboundLimiter
+	from       string        // its Source
+	number     uint64        // the first accepted connection is 1
+	lastActive atomic.Uint64 // the value of accepted when this connection last sent something; 0 if it never did
 }
 
 // rank returns the sort key of a connection. The connection with the lowest key is closed first.
@@ -89,18 +89,18 @@ type inboundConn struct {
 // A new connection counts as heard until most/4 newer ones have been accepted, because its first
 // bytes may still be on their way.
 func (c *inboundConn) rank(from map[string]int) []uint64 {
-	heard := c.heard.Load()
-	if heard == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.most)/4 { //nolint:gosec // the limit is positive
+	heard := c.lastActive.Load()
+	if heard == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.maxConns)/4 { //nolint:gosec // the limit is positive
 		heard = c.number
 	}
-	others := uint64(sample - from[c.from]) //nolint:gosec // a source has at most the whole sample
+	others := uint64(evictionSample - from[c.from]) //nolint:gosec // a source has at most the whole sample
 	return []uint64{min(heard, 1), others, heard, c.number}
 }
 
 func (c *inboundConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
-	if now := c.limit.accepted.Load(); n > 0 && c.heard.Load() != now {
-		c.heard.Store(now)
+	if now := c.limit.accepted.Load(); n > 0 && c.lastActive.Load() != now {
+		c.lastActive.Store(now)
 	}
 	return n, err
 }

@@ -12,7 +12,7 @@ type crowded struct {
 	t      *testing.T
 	memory *Memory
 	addr   string
-	limit  *inbound
+	limit  *inboundLimiter
 }
 
 func newCrowded(t *testing.T) *crowded {
@@ -21,7 +21,7 @@ func newCrowded(t *testing.T) *crowded {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &crowded{t: t, memory: m, addr: l.Addr().String(), limit: newInbound(8)}
+	s := &crowded{t: t, memory: m, addr: l.Addr().String(), limit: newInboundLimiter(8)}
 	l = s.limit.listen(l)
 	t.Cleanup(func() { _ = l.Close() })
 	go func() {
@@ -174,7 +174,7 @@ func TestSource(t *testing.T) {
 
 // BenchmarkInboundRead compares Read with and without the limit.
 func BenchmarkInboundRead(b *testing.B) {
-	limit := newInbound(2)
+	limit := newInboundLimiter(2)
 	for _, c := range []net.Conn{sink{}, &inboundConn{Conn: sink{}, limit: limit}} {
 		b.Run(fmt.Sprintf("%T", c), func(b *testing.B) {
 			buf := make([]byte, 1000)

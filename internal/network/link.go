@@ -51,18 +51,18 @@ const Outside = ",coordinator"
 
 // Path returns all that data meets on its way from one peer to another. way is the way without links
 // and faults.
-func (l Links) Path(way transit.Way, rules []Rule, from, to string, ch Channel) transit.Path {
+func (l Links) Path(way transit.Conditions, rules []Fault, from, to string, ch Channel) transit.Path {
 	return l.path(way, affecting(rules, from, to, ch), from, to)
 }
 
 // Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
 // limits of faults, and the downlink. Channels share a limit if it is in the result for each of them.
-func (l Links) Queues(rules []Rule, from, to string, ch Channel) []transit.Queue {
+func (l Links) Queues(rules []Fault, from, to string, ch Channel) []transit.Queue {
 	return l.queues(affecting(rules, from, to, ch), from, to)
 }
 
 // Refusal returns the rule that makes the sends of one peer to another fail, or nil.
-func Refusal(rules []Rule, from, to string, ch Channel) *Rule {
+func Refusal(rules []Fault, from, to string, ch Channel) *Fault {
 	if from == Outside || to == Outside {
 		return nil
 	}
@@ -74,7 +74,7 @@ func Refusal(rules []Rule, from, to string, ch Channel) *Rule {
 	return nil
 }
 
-func affecting(rules []Rule, from, to string, ch Channel) (some []*Rule) {
+func affecting(rules []Fault, from, to string, ch Channel) (some []*Fault) {
 	for i := range rules {
 		if r := &rules[i]; r.On(ch) && r.Crosses(from, to) {
 			some = append(some, r)
@@ -84,7 +84,7 @@ func affecting(rules []Rule, from, to string, ch Channel) (some []*Rule) {
 }
 
 // path is Path for the rules that affect the way.
-func (l Links) path(way transit.Way, rules []*Rule, from, to string) transit.Path {
+func (l Links) path(way transit.Conditions, rules []*Fault, from, to string) transit.Path {
 	p := transit.Path{From: from, To: to, Way: way, Local: from == Outside || to == Outside}
 	if p.Local {
 		return p
@@ -93,25 +93,25 @@ func (l Links) path(way transit.Way, rules []*Rule, from, to string) transit.Pat
 	p.Queues = l.queues(rules, from, to)
 	for _, r := range rules {
 		if r.Kind != Bandwidth {
-			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Way: r.Way()})
+			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Conditions: r.Way()})
 		}
 	}
 	return p
 }
 
-func (l Links) queues(rules []*Rule, from, to string) (queues []transit.Queue) {
+func (l Links) queues(rules []*Fault, from, to string) (queues []transit.Queue) {
 	if up := l.Own[from].Up; up > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Uplink, BytesPerSecond: up})
 	}
-	queues = append(queues, limits(rules)...)
+	queues = append(queues, bandwidthQueues(rules)...)
 	if down := l.Own[to].Down; down > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Downlink, BytesPerSecond: down})
 	}
 	return queues
 }
 
-// limits returns the queues of faults. It leaves out a limit if a smaller one has all its channels.
-func limits(rules []*Rule) (queues []transit.Queue) {
+// bandwidthQueues returns the queues of faults. It leaves out a limit if a smaller one has all its channels.
+func bandwidthQueues(rules []*Fault) (queues []transit.Queue) {
 	covers := func(a, b transit.Queue) bool {
 		return a.BytesPerSecond <= b.BytesPerSecond && a.Channels&b.Channels == b.Channels
 	}
@@ -126,7 +126,7 @@ func limits(rules []*Rule) (queues []transit.Queue) {
 }
 
 // channelBits returns the value for transit.Queue.Channels.
-func (r *Rule) channelBits() (bits uint8) {
+func (r *Fault) channelBits() (bits uint8) {
 	for i, name := range channelNames {
 		if r.On(Channel(name)) {
 			bits |= 1 << i

@@ -28,12 +28,12 @@ func IsLinkSetting(word string) bool { return slices.Contains(linkWords, word) }
 // ParseLinkSettings reads "[up RATE] [down RATE] [latency D]" in any order. Amounts are as in
 // ParseRule. Errors are *RuleError.
 func ParseLinkSettings(text string) (s LinkSettings, err error) {
-	p := &ruleParser{text: text}
+	p := &faultParser{text: text}
 	p.split()
 	for given := map[string]bool{}; len(given) == 0 || len(p.words) > 0; {
 		word := p.next("a setting")
 		if given[word] {
-			p.wrong(p.last.at, "%q is given twice", word)
+			p.failAt(p.last.at, "%q is given twice", word)
 		}
 		given[word] = true
 		switch word {
@@ -44,7 +44,7 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 		case "latency":
 			s.Latency = new(p.linkLatency(p.nextAmount("a duration after \"latency\"")))
 		default:
-			p.unlike(linkWords, "unknown link setting %q; the settings are %s", word, strings.Join(linkWords, ", "))
+			p.failChoice(linkWords, "unknown link setting %q; the settings are %s", word, strings.Join(linkWords, ", "))
 		}
 	}
 	if p.err != nil {
@@ -57,13 +57,13 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 // longestLinkDelay keeps the three latencies of a way within the 4 minutes that the kernel allows.
 const longestLinkDelay = time.Minute
 
-func (p *ruleParser) linkLatency(text string) time.Duration {
+func (p *faultParser) linkLatency(text string) time.Duration {
 	delay, err := quantity.Duration(text)
 	switch {
 	case err != nil:
-		p.wrongAmount(text, "a fixed latency", "10ms")
+		p.failAmount(text, "a fixed latency", "10ms")
 	case delay < 0 || delay > longestLinkDelay:
-		p.wrong(p.last.at, "latency %s: the latency of a link must be from 0 to 1m", text)
+		p.failAt(p.last.at, "latency %s: the latency of a link must be from 0 to 1m", text)
 	}
 	return delay
 }

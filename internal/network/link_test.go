@@ -27,9 +27,9 @@ func TestQueues(t *testing.T) {
 		{[]string{"bandwidth 20B/s on rpc", "bandwidth 10B/s"}, []int64{1, 10, 4}},
 		{[]string{"bandwidth 10B/s on packets", "bandwidth 10B/s bob -> alice"}, []int64{1, 4}},
 	} {
-		var rules []Rule
+		var rules []Fault
 		for _, text := range c.rules {
-			r, err := ParseRule(text)
+			r, err := ParseFault(text)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -178,12 +178,12 @@ func TestKillSilently(t *testing.T) {
 func TestKillSilentlyWhileClosing(t *testing.T) {
 	for name, kill := range map[string]func(m *Memory, c net.Conn){
 		"closed before":    func(m *Memory, c net.Conn) { _ = c.Close(); m.KillSilently(bob) },
-		"closed meanwhile": func(m *Memory, c net.Conn) { m.setOff(bob, true); _ = c.Close(); m.Kill(bob) },
+		"closed meanwhile": func(m *Memory, c net.Conn) { m.setUnplugged(bob, true); _ = c.Close(); m.Kill(bob) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := NewMemory()
-				m.SetWays(1, func(_, _ string) transit.Way { return transit.Way{Delay: time.Millisecond} })
+				m.SetWays(1, func(_, _ string) transit.Conditions { return transit.Conditions{Delay: time.Millisecond} })
 				near, far := pair(t, m)
 				_, _ = far.Write([]byte("under way"))
 				kill(m, far)

@@ -3,6 +3,6 @@
 package network
 
 // askMachine calls send. A real machine does not tell why it drops a packet.
-func askMachine(_ *faultPacketConn, send func() (*Rule, error)) (droppedBy *Rule, err error) {
+func askMachine(_ *faultPacketConn, send func() (*Fault, error)) (droppedBy *Fault, err error) {
 	return send()
 }

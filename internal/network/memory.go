@@ -14,20 +14,20 @@ import (
 // and is a Network. Nothing takes time unless SetWays or SetLinks says so. All waiting is on channels and
 // conditions, so Memory runs in virtual time (testing/synctest).
 type Memory struct {
-	carrier *Carrier
-	ways    func(from, to string) transit.Way // see SetWays
-	names   func(ip string) string            // see SetLinks
-	links   Links
-	off     map[string]bool // guarded by the lock of carrier; the hosts that are dead without a word
-	// tenants has the first address of the host that has last moved to an address, and moved has the current
+	carrier    *Carrier
+	conditions func(from, to string) transit.Conditions // see SetWays
+	names      func(ip string) string                   // see SetLinks
+	links      Links
+	unplugged  map[string]bool // guarded by the lock of carrier; the hosts that are dead without a word
+	// firstAddrOf has the first address of the host that has last currentAddrOf to an address, and currentAddrOf has the current
 	// address for a first one. The lock of carrier guards both.
-	tenants, moved map[string]string
+	firstAddrOf, currentAddrOf map[string]string
 
-	mu        sync.Mutex              // may be taken with the lock of carrier held
-	hosts     map[string]*host        // guarded by mu; by IP address
-	lastPort  int                     // guarded by mu; see nextAddr
-	packets   map[address]*packetConn // guarded by mu
-	listeners map[address]*listener   // guarded by mu
+	mu        sync.Mutex                       // may be taken with the lock of carrier held
+	hosts     map[string]*memoryHost           // guarded by mu; by IP address
+	lastPort  int                              // guarded by mu; see nextAddr
+	packets   map[memoryAddr]*memoryPacketConn // guarded by mu
+	listeners map[memoryAddr]*memoryListener   // guarded by mu
 }
 
 // NewMemory returns a network without hosts.
@@ -35,9 +35,9 @@ func NewMemory() *Memory {
 	carrier := NewCarrier(0, new(sync.Mutex))
 	carrier.pipes = map[string][]*pipe{}
 	return &Memory{
-		carrier: carrier, off: map[string]bool{}, tenants: map[string]string{}, moved: map[string]string{},
-		ways: func(_, _ string) transit.Way { return transit.Way{} }, names: func(string) string { return "" },
-		hosts: map[string]*host{}, packets: map[address]*packetConn{}, listeners: map[address]*listener{},
+		carrier: carrier, unplugged: map[string]bool{}, firstAddrOf: map[string]string{}, currentAddrOf: map[string]string{},
+		conditions: func(_, _ string) transit.Conditions { return transit.Conditions{} }, names: func(string) string { return "" },
+		hosts: map[string]*memoryHost{}, packets: map[memoryAddr]*memoryPacketConn{}, listeners: map[memoryAddr]*memoryListener{},
 	}
 }
 
@@ -50,24 +50,24 @@ func (m *Memory) SetClock(now func() time.Time, after func(time.Duration, func()
 // Host returns the network as the host with that IP address sees it. After Kill, call Host again
 // for processes that start later.
 func (m *Memory) Host(ip string) Network {
-	m.setOff(ip, false)
+	m.setUnplugged(ip, false)
 	return m.host(ip)
 }
 
-// setOff cuts all ways of a host, or ends that.
-func (m *Memory) setOff(ip string, off bool) {
+// setUnplugged cuts all ways of a host, or ends that.
+func (m *Memory) setUnplugged(ip string, off bool) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	if m.off[ip] != off {
-		m.carrier.reviewHost(m.identify(ip), func() { m.off[ip] = off })
+	if m.unplugged[ip] != off {
+		m.carrier.reviewHost(m.firstAddr(ip), func() { m.unplugged[ip] = off })
 	}
 }
 
-func (m *Memory) host(ip string) *host {
+func (m *Memory) host(ip string) *memoryHost {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.hosts[ip] == nil {
-		h := &host{memory: m, ip: ip, open: map[any]func() error{}}
+		h := &memoryHost{memory: m, ip: ip, open: map[any]func() error{}}
 		h.alive, h.kill = context.WithCancel(context.Background())
 		m.hosts[ip] = h
 	}
@@ -91,18 +91,18 @@ func (m *Memory) Kill(ip string) {
 // KillSilently is like Kill, but the host also stops answering until Host is called again. The other ends of
 // its connections learn nothing until they write to the new host, or until their keep-alive gives up.
 func (m *Memory) KillSilently(ip string) {
-	m.setOff(ip, true)
+	m.setUnplugged(ip, true)
 	m.forgetClosed(m.host(ip))
 	m.Kill(ip)
 }
 
 // forgetClosed silences the connections that a host has closed, but whose end has not arrived.
-func (m *Memory) forgetClosed(h *host) {
+func (m *Memory) forgetClosed(h *memoryHost) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, p := range m.carrier.pipesOf(m.identify(h.ip)) {
+	for _, p := range m.carrier.pipesOf(m.firstAddr(h.ip)) {
 		if c := p.closedBy; c != nil && c.host == h && c.unplugged() {
-			c.vanish()
+			c.dropSilently()
 		}
 	}
 }
@@ -122,15 +122,15 @@ func (m *Memory) Freeze(ip string) (thaw func()) {
 // AwaitThaw waits while a host is frozen, or until done is closed. It fails if the host was killed.
 // n is a result of Memory.Host.
 func AwaitThaw(n Network, done <-chan struct{}) error {
-	if h, ok := n.(*host); ok && (h.wait(done) != nil || h.alive.Err() != nil) {
+	if h, ok := n.(*memoryHost); ok && (h.awaitThaw(done) != nil || h.alive.Err() != nil) {
 		return errKilled
 	}
 	return nil
 }
 
-// address is a net.Addr of the network in memory.
-type address string
+// memoryAddr is a net.Addr of the network in memory.
+type memoryAddr string
 
-func (address) Network() string  { return "memory" }
-func (a address) String() string { return string(a) }
-func (a address) host() string   { return HostOf(string(a)) }
+func (memoryAddr) Network() string  { return "memory" }
+func (a memoryAddr) String() string { return string(a) }
+func (a memoryAddr) host() string   { return HostOf(string(a)) }

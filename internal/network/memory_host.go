@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// host is the network of the processes that currently run on one host.
-type host struct {
+// memoryHost is the network of the processes that currently run on one memoryHost.
+type memoryHost struct {
 	memory *Memory
 	ip     string
 
@@ -26,8 +26,8 @@ type host struct {
 	frozen atomic.Pointer[chan struct{}] // nil unless the host is frozen; closed when it thaws
 }
 
-// wait waits while the host is frozen, until done is closed.
-func (h *host) wait(done <-chan struct{}) error {
+// awaitThaw waits while the host is frozen, until done is closed.
+func (h *memoryHost) awaitThaw(done <-chan struct{}) error {
 	if thawed := h.frozen.Load(); thawed != nil {
 		select {
 		case <-*thawed:
@@ -52,15 +52,15 @@ const (
 )
 
 // nextAddr returns an address with the next port. The lock is held.
-func (h *host) nextAddr() address {
+func (h *memoryHost) nextAddr() memoryAddr {
 	h.memory.lastPort++
-	return address(net.JoinHostPort(h.ip, strconv.Itoa(firstPort+h.memory.lastPort%freePorts)))
+	return memoryAddr(net.JoinHostPort(h.ip, strconv.Itoa(firstPort+h.memory.lastPort%freePorts)))
 }
 
 // bind returns the address to listen on. The lock is held.
-func (h *host) bind(addr string, taken func(address) bool) (address, error) {
-	fail := func(err error) (address, error) {
-		return "", &net.OpError{Op: "listen", Net: "memory", Addr: address(addr), Err: err}
+func (h *memoryHost) bind(addr string, taken func(memoryAddr) bool) (memoryAddr, error) {
+	fail := func(err error) (memoryAddr, error) {
+		return "", &net.OpError{Op: "listen", Net: "memory", Addr: memoryAddr(addr), Err: err}
 	}
 	ip, port, err := net.SplitHostPort(addr)
 	switch {
@@ -71,7 +71,7 @@ func (h *host) bind(addr string, taken func(address) bool) (address, error) {
 	case ip != h.ip && ip != "0.0.0.0" && ip != "":
 		return fail(syscall.EADDRNOTAVAIL)
 	}
-	a := address(net.JoinHostPort(h.ip, port))
+	a := memoryAddr(net.JoinHostPort(h.ip, port))
 	if port == "0" {
 		for range freePorts {
 			if a = h.nextAddr(); !taken(a) {
@@ -85,38 +85,38 @@ func (h *host) bind(addr string, taken func(address) bool) (address, error) {
 	return a, nil
 }
 
-func (h *host) ListenPacket(_ context.Context, addr string) (net.PacketConn, error) {
+func (h *memoryHost) ListenPacket(_ context.Context, addr string) (net.PacketConn, error) {
 	m := h.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	a, err := h.bind(addr, func(a address) bool { return m.packets[a] != nil })
+	a, err := h.bind(addr, func(a memoryAddr) bool { return m.packets[a] != nil })
 	if err != nil {
 		return nil, err
 	}
-	c := &packetConn{PacketQueue: NewPacketQueue(), host: h, addr: a, from: a}
+	c := &memoryPacketConn{PacketQueue: NewPacketQueue(), host: h, addr: a, from: a}
 	m.packets[a], h.open[c] = c, c.Close
 	return c, nil
 }
 
-func (h *host) Listen(_ context.Context, addr string) (net.Listener, error) {
+func (h *memoryHost) Listen(_ context.Context, addr string) (net.Listener, error) {
 	m := h.memory
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	a, err := h.bind(addr, func(a address) bool { return m.listeners[a] != nil })
+	a, err := h.bind(addr, func(a memoryAddr) bool { return m.listeners[a] != nil })
 	if err != nil {
 		return nil, err
 	}
-	l := &listener{host: h, addr: a, backlog: make(chan *conn, backlog)}
+	l := &memoryListener{host: h, addr: a, backlog: make(chan *memoryConn, backlog)}
 	m.listeners[a], h.open[l] = l, l.Close
 	return l, nil
 }
 
-func (h *host) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
+func (h *memoryHost) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
 	return h.dialWith(ctx, faultRoute{ch: ch, addr: addr})
 }
 
 // dialWith opens a connection that has the faults of a route.
-func (h *host) dialWith(ctx context.Context, to faultRoute) (net.Conn, error) {
+func (h *memoryHost) dialWith(ctx context.Context, to faultRoute) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	c, err := h.dial(ctx, h.route(to))
@@ -133,17 +133,17 @@ func dialError(ctx context.Context, network, addr string, err error) error {
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = os.ErrDeadlineExceeded
 	}
-	return &net.OpError{Op: "dial", Net: network, Addr: address(addr), Err: err}
+	return &net.OpError{Op: "dial", Net: network, Addr: memoryAddr(addr), Err: err}
 }
 
-func (h *host) dial(ctx context.Context, to memoryRoute) (*conn, error) {
+func (h *memoryHost) dial(ctx context.Context, to memoryRoute) (*memoryConn, error) {
 	if _, _, err := net.SplitHostPort(to.faults.addr); err != nil {
 		return nil, err
 	}
-	if err := cmp.Or(h.wait(ctx.Done()), ctx.Err()); err != nil {
+	if err := cmp.Or(h.awaitThaw(ctx.Done()), ctx.Err()); err != nil {
 		return nil, err
 	}
-	if err := h.memory.carrier.shakeHands(ctx, to); err != nil {
+	if err := h.memory.carrier.handshake(ctx, to); err != nil {
 		return nil, err
 	}
 	for {
@@ -163,8 +163,8 @@ func (h *host) dial(ctx context.Context, to memoryRoute) (*conn, error) {
 var errBacklogFull = errors.New("too many connections wait")
 
 // connect opens a connection to the listener at the end of a route.
-func (h *host) connect(to memoryRoute) (*conn, error) {
-	m, addr := h.memory, address(to.faults.addr)
+func (h *memoryHost) connect(to memoryRoute) (*memoryConn, error) {
+	m, addr := h.memory, memoryAddr(to.faults.addr)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.listeners[addr]

@@ -7,12 +7,12 @@ import "cmp"
 func (m *Memory) Move(first, to string) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	m.carrier.Review(func() { m.moved[first], m.tenants[to], m.off[to] = to, first, false })
+	m.carrier.Review(func() { m.currentAddrOf[first], m.firstAddrOf[to], m.unplugged[to] = to, first, false })
 }
 
-// identify returns the first address of the host that has an address, or has had it last. The lock of the
+// firstAddr returns the first address of the host that has an address, or has had it last. The lock of the
 // carrier is held.
-func (m *Memory) identify(ip string) string { return cmp.Or(m.tenants[ip], ip) }
+func (m *Memory) firstAddr(ip string) string { return cmp.Or(m.firstAddrOf[ip], ip) }
 
 // vacant reports whether a host has left an address, and none has it now. The lock of the carrier is held.
-func (m *Memory) vacant(ip string) bool { return cmp.Or(m.moved[m.identify(ip)], ip) != ip }
+func (m *Memory) vacant(ip string) bool { return cmp.Or(m.currentAddrOf[m.firstAddr(ip)], ip) != ip }

@@ -9,8 +9,8 @@ import (
 
 // SetWays sets the ways between hosts, by their IP addresses. Random choices depend on the seed. Call
 // SetWays before the network is used. Without it, the ways take no time.
-func (m *Memory) SetWays(seed uint64, between func(from, to string) transit.Way) {
-	m.ways = between
+func (m *Memory) SetWays(seed uint64, between func(from, to string) transit.Conditions) {
+	m.conditions = between
 	m.carrier.SetSeed(seed)
 }
 
@@ -32,7 +32,7 @@ type memoryRoute struct {
 	faults   faultRoute // of the peer that sends the packet, or dials the connection
 }
 
-func (h *host) route(to faultRoute) memoryRoute {
+func (h *memoryHost) route(to faultRoute) memoryRoute {
 	return memoryRoute{h.memory, h.ip, HostOf(to.addr), to}
 }
 
@@ -42,13 +42,13 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	if back {
 		from, to = to, from
 	}
-	links, local, silent := m.links, from == to, m.off[from] || m.off[to] || m.vacant(to)
-	if from, to = m.identify(from), m.identify(to); from == to {
+	links, local, silent := m.links, from == to, m.unplugged[from] || m.unplugged[to] || m.vacant(to)
+	if from, to = m.firstAddr(from), m.firstAddr(to); from == to {
 		links = Links{}
 	}
-	l, active := r.faults.rules(back)
-	p := r.faults.pathWith(l, active, func(rules []*Rule) transit.Path {
-		return links.path(m.ways(from, to), rules, m.names(from), m.names(to))
+	l, active := r.faults.activeFaults(back)
+	p := r.faults.pathWith(l, active, func(rules []*Fault) transit.Path {
+		return links.path(m.conditions(from, to), rules, m.names(from), m.names(to))
 	})
 	p.From, p.To, p.Local = from, to, p.Local || local && len(active) == 0
 	if !p.Local && silent {
@@ -61,12 +61,12 @@ func (r memoryRoute) Path(back bool) transit.Path {
 func (m *Memory) abortSlowed(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	for _, p := range m.carrier.pipesOf(m.identify(f.host.ip)) {
+	for _, p := range m.carrier.pipesOf(m.firstAddr(f.host.ip)) {
 		route, dials := p.Load.(memoryRoute)
 		if !dials {
 			route, _ = p.reverse.Load.(memoryRoute)
 		}
-		if route.faults.faults == f && route.faults.hindered() && !m.off[route.from] {
+		if route.faults.faults == f && route.faults.connNeedsCarrier() && !m.unplugged[route.from] {
 			p.reverse.abandon()
 			p.abandon()
 		}
@@ -76,7 +76,7 @@ func (m *Memory) abortSlowed(f *Faults) {
 // abandon ends a pipe at once, for the reader after what has arrived. The lock is held.
 func (p *pipe) abandon() {
 	p.carrier.model.Close(p.stream)
-	p.data, p.last, p.ended = p.data[:p.arrived], io.EOF, true
+	p.data, p.endErr, p.ended = p.data[:p.arrived], io.EOF, true
 	p.writer.err = net.ErrClosed
 	p.signal()
 }

@@ -19,23 +19,23 @@ const (
 	keepAliveEvery, keepAliveProbes = 15 * time.Second, 9
 )
 
-type listener struct {
-	host    *host
-	addr    address
-	backlog chan *conn // closed by Close
+type memoryListener struct {
+	host    *memoryHost
+	addr    memoryAddr
+	backlog chan *memoryConn // closed by Close
 }
 
-func (l *listener) Accept() (net.Conn, error) {
+func (l *memoryListener) Accept() (net.Conn, error) {
 	c, ok := <-l.backlog
 	if !ok {
 		return nil, net.ErrClosed
 	}
-	return c, l.host.wait(nil)
+	return c, l.host.awaitThaw(nil)
 }
 
-func (l *listener) Addr() net.Addr { return l.addr }
+func (l *memoryListener) Addr() net.Addr { return l.addr }
 
-func (l *listener) Close() error {
+func (l *memoryListener) Close() error {
 	m := l.host.memory
 	m.mu.Lock()
 	if m.listeners[l.addr] == l {
@@ -50,29 +50,29 @@ func (l *listener) Close() error {
 	return nil
 }
 
-// conn is one end of a connection in memory.
-type conn struct {
-	ends
-	host          *host // of the process at this end
-	local, remote address
+// memoryConn is one end of a connection in memory.
+type memoryConn struct {
+	pipePair
+	host          *memoryHost // of the process at this end
+	local, remote memoryAddr
 }
 
-func newConns(from, to *host, local address, route memoryRoute) (near, far *conn) {
-	remote := address(route.faults.addr)
+func newConns(from, to *memoryHost, local memoryAddr, route memoryRoute) (near, far *memoryConn) {
+	remote := memoryAddr(route.faults.addr)
 	there, back := from.memory.carrier.newPipes(route, window)
-	return &conn{ends{back, there}, from, local, remote}, &conn{ends{there, back}, to, remote, local}
+	return &memoryConn{pipePair{back, there}, from, local, remote}, &memoryConn{pipePair{there, back}, to, remote, local}
 }
 
-func (c *conn) Read(b []byte) (int, error) {
+func (c *memoryConn) Read(b []byte) (int, error) {
 	n, err := c.in.read(b)
 	if err == nil {
-		err = c.host.wait(nil)
+		err = c.host.awaitThaw(nil)
 	}
 	return n, err
 }
 
-func (c *conn) Write(b []byte) (int, error) {
-	if err := c.host.wait(nil); err != nil {
+func (c *memoryConn) Write(b []byte) (int, error) {
+	if err := c.host.awaitThaw(nil); err != nil {
 		return 0, err
 	}
 	return c.out.write(b)
@@ -80,15 +80,15 @@ func (c *conn) Write(b []byte) (int, error) {
 
 // Close ends both directions. The other end can still read what was written. Its writes fail when the
 // end has arrived.
-func (c *conn) Close() error {
-	return c.hangUp(func() {
+func (c *memoryConn) Close() error {
+	return c.closeWith(func() {
 		c.out.closedBy = c
-		_ = c.out.finish(io.EOF) // fails if the connection is broken
+		_ = c.out.endLocked(io.EOF) // fails if the connection is broken
 	})
 }
 
-// hangUp closes this end. tell informs the other one, with the lock of the pipes held.
-func (c *conn) hangUp(tell func()) error {
+// closeWith closes this end. tell informs the other one, with the lock of the pipes held.
+func (c *memoryConn) closeWith(tell func()) error {
 	m := c.host.memory
 	m.mu.Lock()
 	delete(c.host.open, c)
@@ -104,7 +104,7 @@ func (c *conn) hangUp(tell func()) error {
 		c.out.atEnd()
 	}
 	if c.unplugged() {
-		c.vanish()
+		c.dropSilently()
 	} else {
 		tell()
 	}
@@ -113,23 +113,23 @@ func (c *conn) hangUp(tell func()) error {
 
 // reset ends the connection as if the process at this end had died. The other end loses what it has
 // not read yet.
-func (c *conn) reset() error {
-	return c.hangUp(func() {
+func (c *memoryConn) reset() error {
+	return c.closeWith(func() {
 		c.out.drop(nil, net.ErrClosed)
 		c.sendReset()
 	})
 }
 
 // unplugged reports whether the host is dead without a word, and the other end does not know. The lock is held.
-func (c *conn) unplugged() bool {
-	return c.host.memory.off[c.host.ip] && !c.out.ended && !c.out.Path(false).Local
+func (c *memoryConn) unplugged() bool {
+	return c.host.memory.unplugged[c.host.ip] && !c.out.ended && !c.out.Path(false).Local
 }
 
-// vanish loses all that has not arrived, and tells the other end nothing until that asks. The lock is held.
-func (c *conn) vanish() {
+// dropSilently loses all that has not arrived, and tells the other end nothing until that asks. The lock is held.
+func (c *memoryConn) dropSilently() {
 	p := c.out
 	p.carrier.model.Close(p.stream)
-	p.stream, p.data, p.last, p.closedBy = 0, p.data[:p.arrived], nil, nil
+	p.stream, p.data, p.endErr, p.closedBy = 0, p.data[:p.arrived], nil, nil
 	p.writer.err = net.ErrClosed
 	p.signal()
 	c.in.atData = c.sendReset
@@ -137,20 +137,20 @@ func (c *conn) vanish() {
 }
 
 // sendReset tells the other end that this one is gone, unless an end was sent already. The lock is held.
-func (c *conn) sendReset() {
-	if c.out.last == nil {
+func (c *memoryConn) sendReset() {
+	if c.out.endErr == nil {
 		c.out.sendEnd(opError("read", c.local, syscall.ECONNRESET))
 	}
 }
 
 // awaitProbe plays the keep-alive of the other end, after this one has died without a word.
-func (c *conn) awaitProbe(left int) {
+func (c *memoryConn) awaitProbe(left int) {
 	m := c.host.memory
 	m.carrier.after(keepAliveEvery, func() {
 		m.carrier.mu.Lock()
 		defer m.carrier.mu.Unlock()
 		switch {
-		case !m.off[c.host.ip]:
+		case !m.unplugged[c.host.ip]:
 			c.sendReset()
 		case left > 0:
 			c.awaitProbe(left - 1)
@@ -161,9 +161,9 @@ func (c *conn) awaitProbe(left int) {
 	})
 }
 
-func opError(op string, addr address, err error) error {
+func opError(op string, addr memoryAddr, err error) error {
 	return &net.OpError{Op: op, Net: "memory", Addr: addr, Err: err}
 }
 
-func (c *conn) LocalAddr() net.Addr  { return c.local }
-func (c *conn) RemoteAddr() net.Addr { return c.remote }
+func (c *memoryConn) LocalAddr() net.Addr  { return c.local }
+func (c *memoryConn) RemoteAddr() net.Addr { return c.remote }

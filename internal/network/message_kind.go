@@ -38,6 +38,6 @@ func (ch Channel) Includes(other Channel) bool {
 }
 
 // MessageKinds returns the message kinds that the rule names.
-func (r *Rule) MessageKinds() []Channel {
+func (r *Fault) MessageKinds() []Channel {
 	return slices.DeleteFunc(slices.Clone(r.Channels), func(ch Channel) bool { return !ch.IsMessageKind() })
 }

@@ -16,24 +16,24 @@ type monitor struct {
 // init sets the lock.
 func (m *monitor) init(mu *sync.Mutex) { m.mu, m.changed.L = mu, mu }
 
-// side is the state of the readers or of the writers.
-type side struct {
-	err error     // for all further calls; nil while this side is open
-	by  time.Time // the deadline of calls; zero means never
+// waiterState is the state of the readers or of the writers.
+type waiterState struct {
+	err      error     // for all further calls; nil while this side is open
+	deadline time.Time // the deadline of calls; zero means never
 }
 
 // await waits until ready reports true, the side ends, or its deadline passes. The lock is held.
-func (m *monitor) await(s *side, ready func() bool) error {
+func (m *monitor) await(s *waiterState, ready func() bool) error {
 	for {
 		switch {
 		case s.err != nil:
 			return s.err
-		case !s.by.IsZero() && !time.Now().Before(s.by):
+		case !s.deadline.IsZero() && !time.Now().Before(s.deadline):
 			return os.ErrDeadlineExceeded
 		case ready():
 			return nil
 		}
-		m.wait(s.by)
+		m.wait(s.deadline)
 	}
 }
 
@@ -53,11 +53,11 @@ func (m *monitor) wait(deadline time.Time) {
 // signal wakes all readers and writers. The lock is held.
 func (m *monitor) signal() { m.changed.Broadcast() }
 
-// limit sets the deadline of a side.
-func (m *monitor) limit(s *side, by time.Time) error {
+// setDeadline sets the deadline of a side.
+func (m *monitor) setDeadline(s *waiterState, by time.Time) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	s.by = by
+	s.deadline = by
 	m.signal()
 	return nil
 }

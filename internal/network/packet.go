@@ -18,9 +18,9 @@ const maxUnread = 1024
 // and for deadlines. Write deadlines have no effect, because Put never waits.
 type PacketQueue struct {
 	monitor
-	lock    sync.Mutex // is mu
-	reader  side       // guarded by mu
-	packets []packet   // guarded by mu
+	lock    sync.Mutex  // is mu
+	reader  waiterState // guarded by mu
+	packets []packet    // guarded by mu
 }
 
 type packet struct {
@@ -78,7 +78,7 @@ func (q *PacketQueue) take() (first packet, err error) {
 func (q *PacketQueue) SetDeadline(t time.Time) error { return q.SetReadDeadline(t) }
 
 // SetReadDeadline limits all reads.
-func (q *PacketQueue) SetReadDeadline(t time.Time) error { return q.limit(&q.reader, t) }
+func (q *PacketQueue) SetReadDeadline(t time.Time) error { return q.setDeadline(&q.reader, t) }
 
 // SetWriteDeadline does nothing.
 func (*PacketQueue) SetWriteDeadline(time.Time) error { return nil }
@@ -99,29 +99,29 @@ func (q *PacketQueue) Close() error {
 	return nil
 }
 
-// packetConn is a socket for datagrams in memory.
-type packetConn struct {
+// memoryPacketConn is a socket for datagrams in memory.
+type memoryPacketConn struct {
 	*PacketQueue
-	host *host
-	addr address
+	host *memoryHost
+	addr memoryAddr
 	from net.Addr // addr, for the packets that it sends
 }
 
-func (c *packetConn) ReadFrom(b []byte) (int, net.Addr, error) {
+func (c *memoryPacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
 	p, err := c.take()
 	return copy(b, p.data), p.from, err
 }
 
-func (c *packetConn) take() (packet, error) {
+func (c *memoryPacketConn) take() (packet, error) {
 	p, err := c.PacketQueue.take()
 	if err == nil {
-		err = c.host.wait(nil)
+		err = c.host.awaitThaw(nil)
 	}
 	return p, err
 }
 
 // WriteTo never blocks, unless its own host is frozen. As with UDP, a lost packet is no error.
-func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
+func (c *memoryPacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	if _, err := c.sendWith(bytes.Clone(b), faultRoute{ch: Packets, addr: to.String()}); err != nil {
 		return 0, err
 	}
@@ -129,11 +129,11 @@ func (c *packetConn) WriteTo(b []byte, to net.Addr) (int, error) {
 }
 
 // sendWith sends a packet that has the faults of a route. It is otherwise like PacketSocket.Send.
-func (c *packetConn) sendWith(data []byte, to faultRoute) (droppedBy *Rule, err error) {
-	if err := cmp.Or(c.host.wait(nil), c.Err()); err != nil {
+func (c *memoryPacketConn) sendWith(data []byte, to faultRoute) (droppedBy *Fault, err error) {
+	if err := cmp.Or(c.host.awaitThaw(nil), c.Err()); err != nil {
 		return nil, err
 	}
-	if rule := to.refusal(); rule != nil {
+	if rule := to.unreachableFault(); rule != nil {
 		return rule, noRoute("sendto")
 	}
 	p := &memoryPacket{memoryRoute: c.host.route(to), packet: packet{c.from, data}}
@@ -141,7 +141,7 @@ func (c *packetConn) sendWith(data []byte, to faultRoute) (droppedBy *Rule, err 
 	carrier.mu.Lock()
 	defer carrier.mu.Unlock()
 	carrier.Send(p, len(data))
-	return to.rule(p.lostBy), nil
+	return to.faultByID(p.lostBy), nil
 }
 
 // memoryPacket is a packet on its way through a Memory.
@@ -152,19 +152,19 @@ type memoryPacket struct {
 }
 
 // Happened implements Cargo.
-func (p *memoryPacket) Happened(o transit.Outcome) {
+func (p *memoryPacket) Happened(o transit.Event) {
 	if o.What != transit.Arrived {
 		p.lostBy = o.Fault
 		return
 	}
 	p.memory.mu.Lock()
 	defer p.memory.mu.Unlock()
-	if dest := p.memory.packets[address(p.faults.addr)]; dest != nil {
+	if dest := p.memory.packets[memoryAddr(p.faults.addr)]; dest != nil {
 		dest.Put(p.packet.from, p.packet.data)
 	}
 }
 
-func (c *packetConn) Close() error {
+func (c *memoryPacketConn) Close() error {
 	m := c.host.memory
 	m.mu.Lock()
 	if m.packets[c.addr] == c {
@@ -175,4 +175,4 @@ func (c *packetConn) Close() error {
 	return c.PacketQueue.Close()
 }
 
-func (c *packetConn) LocalAddr() net.Addr { return c.addr }
+func (c *memoryPacketConn) LocalAddr() net.Addr { return c.addr }

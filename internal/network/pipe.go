@@ -19,15 +19,15 @@ type pipe struct {
 	carrier      *Carrier
 	transit.Load // its route
 	reverse      *pipe
-	room         int // how many bytes can be unsent or unread before writers wait
+	capacity     int // how many bytes can be unsent or unread before writers wait
 
 	stream         transit.Stream // 0 until something is sent
 	data           []byte         // written, and not read yet
 	arrived        int            // how much of data can be read
-	last           error          // what readers get after the data; nil until the end is sent
+	endErr         error          // what readers get after the data; nil until the end is sent
 	ended          bool           // whether the end has arrived
-	reader, writer side
-	closedBy       *conn // in a Memory, the end that has written and is closed now
+	reader, writer waiterState
+	closedBy       *memoryConn // in a Memory, the end that has written and is closed now
 
 	// atEnd is called when the end arrives, and atData when bytes do. Both may be nil.
 	atEnd, atData func()
@@ -35,16 +35,16 @@ type pipe struct {
 
 // newPipes returns both directions of a connection.
 func (c *Carrier) newPipes(route transit.Load, room int) (there, back *pipe) {
-	there = &pipe{carrier: c, Load: route, room: room}
-	back = &pipe{carrier: c, Load: reversed{route}, room: room, reverse: there}
+	there = &pipe{carrier: c, Load: route, capacity: room}
+	back = &pipe{carrier: c, Load: returnPath{route}, capacity: room, reverse: there}
 	there.reverse = back
 	there.init(c.mu)
 	back.init(c.mu)
 	return there, back
 }
 
-// list adds a pipe that has opened a stream to the lists of both its hosts. The lock is held.
-func (c *Carrier) list(p *pipe) {
+// registerPipe adds a pipe that has opened a stream to the lists of both its hosts. The lock is held.
+func (c *Carrier) registerPipe(p *pipe) {
 	if c.pipes == nil {
 		return
 	}
@@ -64,13 +64,13 @@ func (c *Carrier) pipesOf(host string) []*pipe {
 	return slices.DeleteFunc(slices.Clone(c.pipes[host]), func(p *pipe) bool { return !c.model.IsOpen(p.stream) })
 }
 
-// reversed is the way back of a route.
-type reversed struct{ route transit.Load }
+// returnPath is the way back of a route.
+type returnPath struct{ route transit.Load }
 
-func (r reversed) Path(back bool) transit.Path { return r.route.Path(!back) }
+func (r returnPath) Path(back bool) transit.Path { return r.route.Path(!back) }
 
 // Happened implements Cargo.
-func (p *pipe) Happened(o transit.Outcome) {
+func (p *pipe) Happened(o transit.Event) {
 	switch {
 	case o.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
 		if p.arrived += o.Bytes; p.reader.err != nil {
@@ -111,19 +111,19 @@ func (p *pipe) write(b []byte) (written int, err error) {
 // socket, so that a test can write during a partition and heal it afterwards. The lock is held.
 func (p *pipe) free() int {
 	used := p.arrived + p.carrier.model.Unsent(p.stream)
-	if used >= p.room && len(p.Path(false).Faults) > 0 {
-		return lineBytes - used
+	if used >= p.capacity && len(p.Path(false).Faults) > 0 {
+		return maxSendBuffer - used
 	}
-	return p.room - used
+	return p.capacity - used
 }
 
 // send opens the stream if necessary, and calls do. The lock is held.
 func (p *pipe) send(do func(m *transit.Model, now time.Duration)) {
 	if p.stream == 0 {
 		p.stream = p.carrier.model.Open(p)
-		p.carrier.list(p)
+		p.carrier.registerPipe(p)
 	}
-	p.carrier.do(func(now time.Duration) { do(p.carrier.model, now) })
+	p.carrier.updateModel(func(now time.Duration) { do(p.carrier.model, now) })
 }
 
 // read waits until bytes or the end have arrived.
@@ -134,7 +134,7 @@ func (p *pipe) read(b []byte) (int, error) {
 		return 0, err
 	}
 	if p.arrived == 0 {
-		return 0, p.last
+		return 0, p.endErr
 	}
 	n := copy(b, p.data[:p.arrived])
 	p.consume(n)
@@ -167,11 +167,11 @@ func (p *pipe) stopReading() {
 func (p *pipe) end(err error) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.finish(err)
+	return p.endLocked(err)
 }
 
-// finish is end with the lock held.
-func (p *pipe) finish(err error) error {
+// endLocked is end with the lock held.
+func (p *pipe) endLocked(err error) error {
 	if p.writer.err != nil {
 		return p.writer.err
 	}
@@ -182,7 +182,7 @@ func (p *pipe) finish(err error) error {
 
 // sendEnd sends an error for the readers. The lock is held.
 func (p *pipe) sendEnd(err error) {
-	p.last = err
+	p.endErr = err
 	p.signal()
 	p.send(func(m *transit.Model, now time.Duration) { m.End(now, p.stream) })
 }
@@ -203,23 +203,23 @@ func (p *pipe) drop(read, write error) {
 	p.signal()
 }
 
-// ends are the pipes of a socket. They have the deadlines of net.Conn.
-type ends struct{ in, out *pipe }
+// pipePair are the pipes of a socket. They have the deadlines of net.Conn.
+type pipePair struct{ in, out *pipe }
 
-func (e ends) SetReadDeadline(t time.Time) error  { return e.in.limit(&e.in.reader, t) }
-func (e ends) SetWriteDeadline(t time.Time) error { return e.out.limit(&e.out.writer, t) }
-func (e ends) SetDeadline(t time.Time) error {
+func (e pipePair) SetReadDeadline(t time.Time) error  { return e.in.setDeadline(&e.in.reader, t) }
+func (e pipePair) SetWriteDeadline(t time.Time) error { return e.out.setDeadline(&e.out.writer, t) }
+func (e pipePair) SetDeadline(t time.Time) error {
 	return errors.Join(e.SetReadDeadline(t), e.SetWriteDeadline(t))
 }
 
-// shakeHands takes the lock, and waits for the round trip that opens a connection.
-func (c *Carrier) shakeHands(ctx context.Context, route transit.Load) error {
+// handshake takes the lock, and waits for the round trip that opens a connection.
+func (c *Carrier) handshake(ctx context.Context, route transit.Load) error {
 	there, back := c.newPipes(route, 0)
 	for _, p := range []*pipe{there, back} {
 		c.mu.Lock()
-		p.last = io.EOF
-		c.do(func(now time.Duration) { p.stream = c.model.Knock(now, p) })
-		c.list(p)
+		p.endErr = io.EOF
+		c.updateModel(func(now time.Duration) { p.stream = c.model.Knock(now, p) })
+		c.registerPipe(p)
 		c.mu.Unlock()
 		stop := context.AfterFunc(ctx, func() { p.abort(ctx.Err(), nil) })
 		_, err := p.read(nil)

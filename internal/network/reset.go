@@ -15,20 +15,20 @@ import (
 
 // ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseRule. The result
 // only selects connections; see Rule.ResetOne. Errors are *RuleError.
-func ParseReset(text string) (Rule, error) { return parseRule(text, []string{string(Reset)}) }
+func ParseReset(text string) (Fault, error) { return parseFault(text, []string{string(Reset)}) }
 
 // checkReset refuses the parts of a rule that have no meaning for a reset.
-func (p *ruleParser) checkReset() {
-	switch r := &p.rule; {
+func (p *faultParser) checkReset() {
+	switch r := &p.fault; {
 	case r.Kind != Reset:
 	case len(r.Groups) == 0:
-		p.wrong(len(p.text), "the ends of the connection are missing")
+		p.failAt(len(p.text), "the ends of the connection are missing")
 	case r.OneWay:
-		p.wrong(arrow().FindStringIndex(p.text)[0], "a reset ends both directions")
+		p.failAt(arrow().FindStringIndex(p.text)[0], "a reset ends both directions")
 	case r.For != 0 || r.ID != "":
-		p.wrong(p.last.at, `a reset does not last, so it takes neither "for" nor "as"`)
+		p.failAt(p.last.at, `a reset does not last, so it takes neither "for" nor "as"`)
 	case slices.Contains(r.Channels, Packets):
-		p.wrong(p.last.at, "packets have no connections; use streams or rpc")
+		p.failAt(p.last.at, "packets have no connections; use streams or rpc")
 	}
 }
 
@@ -50,7 +50,7 @@ func (c Connection) ToPeer() bool { return c.Other != "" && c.Other != Outside &
 //
 // The key decides. Each connection gets its own Lot, so connections to other peers or ports can come and go
 // without changing the order of the rest.
-func (r *Rule) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
+func (r *Fault) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
 	var chosen *Connection
 	var best uint64
 	older := map[string]int{}
@@ -59,7 +59,7 @@ func (r *Rule) ResetOne(self string, open []Connection, key uint64) (other strin
 			continue
 		}
 		alike := fmt.Sprintln(c.Other, c.Channel, c.Ports)
-		if lot := Lot(key, fmt.Sprint(alike, older[alike])); lot >= best {
+		if lot := KeyedRandom(key, fmt.Sprint(alike, older[alike])); lot >= best {
 			chosen, best = &open[i], lot
 		}
 		older[alike]++
@@ -70,8 +70,8 @@ func (r *Rule) ResetOne(self string, open []Connection, key uint64) (other strin
 	return chosen.Other, chosen.Reset()
 }
 
-// Lot returns a random number that depends only on a key and a name.
-func Lot(key uint64, name string) uint64 {
+// KeyedRandom returns a random number that depends only on a key and a name.
+func KeyedRandom(key uint64, name string) uint64 {
 	sum := sha256.Sum256(append(binary.BigEndian.AppendUint64(nil, key), name...))
 	return binary.BigEndian.Uint64(sum[:])
 }
@@ -95,7 +95,7 @@ func (f *Faults) Connections() (open []Connection) {
 
 // reset ends the connection at once, without sending what was written.
 func (c *faultConn) reset() error {
-	c.broken.Store(true)
+	c.wasReset.Store(true)
 	c.faults.dialled.Delete(c)
 	if tcp, ok := c.Conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0) // makes Close send a reset; fails if it is closed already
@@ -117,7 +117,7 @@ func (m *Memory) Connections(ip string) []Connection {
 	return m.connections(ip, func(addr string) string {
 		m.carrier.mu.Lock()
 		defer m.carrier.mu.Unlock()
-		return m.names(m.identify(HostOf(addr)))
+		return m.names(m.firstAddr(HostOf(addr)))
 	})
 }
 
@@ -134,7 +134,7 @@ func (m *Memory) connections(ip string, name func(addr string) string) (open []C
 }
 
 // established returns the connections of a host that neither end has closed, in the order of their addresses.
-func (m *Memory) established(ip string) (conns []*conn) {
+func (m *Memory) established(ip string) (conns []*memoryConn) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	m.mu.Lock()
@@ -143,20 +143,22 @@ func (m *Memory) established(ip string) (conns []*conn) {
 		return nil
 	}
 	for socket := range m.hosts[ip].open {
-		if c, ok := socket.(*conn); ok && c.in.writer.err == nil && c.out.writer.err == nil {
+		if c, ok := socket.(*memoryConn); ok && c.in.writer.err == nil && c.out.writer.err == nil {
 			conns = append(conns, c)
 		}
 	}
-	slices.SortFunc(conns, func(a, b *conn) int { return cmp.Or(cmp.Compare(a.local, b.local), cmp.Compare(a.remote, b.remote)) })
+	slices.SortFunc(conns, func(a, b *memoryConn) int {
+		return cmp.Or(cmp.Compare(a.local, b.local), cmp.Compare(a.remote, b.remote))
+	})
 	return conns
 }
 
 // resetBoth ends the connection at both ends at once. They lose what they have not read.
-func (c *conn) resetBoth() error {
+func (c *memoryConn) resetBoth() error {
 	c.in.mu.Lock()
 	defer c.in.mu.Unlock()
-	for p, writer := range map[*pipe]address{c.out: c.local, c.in: c.remote} {
-		p.last, p.ended = opError("read", writer, syscall.ECONNRESET), true
+	for p, writer := range map[*pipe]memoryAddr{c.out: c.local, c.in: c.remote} {
+		p.endErr, p.ended = opError("read", writer, syscall.ECONNRESET), true
 		p.drop(nil, opError("write", writer, syscall.ECONNRESET))
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-func parseReset(t *testing.T, text string) *Rule {
+func parseReset(t *testing.T, text string) *Fault {
 	t.Helper()
 	r, err := ParseReset(text)
 	if err != nil {
@@ -32,7 +32,7 @@ func TestWrongResets(t *testing.T) {
 			t.Errorf("%s: got the error %v, want %q", text, err, want)
 		}
 	}
-	if _, err := CheckRule(*parseReset(t, "reset a | b")); err == nil {
+	if _, err := CheckFault(*parseReset(t, "reset a | b")); err == nil {
 		t.Error("a reset can be set as a rule")
 	}
 }

@@ -15,11 +15,11 @@ func System() Network { return system{} }
 
 type system struct{}
 
-// unackedMost limits how long data may stay unacknowledged, or wait because the other end reads
+// tcpUserTimeout limits how long data may stay unacknowledged, or wait because the other end reads
 // nothing. After that, the connection is closed (RFC 5482, TCP_USER_TIMEOUT in tcp(7)). By default,
 // Linux tries for a quarter of an hour. The limit is longer than the probe timeout and the dial
 // timeout of the gossip profile wan.
-const unackedMost = 10 * time.Second
+const tcpUserTimeout = 10 * time.Second
 
 func (system) ListenPacket(ctx context.Context, addr string) (net.PacketConn, error) {
 	if err := CheckReal(); err != nil {
@@ -48,7 +48,7 @@ func (system) Listen(ctx context.Context, addr string) (net.Listener, error) {
 
 // systemInbound limits all listeners of this process, since they share its file descriptors. A
 // quarter remains for files and for outgoing connections.
-var systemInbound = sync.OnceValue(func() *inbound { return newInbound(maxDescriptors() / 4 * 3) })
+var systemInbound = sync.OnceValue(func() *inboundLimiter { return newInboundLimiter(maxDescriptors() / 4 * 3) })
 
 // explainBind explains the error "address already in use" for port 0: all ports are in use.
 func explainBind(addr string, err error) error {

@@ -15,7 +15,7 @@ import (
 func giveUpUnacked(_, _ string, c syscall.RawConn) error {
 	var set error
 	err := c.Control(func(fd uintptr) {
-		set = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(unackedMost.Milliseconds()))
+		set = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(tcpUserTimeout.Milliseconds()))
 	})
 	return errors.Join(err, set)
 }
@@ -27,7 +27,7 @@ func strangers() (addrs []string) {
 		fd, _ := strconv.Atoi(f.Name())
 		listens, _ := unix.GetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_ACCEPTCONN)
 		limit, err := unix.GetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT)
-		if listens == 0 || err == nil && limit == int(unackedMost.Milliseconds()) {
+		if listens == 0 || err == nil && limit == int(tcpUserTimeout.Milliseconds()) {
 			continue // not a listener, or from System (see giveUpUnacked)
 		}
 		at, _ := unix.Getsockname(fd)

@@ -34,8 +34,8 @@ func TestUserTimeout(t *testing.T) {
 		var got int
 		var asked error
 		err = raw.Control(func(fd uintptr) { got, asked = unix.GetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT) })
-		if d := time.Duration(got) * time.Millisecond; err != nil || asked != nil || d != unackedMost {
-			t.Errorf("%s: TCP_USER_TIMEOUT is %s (errors %v and %v), want %s", name, d, err, asked, unackedMost)
+		if d := time.Duration(got) * time.Millisecond; err != nil || asked != nil || d != tcpUserTimeout {
+			t.Errorf("%s: TCP_USER_TIMEOUT is %s (errors %v and %v), want %s", name, d, err, asked, tcpUserTimeout)
 		}
 	}
 }

@@ -89,7 +89,7 @@ func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
 	return p.faults.Strangers()
 }
 
-func (p *Peer) onFault(r network.Rule, active bool) {
+func (p *Peer) onFault(r network.Fault, active bool) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: event.NetworkFault(r, active)}})
 	p.log.Info().Str("rule", r.String()).Bool("active", active).Msg("fault")
 	if len(r.MessageKinds()) > 0 {
@@ -99,7 +99,7 @@ func (p *Peer) onFault(r network.Rule, active bool) {
 
 // warnAboutFault says why a new fault may not do what the user expects: a name is unknown, or
 // another member relays gossip across the partition.
-func (p *Peer) warnAboutFault(r network.Rule, say Progress) {
+func (p *Peer) warnAboutFault(r network.Fault, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
 		if !p.hasMembership() || !p.snapshot().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
 			continue
@@ -127,7 +127,7 @@ func (p *Peer) warnAboutFault(r network.Rule, say Progress) {
 // connectBeforeFault prepares a one-way partition. It connects to the members whose traffic to this
 // peer will be blocked. Afterwards the handshake would fail, because it needs both directions, and
 // so messages could not flow in the open direction either.
-func (p *Peer) connectBeforeFault(ctx context.Context, r network.Rule) {
+func (p *Peer) connectBeforeFault(ctx context.Context, r network.Fault) {
 	if !r.OneWay || !r.Kind.Blocks() {
 		return
 	}

@@ -42,7 +42,7 @@ func TestCautions(t *testing.T) {
 			"latency 1s alice | bob bootstrap": "",
 			"latency 1s alice | bbo":           `no member is called "bbo"; did you mean "bob"?`,
 		} {
-			rule, err := network.ParseRule(text)
+			rule, err := network.ParseFault(text)
 			if err != nil {
 				t.Fatal(err)
 			}

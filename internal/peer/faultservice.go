@@ -26,7 +26,7 @@ func (s faultService) SetFault(_ context.Context, req *faultv1.SetFaultRequest) 
 	var err error
 	rule := ruleFromProto(req.GetRule())
 	if req.GetRule() == nil {
-		rule, err = network.ParseRule(req.GetText())
+		rule, err = network.ParseFault(req.GetText())
 	}
 	if err == nil {
 		rule, err = s.faults.Set(rule)
@@ -84,8 +84,8 @@ func enumWord(name fmt.Stringer) string {
 }
 
 // ruleFromProto converts a rule. Faults.Set rejects a kind or a channel that does not exist.
-func ruleFromProto(in *faultv1.Rule) network.Rule {
-	return network.Rule{
+func ruleFromProto(in *faultv1.Rule) network.Fault {
+	return network.Fault{
 		ID: in.GetId(), Kind: network.FaultKind(enumWord(in.GetKind())), Delay: time.Duration(in.GetDelayNs()), Jitter: time.Duration(in.GetJitterNs()),
 		Percent: in.GetPercent(), BytesPerSecond: in.GetBytesPerSecond(), OneWay: in.GetOneWay(), For: time.Duration(in.GetForNs()),
 		Groups:   phrase.Each(in.GetGroups(), (*faultv1.Group).GetNames),
@@ -94,7 +94,7 @@ func ruleFromProto(in *faultv1.Rule) network.Rule {
 	}
 }
 
-func ruleToProto(r network.Rule) *faultv1.Rule {
+func ruleToProto(r network.Fault) *faultv1.Rule {
 	return &faultv1.Rule{
 		Id: r.ID, Kind: faultv1.Kind(faultv1.Kind_value["KIND_"+strings.ToUpper(string(r.Kind))]), DelayNs: int64(r.Delay), JitterNs: int64(r.Jitter),
 		Percent: r.Percent, BytesPerSecond: r.BytesPerSecond, OneWay: r.OneWay, ForNs: int64(r.For),

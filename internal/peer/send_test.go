@@ -245,7 +245,7 @@ func TestSendErrors(t *testing.T) {
 // split sets a fault at peers.
 func split(t *testing.T, rule string, peers ...*testPeer) {
 	t.Helper()
-	r, err := network.ParseRule(rule)
+	r, err := network.ParseFault(rule)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -98,7 +98,7 @@ func TestInitStopsDuringJoin(t *testing.T) {
 	inLab(t, func(l *testLab) {
 		l.joined("alice")
 		bob := l.peer("bob")
-		if _, err := bob.faults.Set(network.Rule{Kind: network.Partition}); err != nil {
+		if _, err := bob.faults.Set(network.Fault{Kind: network.Partition}); err != nil {
 			t.Fatal(err)
 		}
 		ctx, cancel := context.WithTimeout(context.Background(), 200*time.Millisecond)

@@ -70,7 +70,7 @@ func (e Episode) Separates(a, b string) bool {
 }
 
 // severe reports whether a rule makes a link worse than those of ordinary networks.
-func severe(r network.Rule) bool {
+func severe(r network.Fault) bool {
 	const slow, lossy, narrow = 250 * time.Millisecond, 10, 1e6
 	return r.Kind.Blocks() || r.Kind == network.Latency && r.Delay+r.Jitter >= slow ||
 		r.Kind == network.Loss && r.Percent >= lossy || r.Kind == network.Bandwidth && r.BytesPerSecond < narrow

@@ -86,8 +86,8 @@ func BenchmarkSilence(b *testing.B) {
 	}
 	sides := [][]string{peers[:100], peers[100:200]}
 	faults := Faults{
-		{Network: network.Rule{Kind: network.Partition, Groups: sides}, Sides: sides},
-		{Network: network.Rule{Kind: network.Latency, Delay: time.Millisecond}},
+		{Network: network.Fault{Kind: network.Partition, Groups: sides}, Sides: sides},
+		{Network: network.Fault{Kind: network.Latency, Delay: time.Millisecond}},
 	}
 	for b.Loop() {
 		explain := faults.Explainer(Silence{Asked: peers, All: peers})

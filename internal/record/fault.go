@@ -68,7 +68,7 @@ type Episode struct {
 	// How says what a kill has ended, such as "power cut". See Life.Kill.
 	How string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
-	Network network.Rule
+	Network network.Fault
 	// Sides are the groups of peers that the fault names. With OneWay, it hits only what the first sends.
 	Sides  [][]string
 	OneWay bool

@@ -15,7 +15,7 @@ import (
 func TestKillsLeaveRoomForOtherFaults(t *testing.T) {
 	t.Parallel()
 	r := &record.Run{Duration: time.Minute}
-	loss := &eventv1.Event_Fault{Fault: event.NetworkFault(network.Rule{Kind: network.Loss, Percent: 10}, true)}
+	loss := &eventv1.Event_Fault{Fault: event.NetworkFault(network.Fault{Kind: network.Loss, Percent: 10}, true)}
 	for i := range 10_000 {
 		l := record.Life{Peer: fmt.Sprint("p", i), To: r.Duration, State: record.Up}
 		if i < 5000 {

@@ -26,18 +26,18 @@ var oneWay = [regions][regions]float64{
 const jitter = 0.1
 
 // Ways returns the properties of the links between machines, by address.
-func Ways(latency string) func(from, to netip.Addr) transit.Way {
+func Ways(latency string) func(from, to netip.Addr) transit.Conditions {
 	outside := netip.MustParseAddr(CoordinatorIP)
-	return func(from, to netip.Addr) transit.Way {
+	return func(from, to netip.Addr) transit.Conditions {
 		switch {
 		case from == outside || to == outside:
-			return transit.Way{}
+			return transit.Conditions{}
 		case latency == "wan":
 			delay := time.Duration(oneWay[Number(from)%regions][Number(to)%regions] * float64(time.Millisecond))
-			return transit.Way{Delay: delay, Jitter: time.Duration(float64(delay) * jitter)}
+			return transit.Conditions{Delay: delay, Jitter: time.Duration(float64(delay) * jitter)}
 		case latency == "lossy":
-			return transit.Way{Delay: 20 * time.Millisecond, Jitter: 15 * time.Millisecond, Lost: 0.02, Twice: 0.005, Overtaken: 0.01}
+			return transit.Conditions{Delay: 20 * time.Millisecond, Jitter: 15 * time.Millisecond, Lost: 0.02, Twice: 0.005, Overtaken: 0.01}
 		}
-		return transit.Way{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
+		return transit.Conditions{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
 	}
 }

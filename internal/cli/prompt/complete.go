@@ -37,7 +37,7 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 	offers, start = c.complete(head[from:])
 	if head[from:from+start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
-			rule, _ := network.ParseRule(fault) // other faults have no ID
+			rule, _ := network.ParseFault(fault) // other faults have no ID
 			if rule.ID != "" && strings.HasPrefix(rule.ID, head[from+start:]) {
 				offers = append(offers, app.Suggestion{Text: rule.ID, Description: fault})
 			}

@@ -9,8 +9,8 @@ import (
 // share the slices of each Path, which never change.
 func (m *Model) Clone(load func(Load) Load) *Model {
 	n := clone(m)
-	parcels := map[*parcel]*parcel{nil: nil}
-	copyAll := func(all []*parcel) (copies []*parcel) {
+	parcels := map[*transmission]*transmission{nil: nil}
+	copyAll := func(all []*transmission) (copies []*transmission) {
 		for _, p := range all {
 			if parcels[p] == nil {
 				parcels[p] = clone(p)
@@ -20,11 +20,11 @@ func (m *Model) Clone(load func(Load) Load) *Model {
 		}
 		return copies
 	}
-	n.agenda, n.outcomes, n.spare = copyAll(m.agenda), append([]Outcome(nil), m.outcomes...), nil
+	n.agenda, n.outcomes, n.freeList = copyAll(m.agenda), append([]Event(nil), m.outcomes...), nil
 	for i, o := range n.outcomes {
 		n.outcomes[i].Load = load(o.Load)
 	}
-	n.ways, n.traffic, n.stalled = cloneValues(m.ways), cloneValues(m.traffic), maps.Clone(m.stalled)
+	n.links, n.traffic, n.stalled = cloneValues(m.links), cloneValues(m.traffic), maps.Clone(m.stalled)
 	n.queues, n.streams, n.held = cloneValues(m.queues), cloneValues(m.streams), maps.Clone(m.held)
 	for key, held := range n.held {
 		n.held[key] = copyAll(held)
@@ -38,7 +38,7 @@ func (m *Model) Clone(load func(Load) Load) *Model {
 	}
 	for _, s := range n.streams {
 		s.load, s.timer = load(s.load), parcels[s.timer]
-		s.sent, s.again, s.early = slices.Clone(s.sent), slices.Clone(s.again), maps.Clone(s.early)
+		s.sent, s.toRetransmit, s.outOfOrder = slices.Clone(s.sent), slices.Clone(s.toRetransmit), maps.Clone(s.outOfOrder)
 	}
 	return n
 }

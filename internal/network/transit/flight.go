@@ -15,19 +15,19 @@ const HeldBack = 100 * time.Millisecond
 // inFlight is the state of a parcel between the queues of its sender and those of its receiver.
 type inFlight struct {
 	due    time.Duration // when it would land without faults
-	delays []delay       // by the faults that still last
+	delays []faultDelay  // by the faults that still last
 	held   bool          // whether it waits to be overtaken
 }
 
-// delay is what one fault adds to a flight.
-type delay struct {
+// faultDelay is what one fault adds to a flight.
+type faultDelay struct {
 	by   Fault
 	late time.Duration
 	held bool
 }
 
-// landing returns when a parcel lands, unless it waits for another one.
-func (f *inFlight) landing() time.Duration {
+// arrivalTime returns when a parcel lands, unless it waits for another one.
+func (f *inFlight) arrivalTime() time.Duration {
 	at := f.due
 	for _, d := range f.delays {
 		at += d.late
@@ -35,58 +35,58 @@ func (f *inFlight) landing() time.Duration {
 	return at
 }
 
-// wayState is what a way, or a fault on it, remembers.
-type wayState struct {
+// linkState is what a way, or a fault on it, remembers.
+type linkState struct {
 	random rand.PCG
 	last   time.Duration // when its latest packet is due
 }
 
-type wayKey struct {
-	pair
+type linkKey struct {
+	hostPair
 	fault string // "" for Path.Way
 }
 
 // SetSeed begins all random numbers again, with another seed.
 func (m *Model) SetSeed(seed uint64) {
 	m.seed = seed
-	for key, w := range m.ways {
+	for key, w := range m.links {
 		if w.last > m.now {
 			w.random = m.random(key)
 		} else {
-			delete(m.ways, key)
+			delete(m.links, key)
 		}
 	}
 }
 
-func (m *Model) random(key wayKey) rand.PCG {
+func (m *Model) random(key linkKey) rand.PCG {
 	h := fnv.New64a()
 	_, _ = fmt.Fprintln(h, key.from, key.to, key.fault)
 	return *rand.NewPCG(m.seed, h.Sum64())
 }
 
-func (m *Model) way(key wayKey) *wayState {
-	w := m.ways[key]
+func (m *Model) linkStateOf(key linkKey) *linkState {
+	w := m.links[key]
 	if w == nil {
-		w = &wayState{random: m.random(key)}
-		m.ways[key] = w
+		w = &linkState{random: m.random(key)}
+		m.links[key] = w
 	}
 	return w
 }
 
-func (m *Model) draw(p *parcel, f Fault) fate {
+func (m *Model) sampleEffect(p *transmission, f Fault) sampledEffect {
 	if f.constant() {
-		return fate{late: f.Delay}
+		return sampledEffect{late: f.Delay}
 	}
-	return f.draw(rand.New(&m.way(wayKey{p.pair(), f.ID}).random), p.kind == isPacket)
+	return f.sample(rand.New(&m.linkStateOf(linkKey{p.pair(), f.ID}).random), p.kind == isPacket)
 }
 
-// fly draws the latency and the loss of a parcel.
-func (m *Model) fly(p *parcel) {
+// startFlight draws the latency and the loss of a parcel.
+func (m *Model) startFlight(p *transmission) {
 	if by, cut := p.path.Cut(); cut {
 		m.lose(p, by)
 		return
 	}
-	plain := m.draw(p, Fault{Way: p.path.Way})
+	plain := m.sampleEffect(p, Fault{Conditions: p.path.Way})
 	if plain.lost {
 		m.lose(p, Fault{})
 		return
@@ -97,7 +97,7 @@ func (m *Model) fly(p *parcel) {
 		copies++
 	}
 	for _, f := range p.path.Faults {
-		drawn := m.draw(p, f)
+		drawn := m.sampleEffect(p, f)
 		if drawn.lost {
 			m.lose(p, f)
 			return
@@ -105,71 +105,71 @@ func (m *Model) fly(p *parcel) {
 		if drawn.twice {
 			copies *= 2
 		}
-		if drawn != (fate{}) {
+		if drawn != (sampledEffect{}) {
 			p.hit(f.ID, false)
-			p.delays, p.held = append(p.delays, delay{f, drawn.late, drawn.held}), p.held || drawn.held
+			p.delays, p.held = append(p.delays, faultDelay{f, drawn.late, drawn.held}), p.held || drawn.held
 		}
 	}
 	if p.kind == isPacket {
-		m.flyPacket(p, copies)
+		m.startPacketFlight(p, copies)
 	} else {
 		m.schedule(p, m.inOrder(p))
 	}
 }
 
 // inOrder returns when a parcel of a stream lands. A segment never overtakes another one.
-func (m *Model) inOrder(p *parcel) time.Duration {
-	at := max(p.landing(), m.now)
+func (m *Model) inOrder(p *transmission) time.Duration {
+	at := max(p.arrivalTime(), m.now)
 	if s := m.streams[p.stream]; s != nil && p.kind == isSegment {
-		at = max(at, s.lastLanding)
-		s.lastLanding = at
+		at = max(at, s.lastArrival)
+		s.lastArrival = at
 	}
 	return at
 }
 
-func (m *Model) flyPacket(p *parcel, copies int) {
+func (m *Model) startPacketFlight(p *transmission, copies int) {
 	if p.path.Way.Jitter > 0 {
-		w := m.way(wayKey{pair: p.pair()})
+		w := m.linkStateOf(linkKey{hostPair: p.pair()})
 		p.due = max(p.due, w.last+1) // not at the same moment, so that the receiver can read in between
 		w.last = p.due
 	}
 	for range copies - 1 {
-		m.takeOff(clone(p))
+		m.scheduleArrival(clone(p))
 	}
-	m.takeOff(p)
+	m.scheduleArrival(p)
 }
 
-// takeOff schedules the landing of a packet. Unless it is held itself, it frees the held packets of its way.
-func (m *Model) takeOff(p *parcel) {
+// scheduleArrival schedules the landing of a packet. Unless it is held itself, it frees the held packets of its way.
+func (m *Model) scheduleArrival(p *transmission) {
 	m.flying++
 	if p.held {
 		m.held[p.pair()] = append(m.held[p.pair()], p)
-		m.schedule(p, p.landing()+HeldBack)
+		m.schedule(p, p.arrivalTime()+HeldBack)
 		return
 	}
-	m.schedule(p, p.landing())
+	m.schedule(p, p.arrivalTime())
 	for _, overtaken := range m.held[p.pair()] {
 		m.cancel(overtaken)
 		overtaken.held = false
-		m.schedule(overtaken, min(overtaken.at, max(overtaken.landing(), p.at)))
+		m.schedule(overtaken, min(overtaken.at, max(overtaken.arrivalTime(), p.at)))
 	}
 	delete(m.held, p.pair())
 }
 
 // unhold lets a packet stop waiting to be overtaken.
-func (m *Model) unhold(p *parcel) {
+func (m *Model) unhold(p *transmission) {
 	if !p.held {
 		return
 	}
 	p.held = false
-	m.held[p.pair()] = slices.DeleteFunc(m.held[p.pair()], func(other *parcel) bool { return other == p })
+	m.held[p.pair()] = slices.DeleteFunc(m.held[p.pair()], func(other *transmission) bool { return other == p })
 	if len(m.held[p.pair()]) == 0 {
 		delete(m.held, p.pair())
 	}
 }
 
-// land ends a flight. A cut that has begun meanwhile stops segments, but lets packets arrive.
-func (m *Model) land(p *parcel) {
+// endFlight ends a flight. A cut that has begun meanwhile stops segments, but lets packets arrive.
+func (m *Model) endFlight(p *transmission) {
 	if p.kind == isPacket {
 		m.flying--
 		m.unhold(p)

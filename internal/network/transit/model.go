@@ -10,36 +10,36 @@ import (
 type Model struct {
 	seed     uint64
 	now      time.Duration
-	count    uint64    // the parcels that were scheduled so far
-	agenda   agenda    // the parcels that fly, leave a queue next, or are timers
-	outcomes []Outcome // for Next
-	spare    []*parcel // packets that have arrived, for Send to use again
+	count    uint64          // the parcels that were scheduled so far
+	agenda   eventHeap       // the parcels that fly, leave a queue next, or are timers
+	outcomes []Event         // for Next
+	freeList []*transmission // packets that have arrived, for Send to use again
 
 	queues  map[queueKey]*queue // those that are busy
-	ways    map[wayKey]*wayState
-	held    map[pair][]*parcel // the packets that wait to be overtaken
-	flying  int                // see Flying
+	links   map[linkKey]*linkState
+	held    map[hostPair][]*transmission // the packets that wait to be overtaken
+	flying  int                          // see Flying
 	traffic map[string]*Traffic
 
 	streams    map[Stream]*stream
-	stalled    map[Stream]pair // the streams that wait for a timer, or for the end of a cut
+	stalled    map[Stream]hostPair // the streams that wait for a timer, or for the end of a cut
 	lastStream Stream
 }
 
-// pair is one direction between two hosts.
-type pair struct{ from, to string }
+// hostPair is one direction between two hosts.
+type hostPair struct{ from, to string }
 
 // New returns a model in which nothing is under way. Its random choices depend on the seed. Those for
 // one way do not depend on the traffic and the faults of other ways.
 func New(seed uint64) *Model {
 	return &Model{
-		seed: seed, queues: map[queueKey]*queue{}, ways: map[wayKey]*wayState{}, held: map[pair][]*parcel{},
-		traffic: map[string]*Traffic{}, streams: map[Stream]*stream{}, stalled: map[Stream]pair{},
+		seed: seed, queues: map[queueKey]*queue{}, links: map[linkKey]*linkState{}, held: map[hostPair][]*transmission{},
+		traffic: map[string]*Traffic{}, streams: map[Stream]*stream{}, stalled: map[Stream]hostPair{},
 	}
 }
 
-// Outcome is something that has happened to a load.
-type Outcome struct {
+// Event is something that has happened to a load.
+type Event struct {
 	Load Load
 	What What
 	// Bytes belongs to Arrived, for a stream.
@@ -59,9 +59,9 @@ const (
 	Drained             // a stream has sent bytes that had to wait; see Unsent
 )
 
-// parcel is a packet, a segment of a stream, an acknowledgement, or the timer of a stream.
-type parcel struct {
-	kind    parcelKind
+// transmission is a packet, a segment of a stream, an acknowledgement, or the timer of a stream.
+type transmission struct {
+	kind    transmissionKind
 	load    Load
 	path    Path
 	stream  Stream
@@ -79,22 +79,22 @@ type parcel struct {
 	inFlight
 }
 
-type parcelKind uint8
+type transmissionKind uint8
 
 const (
-	isPacket parcelKind = iota
+	isPacket transmissionKind = iota
 	isSegment
 	isAck
 	isTimer
 )
 
-func (p *parcel) pair() pair { return pair{p.path.From, p.path.To} }
+func (p *transmission) pair() hostPair { return hostPair{p.path.From, p.path.To} }
 
 // Send sends a packet with size bytes of data. It returns the ID of the fault that drops it at once, or "".
 // Next reports that loss, too.
 func (m *Model) Send(now time.Duration, l Load, size int) (lostBy string) {
 	m.now = max(m.now, now)
-	p := m.newParcel()
+	p := m.newTransmission()
 	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(false), size, 1
 	earlier := len(m.outcomes)
 	m.forward(p)
@@ -104,12 +104,12 @@ func (m *Model) Send(now time.Duration, l Load, size int) (lostBy string) {
 	return ""
 }
 
-func (m *Model) newParcel() (p *parcel) {
-	last := len(m.spare) - 1
+func (m *Model) newTransmission() (p *transmission) {
+	last := len(m.freeList) - 1
 	if last < 0 {
-		return new(parcel)
+		return new(transmission)
 	}
-	p, m.spare = m.spare[last], m.spare[:last]
+	p, m.freeList = m.freeList[last], m.freeList[:last]
 	return p
 }
 
@@ -125,7 +125,7 @@ func (m *Model) Due() (at time.Duration, ok bool) {
 }
 
 // Next returns the next outcome up to a time. ok is false if there is none.
-func (m *Model) Next(now time.Duration) (o Outcome, ok bool) {
+func (m *Model) Next(now time.Duration) (o Event, ok bool) {
 	for len(m.outcomes) == 0 && len(m.agenda) > 0 && m.agenda[0].at <= now {
 		p := m.agenda[0]
 		m.cancel(p)
@@ -136,13 +136,13 @@ func (m *Model) Next(now time.Duration) (o Outcome, ok bool) {
 		case p.queue != nil:
 			m.leaveQueue(p)
 		default:
-			m.land(p)
+			m.endFlight(p)
 		}
 	}
 	if len(m.outcomes) == 0 {
 		return o, false
 	}
-	o, m.outcomes[0] = m.outcomes[0], Outcome{}
+	o, m.outcomes[0] = m.outcomes[0], Event{}
 	if len(m.outcomes) == 1 {
 		m.outcomes = m.outcomes[:0] // keeps the room for the next
 	} else {
@@ -151,10 +151,10 @@ func (m *Model) Next(now time.Duration) (o Outcome, ok bool) {
 	return o, true
 }
 
-func (m *Model) report(o Outcome) { m.outcomes = append(m.outcomes, o) }
+func (m *Model) report(o Event) { m.outcomes = append(m.outcomes, o) }
 
 // forward takes a parcel to the next part of its path: a queue, its flight, or its receiver.
-func (m *Model) forward(p *parcel) {
+func (m *Model) forward(p *transmission) {
 	next, waits := p.nextQueue()
 	if !p.counted && (!waits || next.Kind != Uplink) {
 		m.countSent(p)
@@ -163,19 +163,19 @@ func (m *Model) forward(p *parcel) {
 	case waits:
 		m.enterQueue(p, next)
 	case p.passed < flightRank:
-		m.fly(p)
+		m.startFlight(p)
 	default:
 		m.arrive(p)
 	}
 }
 
-func (m *Model) arrive(p *parcel) {
+func (m *Model) arrive(p *transmission) {
 	m.countReceived(p)
 	switch s := m.streams[p.stream]; {
 	case p.kind == isPacket:
-		m.report(Outcome{Load: p.load, What: Arrived})
-		*p = parcel{}
-		m.spare = append(m.spare, p)
+		m.report(Event{Load: p.load, What: Arrived})
+		*p = transmission{}
+		m.freeList = append(m.freeList, p)
 	case s == nil: // it was closed meanwhile
 	case p.kind == isSegment:
 		m.receive(s, p)
@@ -185,53 +185,53 @@ func (m *Model) arrive(p *parcel) {
 }
 
 // lose drops a parcel. by is the zero Fault if no fault has caused the loss.
-func (m *Model) lose(p *parcel, by Fault) {
+func (m *Model) lose(p *transmission, by Fault) {
 	p.hit(by.ID, p.kind == isPacket)
 	s := m.streams[p.stream]
 	if p.kind == isPacket || p.kind == isSegment && s != nil && by.Lost >= 1 {
-		m.report(Outcome{Load: p.load, What: Lost, Fault: by.ID})
+		m.report(Event{Load: p.load, What: Lost, Fault: by.ID})
 	}
 	if s != nil {
-		s.underWay--
+		s.inTransit--
 		s.lostBy = by
-		m.watch(s)
+		m.armRetransmitTimer(s)
 	}
 }
 
-func (p *parcel) hit(fault string, lost bool) {
+func (p *transmission) hit(fault string, lost bool) {
 	if fault != "" && p.path.Hit != nil && p.kind != isAck {
 		p.path.Hit(fault, lost)
 	}
 }
 
-func (m *Model) schedule(p *parcel, at time.Duration) {
+func (m *Model) schedule(p *transmission, at time.Duration) {
 	m.count++
 	p.at, p.order = at, m.count
 	heap.Push(&m.agenda, p)
 }
 
-func (m *Model) cancel(p *parcel) { heap.Remove(&m.agenda, p.index) }
+func (m *Model) cancel(p *transmission) { heap.Remove(&m.agenda, p.index) }
 
-// agenda is a heap with the earliest parcel on top.
-type agenda []*parcel
+// eventHeap is a heap with the earliest parcel on top.
+type eventHeap []*transmission
 
-func (a agenda) Len() int { return len(a) }
+func (a eventHeap) Len() int { return len(a) }
 
-func (a agenda) Less(i, j int) bool {
+func (a eventHeap) Less(i, j int) bool {
 	return a[i].at < a[j].at || a[i].at == a[j].at && a[i].order < a[j].order
 }
 
-func (a agenda) Swap(i, j int) {
+func (a eventHeap) Swap(i, j int) {
 	a[i], a[j] = a[j], a[i]
 	a[i].index, a[j].index = i, j
 }
 
-func (a *agenda) Push(x any) {
-	p, _ := x.(*parcel)
+func (a *eventHeap) Push(x any) {
+	p, _ := x.(*transmission)
 	p.index, *a = len(*a), append(*a, p)
 }
 
-func (a *agenda) Pop() any {
+func (a *eventHeap) Pop() any {
 	last := len(*a) - 1
 	p := (*a)[last]
 	(*a)[last], *a = nil, (*a)[:last]

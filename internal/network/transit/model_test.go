@@ -97,7 +97,7 @@ func near(t *testing.T, what string, got, want time.Duration, share float64) {
 // Eight times 100 kB at 1 Mbit/s take 6.4 s. The headers add 52 bytes to 1448.
 func TestTransfersShareALink(t *testing.T) {
 	for _, kind := range []Kind{Uplink, Downlink} {
-		l := newLab(1, Path{Way: Way{Delay: 10 * ms}, Queues: queues(kind, 125_000)})
+		l := newLab(1, Path{Way: Conditions{Delay: 10 * ms}, Queues: queues(kind, 125_000)})
 		var all []*load
 		for i := range 8 {
 			from, to := "hub", fmt.Sprint(i)
@@ -143,7 +143,7 @@ func TestFullQueueLosesPackets(t *testing.T) {
 }
 
 func TestOrderOfPackets(t *testing.T) {
-	lan := Way{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
+	lan := Conditions{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
 	overtaken := func(gap time.Duration, faults ...Fault) (count, farthest int) {
 		l, newest := newLab(1, Path{Way: lan, Faults: faults}), 0
 		var got []*load
@@ -161,10 +161,10 @@ func TestOrderOfPackets(t *testing.T) {
 	if count, _ := overtaken(0); count != 0 {
 		t.Errorf("without faults, %d packets were overtaken", count)
 	}
-	if count, farthest := overtaken(ms, Fault{"f", Way{Overtaken: 0.1}}); count < 70 || count > 130 || farthest > 4 {
+	if count, farthest := overtaken(ms, Fault{"f", Conditions{Overtaken: 0.1}}); count < 70 || count > 130 || farthest > 4 {
 		t.Errorf("%d packets were overtaken by up to %d others, want about 100 by a few", count, farthest)
 	}
-	if count, _ := overtaken(ms, Fault{"f", Way{Delay: time.Second, Delayed: 0.1}}); count < 70 || count > 130 {
+	if count, _ := overtaken(ms, Fault{"f", Conditions{Delay: time.Second, Delayed: 0.1}}); count < 70 || count > 130 {
 		t.Errorf("a latency for a tenth made %d packets late, want about 100", count)
 	}
 }
@@ -195,7 +195,7 @@ func TestNewLimitAppliesToTheQueue(t *testing.T) {
 }
 
 func TestReviewHost(t *testing.T) {
-	l := newLab(1, Path{Faults: []Fault{{"cut", Way{Lost: 1}}}})
+	l := newLab(1, Path{Faults: []Fault{{"cut", Conditions{Lost: 1}}}})
 	out, in := l.transfer("a", "b", 100), l.transfer("c", "a", 100)
 	l.transfer("b", "c", 100)
 	l.run(time.Second)
@@ -224,7 +224,7 @@ func TestTraffic(t *testing.T) {
 }
 
 func anyPath(r *rapid.T) (p Path) {
-	ways := []Way{
+	ways := []Conditions{
 		{Lost: 1}, {Lost: 0.3}, {Lost: 0.05}, {Twice: 0.3}, {Overtaken: 0.3}, {Delay: time.Second},
 		{Delay: 50 * ms, Jitter: 50 * ms}, {Delay: 5 * time.Second, Delayed: 0.1},
 	}
@@ -236,7 +236,7 @@ func anyPath(r *rapid.T) (p Path) {
 			p.Queues = append(p.Queues, q)
 		}
 	}
-	p.Way, p.Releases = Way{Delay: 2 * ms, Jitter: ms, Lost: 0.01}, rapid.Bool().Draw(r, "releases")
+	p.Way, p.Releases = Conditions{Delay: 2 * ms, Jitter: ms, Lost: 0.01}, rapid.Bool().Draw(r, "releases")
 	return p
 }
 
@@ -265,7 +265,7 @@ func TestEverythingArrives(t *testing.T) {
 		})
 		for _, one := range []*lab{l, twin} {
 			one.run(time.Second)
-			one.change(Path{Way: Way{Delay: ms}})
+			one.change(Path{Way: Conditions{Delay: ms}})
 			one.run(10 * time.Minute)
 		}
 		for of, size := range sizes {

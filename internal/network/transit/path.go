@@ -17,7 +17,7 @@ type Path struct {
 	// From and To identify the hosts.
 	From, To string
 	// Way is the path without faults. Its jitter does not change the order of packets.
-	Way    Way
+	Way    Conditions
 	Faults []Fault
 	// Queues are in the order of their kinds, and of Queue.Channels.
 	Queues []Queue
@@ -36,11 +36,11 @@ type Path struct {
 // Fault is what one fault does on a path, unless it is a queue. Its ID selects its random numbers.
 type Fault struct {
 	ID string
-	Way
+	Conditions
 }
 
 // Unplugged is the fault on all paths of a host that has died without a word.
-var Unplugged = Fault{Way: Way{Lost: 1}}
+var Unplugged = Fault{Conditions: Conditions{Lost: 1}}
 
 // Cut returns the first fault that stops everything.
 func (p *Path) Cut() (Fault, bool) {
@@ -66,8 +66,8 @@ func (p *Path) delay() time.Duration {
 	return sum
 }
 
-// Way describes how data is delayed and lost.
-type Way struct {
+// Conditions describes how data is delayed and lost.
+type Conditions struct {
 	// Delay and Jitter are the one-way latency: Delay ± Jitter.
 	Delay, Jitter time.Duration
 	// Delayed is the share of the packets and segments that have this latency. 0 means all.
@@ -77,16 +77,16 @@ type Way struct {
 	Lost, Twice, Overtaken float64
 }
 
-// fate is what a Way does to one packet or segment.
-type fate struct {
+// sampledEffect is what a Way does to one packet or segment.
+type sampledEffect struct {
 	late              time.Duration
 	lost, twice, held bool
 }
 
 // constant reports whether a way needs no random numbers.
-func (w Way) constant() bool { return w == Way{Delay: w.Delay} }
+func (w Conditions) constant() bool { return w == Conditions{Delay: w.Delay} }
 
-func (w Way) draw(chance *rand.Rand, isPacket bool) (f fate) {
+func (w Conditions) sample(chance *rand.Rand, isPacket bool) (f sampledEffect) {
 	happens := func(share float64) bool { return share > 0 && chance.Float64() < share }
 	f.late = w.Delay
 	if w.Jitter > 0 {

@@ -51,21 +51,21 @@ func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
 // Only packets are lost in a queue. A stream stops its window instead; see window.grow.
 type queue struct {
 	key     queueKey
-	serving *parcel
-	waiting []*parcel      // sorted by turn
-	turn    int64          // that of serving
-	last    map[flow]int64 // the turn of the last parcel of each flow that has had to wait
-	bytes   int64          // of the packets, also of the one that it serves
+	serving *transmission
+	waiting []*transmission // sorted by turn
+	turn    int64           // that of serving
+	last    map[flow]int64  // the turn of the last parcel of each flow that has had to wait
+	bytes   int64           // of the packets, also of the one that it serves
 }
 
 type queueKey struct {
-	pair
+	hostPair
 	rank int
 }
 
 // flow is a stream, or the packets between two hosts.
 type flow struct {
-	pair
+	hostPair
 	stream Stream
 }
 
@@ -78,10 +78,10 @@ type inQueue struct {
 	waited  time.Duration // in all queues so far
 }
 
-func (p *parcel) flow() flow { return flow{p.pair(), p.stream} }
+func (p *transmission) flow() flow { return flow{p.pair(), p.stream} }
 
 // cost returns the bytes of a parcel for its queue. Only links count headers.
-func (p *parcel) cost() int64 {
+func (p *transmission) cost() int64 {
 	if p.limit.Kind == Limit {
 		return int64(p.size)
 	}
@@ -90,7 +90,7 @@ func (p *parcel) cost() int64 {
 
 // nextQueue returns the queue that a parcel enters next, unless it flies or arrives first. What a cut
 // drops does not wait for a limit. Acknowledgements never wait, since a fair queue would let them pass.
-func (p *parcel) nextQueue() (Queue, bool) {
+func (p *transmission) nextQueue() (Queue, bool) {
 	for _, q := range p.path.Queues {
 		if q.rank() > p.passed && p.kind != isAck && (q.Kind != Limit || !p.path.isCut()) {
 			return q, q.rank() < flightRank || p.passed >= flightRank
@@ -99,7 +99,7 @@ func (p *parcel) nextQueue() (Queue, bool) {
 	return Queue{}, false
 }
 
-func (m *Model) enterQueue(p *parcel, limit Queue) {
+func (m *Model) enterQueue(p *transmission, limit Queue) {
 	key := queueKey{p.pair(), limit.rank()}
 	switch limit.Kind {
 	case Uplink:
@@ -129,7 +129,7 @@ func (m *Model) enterQueue(p *parcel, limit Queue) {
 	m.serve(q)
 }
 
-func (q *queue) add(p *parcel) {
+func (q *queue) add(p *transmission) {
 	p.queue, p.turn = q, max(q.turn, q.last[p.flow()])+p.cost()
 	if q.serving != nil { // otherwise q.turn becomes p.turn at once
 		if q.last == nil {
@@ -137,7 +137,7 @@ func (q *queue) add(p *parcel) {
 		}
 		q.last[p.flow()] = p.turn
 	}
-	i, _ := slices.BinarySearchFunc(q.waiting, p, func(a, b *parcel) int {
+	i, _ := slices.BinarySearchFunc(q.waiting, p, func(a, b *transmission) int {
 		return cmp.Or(cmp.Compare(a.turn, b.turn), -1) // behind those with the same turn
 	})
 	q.waiting = slices.Insert(q.waiting, i, p)
@@ -147,7 +147,7 @@ func (q *queue) add(p *parcel) {
 }
 
 // release ends a parcel's stay. The caller removes it from serving or waiting.
-func (q *queue) release(p *parcel) {
+func (q *queue) release(p *transmission) {
 	p.queue = nil
 	if p.kind == isPacket {
 		q.bytes -= p.cost()
@@ -158,7 +158,7 @@ func (q *queue) release(p *parcel) {
 }
 
 // dropLastPacket removes the packet that would wait longest, which is one of the flow that sends most.
-func (q *queue) dropLastPacket() *parcel {
+func (q *queue) dropLastPacket() *transmission {
 	i := len(q.waiting) - 1
 	for q.waiting[i].kind != isPacket {
 		i--
@@ -185,7 +185,7 @@ func (m *Model) serve(q *queue) {
 	}
 }
 
-func (m *Model) leaveQueue(p *parcel) {
+func (m *Model) leaveQueue(p *transmission) {
 	q := p.queue
 	q.release(p)
 	q.serving = nil
@@ -197,7 +197,7 @@ func (m *Model) leaveQueue(p *parcel) {
 // EmptyUplink forgets the packets that wait for the uplink of a host. They have no Outcome, and do not
 // count as sent. The host must have no streams.
 func (m *Model) EmptyUplink(host string) {
-	key := queueKey{pair{from: host}, Queue{Kind: Uplink}.rank()}
+	key := queueKey{hostPair{from: host}, Queue{Kind: Uplink}.rank()}
 	if q := m.queues[key]; q != nil {
 		m.cancel(q.serving)
 		delete(m.queues, key)

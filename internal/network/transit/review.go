@@ -9,17 +9,17 @@ import (
 
 // Review applies a change of the paths to the data that is under way. A new limit counts for what
 // still waits. The delay by a fault ends with it, and so does the pause of a stream that it has caused.
-func (m *Model) Review(now time.Duration) { m.review(now, func(pair) bool { return true }) }
+func (m *Model) Review(now time.Duration) { m.review(now, func(hostPair) bool { return true }) }
 
 // ReviewHost is a faster Review, for a change that affects only the paths from and to one host.
 func (m *Model) ReviewHost(now time.Duration, host string) {
-	m.review(now, func(p pair) bool { return p.from == host || p.to == host })
+	m.review(now, func(p hostPair) bool { return p.from == host || p.to == host })
 }
 
-func (m *Model) review(now time.Duration, changed func(pair) bool) {
+func (m *Model) review(now time.Duration, changed func(hostPair) bool) {
 	m.now = max(m.now, now)
-	affected := func(p *parcel) bool { return changed(p.pair()) }
-	var served, flights, evicted []*parcel
+	affected := func(p *transmission) bool { return changed(p.pair()) }
+	var served, flights, evicted []*transmission
 	for _, p := range m.agenda {
 		switch {
 		case p.queue != nil && (affected(p) || slices.ContainsFunc(p.queue.waiting, affected)):
@@ -28,7 +28,7 @@ func (m *Model) review(now time.Duration, changed func(pair) bool) {
 			flights = append(flights, p)
 		}
 	}
-	byOrder := func(a, b *parcel) int { return cmp.Compare(a.order, b.order) }
+	byOrder := func(a, b *transmission) int { return cmp.Compare(a.order, b.order) }
 	slices.SortFunc(served, byOrder)
 	slices.SortFunc(flights, byOrder)
 	m.reviewFlights(flights)
@@ -51,10 +51,10 @@ func (m *Model) review(now time.Duration, changed func(pair) bool) {
 }
 
 // reviewFlights takes the parcels in the order in which they have left.
-func (m *Model) reviewFlights(flights []*parcel) {
+func (m *Model) reviewFlights(flights []*transmission) {
 	for _, p := range flights {
 		if s := m.streams[p.stream]; s != nil {
-			s.lastLanding = 0
+			s.lastArrival = 0
 		}
 	}
 	for _, p := range flights {
@@ -66,11 +66,11 @@ func (m *Model) reviewFlights(flights []*parcel) {
 			p.endDelays()
 			p.at = m.inOrder(p)
 		case path.Releases && p.endDelays():
-			if !slices.ContainsFunc(p.delays, func(d delay) bool { return d.held }) {
+			if !slices.ContainsFunc(p.delays, func(d faultDelay) bool { return d.held }) {
 				m.unhold(p)
-				p.at = max(p.landing(), m.now)
+				p.at = max(p.arrivalTime(), m.now)
 			} else if p.held {
-				p.at = max(p.landing()+HeldBack, m.now)
+				p.at = max(p.arrivalTime()+HeldBack, m.now)
 			}
 		}
 	}
@@ -78,8 +78,8 @@ func (m *Model) reviewFlights(flights []*parcel) {
 }
 
 // endDelays removes the delays of faults that have ended, and reports whether there were any.
-func (p *parcel) endDelays() bool {
-	var lasting []delay
+func (p *transmission) endDelays() bool {
+	var lasting []faultDelay
 	faults := slices.Clone(p.path.Faults)
 	for _, d := range p.delays {
 		if i := slices.Index(faults, d.by); i >= 0 {
@@ -93,9 +93,9 @@ func (p *parcel) endDelays() bool {
 }
 
 // reviewQueue gives the parcels in a queue its new bandwidth. It returns those that must take other queues.
-func (m *Model) reviewQueue(q *queue) (evicted []*parcel) {
+func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 	first, rate := q.serving, q.serving.limit.BytesPerSecond
-	stays := func(p *parcel) bool {
+	stays := func(p *transmission) bool {
 		if p.reviewLimit() {
 			return true
 		}
@@ -111,14 +111,14 @@ func (m *Model) reviewQueue(q *queue) (evicted []*parcel) {
 		left := (first.at - m.now).Seconds() * float64(rate)
 		m.schedule(first, m.now+seconds(left/float64(first.limit.BytesPerSecond)))
 	}
-	q.waiting = slices.DeleteFunc(q.waiting, func(p *parcel) bool { return !stays(p) })
+	q.waiting = slices.DeleteFunc(q.waiting, func(p *transmission) bool { return !stays(p) })
 	m.serve(q)
 	return evicted
 }
 
 // reviewLimit gives a waiting parcel its new path, and reports whether it stays in its queue. If the
 // path has other limits than before, the parcel passes all of them.
-func (p *parcel) reviewLimit() (stays bool) {
+func (p *transmission) reviewLimit() (stays bool) {
 	before := p.path
 	p.path = p.load.Path(false)
 	p.path.From, p.path.To = before.From, before.To // which are keys of the queue

@@ -32,28 +32,28 @@ type stream struct {
 	id   Stream
 	load Load
 
-	written, next int       // the bytes so far, and the first that was never sent
-	ends          bool      // whether the end follows the written bytes
-	count         int       // the segments that were sent so far
-	sent          []segment // sent and not acknowledged, the oldest first
-	flight        int       // their bytes
-	again         []span    // lost, and to be sent again
-	underWay      int       // its segments and acknowledgements
-	lastLanding   time.Duration
-	window
-	retry
+	written, next int         // the bytes so far, and the first that was never sent
+	ends          bool        // whether the end follows the written bytes
+	count         int         // the segments that were sent so far
+	sent          []segment   // sent and not acknowledged, the oldest first
+	unackedBytes  int         // their bytes
+	toRetransmit  []byteRange // lost, and to be sent again
+	inTransit     int         // its segments and acknowledgements
+	lastArrival   time.Duration
+	congestionWindow
+	retransmitState
 
-	arrived int         // the receiver has all bytes before this one
-	early   map[int]int // the spans that it has behind a gap
-	owesAck bool        // whether it has left the latest segment unanswered
+	arrived    int         // the receiver has all bytes before this one
+	outOfOrder map[int]int // the spans that it has behind a gap
+	owesAck    bool        // whether it has left the latest segment unanswered
 }
 
-// span is a range of the bytes of a stream.
-type span struct{ from, to int }
+// byteRange is a range of the bytes of a stream.
+type byteRange struct{ from, to int }
 
 // segment is one transmission of a span.
 type segment struct {
-	span
+	byteRange
 	number int
 	sentAt time.Duration
 }
@@ -61,7 +61,7 @@ type segment struct {
 // Open begins a stream.
 func (m *Model) Open(l Load) Stream {
 	m.lastStream++
-	m.streams[m.lastStream] = &stream{id: m.lastStream, load: l, window: newWindow()}
+	m.streams[m.lastStream] = &stream{id: m.lastStream, load: l, congestionWindow: newWindow()}
 	return m.lastStream
 }
 
@@ -85,7 +85,7 @@ func (m *Model) Write(id Stream, n int) {
 func (m *Model) Flush(now time.Duration, id Stream) {
 	if s := m.streams[id]; s != nil {
 		m.now = max(m.now, now)
-		m.pump(s, false)
+		m.sendSegments(s, false)
 	}
 }
 
@@ -120,7 +120,7 @@ func (m *Model) Unsent(id Stream) int {
 // Busy reports whether a stream has something that is not acknowledged.
 func (m *Model) Busy(id Stream) bool {
 	s := m.streams[id]
-	return s != nil && (len(s.sent)+len(s.again) > 0 || s.next < s.written)
+	return s != nil && (len(s.sent)+len(s.toRetransmit) > 0 || s.next < s.written)
 }
 
 // Streams returns the loads of all streams, the oldest first.
@@ -131,27 +131,27 @@ func (m *Model) Streams() (all []Load) {
 	return all
 }
 
-// pump sends segments while the window has room. With force, it sends the first one in any case.
-func (m *Model) pump(s *stream, force bool) {
+// sendSegments sends segments while the window has room. With force, it sends the first one in any case.
+func (m *Model) sendSegments(s *stream, force bool) {
 	if !s.hasMore() {
 		return
 	}
 	path := s.load.Path(false)
 	if len(s.sent) == 0 {
-		s.rest(m.now-s.since, s.timeout())
+		s.decayAfterIdle(m.now-s.since, s.timeout())
 		s.since = m.now
 	}
 	for most := segmentSize(&path); s.hasMore(); force = false {
-		room := s.room(s.flight)
+		room := s.room(s.unackedBytes)
 		if path.Local {
-			room = localWindow - s.flight
+			room = localWindow - s.unackedBytes
 		}
 		next := s.nextSpan(min(most, max(MSS, room-room%MSS)))
 		if next.to-next.from > room && len(s.sent) > 0 && !force {
 			return
 		}
-		if len(s.again) > 0 {
-			s.again = s.again[1:]
+		if len(s.toRetransmit) > 0 {
+			s.toRetransmit = s.toRetransmit[1:]
 		} else {
 			s.next = next.to
 		}
@@ -160,15 +160,15 @@ func (m *Model) pump(s *stream, force bool) {
 }
 
 func (s *stream) hasMore() bool {
-	return len(s.again) > 0 || s.next < s.written || s.ends && s.next == s.written
+	return len(s.toRetransmit) > 0 || s.next < s.written || s.ends && s.next == s.written
 }
 
 // nextSpan returns a lost span, or else at most n new bytes, or else the end.
-func (s *stream) nextSpan(n int) span {
-	if len(s.again) > 0 {
-		return s.again[0]
+func (s *stream) nextSpan(n int) byteRange {
+	if len(s.toRetransmit) > 0 {
+		return s.toRetransmit[0]
 	}
-	return span{s.next, s.next + max(1, min(n, s.written-s.next))}
+	return byteRange{s.next, s.next + max(1, min(n, s.written-s.next))}
 }
 
 // segmentSize returns how many bytes travel together. As with Linux's segmentation offload, they take
@@ -184,51 +184,53 @@ func segmentSize(p *Path) int {
 	return int(max(MSS, size-size%MSS))
 }
 
-func (m *Model) transmit(s *stream, what span, path Path) {
+func (m *Model) transmit(s *stream, what byteRange, path Path) {
 	s.count++
 	sent := segment{what, s.count, m.now}
 	s.sent = append(s.sent, sent)
-	s.flight += what.to - what.from
-	s.used = s.flight
-	s.underWay++
+	s.unackedBytes += what.to - what.from
+	s.used = s.unackedBytes
+	s.inTransit++
 	delete(m.stalled, s.id)
 	size := min(what.to, s.written) - what.from
 	packets, _ := SegmentBytes(size)
-	m.forward(&parcel{kind: isSegment, load: s.load, path: path, stream: s.id, segment: sent, size: size, packets: packets})
+	m.forward(&transmission{kind: isSegment, load: s.load, path: path, stream: s.id, segment: sent, size: size, packets: packets})
 }
 
 // has reports whether the receiver has a span.
-func (s *stream) has(what span) bool { return what.from < s.arrived || s.early[what.from] != 0 }
+func (s *stream) has(what byteRange) bool {
+	return what.from < s.arrived || s.outOfOrder[what.from] != 0
+}
 
 // receive handles the arrival of a segment.
-func (m *Model) receive(s *stream, p *parcel) {
+func (m *Model) receive(s *stream, p *transmission) {
 	before := s.arrived
 	if got := p.segment; got.from == s.arrived {
 		s.arrived = got.to
 	} else if got.from > s.arrived {
-		if s.early == nil {
-			s.early = map[int]int{}
+		if s.outOfOrder == nil {
+			s.outOfOrder = map[int]int{}
 		}
-		s.early[got.from] = got.to
+		s.outOfOrder[got.from] = got.to
 	}
-	for to := s.early[s.arrived]; to != 0; to = s.early[s.arrived] {
-		delete(s.early, s.arrived)
+	for to := s.outOfOrder[s.arrived]; to != 0; to = s.outOfOrder[s.arrived] {
+		delete(s.outOfOrder, s.arrived)
 		s.arrived = to
 	}
 	if n := min(s.arrived, s.written) - before; n > 0 {
-		m.report(Outcome{Load: s.load, What: Arrived, Bytes: n})
+		m.report(Event{Load: s.load, What: Arrived, Bytes: n})
 	}
 	if s.arrived > s.written {
-		m.report(Outcome{Load: s.load, What: Ended})
+		m.report(Event{Load: s.load, What: Ended})
 		m.Close(s.id)
 		return
 	}
 	if s.owesAck = s.delaysAck(p.segment, before); s.owesAck {
-		s.underWay--
-		m.watch(s)
+		s.inTransit--
+		m.armRetransmitTimer(s)
 		return
 	}
-	ack := &parcel{kind: isAck, load: s.load, path: s.load.Path(true), stream: s.id, segment: p.segment}
+	ack := &transmission{kind: isAck, load: s.load, path: s.load.Path(true), stream: s.id, segment: p.segment}
 	ack.packets, ack.waited = (p.packets+1)/2, p.waited // Linux answers each second packet of a burst
 	m.forward(ack)
 }
@@ -237,38 +239,38 @@ func (m *Model) receive(s *stream, p *parcel) {
 // second full segment, unless there is a gap. So under loss, a small window often gets no answer at all.
 // before is the value of arrived before the segment.
 func (s *stream) delaysAck(got segment, before int) bool {
-	inOrder := got.span == span{before, s.arrived} && len(s.early) == 0
+	inOrder := got.byteRange == byteRange{before, s.arrived} && len(s.outOfOrder) == 0
 	return inOrder && got.to-got.from == MSS && before >= quickAcks*MSS && got.number < s.count && !s.owesAck
 }
 
 // acknowledge handles the arrival of an acknowledgement.
-func (m *Model) acknowledge(s *stream, ack *parcel) {
-	s.underWay--
-	delivered, lost := s.settle(ack.segment.number)
+func (m *Model) acknowledge(s *stream, ack *transmission) {
+	s.inTransit--
+	delivered, lost := s.resolveSent(ack.segment.number)
 	if delivered+lost > 0 {
 		s.rtt = m.now - ack.segment.sentAt
 		s.since, s.tries = m.now, 0
 		m.stopTimer(s)
 	}
-	begins := lost > 0 && !s.recovers(s.firstUnacked())
+	begins := lost > 0 && !s.inRecovery(s.firstUnacked())
 	if begins {
 		s.shrink(s.next)
 	} else {
 		s.grow(m.now, delivered, s.firstUnacked(), s.rtt, ack.waited)
 	}
-	m.goOn(s, begins)
+	m.resumeSending(s, begins)
 }
 
-// settle removes the segments up to a number from those that are sent. The lost ones are sent again.
-func (s *stream) settle(number int) (delivered, lost int) {
+// resolveSent removes the segments up to a number from those that are sent. The lost ones are sent again.
+func (s *stream) resolveSent(number int) (delivered, lost int) {
 	for len(s.sent) > 0 && s.sent[0].number <= number {
-		what := s.sent[0].span
+		what := s.sent[0].byteRange
 		size := what.to - what.from
-		s.sent, s.flight = s.sent[1:], s.flight-size
+		s.sent, s.unackedBytes = s.sent[1:], s.unackedBytes-size
 		if s.has(what) {
 			delivered += size
-		} else if lost += size; !slices.Contains(s.again, what) {
-			s.again = append(s.again, what)
+		} else if lost += size; !slices.Contains(s.toRetransmit, what) {
+			s.toRetransmit = append(s.toRetransmit, what)
 		}
 	}
 	return delivered, lost
@@ -282,11 +284,11 @@ func (s *stream) firstUnacked() int {
 	return s.arrived
 }
 
-// goOn sends what a stream can, and tells its writer.
-func (m *Model) goOn(s *stream, force bool) {
+// resumeSending sends what a stream can, and tells its writer.
+func (m *Model) resumeSending(s *stream, force bool) {
 	before := s.next
-	if m.pump(s, force); s.next > before {
-		m.report(Outcome{Load: s.load, What: Drained})
+	if m.sendSegments(s, force); s.next > before {
+		m.report(Event{Load: s.load, What: Drained})
 	}
-	m.watch(s)
+	m.armRetransmitTimer(s)
 }

@@ -16,15 +16,15 @@ const (
 	probeSlack = 2 * time.Millisecond // TCP_TIMEOUT_MIN_US
 )
 
-// retry is what a stream needs to go on when nothing of it is under way any more.
-type retry struct {
+// retransmitState is what a stream needs to go on when nothing of it is under way any more.
+type retransmitState struct {
 	opening bool          // see Knock
 	rtt     time.Duration // the latest round trip; 0 before the first
 	since   time.Duration // its latest acknowledgement or timeout, or when it became busy
 	tries   int           // the timeouts since the latest acknowledgement
 	probed  int           // the number of its latest probe
 	lostBy  Fault         // the cause of its latest loss
-	timer   *parcel
+	timer   *transmission
 }
 
 // SYNTimeout returns how long TCP waits for the answer to a SYN that it has repeated so often.
@@ -34,7 +34,7 @@ func SYNTimeout(tries int) time.Duration {
 }
 
 // timeout returns how long a stream waits before it begins again with one segment.
-func (r *retry) timeout() time.Duration {
+func (r *retransmitState) timeout() time.Duration {
 	first := r.rtt + max(MinTimeout, r.rtt)
 	if r.opening {
 		return SYNTimeout(r.tries)
@@ -42,13 +42,13 @@ func (r *retry) timeout() time.Duration {
 	return min(first<<min(r.tries, 10), maxTimeout)
 }
 
-// probes reports whether the next timer only sends a tail loss probe (RFC 8985), which is sooner.
-func (s *stream) probes() bool {
-	return len(s.sent) > 1 && s.tries == 0 && s.probed < s.sent[0].number && !s.recovers(s.firstUnacked())
+// sendsTailProbe reports whether the next timer only sends a tail loss probe (RFC 8985), which is sooner.
+func (s *stream) sendsTailProbe() bool {
+	return len(s.sent) > 1 && s.tries == 0 && s.probed < s.sent[0].number && !s.inRecovery(s.firstUnacked())
 }
 
-func (s *stream) misses() bool {
-	return slices.ContainsFunc(s.sent, func(sent segment) bool { return !s.has(sent.span) })
+func (s *stream) receiverMissesData() bool {
+	return slices.ContainsFunc(s.sent, func(sent segment) bool { return !s.has(sent.byteRange) })
 }
 
 // lossLasts reports whether the cause of the latest loss is still there.
@@ -56,30 +56,30 @@ func (s *stream) lossLasts(there, back *Path) bool {
 	return s.lostBy == Fault{} || slices.Contains(there.Faults, s.lostBy) || slices.Contains(back.Faults, s.lostBy)
 }
 
-// watch starts the timer of a stream if no acknowledgement can come. During a cut, trying again is
+// armRetransmitTimer starts the timer of a stream if no acknowledgement can come. During a cut, trying again is
 // useless, and Review lets the stream go on.
-func (m *Model) watch(s *stream) {
-	if s.underWay > 0 || len(s.sent) == 0 {
+func (m *Model) armRetransmitTimer(s *stream) {
+	if s.inTransit > 0 || len(s.sent) == 0 {
 		delete(m.stalled, s.id)
 		return
 	}
 	m.stopTimer(s)
 	there, back := s.load.Path(false), s.load.Path(true)
-	m.stalled[s.id] = pair{there.From, there.To}
+	m.stalled[s.id] = hostPair{there.From, there.To}
 	if !s.lossLasts(&there, &back) {
 		s.lostBy = Fault{}
 	}
-	if there.isCut() || back.isCut() && !s.misses() {
+	if there.isCut() || back.isCut() && !s.receiverMissesData() {
 		return
 	}
 	if s.rtt == 0 {
 		s.rtt = there.delay() + back.delay() // as the opening has measured it
 	}
 	wait := s.timeout()
-	if s.probes() {
+	if s.sendsTailProbe() {
 		wait = min(wait, 2*s.rtt+probeSlack)
 	}
-	s.timer = &parcel{kind: isTimer, load: s.load, stream: s.id}
+	s.timer = &transmission{kind: isTimer, load: s.load, stream: s.id}
 	m.schedule(s.timer, max(s.since+wait, m.now))
 }
 
@@ -92,24 +92,24 @@ func (m *Model) stopTimer(s *stream) {
 
 // timeOut sends one segment, to get an acknowledgement. Unless that is a probe, the window collapses.
 func (m *Model) timeOut(s *stream) {
-	if s.timer = nil; s.underWay > 0 { // a later write may still bring one
+	if s.timer = nil; s.inTransit > 0 { // a later write may still bring one
 		return
 	}
-	last := s.sent[len(s.sent)-1].span
-	if s.probes() {
+	last := s.sent[len(s.sent)-1].byteRange
+	if s.sendsTailProbe() {
 		s.probed = s.count + 1
 	} else {
-		if s.tries == 0 && !s.recovers(s.firstUnacked()) {
+		if s.tries == 0 && !s.inRecovery(s.firstUnacked()) {
 			s.shrink(s.next)
 		}
 		s.size, s.reno, s.recovery = 1, 0, s.next
 		s.tries++
-		s.settle(s.count)
+		s.resolveSent(s.count)
 	}
 	if s.since = m.now; !s.hasMore() {
-		s.again = append(s.again, last)
+		s.toRetransmit = append(s.toRetransmit, last)
 	}
-	m.goOn(s, true)
+	m.resumeSending(s, true)
 }
 
 // reviewStream lets a stalled stream go on at once if the fault that has stopped it is over. Linux
@@ -118,12 +118,12 @@ func (m *Model) reviewStream(s *stream) {
 	there, back := s.load.Path(false), s.load.Path(true)
 	if s.lossLasts(&there, &back) {
 		if s.timer == nil { // a cut may have ended
-			m.watch(s)
+			m.armRetransmitTimer(s)
 		}
 		return
 	}
 	m.stopTimer(s)
-	s.settle(s.count)
+	s.resolveSent(s.count)
 	s.size, s.tries = max(s.size, initialWindow), 0
-	m.goOn(s, true)
+	m.resumeSending(s, true)
 }

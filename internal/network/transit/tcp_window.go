@@ -14,9 +14,9 @@ const (
 	renoGain      = 3 * (1 - beta) / (1 + beta) // per round trip; RFC 9438, section 4.3
 )
 
-// window is the congestion control of a stream: slow start, and then CUBIC (RFC 9438). Unlike Linux, it
+// congestionWindow is the congestion control of a stream: slow start, and then CUBIC (RFC 9438). Unlike Linux, it
 // counts bytes, so a small write takes only a small part of it.
-type window struct {
+type congestionWindow struct {
 	size      float64
 	threshold float64 // where slow start ends
 	used      int     // the bytes in flight after the latest transmission
@@ -27,31 +27,33 @@ type window struct {
 	reno  float64       // the size that Reno would have; 0 before the curve begins
 }
 
-func newWindow() window { return window{size: initialWindow, threshold: largestWindow} }
+func newWindow() congestionWindow {
+	return congestionWindow{size: initialWindow, threshold: largestWindow}
+}
 
 // room returns how many more bytes may be in flight.
-func (w *window) room(flight int) int { return int(w.size)*MSS - flight }
+func (w *congestionWindow) room(flight int) int { return int(w.size)*MSS - flight }
 
-// recovers reports whether bytes from before the latest loss are still unacknowledged.
-func (w *window) recovers(firstUnacked int) bool { return firstUnacked < w.recovery }
+// inRecovery reports whether bytes from before the latest loss are still unacknowledged.
+func (w *congestionWindow) inRecovery(firstUnacked int) bool { return firstUnacked < w.recovery }
 
 // grow handles delivered bytes, which have spent a part of their round trip in queues.
 //
 // A window grows only while it is used, and until it fills its link. The link is full when bytes wait
 // longer than they fly. Linux ends the growth at that point by losses or by its own short queues.
-func (w *window) grow(now time.Duration, bytes, firstUnacked int, rtt, waited time.Duration) {
+func (w *congestionWindow) grow(now time.Duration, bytes, firstUnacked int, rtt, waited time.Duration) {
 	delivered, used := float64(bytes)/MSS, float64(w.used)/MSS
 	switch {
 	case 2*waited > rtt && w.size >= initialWindow:
 	case w.size < w.threshold:
 		w.size = min(w.size+delivered, max(w.size, 2*used), w.threshold)
-	case used+1 > math.Floor(w.size) && !w.recovers(firstUnacked):
+	case used+1 > math.Floor(w.size) && !w.inRecovery(firstUnacked):
 		w.size = min(w.followCurve(now, delivered, rtt), largestWindow)
 	}
 }
 
 // followCurve returns the next size after slow start.
-func (w *window) followCurve(now time.Duration, delivered float64, rtt time.Duration) float64 {
+func (w *congestionWindow) followCurve(now time.Duration, delivered float64, rtt time.Duration) float64 {
 	if w.reno == 0 {
 		w.reno, w.peak = w.size, max(w.peak, w.size)
 		w.epoch = now + seconds(math.Cbrt((w.peak-w.size)/cubicScale))
@@ -64,14 +66,14 @@ func (w *window) followCurve(now time.Duration, delivered float64, rtt time.Dura
 
 // shrink handles a loss. next is the first byte that was never sent. Linux rounds down to whole
 // segments, which takes much from a small window.
-func (w *window) shrink(next int) {
+func (w *congestionWindow) shrink(next int) {
 	w.peak, w.reno, w.recovery = w.size, 0, next
 	w.threshold = max(math.Floor(beta*math.Floor(w.size)), 2)
 	w.size = min(w.size, w.threshold)
 }
 
-// rest halves the window for each timeout that a stream was idle (net.ipv4.tcp_slow_start_after_idle).
-func (w *window) rest(idle, timeout time.Duration) {
+// decayAfterIdle halves the window for each timeout that a stream was idle (net.ipv4.tcp_slow_start_after_idle).
+func (w *congestionWindow) decayAfterIdle(idle, timeout time.Duration) {
 	if idle > timeout && w.size > initialWindow {
 		w.threshold, w.reno = max(w.threshold, 0.75*w.size), 0
 		w.size = max(w.size/math.Exp2(float64(idle/timeout)), initialWindow)

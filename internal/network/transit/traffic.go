@@ -18,7 +18,7 @@ func SegmentBytes(data int) (packets, bytes int) {
 	return packets, data + packets*tcpHeaders
 }
 
-func (p *parcel) bytesOnWire() int {
+func (p *transmission) bytesOnWire() int {
 	if p.kind == isPacket {
 		return PacketBytes(p.size)
 	}
@@ -26,7 +26,7 @@ func (p *parcel) bytesOnWire() int {
 }
 
 // addTo adds a parcel to the counters of one direction.
-func (p *parcel) addTo(packets, bytes *uint64) {
+func (p *transmission) addTo(packets, bytes *uint64) {
 	*packets += uint64(p.packets)     //nolint:gosec // at least 1
 	*bytes += uint64(p.bytesOnWire()) //nolint:gosec // above 0
 }
@@ -48,14 +48,14 @@ func (m *Model) counters(host string) *Traffic {
 	return t
 }
 
-func (m *Model) countSent(p *parcel) {
+func (m *Model) countSent(p *transmission) {
 	if p.counted = true; !p.path.Local && !p.path.Copied {
 		t := m.counters(p.path.From)
 		p.addTo(&t.SentPackets, &t.SentBytes)
 	}
 }
 
-func (m *Model) countReceived(p *parcel) {
+func (m *Model) countReceived(p *transmission) {
 	if !p.path.Local {
 		t := m.counters(p.path.To)
 		p.addTo(&t.ReceivedPackets, &t.ReceivedBytes)

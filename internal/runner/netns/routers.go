@@ -15,8 +15,8 @@ type routers struct {
 	spaces *netns.Namespaces
 
 	mu     sync.Mutex
-	crew   *crew.Crew // guarded by mu; nil before join
-	ledger nat.Ledger // guarded by mu
+	crew   *crew.Crew  // guarded by mu; nil before join
+	ledger nat.DropLog // guarded by mu
 }
 
 func (r *routers) join(c *crew.Crew) {
@@ -25,7 +25,7 @@ func (r *routers) join(c *crew.Crew) {
 	r.crew = c
 }
 
-func (r *routers) report(p nat.Passage) {
+func (r *routers) report(p nat.Packet) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.crew == nil {

@@ -169,13 +169,13 @@ func (all *machines) each(do func(*machine) error) error {
 }
 
 // Set replaces the faults in the kernels of all machines.
-func (all *machines) Set(ctx context.Context, rules []network.Rule) error {
+func (all *machines) Set(ctx context.Context, rules []network.Fault) error {
 	if all.run.Err() != nil {
 		return fmt.Errorf("the run is over: %w", net.ErrClosed)
 	}
 	ctx, stop := context.WithTimeout(ctx, answerWithin)
 	defer stop()
-	request := &supervisorv1.SetFaultsRequest{Rules: phrase.Each(rules, network.Rule.String)}
+	request := &supervisorv1.SetFaultsRequest{Rules: phrase.Each(rules, network.Fault.String)}
 	return all.each(func(m *machine) error {
 		_, err := m.client.SetFaults(ctx, request)
 		return reason(err)
@@ -183,7 +183,7 @@ func (all *machines) Set(ctx context.Context, rules []network.Rule) error {
 }
 
 // resetConnection is the crew.Resetter of the kernels.
-func (all *machines) resetConnection(ctx context.Context, name string, r network.Rule, key uint64) (string, error) {
+func (all *machines) resetConnection(ctx context.Context, name string, r network.Fault, key uint64) (string, error) {
 	if err := all.lacks(network.Reset); err != nil {
 		return "", err
 	}

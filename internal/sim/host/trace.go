@@ -31,7 +31,7 @@ type trace struct {
 	repeats map[flow]uint32 // how often each flow has happened again in its window
 	windows []window        // the earliest end first
 
-	ledger nat.Ledger // what has happened at routers
+	ledger nat.DropLog // what has happened at routers
 
 	asked   bool           // after sim.Reveal, the coordinator records all events
 	waiting []record.Event // the events that it has not fetched yet
@@ -141,10 +141,10 @@ func (l *lab) carried(w *machine.World, f machine.Fate) {
 // routed notes a packet at a router, and records it if it was dropped.
 func (l *lab) routed(w *machine.World, r machine.Routed) {
 	r.From, r.To = l.name(r.Sender), l.name(r.Receiver)
-	l.trace.ledger.Add(w.Now()-l.trace.zero, r.Passage)
+	l.trace.ledger.Add(w.Now()-l.trace.zero, r.Packet)
 	if from, ok := l.traced(r.Sender); ok && r.Why != "" {
 		l.passWindows(w)
-		l.add(w, from, w.Now(), event.RouterDrop(r.Passage), &l.trace.peers[from].net)
+		l.add(w, from, w.Now(), event.RouterDrop(r.Packet), &l.trace.peers[from].net)
 	}
 }
 

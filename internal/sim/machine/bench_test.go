@@ -53,9 +53,9 @@ func BenchmarkMessage(b *testing.B) {
 			l.start(bob, "echo", protocol, addr)
 			l.Run(2 * time.Second)
 			sends := 0
-			l.SetWays(func(netip.Addr, netip.Addr) transit.Way {
+			l.SetWays(func(netip.Addr, netip.Addr) transit.Conditions {
 				sends++
-				return transit.Way{Delay: 300 * time.Microsecond}
+				return transit.Conditions{Delay: 300 * time.Microsecond}
 			})
 			for b.Loop() {
 				for before := sends; sends < before+2; {

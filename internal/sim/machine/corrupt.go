@@ -50,7 +50,7 @@ func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) 
 		if n.synced.size == 0 || n.spared() || !choose(at, n.synced.blocks != n.provided) {
 			return
 		}
-		lot := network.Lot(key, at) >> 1
+		lot := network.KeyedRandom(key, at) >> 1
 		if n.synced.blocks.countFilled() > 0 {
 			lot |= 1 << 63
 		}

@@ -15,9 +15,9 @@ func nameOf(ip netip.Addr) string { return peers[ip] }
 // fault sets the rules of a world.
 func fault(t *testing.T, w *World, lines ...string) {
 	t.Helper()
-	var rules []network.Rule
+	var rules []network.Fault
 	for _, line := range lines {
-		r, err := network.ParseRule(line)
+		r, err := network.ParseFault(line)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,8 +113,8 @@ func TestPartition(t *testing.T) {
 func TestWays(t *testing.T) {
 	run := func(rules ...string) string {
 		l := newLab(t, 1)
-		l.SetWays(func(from, to netip.Addr) transit.Way {
-			return transit.Way{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond, Lost: 0.1}
+		l.SetWays(func(from, to netip.Addr) transit.Conditions {
+			return transit.Conditions{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond, Lost: 0.1}
 		})
 		fault(t, l.World, rules...)
 		l.start(alice, "serve")
@@ -139,8 +139,8 @@ func TestWays(t *testing.T) {
 // TestForkWithFaults copies a world with rules, and with data that waits for them to change.
 func TestForkWithFaults(t *testing.T) {
 	l := newLab(t, 1)
-	l.SetWays(func(from, to netip.Addr) transit.Way {
-		return transit.Way{Delay: 20 * time.Millisecond, Jitter: 10 * time.Millisecond}
+	l.SetWays(func(from, to netip.Addr) transit.Conditions {
+		return transit.Conditions{Delay: 20 * time.Millisecond, Jitter: 10 * time.Millisecond}
 	})
 	l.start(alice, "serve")
 	l.start(bob, "stream", "10.0.0.1")

@@ -191,7 +191,7 @@ func (r *router) admit(from, to netip.AddrPort, p Protocol, now int64) (port uin
 
 // Routed describes a packet at a router. The names From and To of its Passage are empty.
 type Routed struct {
-	nat.Passage
+	nat.Packet
 	// Sender and Receiver are the first addresses of their machines.
 	Sender, Receiver netip.Addr
 }
@@ -199,7 +199,7 @@ type Routed struct {
 // routed reports a packet to World.Routed. why is "" if the packet has passed.
 func (w *World) routed(r *router, from, to netip.AddrPort, p Protocol, why nat.Reason) {
 	if w.Routed != nil {
-		passage := nat.Passage{Router: r.Peer, TCP: p == TCP, Address: to, Why: why}
+		passage := nat.Packet{Router: r.Peer, TCP: p == TCP, Address: to, Why: why}
 		w.Routed(w, Routed{passage, w.identify(from.Addr()), w.identify(to.Addr())})
 	}
 }

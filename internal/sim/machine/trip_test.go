@@ -34,10 +34,10 @@ func (l *lab) bare(p Protocol, local netip.AddrPort) *Socket {
 }
 
 // arrivals lets alice connect to bob after the first step, and returns what reaches bob at which time.
-func arrivals(t *testing.T, way transit.Way, steps []step) (tcpAt, udpAt []string) {
+func arrivals(t *testing.T, way transit.Conditions, steps []step) (tcpAt, udpAt []string) {
 	t.Helper()
 	l := newLab(t, 1)
-	l.SetWays(func(_, _ netip.Addr) transit.Way { return way })
+	l.SetWays(func(_, _ netip.Addr) transit.Conditions { return way })
 	from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
 	client, listener, sender, receiver := l.bare(TCP, from), l.bare(TCP, to), l.bare(UDP, from), l.bare(UDP, to)
 	listener.listens = true
@@ -87,7 +87,7 @@ func TestFaultOnAnotherLink(t *testing.T) {
 	}
 	own := rules("alice -> bob", "bob -> alice", "alice | bob")
 	others := rules("alice -> carol", "carol -> bob", "carol | *", "except alice bob")
-	way := transit.Way{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond, Lost: 0.05}
+	way := transit.Conditions{Delay: 50 * time.Millisecond, Jitter: 20 * time.Millisecond, Lost: 0.05}
 	property.Check(t, func(r *rapid.T) {
 		lasting := rapid.SliceOfN(rapid.SampledFrom(slow), 0, 3).Draw(r, "lasting faults")
 		calm := []step{{Faults: append([]string{}, lasting...)}}
@@ -138,7 +138,7 @@ func TestChangeOnTheWay(t *testing.T) {
 			steps = append(steps, step{After: time.Second, Faults: faults})
 		}
 		steps[1].Send = 10
-		got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, steps)
+		got, _ := arrivals(t, transit.Conditions{Delay: 100 * time.Millisecond}, steps)
 		if want := []string{"10 at " + test.want}; !slices.Equal(got, want) {
 			t.Errorf("%s: got %q, want %q", test.name, got, want)
 		}
@@ -148,7 +148,7 @@ func TestChangeOnTheWay(t *testing.T) {
 // TestBandwidthAgain checks that a bandwidth begins with an empty queue when it is set again.
 func TestBandwidthAgain(t *testing.T) {
 	narrow := []string{"bandwidth 10B/s"}
-	got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, []step{
+	got, _ := arrivals(t, transit.Conditions{Delay: 100 * time.Millisecond}, []step{
 		{}, {time.Second, 100, narrow}, {time.Second, 0, []string{}}, {time.Second, 10, narrow},
 	})
 	if want := []string{"100 at 2.1s", "10 at 4.1s"}; !slices.Equal(got, want) {
@@ -159,7 +159,7 @@ func TestBandwidthAgain(t *testing.T) {
 // TestBandwidthAfterCut checks that a bandwidth also limits the data that a cut has held back.
 func TestBandwidthAfterCut(t *testing.T) {
 	narrow, cut := []string{"bandwidth 10B/s on rpc"}, []string{"bandwidth 10B/s on rpc", "partition"}
-	got, _ := arrivals(t, transit.Way{Delay: 100 * time.Millisecond}, []step{
+	got, _ := arrivals(t, transit.Conditions{Delay: 100 * time.Millisecond}, []step{
 		{}, {time.Second, 20, narrow}, {0, 20, nil}, {time.Second, 20, cut}, {8 * time.Second, 0, narrow},
 	})
 	if want := []string{"20 at 12.1s", "20 at 14.1s", "20 at 16.1s"}; !slices.Equal(got, want) {

@@ -80,7 +80,7 @@ func (d *Device) find(self netip.Addr) (netlink.Link, error) {
 // Rules combine as in package network, except for jitter: the kernel varies the delay once, by up to
 // the sum of the jitters. Set ignores Rule.For. Packets that wait obey a new limit, and keep their
 // delay. If the kernel lacks netem, Set makes the rules that do not need it, and returns an error.
-func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
 	if err := checkAddresses(self, peers, links, rules); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network
 	return errors.Join(d.apply(d.plan(self, peers, links, rules)), refused)
 }
 
-func delays(r network.Rule) bool { return r.Kind == network.Latency || r.Kind == network.Reorder }
+func delays(r network.Fault) bool { return r.Kind == network.Latency || r.Kind == network.Reorder }
 
 // apply makes a plan. A filter leads packets only to what is ready for them.
 func (d *Device) apply(p *plan) error {

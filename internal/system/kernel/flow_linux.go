@@ -27,7 +27,7 @@ func (l lane) channel() network.Channel {
 }
 
 // obeys reports whether a rule affects the lane. Only rules for all channels affect others.
-func (l lane) obeys(r *network.Rule) bool {
+func (l lane) obeys(r *network.Fault) bool {
 	return r.On(l.channel()) && (l != others || r.On(network.Streams) && r.On(network.RPC))
 }
 
@@ -47,12 +47,12 @@ type flow struct {
 }
 
 // crossing returns the rules that affect packets from one peer to another.
-func crossing(rules []network.Rule, from, to string) []network.Rule {
-	return slices.DeleteFunc(slices.Clone(rules), func(r network.Rule) bool { return !r.Crosses(from, to) })
+func crossing(rules []network.Fault, from, to string) []network.Fault {
+	return slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return !r.Crosses(from, to) })
 }
 
 // flowOf combines the rules for a lane.
-func flowOf(rules []network.Rule, l lane) (f flow) {
+func flowOf(rules []network.Fault, l lane) (f flow) {
 	for i := range rules {
 		if l.obeys(&rules[i]) {
 			f.add(&rules[i])
@@ -61,7 +61,7 @@ func flowOf(rules []network.Rule, l lane) (f flow) {
 	return f
 }
 
-func (f *flow) add(r *network.Rule) {
+func (f *flow) add(r *network.Fault) {
 	either := func(a, b float64) float64 { return 1 - (1-a)*(1-b) }
 	switch share := r.Percent / 100; r.Kind {
 	case network.Partition, network.Unreachable:

@@ -123,7 +123,7 @@ func TestPartitionHasNoGap(t *testing.T) {
 		p := alice.udp(bob)
 		must(t, l.set(partition))
 		replaced := make(chan error)
-		lists := [][]network.Rule{parse(t, partition, "loss 1%"), parse(t, partition)}
+		lists := [][]network.Fault{parse(t, partition, "loss 1%"), parse(t, partition)}
 		go func() {
 			replaced <- errors.Join(l.setAt("bob", lists[0]), l.setAt("bob", lists[1]))
 		}()

@@ -151,10 +151,10 @@ func (l *lab) tryNetem() error {
 	return l.hosts["alice"].do(checkNetem)
 }
 
-func parse(t *testing.T, texts ...string) (rules []network.Rule) {
+func parse(t *testing.T, texts ...string) (rules []network.Fault) {
 	t.Helper()
 	for _, text := range texts {
-		r, err := network.ParseRule(text)
+		r, err := network.ParseFault(text)
 		must(t, err)
 		rules = append(rules, r)
 	}
@@ -170,7 +170,7 @@ func (l *lab) set(texts ...string) (err error) {
 	return err
 }
 
-func (l *lab) setAt(name string, rules []network.Rule) error {
+func (l *lab) setAt(name string, rules []network.Fault) error {
 	h := l.hosts[name]
 	return h.do(func() error { return h.device.Set(name, l.peers, l.links, rules) })
 }

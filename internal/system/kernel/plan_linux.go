@@ -36,7 +36,7 @@ type plan struct {
 	*installed
 	self    string
 	links   network.Links
-	rules   []network.Rule
+	rules   []network.Fault
 	crowded bool
 	filters map[filter][]entry
 	// offload is false if a fault or a link must see each segment of TCP.
@@ -58,7 +58,7 @@ type choices [postpone + 1][lanes]choice
 
 var match = result{value: 1}
 
-func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) *plan {
+func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) *plan {
 	p := &plan{
 		installed: &d.installed, self: self, links: links, rules: rules,
 		crowded: crowded(self, peers, rules), filters: map[filter][]entry{}, offload: true,
@@ -82,10 +82,10 @@ func (d *Device) plan(self string, peers map[string]netip.AddrPort, links networ
 
 // crowded reports whether the trees of all peers together would be too large, if each peer had as many
 // limited senders as self.
-func crowded(self string, peers map[string]netip.AddrPort, rules []network.Rule) bool {
+func crowded(self string, peers map[string]netip.AddrPort, rules []network.Fault) bool {
 	limited := 0
 	for name := range peers {
-		if slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
+		if slices.ContainsFunc(rules, func(r network.Fault) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
 			limited++
 		}
 	}
@@ -105,8 +105,8 @@ func (p *plan) add(h remote, sent bool, all choices) {
 }
 
 // way returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
-func (p *plan) way(rules []network.Rule, from, to string, l lane, link transit.Kind) way {
-	onChannel := func(r network.Rule) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
+func (p *plan) way(rules []network.Fault, from, to string, l lane, link transit.Kind) way {
+	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
 	w := way{lane: l, oneLeaf: p.crowded && !slices.ContainsFunc(rules, onChannel)}
 	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
 		if q.Kind == transit.Limit {
@@ -239,7 +239,7 @@ func chance(share float64, value uint32) choice {
 
 // checkAddresses returns an error if the kernel cannot tell the packets of an affected link from
 // other packets, such as those of the coordinator.
-func checkAddresses(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+func checkAddresses(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
 	keys, owners := slices.Sorted(maps.Keys(peers)), map[netip.Addr][]string{}
 	for _, key := range keys {
 		addr := peers[key].Addr().Unmap()
@@ -247,7 +247,7 @@ func checkAddresses(self string, peers map[string]netip.AddrPort, links network.
 	}
 	for _, other := range keys {
 		name, _, _ := strings.Cut(other, "/")
-		affects := func(r network.Rule) bool { return r.Crosses(self, name) || r.Crosses(name, self) }
+		affects := func(r network.Fault) bool { return r.Crosses(self, name) || r.Crosses(name, self) }
 		if name == self || links.Empty() && !slices.ContainsFunc(rules, affects) {
 			continue
 		}

@@ -23,12 +23,12 @@ func Probe() map[network.FaultKind]error {
 	peers := map[string]netip.AddrPort{ // no packet has these addresses
 		"a": netip.MustParseAddrPort("192.0.2.1:0"), "b": netip.MustParseAddrPort("192.0.2.2:0"),
 	}
-	try := func(r network.Rule) error {
+	try := func(r network.Fault) error {
 		r.Groups, r.OneWay = [][]string{{"b"}, {"a"}}, true
-		return d.Set("a", peers, network.Links{}, []network.Rule{r})
+		return d.Set("a", peers, network.Links{}, []network.Fault{r})
 	}
-	drop := try(network.Rule{Kind: network.Partition})
-	queue := try(network.Rule{Kind: network.Bandwidth, BytesPerSecond: 1})
+	drop := try(network.Fault{Kind: network.Partition})
+	queue := try(network.Fault{Kind: network.Bandwidth, BytesPerSecond: 1})
 	delay := cmp.Or(checkNetem(), queue)
 	lacks := map[network.FaultKind]error{
 		network.Partition: drop, network.Loss: drop, network.Bandwidth: queue,

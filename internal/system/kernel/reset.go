@@ -10,7 +10,7 @@ import (
 
 // Reset is network.Rule.ResetOne for the connections in this network namespace. peers is as in Device.Set.
 // The other end gets ECONNRESET, and this one ECONNABORTED.
-func Reset(self string, peers map[string]netip.AddrPort, r network.Rule, key uint64) (other string, err error) {
+func Reset(self string, peers map[string]netip.AddrPort, r network.Fault, key uint64) (other string, err error) {
 	sockets, err := plug.Established()
 	if err != nil {
 		return "", err

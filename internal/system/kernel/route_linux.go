@@ -43,7 +43,7 @@ var selectors = []struct {
 }
 
 // Set replaces the missing routes of the peer self. Its arguments are those of Device.Set.
-func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []network.Rule) error {
+func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []network.Fault) error {
 	want := missingRoutes(self, peers, rules)
 	for n := range r.missing {
 		if want[n] {
@@ -70,7 +70,7 @@ func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []netwo
 }
 
 // missingRoutes returns the rules that the kernel of a peer needs.
-func missingRoutes(self string, peers map[string]netip.AddrPort, rules []network.Rule) map[noRoute]bool {
+func missingRoutes(self string, peers map[string]netip.AddrPort, rules []network.Fault) map[noRoute]bool {
 	missing := map[noRoute]bool{}
 	for key, at := range peers {
 		name, _, _ := strings.Cut(key, "/") // see Alias
@@ -125,5 +125,5 @@ func (n noRoute) route() *netlink.Route {
 // checkRoutes takes away the route from the peer "a" to the others, and restores it.
 func checkRoutes(peers map[string]netip.AddrPort) error {
 	var r Routes
-	return cmp.Or(r.Set("a", peers, []network.Rule{{Kind: network.Unreachable}}), r.Set("a", peers, nil))
+	return cmp.Or(r.Set("a", peers, []network.Fault{{Kind: network.Unreachable}}), r.Set("a", peers, nil))
 }

@@ -31,7 +31,7 @@ func TestRoutesOfContainers(t *testing.T) {
 		peers[Alias("bob", "fd00::2")], refused["[fd00::2]:80"] = netip.MustParseAddrPort("[fd00::2]:0"), true
 	}
 	var routes Routes
-	for _, rules := range [][]network.Rule{{{Kind: network.Unreachable}}, nil} {
+	for _, rules := range [][]network.Fault{{{Kind: network.Unreachable}}, nil} {
 		if err := routes.Set("alice", peers, rules); err != nil {
 			t.Fatal(err)
 		}

@@ -171,7 +171,7 @@ func TestManyPeers(t *testing.T) {
 	began := time.Now()
 	l := startLab(t, names...)
 	t.Logf("built in %s", time.Since(began))
-	cut := []network.Rule{{Kind: network.Partition, Groups: [][]string{names[:50], names[50:]}}}
+	cut := []network.Fault{{Kind: network.Partition, Groups: [][]string{names[:50], names[50:]}}}
 	began = time.Now()
 	if err := l.Set(t.Context(), cut); err != nil {
 		t.Fatal(err)

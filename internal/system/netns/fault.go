@@ -27,7 +27,7 @@ func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
 // Set replaces all rules, as kernel.Device.Set does. As on a real network, connections stay open, and
 // TCP sends lost packets again. Rules never affect the traffic of the coordinator. After an error, some
 // of the old rules may still be active.
-func (l *Namespaces) Set(ctx context.Context, rules []network.Rule) error {
+func (l *Namespaces) Set(ctx context.Context, rules []network.Fault) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed || l.hub == "" {
@@ -50,7 +50,7 @@ func (l *Namespaces) apply(ctx context.Context) error {
 }
 
 // ResetConnection resets one connection of a peer, as kernel.Reset does.
-func (l *Namespaces) ResetConnection(_ context.Context, name string, r network.Rule, key uint64) (other string, err error) {
+func (l *Namespaces) ResetConnection(_ context.Context, name string, r network.Fault, key uint64) (other string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	err = inside(l.Namespace(name), func() (err error) {

@@ -25,10 +25,10 @@ func set(t *testing.T, l *Namespaces, rules ...string) {
 	}
 }
 
-func parse(t *testing.T, texts ...string) (rules []network.Rule) {
+func parse(t *testing.T, texts ...string) (rules []network.Fault) {
 	t.Helper()
 	for _, text := range texts {
-		r, err := network.ParseRule(text)
+		r, err := network.ParseFault(text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -180,15 +180,15 @@ func TestSetBeforeStart(t *testing.T) {
 // takes about twice that, because each pair needs a class of htb; see crowd in package kernel.
 func BenchmarkAllLinks(b *testing.B) {
 	need.Kernel[*MissingError](b, Try(b.Context()))
-	limit := []network.Rule{{Kind: network.Bandwidth, BytesPerSecond: 1e5}}
+	limit := []network.Fault{{Kind: network.Bandwidth, BytesPerSecond: 1e5}}
 	for name, tt := range map[string]struct {
 		peers int
 		link  network.Link
-		rules []network.Rule
+		rules []network.Fault
 	}{
 		"links/200":     {peers: 200, link: network.Link{Up: 1e6, Down: 5e6}},
-		"partition/200": {peers: 200, rules: []network.Rule{{Kind: network.Partition}}},
-		"loss/200":      {peers: 200, rules: []network.Rule{{Kind: network.Loss, Percent: 1}}},
+		"partition/200": {peers: 200, rules: []network.Fault{{Kind: network.Partition}}},
+		"loss/200":      {peers: 200, rules: []network.Fault{{Kind: network.Loss, Percent: 1}}},
 		"bandwidth/50":  {peers: 50, rules: limit},
 		"bandwidth/100": {peers: 100, rules: limit},
 		"bandwidth/200": {peers: 200, rules: limit},

@@ -9,17 +9,17 @@ import (
 
 // passage describes a packet of UDP or TCP that the router of p has logged with a prefix. It returns
 // false if the packet is not between two peers.
-func (l *Namespaces) passage(p *peer, prefix string, packet []byte) (nat.Passage, bool) {
+func (l *Namespaces) passage(p *peer, prefix string, packet []byte) (nat.Packet, bool) {
 	const shortestHeader, protocolTCP = 20, 6 // RFC 791
 	if len(packet) < shortestHeader {
-		return nat.Passage{}, false
+		return nat.Packet{}, false
 	}
 	ports := 4 * int(packet[0]&0xf)
 	if len(packet) < ports+4 {
-		return nat.Passage{}, false
+		return nat.Packet{}, false
 	}
 	from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
-	passage := nat.Passage{
+	passage := nat.Packet{
 		Router: p.name, From: l.owner(from), To: l.owner(to), TCP: packet[9] == protocolTCP,
 		Address: netip.AddrPortFrom(to, binary.BigEndian.Uint16(packet[ports+2:])),
 	}

@@ -20,7 +20,7 @@ import (
 // nobody needs ARP, and only the hub must learn of a move.
 type router struct {
 	nat.Router
-	report        func(nat.Passage)
+	report        func(nat.Packet)
 	moves, resets int        // guarded by the lab's mu
 	log           *packetLog // nil until the router runs
 }
@@ -28,7 +28,7 @@ type router struct {
 // AddRouters puts peers of the lab behind routers. Call it before Start. The routers call report
 // concurrently, soon after each packet, until Close returns. They report a flow that they let in at
 // most every 50 ms, and may miss packets of a flood.
-func (l *Namespaces) AddRouters(all []nat.Router, report func(nat.Passage)) {
+func (l *Namespaces) AddRouters(all []nat.Router, report func(nat.Packet)) {
 	for _, r := range all {
 		p := l.peers[r.Peer]
 		p.router = &router{Router: r, report: report}
@@ -93,7 +93,7 @@ func Try(ctx context.Context, routers ...nat.Router) error {
 		return err
 	}
 	defer func() { _ = l.Close() }() // the next Sweep removes what is left
-	l.AddRouters(routers, func(nat.Passage) {})
+	l.AddRouters(routers, func(nat.Packet) {})
 	return l.Start(ctx)
 }
 

@@ -23,15 +23,15 @@ const patience = 30 * time.Second
 type routedLab struct {
 	*Namespaces
 	t        *testing.T
-	passages chan nat.Passage
+	passages chan nat.Packet
 }
 
 func startRouted(t *testing.T, kind nat.Kind, idle time.Duration) *routedLab {
 	t.Helper()
 	need.Programs(t, "nft")
-	l := &routedLab{newLab(t, "alice", "bob", "carol", "dave"), t, make(chan nat.Passage, 1000)}
+	l := &routedLab{newLab(t, "alice", "bob", "carol", "dave"), t, make(chan nat.Packet, 1000)}
 	routers := []nat.Router{{Peer: "alice", Kind: kind, Idle: idle}, {Peer: "bob", Kind: kind, Idle: idle}}
-	l.AddRouters(routers, func(p nat.Passage) {
+	l.AddRouters(routers, func(p nat.Packet) {
 		select {
 		case l.passages <- p:
 		default:
@@ -54,7 +54,7 @@ func (l *routedLab) public(name string, moves int, port uint16) netip.AddrPort {
 }
 
 // reported waits for a passage. Other packets may be let in before it, but none may be dropped.
-func (l *routedLab) reported(want nat.Passage) {
+func (l *routedLab) reported(want nat.Packet) {
 	l.t.Helper()
 	for timeout := time.After(patience); ; {
 		select {
@@ -123,7 +123,7 @@ func (s socket) meets(why nat.Reason, receiver socket, at netip.AddrPort) {
 	} else {
 		s.send(at, "to be dropped")
 	}
-	s.l.reported(nat.Passage{Router: receiver.peer, From: s.peer, To: receiver.peer, Address: at, Why: why})
+	s.l.reported(nat.Packet{Router: receiver.peer, From: s.peer, To: receiver.peer, Address: at, Why: why})
 }
 
 // silent checks that nothing arrives for some time.
@@ -255,7 +255,7 @@ func TestRoutersDoNotWaitForReports(t *testing.T) {
 	need.Programs(t, "nft")
 	l, stuck := &routedLab{Namespaces: newLab(t, "alice", "carol"), t: t}, make(chan struct{})
 	defer close(stuck)
-	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Passage) { <-stuck })
+	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Packet) { <-stuck })
 	start(t, l.Namespaces)
 	alice, carol := l.socket("alice", 4000), l.socket("carol", 4000)
 	for range 20_000 {

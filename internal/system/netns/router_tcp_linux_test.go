@@ -56,7 +56,7 @@ func (l *routedLab) resets(alice net.Conn) {
 	if _, err := alice.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		l.t.Fatalf("got %v, want a reset", err)
 	}
-	l.reported(nat.Passage{Router: "alice", From: "alice", To: "carol", TCP: true, Address: remote(alice), Why: nat.Ended})
+	l.reported(nat.Packet{Router: "alice", From: "alice", To: "carol", TCP: true, Address: remote(alice), Why: nat.Ended})
 }
 
 func TestRoutersEndTCP(t *testing.T) {
@@ -66,7 +66,7 @@ func TestRoutersEndTCP(t *testing.T) {
 			t.Parallel()
 			l := startRouted(t, nat.Strict, nat.DefaultIdle)
 			alice, carol := l.call(0)
-			inward := nat.Passage{Router: "alice", From: "carol", To: "alice", TCP: true, Address: remote(carol)}
+			inward := nat.Packet{Router: "alice", From: "carol", To: "alice", TCP: true, Address: remote(carol)}
 			l.reported(inward)
 			toHub, atHub := l.connect(l.Network("alice"), l.HubNetwork(), l.HubAddr(), 0)
 			fromHub, atAlice := l.connect(l.HubNetwork(), l.Network("alice"), l.Addr("alice"), 0)
@@ -121,7 +121,7 @@ func TestRoutersRefuseSimultaneousOpen(t *testing.T) {
 			_ = syscall.Connect(fd, &syscall.SockaddrInet4{Addr: at.Addr().As4(), Port: 4000}) // in progress
 			return nil
 		}))
-		l.reported(nat.Passage{Router: to, From: from, To: to, TCP: true, Address: at, Why: nat.Incoming})
+		l.reported(nat.Packet{Router: to, From: from, To: to, TCP: true, Address: at, Why: nat.Incoming})
 	}
 }
 

@@ -110,7 +110,7 @@ func TestUnreachableBehindRouters(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, "alice", "bob")
 	need.Provided(t, errors.Join(CheckRouters(t.Context()), Probe(t.Context()).Route))
-	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Passage) {})
+	l.AddRouters([]nat.Router{{Peer: "alice", Kind: nat.Home, Idle: nat.DefaultIdle}}, func(nat.Packet) {})
 	start(t, l)
 	set(t, l, "unreachable alice | bob")
 	for from, to := range map[string]netip.Addr{"alice": l.Addr("bob"), "bob": nat.PublicAddr(l.Addr("alice"), 0)} {

@@ -17,10 +17,10 @@ import (
 
 // SetFaults implements MachineService.
 func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest) (*supervisorv1.SetFaultsResponse, error) {
-	rules := make([]network.Rule, len(r.GetRules()))
+	rules := make([]network.Fault, len(r.GetRules()))
 	for i, text := range r.GetRules() {
 		var err error
-		if rules[i], err = network.ParseRule(text); err != nil {
+		if rules[i], err = network.ParseFault(text); err != nil {
 			return nil, status.Errorf(codes.InvalidArgument, "%s: %v", text, err)
 		}
 	}

@@ -49,7 +49,7 @@ func TestFaultMeetsAStop(t *testing.T) {
 				alice.askToEnd(endedBy)
 				c.instanceEnded(alice)
 			})
-			rule, err := network.ParseRule("loss 10%")
+			rule, err := network.ParseFault("loss 10%")
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -14,11 +14,11 @@ import (
 )
 
 // Resetter is network.Rule.ResetOne for the connections of a peer's machine.
-type Resetter func(ctx context.Context, name string, r network.Rule, key uint64) (other string, err error)
+type Resetter func(ctx context.Context, name string, r network.Fault, key uint64) (other string, err error)
 
 // ResetConnection resets one of the connections that a rule selects, and returns the names of its ends. It returns
 // none if there is no such connection. The key chooses among several.
-func (c *Crew) ResetConnection(ctx context.Context, r network.Rule, key uint64) (ends []string, err error) {
+func (c *Crew) ResetConnection(ctx context.Context, r network.Fault, key uint64) (ends []string, err error) {
 	reset, ownFaults := c.opt.Reset, c.opt.Reset == nil
 	if ownFaults {
 		reset = c.askToReset
@@ -27,7 +27,7 @@ func (c *Crew) ResetConnection(ctx context.Context, r network.Rule, key uint64) 
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !r.HasSide(name) })
 	lots := map[string]uint64{}
 	for _, name := range names {
-		lots[name] = network.Lot(key, name)
+		lots[name] = network.KeyedRandom(key, name)
 	}
 	slices.SortFunc(names, func(a, b string) int { return cmp.Compare(lots[a], lots[b]) })
 	for _, name := range names {
@@ -47,7 +47,7 @@ func (c *Crew) ResetConnection(ctx context.Context, r network.Rule, key uint64) 
 
 // askToReset is the Resetter for peers that make their own faults. The command fails if it finds no connection, or
 // if another fault takes the peer away.
-func (c *Crew) askToReset(ctx context.Context, name string, r network.Rule, _ uint64) (other string, err error) {
+func (c *Crew) askToReset(ctx context.Context, name string, r network.Fault, _ uint64) (other string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opt.StepTimeout)
 	defer cancel()
 	done, _ := c.Ask(ctx, name, "fault "+r.String())

@@ -118,7 +118,7 @@ func (p *play) playCorruption(f chaos.Fault) {
 // the data, so other faults can be removed.
 func (t *Table) corrupt(f chaos.Fault, id string) (details, intact []string, err error) {
 	err = each(f.Peers, func(name string) error {
-		damage, err := t.crew.Corrupt(name, crew.Corruption{Key: network.Lot(t.config.Seed, id+name), Glob: f.Glob})
+		damage, err := t.crew.Corrupt(name, crew.Corruption{Key: network.KeyedRandom(t.config.Seed, id+name), Glob: f.Glob})
 		if damage == nil {
 			intact = append(intact, name)
 			return err

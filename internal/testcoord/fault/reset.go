@@ -39,7 +39,7 @@ func (p *play) playReset(ctx context.Context, f chaos.Fault) {
 
 // reset resets a connection. The seed and the ID choose it, so other faults can be removed.
 func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []string, err error) {
-	return t.crew.ResetConnection(ctx, f.Rule, network.Lot(t.config.Seed, id))
+	return t.crew.ResetConnection(ctx, f.Rule, network.KeyedRandom(t.config.Seed, id))
 }
 
 // spareUnconnected keeps resets away from the peers that are known to have no connection. If that is unknown,

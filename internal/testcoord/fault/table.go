@@ -43,7 +43,7 @@ type Crew interface {
 	Resume(ctx context.Context, name string, after time.Duration) error
 	Revive(ctx context.Context, name string, extra time.Duration) error
 
-	Fault(ctx context.Context, r network.Rule) error
+	Fault(ctx context.Context, r network.Fault) error
 	NetworkFaults() []network.FaultStatus
 	Heal(ctx context.Context, links [][2]string) error
 	HealFault(ctx context.Context, id string) error
@@ -55,7 +55,7 @@ type Crew interface {
 	SyncDisk(name string) error
 	SetClock(name string, ahead time.Duration) error
 	ResetRouter(ctx context.Context, name string, action nat.Action) error
-	ResetConnection(ctx context.Context, r network.Rule, key uint64) (ends []string, err error)
+	ResetConnection(ctx context.Context, r network.Fault, key uint64) (ends []string, err error)
 }
 
 // Config configures a Table.

@@ -29,7 +29,7 @@ func stepAt(r *result, line int) record.Step {
 func absences(r *result) (out []absence) {
 	for _, f := range r.TimedFaults {
 		var peers []string
-		if rule, err := network.ParseRule(f.What); err == nil {
+		if rule, err := network.ParseFault(f.What); err == nil {
 			peers = chaos.CutOff(r.Peers, rule)
 		} else {
 			peers = strings.Split(strings.Fields(f.What)[1], ",")
@@ -123,7 +123,7 @@ func TestChaosAt(t *testing.T) {
 			}
 		}
 		for _, f := range r.TimedFaults {
-			if rule, err := network.ParseRule(f.What); err == nil && (rule.Crosses("p1", "p3") || rule.Crosses("p3", "p1")) {
+			if rule, err := network.ParseFault(f.What); err == nil && (rule.Crosses("p1", "p3") || rule.Crosses("p3", "p1")) {
 				t.Errorf("%s: %s hits the link between %v", options, f, spared)
 			}
 		}

@@ -22,7 +22,7 @@ type namedKind struct {
 	kind network.Channel
 }
 
-func (all *namedKinds) add(step *suite.Step, r network.Rule) {
+func (all *namedKinds) add(step *suite.Step, r network.Fault) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for _, kind := range r.MessageKinds() {

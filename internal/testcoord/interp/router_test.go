@@ -23,7 +23,7 @@ type fakeRouters struct {
 
 type timedPassage struct {
 	at time.Duration
-	nat.Passage
+	nat.Packet
 }
 
 func (r *fakeRouters) Reset(_ context.Context, name string, move bool) error {
@@ -34,11 +34,11 @@ func (r *fakeRouters) Reset(_ context.Context, name string, move bool) error {
 }
 
 func (r *fakeRouters) Blocked() []nat.Blocked {
-	var l nat.Ledger
+	var l nat.DropLog
 	now := time.Since(time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)) // the start of virtual time
 	for _, p := range r.packets {
 		if p.at <= now {
-			l.Add(p.at, p.Passage)
+			l.Add(p.at, p.Packet)
 		}
 	}
 	return l.Blocked()
@@ -51,7 +51,7 @@ func runRouted(t *testing.T, seed uint64, src string, packets ...string) (*resul
 	for _, text := range packets {
 		w := append(strings.Fields(text), "")
 		at, _ := time.ParseDuration(w[0])
-		routers.packets = append(routers.packets, timedPassage{at, nat.Passage{
+		routers.packets = append(routers.packets, timedPassage{at, nat.Packet{
 			Router: "alice", From: w[1], To: "alice", Address: netip.MustParseAddrPort("100.64.0.1:" + w[2]), Why: nat.Reason(w[3]),
 		}})
 	}

@@ -47,8 +47,8 @@ lab sleep 1s
 // kernel implements Faults. It only records the rules of each call.
 type kernel struct{ did []string }
 
-func (k *kernel) Set(_ context.Context, rules []network.Rule) error {
-	texts := phrase.Each(rules, network.Rule.String)
+func (k *kernel) Set(_ context.Context, rules []network.Fault) error {
+	texts := phrase.Each(rules, network.Fault.String)
 	k.did = append(k.did, strings.Join(texts, ", "))
 	return nil
 }

@@ -22,7 +22,7 @@ type flight struct {
 
 // Path implements transit.Load. Each message has its own latency, so it may overtake others.
 func (f *flight) Path(bool) transit.Path {
-	way := transit.Way{Delay: f.latency}
+	way := transit.Conditions{Delay: f.latency}
 	if !f.betweenNodes {
 		return transit.Path{From: f.Src, To: f.Dest, Way: way, Local: true}
 	}
@@ -36,7 +36,7 @@ func (f *flight) Path(bool) transit.Path {
 }
 
 // Happened implements network.Cargo.
-func (f *flight) Happened(o transit.Outcome) {
+func (f *flight) Happened(o transit.Event) {
 	switch {
 	case f.wire.closed:
 	case o.What == transit.Arrived:

@@ -10,10 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-func rules(t *testing.T, texts ...string) (all []network.Rule) {
+func rules(t *testing.T, texts ...string) (all []network.Fault) {
 	t.Helper()
 	for _, text := range texts {
-		r, err := network.ParseRule(text)
+		r, err := network.ParseFault(text)
 		if err != nil {
 			t.Fatal(err)
 		}

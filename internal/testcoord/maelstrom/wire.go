@@ -52,7 +52,7 @@ type Wire struct {
 	opened   int                  // guarded by mu; the number of clients so far
 	services map[string]service   // guarded by mu
 	latency  func() time.Duration // guarded by mu; between nodes and services
-	rules    []network.Rule       // guarded by mu
+	rules    []network.Fault      // guarded by mu
 	servers  int                  // guarded by mu; see Stats
 	received received             // guarded by mu; see Traffic
 	values   values               // guarded by mu
@@ -115,7 +115,7 @@ func (w *Wire) SetLatency(mean time.Duration, distribution string) {
 }
 
 // SetRules replaces all faults between nodes. They never affect clients and services.
-func (w *Wire) SetRules(rules []network.Rule) {
+func (w *Wire) SetRules(rules []network.Fault) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	rules = slices.Clone(rules)

@@ -111,12 +111,12 @@ func (n *nodes) caller(name string) func(context.Context, maelstrom.Body) (maels
 
 // Set replaces the faults between nodes. They also reach sockets that nodes open. Few nodes have any,
 // so partitions are enough where the kernel cannot make the other faults.
-func (n *nodes) Set(ctx context.Context, rules []network.Rule) error {
+func (n *nodes) Set(ctx context.Context, rules []network.Fault) error {
 	n.wire.SetRules(rules)
 	if n.network == nil || n.network.Set(ctx, rules) == nil {
 		return nil
 	}
-	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Rule) bool { return r.Kind != network.Partition }))
+	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return r.Kind != network.Partition }))
 }
 
 // carried records that a node has sent a message to another, and the fault that drops it.

@@ -12,10 +12,10 @@ import (
 )
 
 // withoutDelays is a network that cannot delay.
-type withoutDelays struct{ rules []network.Rule }
+type withoutDelays struct{ rules []network.Fault }
 
-func (n *withoutDelays) Set(_ context.Context, rules []network.Rule) error {
-	if slices.ContainsFunc(rules, func(r network.Rule) bool { return r.Kind == network.Latency }) {
+func (n *withoutDelays) Set(_ context.Context, rules []network.Fault) error {
+	if slices.ContainsFunc(rules, func(r network.Fault) bool { return r.Kind == network.Latency }) {
 		return errors.New("no netem")
 	}
 	n.rules = rules
@@ -45,7 +45,7 @@ func TestFaultsReachSocketsOfNodes(t *testing.T) {
 	defer p.Close()
 	machines := &withoutDelays{}
 	faults := p.Faults(machines)
-	rules := []network.Rule{{Kind: network.Partition}, {Kind: network.Loss, Percent: 1}, {Kind: network.Latency, Delay: 1}}
+	rules := []network.Fault{{Kind: network.Partition}, {Kind: network.Loss, Percent: 1}, {Kind: network.Latency, Delay: 1}}
 	for _, tt := range []struct{ set, want int }{{2, 2}, {3, 1}, {0, 0}} {
 		if err := faults.Set(t.Context(), rules[:tt.set]); err != nil || len(machines.rules) != tt.want {
 			t.Errorf("of %d rules, the machines got %v (error %v), want %d", tt.set, machines.rules, err, tt.want)

@@ -21,7 +21,7 @@ func init() {
 // Outage is "lab outage LINKS for D".
 type Outage struct {
 	// Split is the partition, with its length.
-	Split words.Value[network.Rule]
+	Split words.Value[network.Fault]
 }
 
 func (p *parser) outage(l words.Line) (any, error) {
@@ -29,7 +29,7 @@ func (p *parser) outage(l words.Line) (any, error) {
 		return nil, err
 	}
 	p.suite.CutsPower = true
-	split, err := words.Read(l, func(l words.Line) (network.Rule, error) {
+	split, err := words.Read(l, func(l words.Line) (network.Fault, error) {
 		l.Words = slices.Clone(l.Words)
 		l.Words[0].Text, l.Words[0].Raw = string(network.Partition), string(network.Partition)
 		rule, err := p.rule(l)

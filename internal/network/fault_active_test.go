@@ -14,7 +14,7 @@ import (
 
 func TestParseRule(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]Rule{
+	for text, want := range map[string]Fault{
 		"partition":                     {Kind: Partition},
 		"partition alice bob | carol":   {Kind: Partition, Groups: [][]string{{"alice", "bob"}, {"carol"}}},
 		"partition a|b|c":               {Kind: Partition, Groups: [][]string{{"a"}, {"b"}, {"c"}}},
@@ -42,7 +42,7 @@ func TestParseRule(t *testing.T) {
 		"bandwidth 8 Mbit/s":            {Kind: Bandwidth, BytesPerSecond: 1e6},
 		"  partition  a |b  for 1m0s  ": {Kind: Partition, Groups: [][]string{{"a"}, {"b"}}, For: time.Minute},
 	} {
-		got, err := ParseRule(text)
+		got, err := ParseFault(text)
 		if err != nil {
 			t.Errorf("%s: %v", text, err)
 			continue
@@ -99,11 +99,11 @@ func TestParseRuleErrors(t *testing.T) {
 		"loss 5% except p[1..9] a":      {16, "two names"},
 		"loss 5% except a b" + strings.Repeat(" except a b", maxNames/2): {16 + 11*maxNames/2, "at most 4096 names"},
 		"partition $x | b":                   {11, "not a name"},
-		strings.Repeat("x", maxRule+1):       {maxRule + 1, "the limit is"},
+		strings.Repeat("x", maxFaultText+1):  {maxFaultText + 1, "the limit is"},
 		"partition a | b on packets,packets": {28, "given twice"},
 	} {
-		_, err := ParseRule(text)
-		var re *RuleError
+		_, err := ParseFault(text)
+		var re *ParseError
 		if !errors.As(err, &re) {
 			t.Errorf("%.40q: got %v, want a *RuleError", text, err)
 			continue
@@ -114,17 +114,17 @@ func TestParseRuleErrors(t *testing.T) {
 		if re.Col != want.col || !strings.Contains(re.Msg, want.msg) {
 			t.Errorf("%.40q: column %d: %s; want column %d: %s", text, re.Col, re.Msg, want.col, want.msg)
 		}
-		if _, err := ParseRule(re.Example); err != nil {
+		if _, err := ParseFault(re.Example); err != nil {
 			t.Errorf("%.40q: the example %q is wrong: %v", text, re.Example, err)
 		}
 	}
 }
 
 // anyRule returns a random valid rule.
-func anyRule(r *rand.Rand) Rule {
+func anyRule(r *rand.Rand) Fault {
 	names := []string{"alice", "bob", "carol", "on", "for", "as", "except", "p-1", "Ünal", Bootstrap, "x%", "10", "5%"}
 	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
-	rule := Rule{Kind: FaultKind(faultKinds[r.IntN(len(faultKinds))])}
+	rule := Fault{Kind: FaultKind(faultKinds[r.IntN(len(faultKinds))])}
 	switch rule.Kind {
 	case Latency:
 		rule.Delay = time.Duration(r.Int64N(int64(longestDelay))) + 1
@@ -171,7 +171,7 @@ func TestRuleRoundTrip(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
 	for range 5000 {
 		want := anyRule(r)
-		got, err := ParseRule(want.String())
+		got, err := ParseFault(want.String())
 		if err != nil {
 			t.Fatalf("%s: %v", want, err)
 		}
@@ -182,20 +182,20 @@ func TestRuleRoundTrip(t *testing.T) {
 }
 
 func FuzzParseRule(f *testing.F) {
-	for _, text := range ruleExamples {
+	for _, text := range faultExamples {
 		f.Add(text)
 	}
 	f.Add(`loss 5% "on" b | * except a b on packets,rpc for 1h as "for"`)
 	f.Fuzz(func(t *testing.T, text string) {
-		rule, err := ParseRule(text)
+		rule, err := ParseFault(text)
 		if err != nil {
-			var re *RuleError
+			var re *ParseError
 			if !errors.As(err, &re) || re.Col < 1 || re.Col > len(text)+1 {
 				t.Errorf("%q: got %v, want a *RuleError with a column of the text", text, err)
 			}
 			return
 		}
-		again, err := ParseRule(rule.String())
+		again, err := ParseFault(rule.String())
 		if err != nil || cmp.Diff(rule, again) != "" {
 			t.Errorf("%q: the text of the parsed rule, %q, parses differently: %v", text, rule, err)
 		}
@@ -228,7 +228,7 @@ func TestRuleCrosses(t *testing.T) {
 		{"partition a | b | c except a b", "a", "b", false},
 		{"partition a | b | c except a b", "a", "c", true},
 	} {
-		r, err := ParseRule(c.rule)
+		r, err := ParseFault(c.rule)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -247,15 +247,15 @@ func TestRuleErrorChoices(t *testing.T) {
 		"loss 10% on packet":          {"packet", "packets"},
 		"loss 10% on rpc as x fro 1s": {"fro", "for"},
 	} {
-		_, err := ParseRule(text)
-		var re *RuleError
+		_, err := ParseFault(text)
+		var re *ParseError
 		if !errors.As(err, &re) || re.Word != want.word || !slices.Contains(re.Choices, want.choice) {
 			t.Errorf("%q: got %+v, want the choice %s for the word %s", text, re, want.choice, want.word)
 		}
 	}
 	for _, text := range []string{"loss 110%", "latency soon a -> b", "partition a"} {
-		_, err := ParseRule(text)
-		var re *RuleError
+		_, err := ParseFault(text)
+		var re *ParseError
 		if !errors.As(err, &re) || len(re.Choices) > 0 {
 			t.Errorf("%q: %+v, want no choices", text, re)
 		}
@@ -265,7 +265,7 @@ func TestRuleErrorChoices(t *testing.T) {
 // TestRuleTimesWithoutUnit checks that times without a unit are seconds, as in commands.
 func TestRuleTimesWithoutUnit(t *testing.T) {
 	t.Parallel()
-	r, err := ParseRule("latency 1.5±0.5 alice -> bob for 10")
+	r, err := ParseFault("latency 1.5±0.5 alice -> bob for 10")
 	if err != nil || r.Delay != 1500*time.Millisecond || r.Jitter != 500*time.Millisecond || r.For != 10*time.Second {
 		t.Errorf("error %v, rule %+v; want latency 1.5s±500ms for 10s", err, r)
 	}
@@ -275,7 +275,7 @@ func TestRuleTimesWithoutUnit(t *testing.T) {
 // as a different rule.
 func TestCheckRule(t *testing.T) {
 	t.Parallel()
-	for want, r := range map[string]Rule{
+	for want, r := range map[string]Fault{
 		"a group is empty":            {Kind: Partition, Groups: [][]string{{}, {}}},
 		"one way needs two groups":    {Kind: Partition, OneWay: true},
 		`"bob | carol" is not a name`: {Kind: Partition, Groups: [][]string{{"alice"}, {"bob | carol"}}},
@@ -283,7 +283,7 @@ func TestCheckRule(t *testing.T) {
 		"not a kind of fault":         {Kind: "delay"},
 		"at most the latency":         {Kind: Latency, Delay: time.Second, Jitter: time.Minute},
 	} {
-		if _, err := CheckRule(r); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "column") {
+		if _, err := CheckFault(r); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "column") {
 			t.Errorf("%s: got %v, want %q without a column", r, err, want)
 		}
 	}
@@ -293,21 +293,21 @@ func TestCheckRule(t *testing.T) {
 func TestRulesWithManyNames(t *testing.T) {
 	t.Parallel()
 	groups := make([][]string, 2)
-	for i := range 3 * mostFound {
+	for i := range 3 * maxCachedLinks {
 		groups[i%2] = append(groups[i%2], fmt.Sprint("p", i))
 	}
-	s := newRuleSet([]*activeRule{{Rule: Rule{Kind: Partition, Groups: groups, OneWay: true, Channels: []Channel{Packets}}}})
-	for i := range 6 * mostFound {
+	s := newFaultSet([]*activeFault{{Fault: Fault{Kind: Partition, Groups: groups, OneWay: true, Channels: []Channel{Packets}}}})
+	for i := range 6 * maxCachedLinks {
 		other := fmt.Sprint("p", i/2)
-		for l, want := range map[link]int{
+		for l, want := range map[directedLink]int{
 			{from: "p0", to: other, ch: Packets}: i / 2 % 2, {from: other, to: "p0", ch: Packets}: 0, {from: "p0", to: other, ch: RPC}: 0,
 		} {
-			if got := len(s.on(l)); got != want {
+			if got := len(s.affecting(l)); got != want {
 				t.Fatalf("%+v: got %d rules, want %d", l, got, want)
 			}
 		}
 	}
-	if n := len(s.found); n == 0 || n > mostFound {
-		t.Errorf("it remembers %d links, want 1 to %d", n, mostFound)
+	if n := len(s.cache); n == 0 || n > maxCachedLinks {
+		t.Errorf("it remembers %d links, want 1 to %d", n, maxCachedLinks)
 	}
 }

@@ -22,9 +22,9 @@ const (
 // Reasons has all reasons.
 var Reasons = []Reason{Moved, Ended, Incoming, OtherPort, Unasked, Private}
 
-// Passage is a packet at a router. Routers report all packets that they drop. Of those that they let in,
+// Packet is a packet at a router. Routers report all packets that they drop. Of those that they let in,
 // they report UDP, and the answer that opens a TCP connection.
-type Passage struct {
+type Packet struct {
 	// Router is the peer behind the router. From has sent the packet to the peer To. From is Router only
 	// if that peer has sent on a TCP connection whose mapping has ended.
 	Router, From, To string
@@ -36,7 +36,7 @@ type Passage struct {
 }
 
 // Protocol returns "tcp" or "udp".
-func (p Passage) Protocol() string {
+func (p Packet) Protocol() string {
 	if p.TCP {
 		return "tcp"
 	}
@@ -44,15 +44,15 @@ func (p Passage) Protocol() string {
 }
 
 // String says in words which packet a router has dropped, and why.
-func (p Passage) String() string { return p.What() + ", because " + p.Because() }
+func (p Packet) String() string { return p.What() + ", because " + p.Because() }
 
 // What is the first half of String.
-func (p Passage) What() string {
+func (p Packet) What() string {
 	return fmt.Sprintf("%s's router dropped %s for %s from %s", p.Router, strings.ToUpper(p.Protocol()), p.Address, p.From)
 }
 
 // Because is the second half of String.
-func (p Passage) Because() string {
+func (p Packet) Because() string {
 	switch p.Why {
 	case Private:
 		return "that is " + p.Router + "'s private address"

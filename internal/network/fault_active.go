@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// link is one direction between this peer and another, on one channel.
-type link struct {
+// directedLink is one direction between this peer and another, on one channel.
+type directedLink struct {
 	from, to string // the names of the peers; "" if unknown
 	addr     string // the address of the other peer
 	ch       Channel
@@ -16,7 +16,7 @@ type link struct {
 
 // FaultStatus describes an active rule.
 type FaultStatus struct {
-	Rule Rule
+	Rule Fault
 	// Left is the time until the rule ends automatically; 0 means never.
 	Left time.Duration
 	// Links are the links on which the rule has acted, sorted.
@@ -33,20 +33,20 @@ type FaultHits struct {
 	Lost uint64
 }
 
-// activeRule is a rule in force. HealLink replaces an activeRule with a copy that shares its
+// activeFault is a rule in force. HealLink replaces an activeFault with a copy that shares its
 // effects.
-type activeRule struct {
-	Rule
+type activeFault struct {
+	Fault
 	numbered bool      // the ID is a number that Set chose
 	until    time.Time // zero if the rule has no time limit
-	*effects
+	*hitCounts
 }
 
 // same reports whether a and b are the same rule, even if HealLink ran in between.
-func (a *activeRule) same(b *activeRule) bool { return a.effects == b.effects }
+func (a *activeFault) same(b *activeFault) bool { return a.hitCounts == b.hitCounts }
 
-// effects counts what a rule has done.
-type effects struct {
+// hitCounts counts what a rule has done.
+type hitCounts struct {
 	mu    sync.Mutex
 	links map[[2]string]*FaultHits // guarded by mu; the key is {from, to}
 }
@@ -55,8 +55,8 @@ type effects struct {
 // All further addresses count as one.
 const maxLinks = 4096
 
-func (a *activeRule) status() FaultStatus {
-	s := FaultStatus{Rule: a.Rule}
+func (a *activeFault) status() FaultStatus {
+	s := FaultStatus{Rule: a.Fault}
 	if !a.until.IsZero() {
 		s.Left = max(time.Until(a.until), time.Nanosecond)
 	}
@@ -70,7 +70,7 @@ func (a *activeRule) status() FaultStatus {
 }
 
 // count counts a packet or a segment that the rule has affected.
-func (a *activeRule) count(l link, lost bool) {
+func (a *activeFault) count(l directedLink, lost bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if len(a.links) >= maxLinks {
@@ -87,52 +87,52 @@ func (a *activeRule) count(l link, lost bool) {
 	}
 }
 
-// ruleSet are the rules at one time, the oldest first.
-type ruleSet struct {
-	rules []*activeRule
+// faultSet are the rules at one time, the oldest first.
+type faultSet struct {
+	rules []*activeFault
 
 	mu    sync.Mutex
-	found map[link][]*activeRule // guarded by mu; recent results of on; nil if the rules name few peers
+	cache map[directedLink][]*activeFault // guarded by mu; recent results of on; nil if the rules name few peers
 }
 
-// If the rules have more than fewNames names, a ruleSet remembers its results for up to mostFound links.
-const fewNames, mostFound = 64, 256
+// If the rules have more than fewNames names, a ruleSet remembers its results for up to maxCachedLinks links.
+const fewNames, maxCachedLinks = 64, 256
 
-func newRuleSet(rules []*activeRule) *ruleSet {
+func newFaultSet(rules []*activeFault) *faultSet {
 	if len(rules) == 0 {
-		return noRules
+		return noFaults
 	}
-	s, names := &ruleSet{rules: rules}, 0
+	s, names := &faultSet{rules: rules}, 0
 	for _, a := range rules {
 		for _, g := range a.Groups {
 			names += len(g)
 		}
 	}
 	if names > fewNames {
-		s.found = map[link][]*activeRule{}
+		s.cache = map[directedLink][]*activeFault{}
 	}
 	return s
 }
 
-// on returns the rules that affect a link. Callers must not change the slice.
-func (s *ruleSet) on(l link) []*activeRule {
-	if s.found == nil {
+// affecting returns the rules that affect a link. Callers must not change the slice.
+func (s *faultSet) affecting(l directedLink) []*activeFault {
+	if s.cache == nil {
 		return s.search(l)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rules, known := s.found[l]
+	rules, known := s.cache[l]
 	if !known {
-		if len(s.found) == mostFound {
-			clear(s.found)
+		if len(s.cache) == maxCachedLinks {
+			clear(s.cache)
 		}
 		rules = s.search(l)
-		s.found[l] = rules
+		s.cache[l] = rules
 	}
 	return rules
 }
 
-func (s *ruleSet) search(l link) (rules []*activeRule) {
+func (s *faultSet) search(l directedLink) (rules []*activeFault) {
 	if l.from != "" && l.from == l.to {
 		return nil
 	}

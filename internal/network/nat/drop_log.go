@@ -7,66 +7,66 @@ import (
 	"time"
 )
 
-// mostFlows limits the flows in a Ledger. A full ledger begins again.
-const mostFlows = 4096
+// maxFlows limits the flows in a Ledger. A full ledger begins again.
+const maxFlows = 4096
 
-// Ledger remembers which flows routers drop. The zero value is empty. It is not safe for concurrent use.
-type Ledger struct {
-	dropped map[Passage]span
+// DropLog remembers which flows routers drop. The zero value is empty. It is not safe for concurrent use.
+type DropLog struct {
+	dropped map[Packet]dropTimes
 }
 
-type span struct{ since, last time.Duration }
+type dropTimes struct{ since, last time.Duration }
 
-// way is the traffic of one protocol between the peer of a router and another peer.
-type way struct {
+// peerFlow is the traffic of one protocol between the peer of a router and another peer.
+type peerFlow struct {
 	router, other string
 	tcp           bool
 }
 
-func (p Passage) way() way {
+func (p Packet) flow() peerFlow {
 	if p.From == p.Router {
-		return way{p.Router, p.To, p.TCP}
+		return peerFlow{p.Router, p.To, p.TCP}
 	}
-	return way{p.Router, p.From, p.TCP}
+	return peerFlow{p.Router, p.From, p.TCP}
 }
 
 // Add notes a packet, at a time of the run.
-func (l *Ledger) Add(now time.Duration, p Passage) {
+func (l *DropLog) Add(now time.Duration, p Packet) {
 	if l.dropped == nil {
-		l.dropped = map[Passage]span{}
+		l.dropped = map[Packet]dropTimes{}
 	}
 	if p.Why == "" {
 		for _, p.Why = range Reasons {
 			delete(l.dropped, p)
 		}
 		if p.TCP { // a new connection replaces those that have ended
-			maps.DeleteFunc(l.dropped, func(old Passage, _ span) bool { return old.From == p.Router && old.way() == p.way() })
+			maps.DeleteFunc(l.dropped, func(old Packet, _ dropTimes) bool { return old.From == p.Router && old.flow() == p.flow() })
 		}
 		return
 	}
 	s, known := l.dropped[p]
 	if !known {
-		if s.since = now; len(l.dropped) == mostFlows {
+		if s.since = now; len(l.dropped) == maxFlows {
 			clear(l.dropped)
 		}
 	}
-	l.dropped[p] = span{s.since, now}
+	l.dropped[p] = dropTimes{s.since, now}
 }
 
 // Clone returns a copy.
-func (l *Ledger) Clone() Ledger {
-	return Ledger{maps.Clone(l.dropped)}
+func (l *DropLog) Clone() DropLog {
+	return DropLog{maps.Clone(l.dropped)}
 }
 
 // Blocked is a flow whose latest packet a router has dropped.
 type Blocked struct {
-	Passage
+	Packet
 	// Since and Last are the times of its first and its latest drop.
 	Since, Last time.Duration
 }
 
 // Blocked returns the blocked flows in the order of their latest drops.
-func (l *Ledger) Blocked() (all []Blocked) {
+func (l *DropLog) Blocked() (all []Blocked) {
 	for p, s := range l.dropped {
 		all = append(all, Blocked{p, s.since, s.last})
 	}
