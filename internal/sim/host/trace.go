@@ -117,7 +117,7 @@ func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
 }
 
 // carried records the fate of a connection or a packet between two peers.
-func (l *lab) carried(w *machine.World, f machine.Fate) {
+func (l *lab) carried(w *machine.World, f machine.Delivery) {
 	t := &l.trace
 	t.udp = t.udp || f.Packet
 	from, fromPeer := l.traced(f.From.Addr())

@@ -28,7 +28,7 @@ func TestTraceCountsRepeats(t *testing.T) {
 	l, w, book := tracing(t)
 	drop := func(to string) {
 		from := netip.MustParseAddrPort("10.0.0.1:50000")
-		l.carried(w, machine.Fate{What: machine.Dropped, Packet: true, From: from, To: netip.MustParseAddrPort(to), Fault: "loss"})
+		l.carried(w, machine.Delivery{What: machine.Dropped, Packet: true, From: from, To: netip.MustParseAddrPort(to), Fault: "loss"})
 	}
 	for range 10 {
 		for _, to := range []string{"10.0.0.2:53", "10.0.0.2:50001", "10.0.0.2:7946", sim.CoordinatorIP + ":7701", "[::1]:53"} {

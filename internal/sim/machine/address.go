@@ -22,7 +22,7 @@ const (
 	Unix // an engine turns their paths into loopback addresses
 )
 
-type port struct {
+type portKey struct {
 	protocol Protocol
 	number   uint16
 }
@@ -30,23 +30,23 @@ type port struct {
 // Address returns the current address of the machine.
 func (m *Machine) Address() netip.Addr { return m.addr }
 
-// forMany reports whether an address is for a broadcast or for multicast.
-func forMany(ip netip.Addr) bool {
+// isGroupAddr reports whether an address is for a broadcast or for multicast.
+func isGroupAddr(ip netip.Addr) bool {
 	return ip == networkBroadcast || ip == limitedBroadcast || ip == loopbackBroadcast || ip.IsMulticast()
 }
 
-// at returns the machine that m reaches at an address, or nil.
-func (m *Machine) at(ip netip.Addr) *Machine {
+// reachableAt returns the machine that m reaches reachableAt an address, or nil.
+func (m *Machine) reachableAt(ip netip.Addr) *Machine {
 	if ip.IsLoopback() || ip == m.addr {
 		return m
 	}
-	return m.world.holder(ip)
+	return m.world.machineAt(ip)
 }
 
 // takePort gives a socket its local address. Port 0 means any free port.
 func (s *Socket) takePort(local netip.AddrPort) (errno Errno) {
 	m, ip, number := s.machine, local.Addr(), local.Port()
-	if !ip.IsUnspecified() && !forMany(ip) && m.at(ip) != m {
+	if !ip.IsUnspecified() && !isGroupAddr(ip) && m.reachableAt(ip) != m {
 		return EADDRNOTAVAIL
 	}
 	const freePorts = 1<<16 - firstFreePort
@@ -54,14 +54,14 @@ func (s *Socket) takePort(local netip.AddrPort) (errno Errno) {
 		if tries == freePorts {
 			return EADDRINUSE
 		}
-		m.free++
-		if next := firstFreePort + m.free%freePorts; m.ports[port{s.protocol, next}] == nil {
+		m.portCounter++
+		if next := firstFreePort + m.portCounter%freePorts; m.ports[portKey{s.protocol, next}] == nil {
 			number = next
 		}
 	}
 	s.local = netip.AddrPortFrom(ip, number)
-	at := port{s.protocol, number}
-	if slices.ContainsFunc(m.ports[at], s.clashes) {
+	at := portKey{s.protocol, number}
+	if slices.ContainsFunc(m.ports[at], s.portConflicts) {
 		s.local = netip.AddrPort{}
 		return EADDRINUSE
 	}
@@ -70,14 +70,14 @@ func (s *Socket) takePort(local netip.AddrPort) (errno Errno) {
 }
 
 func (s *Socket) releasePort() {
-	ports, at := s.machine.ports, port{s.protocol, s.local.Port()}
+	ports, at := s.machine.ports, portKey{s.protocol, s.local.Port()}
 	if ports[at] = slices.DeleteFunc(ports[at], func(o *Socket) bool { return o == s }); len(ports[at]) == 0 {
 		delete(ports, at)
 	}
 }
 
-// clashes reports whether s cannot share its port with a socket that has it already.
-func (s *Socket) clashes(owner *Socket) bool {
+// portConflicts reports whether s cannot share its port with a socket that has it already.
+func (s *Socket) portConflicts(owner *Socket) bool {
 	both := func(o option) bool { return s.has(o) && owner.has(o) }
 	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
 	return overlap && !both(reusePort) && (owner.listens || !both(reuseAddress))
@@ -95,9 +95,9 @@ func (s *Socket) covers(ip netip.Addr) bool {
 	}
 }
 
-// fit returns how well the addresses of a socket match a packet or a new connection for its port.
+// matchScore returns how well the addresses of a socket match a packet or a new connection for its port.
 // The highest number wins, and 0 is no match.
-func (s *Socket) fit(from, to netip.AddrPort) int {
+func (s *Socket) matchScore(from, to netip.AddrPort) int {
 	switch {
 	case !s.covers(to.Addr()) || s.protocol != UDP && !s.listens:
 		return 0
@@ -115,8 +115,8 @@ func (s *Socket) fit(from, to netip.AddrPort) int {
 // share a port, each sender always reaches the same one.
 func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
 	best, most := make([]*Socket, 0, 4), 1
-	for _, s := range m.ports[port{p, to.Port()}] {
-		if fit := s.fit(from, to); fit > most {
+	for _, s := range m.ports[portKey{p, to.Port()}] {
+		if fit := s.matchScore(from, to); fit > most {
 			best, most = append(best[:0], s), fit
 		} else if fit == most {
 			best = append(best, s)
@@ -138,13 +138,13 @@ func (s *Socket) route(own netip.Addr, target netip.AddrPort) (from, to netip.Ad
 		ip = netip.IPv6Loopback()
 	}
 	switch {
-	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), forMany(ip) && s.protocol == TCP:
+	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), isGroupAddr(ip) && s.protocol == TCP:
 		errno = ENETUNREACH
-	case forMany(ip) && !ip.IsMulticast() && s.protocol == UDP && !s.has(mayBroadcast):
+	case isGroupAddr(ip) && !ip.IsMulticast() && s.protocol == UDP && !s.has(mayBroadcast):
 		errno = EACCES
-	case own.IsLoopback() && m.at(ip) != m && !forMany(ip):
+	case own.IsLoopback() && m.reachableAt(ip) != m && !isGroupAddr(ip):
 		errno = EINVAL
-	case !own.IsUnspecified() && !forMany(own):
+	case !own.IsUnspecified() && !isGroupAddr(own):
 	case ip.Is6():
 		own = ip
 	case ip.IsLoopback():

@@ -36,7 +36,7 @@ func BenchmarkFork(b *testing.B) {
 	for b.Loop() {
 		c := l.Fork()
 		for _, p := range c.Processes() {
-			p.poke()
+			p.scheduleResume()
 		}
 		c.Run(2 * time.Second)
 		c.Close()

@@ -9,11 +9,11 @@ import (
 // calls and timers take time. None of it applies to a process with Command.Controls, which is not under test.
 
 const (
-	// callLeast is the least time of a system call. Depending on its pace, a process needs up to twice
+	// minCallTime is the least time of a system call. Depending on its pace, a process needs up to twice
 	// as long.
-	callLeast = 500 * time.Nanosecond
-	// slack is how late a timer may be, as on Linux. Timers that end within it are due together.
-	slack = 50 * time.Microsecond
+	minCallTime = 500 * time.Nanosecond
+	// timerSlack is how late a timer may be, as on Linux. Timers that end within it are due together.
+	timerSlack = 50 * time.Microsecond
 )
 
 // Pace returns the random number for the order and timing of a process. It is 0 if the seed must
@@ -22,7 +22,7 @@ func (p *Process) Pace() uint64 {
 	if p.Controls {
 		return 0
 	}
-	return max(1, rand.NewPCG(p.world.seed^uint64(p.began/period)<<32, p.Machine.number^uint64(p.slot)<<48).Uint64())
+	return max(1, rand.NewPCG(p.world.seed^uint64(p.began/randomPeriod)<<32, p.Machine.number^uint64(p.slot)<<48).Uint64())
 }
 
 // CallTime returns the nanoseconds that a system call takes. Output to the terminal should take none.
@@ -30,7 +30,7 @@ func (p *Process) CallTime() int64 {
 	if p.Controls {
 		return 0
 	}
-	return int64(callLeast) + int64(p.Pace()%uint64(callLeast))
+	return int64(minCallTime) + int64(p.Pace()%uint64(minCallTime))
 }
 
 // Now returns the nanoseconds since World.Epoch.
@@ -48,5 +48,5 @@ func (p *Process) TimerEnd(timeout int64) int64 {
 		return end
 	}
 	phase := int64(pace >> 32)
-	return end + int64(slack) - 1 - (end+phase)%int64(slack)
+	return end + int64(timerSlack) - 1 - (end+phase)%int64(timerSlack)
 }

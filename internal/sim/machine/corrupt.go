@@ -37,7 +37,7 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 	n.synced.write(damaged, d.Offset)
 	if n.data.read(cached, d.Offset) == len(cached) && bytes.Equal(cached, durable) {
 		n.data.write(damaged, d.Offset)
-		n.account()
+		n.updateUsage()
 	}
 	return d
 }
@@ -47,7 +47,7 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) bool) (path string, file *inode) {
 	var best uint64
 	d.root.eachPath("", func(at string, n *inode) {
-		if n.synced.size == 0 || n.spared() || !choose(at, n.synced.blocks != n.provided) {
+		if n.synced.size == 0 || n.exemptFromFaults() || !choose(at, n.synced.blocks != n.provided) {
 			return
 		}
 		lot := network.KeyedRandom(key, at) >> 1
@@ -73,7 +73,7 @@ func (n *inode) eachPath(path string, do func(path string, file *inode)) {
 
 // randomOffset picks a byte. It avoids blocks of zeros, and the zeros at the end of a block: in a preallocated log,
 // nearly all damage would hit those.
-func (c *content) randomOffset(r *rand.Rand) int64 {
+func (c *fileContent) randomOffset(r *rand.Rand) int64 {
 	filled := c.blocks.countFilled()
 	if filled == 0 {
 		return r.Int64N(c.size)

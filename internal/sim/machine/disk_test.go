@@ -12,7 +12,7 @@ import (
 func (n *inode) tree() string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(n.entries)) {
-		if e := n.entries[name]; e.kind == folder {
+		if e := n.entries[name]; e.kind == directory {
 			name += "(" + e.tree() + ")"
 		}
 		out = append(out, name)

@@ -5,46 +5,46 @@ import "time"
 // never is the deadline of a connection that cannot time out.
 const never = 1 << 62
 
-// giveUp is how long Linux tries to deliver the data of a connection.
-const giveUp = 924600 * time.Millisecond
+// retransmitTimeout is how long Linux tries to deliver the data of a connection.
+const retransmitTimeout = 924600 * time.Millisecond
 
-// liveness decides when a connection times out. Keep-alive probes are calculated instead of sent,
+// keepAliveState decides when a connection times out. Keep-alive probes are calculated instead of sent,
 // so a healthy connection causes no events.
-type liveness struct {
-	cut     bool   // whether a fault or a router stops everything in at least one direction
-	heard   int64  // when the latest data, or answer to a probe, has arrived
-	unacked int64  // when this end first sent something since it was cut; 0 if it has not
-	alarm   *event // when to look at the connection again
+type keepAliveState struct {
+	cut       bool   // whether a fault or a router stops everything in at least one direction
+	lastHeard int64  // when the latest data, or answer to a probe, has arrived
+	unacked   int64  // when this end first sent something since it was cut; 0 if it has not
+	alarm     *event // when to look at the connection again
 }
 
-// watchAll looks at all connections after the faults have changed.
-func (w *World) watchAll() {
+// updateAllAlarms looks at all connections after the faults have changed.
+func (w *World) updateAllAlarms() {
 	for _, s := range w.openSockets() {
-		s.watch()
+		s.updateAlarm()
 	}
 }
 
-// watch sets or cancels the alarm of a connection. Call it when its state has changed.
-func (s *Socket) watch() {
+// updateAlarm sets or cancels the alarm of a connection. Call it when its state has changed.
+func (s *Socket) updateAlarm() {
 	w := s.machine.world
 	w.cancel(s.alarm)
 	s.alarm = nil
 	if s.other == nil || s.protocol == Unix || s.connecting || s.closed || s.dead {
 		return
 	}
-	if cut := s.cutByRule() || s.other.unmapped(); cut != s.cut {
-		s.cut, s.unacked, s.heard = cut, 0, s.lastProbe()
+	if cut := s.cutByFault() || s.other.unmapped(); cut != s.cut {
+		s.cut, s.unacked, s.lastHeard = cut, 0, s.lastProbe()
 		if cut && w.transit.Busy(s.sending) {
 			s.unacked = w.now
 		}
 	}
 	if at := s.deadline(); at < never {
-		s.alarm = w.at(max(at, w.now), event{kind: alarm, socket: s})
+		s.alarm = w.schedule(max(at, w.now), event{kind: alarm, socket: s})
 	}
 }
 
-// cutByRule reports whether a rule, or a machine that is unplugged, stops a connection in at least one direction.
-func (s *Socket) cutByRule() bool {
+// cutByFault reports whether a rule, or a machine that is unplugged, stops a connection in at least one direction.
+func (s *Socket) cutByFault() bool {
 	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
 	return w.cut(a, b, s.channel()) || w.cut(b, a, s.channel())
 }
@@ -54,17 +54,17 @@ func (s *Socket) cutByRule() bool {
 func (s *Socket) awaitAck() {
 	if s.cut && s.unacked == 0 {
 		s.unacked = s.machine.world.now
-		s.watch()
+		s.updateAlarm()
 	}
 }
 
 // lastProbe returns when a healthy connection has last heard of its other end.
 func (s *Socket) lastProbe() int64 {
 	if !s.has(keepAlive) {
-		return s.heard
+		return s.lastHeard
 	}
 	now := s.machine.world.now
-	return now - (now-s.heard)%s.duration(keepIdle, time.Second)
+	return now - (now-s.lastHeard)%s.duration(keepIdle, time.Second)
 }
 
 func (s *Socket) duration(o option, unit time.Duration) int64 {
@@ -81,21 +81,21 @@ func (s *Socket) deadline() int64 {
 	case s.unacked != 0 && limit != 0:
 		return s.unacked + limit
 	case s.unacked != 0: // Linux sends no probes while data waits
-		return s.unacked + int64(giveUp)
+		return s.unacked + int64(retransmitTimeout)
 	case !s.has(keepAlive):
 		return never
 	case s.cut && limit != 0:
-		return s.heard + idle + max(1, (limit-idle+interval-1)/interval)*interval
+		return s.lastHeard + idle + max(1, (limit-idle+interval-1)/interval)*interval
 	case s.cut:
-		return s.heard + idle + int64(s.options[keepCount])*interval
+		return s.lastHeard + idle + int64(s.options[keepCount])*interval
 	case s.other.dead:
 		return s.lastProbe() + idle
 	}
 	return never
 }
 
-// ring handles the alarm of a connection.
-func (s *Socket) ring() {
+// onAlarm handles the alarm of a connection.
+func (s *Socket) onAlarm() {
 	s.alarm = nil
 	switch {
 	case s.unmapped() && s.has(keepAlive):
@@ -103,9 +103,9 @@ func (s *Socket) ring() {
 	case !s.cut: // the other end has timed out earlier, and rejects a probe
 		s.other.abort()
 	case s.deadline() > s.machine.world.now: // data has arrived meanwhile
-		s.watch()
+		s.updateAlarm()
 	default:
 		s.die(ETIMEDOUT)
-		s.other.watch()
+		s.other.updateAlarm()
 	}
 }

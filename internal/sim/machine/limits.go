@@ -69,24 +69,24 @@ func (p *Process) UseMemory(bytes int64) bool {
 	return true
 }
 
-// Allowance is the most bytes that one process can have.
-type Allowance struct {
+// MemoryLimits is the most bytes that one process can have.
+type MemoryLimits struct {
 	Memory int64 // of its own, or 0 for any amount
 	Mapped int64 // of files; what it has beyond that counts as its own, as when it reads a huge hole
 }
 
-func (p *Process) allowance() Allowance {
+func (p *Process) allowance() MemoryLimits {
 	m := p.Machine
 	if m.Memory == 0 {
-		return Allowance{}
+		return MemoryLimits{}
 	}
-	return Allowance{Memory: max(1, m.Memory-m.usedMemory+p.memory), Mapped: m.Disk.maxHeld}
+	return MemoryLimits{Memory: max(1, m.Memory-m.usedMemory+p.memory), Mapped: m.Disk.maxHeld}
 }
 
 // CheckMemory calls Instance.CheckMemory for the running process. Call it often from another goroutine,
 // because a process can take any amount of memory between two system calls.
 func (w *World) CheckMemory() {
-	if r := w.pulse.running.Load(); r != nil && r.allowance.Memory > 0 {
+	if r := w.progress.running.Load(); r != nil && r.allowance.Memory > 0 {
 		r.instance.CheckMemory(r.allowance)
 	}
 }

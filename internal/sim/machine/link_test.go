@@ -192,7 +192,7 @@ func TestSecondAddress(t *testing.T) {
 func TestResetBeforeConnected(t *testing.T) {
 	l := newLab(t, 1)
 	s := &Socket{machine: l.at(alice), process: l.start(alice, "idle"), stream: stream{connecting: true}}
-	l.arrive(&event{kind: rejected, socket: s})
+	l.handleEvent(&event{kind: natReset, socket: s})
 	if got := s.Status(); got != ECONNRESET {
 		t.Errorf("got the error %d, want %d", got, ECONNRESET)
 	}

@@ -57,7 +57,7 @@ func (p *Process) Lock(f *File, want Lock) Errno {
 	case want.Type == ReadLock && f.Flags&Read == 0, want.Type == WriteLock && f.Flags&Write == 0:
 		return EBADF
 	}
-	if other, _ := p.inTheWay(f, want); other.Type != NoLock {
+	if other, _ := p.conflictingLock(f, want); other.Type != NoLock {
 		return EAGAIN
 	}
 	if p.unlock(f, want); want.Type != NoLock {
@@ -103,11 +103,11 @@ func (p *Process) FindLock(f *File, want Lock) (found Lock, pid int32, errno Err
 	if want.Type >= NoLock {
 		return found, 0, EINVAL
 	}
-	found, pid = p.inTheWay(f, want)
+	found, pid = p.conflictingLock(f, want)
 	return found, pid, 0
 }
 
-func (p *Process) inTheWay(f *File, want Lock) (found Lock, pid int32) {
+func (p *Process) conflictingLock(f *File, want Lock) (found Lock, pid int32) {
 	for _, q := range p.Machine.processes {
 		for _, other := range q.files {
 			if other == nil || other.inode != f.inode {

@@ -16,7 +16,7 @@ func (m *Machine) Move(to netip.Addr) {
 		lost := !s.closed || w.cut(s.local.Addr(), s.remote.Addr(), s.channel())
 		if connects && lost && s.local.Addr() == m.addr {
 			s.die(ECONNRESET)
-			s.poke()
+			s.wakeHolders()
 		}
 	}
 	if r := w.router(m.addr); r != nil {
@@ -25,8 +25,8 @@ func (m *Machine) Move(to netip.Addr) {
 		r.own, w.routers[nat.PublicAddr(to, 0)] = to, r
 	}
 	// The program gets the ports of its first start again, so it may inherit those of another one, too.
-	m.addr, m.free, w.tenants[to] = to, 0, m.IP
-	w.review()
+	m.addr, m.portCounter, w.firstAddrOf[to] = to, 0, m.IP
+	w.applyNetworkChange()
 }
 
 // Address returns the current address of the machine with this first address.
@@ -37,19 +37,19 @@ func (w *World) Address(first netip.Addr) netip.Addr {
 	return first
 }
 
-// identify returns the first address of the machine that has an address, or has had it last. That may also be the
+// firstAddr returns the first address of the machine that has an address, or has had it last. That may also be the
 // address of its router.
-func (w *World) identify(ip netip.Addr) netip.Addr {
+func (w *World) firstAddr(ip netip.Addr) netip.Addr {
 	ip = w.private(ip)
-	if first, ok := w.tenants[ip]; ok {
+	if first, ok := w.firstAddrOf[ip]; ok {
 		return first
 	}
 	return ip
 }
 
-// holder returns the machine that has an address now, or nil.
-func (w *World) holder(ip netip.Addr) *Machine {
-	first, ok := w.tenants[ip]
+// machineAt returns the machine that has an address now, or nil.
+func (w *World) machineAt(ip netip.Addr) *Machine {
+	first, ok := w.firstAddrOf[ip]
 	if !ok {
 		first = ip
 	}
@@ -61,7 +61,7 @@ func (w *World) holder(ip netip.Addr) *Machine {
 
 // vacant reports whether a machine has left an address, and none has it now.
 func (w *World) vacant(ip netip.Addr) bool {
-	return len(w.tenants) > 0 && w.holder(ip) == nil && w.machines[w.identify(ip)] != nil
+	return len(w.firstAddrOf) > 0 && w.machineAt(ip) == nil && w.machines[w.firstAddr(ip)] != nil
 }
 
 // Publish replaces a file at each machine that has it. Programs see a new time of modification.

@@ -64,7 +64,7 @@ func TestFaultsAndTrafficFollowAMove(t *testing.T) {
 				l.at(carol).Move(alice)
 			}
 			opened := map[netip.Addr]uint64{}
-			l.Carried = func(_ *World, f Fate) {
+			l.Carried = func(_ *World, f Delivery) {
 				if f.What == Opened {
 					opened[f.To.Addr()]++
 				}

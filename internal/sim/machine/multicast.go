@@ -19,7 +19,7 @@ func (m *Machine) InterfaceOf(ip netip.Addr) Interface {
 	switch {
 	case ip.IsLoopback():
 		return Loopback
-	case m.at(ip) == m:
+	case m.reachableAt(ip) == m:
 		return Ethernet
 	}
 	return 0
@@ -56,7 +56,7 @@ func (s *Socket) hasJoined(group netip.Addr, on Interface) bool {
 // ReplyAddress returns the address from which a machine would answer an IPv4 packet that it has received.
 func (m *Machine) ReplyAddress(p Packet) netip.Addr {
 	switch {
-	case !forMany(p.To.Addr()):
+	case !isGroupAddr(p.To.Addr()):
 		return p.To.Addr()
 	case p.From.Addr().IsLoopback():
 		return loopback4

@@ -105,7 +105,7 @@ func (s *Socket) SetOption(level, name, value int32) Errno {
 	if option(i) == cork && value == 0 {
 		s.push()
 	}
-	s.watch()
+	s.updateAlarm()
 	return 0
 }
 

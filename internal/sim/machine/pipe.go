@@ -122,13 +122,13 @@ func (m *Machine) wakeHolders(f *File, except *Process) {
 	same := func(other *File) bool { return other != nil && other.inode == f.inode }
 	for _, q := range m.processes {
 		if q != except && slices.ContainsFunc(q.files, same) {
-			q.poke()
+			q.scheduleResume()
 		}
 	}
 }
 
 func (m *Machine) wakeAll() {
 	for _, p := range m.processes {
-		p.poke()
+		p.scheduleResume()
 	}
 }

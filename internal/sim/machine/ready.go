@@ -44,13 +44,13 @@ func (s *Socket) changed() {
 // arrived is poke for new data, a new connection or an error.
 func (s *Socket) arrived() {
 	s.edges.Arrivals++
-	s.poke()
+	s.wakeHolders()
 }
 
-// poke is like changed, and also wakes the processes that have the socket open.
-func (s *Socket) poke() {
+// wakeHolders is like changed, and also wakes the processes that have the socket open.
+func (s *Socket) wakeHolders() {
 	s.changed()
 	for _, h := range s.holders {
-		h.process.poke()
+		h.process.scheduleResume()
 	}
 }

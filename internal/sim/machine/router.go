@@ -15,14 +15,14 @@ import (
 // router does NAT for one machine.
 type router struct {
 	nat.Router
-	own, spared netip.Addr // see AddRouter
-	moves       int        // how often it has got a new address
-	resets      int        // how often it has forgotten its mappings
-	choices     uint64     // how often it has chosen a random port
+	own, bypassAddr netip.Addr // see AddRouter
+	moves           int        // how often it has got a new address
+	resets          int        // how often it has forgotten its mappings
+	choices         uint64     // how often it has chosen a random port
 
 	// ports has the public port of each flow from inside, and mappings the reverse.
 	ports    map[flow]uint16
-	mappings map[flow]binding
+	mappings map[flow]privateBinding
 	// opened has the time of the latest packet at each port. Only an open router uses it.
 	opened map[uint16]int64
 	// sent has all flows since the router got its address, and hosts their remote addresses. They
@@ -37,8 +37,8 @@ type flow struct {
 	remote netip.AddrPort
 }
 
-// binding is the private side of a mapping.
-type binding struct {
+// privateBinding is the private side of a mapping.
+type privateBinding struct {
 	private uint16
 	used    int64 // the time of the latest packet
 }
@@ -46,7 +46,7 @@ type binding struct {
 // AddRouter puts the machine at an address behind a router. Traffic with spared bypasses it.
 func (w *World) AddRouter(own, spared netip.Addr, r nat.Router) {
 	w.routers[nat.PublicAddr(own, 0)] = &router{
-		Router: r, own: own, spared: spared, ports: map[flow]uint16{}, mappings: map[flow]binding{},
+		Router: r, own: own, bypassAddr: spared, ports: map[flow]uint16{}, mappings: map[flow]privateBinding{},
 		opened: map[uint16]int64{}, sent: map[flow]bool{}, hosts: map[netip.Addr]bool{},
 	}
 }
@@ -66,7 +66,7 @@ func (w *World) ResetRouter(own netip.Addr, move bool) {
 		clear(r.hosts)
 		clear(r.opened)
 	}
-	w.watchAll()
+	w.updateAllAlarms()
 }
 
 func (r *router) clone() *router {
@@ -97,7 +97,7 @@ func (w *World) router(ip netip.Addr) *router {
 // routerBetween returns the router at ip if traffic with the other address passes through it, or
 // nil.
 func (w *World) routerBetween(ip, other netip.Addr) *router {
-	if r := w.router(ip); r != nil && other != r.own && other != r.spared && !other.IsLoopback() && !forMany(other) {
+	if r := w.router(ip); r != nil && other != r.own && other != r.bypassAddr && !other.IsLoopback() && !isGroupAddr(other) {
 		return r
 	}
 	return nil
@@ -127,9 +127,9 @@ func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 
 	}
 }
 
-// leave takes a packet out through the router of its sender, and returns the address that the
+// natOutbound takes a packet out through the router of its sender, and returns the address that the
 // receiver sees.
-func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
+func (w *World) natOutbound(from, to netip.AddrPort) netip.AddrPort {
 	r := w.routerBetween(from.Addr(), to.Addr())
 	if r == nil {
 		return from
@@ -140,7 +140,7 @@ func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
 		port = w.choosePort(r, from.Port(), to)
 	}
 	outside := flow{port, to}
-	r.ports[inside], r.mappings[outside] = port, binding{from.Port(), w.now}
+	r.ports[inside], r.mappings[outside] = port, privateBinding{from.Port(), w.now}
 	r.sent[outside], r.hosts[to.Addr()] = true, true
 	if r.Kind == nat.Open {
 		r.opened[port] = w.now
@@ -148,9 +148,9 @@ func (w *World) leave(from, to netip.AddrPort) netip.AddrPort {
 	return r.public(port)
 }
 
-// enter takes a packet or a new connection in through the router of its receiver. It returns the
+// natInbound takes a packet or a new connection in through the router of its receiver. It returns the
 // private address, or false if the router drops it.
-func (w *World) enter(from, to netip.AddrPort, p Protocol) (netip.AddrPort, bool) {
+func (w *World) natInbound(from, to netip.AddrPort, p Protocol) (netip.AddrPort, bool) {
 	r := w.routerBetween(to.Addr(), from.Addr())
 	if r == nil {
 		return to, true
@@ -159,7 +159,7 @@ func (w *World) enter(from, to netip.AddrPort, p Protocol) (netip.AddrPort, bool
 		return to, false
 	}
 	port, why := r.admit(from, to, p, w.now)
-	w.routed(r, from, to, p, why)
+	w.reportRouted(r, from, to, p, why)
 	return netip.AddrPortFrom(r.own, port), why == ""
 }
 
@@ -179,7 +179,7 @@ func (r *router) admit(from, to netip.AddrPort, p Protocol, now int64) (port uin
 		r.opened[to.Port()] = now
 		return to.Port(), ""
 	case mapped && r.recent(m.used, now):
-		r.mappings[outside] = binding{m.private, now}
+		r.mappings[outside] = privateBinding{m.private, now}
 		return m.private, ""
 	case open || r.sent[outside]:
 		return 0, nat.Ended
@@ -196,10 +196,10 @@ type Routed struct {
 	Sender, Receiver netip.Addr
 }
 
-// routed reports a packet to World.Routed. why is "" if the packet has passed.
-func (w *World) routed(r *router, from, to netip.AddrPort, p Protocol, why nat.Reason) {
+// reportRouted reports a packet to World.Routed. why is "" if the packet has passed.
+func (w *World) reportRouted(r *router, from, to netip.AddrPort, p Protocol, why nat.Reason) {
 	if w.Routed != nil {
 		passage := nat.Packet{Router: r.Peer, TCP: p == TCP, Address: to, Why: why}
-		w.Routed(w, Routed{passage, w.identify(from.Addr()), w.identify(to.Addr())})
+		w.Routed(w, Routed{passage, w.firstAddr(from.Addr()), w.firstAddr(to.Addr())})
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// translation is what a router knows about a connection. Only the end behind the router has one.
+// natMapping is what a router knows about a connection. Only the end behind the router has one.
 // That end has always opened the connection.
-type translation struct {
+type natMapping struct {
 	public netip.AddrPort // its address, as the other end sees it
 	resets int            // router.resets when the mapping was made
 	used   int64          // the time of the latest segment
@@ -40,7 +40,7 @@ func (s *Socket) translate() {
 		return
 	}
 	if !s.public.IsValid() || s.unmapped() {
-		s.translation = translation{public: r.public(w.choosePort(r, s.local.Port(), s.remote)), resets: r.resets}
+		s.natMapping = natMapping{public: r.public(w.choosePort(r, s.local.Port(), s.remote)), resets: r.resets}
 	}
 	s.used = w.now
 }
@@ -55,7 +55,7 @@ func (s *Socket) unmapped() bool {
 func (s *Socket) established() {
 	if r := s.router(); r != nil && s.other != nil && !s.unmapped() {
 		w := s.machine.world
-		w.routed(r, s.remote, s.public, TCP, "")
+		w.reportRouted(r, s.remote, s.public, TCP, "")
 		s.used = w.now
 		s.expire()
 	}
@@ -73,11 +73,11 @@ func (s *Socket) expire() {
 		}
 	}
 	if s.idle = !r.recent(s.used, w.now); s.idle {
-		s.watch()
-		s.other.watch()
+		s.updateAlarm()
+		s.other.updateAlarm()
 		return
 	}
-	w.at(s.used+int64(r.Idle), event{kind: expiry, socket: s})
+	w.schedule(s.used+int64(r.Idle), event{kind: natExpiry, socket: s})
 }
 
 // passOut reports whether a segment of this end gets past its router. If not, the router answers
@@ -88,8 +88,8 @@ func (s *Socket) passOut() bool {
 		s.used = w.now
 		return true
 	}
-	w.routed(s.router(), s.local, s.remote, TCP, nat.Ended)
-	w.at(w.now+int64(10*time.Microsecond), event{kind: rejected, socket: s})
+	w.reportRouted(s.router(), s.local, s.remote, TCP, nat.Ended)
+	w.schedule(w.now+int64(10*time.Microsecond), event{kind: natReset, socket: s})
 	return false
 }
 
@@ -103,6 +103,6 @@ func (s *Socket) passIn() bool {
 	if s.public != r.public(s.public.Port()) {
 		why = nat.Moved
 	}
-	s.machine.world.routed(r, s.remote, s.public, TCP, why)
+	s.machine.world.reportRouted(r, s.remote, s.public, TCP, why)
 	return false
 }

@@ -43,19 +43,19 @@ func TestRouterMapsAndFilters(t *testing.T) {
 			check := func(what string, w *World, from, to netip.AddrPort, want nat.Reason) {
 				t.Helper()
 				*drops = nil
-				got, ok := w.enter(from, to, UDP)
+				got, ok := w.natInbound(from, to, UDP)
 				if ok != (want == "") || ok && got != own || !ok && !slices.Equal(*drops, []nat.Reason{want}) {
 					t.Errorf("%s: got %s, %t and the drops %q, want %q", what, got, ok, *drops, want)
 				}
 			}
-			public := w.leave(own, server)
+			public := w.natOutbound(own, server)
 			check("an answer", w, server, public, "")
 			check("another port", w, at(bob, 4001), public, want.otherPort)
 			check("a stranger", w, stranger, public, want.stranger)
 			check("the private address", w, server, own, nat.Private)
 			check("the coordinator", w, at(spared, 1), own, "")
-			copied, second := w.Fork(), w.leave(own, stranger)
-			if (second == public) != want.samePort || copied.leave(own, stranger) != second || w.leave(own, server) != public {
+			copied, second := w.Fork(), w.natOutbound(own, stranger)
+			if (second == public) != want.samePort || copied.natOutbound(own, stranger) != second || w.natOutbound(own, server) != public {
 				t.Errorf("got %s after %s, or other addresses in a copy or later", second, public)
 			}
 			w.ResetRouter(alice, false)
@@ -64,7 +64,7 @@ func TestRouterMapsAndFilters(t *testing.T) {
 			w.ResetRouter(alice, true)
 			check("after a move", w, server, public, nat.Moved)
 			check("the new address, too early", w, server, at(nat.PublicAddr(alice, 1), public.Port()), nat.Unasked)
-			check("the new address", w, server, w.leave(own, server), "")
+			check("the new address", w, server, w.natOutbound(own, server), "")
 			for range 3 {
 				copied.Run(copied.Now() + 59*time.Second)
 				check("a copy keeps its mapping, and packets renew it", copied, server, public, "")

@@ -2,8 +2,8 @@ package machine
 
 import "slices"
 
-// seat is an entry of the list that Process.Seat searches.
-type seat struct {
+// processSeat is an entry of the list that Process.Seat searches.
+type processSeat struct {
 	kind   string
 	holder int32 // the ID of a process, or 0
 }
@@ -12,9 +12,9 @@ type seat struct {
 // process has had in this world. So it depends only on the run. A copy of the process has the same number.
 func (p *Process) Seat(kind string) int {
 	w := p.world
-	i := slices.Index(w.seats, seat{kind: kind})
+	i := slices.Index(w.seats, processSeat{kind: kind})
 	if i < 0 {
-		i, w.seats = len(w.seats), append(w.seats, seat{kind: kind})
+		i, w.seats = len(w.seats), append(w.seats, processSeat{kind: kind})
 	}
 	w.seats[i].holder = p.ID
 	return i
@@ -22,10 +22,10 @@ func (p *Process) Seat(kind string) int {
 
 func (p *Process) leaveSeat() {
 	seats := p.world.seats
-	if i := slices.IndexFunc(seats, func(s seat) bool { return s.holder == p.ID }); i >= 0 {
+	if i := slices.IndexFunc(seats, func(s processSeat) bool { return s.holder == p.ID }); i >= 0 {
 		seats[i].holder = 0
 	}
 }
 
 // Lineage returns a comparable value that a world shares with its forks. Only one of these runs at a time.
-func (p *Process) Lineage() any { return p.world.pulse }
+func (p *Process) Lineage() any { return p.world.progress }

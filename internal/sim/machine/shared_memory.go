@@ -1,14 +1,14 @@
 package machine
 
-// SharedMemoryFolder has the files of shm_open and memfd_create. Disk.Mount makes it a tmpfs, as on Linux.
-const SharedMemoryFolder = "/dev/shm"
+// SharedMemoryDir has the files of shm_open and memfd_create. Disk.Mount makes it a tmpfs, as on Linux.
+const SharedMemoryDir = "/dev/shm"
 
 // sharedMemory returns nil unless the disk has that tmpfs.
 func (d *Disk) sharedMemory() *inode {
 	if !d.hasTmpfs {
 		return nil
 	}
-	return d.find(d.root, SharedMemoryFolder, true).node
+	return d.find(d.root, SharedMemoryDir, true).node
 }
 
 // InMemory reports whether an inode is in the tmpfs. Programs must be able to tell: MariaDB never syncs a log that
@@ -26,6 +26,6 @@ func (d *Disk) clearSharedMemory() {
 func (n *inode) removeEntries() {
 	for name, e := range n.entries {
 		e.removeEntries()
-		n.disk.move(e, entry{n, name}, entry{})
+		n.disk.moveName(e, dirEntry{n, name}, dirEntry{})
 	}
 }

@@ -16,7 +16,7 @@ func (s *Socket) Shutdown(reads, writes bool) Errno {
 		if reads { // that is how programs end a call of accept in another thread
 			s.stopListening()
 			s.dead = true
-			s.poke()
+			s.wakeHolders()
 		}
 		return 0
 	}
@@ -25,10 +25,10 @@ func (s *Socket) Shutdown(reads, writes bool) Errno {
 	}
 	if reads {
 		s.eof = true
-		s.poke()
+		s.wakeHolders()
 		if s.protocol == Unix && s.localType != LocalDatagrams { // unlike with TCP, the next write fails
 			s.other.ended = true
-			s.other.poke()
+			s.other.wakeHolders()
 		}
 	}
 	if writes {
@@ -46,6 +46,6 @@ func (s *Socket) finish() {
 		s.sendLast(&s.sendsEnd)
 	} else if s.localType != LocalDatagrams {
 		s.other.eof = true
-		s.other.poke()
+		s.other.wakeHolders()
 	}
 }

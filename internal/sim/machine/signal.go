@@ -32,7 +32,7 @@ func (p *Process) signal(info SignalInfo) {
 	s := info.Number
 	if s == sigcont && p.frozen && !p.ended {
 		p.frozen = false
-		p.poke()
+		p.scheduleResume()
 		p.tellParent(ChildContinued, s)
 	}
 	switch {
@@ -41,16 +41,16 @@ func (p *Process) signal(info SignalInfo) {
 		p.Suspend(s)
 	case p.diesOf(s):
 		p.Die(s)
-	case p.wants[s] == notify:
+	case p.signalActions[s] == notify:
 		p.signals = append(p.signals, info)
-		p.poke()
+		p.scheduleResume()
 	}
 }
 
 func (p *Process) diesOf(s int32) bool {
 	switch s {
 	case sighup, sigint, sigquit, sigill, sigtrap, sigabrt, sigbus, sigfpe, sigsegv, sigterm, sigsys:
-		return p.wants[s] == byDefault
+		return p.signalActions[s] == byDefault
 	}
 	return s == sigkill
 }
@@ -82,7 +82,7 @@ func (p *Process) Suspend(signal int32) {
 func (p *Process) Suspended() bool { return p.frozen }
 
 // WantSignal notes what the program does with a signal: 0 is the default, 1 receives it, and 2 ignores it.
-func (p *Process) WantSignal(s, how int32) { p.wants[s] = how }
+func (p *Process) WantSignal(s, how int32) { p.signalActions[s] = how }
 
 // NextSignal returns the oldest signal that the program has not received. Its Number is 0 if there is none.
 func (p *Process) NextSignal() (s SignalInfo) {

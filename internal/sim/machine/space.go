@@ -2,39 +2,39 @@ package machine
 
 import "math/rand/v2"
 
-// space is what files take on a disk.
-type space struct {
+// diskUsage is what files take on a disk.
+type diskUsage struct {
 	files  int64
 	blocks int64
 	filled int64 // the blocks with more than zeros; only they need real memory
 }
 
-func (s space) plus(other space) space {
-	return space{s.files + other.files, s.blocks + other.blocks, s.filled + other.filled}
+func (s diskUsage) plus(other diskUsage) diskUsage {
+	return diskUsage{s.files + other.files, s.blocks + other.blocks, s.filled + other.filled}
 }
 
-func (s space) minus(other space) space {
-	return space{s.files - other.files, s.blocks - other.blocks, s.filled - other.filled}
+func (s diskUsage) minus(other diskUsage) diskUsage {
+	return diskUsage{s.files - other.files, s.blocks - other.blocks, s.filled - other.filled}
 }
 
-// account updates Disk.used after a change of an inode. A file takes space while it has a name, or is
+// updateUsage updates Disk.used after a change of an inode. A file takes space while it has a name, or is
 // open or mapped.
-func (n *inode) account() {
-	d, takes := n.disk, space{}
+func (n *inode) updateUsage() {
+	d, takes := n.disk, diskUsage{}
 	if n.links+n.users > 0 && n.stored() && n.kind != terminal {
-		takes = space{1, n.data.blocks.count(), n.data.blocks.countFilled()}
+		takes = diskUsage{1, n.data.blocks.count(), n.data.blocks.countFilled()}
 	} else if len(d.journal) > 0 {
 		d.removed += n.accounted.filled
 	}
 	d.used, n.accounted = d.used.plus(takes).minus(n.accounted), takes
-	if d.removed > removedMost {
+	if d.removed > maxRemovedBlocks {
 		d.commit(len(d.journal))
 	}
 }
 
 // hold and release count the open files and the mappings of an inode.
-func (n *inode) hold()    { n.users++; n.account() }
-func (n *inode) release() { n.users--; n.account() }
+func (n *inode) hold()    { n.users++; n.updateUsage() }
+func (n *inode) release() { n.users--; n.updateUsage() }
 
 // freeBlocks returns how many more blocks a file can get. A disk with the fault Full has none, even after
 // a removal, as if another program took them.
@@ -104,7 +104,7 @@ func (p *Process) Allocate(f *File, mode uint64, offset, length int64) Errno {
 	case length > MaxFileSize-offset:
 		return EFBIG
 	}
-	if errno := p.change(f.inode); errno != 0 {
+	if errno := p.touch(f.inode); errno != 0 {
 		return errno
 	}
 	if action != PunchHole && f.room(offset, end) < length {

@@ -101,11 +101,11 @@ func TestSeedOrdersDirectory(t *testing.T) {
 func TestRemovedFilesLeaveMemory(t *testing.T) {
 	d := play("sync .")
 	before := d.used
-	large := (*blockTree)(nil).set(blockRange{0, removedMost / 4}, func(int64) string { return "x" })
+	large := (*blockTree)(nil).set(blockRange{0, maxRemovedBlocks / 4}, func(int64) string { return "x" })
 	for range 10 {
 		n := d.play("file a").root.entries["a"]
 		n.data.blocks = large
-		n.account()
+		n.updateUsage()
 		d.play("remove a")
 	}
 	if d.used != before || len(d.journal) > 2*4 {

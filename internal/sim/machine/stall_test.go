@@ -58,7 +58,7 @@ func TestStallEndsEarly(t *testing.T) {
 }
 
 func TestNewSite(t *testing.T) {
-	for calls, want := range map[string]Site{
+	for calls, want := range map[string]StallSite{
 		"sync/mutex.go:45 net/http/server.go:1":                      {},
 		"sync/mutex.go:45 log/log.go:1 store/db/db.go:2 ./main.go:3": {text: "db/db.go:2 < main.go:3", inMain: true},
 		"sync/pool.go:1 regexp/exec.go:1 strings/replace.go:1":       {},

@@ -32,10 +32,10 @@ func (n *inode) Stat() Stat {
 		Size: n.data.size, Sectors: n.data.blocks.count() * blockSize / sectorSize, Accessed: n.accessed, Modified: n.modified,
 	}
 	switch n.kind {
-	case folder:
+	case directory:
 		s.Type = TypeDir
 		if n.links > 0 && n.real == nil && n.mounted == nil && !n.generated { // 1 tells find(1) that the number is unknown
-			s.Links += 1 + uint64(n.subfolders) // its own "." and their ".."
+			s.Links += 1 + uint64(n.subdirs) // its own "." and their ".."
 		}
 	case regular:
 		s.Type = TypeRegular
@@ -56,12 +56,12 @@ func (n *inode) Stat() Stat {
 	return s
 }
 
-// change sets the time of a file or directory that is about to change. It fails on a read-only disk.
-func (p *Process) change(n *inode) Errno { return n.SetTimes(n.accessed, p.Machine.WallClock()) }
+// touch sets the time of a file or directory that is about to touch. It fails on a read-only disk.
+func (p *Process) touch(n *inode) Errno { return n.SetTimes(n.accessed, p.Machine.WallClock()) }
 
 // SetTimes sets Stat.Accessed and Stat.Modified.
 func (n *inode) SetTimes(accessed, modified int64) Errno {
-	errno := n.fails(ReadOnly)
+	errno := n.faultErrno(ReadOnly)
 	if errno == 0 {
 		n.accessed, n.modified = accessed, modified
 	}
@@ -73,7 +73,7 @@ const modeBits = 0o7777
 
 // Chmod sets the permissions.
 func (n *inode) Chmod(mode uint64) Errno {
-	errno := n.fails(ReadOnly)
+	errno := n.faultErrno(ReadOnly)
 	if errno == 0 {
 		n.mode = mode & modeBits
 	}
@@ -82,7 +82,7 @@ func (n *inode) Chmod(mode uint64) Errno {
 
 // Chown sets the user and the group. Like root, a program may choose any.
 func (n *inode) Chown(user, group uint32) Errno {
-	errno := n.fails(ReadOnly)
+	errno := n.faultErrno(ReadOnly)
 	if errno == 0 {
 		n.user, n.group = user, group
 	}

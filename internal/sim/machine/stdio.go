@@ -2,9 +2,9 @@ package machine
 
 import "net/netip"
 
-// plugStdio makes the standard input and output of a program a connection to Command.Stdio. The
+// connectStdio makes the standard input and output of a program a connection to Command.Stdio. The
 // program waits for it as for any other connection.
-func (p *Process) plugStdio() {
+func (p *Process) connectStdio() {
 	s := &Socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.addr, 1), remote: p.Stdio}
 	p.stdio = p.open(s)
 	for _, f := range p.files[:2] {

@@ -21,9 +21,9 @@ type SyncFaults struct {
 // FaultySyncs counts the syncs that SyncFaults have hit.
 type FaultySyncs struct{ Failed, Delayed int }
 
-// spared reports whether an inode is safe from SyncFaults and from corruption. Loggers sync standard output, which
+// exemptFromFaults reports whether an inode is safe from SyncFaults and from corruption. Loggers sync standard output, which
 // is not on the disk.
-func (n *inode) spared() bool {
+func (n *inode) exemptFromFaults() bool {
 	d := n.disk
 	return n.kind == terminal || n.InMemory() || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
 }
@@ -31,7 +31,7 @@ func (n *inode) spared() bool {
 // SyncDelay returns the time for which an engine must let its caller wait before it syncs a file. The data is
 // not durable meanwhile.
 func (p *Process) SyncDelay(f *File) time.Duration {
-	if !f.stored() || f.disk.Delay == 0 || f.spared() {
+	if !f.stored() || f.disk.Delay == 0 || f.exemptFromFaults() {
 		return 0
 	}
 	p.Machine.FaultySyncs.Delayed++
@@ -44,7 +44,7 @@ func (p *Process) SyncAllDelay() time.Duration { return p.SyncDelay(&File{inode:
 // failSync is called before a sync of some blocks. It returns EIO if the disk is failing, or if a sync through
 // another open file has lost data since the previous one through f.
 func (p *Process) failSync(f *File, r blockRange) Errno {
-	fails := f.disk.Failing && !f.spared()
+	fails := f.disk.Failing && !f.exemptFromFaults()
 	if fails {
 		p.Machine.FaultySyncs.Failed++
 		if f.loseDirty(r) {

@@ -10,16 +10,16 @@ func (m *Machine) Unplug() {
 	for _, s := range m.allSockets() {
 		if s.other != nil && s.protocol != Unix && s.unplugged() {
 			s.die(ECONNRESET)
-			s.poke()
+			s.wakeHolders()
 		}
 	}
-	w.review()
+	w.applyNetworkChange()
 }
 
 // allSockets returns the sockets of a machine, also those that are closed but still send.
 func (m *Machine) allSockets() (sockets []*Socket) {
 	for _, load := range m.world.transit.Streams() {
-		if t, _ := load.(*trip); t.kind == data {
+		if t, _ := load.(*transitLoad); t.kind == data {
 			sockets = append(sockets, t.socket)
 		}
 	}
@@ -33,7 +33,7 @@ func (m *Machine) allSockets() (sockets []*Socket) {
 func (m *Machine) PlugIn() {
 	if w := m.world; w.unplugged[m.IP] {
 		delete(w.unplugged, m.IP)
-		w.review()
+		w.applyNetworkChange()
 	}
 }
 

@@ -101,7 +101,7 @@ func (l limited) Reallocate(size uint64) []byte {
 }
 
 // CheckMemory does nothing; see limited.
-func (*instance) CheckMemory(machine.Allowance) {}
+func (*instance) CheckMemory(machine.MemoryLimits) {}
 
 func exitOf(err error) error {
 	switch exit, ok := errors.AsType[*sys.ExitError](err); {

@@ -120,13 +120,13 @@ func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
 // sites has the sites of a program that are known so far. Copies of a process share it.
 type sites struct {
 	table   int // see findFunctions
-	byCalls map[string]machine.Site
+	byCalls map[string]machine.StallSite
 }
 
 // siteOf returns the site for the return addresses of a goroutine.
-func (p *instance) siteOf(calls view) machine.Site {
+func (p *instance) siteOf(calls view) machine.StallSite {
 	if p.sites == nil {
-		p.sites = &sites{findFunctions(p.memory()), map[string]machine.Site{}}
+		p.sites = &sites{findFunctions(p.memory()), map[string]machine.StallSite{}}
 	}
 	at, ok := p.sites.byCalls[string(calls)]
 	if !ok {

@@ -22,7 +22,7 @@ type body interface {
 	MoveIn() (lostFiles bool, err error)
 	Turn() bool
 	Stack() string
-	CheckMemory(machine.Allowance)
+	CheckMemory(machine.MemoryLimits)
 	Reap() unix.WaitStatus
 	Close()
 

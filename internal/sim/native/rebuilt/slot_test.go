@@ -205,7 +205,7 @@ func TestLoopInSlot(t *testing.T) {
 	for loop := (machine.Loop{}); !strings.Contains(loop.Why, "calls:\nmain.loop at "); runtime.GC() {
 		_, loop = l.Progress()
 	}
-	p.latest.CheckMemory(machine.Allowance{Memory: 1})
+	p.latest.CheckMemory(machine.MemoryLimits{Memory: 1})
 	if <-done; !p.isInSlot() || l.process.Running() {
 		t.Errorf("got %T, which still runs", p.latest.body)
 	}

@@ -27,7 +27,7 @@ type Guest struct {
 
 	// Other goroutines only leave requests here, which Turn serves. Otherwise they would read the
 	// memory of a guest while a copy replaces it.
-	allowed    atomic.Pointer[machine.Allowance]
+	allowed    atomic.Pointer[machine.MemoryLimits]
 	wantsStack atomic.Bool
 	stack      atomic.Pointer[string]
 }
@@ -178,7 +178,7 @@ func (g *Guest) sampleStack(f *frame) {
 }
 
 // CheckMemory lets the guest be measured soon, and killed if it has too much. Any goroutine may call it.
-func (g *Guest) CheckMemory(allowed machine.Allowance) { g.allowed.Store(&allowed) }
+func (g *Guest) CheckMemory(allowed machine.MemoryLimits) { g.allowed.Store(&allowed) }
 
 // checkMemory counts as native.Child.CheckMemory does.
 func (g *Guest) checkMemory() {

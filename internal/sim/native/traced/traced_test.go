@@ -60,7 +60,7 @@ func newLab(t testing.TB, seed uint64, program string, mounts ...machine.Mount) 
 	l.Wrote = func(_ *machine.World, _ *machine.Process, b []byte, _ bool) { l.out.Write(b) }
 	l.Lacked = func(_ *machine.World, _ *machine.Process, f machine.Feature) { fmt.Fprintln(&l.out, "lacks", f.Call) }
 	l.alice = l.Add(machine.Config{Name: "alice", IP: netip.MustParseAddr("10.0.0.1")})
-	l.alice.Disk.MakeFolder("/tmp")
+	l.alice.Disk.MakeDir("/tmp")
 	mounts = append(mounts, machine.Mount{Path: "/program", From: program})
 	l.alice.Disk.Mount(machine.NewRealFiles(append(machine.SystemMounts(), mounts...)))
 	return l

@@ -49,45 +49,45 @@ func (d *Disk) Notices(from int) (all []Notice, next int, complete bool) {
 // Notify notes a change of a file, for its own watchers and those of its directory.
 func (p *Process) Notify(f *File, c Change) {
 	if f.parent != nil && f.parent.watched&c != 0 && f.links > 0 {
-		p.notifyEntry(entry{f.parent, path.Base(f.Path())}, f.inode, c, 0)
+		p.notifyEntry(dirEntry{f.parent, path.Base(f.Path())}, f.inode, c, 0)
 	}
-	p.notifyEntry(entry{folder: f.inode}, f.inode, c, 0)
+	p.notifyEntry(dirEntry{dir: f.inode}, f.inode, c, 0)
 }
 
 // notifyEntry notes a change of the inode n, which has or had a name.
-func (p *Process) notifyEntry(at entry, n *inode, c Change, cookie uint32) {
+func (p *Process) notifyEntry(at dirEntry, n *inode, c Change, cookie uint32) {
 	const kept = 16384 // fs.inotify.max_queued_events
-	if at.folder.watched&c == 0 {
+	if at.dir.watched&c == 0 {
 		return
 	}
-	if n.kind == folder && c != DeletedItself && c != MovedItself {
+	if n.kind == directory && c != DeletedItself && c != MovedItself {
 		c |= OfDirectory
 	}
 	d := n.disk
-	if d.notices = append(d.notices, Notice{at.folder.number, at.name, c, cookie}); len(d.notices) > kept {
+	if d.notices = append(d.notices, Notice{at.dir.number, at.name, c, cookie}); len(d.notices) > kept {
 		d.notices, d.dropped = d.notices[1:], d.dropped+1
 	}
 	p.Machine.wakeAll()
 }
 
-func (p *Process) notifyMove(n *inode, from, to entry) {
+func (p *Process) notifyMove(n *inode, from, to dirEntry) {
 	cookie := uint32(n.disk.dropped + len(n.disk.notices) + 1)
 	p.notifyEntry(from, n, MovedFrom, cookie)
 	p.notifyEntry(to, n, MovedTo, cookie)
-	p.notifyEntry(entry{folder: n}, n, MovedItself, 0)
+	p.notifyEntry(dirEntry{dir: n}, n, MovedItself, 0)
 }
 
 // notifyUnlinked is called when an inode has lost a name.
 func (p *Process) notifyUnlinked(n *inode) {
-	if n.kind != folder {
-		p.notifyEntry(entry{folder: n}, n, NewAttributes, 0)
+	if n.kind != directory {
+		p.notifyEntry(dirEntry{dir: n}, n, NewAttributes, 0)
 	}
 	p.notifyIfGone(n)
 }
 
 func (p *Process) notifyIfGone(n *inode) {
 	if n.links+n.users == 0 {
-		p.notifyEntry(entry{folder: n}, n, DeletedItself, 0)
+		p.notifyEntry(dirEntry{dir: n}, n, DeletedItself, 0)
 	}
 }
 

@@ -14,7 +14,7 @@ const sectorSize = 512
 // Crash forgets everything that was not synced.
 func (d *Disk) Crash() {
 	d.crashes++
-	d.undo()
+	d.rollBackJournal()
 	d.clearSharedMemory()
 	d.root.eachFile((*inode).dropCache)
 }
@@ -25,7 +25,7 @@ func (d *Disk) Crashes() int { return d.crashes }
 // Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That part
 // depends on the period, and on how many tears the period had before.
 func (m *Machine) Tear() {
-	if current := m.world.now / period; current != m.tornIn {
+	if current := m.world.now / randomPeriod; current != m.tornIn {
 		m.tornIn, m.tears = current, 0
 	}
 	id := m.tears<<40 + m.tornIn // the number of a period fits into 40 bits
@@ -36,8 +36,8 @@ func (m *Machine) Tear() {
 
 func (d *Disk) tear(r *rand.Rand) {
 	d.crashes++
-	d.commit(someOf(r, len(d.journal)))
-	d.undo()
+	d.commit(randomCount(r, len(d.journal)))
+	d.rollBackJournal()
 	d.clearSharedMemory()
 	d.root.eachFile(func(n *inode) {
 		n.data.blocks = n.toWrite(allBlocks)
@@ -56,9 +56,9 @@ func (n *inode) eachFile(do func(*inode)) {
 	}
 }
 
-// someOf returns a number from 0 to n. It prefers n, because keeping everything would otherwise be
+// randomCount returns a number from 0 to n. It prefers n, because keeping everything would otherwise be
 // rare.
-func someOf(r *rand.Rand, n int) int {
+func randomCount(r *rand.Rand, n int) int {
 	if r.IntN(5) == 0 {
 		return n
 	}
@@ -80,7 +80,7 @@ func (n *inode) tear(r *rand.Rand) {
 	if len(changed) == 0 && end <= kept.size {
 		return
 	}
-	count, holes := someOf(r, len(changed)), r.IntN(4) == 0
+	count, holes := randomCount(r, len(changed)), r.IntN(4) == 0
 	for _, at := range changed[:count] {
 		if !holes || r.IntN(2) == 0 {
 			b := make([]byte, min(sectorSize, end-at))

@@ -15,7 +15,7 @@ func (s sampled) Stack() string { return s.stack }
 
 func TestLoopNamesTheProgram(t *testing.T) {
 	t.Parallel()
-	var r running
+	var r runningProcess
 	for _, stack := range []string{
 		"runtime.nativeAsk at a.go:1\nsyscall.Write at b.go:2\ninternal/poll.(*FD).Write at c.go:3\nfmt.Println at d.go:4\nmain.complain at e.go:5",
 		"runtime.gcDrain at f.go:6\nruntime.gcBgMarkWorker at g.go:7",

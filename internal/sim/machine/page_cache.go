@@ -7,10 +7,10 @@ import "cmp"
 // A sync copies only the dirty blocks, as on Linux. So a block that is not dirty may differ between the
 // two versions for good, if the disk has lost or damaged it.
 type pageCache struct {
-	data   content
-	synced content
+	data   fileContent
+	synced fileContent
 	// lost has the bytes that failed syncs have lost, each as the XOR of its two versions. All others are 0.
-	lost content
+	lost fileContent
 
 	// These describe the changes since the latest sync.
 	dirty       *blockTree // has a block for each index that was written, reserved or freed
@@ -41,7 +41,7 @@ func (c *pageCache) writeBack(r blockRange) {
 // dropCache forgets all that is not durable.
 func (n *inode) dropCache() {
 	n.pageCache = pageCache{data: n.synced, synced: n.synced, leastSize: n.synced.size}
-	n.account()
+	n.updateUsage()
 }
 
 // write, resize, reserve and punchHole change the data of a file. They ignore faults and free space.
@@ -50,7 +50,7 @@ func (n *inode) write(b []byte, at int64) {
 	n.data.write(b, at)
 	n.forgetLoss(at, at+int64(len(b)))
 	n.markDirty(blocksOf(at, at+int64(len(b))))
-	n.account()
+	n.updateUsage()
 }
 
 func (n *inode) resize(size int64) {
@@ -60,7 +60,7 @@ func (n *inode) resize(size int64) {
 	n.data.resize(size)
 	n.forgetLoss(size, maxBlocks*blockSize)
 	n.leastSize, n.chosenSize = min(n.leastSize, size), size
-	n.account()
+	n.updateUsage()
 }
 
 func (n *inode) reserve(from, to int64) {
@@ -68,14 +68,14 @@ func (n *inode) reserve(from, to int64) {
 		n.markDirty(hole)
 	}
 	n.data.reserve(from, to)
-	n.account()
+	n.updateUsage()
 }
 
 func (n *inode) punchHole(from, to int64) {
 	n.data.punchHole(from, to)
 	n.forgetLoss(from, to)
 	n.markDirty(blocksOf(from, to))
-	n.account()
+	n.updateUsage()
 }
 
 // sync makes some blocks of a file survive a power loss, or the entries of a directory. It also saves
@@ -91,7 +91,7 @@ func (n *inode) syncError() Errno {
 	if n.mappedFault == Full && n.disk.used.blocks > n.disk.blocks {
 		return ENOSPC
 	}
-	return n.fails(cmp.Or(n.mappedFault, Broken))
+	return n.faultErrno(cmp.Or(n.mappedFault, Broken))
 }
 
 // Sync is fsync.

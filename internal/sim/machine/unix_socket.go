@@ -62,7 +62,7 @@ func (s *Socket) attach(other *Socket) {
 
 // FindLocal returns the Unix socket that s reaches at an address.
 func (s *Socket) FindLocal(at netip.AddrPort) (*Socket, Errno) {
-	for _, found := range s.machine.ports[port{Unix, at.Port()}] {
+	for _, found := range s.machine.ports[portKey{Unix, at.Port()}] {
 		switch {
 		case found.local != at:
 		case found.localType != s.localType:
@@ -190,11 +190,11 @@ func (s *Socket) hangUpLocal() {
 	s.closed, s.in, s.messages = true, nil, nil
 	if other := s.other; other != nil && s.localType != LocalDatagrams {
 		if len(unread) > 0 {
-			other.takeReset()
+			other.receiveRST()
 		} else {
 			other.eof, other.ended = true, true
 		}
-		other.poke()
+		other.wakeHolders()
 	}
 	for _, m := range unread {
 		s.machine.Drop(m.Passed)
@@ -202,7 +202,7 @@ func (s *Socket) hangUpLocal() {
 }
 
 // copyMessages returns the messages for a copy of the world.
-func (f fork) copyMessages(all []Message) []Message {
+func (f worldCopier) copyMessages(all []Message) []Message {
 	all = slices.Clone(all)
 	for i, m := range all {
 		all[i].Passed = slices.Clone(m.Passed)

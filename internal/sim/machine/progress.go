@@ -8,34 +8,34 @@ import (
 	"sync/atomic"
 )
 
-// pulse lets other goroutines see whether a world and its forks make progress. Only one of these
+// progressMonitor lets other goroutines see whether a world and its forks make progress. Only one of these
 // worlds runs at a time.
-type pulse struct {
+type progressMonitor struct {
 	resumes atomic.Uint64
-	seen    atomic.Uint64           // resumes at the latest call of Progress
-	running atomic.Pointer[running] // nil if no process runs
+	seen    atomic.Uint64                  // resumes at the latest call of Progress
+	running atomic.Pointer[runningProcess] // nil if no process runs
 }
 
-// running describes the process that runs now.
-type running struct {
+// runningProcess describes the process that runs now.
+type runningProcess struct {
 	name      string // of its machine
 	instance  Instance
-	allowance Allowance
+	allowance MemoryLimits
 	calls     []string // see sampleStack; only Progress uses it
 }
 
 // begin counts as progress, and notes that a process runs from now on.
-func (s *pulse) begin(p *Process) {
+func (s *progressMonitor) begin(p *Process) {
 	s.resumes.Add(1)
-	s.running.Store(&running{name: p.Machine.Name, instance: p.instance, allowance: p.allowance()})
+	s.running.Store(&runningProcess{name: p.Machine.Name, instance: p.instance, allowance: p.allowance()})
 }
 
-func (s *pulse) end() { s.running.Store(nil) }
+func (s *progressMonitor) end() { s.running.Store(nil) }
 
 // Unwatched calls f, which may take long without being an endless loop of the program.
 func (p *Process) Unwatched(f func()) {
-	p.world.pulse.end()
-	defer p.world.pulse.begin(p)
+	p.world.progress.end()
+	defer p.world.progress.begin(p)
 	f()
 }
 
@@ -59,9 +59,9 @@ type Loop struct {
 //
 // loop is zero if no process runs.
 func (w *World) Progress() (steps uint64, loop Loop) {
-	steps = w.pulse.resumes.Load()
-	still := w.pulse.seen.Swap(steps) == steps
-	r := w.pulse.running.Load()
+	steps = w.progress.resumes.Load()
+	still := w.progress.seen.Swap(steps) == steps
+	r := w.progress.running.Load()
 	if r == nil {
 		return steps, loop
 	}
@@ -86,7 +86,7 @@ var lowLevel = regexp.MustCompile(`^(runtime\.|syscall\.|internal/)`)
 
 // sampleStack notes the innermost calls above Go's runtime. It keeps the earlier ones if there are none, as
 // during garbage collection.
-func (r *running) sampleStack() {
+func (r *runningProcess) sampleStack() {
 	const most = 20 // enough to get through a library for logging
 	calls := strings.Split(r.instance.Stack(), "\n")
 	first := slices.IndexFunc(calls, func(call string) bool { return call != "" && !lowLevel.MatchString(call) })

@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// trip is a packet, a stream or a request for a connection on its way. It implements transit.Load, and
+// transitLoad is a packet, a stream or a request for a connection on its way. It implements transit.Load, and
 // never changes.
-type trip struct {
+type transitLoad struct {
 	world    *World
 	from, to netip.AddrPort
 	channel  network.Channel
@@ -19,14 +19,14 @@ type trip struct {
 
 // Path implements transit.Load. A packet for many passes the uplink once, and then each copy has a
 // trip of its own.
-func (t *trip) Path(back bool) transit.Path {
+func (t *transitLoad) Path(back bool) transit.Path {
 	w, from, to := t.world, t.from.Addr(), t.to.Addr()
 	if back {
 		from, to = to, from
 	}
 	switch t.kind {
 	case outgoing:
-		from = w.identify(from)
+		from = w.firstAddr(from)
 		return transit.Path{From: from.String(), Queues: w.links.Queues(nil, w.names(from), "", t.channel)}
 	case broadcast:
 		p := w.path(from, to, t.channel)
@@ -38,19 +38,19 @@ func (t *trip) Path(back bool) transit.Path {
 	}
 }
 
-// carry handles all that the network has done by now.
-func (w *World) carry() {
+// deliverDue handles all that the network has done by now.
+func (w *World) deliverDue() {
 	for o, ok := w.transit.Next(w.Now()); ok; o, ok = w.transit.Next(w.Now()) {
-		t, _ := o.Load.(*trip)
+		t, _ := o.Load.(*transitLoad)
 		switch {
 		case o.What == transit.Lost:
 			if t.kind != unreachable {
-				w.tell(Fate{What: Dropped, Packet: t.channel == network.Packets, From: t.from, To: t.to, Fault: o.Fault})
+				w.traceDelivery(Delivery{What: Dropped, Packet: t.channel == network.Packets, From: t.from, To: t.to, Fault: o.Fault})
 			}
 		case t.kind == data:
-			t.socket.carried(o)
+			t.socket.onStreamEvent(o)
 		case o.What != transit.Drained:
-			w.arrive(&t.event)
+			w.handleEvent(&t.event)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestFates(t *testing.T) {
 	l := newLab(t, 1)
 	seen := map[string]bool{}
-	l.Carried = func(_ *World, f Fate) {
+	l.Carried = func(_ *World, f Delivery) {
 		seen[fmt.Sprintf("%s %s %t %s", peers[f.From.Addr()], f.What, f.Packet, f.Fault)] = true
 	}
 	fault(t, l.World, "partition carol | alice")

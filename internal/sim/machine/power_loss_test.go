@@ -20,15 +20,15 @@ func (d *Disk) play(steps string) *Disk {
 		w := strings.Fields(step)
 		switch at := d.find(d.root, w[1], false); w[0] {
 		case "file":
-			d.create(at.entry, regular, 0)
+			d.create(at.dirEntry, regular, 0)
 		case "folder":
-			d.create(at.entry, folder, 0)
+			d.create(at.dirEntry, directory, 0)
 		case "remove":
-			d.move(at.node, at.entry, entry{})
+			d.moveName(at.node, at.dirEntry, dirEntry{})
 		case "move":
-			d.move(at.node, at.entry, d.find(d.root, w[2], false).entry)
+			d.moveName(at.node, at.dirEntry, d.find(d.root, w[2], false).dirEntry)
 		case "swap":
-			d.apply(move{node: at.node, from: at.entry, to: d.find(d.root, w[2], false).entry, swaps: true})
+			d.apply(nameChange{node: at.node, from: at.dirEntry, to: d.find(d.root, w[2], false).dirEntry, swaps: true})
 		case "sync":
 			at.node.sync(allBlocks)
 		}
@@ -74,14 +74,14 @@ func TestRepairReachesFilesThatReturn(t *testing.T) {
 
 func TestMakeFolder(t *testing.T) {
 	d := play("sync .")
-	d.MakeFolder("/a/b")
+	d.MakeDir("/a/b")
 	if d.Crash(); d.root.tree() != "a(b())" {
 		t.Errorf("got %q, want an empty folder that survives a kill", d.root.tree())
 	}
 }
 
 func TestFullJournal(t *testing.T) {
-	d := play("file a" + strings.Repeat("; file b; remove b", journalMost/2))
+	d := play("file a" + strings.Repeat("; file b; remove b", maxJournalLength/2))
 	if d.Crash(); d.root.tree() != "a" {
 		t.Errorf("got %q, want only the oldest change", d.root.tree())
 	}
@@ -155,7 +155,7 @@ func TestTearFollowsSeed(t *testing.T) {
 	l := newLab(t, 1)
 	d := l.at(alice).Disk
 	for i := range 10 {
-		d.create(entry{d.root, fmt.Sprint(i)}, regular, 0).write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
+		d.create(dirEntry{d.root, fmt.Sprint(i)}, regular, 0).write(bytes.Repeat([]byte("x"), 20*blockSize), 0)
 	}
 	tear := func(seed uint64) string {
 		w := l.Fork()

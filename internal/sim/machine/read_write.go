@@ -4,7 +4,7 @@ import "cmp"
 
 // Read reads from an open file. If offset is nil, it begins where the latest read or write ended.
 func (p *Process) Read(f *File, b []byte, offset *int64) (int, Errno) {
-	if f.kind == folder {
+	if f.kind == directory {
 		return 0, EISDIR
 	}
 	return f.transfer(Read, len(b), offset, func(at int64) (int, Errno) { return p.read(f, b, at) })
@@ -67,7 +67,7 @@ func (p *Process) read(f *File, b []byte, at int64) (int, Errno) {
 	if n > 0 {
 		p.Notify(f, Accessed)
 	}
-	return n, f.fails(Broken)
+	return n, f.faultErrno(Broken)
 }
 
 func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
@@ -93,7 +93,7 @@ func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
 }
 
 func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
-	errno := cmp.Or(p.change(f.inode), p.checkHeld(f.disk))
+	errno := cmp.Or(p.touch(f.inode), p.checkHeld(f.disk))
 	if errno != 0 {
 		return 0, errno
 	}

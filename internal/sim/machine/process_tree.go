@@ -10,12 +10,12 @@ import (
 // stands for its tree. Faults hit all of it, and World.Wrote and World.Ended name only that process.
 // As with real processes, a tree is done when its last process has ended; but see Command.Client.
 
-// family is the place of a process in the table of its machine.
-type family struct {
+// processRelations is the place of a process in the table of its machine.
+type processRelations struct {
 	first          *Process // of its tree
 	parent         *Process // nil for a first process and for an orphan
 	group, session int32
-	news           SignalInfo // what its parent has not waited for; the Code is 0 if there is nothing
+	unwaitedStatus SignalInfo // what its parent has not waited for; the Code is 0 if there is nothing
 	terminated     bool       // whether the tree of this first process was asked to end
 
 	// LeavesNoZombies is set if the process does not wait for its children, as with SA_NOCLDWAIT.
@@ -55,7 +55,7 @@ func (p *Process) Session() int32 { return p.session }
 func (p *Process) Spawn(instance func(child *Process) Instance) *Process {
 	c := p.Machine.newProcess(p.program, p.Command)
 	c.first, c.parent, c.group, c.session, c.LeavesNoZombies = p.first, p, p.group, p.session, p.LeavesNoZombies
-	c.files, c.wants = slices.Clone(p.files), maps.Clone(p.wants)
+	c.files, c.signalActions = slices.Clone(p.files), maps.Clone(p.signalActions)
 	for _, f := range c.files {
 		if f != nil {
 			f.addHolder()
@@ -64,7 +64,7 @@ func (p *Process) Spawn(instance func(child *Process) Instance) *Process {
 	c.sockets, c.drained, c.lastFD, c.stdio = maps.Clone(p.sockets), slices.Clone(p.drained), p.lastFD, p.stdio
 	for _, fd := range slices.Sorted(maps.Keys(c.sockets)) { // a socket may have two numbers
 		s := c.sockets[fd]
-		s.holders = append(s.holders, holder{c, fd})
+		s.holders = append(s.holders, socketHolder{c, fd})
 	}
 	c.instance = instance(c)
 	return c
@@ -151,12 +151,12 @@ func (p *Process) Wait(pid int32, options uint32) (SignalInfo, Errno) {
 		if c.parent != p || !p.selects(pid, c) {
 			continue
 		}
-		change := c.news
+		change := c.unwaitedStatus
 		if errno = EAGAIN; waitOptions[change.Code]&options == 0 {
 			continue
 		}
 		if options&WaitPeeks == 0 {
-			c.news = SignalInfo{}
+			c.unwaitedStatus = SignalInfo{}
 			c.reapIfEnded()
 		}
 		return change, 0
@@ -167,8 +167,8 @@ func (p *Process) Wait(pid int32, options uint32) (SignalInfo, Errno) {
 // tellParent notes a change for Wait, and sends SIGCHLD.
 func (p *Process) tellParent(code, status int32) {
 	if p.parent != nil {
-		p.news = SignalInfo{Number: sigchld, Code: code, PID: p.PID(), Status: status}
-		p.parent.signal(p.news)
+		p.unwaitedStatus = SignalInfo{Number: sigchld, Code: code, PID: p.PID(), Status: status}
+		p.parent.signal(p.unwaitedStatus)
 	}
 }
 

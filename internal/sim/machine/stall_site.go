@@ -6,19 +6,19 @@ import (
 	"strings"
 )
 
-// Site is where a goroutine can stall: its innermost calls outside of the standard library. One call
+// StallSite is where a goroutine can stall: its innermost calls outside of the standard library. One call
 // would not do, because many programs take all their locks in one function.
-type Site struct {
+type StallSite struct {
 	text   string // such as "store/db.go:21 < store/main.go:49"; empty if there is no such call
 	hash   uint64 // of text
 	inMain bool   // whether the innermost call is in the main module, and not in peerlab
 }
 
 // NewSite returns the site for the lines of some calls. Their files begin with import paths.
-func NewSite(lines []string) Site {
+func NewSite(lines []string) StallSite {
 	const most = 4
 	if lines = slices.DeleteFunc(lines, isStandard); len(lines) == 0 {
-		return Site{}
+		return StallSite{}
 	}
 	inMain := !strings.Contains(lines[0], "@") && !strings.HasPrefix(lines[0], "peerlab.example/peerlab/internal/") &&
 		!strings.HasPrefix(lines[0], "peerlab.example/peerlab/peer/")
@@ -33,18 +33,18 @@ func NewSite(lines []string) Site {
 }
 
 // NamedSite returns the site with a text, for a program whose calls are unknown.
-func NamedSite(text string) Site {
+func NamedSite(text string) StallSite {
 	h := fnv.New64a()
 	_, _ = h.Write([]byte(text)) // never fails
-	return Site{text: text, hash: h.Sum64()}
+	return StallSite{text: text, hash: h.Sum64()}
 }
 
-// standard has the folders of the standard library whose code takes locks, or calls other code. The lack
+// stdlibDirs has the folders of the stdlibDirs library whose code takes locks, or calls other code. The lack
 // of a dot does not tell them from a module such as "store".
-var standard = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
+var stdlibDirs = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
 	maps math mime net os path reflect regexp runtime slices sort strings sync syscall text time unique vendor`)
 
 func isStandard(line string) bool {
 	folder, _, _ := strings.Cut(line, "/")
-	return slices.Contains(standard, folder)
+	return slices.Contains(stdlibDirs, folder)
 }

@@ -2,8 +2,8 @@ package machine
 
 import "net/netip"
 
-// Fate is what became of a connection, of data in it, or of a packet.
-type Fate struct {
+// Delivery is what became of a connection, of data in it, or of a packet.
+type Delivery struct {
 	What     string // Opened, Refused or Dropped
 	Packet   bool
 	From, To netip.AddrPort // with the first addresses of the machines, not those of their routers
@@ -22,16 +22,16 @@ const firstFreePort = 49152
 
 // Unnamed reports whether the system has chosen both ports, or one of them is the port of gossip.
 // peerlab's own traffic looks like that.
-func (f Fate) Unnamed() bool {
+func (f Delivery) Unnamed() bool {
 	from, to := f.From.Port(), f.To.Port()
 	return min(from, to) >= firstFreePort || from == gossipPort || to == gossipPort
 }
 
-// tell passes a fate to World.Carried.
-func (w *World) tell(f Fate) {
+// traceDelivery passes a fate to World.Carried.
+func (w *World) traceDelivery(f Delivery) {
 	if w.Carried != nil {
-		f.From = netip.AddrPortFrom(w.identify(f.From.Addr()), f.From.Port())
-		f.To = netip.AddrPortFrom(w.identify(f.To.Addr()), f.To.Port())
+		f.From = netip.AddrPortFrom(w.firstAddr(f.From.Addr()), f.From.Port())
+		f.To = netip.AddrPortFrom(w.firstAddr(f.To.Addr()), f.To.Port())
 		w.Carried(w, f)
 	}
 }
