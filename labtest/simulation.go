@@ -24,7 +24,7 @@ type simulation struct {
 }
 
 // newSetup returns the settings of all simulations.
-func newSetup() *lab.Setup { return &lab.Setup{Say: say, Itself: cmdline.Itself} }
+func newSetup() *lab.Setup { return &lab.Setup{Say: say, Itself: cmdline.SelfCommand} }
 
 // load reads a suite for the simulator with this engine, and ends the test if it has mistakes. With
 // sim.OneProcess, the suite may choose native machines.

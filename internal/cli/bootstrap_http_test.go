@@ -19,7 +19,7 @@ func TestUnauthorizedBodies(t *testing.T) {
 		t.Fatal(err)
 	}
 	read := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusNoContent) })
-	h := admitted(daemon.NewServer(daemon.ServerConfig{Security: security, Log: zerolog.Nop()}), true, read)
+	h := withAdmission(daemon.NewServer(daemon.ServerConfig{Security: security, Log: zerolog.Nop()}), true, read)
 	for header, want := range map[string]int{"": http.StatusUnauthorized, "Bearer another one": http.StatusUnauthorized, "Bearer " + token: http.StatusNoContent} {
 		req, out := httptest.NewRequest(http.MethodPost, "/v1/join", nil), httptest.NewRecorder()
 		req.Header.Set("Authorization", header)

@@ -54,10 +54,10 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 // get the exit code Usage.
 func certsError(err error) error {
 	if errors.Is(err, fs.ErrExist) {
-		return cmdline.Wrong(fmt.Errorf("%w; replace it with --force", err))
+		return cmdline.UsageError(fmt.Errorf("%w; replace it with --force", err))
 	}
 	if _, ok := errors.AsType[*fs.PathError](err); ok {
 		return err
 	}
-	return cmdline.Wrong(err)
+	return cmdline.UsageError(err)
 }

@@ -22,9 +22,9 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// narrow makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,
+// useNarrowRunes makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,
 // too, because terminals draw them so, unless the user has changed that.
-var narrow = sync.OnceFunc(func() {
+var useNarrowRunes = sync.OnceFunc(func() {
 	runewidth.DefaultCondition.EastAsianWidth = os.Getenv("RUNEWIDTH_EASTASIAN") == "1"
 })
 
@@ -33,7 +33,7 @@ var setBuffers = sync.OnceFunc(func() { experimental.SetDefaultBufferPool(daemon
 
 // Run runs one command line, reports its error, and returns the exit code.
 func Run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() app.App) int {
-	narrow()
+	useNarrowRunes()
 	setBuffers()
 	out := cmdline.NewOutput(std.Out)
 	if !cmdline.IsTerminal(std.Out) { // on a terminal, people see missing output themselves
@@ -47,7 +47,7 @@ func Run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	if path, ok := errors.AsType[*fs.PathError](failed); ok {
 		failed = path.Err
 	}
-	cmdline.Say(std.Err)("error: standard output: %v", failed)
+	cmdline.NoticePrinter(std.Err)("error: standard output: %v", failed)
 	return cmp.Or(code, cmdline.Failed)
 }
 
@@ -57,7 +57,7 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	root := newRoot(std, apps)
 	if err := network.CheckReal(); err != nil {
 		if cmd, _, _ := root.Find(args); !cmd.Hidden { // workers are hidden commands
-			return cmdline.Tell(std.Err, cmdline.Wrong(err)), err
+			return cmdline.PrintError(std.Err, cmdline.UsageError(err)), err
 		}
 	}
 	root.PersistentPreRunE = func(cmd *cobra.Command, _ []string) error {
@@ -66,7 +66,7 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 			return err
 		}
 		_, own, _ := root.Find(args)
-		noteReplaced(cmd, own, cmdline.Say(std.Err))
+		warnOfRepeatedFlags(cmd, own, cmdline.NoticePrinter(std.Err))
 		return nil
 	}
 	root.SetArgs(args)
@@ -75,11 +75,11 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	root.SetErr(std.Err)
 	err = root.ExecuteContext(ctx)
 	if err == nil || parsed {
-		return cmdline.Tell(std.Err, err), err
+		return cmdline.PrintError(std.Err, err), err
 	}
-	code = cmdline.Tell(std.Err, cmdline.Wrong(usageError(root, args, err)))
+	code = cmdline.PrintError(std.Err, cmdline.UsageError(usageError(root, args, err)))
 	cmd, _, _ := root.Find(args)
-	cmdline.Say(std.Err)("hint: see %s --help", cmdline.Invocation(cmd))
+	cmdline.NoticePrinter(std.Err)("hint: see %s --help", cmdline.Invocation(cmd))
 	if own, wrong := strconv.Atoi(cmd.Annotations[cmdline.UsageCode]); wrong == nil {
 		code = own
 	}

@@ -58,14 +58,14 @@ func newConsole(std cmdline.Stdio) *cobra.Command {
 		},
 	}
 	f.AddSettings(cmd, config.New("peerlab console", append(workbench.ConsoleFields(), workbench.CommonFields("warn")...), nil))
-	addScript(cmd.Flags(), &f.exec, &f.file)
+	addScriptFlags(cmd.Flags(), &f.exec, &f.file)
 	cmdline.Exclusive(cmd, "exec", "file")
 	return cmd
 }
 
-// addScript adds the flags for commands that run without a prompt.
-func addScript(flags *pflag.FlagSet, exec, file *string) {
-	flags.VarP((*lines)(exec), "exec", "e", "run `COMMANDS`, separated by ; or newlines, and exit")
+// addScriptFlags adds the flags for commands that run without a prompt.
+func addScriptFlags(flags *pflag.FlagSet, exec, file *string) {
+	flags.VarP((*multilineFlag)(exec), "exec", "e", "run `COMMANDS`, separated by ; or newlines, and exit")
 	flags.FuncP("file", "f", "run the commands in `FILE`, and exit", func(name string) error {
 		if name == "" {
 			return errors.New("missing file name")
@@ -78,17 +78,17 @@ func addScript(flags *pflag.FlagSet, exec, file *string) {
 	})
 }
 
-// lines is the value of a flag that can be given several times. Each time adds a line.
-type lines string
+// multilineFlag is the value of a flag that can be given several times. Each time adds a line.
+type multilineFlag string
 
-func (l *lines) String() string { return string(*l) }
-func (*lines) Type() string     { return "lines" }
+func (l *multilineFlag) String() string { return string(*l) }
+func (*multilineFlag) Type() string     { return "lines" }
 
-func (l *lines) Set(text string) error {
+func (l *multilineFlag) Set(text string) error {
 	if *l != "" {
 		*l += "\n"
 	}
-	*l += lines(text)
+	*l += multilineFlag(text)
 	return nil
 }
 
@@ -99,19 +99,19 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	}
 	conn, err := daemon.Dial(network.System(), security, addr)
 	if err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	defer func() { err = errors.Join(err, conn.Close()) }()
 	interactive := !f.scripted && term.Available()
 	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, interactive)
 	defer stop()
-	name, err := whoIs(ctx, conn, addr)
+	name, err := fetchPeerName(ctx, conn, addr)
 	if err != nil {
 		return err
 	}
 	engine, err := console.NewRemote(ctx, consolev1.NewConsoleServiceClient(conn))
 	if err != nil {
-		return cmdline.Lost(err)
+		return cmdline.UnreachableError(err)
 	}
 	output := console.NewOutput(std.Out, std.Err)
 	session := console.NewSession(console.SessionConfig{
@@ -120,14 +120,14 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	})
 	defer session.Close()
 	_ = session.SetOption("output", f.Get("output")) // always a valid format
-	var view remoteView
+	var view remotePromptState
 	view.state.Store("")
 	prompt := func() (text string, alarm bool) {
 		return name + "@" + addr + view.state.Load().(string) + promptEnd(session), view.alarm.Load()
 	}
 	if interactive {
 		peer := membershipv1.NewMembershipServiceClient(conn)
-		defer sleep.Repeat(ctx, viewEvery, func(ctx context.Context) { view.look(ctx, peer) })()
+		defer sleep.Repeat(ctx, promptRefreshInterval, func(ctx context.Context) { view.refresh(ctx, peer) })()
 		first, done := context.WithTimeout(ctx, connectTimeout)
 		defer done()
 		if err := session.FollowShown(first); err != nil { // messages of the peer
@@ -141,22 +141,22 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	return cmp.Or(cmdline.Interrupted(ctx), err)
 }
 
-func whoIs(ctx context.Context, conn *grpc.ClientConn, addr string) (string, error) {
+func fetchPeerName(ctx context.Context, conn *grpc.ClientConn, addr string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	who, err := nodev1.NewNodeServiceClient(conn).Version(ctx, &nodev1.VersionRequest{})
 	if err != nil {
-		return "", cmdline.Lost(fmt.Errorf("no peer answers at %s: %s", addr, whyNoPeer(err)))
+		return "", cmdline.UnreachableError(fmt.Errorf("no peer answers at %s: %s", addr, explainConnectError(err)))
 	}
 	if who.GetRole() != "peer" {
-		return "", cmdline.Wrong(fmt.Errorf("%s is the address of a %s, but only peers have a console", addr, who.GetRole()))
+		return "", cmdline.UsageError(fmt.Errorf("%s is the address of a %s, but only peers have a console", addr, who.GetRole()))
 	}
 	return who.GetName(), nil
 }
 
-// whyNoPeer explains the error of the first call. A member's gossip port accepts the connection and
+// explainConnectError explains the error of the first call. A member's gossip port accepts the connection and
 // closes it. So do a server that wants TLS and a proxy whose peer has ended, so the cause is unknown.
-func whyNoPeer(err error) string {
+func explainConnectError(err error) string {
 	if daemon.HungUp(err) {
 		return daemon.ErrMayRequireTLS.Error() + `. If you took the address from "member list", use the column RPC, not ADDRESS`
 	}
@@ -191,28 +191,28 @@ func runLines(ctx context.Context, session *console.Session, prompt term.Prompt,
 	}
 	f, err := console.OpenScript(file)
 	if err != nil {
-		return cmdline.Wrong(fmt.Errorf("--file: %w", err))
+		return cmdline.UsageError(fmt.Errorf("--file: %w", err))
 	}
 	defer func() { _ = f.Close() }()
 	return session.RunScript(ctx, file, f, out)
 }
 
 const (
-	// viewEvery is the time between updates of the prompt of a remote console.
-	viewEvery = time.Second
-	// viewTimeout is how long a peer may take to answer before it counts as gone.
-	viewTimeout = 2 * time.Second
+	// promptRefreshInterval is the time between updates of the prompt of a remote console.
+	promptRefreshInterval = time.Second
+	// promptRefreshTimeout is how long a peer may take to answer before it counts as gone.
+	promptRefreshTimeout = 2 * time.Second
 )
 
-// remoteView keeps the state of a peer for the prompt of its remote console.
-type remoteView struct {
+// remotePromptState keeps the state of a peer for the prompt of its remote console.
+type remotePromptState struct {
 	state atomic.Value // a string such as " (2 alive)"
 	alarm atomic.Bool  // a member is suspected, or the peer is gone
 }
 
-// look asks the peer for its members.
-func (v *remoteView) look(ctx context.Context, client membershipv1.MembershipServiceClient) {
-	ctx, cancel := context.WithTimeout(ctx, viewTimeout)
+// refresh asks the peer for its members.
+func (v *remotePromptState) refresh(ctx context.Context, client membershipv1.MembershipServiceClient) {
+	ctx, cancel := context.WithTimeout(ctx, promptRefreshTimeout)
 	defer cancel()
 	r, err := client.ListMembers(ctx, &membershipv1.ListMembersRequest{})
 	members := map[membershipv1.State]int{}

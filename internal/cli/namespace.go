@@ -31,7 +31,7 @@ func enterNamespace(cmd *cobra.Command, args []string) error {
 	case done:
 		return cmdline.Exit{Code: code}
 	case err != nil && cmd.Name() == "check":
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	return err
 }

@@ -27,7 +27,7 @@ func (l *peerProcess) attach(ctx context.Context) error {
 	addr := l.flags.coordinator
 	conn, err := daemon.DialCoordinator(network.System(), l.security, addr)
 	if err != nil {
-		return cmdline.Wrong(fmt.Errorf("--coordinator: %w", err))
+		return cmdline.UsageError(fmt.Errorf("--coordinator: %w", err))
 	}
 	defer func() { _ = conn.Close() }()
 	l.Peer.SetSuiteFaults(faultv1.NewFaultServiceClient(conn))
@@ -49,15 +49,15 @@ func (l *peerProcess) attach(ctx context.Context) error {
 		if i := cmdline.Interrupted(ctx); i != nil {
 			return i
 		}
-		if attached || status.Code(err) != codes.Unavailable || time.Until(until) < attachPause {
+		if attached || status.Code(err) != codes.Unavailable || time.Until(until) < attachRetryDelay {
 			return attachError(addr, attached, err)
 		}
-		_ = sleep.For(ctx, attachPause) // if ctx has ended, the next attempt fails
+		_ = sleep.For(ctx, attachRetryDelay) // if ctx has ended, the next attempt fails
 	}
 }
 
-// attachPause is the time between two attempts to attach.
-const attachPause = 200 * time.Millisecond
+// attachRetryDelay is the time between two attempts to attach.
+const attachRetryDelay = 200 * time.Millisecond
 
 // attachError adds the address of the coordinator and an exit code to an error of agent.Attach.
 func attachError(addr string, attached bool, err error) error {
@@ -67,11 +67,11 @@ func attachError(addr string, attached bool, err error) error {
 	text := fmt.Errorf("coordinator %s: %s", addr, daemon.Reason(err))
 	switch {
 	case status.Code(err) == codes.NotFound: // the suite has no such peer
-		return cmdline.Wrong(text)
+		return cmdline.UsageError(text)
 	case status.Code(err) == codes.Unavailable && attached:
-		return cmdline.Lost(fmt.Errorf("lost the connection to the coordinator %s; exiting: %s", addr, daemon.Reason(err)))
+		return cmdline.UnreachableError(fmt.Errorf("lost the connection to the coordinator %s; exiting: %s", addr, daemon.Reason(err)))
 	case status.Code(err) == codes.Unavailable:
-		return cmdline.Lost(text)
+		return cmdline.UnreachableError(text)
 	}
 	return text
 }

@@ -48,9 +48,11 @@ func newHistory() *console.History {
 	return console.NewHistory(filepath.Join(dir, "history"))
 }
 
-// ownName returns a file name for one peer in one group. Escaped names have no comma, so no two
+// peerFileName returns a file name for one peer in one group. Escaped names have no comma, so no two
 // peers share a file name.
-func ownName(c peer.Config) string { return url.PathEscape(c.Group) + "," + url.PathEscape(c.Name) }
+func peerFileName(c peer.Config) string {
+	return url.PathEscape(c.Group) + "," + url.PathEscape(c.Name)
+}
 
 // fileMemory is a peer.Memory in a file. Its value is the path of the file.
 type fileMemory string
@@ -60,7 +62,7 @@ func newFileMemory(dir string, c peer.Config) (fileMemory, error) {
 	if err := atomicfile.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("remembered members: %w", err)
 	}
-	return fileMemory(filepath.Join(dir, ownName(c)+".json")), nil
+	return fileMemory(filepath.Join(dir, peerFileName(c)+".json")), nil
 }
 
 // Load returns the zero value if nothing was saved.
@@ -87,9 +89,9 @@ func (m fileMemory) Save(r peer.Remembered) error {
 	return atomicfile.Write(string(m), 0o600, true, append(b, '\n'))
 }
 
-// dataFolder creates a folder for each application of a peer, when the application first asks for
+// dataDirs creates a folder for each application of a peer, when the application first asks for
 // it.
-type dataFolder struct {
+type dataDirs struct {
 	flags *peerFlags
 
 	mu   sync.Mutex
@@ -97,8 +99,8 @@ type dataFolder struct {
 	lock *flock.Flock // guarded by mu; keeps other peers out of the folder
 }
 
-// of returns the folder of an application, and creates it if necessary.
-func (d *dataFolder) of(application string) (string, error) {
+// appDir returns the folder appDir an application, and creates it if necessary.
+func (d *dataDirs) appDir(application string) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.lock == nil {
@@ -112,15 +114,15 @@ func (d *dataFolder) of(application string) (string, error) {
 
 // open creates and locks the folder of the peer. Without --data, the folder depends on the group
 // and name of the peer. Peers that run only once get a temporary folder.
-func (d *dataFolder) open() (err error) {
+func (d *dataDirs) open() (err error) {
 	switch {
 	case d.flags.data != "":
 		d.path, err = filepath.Abs(d.flags.data)
-	case d.flags.unknown():
+	case d.flags.isEphemeral():
 		d.path, err = os.MkdirTemp("", "peerlab-data-")
 	default:
 		d.path, err = stateDir()
-		d.path = filepath.Join(d.path, "data", ownName(d.flags.peer))
+		d.path = filepath.Join(d.path, "data", peerFileName(d.flags.peer))
 	}
 	if err == nil {
 		err = atomicfile.MkdirAll(d.path, 0o700)
@@ -130,7 +132,7 @@ func (d *dataFolder) open() (err error) {
 	}
 	lock := flock.New(filepath.Join(d.path, ".lock"))
 	switch free, err := lock.TryLock(); {
-	case alone(err):
+	case lockUnsupported(err):
 	case err != nil:
 		return fmt.Errorf("%s cannot be used: %w", d.path, atomicfile.Reason(err))
 	case !free:
@@ -140,24 +142,24 @@ func (d *dataFolder) open() (err error) {
 	return nil
 }
 
-// alone reports whether a lock failed because this is a simulated peer. It needs none, because it is
-// alone on its disk.
-func alone(err error) bool {
+// lockUnsupported reports whether a lock failed because this is a simulated peer. It needs none, because it is
+// lockUnsupported on its disk.
+func lockUnsupported(err error) bool {
 	return runtime.GOOS == "wasip1" && errors.Is(err, errors.ErrUnsupported)
 }
 
 // close unlocks the folder, and removes it if it is temporary.
-func (d *dataFolder) close() error {
+func (d *dataDirs) close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.lock == nil {
 		return nil
 	}
 	err := d.lock.Close()
-	if alone(err) {
+	if lockUnsupported(err) {
 		err = nil
 	}
-	if d.flags.data == "" && d.flags.unknown() {
+	if d.flags.data == "" && d.flags.isEphemeral() {
 		err = errors.Join(err, os.RemoveAll(d.path))
 	}
 	return err

@@ -9,19 +9,19 @@ import (
 func TestDataFolder(t *testing.T) {
 	t.Parallel()
 	root := filepath.Join(t.TempDir(), "data")
-	folder := func() *dataFolder { return &dataFolder{flags: &peerFlags{data: root}} }
+	folder := func() *dataDirs { return &dataDirs{flags: &peerFlags{data: root}} }
 	first, second := folder(), folder()
-	dir, err := first.of("raft")
+	dir, err := first.appDir("raft")
 	if want := filepath.Join(root, "raft"); err != nil || dir != want {
 		t.Fatalf("the folder is %q (%v), want %q", dir, err, want)
 	}
-	if _, err := second.of("raft"); err == nil || !strings.Contains(err.Error(), "another peer uses "+root+"; choose another directory with --data") {
+	if _, err := second.appDir("raft"); err == nil || !strings.Contains(err.Error(), "another peer uses "+root+"; choose another directory with --data") {
 		t.Errorf("got error %v for a folder that another peer uses, want a hint to use --data", err)
 	}
 	if err := first.close(); err != nil {
 		t.Error(err)
 	}
-	if _, err := second.of("raft"); err != nil {
+	if _, err := second.appDir("raft"); err != nil {
 		t.Error("the folder of an ended peer cannot be used:", err)
 	}
 	if err := second.close(); err != nil {

@@ -63,14 +63,14 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 // run supervises a peer on somebody's computer.
 func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []string) error {
 	if f.name == "" || f.coordinator == "" {
-		return cmdline.Wrong(errors.New("--name and --coordinator are required; the coordinator prints them"))
+		return cmdline.UsageError(errors.New("--name and --coordinator are required; the coordinator prints them"))
 	}
 	hello, err := f.hello(ctx)
 	if err == nil && len(line) > 0 {
 		line[0], err = proctree.Locate(line[0])
 	}
 	if err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	dir, err := os.MkdirTemp("", "peerlab-supervisor-")
 	if err != nil {
@@ -127,7 +127,7 @@ func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) er
 	listen, gossip := f.peer.Listen, f.peer.Gossip
 	host := cmp.Or(f.peer.Advertise, network.HostOf(listen))
 	if err := network.ResolveHosts(ctx, nil, &listen, &gossip, &host); err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	f.Secrets.Hosts = []string{host}
 	folder := cmp.Or(f.data, os.TempDir())
@@ -151,7 +151,7 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 ) error {
 	s := common.Secrets
 	if !daemon.LoopbackHost(network.HostOf(addr)) && !s.Insecure && (s.CAFile == "" || s.TokenFile == "") {
-		return cmdline.Wrong(fmt.Errorf("--coordinator %s: a supervisor must authenticate its coordinator; "+
+		return cmdline.UsageError(fmt.Errorf("--coordinator %s: a supervisor must authenticate its coordinator; "+
 			"add --tls-ca and --token-file, or allow it with --insecure", addr))
 	}
 	security, err := common.Load()
@@ -160,13 +160,13 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 	}
 	conn, err := daemon.DialCoordinator(network.System(), security, addr)
 	if err != nil {
-		return cmdline.Wrong(fmt.Errorf("--coordinator: %w", err))
+		return cmdline.UsageError(fmt.Errorf("--coordinator: %w", err))
 	}
 	defer func() { _ = conn.Close() }()
 	ctx, stop := cmdline.UntilSignal(ctx, nil, nil, nil, false)
 	defer stop()
 	attached := false
-	c.Hello.Secrets, c.Itself, c.Log = secretsOf(s), cmdline.Itself, std.Err
+	c.Hello.Secrets, c.Itself, c.Log = absoluteSecrets(s), cmdline.SelfCommand, std.Err
 	c.Attached = func() {
 		attached = true
 		_, _ = fmt.Fprintf(std.Err, "the supervisor of %s has attached to the coordinator at %s\n", c.Hello.GetName(), addr)
@@ -177,17 +177,17 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 		case cmdline.Interrupted(ctx) != nil:
 			return cmdline.Interrupted(ctx)
 		case code == codes.Unimplemented:
-			return cmdline.Wrong(fmt.Errorf("coordinator %s does not accept supervisors; "+
+			return cmdline.UsageError(fmt.Errorf("coordinator %s does not accept supervisors; "+
 				"start it with --runner attach --supervised", addr))
-		case attached || code != codes.Unavailable || time.Until(until) < attachPause:
+		case attached || code != codes.Unavailable || time.Until(until) < attachRetryDelay:
 			return attachError(addr, attached, err)
 		}
-		_ = sleep.For(ctx, attachPause) // if ctx has ended, the next attempt fails
+		_ = sleep.For(ctx, attachRetryDelay) // if ctx has ended, the next attempt fails
 	}
 }
 
-// secretsOf returns paths that also work for a service, which runs in another folder.
-func secretsOf(s daemon.SecurityConfig) *supervisorv1.Secrets {
+// absoluteSecrets returns paths that also work for a service, which runs in another folder.
+func absoluteSecrets(s daemon.SecurityConfig) *supervisorv1.Secrets {
 	whole := func(path string) string {
 		if abs, err := filepath.Abs(path); path != "" && err == nil {
 			return abs

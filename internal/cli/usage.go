@@ -30,20 +30,20 @@ func usageError(root *cobra.Command, args []string, err error) error {
 		return errors.New("the Cloud Function has separate commands: in functions/ of a peerlab checkout, run " +
 			"\"go run ./cmd/deploy --help\" or \"go run ./cmd/local --help\"; see functions/README.md")
 	case cmd.HasSubCommands() && len(rest) > 0 && !strings.HasPrefix(rest[0], "-"):
-		return fmt.Errorf("unknown command %q for %q%s", rest[0], cmd.CommandPath(), commandLike(root, rest))
+		return fmt.Errorf("unknown command %q for %q%s", rest[0], cmd.CommandPath(), suggestCommand(root, rest))
 	case errors.As(err, &unknown):
 		return unknownFlag(root, cmd, unknown)
 	case errors.As(err, &value):
-		return fmt.Errorf("--%s %q: %s", value.GetFlag().Name, value.GetValue(), valueRule(value.GetFlag().Value.Type(), value.Unwrap()))
+		return fmt.Errorf("--%s %q: %s", value.GetFlag().Name, value.GetValue(), describeValidValues(value.GetFlag().Value.Type(), value.Unwrap()))
 	case errors.As(err, &missing):
 		return fmt.Errorf("the value of --%s is missing", missing.GetFlag().Name)
 	}
 	return err
 }
 
-// commandLike suggests a command line instead of rest, whose first word is wrong. That word may be
+// suggestCommand suggests a command line instead of rest, whose first word is wrong. That word may be
 // a suite to run, a command in the wrong place, or a typing mistake.
-func commandLike(root *cobra.Command, rest []string) string {
+func suggestCommand(root *cobra.Command, rest []string) string {
 	paths := map[string]string{} // for each name, the path of the first command that has it
 	for _, c := range allCommands(root) {
 		paths[c.Name()] = cmp.Or(paths[c.Name()], c.CommandPath())
@@ -97,8 +97,8 @@ func hasShortForm(c *cobra.Command) bool {
 	return c.Parent().Name() == "coordinator" && err == nil && len(rest) == 0
 }
 
-// valueRule describes the valid values for a type of flags. err says what is wrong.
-func valueRule(kind string, err error) string {
+// describeValidValues describes the valid values for a type of flags. err says what is wrong.
+func describeValidValues(kind string, err error) string {
 	if errors.Is(err, strconv.ErrRange) {
 		return "value out of range"
 	}
@@ -109,9 +109,9 @@ func valueRule(kind string, err error) string {
 	return cmp.Or(rule, "invalid value; quote a value that contains quotes or commas")
 }
 
-// noteReplaced says which values a later one of the same flag replaces. That is no error, because
+// warnOfRepeatedFlags says which values a later one of the same flag replaces. That is no error, because
 // scripts and aliases do it on purpose. args are the flags and arguments of cmd.
-func noteReplaced(cmd *cobra.Command, args []string, say func(format string, args ...any)) {
+func warnOfRepeatedFlags(cmd *cobra.Command, args []string, say func(format string, args ...any)) {
 	if cmd.DisableFlagParsing {
 		return
 	}

@@ -58,30 +58,30 @@ func (e Exit) Error() string {
 // Unwrap returns Err.
 func (e Exit) Unwrap() error { return e.Err }
 
-// Wrong returns the exit for an invalid flag or file.
-func Wrong(err error) error { return Exit{Usage, err} }
+// UsageError returns the exit for an invalid flag or file.
+func UsageError(err error) error { return Exit{Usage, err} }
 
-// Lost returns the exit for a server that cannot be reached, or an address that cannot be bound.
-func Lost(err error) error { return Exit{Unreachable, err} }
+// UnreachableError returns the exit for a server that cannot be reached, or an address that cannot be bound.
+func UnreachableError(err error) error { return Exit{Unreachable, err} }
 
 // BindError adds the exit code Unreachable to errors of net.Listen. Other errors stay unchanged.
 func BindError(err error) error {
 	if op, ok := errors.AsType[*net.OpError](err); ok && op.Op == "listen" {
-		return Lost(err)
+		return UnreachableError(err)
 	}
 	return err
 }
 
-// Tell prints an error, unless it was already reported, and returns its exit code, which is 0 for
+// PrintError prints an error, unless it was already reported, and returns its exit code, which is 0 for
 // nil. Like other programs, it says nothing about a closed output.
-func Tell(w io.Writer, err error) int {
+func PrintError(w io.Writer, err error) int {
 	e, ok := errors.AsType[Exit](err)
 	if err == nil || ok && e.Err == nil {
 		return e.Code
 	}
 	for line := range strings.SplitSeq(err.Error(), "\n") { // joined errors have one line each
-		if line != errClosed.Error() {
-			Say(w)("error: %s", phrase.Clean(console.OwnName(line)))
+		if line != errOutputClosed.Error() {
+			NoticePrinter(w)("error: %s", phrase.Clean(console.OwnName(line)))
 		}
 	}
 	return cmp.Or(e.Code, Failed)
@@ -98,8 +98,8 @@ func Invocation(cmd *cobra.Command) string {
 	return Executable() + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name())
 }
 
-// Say returns a function that prints a remark of this program.
-func Say(w io.Writer) func(format string, args ...any) {
+// NoticePrinter returns a function that prints a remark of this program.
+func NoticePrinter(w io.Writer) func(format string, args ...any) {
 	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, ProgramName()+": "+format+"\n", args...) }
 }
 
@@ -118,9 +118,9 @@ func NameProgram(cmd *cobra.Command) {
 	}
 }
 
-// Itself returns a command that runs this program with other arguments, and without settings from
+// SelfCommand returns a command that runs this program with other arguments, and without settings from
 // the environment.
-func Itself(args ...string) (*exec.Cmd, error) {
+func SelfCommand(args ...string) (*exec.Cmd, error) {
 	path, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("locate the executable: %w", err)
@@ -174,7 +174,7 @@ func Exclusive(cmd *cobra.Command, names ...string) {
 			}
 		}
 		if len(set) > 1 {
-			return Wrong(fmt.Errorf("%s cannot be combined", strings.Join(set, " and ")))
+			return UsageError(fmt.Errorf("%s cannot be combined", strings.Join(set, " and ")))
 		}
 		return nil
 	})
@@ -183,7 +183,7 @@ func Exclusive(cmd *cobra.Command, names ...string) {
 // OneOf refuses a value of a flag that is not in the list.
 func OneOf(flag, value string, values []string) error {
 	if err := phrase.OneOf(value, values); err != nil {
-		return Wrong(fmt.Errorf("--%s: %w", flag, err))
+		return UsageError(fmt.Errorf("--%s: %w", flag, err))
 	}
 	return nil
 }

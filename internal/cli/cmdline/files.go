@@ -70,9 +70,9 @@ func CheckFile(flag, path string) error {
 	return nil
 }
 
-// CheckFolder creates a folder if necessary, and returns an error if files cannot be written to it.
+// CheckDir creates a folder if necessary, and returns an error if files cannot be written to it.
 // The path may be empty.
-func CheckFolder(flag, path string) error {
+func CheckDir(flag, path string) error {
 	if path == "" {
 		return nil
 	}

@@ -13,13 +13,13 @@ import (
 type Output struct {
 	to io.Writer
 
-	mu     sync.Mutex
-	err    error  // guarded by mu
-	closed func() // guarded by mu; called when a write finds that the reader, such as head, has ended
+	mu           sync.Mutex
+	err          error  // guarded by mu
+	onReaderExit func() // guarded by mu; called when a write finds that the reader, such as head, has ended
 }
 
 // NewOutput returns an Output that writes to w.
-func NewOutput(w io.Writer) *Output { return &Output{to: w, closed: func() {}} }
+func NewOutput(w io.Writer) *Output { return &Output{to: w, onReaderExit: func() {}} }
 
 // Write implements io.Writer.
 func (o *Output) Write(p []byte) (int, error) {
@@ -30,7 +30,7 @@ func (o *Output) Write(p []byte) (int, error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if errors.Is(err, syscall.EPIPE) {
-		o.closed()
+		o.onReaderExit()
 	} else {
 		o.err = cmp.Or(o.err, err)
 	}

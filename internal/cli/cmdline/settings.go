@@ -46,7 +46,7 @@ func (c *Common) Logs(w io.Writer, terminal bool) (*daemon.Logs, error) {
 		err = l.ToFile(c.Get("log-file"))
 	}
 	if err != nil {
-		return nil, Wrong(err)
+		return nil, UsageError(err)
 	}
 	return l, nil
 }
@@ -55,7 +55,7 @@ func (c *Common) Logs(w io.Writer, terminal bool) (*daemon.Logs, error) {
 func (c *Common) Load() (*daemon.Security, error) {
 	s, err := daemon.LoadSecurity(c.Secrets)
 	if err != nil {
-		return nil, Wrong(err)
+		return nil, UsageError(err)
 	}
 	return s, nil
 }
@@ -95,7 +95,7 @@ func commonTable(cmd *cobra.Command) *config.Table {
 func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
 	v, err := resolve(flags, table)
 	if err != nil {
-		return Wrong(err)
+		return UsageError(err)
 	}
 	c.Values = v
 	c.Secrets = daemon.SecurityConfig{

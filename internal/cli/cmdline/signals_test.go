@@ -33,7 +33,7 @@ func TestTwoSignalsAtOnce(t *testing.T) {
 		}
 		<-ctx.Done()
 	}
-	if code := Tell(io.Discard, Interrupted(ctx)); code != Terminated {
+	if code := PrintError(io.Discard, Interrupted(ctx)); code != Terminated {
 		t.Errorf("exit code %d, want %d", code, Terminated)
 	}
 }
@@ -53,7 +53,7 @@ func TestClosedOutput(t *testing.T) {
 	if _, err := out.Write([]byte("text")); !errors.Is(err, syscall.EPIPE) || out.Err() != nil {
 		t.Errorf("writing returned %v and Err %v, want EPIPE and nil", err, out.Err())
 	}
-	if code := Tell(io.Discard, Interrupted(script)); code != Closed {
+	if code := PrintError(io.Discard, Interrupted(script)); code != Closed {
 		t.Errorf("exit code %d, want %d", code, Closed)
 	}
 	if service.Err() != nil {

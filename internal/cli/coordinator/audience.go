@@ -264,7 +264,7 @@ func (s *session) stay(ctx context.Context, err error) error {
 		return err
 	}
 	if err != nil {
-		err = cmdline.Exit{Code: cmdline.Tell(s.std.Err, err)}
+		err = cmdline.Exit{Code: cmdline.PrintError(s.std.Err, err)}
 	}
 	_, _ = fmt.Fprintf(s.std.Out, "serving the reports at %s until Ctrl-C\n", s.url)
 	<-ctx.Done()

@@ -43,7 +43,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			}
 			for flag, name := range modes {
 				if cmd.Flags().Changed(flag) && opt.Runner != name {
-					return cmdline.Wrong(fmt.Errorf("--%s only works with --runner %s", flag, name))
+					return cmdline.UsageError(fmt.Errorf("--%s only works with --runner %s", flag, name))
 				}
 			}
 			files, err := suiteFiles(paths)
@@ -166,7 +166,7 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 	for _, file := range files {
 		src, err := opt.Read(file)
 		if err != nil {
-			cmdline.Tell(std.Err, fmt.Errorf("suite: %w", err))
+			cmdline.PrintError(std.Err, fmt.Errorf("suite: %w", err))
 			wrong = append(wrong, wrongSuite{file, err})
 			continue
 		}
@@ -220,7 +220,7 @@ func newFmt(std cmdline.Stdio) *cobra.Command {
 func formatFile(std cmdline.Stdio, file string, write, check bool) (changed bool, err error) {
 	src, err := textfile.ReadUpTo(file, suite.MaxSource)
 	if err != nil {
-		return false, cmdline.Wrong(fmt.Errorf("suite: %w", err))
+		return false, cmdline.UsageError(fmt.Errorf("suite: %w", err))
 	}
 	formatted := suite.Format(src)
 	changed = !bytes.Equal(src, formatted)

@@ -37,9 +37,9 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.parallel, f.seeded = 1, cmd.Flags().Changed("seed")
 			if err := cmp.Or(f.checkPlan(), debugger.Check(), checkLoopback(debugger.Listen)); err != nil {
-				return cmdline.Wrong(err)
+				return cmdline.UsageError(err)
 			}
-			f.Suites.Params, f.Itself, f.Say = f.set, cmdline.Itself, cmdline.Say(std.Err)
+			f.Suites.Params, f.Itself, f.Say = f.set, cmdline.SelfCommand, cmdline.NoticePrinter(std.Err)
 			of, err := parseOne(std, apps, debugger, args[0], &f.Suites)
 			if err != nil {
 				return err
@@ -75,7 +75,7 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	building, stop := signal.NotifyContext(ctx, cmdline.Endings...) // later, Ctrl-C is meant for Delve
+	building, stop := signal.NotifyContext(ctx, cmdline.StopSignals...) // later, Ctrl-C is meant for Delve
 	defer stop()
 	dlv, err := debugger.Command(building, job, dir)
 	if err != nil {

@@ -48,7 +48,7 @@ type podTask struct {
 func (f *searching) checkPods(cmd *cobra.Command) error {
 	flags, r := cmd.Flags(), &f.real
 	if f.pods < 1 || f.pods > mostPods {
-		return cmdline.Wrong(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, mostPods))
+		return cmdline.UsageError(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, mostPods))
 	}
 	for _, name := range podFlags {
 		delete(r.only, name)
@@ -82,7 +82,7 @@ func (f *searching) searchInPods(ctx context.Context) (*explore.Findings, error)
 		return nil, err
 	}
 	err = f.cluster().RunSearch(ctx, &f.real.Setup, kubernetes.Search{
-		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(here, shards), Say: cmdline.Say(f.std.Err),
+		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(here, shards), Say: cmdline.NoticePrinter(f.std.Err),
 	})
 	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, imageAdvice)
@@ -148,7 +148,7 @@ func runShard(ctx context.Context, std cmdline.Stdio) error {
 	if len(in.Kits) == 0 || len(in.KitOf) == 0 || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
 		return errors.New("read the task: incomplete input")
 	}
-	pool := in.Kits[0].Open(cmdline.Itself) // all kits have the same guest
+	pool := in.Kits[0].Open(cmdline.SelfCommand) // all kits have the same guest
 	defer pool.Close()
 	return in.Task.Do(ctx, runtime.GOMAXPROCS(0), in.runner(pool), std.Out)
 }

@@ -45,11 +45,11 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			file, src, err := labSuite(args, profile)
 			if err != nil {
-				return cmdline.Wrong(err)
+				return cmdline.UsageError(err)
 			}
 			if cmd.Flags().Changed("at") {
 				if src != nil {
-					return cmdline.Wrong(errors.New("--at needs the suite of a simulated run, such as my.lab"))
+					return cmdline.UsageError(errors.New("--at needs the suite of a simulated run, such as my.lab"))
 				}
 				f.name = sim.RunnerName
 			}

@@ -38,11 +38,11 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			timings, err := cmdline.Tuned(cmd.Flags())
 			if err != nil {
-				return cmdline.Wrong(err)
+				return cmdline.UsageError(err)
 			}
 			all, err := f.figures(timings, args)
 			if err != nil {
-				return cmdline.Wrong(err)
+				return cmdline.UsageError(err)
 			}
 			if f.json {
 				return json.NewEncoder(std.Out).Encode(all)

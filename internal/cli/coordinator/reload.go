@@ -39,7 +39,7 @@ func newLabProgram(commands *command.Table) *labProgram {
 
 // itself is like cmdline.Itself for the latest version. Any goroutine may call it.
 func (p *labProgram) itself(args ...string) (*exec.Cmd, error) {
-	cmd, err := cmdline.Itself(args...)
+	cmd, err := cmdline.SelfCommand(args...)
 	if err == nil {
 		cmd.Path = *p.file.Load()
 	}

@@ -78,7 +78,7 @@ func (r *reports) write() error {
 func (r *reports) check() error {
 	return errors.Join(
 		cmdline.CheckFile("--junit", r.junit), cmdline.CheckFile("--tap", r.tap), cmdline.CheckFile("--json", r.json),
-		cmdline.CheckFolder("--report", r.dir),
+		cmdline.CheckDir("--report", r.dir),
 	)
 }
 
@@ -122,7 +122,7 @@ func emptyResults(files ...string) (err error) {
 
 func notCleared(err error) error {
 	if err != nil {
-		return cmdline.Wrong(fmt.Errorf("remove the results of an earlier run: %w", err))
+		return cmdline.UsageError(fmt.Errorf("remove the results of an earlier run: %w", err))
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func newReport(std cmdline.Stdio) *cobra.Command {
 			for _, path := range paths {
 				page, err := report.Rebuild(path)
 				if err != nil {
-					return cmdline.Wrong(err)
+					return cmdline.UsageError(err)
 				}
 				_, _ = fmt.Fprintln(std.Out, "report:", phrase.Clean(page))
 			}

@@ -63,7 +63,7 @@ func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error)
 			return journal, nil
 		}
 		if !errors.Is(err, fs.ErrNotExist) {
-			return nil, cmdline.Wrong(fmt.Errorf("--resume: %s: %w", file, err))
+			return nil, cmdline.UsageError(fmt.Errorf("--resume: %s: %w", file, err))
 		}
 		f.print([]string{"there is no " + file + " yet; starting from the beginning"})
 	}

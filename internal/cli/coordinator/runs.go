@@ -124,7 +124,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title string) (*record.Run, error) {
 	if job.Logs != "" {
 		if err := os.MkdirAll(job.Logs, 0o700); err != nil {
-			return nil, cmdline.Wrong(fmt.Errorf("--logs: %w", err))
+			return nil, cmdline.UsageError(fmt.Errorf("--logs: %w", err))
 		}
 	}
 	screen := terminal.New(std.Out, cmdline.Colored("auto", cmdline.IsTerminal(std.Out)))

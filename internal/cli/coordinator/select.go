@@ -22,7 +22,7 @@ func suiteFiles(paths []string) ([]string, error) {
 		}
 		info, err := os.Stat(path)
 		if err != nil {
-			return nil, cmdline.Wrong(fmt.Errorf("suite %s: %w", path, errors.Unwrap(err)))
+			return nil, cmdline.UsageError(fmt.Errorf("suite %s: %w", path, errors.Unwrap(err)))
 		}
 		if !info.IsDir() {
 			out = append(out, path)
@@ -36,7 +36,7 @@ func suiteFiles(paths []string) ([]string, error) {
 			}
 		}
 		if len(out) == before {
-			return nil, cmdline.Wrong(fmt.Errorf("%s: this directory has no .lab or .cmd files", path))
+			return nil, cmdline.UsageError(fmt.Errorf("%s: this directory has no .lab or .cmd files", path))
 		}
 	}
 	return out, nil
@@ -46,7 +46,7 @@ func suiteFiles(paths []string) ([]string, error) {
 func (p *plan) pick(suites []*suite.Suite) ([]*suite.Suite, error) {
 	name, err := regexp.Compile(p.filter)
 	if err != nil {
-		return nil, cmdline.Wrong(fmt.Errorf("--filter: %w", err))
+		return nil, cmdline.UsageError(fmt.Errorf("--filter: %w", err))
 	}
 	var out []*suite.Suite
 	var all []string
@@ -57,7 +57,7 @@ func (p *plan) pick(suites []*suite.Suite) ([]*suite.Suite, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, cmdline.Wrong(fmt.Errorf("no suite matches --filter and --tag; suites: %s", strings.Join(all, ", ")))
+		return nil, cmdline.UsageError(fmt.Errorf("no suite matches --filter and --tag; suites: %s", strings.Join(all, ", ")))
 	}
 	return out, nil
 }

@@ -87,7 +87,7 @@ func (f *runFlags) during(
 		err = errors.New("--ui needs an address, such as 127.0.0.1:7790")
 	}
 	if err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	out := std.Out
 	if f.stay {
@@ -120,12 +120,12 @@ func (f *runFlags) open(w io.Writer) (*daemon.Logs, error) {
 	if err != nil {
 		return nil, err
 	}
-	f.Log, f.Say = logs.Logger(), cmdline.Say(w)
+	f.Log, f.Say = logs.Logger(), cmdline.NoticePrinter(w)
 	if f.Security, err = daemon.LoadSecurity(f.Secrets); err == nil {
 		err = f.Security.CheckBind("--listen", f.Listen)
 	}
 	if err != nil {
-		return nil, cmdline.Wrong(err)
+		return nil, cmdline.UsageError(err)
 	}
 	return logs, nil
 }
@@ -144,8 +144,8 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	if f.watch {
 		s.watchPrograms(ctx, suites)
 	}
-	if err := errors.Join(f.reports.check(), cmdline.CheckFolder("--logs", f.logs)); err != nil {
-		return cmdline.Wrong(err)
+	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs)); err != nil {
+		return cmdline.UsageError(err)
 	}
 	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
 		if err := simulated.Begin(ctx, &f.Setup, suites); err != nil {

@@ -43,7 +43,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"  peerlab study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(cmd, cmdline.Say(std.Err)); err != nil {
+			if err := f.check(cmd, cmdline.NoticePrinter(std.Err)); err != nil {
 				return err
 			}
 			if err := f.prepare(std, apps, args[0]); err != nil {
@@ -87,11 +87,11 @@ func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err er
 		err = f.checkShards(cmd.Flags())
 	}
 	if err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	for _, a := range g.Axes {
 		if _, set := f.set[a.Name]; set {
-			return cmdline.Wrong(fmt.Errorf("--set %s=… and --vary %[1]s=… cannot be combined", a.Name))
+			return cmdline.UsageError(fmt.Errorf("--set %s=… and --vary %[1]s=… cannot be combined", a.Name))
 		}
 	}
 	if err := f.Check(); err != nil {
@@ -118,7 +118,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 		spec, run := f.runnable(of)
 		if len(g.Points) > 0 && spec.Engine != g.Points[0].Spec.Engine {
 			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
-			return cmdline.Wrong(fmt.Errorf(text, file, suite.NeedsMachines))
+			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec.Farewell = time.Millisecond // a study ignores the records of interrupted runs
 		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
@@ -127,7 +127,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
 	f.explore = search
 	if err := f.checkOutputs(file); err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	return nil
 }

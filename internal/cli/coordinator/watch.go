@@ -65,7 +65,7 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 		defer builds.Close()
 		h.Source.Add(ctx, builds.Source)
 	} else if gobuild.Self().Program != stockProgram {
-		cmdline.Say(std.Err)("--watch cannot rebuild this program: %v", err)
+		cmdline.NoticePrinter(std.Err)("--watch cannot rebuild this program: %v", err)
 	}
 	err = f.during(ctx, std, apps, watch)
 	for errors.Is(err, errEdited) {
@@ -130,7 +130,7 @@ func awaitChange(ctx context.Context, std cmdline.Stdio, err error, changed func
 	if ctx.Err() != nil {
 		return false
 	}
-	cmdline.Tell(std.Err, err)
+	cmdline.PrintError(std.Err, err)
 	_, _ = fmt.Fprintln(std.Out, "waiting for a file to change; stop with Ctrl-C")
 	for !changed() {
 		if sleep.For(ctx, watchEvery) != nil {
@@ -147,7 +147,7 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 	defer stop()
 	cmd := &exec.Cmd{Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	for {
-		cmdline.Say(std.Err)("source changed; rebuilding")
+		cmdline.NoticePrinter(std.Err)("source changed; rebuilding")
 		h := handover{Source: gobuild.Snapshot{}, UI: f.ui, Parent: os.Getpid()}
 		h.Source.Add(ctx, builds.Source)
 		err := builds.Build(ctx, func(file string) error {
@@ -171,7 +171,7 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 // Ctrl-C only from the terminal, or it would act on it twice.
 func runInPlace(cmd *exec.Cmd, prompt bool) error {
 	signals, exited := make(chan os.Signal, 1), make(chan error)
-	for _, s := range cmdline.Endings {
+	for _, s := range cmdline.StopSignals {
 		if !signal.Ignored(s) {
 			signal.Notify(signals, s)
 		}

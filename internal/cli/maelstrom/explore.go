@@ -58,9 +58,9 @@ func newExplore(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 
 func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 	t := &e.test
-	text, err := t.suite(cmd.Flags(), args)
+	text, err := t.suiteText(cmd.Flags(), args)
 	if err != nil {
-		return cmdline.Wrong(err)
+		return cmdline.UsageError(err)
 	}
 	if t.print {
 		_, err := fmt.Fprint(t.std.Out, text)
@@ -71,27 +71,27 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 	}
 	for _, name := range []string{"log-stderr", "log-net-send", "log-net-recv", "test-count"} {
 		if cmd.Flags().Changed(name) {
-			cmdline.Say(t.std.Err)("hint: --%s has no effect in a search", name)
+			cmdline.NoticePrinter(t.std.Err)("hint: --%s has no effect in a search", name)
 		}
 	}
 	if len(t.nemesis) == 0 {
 		e.search.IgnoreOut() // without faults, there is nothing to write
 	}
-	again := func(seed uint64) string { return e.again(cmd, args, seed) }
-	err = e.search.Do(cmd.Context(), t.std, t.apps, t.written(text, again))
+	again := func(seed uint64) string { return e.reproduceCommand(cmd, args, seed) }
+	err = e.search.Do(cmd.Context(), t.std, t.apps, t.generatedSuite(text, again))
 	if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage && native.Check() != nil {
 		if _, noSource := gobuild.Find(cmd.Context(), t.bin, "."); noSource != nil {
-			cmdline.Say(t.std.Err)(realNodes, cmdline.Executable())
+			cmdline.NoticePrinter(t.std.Err)(realNodesHint, cmdline.Executable())
 		}
 	}
 	return err
 }
 
-// realNodes is the advice for a node that this system cannot simulate. This command has no --runner.
-const realNodes = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: %s explore --runner process nodes.lab"
+// realNodesHint is the advice for a node that this system cannot simulate. This command has no --runner.
+const realNodesHint = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: %s explore --runner process nodes.lab"
 
-// again returns the command "maelstrom test" that repeats the run of a seed.
-func (*exploreCommand) again(cmd *cobra.Command, args []string, seed uint64) string {
+// reproduceCommand returns the command "maelstrom test" that repeats the run of a seed.
+func (*exploreCommand) reproduceCommand(cmd *cobra.Command, args []string, seed uint64) string {
 	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Name == "fast" || !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {

@@ -84,7 +84,7 @@ func (t *testCommand) addFlags(flags *pflag.FlagSet) {
 
 // test runs the command. Its exit codes are those of Maelstrom.
 func (t *testCommand) test(cmd *cobra.Command, args []string) error {
-	text, err := t.suite(cmd.Flags(), args)
+	text, err := t.suiteText(cmd.Flags(), args)
 	if err != nil {
 		return cmdline.Exit{Code: exitUsage, Err: err}
 	}
@@ -101,9 +101,9 @@ func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 	if t.sent || t.received {
 		t.run.Messages = t.std.Out
 	}
-	saved := &store{root: storeFolder, say: cmdline.Say(t.std.Err)}
+	saved := &store{root: storeDir, say: cmdline.NoticePrinter(t.std.Err)}
 	t.run.Rounds, t.run.Store = t.count, saved
-	err = t.run.Do(cmd, t.std, t.apps, t.written(text, func(seed uint64) string { return repeatCommand(cmd, args, seed) }))
+	err = t.run.Do(cmd, t.std, t.apps, t.generatedSuite(text, func(seed uint64) string { return reproduceTestCommand(cmd, args, seed) }))
 	exit, ok := errors.AsType[cmdline.Exit](err)
 	switch {
 	case saved.undecided && ok && exit.Code == cmdline.Failed:
@@ -114,13 +114,13 @@ func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// written returns the suite with this text. again returns the command that repeats a run.
-func (t *testCommand) written(text string, again func(seed uint64) string) coordinator.Written {
+// generatedSuite returns the suite with this text. again returns the command that repeats a run.
+func (t *testCommand) generatedSuite(text string, again func(seed uint64) string) coordinator.Written {
 	return coordinator.Written{File: t.workload + ".lab", Text: text, Strict: true, Again: again}
 }
 
-// repeatCommand returns the command line that repeats the run with a seed.
-func repeatCommand(cmd *cobra.Command, args []string, seed uint64) string {
+// reproduceTestCommand returns the command line that repeats the run with a seed.
+func reproduceTestCommand(cmd *cobra.Command, args []string, seed uint64) string {
 	words := strings.Fields(cmd.CommandPath())
 	cmd.Flags().Visit(func(f *pflag.Flag) {
 		if f.Name != "seed" && f.Name != "test-count" {

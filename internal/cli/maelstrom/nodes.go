@@ -39,7 +39,7 @@ func (n *nodeFlags) names(flags *pflag.FlagSet, say func(string, ...any)) ([]str
 			say("hint: --nodes, --node and --nodes-file have no effect with --node-count")
 		}
 	case named:
-		return n.given()
+		return n.explicitNames()
 	}
 	if n.count < 1 || n.count > words.MaxPeers {
 		return nil, fmt.Errorf("--node-count %d: must be between 1 and %d", n.count, words.MaxPeers)
@@ -51,8 +51,8 @@ func (n *nodeFlags) names(flags *pflag.FlagSet, say func(string, ...any)) ([]str
 	return names, nil
 }
 
-// given returns the names of --nodes-file, --nodes and --node, in this order.
-func (n *nodeFlags) given() ([]string, error) {
+// explicitNames returns the names of --nodes-file, --nodes and --node, in this order.
+func (n *nodeFlags) explicitNames() ([]string, error) {
 	var file []byte
 	if n.file != "" {
 		var err error
@@ -72,15 +72,15 @@ func (n *nodeFlags) given() ([]string, error) {
 		if slices.Contains(names[:i], name) {
 			return nil, fmt.Errorf("duplicate node name %q", name)
 		}
-		if why := cmp.Or(words.NewNames().Taken(name), unfitForNode(name)); why != "" {
+		if why := cmp.Or(words.NewNames().Taken(name), invalidNodeName(name)); why != "" {
 			return nil, fmt.Errorf("%s; give the node another name, such as n1", why)
 		}
 	}
 	return names, nil
 }
 
-// unfitForNode returns why a node cannot have a name, or "" if it can.
-func unfitForNode(name string) string {
+// invalidNodeName returns why a node cannot have a name, or "" if it can.
+func invalidNodeName(name string) string {
 	switch {
 	case !words.ValidName(name):
 		return fmt.Sprintf("invalid name %.70q: must be a letter followed by up to 62 letters, digits, '-', '_' or '.'", name)

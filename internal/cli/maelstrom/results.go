@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// results are a run in the terms of Maelstrom.
-type results struct {
+// runResults are a run in the terms of Maelstrom.
+type runResults struct {
 	run      *record.Run
 	verdict  record.Result // Held, Broken or Undecided
 	finished bool          // false if the run was interrupted, or its runner failed
@@ -25,8 +25,8 @@ type results struct {
 }
 
 // resultsOf returns the results of a run. broken is the error of the runner.
-func resultsOf(run *record.Run, broken error) *results {
-	r := &results{run: run, verdict: record.CheckViolated, finished: run.Over && !run.Interrupted && broken == nil}
+func resultsOf(run *record.Run, broken error) *runResults {
+	r := &runResults{run: run, verdict: record.CheckViolated, finished: run.Over && !run.Interrupted && broken == nil}
 	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == record.WorkloadStep }); i >= 0 {
 		r.step = run.Steps[i]
 	}
@@ -52,7 +52,7 @@ var ednVerdicts = map[record.Result]string{record.CheckPassed: "true", record.Ch
 var ednOutcomes = map[record.Outcome]string{record.OutcomeOK: "ok", record.OutcomeFailed: "fail", record.OutcomeUnknown: "info"}
 
 // writeEDN writes results.edn. As in Maelstrom, the verdict is in the last line.
-func (r *results) writeEDN(w io.Writer) error {
+func (r *runResults) writeEDN(w io.Writer) error {
 	stats, _ := r.stats()
 	all, ok := len(r.run.Operations), 0
 	for _, o := range r.run.Operations {
@@ -79,7 +79,7 @@ func (r *results) writeEDN(w io.Writer) error {
 }
 
 // stats counts the outcomes of all requests, and of each kind. It is valid if each kind has succeeded once.
-func (r *results) stats() (text string, valid bool) {
+func (r *runResults) stats() (text string, valid bool) {
 	all, byKind := map[string]int{}, map[string]map[string]int{}
 	for _, o := range r.run.Operations {
 		if byKind[o.Type] == nil {
@@ -106,7 +106,7 @@ func (r *results) stats() (text string, valid bool) {
 }
 
 // workload returns the verdict of the workload, and what it has found.
-func (r *results) workload() string {
+func (r *runResults) workload() string {
 	entries := []string{":valid? " + cmp.Or(ednVerdicts[r.step.Result], ednVerdicts[record.Undecided])}
 	if f := r.step.Figures; f != nil && f.Values > 0 {
 		var latencies []string
@@ -160,7 +160,7 @@ func oneLine(s string) string {
 
 // writeHistory writes a line for the start and for the end of each request, in the order of time. The
 // columns are the node, the outcome, the kind of request, the message or the error, and the time.
-func (r *results) writeHistory(w io.Writer) error {
+func (r *runResults) writeHistory(w io.Writer) error {
 	type line struct {
 		at            time.Duration
 		of            *record.Operation

@@ -54,7 +54,7 @@ func (s *serveCommand) serve(ctx context.Context) error {
 	}
 	ctx, stop := cmdline.UntilSignal(ctx, nil, logs, security, false)
 	defer stop()
-	server, err := coordinator.ServePages(ctx, security, "--host and --port", addr, storePages(storeFolder), logs.Logger())
+	server, err := coordinator.ServePages(ctx, security, "--host and --port", addr, storePages(storeDir), logs.Logger())
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,7 @@ import (
 
 // The names in a store are those of Maelstrom.
 const (
-	storeFolder = "store"
+	storeDir    = "store"
 	storeLatest = "latest"
 	storeTime   = "20060102T150405.000Z0700" // the name of a run's folder
 	fileResults = "results.edn"
@@ -32,14 +32,14 @@ type store struct {
 	root string
 	say  func(format string, args ...any)
 
-	folder    string // of the current run; empty if it is not saved
+	runDir    string // of the current run; empty if it is not saved
 	linked    bool   // whether "latest" is a link to folder
 	undecided bool   // whether the workload of the latest run had no verdict
 }
 
 // Begin creates the folder of a run. It returns the folder for the logs of the nodes, or "".
 func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) {
-	folder, err := newRunFolder(filepath.Join(s.root, name), now)
+	folder, err := newRunDir(filepath.Join(s.root, name), now)
 	logs = filepath.Join(folder, nodeLogs)
 	if err == nil {
 		err = os.Mkdir(logs, 0o750)
@@ -48,18 +48,18 @@ func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) 
 		err = os.WriteFile(filepath.Join(logs, nodes[i]+".log"), nil, 0o600)
 	}
 	if err != nil {
-		s.folder = ""
+		s.runDir = ""
 		s.say("note: cannot save this run in %s: %v", s.root, atomicfile.Reason(err))
 		return ""
 	}
 	// Link before the run. Otherwise, if the run is killed, scripts would read an older result.
-	s.folder = folder
-	s.linked = s.freeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(folder)), s.latest()) == nil
+	s.runDir = folder
+	s.linked = s.removeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(folder)), s.latest()) == nil
 	return logs
 }
 
-// newRunFolder creates a folder that is named after a time, and that no other run has.
-func newRunFolder(parent string, now time.Time) (string, error) {
+// newRunDir creates a folder that is named after a time, and that no other run has.
+func newRunDir(parent string, now time.Time) (string, error) {
 	if err := os.MkdirAll(parent, 0o750); err != nil {
 		return "", err
 	}
@@ -73,8 +73,8 @@ func newRunFolder(parent string, now time.Time) (string, error) {
 
 func (s *store) latest() string { return filepath.Join(s.root, storeLatest) }
 
-// freeLatest removes "latest" if it is a link, or a copy that a run has made.
-func (s *store) freeLatest() error {
+// removeLatest removes "latest" if it is a link, or a copy that a run has made.
+func (s *store) removeLatest() error {
 	info, err := os.Lstat(s.latest())
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -92,7 +92,7 @@ func (s *store) freeLatest() error {
 
 // copyLatest makes "latest" a copy of the run's folder, for file systems without links.
 func (s *store) copyLatest() error {
-	if err := s.freeLatest(); err != nil {
+	if err := s.removeLatest(); err != nil {
 		return err
 	}
 	if err := os.Mkdir(s.latest(), 0o750); err != nil {
@@ -101,11 +101,11 @@ func (s *store) copyLatest() error {
 	if err := os.WriteFile(filepath.Join(s.latest(), copyMark), nil, 0o600); err != nil {
 		return err
 	}
-	return os.CopyFS(s.latest(), os.DirFS(s.folder))
+	return os.CopyFS(s.latest(), os.DirFS(s.runDir))
 }
 
-// lastWords end Maelstrom's output. Scripts look for them.
-var lastWords = map[record.Result]string{
+// verdictLines end Maelstrom's output. Scripts look for them.
+var verdictLines = map[record.Result]string{
 	record.CheckPassed:   "Everything looks good!",
 	record.CheckViolated: "Analysis invalid!",
 	record.Undecided:     "Errors occurred during analysis, but no anomalies found.",
@@ -115,18 +115,18 @@ var lastWords = map[record.Result]string{
 func (s *store) End(out io.Writer, run *record.Run, broken error) {
 	r := resultsOf(run, broken)
 	s.undecided = r.finished && r.verdict == record.Undecided
-	if s.folder != "" && s.save(r) {
-		_, _ = fmt.Fprintln(out, "results:", s.folder)
+	if s.runDir != "" && s.save(r) {
+		_, _ = fmt.Fprintln(out, "results:", s.runDir)
 	}
 	if r.finished {
-		_, _ = fmt.Fprintln(out, lastWords[r.verdict])
+		_, _ = fmt.Fprintln(out, verdictLines[r.verdict])
 	}
 }
 
 // save writes the files of a run, and reports whether all were written.
-func (s *store) save(r *results) bool {
+func (s *store) save(r *runResults) bool {
 	write := func(name string, content func(io.Writer) error) error {
-		return cmdline.WriteTo("write", filepath.Join(s.folder, name), content)
+		return cmdline.WriteTo("write", filepath.Join(s.runDir, name), content)
 	}
 	err := write(fileResults, r.writeEDN)
 	if err == nil {

@@ -42,7 +42,7 @@ func newTestStore(t *testing.T) (*store, *strings.Builder) {
 	t.Helper()
 	notes := &strings.Builder{}
 	say := func(format string, args ...any) { fmt.Fprintf(notes, format+"\n", args...) }
-	return &store{root: filepath.Join(t.TempDir(), storeFolder), say: say}, notes
+	return &store{root: filepath.Join(t.TempDir(), storeDir), say: say}, notes
 }
 
 func latestFile(t *testing.T, s *store, name string) string {

@@ -19,8 +19,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// suite returns the suite for the flags.
-func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error) {
+// suiteText returns the suiteText for the flags.
+func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, error) {
 	t.warnOfDashes(flags, args)
 	s, err := workload.New(t.workload)
 	if err != nil {
@@ -39,7 +39,7 @@ func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error)
 	if t.bin == "" {
 		return "", errors.New("--bin is missing: give the node's executable, such as --bin ./echo.py")
 	}
-	names, err := t.nodes.names(flags, cmdline.Say(t.std.Err))
+	names, err := t.nodes.names(flags, cmdline.NoticePrinter(t.std.Err))
 	if err != nil {
 		return "", err
 	}
@@ -47,9 +47,9 @@ func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error)
 		return "", err
 	}
 	if flags.Changed("nemesis-interval") && !flags.Changed("nemesis") {
-		cmdline.Say(t.std.Err)("hint: --nemesis-interval has no effect without --nemesis, such as --nemesis partition")
+		cmdline.NoticePrinter(t.std.Err)("hint: --nemesis-interval has no effect without --nemesis, such as --nemesis partition")
 	}
-	bin, err := t.program()
+	bin, err := t.programPath()
 	if err != nil {
 		return "", err
 	}
@@ -57,13 +57,13 @@ func (t *testCommand) suite(flags *pflag.FlagSet, args []string) (string, error)
 	out := []string{
 		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
 	}
-	out = append(out, t.chaos(s.Length, len(names))...)
+	out = append(out, t.chaosLines(s.Length, len(names))...)
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil
 }
 
-// program returns the path of the node for the suite. For containers it is relative, because an absolute
+// programPath returns the path of the node for the suite. For containers it is relative, because an absolute
 // path would be one in the image.
-func (t *testCommand) program() (string, error) {
+func (t *testCommand) programPath() (string, error) {
 	bin, err := filepath.Abs(t.bin)
 	if err != nil || t.run.Runner() != docker.Name {
 		return bin, err
@@ -94,9 +94,9 @@ func (t *testCommand) checkNemesis(length time.Duration) error {
 	return fmt.Errorf("--nemesis-interval %g: must be between %g and 1000000 seconds", t.interval, least)
 }
 
-// chaos returns a line for each kind of fault. As in Maelstrom, each kind begins at once, and is
+// chaosLines returns a line for each kind of fault. As in Maelstrom, each kind begins at once, and is
 // active about half the time.
-func (t *testCommand) chaos(length time.Duration, nodes int) (lines []string) {
+func (t *testCommand) chaosLines(length time.Duration, nodes int) (lines []string) {
 	cycle := time.Duration(2 * t.interval * float64(time.Second)).Round(time.Millisecond)
 	longest := min(cycle, max(length/2, time.Millisecond))
 	for _, kind := range nemeses {
@@ -123,7 +123,7 @@ func (t *testCommand) warnOfDashes(flags *pflag.FlagSet, args []string) {
 		if len(name) == 1 {
 			right = "-" + name
 		}
-		cmdline.Say(t.std.Err)("warning: %q is passed to the node, because its dash is not an ASCII hyphen; retype it as %s",
+		cmdline.NoticePrinter(t.std.Err)("warning: %q is passed to the node, because its dash is not an ASCII hyphen; retype it as %s",
 			arg, phrase.Clean(right))
 	}
 }

@@ -20,7 +20,7 @@ func suiteFor(t *testing.T, args ...string) string {
 	if err := flags.Parse(append([]string{"-w", "echo", "--bin", "node"}, args...)); err != nil {
 		t.Fatal(err)
 	}
-	text, err := test.suite(flags, flags.Args())
+	text, err := test.suiteText(flags, flags.Args())
 	if err != nil {
 		return notes.String() + err.Error()
 	}
