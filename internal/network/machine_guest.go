@@ -14,11 +14,11 @@ import (
 var asking struct {
 	sync.Mutex
 	text string
-	rule *Rule
+	rule *Fault
 }
 
 // askMachine calls send, and asks the simulated machine whether one of its rules has dropped the packet.
-func askMachine(c *faultPacketConn, send func() (*Rule, error)) (droppedBy *Rule, err error) {
+func askMachine(c *faultPacketConn, send func() (*Fault, error)) (droppedBy *Fault, err error) {
 	asking.Lock()
 	defer asking.Unlock()
 	droppedBy, err = send()

@@ -15,7 +15,7 @@ type installed struct{}
 func (*Device) Prepare(netip.Addr) {}
 
 // Set fails, unless there are neither links nor rules.
-func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Rule) error {
+func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
 	if len(rules) == 0 && links.Empty() {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, r
 }
 
 // Set does nothing, because Device.Set fails.
-func (*Routes) Set(string, map[string]netip.AddrPort, []network.Rule) error { return nil }
+func (*Routes) Set(string, map[string]netip.AddrPort, []network.Fault) error { return nil }
 
 // AfterUplink returns t.
 func (*Device) AfterUplink(t network.Traffic) (network.Traffic, error) { return t, nil }
