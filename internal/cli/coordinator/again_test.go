@@ -20,7 +20,7 @@ import (
 func TestAgain(t *testing.T) {
 	t.Parallel()
 	setup := &lab.Setup{KeepGoing: true, KeepEvents: 50, Verbose: true, Timeout: time.Minute, StepTimeout: time.Second, Suites: suite.Options{Runner: "sim", Params: map[string]string{"n": "4 or so"}}}
-	var s simulating
+	var s simSession
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	s.Flags(flags)
 	if err := flags.Parse([]string{"--latency", "wan", "--guest", "a guest.wasm"}); err != nil {
@@ -28,10 +28,10 @@ func TestAgain(t *testing.T) {
 	}
 	want := "to repeat this run: " + cmdline.Executable() + " run --runner sim --seed 7 --latency wan --guest 'a guest.wasm' --timeout 1m0s --step-timeout 1s " +
 		"--keep-going --keep-events 50 --set 'n=4 or so' x.lab"
-	if got := again(&s, setup, 7, "x.lab"); got != want {
+	if got := reproduceHint(&s, setup, 7, "x.lab"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if got, want := again(runner.Plain{}, setup, 7, "x.lab"), "to repeat the random choices, add --seed 7"; got != want {
+	if got, want := reproduceHint(runner.Plain{}, setup, 7, "x.lab"), "to repeat the random choices, add --seed 7"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -45,9 +45,9 @@ func TestSimulationSources(t *testing.T) {
 	}
 	write("suite.lab", "peers alice\ninclude part.lab\n")
 	write("part.lab", "alice init\n")
-	var s simulating
+	var s simSession
 	for range 2 { // a study also reads the suite several times
-		of, err := s.read(cmdline.Stdio{Out: t.Output(), Err: t.Output()}, nil, filepath.Join(dir, "suite.lab"), nil)
+		of, err := s.readSimSuite(cmdline.Stdio{Out: t.Output(), Err: t.Output()}, nil, filepath.Join(dir, "suite.lab"), nil)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -20,8 +20,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// modes has the flags that change the abilities of a runner, with its name.
-var modes = map[string]string{"fast": sim.RunnerName, "supervised": "attach"}
+// runnerOfModeFlag has the flags that change the abilities of a runner, with its name.
+var runnerOfModeFlag = map[string]string{"fast": sim.RunnerName, "supervised": "attach"}
 
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	var opt suite.Options
@@ -39,9 +39,9 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 				return err
 			}
 			if impliesSim(cmd.Flags()) {
-				opt.Runner = modes["fast"]
+				opt.Runner = runnerOfModeFlag["fast"]
 			}
-			for flag, name := range modes {
+			for flag, name := range runnerOfModeFlag {
 				if cmd.Flags().Changed(flag) && opt.Runner != name {
 					return cmdline.UsageError(fmt.Errorf("--%s only works with --runner %s", flag, name))
 				}
@@ -66,7 +66,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&opt.Runner, "runner", "process", "also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
-	for flag, name := range modes {
+	for flag, name := range runnerOfModeFlag {
 		own := pflag.NewFlagSet("", pflag.ContinueOnError)
 		runners[slices.Index(runnerNames(), name)].Flags(own)
 		cmd.Flags().AddFlag(own.Lookup(flag))
@@ -76,7 +76,7 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 }
 
 // describeChecked returns the line for a suite without errors.
-func describeChecked(r placing, s *suite.Suite) string {
+func describeChecked(r runnerInfo, s *suite.Suite) string {
 	line := fmt.Sprintf("%s: %s, %s", s.File, phrase.Counted(len(s.Peers), "peer"), phrase.Counted(s.Lines, "step"))
 	settings := settingsOf(r, s)
 	if settings.Engine != "" {
@@ -117,8 +117,8 @@ func readOnce() func(path string) ([]byte, error) {
 	}
 }
 
-// able is the part of a runner that decides which suites it can run. See runner.Runner.
-type able interface {
+// runnerAbilities is the part of a runner that decides which suites it can run. See runner.Runner.
+type runnerAbilities interface {
 	About() suite.Runner
 	Lacks(a suite.Ability) error
 	Find(of *suite.Suite, path string) error
@@ -130,8 +130,8 @@ type suiteParser interface {
 }
 
 // findPrograms prints the programs of the suites that a runner cannot find, and the suites' notes.
-func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
-	var wrong wrongSuitesError
+func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) error {
+	var wrong invalidSuitesError
 	for _, s := range suites {
 		for _, note := range s.Notes {
 			_, _ = fmt.Fprintln(std.Err, "note", phrase.Clean(note))
@@ -139,20 +139,20 @@ func findPrograms(std cmdline.Stdio, r able, suites []*suite.Suite) error {
 		find := func(path string) error { return r.Find(s, path) }
 		if missing := s.FindPrograms(find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)
-			wrong = append(wrong, wrongSuite{s.File, missing})
+			wrong = append(wrong, invalidSuite{s.File, missing})
 		}
 	}
 	return wrong.orNil()
 }
 
 // parseSuites parses all files for a runner, and prints their errors.
-func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []string, opt *suite.Options) ([]*suite.Suite, error) {
+func parseSuites(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, files []string, opt *suite.Options) ([]*suite.Suite, error) {
 	table, err := workbench.Table(apps)
 	if err != nil {
 		return nil, err
 	}
 	about := r.About()
-	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, facts(about)
+	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, machineFacts(about)
 	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // with its flags
 	if opt.Read == nil {
 		opt.Read = readOnce()
@@ -162,18 +162,18 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r able, files []strin
 		parse = own.Parse
 	}
 	var suites []*suite.Suite
-	var wrong wrongSuitesError
+	var wrong invalidSuitesError
 	for _, file := range files {
 		src, err := opt.Read(file)
 		if err != nil {
 			cmdline.PrintError(std.Err, fmt.Errorf("suite: %w", err))
-			wrong = append(wrong, wrongSuite{file, err})
+			wrong = append(wrong, invalidSuite{file, err})
 			continue
 		}
 		one, err := parse(file, src, *opt)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, err)
-			wrong = append(wrong, wrongSuite{file, err})
+			wrong = append(wrong, invalidSuite{file, err})
 			continue
 		}
 		suites = append(suites, one)

@@ -35,7 +35,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"  peerlab debug --seed 7 --listen 127.0.0.1:2345 my.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			f.parallel, f.seeded = 1, cmd.Flags().Changed("seed")
+			f.parallel, f.seedSet = 1, cmd.Flags().Changed("seed")
 			if err := cmp.Or(f.checkPlan(), debugger.Check(), checkLoopback(debugger.Listen)); err != nil {
 				return cmdline.UsageError(err)
 			}
@@ -79,7 +79,7 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 	defer stop()
 	dlv, err := debugger.Command(building, job, dir)
 	if err != nil {
-		return exitOf(err)
+		return withExitCode(err)
 	}
 	job.Say("to stop only at one peer, and from a virtual time on: "+breakpointHint, cmp.Or(job.Suite.Peers...))
 	terminated, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP)
@@ -94,13 +94,13 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 	return nil
 }
 
-// debugAgain returns a line with the command that replays a run under Delve, or no line if the runner
+// debugHint returns a line with the command that replays a run under Delve, or no line if the runner
 // cannot do that.
-func debugAgain(r placing, s *lab.Setup, of *suite.Suite, seed uint64) []string {
+func debugHint(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64) []string {
 	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() || len(settingsOf(r, of).Unmodified) > 0 {
 		return nil
 	}
 	own, _ := r.Again()
-	words := append([]string{"debug"}, same(phrase.Without(own, []string{"--fast"}), s, seed)...)
+	words := append([]string{"debug"}, reproduceFlags(phrase.Without(own, []string{"--fast"}), s, seed)...)
 	return []string{"to debug it: " + coordinatorLine(words, of.File)}
 }

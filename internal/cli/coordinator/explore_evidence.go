@@ -15,9 +15,9 @@ import (
 // by itself, so that a long list of faults or states cannot crowd out the proof.
 func briefReasons(g *explore.Group) []string {
 	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
-		return reasons(g, detailsShown)
+		return failureReasons(g, detailsShown)
 	}
-	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool { return line == "" || figures.MatchString(line) })
+	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool { return line == "" || workloadCountsPattern.MatchString(line) })
 	kept := withBlamedStates(all, g.Why)
 	faultsListed := g.Shrunk != nil && g.Shrunk.Repeats && len(g.Shrunk.Faults) > 0
 	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
@@ -41,8 +41,8 @@ func briefReasons(g *explore.Group) []string {
 	return append([]string{g.Why}, all...)
 }
 
-// figures matches the counts of a workload. The search prints its own totals instead.
-var figures = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
+// workloadCountsPattern matches the counts of a workload. The search prints its own totals instead.
+var workloadCountsPattern = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
 
 // withBlamedStates returns details with only the states of the peers that a reason names, if there are any.
 func withBlamedStates(details []string, why string) []string {

@@ -14,7 +14,7 @@ import (
 // This file shows one failure of a search: its faults, its evidence, and the commands for the same run.
 
 // showFailure writes the suite of a failure, and prints the failure under a title.
-func (f *exploreFlags) showFailure(title string, failure *searchFailure) error {
+func (f *exploreCommand) showFailure(title string, failure *searchFailure) error {
 	g := failure.group
 	cause, evidence := f.causeLines(g), indent("    ", briefReasons(g))
 	next, err := f.nextSteps(failure)
@@ -26,14 +26,14 @@ func (f *exploreFlags) showFailure(title string, failure *searchFailure) error {
 	return err
 }
 
-// reasons returns why a group has failed, and the first details.
-func reasons(g *explore.Group, details int) []string {
+// failureReasons returns why a group has failed, and the first details.
+func failureReasons(g *explore.Group, details int) []string {
 	lines := append([]string{g.Why}, phrase.FirstLines(g.Details, details)...)
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 }
 
-// neededFaults describes the classes of faults.
-var neededFaults = map[chaos.Class]string{
+// faultClassNames describes the classes of faults.
+var faultClassNames = map[chaos.Class]string{
 	chaos.NetworkFault: "network or timing, without a restart",
 	chaos.GracefulStop: "graceful stop",
 	chaos.ProcessKill:  "process kill",
@@ -42,7 +42,7 @@ var neededFaults = map[chaos.Class]string{
 }
 
 // causeLines says which faults a failure needs, or why that is not known.
-func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
+func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
 	included := func(fault record.TimedFault) bool { return fault.File != "" }
 	switch s := g.Shrunk; {
 	case g.Result == record.Inconclusive: // it is never shrunk
@@ -50,12 +50,12 @@ func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
 		lines = []string{`to shrink the fault schedule, move "lab chaos" or "lab churn" from the included file into the suite`}
 	case s == nil:
 	case s.Unfinished && !s.Repeats:
-		lines = []string{phrase.Counted(s.From, "fault line") + ", not shrunk; to shrink them, " + f.shrinkLater(s)}
+		lines = []string{phrase.Counted(s.From, "fault line") + ", not shrunk; to shrink them, " + f.longerShrinkHint(s)}
 	case len(s.Faults) == 0:
 		lines = []string{"also fails without faults"}
 	default:
 		lines = f.faultLines(s)
-		if class, known := neededFaults[s.Needs]; known {
+		if class, known := faultClassNames[s.Needs]; known {
 			lines = append(lines, "mildest fault: "+class)
 		}
 	}
@@ -66,35 +66,35 @@ func (f *exploreFlags) causeLines(g *explore.Group) (lines []string) {
 }
 
 // nextSteps writes the suite of a failure, and returns its seeds, and the commands for the run of its evidence.
-func (f *exploreFlags) nextSteps(failure *searchFailure) (lines []string, err error) {
+func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err error) {
 	g, file := failure.group, f.explore.Suite.File
 	if len(failure.Seeds) > 1 {
 		seeds := phrase.Each(failure.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
 		lines = append(lines, "seeds "+phrase.JoinFirst(seeds, seedsShown, ", "))
 	}
 	if s := g.Shrunk; s != nil && (s.Repeats || !s.Unfinished) { // otherwise no run has tried its suite
-		if err := writeFound(f.file(s.Seed, s.Nth), s.File); err != nil {
+		if err := writeReproducer(f.reproducerPath(s.Seed, s.Nth), s.File); err != nil {
 			return lines, err // without the file, there is nothing to repeat
 		}
-		failure.Written = f.file(s.Seed, s.Nth)
-		lines = slices.Concat(lines, []string{"written: " + failure.Written}, f.cautions(s))
+		failure.Written = f.reproducerPath(s.Seed, s.Nth)
+		lines = slices.Concat(lines, []string{"written: " + failure.Written}, f.flakinessNotes(s))
 		if s.Repeats {
 			file = failure.Written
 		}
 	}
-	failure.reproduce = f.reproduce(g, g.SampleSeed(), file)
+	failure.reproduce = f.reproduceHints(g, g.SampleSeed(), file)
 	return append(lines, failure.reproduce...), nil
 }
 
-// reproduce returns the lines with the commands that repeat and debug the failure of a seed. file is the
+// reproduceHints returns the lines with the commands that repeat and debug the failure of a seed. file is the
 // suite of the search, or the shrunk one.
-func (f *exploreFlags) reproduce(g *explore.Group, seed uint64, file string) []string {
+func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file string) []string {
 	of := *f.explore.Suite
 	switch _, exact := f.Again(); {
 	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
-		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, sameBuild(f, &of)...)
-	case f.repeat != nil && file == of.File:
-		return append([]string{"to repeat this run: " + f.repeat(seed)}, sameBuild(f, &of)...)
+		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, buildFlagsHint(f, &of)...)
+	case f.reproduceCommand != nil && file == of.File:
+		return append([]string{"to repeat this run: " + f.reproduceCommand(seed)}, buildFlagsHint(f, &of)...)
 	case !exact || f.explore.Real:
 		return []string{"to repeat the random choices: " + f.runLine(seed, file)}
 	}
@@ -105,11 +105,11 @@ func (f *exploreFlags) reproduce(g *explore.Group, seed uint64, file string) []s
 	if g.Run != nil {
 		at = g.Run.FailureTime()
 	}
-	return reproduce(f, f.runnerSetup(), &of, seed, at, g.Run)
+	return reproduceLines(f, f.runnerSetup(), &of, seed, at, g.Run)
 }
 
-// cautions says how a written suite can pass although the bug is still there.
-func (f *exploreFlags) cautions(s *explore.Shrunk) (lines []string) {
+// flakinessNotes says how a written suite can pass although the bug is still there.
+func (f *exploreCommand) flakinessNotes(s *explore.Shrunk) (lines []string) {
 	if s.Tried > 0 {
 		lines = append(lines, fmt.Sprintf("reproduced in %d of %s", s.Confirmed, phrase.Counted(s.Tried, "run")),
 			"real runs can miss the bug; to confirm a fix, explore your original suite again")
@@ -117,8 +117,8 @@ func (f *exploreFlags) cautions(s *explore.Shrunk) (lines []string) {
 	return lines
 }
 
-// shrinkLater says how to give shrinking more time.
-func (f *exploreFlags) shrinkLater(s *explore.Shrunk) string {
+// longerShrinkHint says how to give shrinking more time.
+func (f *exploreCommand) longerShrinkHint(s *explore.Shrunk) string {
 	if f.merge != "" {
 		return "merge again with --shrink 1h"
 	}
@@ -126,13 +126,13 @@ func (f *exploreFlags) shrinkLater(s *explore.Shrunk) string {
 }
 
 // faultLines lists the faults of a failure, and says how far shrinking has come.
-func (f *exploreFlags) faultLines(s *explore.Shrunk) []string {
+func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
 	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
 	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
 	_, exact := f.Again()
 	switch {
 	case s.Unfinished:
-		return append(lines, "shrinking has not finished; for more time, "+f.shrinkLater(s))
+		return append(lines, "shrinking has not finished; for more time, "+f.longerShrinkHint(s))
 	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
 		return append(lines, "no fault could be removed, because these runs are not deterministic")
 	case !exact && len(s.Faults) > 1:

@@ -24,8 +24,8 @@ import (
 // This file simulates the shards of a search in the pods of a cluster.
 
 const (
-	// mostPods keeps the names of all shards within one Secret.
-	mostPods = 10_000
+	// maxPods keeps the names of all shards within one Secret.
+	maxPods = 10_000
 	// shardWorker is the hidden command that runs a shard in a pod.
 	shardWorker = "shard-worker"
 	imageAdvice = "help: --image needs the same version of peerlab as this machine, built with the tag peerlab_guest, as in its Dockerfile"
@@ -45,32 +45,32 @@ type podTask struct {
 }
 
 // checkPods checks --pods and the flags of the cluster.
-func (f *searching) checkPods(cmd *cobra.Command) error {
+func (f *searchSession) checkPods(cmd *cobra.Command) error {
 	flags, r := cmd.Flags(), &f.real
-	if f.pods < 1 || f.pods > mostPods {
-		return cmdline.UsageError(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, mostPods))
+	if f.pods < 1 || f.pods > maxPods {
+		return cmdline.UsageError(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, maxPods))
 	}
 	for _, name := range podFlags {
-		delete(r.only, name)
+		delete(r.runnersOfFlag, name)
 	}
-	if err := r.check(cmd, &f.explore.Jobs); err != nil {
+	if err := r.checkFlags(cmd, &f.explore.Jobs); err != nil {
 		return err
 	}
 	if err := r.common.FromEnvironment(cmd); err != nil {
 		return err
 	}
 	r.Secrets, r.ListenSet = r.common.Secrets, flags.Changed("listen")
-	return exitOf(f.cluster().CheckSearch(&r.Setup))
+	return withExitCode(f.cluster().CheckSearch(&r.Setup))
 }
 
 // cluster returns the runner that has the flags of the cluster.
-func (f *searching) cluster() *kubernetes.Runner {
+func (f *searchSession) cluster() *kubernetes.Runner {
 	return f.real.runners[slices.Index(runnerNames(), "kubernetes")].(*kubernetes.Runner) //nolint:forcetypeassert // it has this name
 }
 
 // searchInPods is like explore.Run. Only the shrinking takes place on this machine.
-func (f *searching) searchInPods(ctx context.Context) (*explore.Findings, error) {
-	if _, err := f.real.open(f.std.Err); err != nil {
+func (f *searchSession) searchInPods(ctx context.Context) (*explore.Findings, error) {
+	if _, err := f.real.openLogsAndSecurity(f.std.Err); err != nil {
 		return nil, err
 	}
 	here, err := f.podTask(ctx)
@@ -87,17 +87,17 @@ func (f *searching) searchInPods(ctx context.Context) (*explore.Findings, error)
 	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, imageAdvice)
 	}
-	return shards.Finish(ctx, exitOf(err))
+	return shards.Finish(ctx, withExitCode(err))
 }
 
 // podTask returns the input of all pods, without its Task, and with the paths of this machine.
-func (f *searching) podTask(ctx context.Context) (podTask, error) {
-	specs, indexes := f.builds()
+func (f *searchSession) podTask(ctx context.Context) (podTask, error) {
+	specs, indexes := f.distinctBuilds()
 	t := podTask{Grid: f.grid, KitOf: indexes}
 	for _, spec := range specs {
 		kit, err := f.Kit(ctx, &f.setup, spec)
 		if err != nil {
-			return t, exitOf(err)
+			return t, withExitCode(err)
 		}
 		t.Kits = append(t.Kits, kit)
 	}
@@ -160,7 +160,7 @@ func (t *podTask) runner(pool *sim.Pool) explore.Runner {
 			t.Kits[t.KitOf[index]].Complete(spec)
 			book := record.New(record.Run{File: t.Task.File, Peers: peers, Runner: sim.RunnerName, Seed: spec.Seed})
 			_, _, err := pool.Run(ctx, spec, book)
-			return simulated(book, err)
+			return simulationResult(book, err)
 		}
 	}
 	if t.Grid == nil {

@@ -18,14 +18,14 @@ func TestExploreFixedPort(t *testing.T) {
 		"--runner docker --image x --advertise 127.0.0.1:7700 --jobs 2": "2 --jobs 2 needs a port for each run: --advertise",
 		"--runner kubernetes --bootstrap-listen :7701 --jobs 2":         "2 --jobs 2 needs a port for each run: --bootstrap-listen",
 	} {
-		var f exploreFlags
+		var f exploreCommand
 		cmd := &cobra.Command{Use: "explore"}
 		f.addFlags(cmd.Flags())
 		f.real.addFlags(cmd, "search")
 		if err := cmd.ParseFlags(strings.Fields(flags)); err != nil {
 			t.Fatal(err)
 		}
-		err := f.real.check(cmd, &f.explore.Jobs)
+		err := f.real.checkFlags(cmd, &f.explore.Jobs)
 		if got := fmt.Sprint(f.explore.Jobs, " ", err); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: got jobs and error %q, want %q", flags, got, want)
 		}

@@ -107,9 +107,9 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 	return failure
 }
 
-// record returns the search in the form of a run, which all reports understand. Its steps are the kinds of
+// asRun returns the search in the form of a run, which all reports understand. Its steps are the kinds of
 // failures, the lines "sometimes …", the warnings, and the search itself.
-func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
+func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
 		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,
 		Start: began, Duration: time.Since(began), Over: true, Settings: r.Settings,
@@ -144,7 +144,7 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 		}
 	}
 	for _, g := range r.Gaps {
-		add(g.Place, gapTitle(g), "", howOften(g, r.Runs), exampleOf(g))
+		add(g.Place, warningTitle(g), "", howOften(g, r.Runs), exampleOf(g))
 	}
 	why := r.Error
 	if r.Verdict == "FAIL" || r.Verdict == "ENDED" {
@@ -154,32 +154,32 @@ func (r *searchResult) record(runnerName string, began time.Time) *record.Run {
 	return run
 }
 
-// report writes the reports of a search that has begun.
-func (f *exploreFlags) report(r *searchResult) error {
-	run := r.record(f.real.name, f.began)
+// writeReports writes the reports of a search that has begun.
+func (f *exploreCommand) writeReports(r *searchResult) error {
+	run := r.asRun(f.real.runnerName, f.began)
 	f.github.addRun(run)
 	for _, g := range r.Gaps {
-		f.github.warn(cmp.Or(g.File, r.File), g.Line, gapTitle(g), howOften(g, r.Runs), exampleOf(g))
+		f.github.warn(cmp.Or(g.File, r.File), g.Line, warningTitle(g), howOften(g, r.Runs), exampleOf(g))
 	}
 	return errors.Join(f.writeVerdicts(r, run), f.writePages(r, run))
 }
 
 // reportUnstarted writes the reports of a search that could not begin.
-func (f *exploreFlags) reportUnstarted(file string, why error) error {
-	wrong := wrongSuite{file, why}
-	if all, ok := errors.AsType[wrongSuitesError](why); ok {
+func (f *exploreCommand) reportUnstarted(file string, why error) error {
+	wrong := invalidSuite{file, why}
+	if all, ok := errors.AsType[invalidSuitesError](why); ok {
 		wrong = all[0]
 	}
-	f.github.addWrong(wrong)
-	of := wrongSuitesError{wrong}.standIns()[0]
+	f.github.addInvalidSuite(wrong)
+	of := invalidSuitesError{wrong}.placeholderSuites()[0]
 	r := newSearchResult(of, &explore.Findings{Totals: explore.NoTotals()}, true)
 	r.Error = wrong.err.Error()
-	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.name, Start: time.Now()}
-	return f.writeVerdicts(r, failedBy(run, cannotStart, wrong.err))
+	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.runnerName, Start: time.Now()}
+	return f.writeVerdicts(r, withProblem(run, cannotStart, wrong.err))
 }
 
 // writeVerdicts writes the files that CI reads. search is the same result in the form of a run.
-func (f *exploreFlags) writeVerdicts(r *searchResult, search *record.Run) error {
+func (f *exploreCommand) writeVerdicts(r *searchResult, search *record.Run) error {
 	return errors.Join(
 		cmdline.WriteTo("--junit", f.reports.junit, func(w io.Writer) error { return report.WriteJUnit(w, search) }),
 		cmdline.WriteTo("--json", f.reports.json, func(w io.Writer) error {
@@ -191,11 +191,11 @@ func (f *exploreFlags) writeVerdicts(r *searchResult, search *record.Run) error 
 }
 
 // writePages writes a page for the search, one for each kind of failure, and their index.
-func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
+func (f *exploreCommand) writePages(r *searchResult, search *record.Run) error {
 	if r.Runs == 0 {
 		return nil // earlier results stay
 	}
-	pages, saved := reports{dir: f.dir}, f.savedFailures()
+	pages, saved := reportWriter{dir: f.dir}, f.savedFailures()
 	add := func(run *record.Run, folder, title string) error {
 		run.Title = title
 		return pages.add(run, folder, title)
@@ -214,7 +214,7 @@ func (f *exploreFlags) writePages(r *searchResult, search *record.Run) error {
 			run = new(runHead(f.explore.Suite, f.chosenRunner(), g.Seeds[0]))
 		}
 		if run.OK() || !run.Over { // for example, the simulation broke
-			run = failedBy(run, g.What, errors.New(strings.Join(reasons(g, len(g.Details)), "\n")))
+			run = withProblem(run, g.What, errors.New(strings.Join(failureReasons(g, len(g.Details)), "\n")))
 		}
 		run.Reproduce = failure.reproduce
 		err = cmp.Or(err, add(run, fmt.Sprint("failure-", i+1), fmt.Sprintf("%s, seed %d", r.Suite, run.Seed)))

@@ -23,10 +23,10 @@ func TestExploreVerdict(t *testing.T) {
 		{explore.Findings{}, true, "ENDED x  0 seeds, "},
 	} {
 		var out bytes.Buffer
-		f := &exploreFlags{}
+		f := &exploreCommand{}
 		f.explore.Suite = &suite.Suite{Name: "x"}
 		f.std.Out = &out
-		if _, err := f.show(&tt.found, tt.cut); err != nil || !strings.Contains("\n"+out.String(), "\n"+tt.want) {
+		if _, err := f.showFindings(&tt.found, tt.cut); err != nil || !strings.Contains("\n"+out.String(), "\n"+tt.want) {
 			t.Errorf("got error %v and output %q, want a line that begins with %q", err, out.String(), tt.want)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // This file describes what the runs of a search have done, and what they have not seen.
 
 // showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
-func (f *exploreFlags) showTotals(found *explore.Findings) {
+func (f *exploreCommand) showTotals(found *explore.Findings) {
 	shown := map[string]bool{} // all parts of a graph have its gaps
 	for _, g := range found.Totals.Gaps {
 		if whole, ok := graphOf(g.Measure); ok {
@@ -56,8 +56,8 @@ func howOften(g explore.GapSum, runs int) string {
 
 func exampleOf(g explore.GapSum) string { return fmt.Sprintf("seed %d: %s", g.Seed, g.Example) }
 
-// gapTitle names a sum of gaps in reports. It has no numbers, so that CI tools can compare searches.
-func gapTitle(g explore.GapSum) string {
+// warningTitle names a sum of gaps in reports. It has no numbers, so that CI tools can compare searches.
+func warningTitle(g explore.GapSum) string {
 	return fmt.Sprintf("warning (%s): %s", g.Kind, cmp.Or(g.Text, "the run"))
 }
 

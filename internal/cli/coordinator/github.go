@@ -23,8 +23,8 @@ type annotations struct {
 	warnings []string // the same for warnings
 }
 
-// mostAnnotations is how many errors, and how many warnings, GitHub keeps for a step. It drops the others without a word.
-const mostAnnotations = 10
+// maxAnnotations is how many errors, and how many warnings, GitHub keeps for a step. It drops the others without a word.
+const maxAnnotations = 10
 
 // gitHubAnnotations returns nil outside of GitHub Actions.
 func gitHubAnnotations() *annotations {
@@ -43,18 +43,18 @@ func (a *annotations) begin(w io.Writer) (end func()) {
 	token := rand.Text()
 	_, _ = fmt.Fprintf(w, "::stop-commands::%s\n", token)
 	return func() {
-		all := slices.Concat(kept(a.lines, "error", "failures"), kept(a.warnings, "warning", "warnings"))
+		all := slices.Concat(limitAnnotations(a.lines, "error", "failures"), limitAnnotations(a.warnings, "warning", "warnings"))
 		_, _ = fmt.Fprintf(w, "::%s::\n%s", token, strings.Join(all, ""))
 		a.lines, a.warnings = nil, nil
 	}
 }
 
-// kept returns the annotations of a level that GitHub keeps. If there are too many, the last one counts the rest.
-func kept(lines []string, level, plural string) []string {
-	if len(lines) <= mostAnnotations {
+// limitAnnotations returns the annotations of a level that GitHub keeps. If there are too many, the last one counts the rest.
+func limitAnnotations(lines []string, level, plural string) []string {
+	if len(lines) <= maxAnnotations {
 		return lines
 	}
-	first, rest := lines[:mostAnnotations-1], lines[mostAnnotations-1:]
+	first, rest := lines[:maxAnnotations-1], lines[maxAnnotations-1:]
 	return append(first, fmt.Sprintf("::%s::%d more %s are in the log of this step\n", level, len(rest), plural))
 }
 
@@ -65,8 +65,8 @@ func (a *annotations) addRun(run *record.Run) {
 	}
 }
 
-// addWrong annotates the mistakes of a suite.
-func (a *annotations) addWrong(w wrongSuite) {
+// addInvalidSuite annotates the mistakes of a suite.
+func (a *annotations) addInvalidSuite(w invalidSuite) {
 	mistakes, ok := errors.AsType[suite.Errors](w.err)
 	if !ok {
 		a.add(w.file, 0, cannotStart, w.err.Error())
@@ -81,7 +81,7 @@ func (a *annotations) add(file string, line int, title string, text ...string) {
 	if a == nil {
 		return
 	}
-	head := a.head("error", file, line, title)
+	head := a.commandPrefix("error", file, line, title)
 	if !slices.ContainsFunc(a.lines, func(l string) bool { return strings.HasPrefix(l, head) }) {
 		a.lines = append(a.lines, head+annotationText(text))
 	}
@@ -90,12 +90,12 @@ func (a *annotations) add(file string, line int, title string, text ...string) {
 // warn adds a warning.
 func (a *annotations) warn(file string, line int, title string, text ...string) {
 	if a != nil {
-		a.warnings = append(a.warnings, a.head("warning", file, line, title)+annotationText(text))
+		a.warnings = append(a.warnings, a.commandPrefix("warning", file, line, title)+annotationText(text))
 	}
 }
 
-// head returns an annotation without its text. line is 0 for the whole file.
-func (a *annotations) head(level, file string, line int, title string) string {
+// commandPrefix returns an annotation without its text. line is 0 for the whole file.
+func (a *annotations) commandPrefix(level, file string, line int, title string) string {
 	if abs, err := filepath.Abs(file); err == nil {
 		if rel, err := filepath.Rel(a.root, abs); err == nil && filepath.IsLocal(rel) {
 			file = rel

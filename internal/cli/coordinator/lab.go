@@ -22,13 +22,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// people are the names of the first peers.
-var people = []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi", "ivan", "judy"}
+// defaultPeerNames are the names of the first peers.
+var defaultPeerNames = []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi", "ivan", "judy"}
 
 // NewLab returns the command that starts peers and opens a prompt for all of them.
 func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
-	f := &runFlags{plan: plan{parallel: 1}}
-	f.hands.lab = true
+	f := &runFlags{runPlan: runPlan{parallel: 1}}
+	f.interactive.lab = true
 	var profile string
 	cmd := &cobra.Command{
 		Use:   "lab [N | NAME… | FILE.lab]",
@@ -51,16 +51,16 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 				if src != nil {
 					return cmdline.UsageError(errors.New("--at needs the suite of a simulated run, such as my.lab"))
 				}
-				f.name = sim.RunnerName
+				f.runnerName = sim.RunnerName
 			}
-			if err := f.choose(cmd.Flags()); err != nil {
+			if err := f.chooseRunner(cmd.Flags()); err != nil {
 				return err
 			}
 			notes := std
-			if f.hands.json {
+			if f.interactive.json {
 				notes.Out = std.Err // standard output has only JSON
 			}
-			return f.during(cmd.Context(), notes, apps, func(ctx context.Context, s *session) error {
+			return f.withSession(cmd.Context(), notes, apps, func(ctx context.Context, s *session) error {
 				return s.lab(ctx, std, file, src)
 			})
 		},
@@ -72,13 +72,13 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	f.addNear(flags)
 	f.addSeed(flags)
 	flags.Func("output", "`FORMAT` of the results: text (default), or json with one object per line", func(format string) error {
-		f.hands.json = format == "json"
+		f.interactive.json = format == "json"
 		return phrase.OneOf(format, []string{"text", "json"})
 	})
 	flags.StringVar(&f.ui, "ui", "", "show the run in a browser at this `host:port`; port 0 picks a free one")
 	cmdline.GroupFlags(cmd, "lab")
-	f.addPlace(cmd)
-	f.addLook(cmd)
+	f.addPlacementFlags(cmd)
+	f.addReplayFlags(cmd)
 	f.addRunners(cmd, runnerNames())
 	f.common.Add(cmd)
 	return cmd
@@ -98,13 +98,13 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 	}
 	names := args
 	if len(args) == 0 {
-		names = people[:3]
+		names = defaultPeerNames[:3]
 	} else if n, err := strconv.Atoi(args[0]); err == nil && len(args) == 1 {
 		if n < 1 {
 			return "", nil, fmt.Errorf("a lab needs at least 1 peer, not %d", n)
 		}
-		if names = people[:min(n, len(people))]; n > len(people) {
-			names = append(slices.Clone(names), fmt.Sprintf("p[%d..%d]", len(people)+1, n))
+		if names = defaultPeerNames[:min(n, len(defaultPeerNames))]; n > len(defaultPeerNames) {
+			names = append(slices.Clone(names), fmt.Sprintf("p[%d..%d]", len(defaultPeerNames)+1, n))
 		}
 	}
 	if profile != "" {
@@ -136,14 +136,14 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	of := suites[0]
 	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
 	if f.runner.About().Virtual {
-		return s.look(ctx, job)
+		return s.openReplay(ctx, job)
 	}
 	cfg := s.promptConfig(std)
 	own := newLabProgram(f.Suites.Table)
 	defer own.close()
-	cfg.Echo, cfg.Program, f.Itself = src == nil, own, own.itself
+	cfg.Echo, cfg.Program, f.Itself = src == nil, own, own.selfCommand
 	p := prompt.New(cfg, job)
-	seen := s.audience.begin(s.head(job), of.Name, p.Follow)
+	seen := s.display.begin(s.head(job), of.Name, p.Follow)
 	job.Book = seen.book
 	job.Book.Verbose = true
 	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
@@ -151,8 +151,8 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 		err = p.Lab(ctx, s.apps)
 		return true
 	}
-	err = errors.Join(exitOf(f.runner.Run(ctx, job)), err)
-	seen.over(err)
+	err = errors.Join(withExitCode(f.runner.Run(ctx, job)), err)
+	seen.finish(err)
 	if i := cmdline.Interrupted(ctx); i != nil {
 		return i
 	}

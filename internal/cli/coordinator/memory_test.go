@@ -38,13 +38,13 @@ func TestDemand(t *testing.T) {
 		bytes   float64
 		advice  string
 	}{
-		{"none", placed{"sim", sim.OneProcess}, 1000 * fastPeer, "try fewer peers"},
-		{"lan", placed{"sim", sim.OneProcess}, 1000*fastPeer + 1e6*memberPair, `try fewer peers, or "profile none"`},
-		{"none", placed{"sim", sim.WebAssembly}, 1000 * machinePeer, "try fewer peers, or --fast"},
-		{"none", placed{name: "process"}, 1000 * realPeer, "try fewer peers, or --runner sim --fast"},
+		{"none", placed{"sim", sim.OneProcess}, 1000 * fastPeerBytes, "try fewer peers"},
+		{"lan", placed{"sim", sim.OneProcess}, 1000*fastPeerBytes + 1e6*memberPairBytes, `try fewer peers, or "profile none"`},
+		{"none", placed{"sim", sim.WebAssembly}, 1000 * machinePeerBytes, "try fewer peers, or --fast"},
+		{"none", placed{name: "process"}, 1000 * realPeerBytes, "try fewer peers, or --runner sim --fast"},
 		{"none", placed{name: "kubernetes"}, 0, "try fewer peers"},
 	} {
-		var d demand
+		var d memoryEstimate
 		for _, n := range []int{10, 1000} {
 			of, err := suite.Parse("x.lab", fmt.Appendf(nil, "profile %s\npeers p[1..%d]", c.profile, n), suite.Options{Table: table})
 			if err != nil {
@@ -60,13 +60,13 @@ func TestDemand(t *testing.T) {
 
 func TestMemoryGuard(t *testing.T) {
 	t.Parallel()
-	one := demand{peers: 100, bytes: 1e9, cheaper: []string{"fewer peers"}}
+	one := memoryEstimate{peers: 100, bytes: 1e9, cheaperOptions: []string{"fewer peers"}}
 	four := one
-	four.atOnce, four.flag = 4, "--jobs"
+	four.concurrentRuns, four.concurrencyFlag = 4, "--jobs"
 	const warning = "warning: 4 runs with 100 peers may need 4.0 GB of memory, and only 2.0 GB are free; try a lower --jobs, or fewer peers"
 	const short = "out of memory: all 2.0 GB of free memory was used"
 	for _, c := range []struct {
-		demand
+		memoryEstimate
 		uses, started float64 // of 2 GB
 		said, err     string
 	}{
@@ -80,12 +80,12 @@ func TestMemoryGuard(t *testing.T) {
 			var said strings.Builder
 			began := time.Now()
 			g := memoryGuard{
-				demand: c.demand, started: func() float64 { return c.started },
+				memoryEstimate: c.memoryEstimate, started: func() float64 { return c.started },
 				free: func() (int64, bool) { return int64(2e9 - min(c.uses, 1e8*time.Since(began).Seconds())), true },
 				say:  func(format string, args ...any) { fmt.Fprintf(&said, format, args...) },
 			}
 			var cause error
-			err := g.during(t.Context(), func(ctx context.Context) {
+			err := g.run(t.Context(), func(ctx context.Context) {
 				_ = sleep.For(ctx, time.Minute)
 				cause = context.Cause(ctx)
 			})

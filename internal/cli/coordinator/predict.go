@@ -95,8 +95,8 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 	return out, nil
 }
 
-// sources names the papers behind the formulas. Package predict explains them.
-const sources = `
+// formulaSources names the papers behind the formulas. Package predict explains them.
+const formulaSources = `
 message   push epidemic, i' = i + (n-i)(1-(1-1/(n-1))^(s(1-loss))), with memberlist's retransmit limit (Demers et al. 1987; serf's convergence simulator)
 suspect   probes arrive as a Poisson process, one per interval, and take one interval to fail (SWIM, Das et al. 2002, section 3.1)
 lost      suspicion timeout with confirmations (Lifeguard, Dadgar et al. 2017; memberlist's suspicion.go), plus dissemination for "by all"
@@ -110,23 +110,23 @@ func printFigures(w io.Writer, all []predict.Figures, profile string) error {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	_, _ = fmt.Fprintln(t, "peers\tmessage to half\tto 99 %\tto all\tsuspected\tlost\tlost by all\tfalse suspicion\tpackets/s\tstates/s\t")
 	for _, f := range all {
-		_, _ = fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%.2g\t%.1f\t%.1f\t\n", f.Peers, spread(f.Half, f.Peers <= 2), spread(f.Most, f.Peers == 1), spread(f.All, f.Peers == 1),
-			shown(f.Suspected), shown(f.Lost), shown(f.LostByAll), f.FalseSuspicion, f.Packets, f.States)
+		_, _ = fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%.2g\t%.1f\t%.1f\t\n", f.Peers, formatSpreadTime(f.Half, f.Peers <= 2), formatSpreadTime(f.Most, f.Peers == 1), formatSpreadTime(f.All, f.Peers == 1),
+			formatPredicted(f.Suspected), formatPredicted(f.Lost), formatPredicted(f.LostByAll), f.FalseSuspicion, f.Packets, f.States)
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
-	_, err := fmt.Fprint(w, sources)
+	_, err := fmt.Fprint(w, formulaSources)
 	return err
 }
 
-func shown(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
+func formatPredicted(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
 
-// spread formats the time until enough peers have a message. If atOnce is set, the sender alone is
+// formatSpreadTime formats the time until enough peers have a message. If atOnce is set, the sender alone is
 // enough, so 0 is a real time. Otherwise, 0 means that gossip alone never reaches enough peers.
-func spread(d time.Duration, atOnce bool) string {
+func formatSpreadTime(d time.Duration, atOnce bool) string {
 	if d == 0 && !atOnce {
 		return "full sync"
 	}
-	return shown(d)
+	return formatPredicted(d)
 }

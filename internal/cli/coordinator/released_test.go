@@ -65,7 +65,7 @@ func TestReleasedSearchKeepsItsTestCases(t *testing.T) {
 			f.group = &explore.Group{Kind: f.Kind}
 		}
 		var today strings.Builder
-		if err := report.WriteJUnit(&today, r.record("sim", time.Now())); err != nil {
+		if err := report.WriteJUnit(&today, r.asRun("sim", time.Now())); err != nil {
 			t.Fatal(err)
 		}
 		if d := cmp.Diff(testCase.FindAllString(string(old), -1), testCase.FindAllString(today.String(), -1)); d != "" {

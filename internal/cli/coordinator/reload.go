@@ -23,22 +23,22 @@ import (
 
 // labProgram is the version of this program that a lab starts as a peer. It implements prompt.Program.
 type labProgram struct {
-	file     atomic.Pointer[string]
-	commands *command.Table
-	stamp    string             // of the file that has these commands
-	builds   *gobuild.Rebuilder // nil before the first build
+	file        atomic.Pointer[string]
+	commands    *command.Table
+	fileVersion string             // of the file that has these commands
+	builds      *gobuild.Rebuilder // nil before the first build
 }
 
 // newLabProgram returns the running version, which has these commands.
 func newLabProgram(commands *command.Table) *labProgram {
 	file, _ := os.Executable() // cmdline.Itself reports the error
-	p := &labProgram{commands: commands, stamp: stamp(file)}
+	p := &labProgram{commands: commands, fileVersion: fileStamp(file)}
 	p.file.Store(&file)
 	return p
 }
 
-// itself is like cmdline.Itself for the latest version. Any goroutine may call it.
-func (p *labProgram) itself(args ...string) (*exec.Cmd, error) {
+// selfCommand is like cmdline.Itself for the latest version. Any goroutine may call it.
+func (p *labProgram) selfCommand(args ...string) (*exec.Cmd, error) {
 	cmd, err := cmdline.SelfCommand(args...)
 	if err == nil {
 		cmd.Path = *p.file.Load()
@@ -56,7 +56,7 @@ func (p *labProgram) Build(ctx context.Context) (err error) {
 }
 
 func (p *labProgram) Commands(ctx context.Context) *command.Table {
-	if file := *p.file.Load(); stamp(file) != p.stamp { // somebody has replaced it
+	if file := *p.file.Load(); fileStamp(file) != p.fileVersion { // somebody has replaced it
 		_ = p.adopt(ctx, file) // an older release cannot list its commands, so the known ones stay
 	}
 	return p.commands
@@ -66,7 +66,7 @@ func (p *labProgram) Commands(ctx context.Context) *command.Table {
 func (p *labProgram) adopt(ctx context.Context, file string) error {
 	commands, err := commandsOf(ctx, file)
 	if err == nil {
-		p.commands, p.stamp = commands, stamp(file)
+		p.commands, p.fileVersion = commands, fileStamp(file)
 		p.file.Store(&file)
 	}
 	return err

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
-// reports writes the reports that the flags name.
-type reports struct {
+// reportWriter writes the reportWriter that the flags name.
+type reportWriter struct {
 	dir              string // of web pages
 	junit, tap, json string // files that contain all runs
 
@@ -28,7 +28,7 @@ type reports struct {
 
 // add writes the report of a run at once, so that a later crash cannot lose it. dir is the
 // subfolder of the run, or empty if there is only one run. title is its name in the index.
-func (r *reports) add(run *record.Run, dir, title string) error {
+func (r *reportWriter) add(run *record.Run, dir, title string) error {
 	if r.junit != "" || r.tap != "" || r.json != "" {
 		r.runs, r.names = append(r.runs, run), append(r.names, dir)
 	}
@@ -51,14 +51,14 @@ func (r *reports) add(run *record.Run, dir, title string) error {
 }
 
 // printPath prints the path of the page that shows the runs, if one was written.
-func (r *reports) printPath(w io.Writer) {
+func (r *reportWriter) printPath(w io.Writer) {
 	if r.page != "" {
 		_, _ = fmt.Fprintln(w, "report:", phrase.Clean(filepath.Join(r.dir, r.page)))
 	}
 }
 
 // write writes the files that contain all runs.
-func (r *reports) write() error {
+func (r *reportWriter) write() error {
 	if len(r.runs) == 0 {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (r *reports) write() error {
 }
 
 // check checks, before a run, that all reports can be written.
-func (r *reports) check() error {
+func (r *reportWriter) check() error {
 	return errors.Join(
 		cmdline.CheckFile("--junit", r.junit), cmdline.CheckFile("--tap", r.tap), cmdline.CheckFile("--json", r.json),
 		cmdline.CheckDir("--report", r.dir),
@@ -84,13 +84,13 @@ func (r *reports) check() error {
 
 // showsEvents reports whether a flag saves or shows the events of the runs.
 func (f *runFlags) showsEvents() bool {
-	return cmp.Or(f.reports.dir, f.reports.json, f.logs, f.ui, f.hands.flag()) != "" || f.store != nil
+	return cmp.Or(f.reports.dir, f.reports.json, f.logs, f.ui, f.interactive.flag()) != "" || f.store != nil
 }
 
 // clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run starts.
 func clearVerdicts(dir string, files ...string) (err error) {
 	if dir != "" {
-		err = notCleared(report.ClearVerdicts(dir))
+		err = wrapClearError(report.ClearVerdicts(dir))
 	}
 	return cmp.Or(err, emptyResults(files...))
 }
@@ -107,7 +107,7 @@ func (f *runFlags) clearResults() (err error) {
 	if f.logs != "" {
 		err = errors.Join(err, report.ClearLogs(f.logs))
 	}
-	return cmp.Or(notCleared(err), emptyResults(f.reports.json))
+	return cmp.Or(wrapClearError(err), emptyResults(f.reports.json))
 }
 
 // emptyResults empties files instead of removing them, so that links and permissions stay.
@@ -117,10 +117,10 @@ func emptyResults(files ...string) (err error) {
 			err = errors.Join(err, cmdline.ReplaceFile(file, nil))
 		}
 	}
-	return notCleared(err)
+	return wrapClearError(err)
 }
 
-func notCleared(err error) error {
+func wrapClearError(err error) error {
 	if err != nil {
 		return cmdline.UsageError(fmt.Errorf("remove the results of an earlier run: %w", err))
 	}

@@ -32,7 +32,7 @@ func TestEventsOfSeveralRuns(t *testing.T) {
 			`{"run":"b_2-1","atNs":7,"seq":"1","node":"alice"}` + "\n"},
 	} {
 		file := filepath.Join(t.TempDir(), "events.jsonl")
-		r := reports{json: file}
+		r := reportWriter{json: file}
 		for i, one := range []*record.Run{run(1, 2), run(), run(1)}[:len(tt.names)] {
 			if err := r.add(one, tt.names[i], "title"); err != nil {
 				t.Fatal(err)
@@ -57,14 +57,14 @@ func TestReportCheck(t *testing.T) {
 	file := testfile.Write(t, filepath.Join(dir, "file"), "")
 	in := func(parts ...string) string { return filepath.Join(append([]string{dir}, parts...)...) }
 	for _, tt := range []struct {
-		reports
+		reportWriter
 		want string
 	}{
-		{reports{junit: in("none", "x.xml")}, "--junit " + in("none", "x.xml") + ": directory " + in("none") + ": "},
-		{reports{tap: in("file", "x.tap")}, "--tap " + in("file", "x.tap") + ": directory " + file + ": "},
-		{reports{json: dir}, "--json " + dir + ": this is a directory"},
-		{reports{dir: in("file", "report")}, "--report " + in("file", "report") + ": "},
-		{reports{junit: in("x.xml"), tap: in("x.tap"), json: in("x.jsonl"), dir: in("deep", "report")}, ""},
+		{reportWriter{junit: in("none", "x.xml")}, "--junit " + in("none", "x.xml") + ": directory " + in("none") + ": "},
+		{reportWriter{tap: in("file", "x.tap")}, "--tap " + in("file", "x.tap") + ": directory " + file + ": "},
+		{reportWriter{json: dir}, "--json " + dir + ": this is a directory"},
+		{reportWriter{dir: in("file", "report")}, "--report " + in("file", "report") + ": "},
+		{reportWriter{junit: in("x.xml"), tap: in("x.tap"), json: in("x.jsonl"), dir: in("deep", "report")}, ""},
 	} {
 		err := tt.check()
 		if (err == nil) != (tt.want == "") || err != nil && (!strings.HasPrefix(err.Error(), tt.want) || strings.Contains(err.Error(), ".peerlab-")) {

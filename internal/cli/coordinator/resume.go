@@ -25,11 +25,11 @@ import (
 
 // This file keeps the journal of a search or a study, from which --resume continues.
 
-func (f *searching) addResume(flags *pflag.FlagSet) {
+func (f *searchSession) addResume(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.resume, "resume", false, "resume after an interruption (needs --report or --shard)")
 }
 
-func (f *searching) checkResume() error {
+func (f *searchSession) checkResume() error {
 	switch {
 	case !f.resume:
 	case f.pods > 0 || f.merge != "":
@@ -41,7 +41,7 @@ func (f *searching) checkResume() error {
 }
 
 // journalFile returns "" if the search has no directory for its results.
-func (f *searching) journalFile() string {
+func (f *searchSession) journalFile() string {
 	switch {
 	case f.shard != "":
 		return strings.TrimSuffix(f.shardFile(f.explore.Suite.File), ".json") + ".journal"
@@ -53,7 +53,7 @@ func (f *searching) journalFile() string {
 	return filepath.Join(f.dir, "search.journal")
 }
 
-func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error) {
+func (f *searchSession) openJournal(origin explore.Origin) (*explore.Journal, error) {
 	file := f.journalFile()
 	if f.resume {
 		journal, err := explore.OpenJournal(file, f.explore, origin)
@@ -71,7 +71,7 @@ func (f *searching) openJournal(origin explore.Origin) (*explore.Journal, error)
 }
 
 // clearResults removes the shard or the report of an earlier command.
-func (f *searching) clearResults() (err error) {
+func (f *searchSession) clearResults() (err error) {
 	switch {
 	case f.shard != "":
 		err = os.Remove(f.shardFile(f.explore.Suite.File))
@@ -84,12 +84,12 @@ func (f *searching) clearResults() (err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return notCleared(err)
+	return wrapClearError(err)
 }
 
 // savedFailures returns the failed runs that a resumed search has reported before, by their seeds.
 // With real peers, they may never fail again.
-func (f *searching) savedFailures() map[uint64]*record.Run {
+func (f *searchSession) savedFailures() map[uint64]*record.Run {
 	saved := map[uint64]*record.Run{}
 	for n := 1; f.resume && f.dir != ""; n++ {
 		run, err := report.Read(filepath.Join(f.dir, fmt.Sprint("failure-", n)))
@@ -101,8 +101,8 @@ func (f *searching) savedFailures() map[uint64]*record.Run {
 	return saved
 }
 
-// realBuild returns the checksum of what real peers run: this program, and the files that the suite names.
-func (f *searching) realBuild() (string, error) {
+// realBuildChecksum returns the checksum of what real peers run: this program, and the files that the suite names.
+func (f *searchSession) realBuildChecksum() (string, error) {
 	own, err := os.Executable()
 	paths := append(namedFiles(f.explore.Suite), own)
 	if f.grid != nil {

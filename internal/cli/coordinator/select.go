@@ -42,8 +42,8 @@ func suiteFiles(paths []string) ([]string, error) {
 	return out, nil
 }
 
-// pick returns the suites that --filter and --tag select.
-func (p *plan) pick(suites []*suite.Suite) ([]*suite.Suite, error) {
+// selectSuites returns the suites that --filter and --tag select.
+func (p *runPlan) selectSuites(suites []*suite.Suite) ([]*suite.Suite, error) {
 	name, err := regexp.Compile(p.filter)
 	if err != nil {
 		return nil, cmdline.UsageError(fmt.Errorf("--filter: %w", err))
@@ -52,7 +52,7 @@ func (p *plan) pick(suites []*suite.Suite) ([]*suite.Suite, error) {
 	var all []string
 	for _, one := range suites {
 		all = append(all, strings.TrimSuffix(fmt.Sprintf("%s (%s)", one.Name, strings.Join(one.Tags, " ")), " ()"))
-		if (name.MatchString(one.Name) || name.MatchString(one.File)) && p.tagged(one) {
+		if (name.MatchString(one.Name) || name.MatchString(one.File)) && p.matchesTags(one) {
 			out = append(out, one)
 		}
 	}
@@ -62,7 +62,7 @@ func (p *plan) pick(suites []*suite.Suite) ([]*suite.Suite, error) {
 	return out, nil
 }
 
-func (p *plan) tagged(one *suite.Suite) bool {
+func (p *runPlan) matchesTags(one *suite.Suite) bool {
 	for _, tag := range p.tags {
 		name, not := strings.CutPrefix(tag, "!")
 		if slices.Contains(one.Tags, name) == not {
@@ -72,9 +72,9 @@ func (p *plan) tagged(one *suite.Suite) bool {
 	return true
 }
 
-// stamp returns a text that changes when a file does. It includes new files in the folders, and
+// fileStamp returns a text that changes when a file does. It includes new files in the folders, and
 // omits missing files.
-func stamp(paths ...string) string {
+func fileStamp(paths ...string) string {
 	files, err := suiteFiles(paths)
 	if err != nil {
 		files = paths // a missing file may be created again

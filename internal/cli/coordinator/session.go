@@ -19,8 +19,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// plan says which suites run, how often, and how many at once.
-type plan struct {
+// runPlan says which suites run, how often, and how many at once.
+type runPlan struct {
 	tags         []string // TAG: suites must have this tag; !TAG: suites must not have it
 	filter       string   // regular expression for names and files; may be empty
 	repeat       int
@@ -30,7 +30,7 @@ type plan struct {
 }
 
 // rounds returns how often each suite runs; 0 means without end.
-func (p *plan) rounds() int {
+func (p *runPlan) rounds() int {
 	if p.repeat == 0 && !p.untilFailure {
 		return 1
 	}
@@ -39,13 +39,13 @@ func (p *plan) rounds() int {
 
 // session is one call of "peerlab run". All runs of suites in it share these fields.
 type session struct {
-	std      cmdline.Stdio
-	flags    *runFlags
-	apps     []func() app.App
-	audience *audience
-	url      string // of the pages; empty without --ui
-	// seen has a stamp for each file that the suites of this round have read or tried to read.
-	seen map[string]string
+	std     cmdline.Stdio
+	flags   *runFlags
+	apps    []func() app.App
+	display *runDisplay
+	url     string // of the pages; empty without --ui
+	// fileStamps has a stamp for each file that the suites of this round have read or tried to read.
+	fileStamps map[string]string
 	// programs has the Go source that these suites name. Only --watch sets it.
 	programs gobuild.Snapshot
 }
@@ -55,27 +55,27 @@ func runSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func(
 	if f.watch {
 		return watchSuites(ctx, std, f, apps, paths)
 	}
-	return f.during(ctx, std, apps, func(ctx context.Context, s *session) error {
-		err := s.once(ctx, paths)
-		if f.stay {
-			err = s.stay(ctx, err)
+	return f.withSession(ctx, std, apps, func(ctx context.Context, s *session) error {
+		err := s.runOnce(ctx, paths)
+		if f.serveAfterRuns {
+			err = s.keepServing(ctx, err)
 		}
 		return err
 	})
 }
 
-// during prepares a session, and calls work with a context that ends at a signal.
-func (f *runFlags) during(
+// withSession prepares a session, and calls work with a context that ends at a signal.
+func (f *runFlags) withSession(
 	ctx context.Context, std cmdline.Stdio, apps []func() app.App, work func(context.Context, *session) error,
 ) (err error) {
-	s := &session{flags: f, apps: apps, audience: &audience{}, std: std}
-	if !f.hands.lab {
-		s.audience.line, s.std = newLine(std)
+	s := &session{flags: f, apps: apps, display: &runDisplay{}, std: std}
+	if !f.interactive.lab {
+		s.display.line, s.std = newStatusLine(std)
 	}
-	if f.hands.flag() == "" {
-		s.audience.log = s.std.Err
+	if f.interactive.flag() == "" {
+		s.display.log = s.std.Err
 	}
-	logs, err := f.open(s.std.Err)
+	logs, err := f.openLogsAndSecurity(s.std.Err)
 	if err != nil {
 		return err
 	}
@@ -83,24 +83,24 @@ func (f *runFlags) during(
 	switch {
 	case f.ui != "":
 		err = f.Security.CheckBind("--ui", f.ui)
-	case f.stay:
+	case f.serveAfterRuns:
 		err = errors.New("--ui needs an address, such as 127.0.0.1:7790")
 	}
 	if err != nil {
 		return cmdline.UsageError(err)
 	}
 	out := std.Out
-	if f.stay {
+	if f.serveAfterRuns {
 		out = nil // a service
 	}
-	typed := f.hands.flag() != "" && f.hands.typed()
+	typed := f.interactive.flag() != "" && f.interactive.usesLineEditor()
 	ctx, stop := cmdline.UntilSignal(ctx, out, logs, f.Security, typed)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	f.hands.end = func() { cancel(cmdline.SignalError{Signal: os.Interrupt}) } // like Ctrl-C
-	if typed && !f.hands.lab {
-		defer f.hands.endOnInterrupt(ctx)()
+	f.interactive.cancelRuns = func() { cancel(cmdline.SignalError{Signal: os.Interrupt}) } // like Ctrl-C
+	if typed && !f.interactive.lab {
+		defer f.interactive.endOnInterrupt(ctx)()
 	}
 	if f.ui != "" {
 		var stopUI func() error
@@ -110,12 +110,12 @@ func (f *runFlags) during(
 		defer func() { err = errors.Join(err, stopUI()) }()
 	}
 	defer f.runner.Close()
-	defer s.audience.start()()
+	defer s.display.start()()
 	return work(ctx, s)
 }
 
-// open starts the log on w, and loads the security settings.
-func (f *runFlags) open(w io.Writer) (*daemon.Logs, error) {
+// openLogsAndSecurity starts the log on w, and loads the security settings.
+func (f *runFlags) openLogsAndSecurity(w io.Writer) (*daemon.Logs, error) {
 	logs, err := f.common.Logs(w, cmdline.IsTerminal(w))
 	if err != nil {
 		return nil, err
@@ -130,14 +130,14 @@ func (f *runFlags) open(w io.Writer) (*daemon.Logs, error) {
 	return logs, nil
 }
 
-// once reads the suites, runs them as planned, and writes the reports.
-func (s *session) once(ctx context.Context, paths []string) error {
+// runOnce reads the suites, runs them as planned, and writes the reports.
+func (s *session) runOnce(ctx context.Context, paths []string) error {
 	f := s.flags
 	if err := f.clearVerdicts(); err != nil {
 		return err
 	}
 	defer f.github.begin(s.std.Out)()
-	suites, wrong, err := s.runnable(paths)
+	suites, wrong, err := s.runnableSuites(paths)
 	if err != nil {
 		return err
 	}
@@ -149,12 +149,12 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	}
 	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
 		if err := simulated.Begin(ctx, &f.Setup, suites); err != nil {
-			return cmp.Or(cmdline.Interrupted(ctx), exitOf(err))
+			return cmp.Or(cmdline.Interrupted(ctx), withExitCode(err))
 		}
 	}
-	standIns := wrong.standIns()
+	standIns := wrong.placeholderSuites()
 	all := slices.Concat(suites, standIns)
-	r := &runs{session: s, suites: suites, folders: folderNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
+	r := &runBatch{session: s, suites: suites, dirNames: uniqueDirNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
 	if len(suites) == 0 {
 		junit := filepath.Join(r.reports.dir, report.FileJUnit)
 		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil { // a file that is still there is not ours
@@ -165,15 +165,15 @@ func (s *session) once(ctx context.Context, paths []string) error {
 		return err
 	}
 	for i, w := range wrong {
-		r.err = cmp.Or(r.err, r.addWrong(w, standIns[i]))
+		r.err = cmp.Or(r.err, r.addInvalidSuite(w, standIns[i]))
 	}
 	if len(suites) > 0 {
-		short := s.guard(suites).during(ctx, r.runAll)
+		short := s.newMemoryGuard(suites).run(ctx, r.runAll)
 		r.err = errors.Join(r.err, short)
 	}
 	err = errors.Join(r.err, r.reports.write())
-	defer r.reports.printPath(s.std.Out)                                 // also after Ctrl-C
-	if i := cmdline.Interrupted(ctx); i != nil && !f.hands.kept.Load() { // with --keep, Ctrl-C is the normal end
+	defer r.reports.printPath(s.std.Out)                                            // also after Ctrl-C
+	if i := cmdline.Interrupted(ctx); i != nil && !f.interactive.keptPeers.Load() { // with --keep, Ctrl-C is the normal end
 		return errors.Join(i, err)
 	}
 	r.summary()
@@ -186,12 +186,12 @@ func (s *session) once(ctx context.Context, paths []string) error {
 	return err
 }
 
-// guard returns the guard for the runs of some suites.
-func (s *session) guard(suites []*suite.Suite) memoryGuard {
+// newMemoryGuard returns the newMemoryGuard for the runs of some suites.
+func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 	f := s.flags
-	g := memoryGuard{demand: demand{atOnce: f.parallel, flag: "--parallel"}, free: memory.Free, say: f.Say, started: s.audience.started}
+	g := memoryGuard{memoryEstimate: memoryEstimate{concurrentRuns: f.parallel, concurrencyFlag: "--parallel"}, free: memory.Free, say: f.Say, started: s.display.startedFraction}
 	if rounds := f.rounds(); rounds > 0 {
-		g.atOnce = min(g.atOnce, min(rounds, g.atOnce)*len(suites))
+		g.concurrentRuns = min(g.concurrentRuns, min(rounds, g.concurrentRuns)*len(suites))
 	}
 	for _, of := range suites {
 		g.add(of, f.runner)
@@ -207,12 +207,12 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 			return nil, err
 		}
 	}
-	s.seen = map[string]string{}
+	s.fileStamps = map[string]string{}
 	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
 		if f.source != nil && file == files[0] {
 			return f.source, nil
 		}
-		s.seen[file] = cmp.Or(s.seen[file], stamp(file))
+		s.fileStamps[file] = cmp.Or(s.fileStamps[file], fileStamp(file))
 		return read(file)
 	}
 	return parseSuites(s.std, s.apps, f.runner, files, &f.Suites)

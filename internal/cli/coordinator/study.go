@@ -25,13 +25,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-type studyFlags struct {
-	searching
+type studyCommand struct {
+	searchSession
 	vary []string
 }
 
 func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
-	f := studyFlags{searching: searching{grid: &study.Grid{}}}
+	f := studyCommand{searchSession: searchSession{grid: &study.Grid{}}}
 	cmd := &cobra.Command{
 		Use:   "study SUITE",
 		Short: "measure a suite with several values of its params",
@@ -62,25 +62,25 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.StringVar(&f.shard, "shard", "", "run one shard of the study, such as `3/8`, and write its result for --merge")
 	flags.StringVar(&f.merge, "merge", "", "combine the results of all shards in `DIR`")
 	flags.StringVar(&f.out, "out", "", "`DIR` for the result of --shard (default: beside the suite)")
-	f.add(flags, &f.explore.Jobs)
-	f.addPlaces(cmd, "study")
+	f.addSimFlags(flags, &f.explore.Jobs)
+	f.addRunnerFlags(cmd, "study")
 	cmdline.MoveFlags(flags, cmdline.Everyday, "vary", "runs", "report", "resume", "set", "fast", "runner")
 	cmdline.MoveFlags(flags, "on many machines", "out")
 	return cmd
 }
 
-// mostStudyRuns is the limit of --runs, as for --repeat.
-const mostStudyRuns = 1_000_000
+// maxStudyRuns is the limit of --runs, as for --repeat.
+const maxStudyRuns = 1_000_000
 
-func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err error) {
+func (f *studyCommand) check(cmd *cobra.Command, say func(string, ...any)) (err error) {
 	g := f.grid
 	g.Axes, err = study.ReadAxes(f.vary, func(earlier, later string) { say("--vary %s replaces --vary %s", later, earlier) })
 	switch {
 	case err != nil:
 	case g.Runs < 1 || f.explore.Jobs < 1 || g.Seed < 1:
 		err = errors.New("--runs, --jobs and --seed: must be at least 1")
-	case g.Runs > mostStudyRuns:
-		err = fmt.Errorf("--runs %d: must be at most %d", g.Runs, mostStudyRuns)
+	case g.Runs > maxStudyRuns:
+		err = fmt.Errorf("--runs %d: must be at most %d", g.Runs, maxStudyRuns)
 	case f.out != "" && f.shard == "":
 		err = errors.New("--out only works with --shard; for the HTML report and data, use --report")
 	default:
@@ -95,13 +95,13 @@ func (f *studyFlags) check(cmd *cobra.Command, say func(string, ...any)) (err er
 		}
 	}
 	if err := f.Check(); err != nil {
-		return exitOf(err)
+		return withExitCode(err)
 	}
 	return f.checkRunner(cmd)
 }
 
 // prepare reads the suite for each point, so that a mistake shows before the first run.
-func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
+func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
 	g := f.grid
 	f.setup.ReadsEvents = f.dir != ""
 	var runners []explore.Runner
@@ -115,7 +115,7 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 			_, _ = fmt.Fprintln(std.Err, "while reading the suite with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
-		spec, run := f.runnable(of)
+		spec, run := f.specAndRunFunc(of)
 		if len(g.Points) > 0 && spec.Engine != g.Points[0].Spec.Engine {
 			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
 			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
@@ -133,27 +133,27 @@ func (f *studyFlags) prepare(std cmdline.Stdio, apps []func() app.App, file stri
 }
 
 // study makes the runs, and shows and saves the results.
-func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
-	kept := &keptRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugAgain, kept: map[int]explore.Summary{}}
+func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
+	kept := &sampleRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugHintAt, samples: map[int]explore.Summary{}}
 	elsewhere := f.merge != "" || f.pods > 0
 	if !elsewhere {
-		f.explore.Ran, f.resumed = kept.ran, kept.resume
+		f.explore.Ran, f.resumed = kept.addRun, kept.resume
 	}
 	stop := f.showProgress(ctx)
 	stopWriting := sleep.Repeat(ctx, time.Second, func(context.Context) { kept.updateCSV() })
-	found, err := f.find(ctx)
+	found, err := f.findFailures(ctx)
 	stopWriting()
 	if found != nil && elsewhere {
-		err = errors.Join(err, kept.catchUp(ctx, f.explore, found))
+		err = errors.Join(err, kept.replayRemoteSamples(ctx, f.explore, found))
 	}
 	stop()
 	if found == nil {
 		return false, err
 	}
 	s := f.grid.Results(found.Summaries)
-	s.Runner, s.Version, s.Settings = f.real.name, daemon.VersionLine(), f.commonSettings()
+	s.Runner, s.Version, s.Settings = f.real.runnerName, daemon.VersionLine(), f.commonSettings()
 	s.Settings.Deterministic = s.Settings.Deterministic && !found.Totals.Nondeterministic()
-	if !f.real.chosen() {
+	if !f.real.isReal() {
 		s.Place = f.Latency
 	}
 	if f.shard == "" && found.Runs > 0 { // a shard has only a part of each point
@@ -165,15 +165,15 @@ func (f *studyFlags) study(ctx context.Context) (failed bool, err error) {
 	return len(s.Failures) > 0, err
 }
 
-// debugAgain is the function of that name for a run at a point.
-func (f *studyFlags) debugAgain(point int, seed uint64) []string {
+// debugHintAt is the function of that name for a run at a point.
+func (f *studyCommand) debugHintAt(point int, seed uint64) []string {
 	p, setup := f.grid.Points[point], f.setup
 	setup.Suites.Params = p.Spec.Params
-	return debugAgain(f.chosenRunner(), &setup, p.Suite, seed)
+	return debugHint(f.chosenRunner(), &setup, p.Suite, seed)
 }
 
 // commonSettings returns the settings that all points have, and the programs of any.
-func (f *studyFlags) commonSettings() record.Settings {
+func (f *studyCommand) commonSettings() record.Settings {
 	common := settingsOf(f.chosenRunner(), f.grid.Points[0].Suite)
 	for _, point := range f.grid.Points {
 		own := settingsOf(f.chosenRunner(), point.Suite)
@@ -185,14 +185,14 @@ func (f *studyFlags) commonSettings() record.Settings {
 }
 
 // showProgress shows the status of the search each second, because a run can take long.
-func (f *studyFlags) showProgress(ctx context.Context) (stop func()) {
+func (f *studyCommand) showProgress(ctx context.Context) (stop func()) {
 	var text atomic.Value
 	f.explore.Status = func(now string) { text.Store(now) }
 	text.Store("no run has finished yet")
-	stopRepeating := sleep.Repeat(ctx, time.Second, func(context.Context) { f.status(fmt.Sprint(text.Load())) })
+	stopRepeating := sleep.Repeat(ctx, time.Second, func(context.Context) { f.setStatus(fmt.Sprint(text.Load())) })
 	return func() {
 		stopRepeating()
-		f.status("")
+		f.setStatus("")
 	}
 }
 
@@ -203,7 +203,7 @@ var nothingMeasured = []string{
 }
 
 // show prints the tables.
-func (f *studyFlags) show(s *report.Study) {
+func (f *studyCommand) show(s *report.Study) {
 	switch {
 	case len(s.Measures) > 0 && s.Profile != "":
 		f.print([]string{"gossip profile " + s.Profile, s.Basis(), ""})
@@ -218,7 +218,7 @@ func (f *studyFlags) show(s *report.Study) {
 	f.showTable(s.Overview())
 }
 
-func (f *studyFlags) showTable(t report.Table) {
+func (f *studyCommand) showTable(t report.Table) {
 	f.print([]string{t.Title})
 	w := tabwriter.NewWriter(f.std.Out, 0, 0, 2, ' ', tabwriter.AlignRight)
 	for _, row := range append([][]string{t.Head}, t.Rows...) {
@@ -229,7 +229,7 @@ func (f *studyFlags) showTable(t report.Table) {
 }
 
 // write writes the report, if there is a folder for it.
-func (f *studyFlags) write(s *report.Study) error {
+func (f *studyCommand) write(s *report.Study) error {
 	if f.dir == "" {
 		return nil
 	}
@@ -240,7 +240,7 @@ func (f *studyFlags) write(s *report.Study) error {
 	return nil
 }
 
-func (f *studyFlags) summary(s *report.Study, found *explore.Findings, broken bool) {
+func (f *studyCommand) summary(s *report.Study, found *explore.Findings, broken bool) {
 	made, failed := len(s.Trials), len(s.Failures)
 	left := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
 	word, missing := verdict(failed > 0 || broken, left > 0), ""

@@ -43,22 +43,22 @@ type handover struct {
 	Parent int              // the ID of the first process; 0 in that process
 }
 
-// isOver reports whether this version must exit: its source has changed, or the first process was killed.
-func (h *handover) isOver() bool {
+// mustExit reports whether this version must exit: its source has changed, or the first process was killed.
+func (h *handover) mustExit() bool {
 	return h.Source.Changed() || h.Parent != 0 && h.Parent != os.Getppid()
 }
 
 // watchSuites runs the suites now and after each change, until a signal.
 func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
 	h := handover{Source: gobuild.Snapshot{}}
-	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.isOver) }
+	watch := func(ctx context.Context, s *session) error { return s.watch(ctx, paths, h.mustExit) }
 	if file := os.Getenv(handoverEnv); file != "" {
 		data, err := os.ReadFile(file)
 		if err := cmp.Or(err, json.Unmarshal(data, &h), os.Unsetenv(handoverEnv)); err != nil {
 			return fmt.Errorf("--watch: %w", err)
 		}
 		f.ui = h.UI
-		return f.during(ctx, std, apps, watch)
+		return f.withSession(ctx, std, apps, watch)
 	}
 	builds, err := ownRebuilder(ctx)
 	if err == nil {
@@ -67,11 +67,11 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 	} else if gobuild.Self().Program != stockProgram {
 		cmdline.NoticePrinter(std.Err)("--watch cannot rebuild this program: %v", err)
 	}
-	err = f.during(ctx, std, apps, watch)
+	err = f.withSession(ctx, std, apps, watch)
 	for errors.Is(err, errEdited) {
 		var next *exec.Cmd
 		if next, err = f.nextVersion(ctx, std, builds); err == nil {
-			err = runInPlace(next, f.hands.flag() != "" && f.hands.typed())
+			err = runInPlace(next, f.interactive.flag() != "" && f.interactive.usesLineEditor())
 		}
 	}
 	return err
@@ -88,10 +88,10 @@ func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
 // version is over. It prints errors and continues.
 func (s *session) watch(ctx context.Context, paths []string, isOver func() bool) error {
 	for !isOver() {
-		before := stamp(paths...)
+		before := fileStamp(paths...)
 		s.programs = gobuild.Snapshot{}
-		err := s.once(ctx, paths)
-		changed := func() bool { return stamp(paths...) != before || s.changed() || isOver() }
+		err := s.runOnce(ctx, paths)
+		changed := func() bool { return fileStamp(paths...) != before || s.changed() || isOver() }
 		if !awaitChange(ctx, s.std, err, changed) {
 			return cmdline.Interrupted(ctx)
 		}
@@ -117,8 +117,8 @@ func (s *session) watchPrograms(ctx context.Context, suites []*suite.Suite) {
 
 // changed reports whether a file has changed since the suites read it.
 func (s *session) changed() bool {
-	for file, old := range s.seen {
-		if stamp(file) != old {
+	for file, old := range s.fileStamps {
+		if fileStamp(file) != old {
 			return true
 		}
 	}

@@ -115,8 +115,8 @@ func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 }
 
 // generatedSuite returns the suite with this text. again returns the command that repeats a run.
-func (t *testCommand) generatedSuite(text string, again func(seed uint64) string) coordinator.Written {
-	return coordinator.Written{File: t.workload + ".lab", Text: text, Strict: true, Again: again}
+func (t *testCommand) generatedSuite(text string, again func(seed uint64) string) coordinator.GeneratedSuite {
+	return coordinator.GeneratedSuite{File: t.workload + ".lab", Text: text, Strict: true, Again: again}
 }
 
 // reproduceTestCommand returns the command line that repeats the run with a seed.

@@ -12,11 +12,11 @@ import (
 
 func TestCautions(t *testing.T) {
 	t.Parallel()
-	var f exploreFlags
-	if got := f.cautions(&explore.Shrunk{}); got != nil {
+	var f exploreCommand
+	if got := f.flakinessNotes(&explore.Shrunk{}); got != nil {
 		t.Errorf("after simulations: got %q, want nothing", got)
 	}
-	got := strings.Join(f.cautions(&explore.Shrunk{Confirmed: 1, Tried: 5}), "\n")
+	got := strings.Join(f.flakinessNotes(&explore.Shrunk{Confirmed: 1, Tried: 5}), "\n")
 	if !strings.Contains(got, "reproduced in 1 of 5 runs") || !strings.Contains(got, "can miss the bug") {
 		t.Errorf("after real runs: got %q", got)
 	}
@@ -25,16 +25,16 @@ func TestCautions(t *testing.T) {
 // If only named invariants had nothing to judge, longer chaos would not help.
 func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
 	t.Parallel()
-	var f exploreFlags
+	var f exploreCommand
 	f.explore.Suite = &suite.Suite{Chaos: []*suite.Step{{}}}
-	if got := f.starvedAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
+	if got := f.inconclusiveAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
 		t.Errorf("got the advice %q, want none about chaos", got)
 	}
 }
 
 func TestInconclusiveSearchSaysHowToRepeatIt(t *testing.T) {
 	t.Parallel()
-	var f exploreFlags
+	var f exploreCommand
 	f.explore.Suite, f.explore.Real = &suite.Suite{File: "a.lab"}, true
 	failure := newSearchFailure(&explore.Group{Result: record.Inconclusive, Seeds: []uint64{7}})
 	if lines, err := f.nextSteps(failure); err != nil || !strings.Contains(strings.Join(lines, "\n"), "--seed 7") {
@@ -44,7 +44,7 @@ func TestInconclusiveSearchSaysHowToRepeatIt(t *testing.T) {
 
 func TestCommandsRepeatTheRunOfTheEvidence(t *testing.T) {
 	t.Parallel()
-	var f exploreFlags
+	var f exploreCommand
 	f.explore.Suite, f.explore.Real, f.out = &suite.Suite{File: "a.lab"}, true, t.TempDir()
 	for want, shrunk := range map[string]*explore.Shrunk{
 		`--seed 7 .* a\.lab`:          {Seed: 9, Origin: 9, Unfinished: true},
@@ -60,7 +60,7 @@ func TestCommandsRepeatTheRunOfTheEvidence(t *testing.T) {
 
 func TestOnlyOneLineAsksForMoreShrinking(t *testing.T) {
 	t.Parallel()
-	var f exploreFlags
+	var f exploreCommand
 	for _, unfinished := range []bool{false, true} {
 		got := f.causeLines(&explore.Group{ClassesLeft: true, Shrunk: &explore.Shrunk{Unfinished: unfinished}})
 		if strings.Count(strings.Join(got, "\n"), "--shrink") != 1 {

@@ -35,13 +35,13 @@ func runAll(t *testing.T, run func(context.Context, *lab.Job) error, change func
 	for _, name := range suites {
 		testfile.Write(t, filepath.Join(dir, name+".lab"), "peers alice\nlab sleep 1s\n")
 	}
-	f := &runFlags{runner: scripted{run: run}, name: "process", seed: 7, seeded: true, plan: plan{parallel: 1}}
+	f := &runFlags{runner: scripted{run: run}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
 	if change != nil {
 		change(f)
 	}
 	var out strings.Builder
-	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, audience: &audience{}}
-	err := s.once(t.Context(), []string{dir})
+	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, display: &runDisplay{}}
+	err := s.runOnce(t.Context(), []string{dir})
 	return out.String(), err
 }
 
@@ -110,7 +110,7 @@ func TestInterruptedRuns(t *testing.T) {
 		j.Book.Write(record.Change{Problem: &record.Problem{Text: "no"}})
 		j.Book.Write(record.Change{End: &record.End{}})
 		return nil
-	}, func(f *runFlags) { f.plan = plan{parallel: 2, untilFailure: true, repeat: 1} }, "bad", "good")
+	}, func(f *runFlags) { f.runPlan = runPlan{parallel: 2, untilFailure: true, repeat: 1} }, "bad", "good")
 	if want := "0 of 1 run passed"; !strings.Contains(out, want) {
 		t.Errorf("no %q in\n%s", want, out)
 	}
@@ -124,15 +124,15 @@ func TestRunWithAnErrorSaysHowToRepeatIt(t *testing.T) {
 		j.Book.Write(record.Change{End: &record.End{}})
 		return errors.New("no")
 	}
-	f := &runFlags{runner: scripted{run: run}, name: "process", seed: 7, seeded: true, plan: plan{parallel: 1}}
+	f := &runFlags{runner: scripted{run: run}, runnerName: "process", seed: 7, seedSet: true, runPlan: runPlan{parallel: 1}}
 	f.reports.dir = t.TempDir()
 	var out strings.Builder
-	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, audience: &audience{site: report.NewSite()}}
-	if err := s.once(t.Context(), []string{file}); err == nil {
+	s := &session{flags: f, std: cmdline.Stdio{Out: &out, Err: &out}, display: &runDisplay{site: report.NewSite()}}
+	if err := s.runOnce(t.Context(), []string{file}); err == nil {
 		t.Error("the session has passed")
 	}
 	served := httptest.NewRecorder()
-	s.audience.site.ServeHTTP(served, httptest.NewRequestWithContext(t.Context(), "GET", "/runs/1/", nil))
+	s.display.site.ServeHTTP(served, httptest.NewRequestWithContext(t.Context(), "GET", "/runs/1/", nil))
 	written := testfile.Read(t, filepath.Join(f.reports.dir, "report.html"))
 	for name, text := range map[string]string{"output": out.String(), "served page": served.Body.String(), "report": written} {
 		if !strings.Contains(text, "add --seed 7") {

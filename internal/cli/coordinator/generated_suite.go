@@ -13,8 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Written is a suite that another command has written. No file has it.
-type Written struct {
+// GeneratedSuite is a suite that another command has written. No file has it.
+type GeneratedSuite struct {
 	File, Text string
 	// Strict is suite.Options.Strict.
 	Strict bool
@@ -42,27 +42,27 @@ type Run struct {
 }
 
 // AddFlags adds the few flags that such a run has.
-func (r *Run) AddFlags(flags *pflag.FlagSet) { r.flags.addFew(flags) }
+func (r *Run) AddFlags(flags *pflag.FlagSet) { r.flags.addMinimalFlags(flags) }
 
 // Runner returns the value of --runner.
-func (r *Run) Runner() string { return r.flags.name }
+func (r *Run) Runner() string { return r.flags.runnerName }
 
 // Do runs a suite. cmd has the flags.
-func (r *Run) Do(cmd *cobra.Command, std cmdline.Stdio, apps []func() app.App, s Written) error {
+func (r *Run) Do(cmd *cobra.Command, std cmdline.Stdio, apps []func() app.App, s GeneratedSuite) error {
 	f := &r.flags
 	f.repeat, f.untilFailure, f.store, f.Echo, f.Messages = r.Rounds, true, r.Store, r.Echo, r.Messages
 	if err := f.common.FromEnvironment(cmd); err != nil {
 		return err
 	}
-	if err := f.choose(cmd.Flags()); err != nil {
+	if err := f.chooseRunner(cmd.Flags()); err != nil {
 		return err
 	}
-	f.source, f.Suites.Strict, f.again = []byte(s.Text), s.Strict, s.Again
+	f.source, f.Suites.Strict, f.reproduceCommand = []byte(s.Text), s.Strict, s.Again
 	return runSuites(cmd.Context(), std, f, apps, []string{s.File})
 }
 
 // Search is "peerlab explore" for a Written suite.
-type Search struct{ flags exploreFlags }
+type Search struct{ flags exploreCommand }
 
 // AddFlags adds all flags of "peerlab explore".
 func (e *Search) AddFlags(flags *pflag.FlagSet) { e.flags.addFlags(flags) }
@@ -74,9 +74,9 @@ func (e *Search) Check(cmd *cobra.Command) error { return e.flags.check(cmd) }
 func (e *Search) IgnoreOut() { e.flags.out = "" }
 
 // Do explores a suite.
-func (e *Search) Do(ctx context.Context, std cmdline.Stdio, apps []func() app.App, s Written) error {
+func (e *Search) Do(ctx context.Context, std cmdline.Stdio, apps []func() app.App, s GeneratedSuite) error {
 	f := &e.flags
 	f.setup.Suites.Read = func(string) ([]byte, error) { return []byte(s.Text), nil }
-	f.setup.Suites.Strict, f.repeat = s.Strict, s.Again
+	f.setup.Suites.Strict, f.reproduceCommand = s.Strict, s.Again
 	return exploreSuite(ctx, std, f, apps, s.File)
 }

@@ -20,9 +20,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// searching has what "explore" and "study" share: a search, its runner, and its shards or pods.
-type searching struct {
-	simulating
+// searchSession has what "explore" and "study" share: a search, its runner, and its shards or pods.
+type searchSession struct {
+	simSession
 	real         realRuns
 	explore      explore.Config
 	grid         *study.Grid // nil unless the search is a study
@@ -34,9 +34,9 @@ type searching struct {
 	resumed      func([]explore.Summary) // gets the earlier runs of a study; may be nil
 }
 
-// addPlaces adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags
+// addRunnerFlags adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags
 // get the heading.
-func (f *searching) addPlaces(cmd *cobra.Command, heading string) {
+func (f *searchSession) addRunnerFlags(cmd *cobra.Command, heading string) {
 	cmd.Flags().IntVar(&f.pods, "pods", 0, "`number` of pods to simulate in; takes the flags of --runner kubernetes")
 	f.real.addNear(cmd.Flags())
 	f.real.addFlags(cmd, heading)
@@ -44,33 +44,33 @@ func (f *searching) addPlaces(cmd *cobra.Command, heading string) {
 }
 
 // checkRunner checks the flags that say where the seeds run.
-func (f *searching) checkRunner(cmd *cobra.Command) error {
+func (f *searchSession) checkRunner(cmd *cobra.Command) error {
 	if cmd.Flags().Changed("pods") {
 		return f.checkPods(cmd)
 	}
-	return f.real.check(cmd, &f.explore.Jobs)
+	return f.real.checkFlags(cmd, &f.explore.Jobs)
 }
 
 // readSuite parses a suite with these params for the chosen runner.
-func (f *searching) readSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
-	if f.real.chosen() {
-		return f.real.read(std, apps, file, set)
+func (f *searchSession) readSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
+	if f.real.isReal() {
+		return f.real.readSuite(std, apps, file, set)
 	}
 	f.setup.Suites.Near = f.real.Suites.Near
-	return f.read(std, apps, file, set)
+	return f.readSimSuite(std, apps, file, set)
 }
 
-// runnable returns the spec of the suite that was read last, and the function that runs it.
-func (f *searching) runnable(of *suite.Suite) (sim.Spec, explore.Runner) {
-	f.needs.add(of, f.chosenRunner())
-	if f.real.chosen() {
-		return sim.Spec{Sources: of.Sources}, f.real.run(of)
+// specAndRunFunc returns the spec of the suite that was read last, and the function that runs it.
+func (f *searchSession) specAndRunFunc(of *suite.Suite) (sim.Spec, explore.Runner) {
+	f.memoryNeeded.add(of, f.chosenRunner())
+	if f.real.isReal() {
+		return sim.Spec{Sources: of.Sources}, f.real.runFunc(of)
 	}
-	return *f.Spec(&f.setup, of), f.run(of)
+	return *f.Spec(&f.setup, of), f.simRunFunc(of)
 }
 
 // specs returns the spec of the search, or those of all points of a study.
-func (f *searching) specs() (all []sim.Spec) {
+func (f *searchSession) specs() (all []sim.Spec) {
 	if f.grid == nil {
 		return []sim.Spec{f.explore.Spec}
 	}
@@ -80,9 +80,9 @@ func (f *searching) specs() (all []sim.Spec) {
 	return all
 }
 
-// builds returns one of the specs for each set of programs and files, and for each spec the index of its set.
+// distinctBuilds returns one of the specs for each set of programs and files, and for each spec the index of its set.
 // Most params change neither.
-func (f *searching) builds() (distinct []sim.Spec, indexes []int) {
+func (f *searchSession) distinctBuilds() (distinct []sim.Spec, indexes []int) {
 	for _, spec := range f.specs() {
 		i := slices.IndexFunc(distinct, func(other sim.Spec) bool {
 			return slices.Equal(other.Named, spec.Named) && reflect.DeepEqual(other.Unmodified, spec.Unmodified)
@@ -96,16 +96,16 @@ func (f *searching) builds() (distinct []sim.Spec, indexes []int) {
 }
 
 // chosenRunner returns what runs the seeds.
-func (f *searching) chosenRunner() placing {
-	if f.real.chosen() {
+func (f *searchSession) chosenRunner() runnerInfo {
+	if f.real.isReal() {
 		return f.real.runner
 	}
 	return &f.Simulator
 }
 
 // runnerSetup returns the settings of the chosen runner.
-func (f *searching) runnerSetup() *lab.Setup {
-	if f.real.chosen() {
+func (f *searchSession) runnerSetup() *lab.Setup {
+	if f.real.isReal() {
 		return &f.real.Setup
 	}
 	return &f.setup
@@ -113,34 +113,34 @@ func (f *searching) runnerSetup() *lab.Setup {
 
 // withRunner prepares the chosen runner, and calls work with a context that ends at a signal. After a
 // signal, it returns the error for the signal instead of the result of work.
-func (f *searching) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
-	f.needs.atOnce, f.needs.flag = f.explore.Jobs, "--jobs"
+func (f *searchSession) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
+	f.memoryNeeded.concurrentRuns, f.memoryNeeded.concurrencyFlag = f.explore.Jobs, "--jobs"
 	if more := f.explore.Last - f.explore.First; more < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
-		f.needs.atOnce = int(more) + 1 //nolint:gosec // less than Jobs
+		f.memoryNeeded.concurrentRuns = int(more) + 1 //nolint:gosec // less than Jobs
 	}
 	if f.pods > 0 || f.merge != "" {
-		f.needs.atOnce = 1 // to shrink, or for a report
+		f.memoryNeeded.concurrentRuns = 1 // to shrink, or for a report
 	}
 	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
 	defer stop()
-	f.line, f.std = newLine(std) // the runner's remarks, too, must appear above the status line
-	if !f.real.chosen() {
-		return f.during(ctx, &f.specs()[0], work)
+	f.line, f.std = newStatusLine(std) // the runner's remarks, too, must appear above the status line
+	if !f.real.isReal() {
+		return f.withSimulator(ctx, &f.specs()[0], work)
 	}
-	if _, err := f.real.open(f.std.Err); err != nil {
+	if _, err := f.real.openLogsAndSecurity(f.std.Err); err != nil {
 		return err
 	}
 	defer f.real.runner.Close()
-	return f.timed(ctx, work)
+	return f.withProgress(ctx, work)
 }
 
 // printEngine names an engine that the suite has chosen, and how it has run the programs.
-func (f *searching) printEngine(s record.Settings) {
+func (f *searchSession) printEngine(s record.Settings) {
 	for _, setting := range s.OfEngine() {
 		f.print([]string{setting.Name + ": " + setting.Value})
 	}
 }
 
-func (f *searching) print(lines []string) {
+func (f *searchSession) print(lines []string) {
 	_, _ = fmt.Fprintln(f.std.Out, strings.Join(phrase.Each(lines, phrase.Clean), "\n"))
 }

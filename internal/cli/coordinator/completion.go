@@ -11,9 +11,9 @@ import (
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
-// askOffers lets a peer on this machine complete a command. It asks no other peer, because an address
+// askCompletions lets a peer on this machine complete a command. It asks no other peer, because an address
 // in the network of a lab may belong to a stranger outside it.
-func (s *session) askOffers(ctx context.Context, addr, line string) (offers []app.Suggestion, start int) {
+func (s *session) askCompletions(ctx context.Context, addr, line string) (offers []app.Suggestion, start int) {
 	if at, err := netip.ParseAddrPort(addr); err != nil || !at.Addr().IsLoopback() {
 		return nil, 0
 	}

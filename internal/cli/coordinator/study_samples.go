@@ -18,35 +18,35 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// keptRuns prints the failures of a study, and saves one whole run of each point: the first that failed, or else
+// sampleRuns prints the failures of a study, and saves one whole run of each point: the first that failed, or else
 // the first. It writes a run at once, so that none stays in memory.
-type keptRuns struct {
+type sampleRuns struct {
 	grid  *study.Grid
 	dir   string // of the report, or ""
 	print func(lines []string)
 	debug func(point int, seed uint64) []string // see debugAgain
 
-	mu   sync.Mutex
-	kept map[int]explore.Summary // guarded by mu; by point
-	err  error                   // guarded by mu
-	all  []explore.Summary       // guarded by mu; the runs of this machine
+	mu      sync.Mutex
+	samples map[int]explore.Summary // guarded by mu; by point
+	err     error                   // guarded by mu
+	all     []explore.Summary       // guarded by mu; the runs of this machine
 
 	inCSV int // how many of them updateCSV has written
 }
 
-// ran is explore.Config.Ran.
-func (k *keptRuns) ran(s explore.Summary, run *record.Run) {
+// addRun is explore.Config.Ran.
+func (k *sampleRuns) addRun(s explore.Summary, run *record.Run) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.printFailure(s)
 	k.all = append(k.all, s)
-	if k.dir != "" && k.prefers(s, k.kept) {
+	if k.dir != "" && k.prefers(s, k.samples) {
 		k.save(s, run)
 	}
 }
 
 // resume takes over the runs of an earlier command, which has saved their reports.
-func (k *keptRuns) resume(earlier []explore.Summary) {
+func (k *sampleRuns) resume(earlier []explore.Summary) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.all = slices.Clone(earlier)
@@ -54,14 +54,14 @@ func (k *keptRuns) resume(earlier []explore.Summary) {
 		k.printFailure(s)
 		point, _ := k.grid.Locate(s.Seed)
 		_, err := os.Stat(filepath.Join(k.dir, report.PointFolder(point), report.FilePage))
-		if err == nil && k.prefers(s, k.kept) {
-			k.kept[point] = s
+		if err == nil && k.prefers(s, k.samples) {
+			k.samples[point] = s
 		}
 	}
 }
 
 // updateCSV writes the runs so far. After an error, the next call tries again, and so does the end of the study.
-func (k *keptRuns) updateCSV() {
+func (k *sampleRuns) updateCSV() {
 	k.mu.Lock()
 	runs := k.all
 	k.mu.Unlock()
@@ -74,7 +74,7 @@ func (k *keptRuns) updateCSV() {
 	}
 }
 
-func (k *keptRuns) printFailure(s explore.Summary) {
+func (k *sampleRuns) printFailure(s explore.Summary) {
 	if s.Failure != "" {
 		hint := indent("  ", k.debug(k.grid.Locate(s.Seed)))
 		k.print(append([]string{k.grid.Name(s.Seed) + " fails: " + s.Failure}, hint...))
@@ -82,7 +82,7 @@ func (k *keptRuns) printFailure(s explore.Summary) {
 }
 
 // prefers reports whether a run should replace the kept run of its point.
-func (k *keptRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
+func (k *sampleRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
 	point, seed := k.grid.Locate(s.Seed)
 	old := soFar[point]
 	if s.Failure == "" {
@@ -92,25 +92,25 @@ func (k *keptRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) boo
 }
 
 // save writes the report of a run. The lock is held.
-func (k *keptRuns) save(s explore.Summary, run *record.Run) {
+func (k *sampleRuns) save(s explore.Summary, run *record.Run) {
 	if run == nil {
 		return
 	}
 	whole := *run
 	whole.Title = run.Suite + ", " + k.grid.Name(s.Seed)
 	if s.Failure != "" && (run.OK() || !run.Over) {
-		failedBy(&whole, "the simulation aborted", errors.New(s.Failure))
+		withProblem(&whole, "the simulation aborted", errors.New(s.Failure))
 	}
 	point, _ := k.grid.Locate(s.Seed)
 	if err := report.Write(&whole, filepath.Join(k.dir, report.PointFolder(point))); err != nil {
 		k.err = cmp.Or(k.err, err)
 		return
 	}
-	k.kept[point] = s
+	k.samples[point] = s
 }
 
-// catchUp does the work of ran for runs on other machines. Those send only summaries, so it repeats the runs to keep.
-func (k *keptRuns) catchUp(ctx context.Context, search explore.Config, found *explore.Findings) error {
+// replayRemoteSamples does the work of ran for runs on other machines. Those send only summaries, so it repeats the runs to keep.
+func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Config, found *explore.Findings) error {
 	wanted := map[int]explore.Summary{}
 	for _, s := range found.Summaries {
 		k.printFailure(s)
@@ -141,10 +141,10 @@ func (k *keptRuns) catchUp(ctx context.Context, search explore.Config, found *ex
 }
 
 // addTo tells the points of a study where their runs are. It returns the first error of saving a run.
-func (k *keptRuns) addTo(s *report.Study) error {
+func (k *sampleRuns) addTo(s *report.Study) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for point, run := range k.kept {
+	for point, run := range k.samples {
 		p := &s.Points[point]
 		p.Folder = report.PointFolder(point)
 		_, p.KeptSeed = k.grid.Locate(run.Seed)

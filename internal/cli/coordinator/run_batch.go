@@ -27,26 +27,26 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runs runs the suites of a plan, and collects the results.
-type runs struct {
+// runBatch runBatch the suites of a plan, and collects the results.
+type runBatch struct {
 	*session
 	suites []*suite.Suite
 	many   bool // more than one run
-	// folders has a name for each suite. The folder of a run is called NAME-ROUND.
-	folders map[*suite.Suite]string
-	givenUp sync.Map // the suites that could not start; they get no further rounds
+	// dirNames has a name for each suite. The folder of a run is called NAME-ROUND.
+	dirNames    map[*suite.Suite]string
+	unstartable sync.Map // the suites that could not start; they get no further rounds
 
 	mu      sync.Mutex
-	done    int      // guarded by mu; runs that passed or failed, but were not interrupted
-	failed  []string // guarded by mu; descriptions of failed runs
-	err     error    // guarded by mu; the first error that prevented a run
-	reports reports  // guarded by mu
+	done    int          // guarded by mu; runs that passed or failed, but were not interrupted
+	failed  []string     // guarded by mu; descriptions of failed runs
+	err     error        // guarded by mu; the first error that prevented a run
+	reports reportWriter // guarded by mu
 }
 
 // runAll runs each suite in each round, and waits for all runs.
-func (r *runs) runAll(ctx context.Context) {
-	if r.audience.site != nil {
-		r.audience.site.Expect(r.many)
+func (r *runBatch) runAll(ctx context.Context) {
+	if r.display.site != nil {
+		r.display.site.Expect(r.many)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -56,7 +56,7 @@ func (r *runs) runAll(ctx context.Context) {
 	for round := 1; ctx.Err() == nil && (rounds == 0 || round <= rounds); round++ {
 		for _, of := range r.suites {
 			running.Go(func() error {
-				if _, skip := r.givenUp.Load(of); !skip && ctx.Err() == nil && !r.runSuite(ctx, of, round) {
+				if _, skip := r.unstartable.Load(of); !skip && ctx.Err() == nil && !r.runSuite(ctx, of, round) {
 					cancel()
 				}
 				return nil
@@ -67,20 +67,20 @@ func (r *runs) runAll(ctx context.Context) {
 }
 
 // runSuite runs a suite, and reports whether the session should continue.
-func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
+func (r *runBatch) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	f, std := r.flags, r.std
 	var shown bytes.Buffer
 	if f.parallel > 1 {
 		std.Out = &shown // parallel runs would mix their output
 	}
-	title := of.Name + strings.TrimPrefix(r.folders[of], plain(of.Name)) // unique, like the folder
+	title := of.Name + strings.TrimPrefix(r.dirNames[of], safeFileName(of.Name)) // unique, like the folder
 	if f.rounds() != 1 {
 		title = fmt.Sprintf("%s, round %d", title, round)
 		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(of.Name))
 	}
 	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, round), Out: std.Out}
 	if f.logs != "" {
-		job.Logs = filepath.Join(f.logs, r.folder(of, round))
+		job.Logs = filepath.Join(f.logs, r.runDir(of, round))
 	}
 	if f.store != nil {
 		job.Logs = f.store.Begin(of.Name, of.Peers, time.Now())
@@ -88,16 +88,16 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	run, err := r.run(ctx, std, job, title)
 	interrupted := err != nil && ctx.Err() != nil
 	if err != nil && !interrupted {
-		run = r.broken(run, err, job, title)
+		run = r.recordOfError(run, err, job, title)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, _ = r.std.Out.Write(shown.Bytes())
 	var unwritten error
 	if run != nil {
-		unwritten = r.reports.add(run, r.folder(of, round), title)
+		unwritten = r.reports.add(run, r.runDir(of, round), title)
 	}
-	if ctx.Err() == nil || f.hands.kept.Load() { // other errors come from the interruption
+	if ctx.Err() == nil || f.interactive.keptPeers.Load() { // other errors come from the interruption
 		r.err = cmp.Or(r.err, errors.Join(err, unwritten))
 	}
 	if interrupted || unwritten != nil {
@@ -109,7 +109,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 	}
 	if err != nil {
 		r.done, r.failed = r.done+1, append(r.failed, title)
-		r.givenUp.Store(of, true)
+		r.unstartable.Store(of, true)
 		return !f.untilFailure
 	}
 	r.done++
@@ -121,7 +121,7 @@ func (r *runs) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
 }
 
 // run runs a job, and shows it. The run is nil if nothing was started.
-func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title string) (*record.Run, error) {
+func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title string) (*record.Run, error) {
 	if job.Logs != "" {
 		if err := os.MkdirAll(job.Logs, 0o700); err != nil {
 			return nil, cmdline.UsageError(fmt.Errorf("--logs: %w", err))
@@ -134,20 +134,20 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 	}
 	followers := []func(record.Change){screen.Follow}
 	var p *prompt.Prompt
-	if r.flags.hands.flag() != "" {
-		p = r.byHand(job)
+	if r.flags.interactive.flag() != "" {
+		p = r.newJobPrompt(job)
 		followers = append(followers, func(c record.Change) {
 			if c.Event != nil { // the screen shows all else
 				p.Follow(c)
 			}
 		})
 	}
-	seen := r.audience.begin(head, title, followers...)
+	seen := r.display.begin(head, title, followers...)
 	job.Book = seen.book
 	job.Book.Verbose = r.flags.Verbose
 	if r.flags.Verbose {
-		sayCopies(job)
-	} else if !r.flags.hands.step {
+		announceCopies(job)
+	} else if !r.flags.interactive.step {
 		screen.FoldRepeats()
 	}
 	job.Join = func(c *interp.Coordinator, bootstrap string) {
@@ -157,7 +157,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 			p.Join(c, bootstrap, p.Follow)
 		}
 	}
-	err := exitOf(r.flags.runner.Run(ctx, job))
+	err := withExitCode(r.flags.runner.Run(ctx, job))
 	if p != nil {
 		p.Close()
 	}
@@ -174,7 +174,7 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 	if interrupted := err != nil && ctx.Err() != nil; run.Over && !interrupted && (err != nil || !run.OK()) {
 		run.Reproduce = r.reproduce(job, run)
 	}
-	seen.over(err, run.Reproduce...)
+	seen.finish(err, run.Reproduce...)
 	if !run.Over {
 		return nil, err
 	}
@@ -182,9 +182,9 @@ func (r *runs) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title s
 }
 
 // reproduce returns the lines with the commands that repeat and debug the run of a job.
-func (r *runs) reproduce(job *lab.Job, run *record.Run) []string {
-	lines := reproduce(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
-	if again := r.flags.again; again != nil {
+func (r *runBatch) reproduce(job *lab.Job, run *record.Run) []string {
+	lines := reproduceLines(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
+	if again := r.flags.reproduceCommand; again != nil {
 		lines[0] = "to repeat the random choices: " + again(job.Seed)
 	}
 	return lines
@@ -195,7 +195,7 @@ func (s *session) head(job *lab.Job) record.Run {
 	return runHead(job.Suite, s.flags.runner, job.Seed)
 }
 
-func runHead(of *suite.Suite, r placing, seed uint64) record.Run {
+func runHead(of *suite.Suite, r runnerInfo, seed uint64) record.Run {
 	return record.Run{
 		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
 		Start: time.Now(), Gossip: gossipOf(of), Settings: settingsOf(r, of), Strict: of.Strict,
@@ -203,7 +203,7 @@ func runHead(of *suite.Suite, r placing, seed uint64) record.Run {
 }
 
 // settingsOf returns the settings of a suite's runs.
-func settingsOf(r placing, of *suite.Suite) (s record.Settings) {
+func settingsOf(r runnerInfo, of *suite.Suite) (s record.Settings) {
 	if described, is := r.(interface {
 		Settings(*suite.Suite) record.Settings
 	}); is {
@@ -226,33 +226,33 @@ func gossipOf(s *suite.Suite) record.Gossip {
 	return g
 }
 
-// folder returns the subfolder for the files of a run; "" if there is only one run.
-func (r *runs) folder(of *suite.Suite, round int) string {
+// runDir returns the subfolder for the files of a run; "" if there is only one run.
+func (r *runBatch) runDir(of *suite.Suite, round int) string {
 	if !r.many {
 		return ""
 	}
-	return fmt.Sprintf("%s-%d", r.folders[of], round)
+	return fmt.Sprintf("%s-%d", r.dirNames[of], round)
 }
 
-// folderNames returns a unique folder name for each suite.
-func folderNames(suites []*suite.Suite) map[*suite.Suite]string {
+// uniqueDirNames returns a unique folder name for each suite.
+func uniqueDirNames(suites []*suite.Suite) map[*suite.Suite]string {
 	out, taken := map[*suite.Suite]string{}, map[string]bool{}
 	for _, s := range suites {
-		name := plain(s.Name)
+		name := safeFileName(s.Name)
 		for n := 2; taken[name]; n++ {
-			name = fmt.Sprintf("%s_%d", plain(s.Name), n)
+			name = fmt.Sprintf("%s_%d", safeFileName(s.Name), n)
 		}
 		taken[name], out[s] = true, name
 	}
 	return out
 }
 
-// plain replaces the characters of a name that not every file system allows.
-func plain(name string) string {
+// safeFileName replaces the characters of a name that not every file system allows.
+func safeFileName(name string) string {
 	return regexp.MustCompile(`[^a-zA-Z0-9_-]`).ReplaceAllString(name, "-")
 }
 
-func (r *runs) summary() {
+func (r *runBatch) summary() {
 	if !r.many || len(r.suites) == 0 {
 		return
 	}
@@ -262,8 +262,8 @@ func (r *runs) summary() {
 	}
 }
 
-// sayCopies tells the user which files next to the suite the peers get.
-func sayCopies(job *lab.Job) {
+// announceCopies tells the user which files next to the suite the peers get.
+func announceCopies(job *lab.Job) {
 	for _, c := range job.Suite.Copies {
 		who, top := cmp.Or(c.Peer, "each peer"), c.Entries[0]
 		job.Book.Write(record.Change{Say: fmt.Sprintf("%s gets a copy of %s as %s", who, top.From, top.Name)})

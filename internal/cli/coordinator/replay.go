@@ -26,17 +26,17 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// look has the flags that choose a moment of a simulated run.
-type look struct {
+// replayFlags has the flags that choose a moment of a simulated run.
+type replayFlags struct {
 	at   time.Duration
 	sums string
 }
 
-// addLook adds the flags for moments of a run, and those that determine the run.
-func (f *runFlags) addLook(cmd *cobra.Command) {
+// addReplayFlags adds the flags for moments of a run, and those that determine the run.
+func (f *runFlags) addReplayFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
-	flags.DurationVar(&f.look.at, "at", 0, "simulate FILE.lab, and open the prompt at this `TIME` of the run")
-	flags.StringVar(&f.look.sums, "sums", "", "reject a program or suite that does not match these `CHECKSUMS`")
+	flags.DurationVar(&f.replay.at, "at", 0, "simulate FILE.lab, and open the prompt at this `TIME` of the run")
+	flags.StringVar(&f.replay.sums, "sums", "", "reject a program or suite that does not match these `CHECKSUMS`")
 	f.addLimits(flags)
 	cmdline.GroupFlags(cmd, "simulated run")
 }
@@ -49,14 +49,14 @@ func (f *runFlags) addLimits(flags *pflag.FlagSet) {
 	flags.IntVar(&f.KeepEvents, "keep-events", crew.DefaultKeepEvents, "events to keep per peer; later ones are only counted")
 }
 
-// reproduce returns the lines with the commands that repeat and debug a run that has failed at a time.
+// reproduceLines returns the lines with the commands that repeat and debug a run that has failed at a time.
 // That is 0 if it is unknown, for example after an endless loop. run may be nil.
-func reproduce(r placing, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) []string {
-	lines := append([]string{again(r, s, seed, of.File)}, debugAgain(r, s, of, seed)...)
-	if look := lookAt(r, s, of, seed, at, run); at != 0 && look != "" && !failedToStart(run) {
+func reproduceLines(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) []string {
+	lines := append([]string{reproduceHint(r, s, seed, of.File)}, debugHint(r, s, of, seed)...)
+	if look := replayCommand(r, s, of, seed, at, run); at != 0 && look != "" && !failedToStart(run) {
 		lines = append(lines, "to look at the failure: "+look)
 	}
-	return append(lines, sameBuild(r, of)...)
+	return append(lines, buildFlagsHint(r, of)...)
 }
 
 // failedToStart reports whether a run has ended before its first step, so that it has no moment to open.
@@ -69,9 +69,9 @@ func failedToStart(run *record.Run) bool {
 	return c.Passed+c.Failed+c.Running == 0 && slices.ContainsFunc(run.Lives, neverReady)
 }
 
-// sameBuild returns a line that sets GOFLAGS, if that instruments the programs of a suite. Without it,
+// buildFlagsHint returns a line that sets GOFLAGS, if that instruments the programs of a suite. Without it,
 // the seed of a data race passes.
-func sameBuild(r placing, of *suite.Suite) []string {
+func buildFlagsHint(r runnerInfo, of *suite.Suite) []string {
 	if engine, _ := fastEngine(r, of); engine != sim.NativeMachines {
 		return nil
 	}
@@ -82,8 +82,8 @@ func sameBuild(r placing, of *suite.Suite) []string {
 	return nil
 }
 
-// lookAt returns the command that opens the prompt at a time of a simulated run, or "". run may be nil.
-func lookAt(r placing, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
+// replayCommand returns the command that opens the prompt at a time of a simulated run, or "". run may be nil.
+func replayCommand(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
 	simulated, is := r.(interface {
 		Sums(*suite.Suite) (string, error)
 	})
@@ -98,7 +98,7 @@ func lookAt(r placing, s *lab.Setup, of *suite.Suite, seed uint64, at time.Durat
 	if err != nil {
 		return ""
 	}
-	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)}, same(own, s, seed)...)
+	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)}, reproduceFlags(own, s, seed)...)
 	return commandLine(words, of.File)
 }
 
@@ -113,20 +113,20 @@ func realFilesSum(run *record.Run) string {
 	return fmt.Sprintf("%s%.4x", realFilesMark, sha256.Sum256(fmt.Append(nil, run.RealFiles)))
 }
 
-// look simulates a suite, and opens the prompt at a moment of the run.
-func (s *session) look(ctx context.Context, job *lab.Job) error {
+// openReplay simulates a suite, and opens the prompt at a moment of the run.
+func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 	f, of := s.flags, job.Suite
 	simulated := f.runner.(*runnersim.Runner) //nolint:forcetypeassert // the caller has checked it
 	spec := simulated.Spec(job.Setup, of)
 	spec.Seed = job.Seed
 	if err := simulated.Prepare(ctx, job.Setup, spec); err != nil {
-		return exitOf(err)
+		return withExitCode(err)
 	}
 	if err := simulated.NeedDeterminism("--at"); err != nil {
-		return exitOf(err)
+		return withExitCode(err)
 	}
-	sums, _, hasRealFiles := strings.Cut(f.look.sums, realFilesMark)
-	if f.look.sums != "" {
+	sums, _, hasRealFiles := strings.Cut(f.replay.sums, realFilesMark)
+	if f.replay.sums != "" {
 		if err := simulated.CheckSums(sums, of); err != nil {
 			return cmdline.UsageError(err)
 		}
@@ -136,9 +136,9 @@ func (s *session) look(ctx context.Context, job *lab.Job) error {
 	run, err := simulated.Replay(ctx, job.Setup, spec, book)
 	stop()
 	if err != nil {
-		return exitOf(err)
+		return withExitCode(err)
 	}
-	if hasRealFiles && sums+realFilesSum(run.Run) != f.look.sums {
+	if hasRealFiles && sums+realFilesSum(run.Run) != f.replay.sums {
 		const text = "changed since the original run: an unmodified program, or a file that it reads; rerun the suite to get a new command"
 		return cmdline.UsageError(errors.New(text))
 	}
@@ -146,8 +146,8 @@ func (s *session) look(ctx context.Context, job *lab.Job) error {
 		job.Say("this run is not deterministic, so each jump in time may show a different execution")
 	}
 	p := prompt.New(s.promptConfig(s.std), job)
-	link := func(at time.Duration) string { return lookAt(f.runner, job.Setup, of, job.Seed, at, run.Run) }
-	if err := p.Visit(run, cmp.Or(f.look.at, run.End), link); err != nil {
+	link := func(at time.Duration) string { return replayCommand(f.runner, job.Setup, of, job.Seed, at, run.Run) }
+	if err := p.Visit(run, cmp.Or(f.replay.at, run.End), link); err != nil {
 		return cmdline.UsageError(fmt.Errorf("--at: %w", err))
 	}
 	err = p.Travel(ctx)

@@ -15,21 +15,21 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// handsOn has the flags with which users get a prompt for the peers of a run.
-type handsOn struct {
+// interactiveMode has the flags with which users get a prompt for the peers of a run.
+type interactiveMode struct {
 	keep, step, lab bool
 	json            bool // whether a program reads the output
 
-	busy  atomic.Bool   // whether a prompt is open, which handles Ctrl-C itself
-	kept  atomic.Bool   // whether any run kept its peers
-	end   func()        // ends all runs
-	lines <-chan string // of standard input; nil before the first prompt without a terminal
+	promptOpen atomic.Bool   // whether a prompt is open, which handles Ctrl-C itself
+	keptPeers  atomic.Bool   // whether any run kept its peers
+	cancelRuns func()        // ends all runs
+	lines      <-chan string // of standard input; nil before the first prompt without a terminal
 
 	readError func() error // why lines was closed early
 }
 
 // flag returns the flag or the command that the user gave, or "".
-func (h *handsOn) flag() string {
+func (h *interactiveMode) flag() string {
 	switch {
 	case h.keep:
 		return "--keep"
@@ -41,11 +41,11 @@ func (h *handsOn) flag() string {
 	return ""
 }
 
-// typed reports whether a person types the lines at a terminal.
-func (h *handsOn) typed() bool { return term.Available() && !h.json }
+// usesLineEditor reports whether a person types the lines at a terminal.
+func (h *interactiveMode) usesLineEditor() bool { return term.Available() && !h.json }
 
 // endOnInterrupt ends all runs at the first Ctrl-C outside prompts, until stop is called.
-func (h *handsOn) endOnInterrupt(ctx context.Context) (stop func()) {
+func (h *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt)
 	return sleep.Background(ctx, func(ctx context.Context) {
@@ -53,8 +53,8 @@ func (h *handsOn) endOnInterrupt(ctx context.Context) (stop func()) {
 		for {
 			select {
 			case <-signals:
-				if !h.busy.Load() {
-					h.end()
+				if !h.promptOpen.Load() {
+					h.cancelRuns()
 					return
 				}
 			case <-ctx.Done():
@@ -66,28 +66,28 @@ func (h *handsOn) endOnInterrupt(ctx context.Context) (stop func()) {
 
 // promptConfig returns the settings for a prompt on these streams.
 func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
-	h := &s.flags.hands
-	if !h.typed() && h.lines == nil && !h.keep {
+	h := &s.flags.interactive
+	if !h.usesLineEditor() && h.lines == nil && !h.keep {
 		h.lines, h.readError = prompt.ReadLines(std.In)
 	}
 	return prompt.Config{
-		Out: std.Out, Err: std.Err, Editor: h.typed(), Color: cmdline.Colored("auto", true),
+		Out: std.Out, Err: std.Err, Editor: h.usesLineEditor(), Color: cmdline.Colored("auto", true),
 		Lines: h.lines, ReadError: h.readError, Typed: cmdline.IsTerminal(std.In), JSON: h.json, Stepping: h.step,
 		ConsoleFlags: program.SecurityArgs(s.flags.Secrets), WriteFile: cmdline.ReplaceFile,
-		Offers: s.askOffers,
+		Offers: s.askCompletions,
 	}
 }
 
-// byHand returns the prompt of a job for --keep and --step.
-func (s *session) byHand(job *lab.Job) *prompt.Prompt {
-	h, cfg := &s.flags.hands, s.promptConfig(s.std)
+// newJobPrompt returns the prompt of a job for --keep and --step.
+func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
+	h, cfg := &s.flags.interactive, s.promptConfig(s.std)
 	p := prompt.New(cfg, job)
 	begin := func() (end func()) {
-		h.busy.Store(cfg.Editor)
-		resume := s.audience.pause()
+		h.promptOpen.Store(cfg.Editor)
+		resume := s.display.pause()
 		return func() {
 			resume()
-			h.busy.Store(false)
+			h.promptOpen.Store(false)
 		}
 	}
 	if h.keep {
@@ -95,7 +95,7 @@ func (s *session) byHand(job *lab.Job) *prompt.Prompt {
 			if job.Book.Run().OK() {
 				return false
 			}
-			h.kept.Store(true)
+			h.keptPeers.Store(true)
 			defer begin()()
 			p.Keep(ctx)
 			return true
@@ -109,7 +109,7 @@ func (s *session) byHand(job *lab.Job) *prompt.Prompt {
 			}
 			defer begin()()
 			if choice, err = p.Step(ctx, next); choice == prompt.Quit {
-				h.end()
+				h.cancelRuns()
 				return context.Cause(ctx)
 			}
 			return err

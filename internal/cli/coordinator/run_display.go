@@ -29,32 +29,32 @@ import (
 	"peerlab.example/peerlab/internal/report/terminal"
 )
 
-// audience shows the running suites of a session, on the terminal and in browsers.
-type audience struct {
+// runDisplay shows the running suites of a session, on the terminal and in browsers.
+type runDisplay struct {
 	line *terminal.Line // nil without a terminal
 	site *report.Site   // nil without --ui
 	log  io.Writer      // gets the status now and then, if there is no line; may be nil
 
-	looking sync.Mutex // held while look runs, or a prompt uses the terminal
+	terminalMu sync.Mutex // held while look runs, or a prompt uses the terminal
 
-	mu         sync.Mutex
-	going      []*shownRun // guarded by mu
-	ended, bad int         // guarded by mu; the numbers of finished and of failed runs
+	mu               sync.Mutex
+	active           []*displayedRun // guarded by mu
+	finished, failed int             // guarded by mu; the numbers of finished and of failed runs
 }
 
-type shownRun struct {
-	audience *audience
-	name     string
-	began    time.Time
-	book     *record.Book
-	page     *report.Shown                   // nil without a site
-	steps    int                             // how many had ended at the latest call of audience.tell
-	waiting  atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
+type displayedRun struct {
+	display *runDisplay
+	name    string
+	began   time.Time
+	book    *record.Book
+	page    *report.Shown                   // nil without a site
+	steps   int                             // how many had ended at the latest call of audience.tell
+	waiting atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
 }
 
-// newLine adds a status line to the terminal. The returned streams print above the line. Without a
+// newStatusLine adds a status line to the terminal. The returned streams print above the line. Without a
 // terminal, the line is nil.
-func newLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
+func newStatusLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
 	file, ok := std.Out.(*os.File)
 	if !ok || !cmdline.IsTerminal(file) || os.Getenv("TERM") == "dumb" {
 		return nil, std
@@ -67,17 +67,17 @@ func newLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
 	return line, std
 }
 
-// lookEvery is the time between updates of the status.
-const lookEvery = 125 * time.Millisecond
+// refreshInterval is the time between updates of the status.
+const refreshInterval = 125 * time.Millisecond
 
 // start shows the status of the runs until stop is called.
-func (a *audience) start() (stop func()) {
+func (a *runDisplay) start() (stop func()) {
 	endLooks, endLog := func() {}, func() {}
 	if a.line != nil || a.site != nil {
-		endLooks = sleep.Repeat(context.Background(), lookEvery, func(context.Context) { a.look() })
+		endLooks = sleep.Repeat(context.Background(), refreshInterval, func(context.Context) { a.refresh() })
 	}
 	if a.line == nil && a.log != nil {
-		endLog = sleep.Repeat(context.Background(), quietAtMost, func(context.Context) { a.tell() })
+		endLog = sleep.Repeat(context.Background(), heartbeatInterval, func(context.Context) { a.logQuietRuns() })
 	}
 	return func() {
 		endLooks()
@@ -86,11 +86,11 @@ func (a *audience) start() (stop func()) {
 	}
 }
 
-// quietAtMost is the time between lines that show that a long step or run still makes progress.
-const quietAtMost = 30 * time.Second
+// heartbeatInterval is the time between lines that show that a long step or run still makes progress.
+const heartbeatInterval = 30 * time.Second
 
-// tell prints the status of the runs that have shown no step since its last call.
-func (a *audience) tell() {
+// logQuietRuns prints the status of the runs that have shown no step since its last call.
+func (a *runDisplay) logQuietRuns() {
 	going := a.running()
 	for _, s := range going {
 		run, name := s.book.Run(), ""
@@ -98,7 +98,7 @@ func (a *audience) tell() {
 			name = phrase.Clean(s.name)
 		}
 		shown := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool { return step.Round == "" })
-		quiet := !shown && time.Since(s.began) >= quietAtMost/2
+		quiet := !shown && time.Since(s.began) >= heartbeatInterval/2
 		if status := terminal.Status(run, nil); quiet && status != "" {
 			_, _ = fmt.Fprintln(a.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
 		}
@@ -106,32 +106,32 @@ func (a *audience) tell() {
 	}
 }
 
-func (a *audience) running() []*shownRun {
+func (a *runDisplay) running() []*displayedRun {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return slices.Clone(a.going)
+	return slices.Clone(a.active)
 }
 
-// started returns the share of the peers that have started, if there is exactly one run. Otherwise it returns 0.
-func (a *audience) started() float64 {
+// startedFraction returns the share of the peers that have startedFraction, if there is exactly one run. Otherwise it returns 0.
+func (a *runDisplay) startedFraction() float64 {
 	if going := a.running(); len(going) == 1 {
-		return startedShare(going[0].book.Run())
+		return fractionStarted(going[0].book.Run())
 	}
 	return 0
 }
 
 // pause removes the status until resume is called.
-func (a *audience) pause() (resume func()) {
-	a.looking.Lock()
+func (a *runDisplay) pause() (resume func()) {
+	a.terminalMu.Lock()
 	a.line.Set("")
-	return a.looking.Unlock
+	return a.terminalMu.Unlock
 }
 
-func (a *audience) look() {
-	a.looking.Lock()
-	defer a.looking.Unlock()
+func (a *runDisplay) refresh() {
+	a.terminalMu.Lock()
+	defer a.terminalMu.Unlock()
 	a.mu.Lock()
-	going, ended, bad := slices.Clone(a.going), a.ended, a.bad
+	going, ended, bad := slices.Clone(a.active), a.finished, a.failed
 	a.mu.Unlock()
 	line := ""
 	for _, s := range going {
@@ -146,21 +146,23 @@ func (a *audience) look() {
 		line = terminal.Join(terminal.Elapsed(time.Since(s.began)), status)
 	}
 	if len(going) > 1 {
-		line = manyOf(going, ended, bad)
+		line = parallelStatus(going, ended, bad)
 	}
 	a.line.Set(line)
 }
 
-// manyOf returns the status of several parallel runs.
-func manyOf(going []*shownRun, ended, bad int) string {
-	names := phrase.Each(going, func(s *shownRun) string { return phrase.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began)) })
+// parallelStatus returns the status of several parallel runs.
+func parallelStatus(going []*displayedRun, ended, bad int) string {
+	names := phrase.Each(going, func(s *displayedRun) string {
+		return phrase.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began))
+	})
 	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", ended, bad), fmt.Sprintf("%d running: %s", len(going), strings.Join(names, ", ")))
 }
 
 // begin shows a new run. head describes the run, and followers get its changes. The caller must
 // call shownRun.over when the run ends.
-func (a *audience) begin(head record.Run, name string, followers ...func(record.Change)) *shownRun {
-	s := &shownRun{audience: a, name: name, began: time.Now()}
+func (a *runDisplay) begin(head record.Run, name string, followers ...func(record.Change)) *displayedRun {
+	s := &displayedRun{display: a, name: name, began: time.Now()}
 	if a.site != nil {
 		s.page = a.site.Begin(&head, name)
 		followers = append(followers, s.page.Follow)
@@ -168,30 +170,30 @@ func (a *audience) begin(head record.Run, name string, followers ...func(record.
 	s.book = record.New(head, followers...)
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.going = append(a.going, s)
+	a.active = append(a.active, s)
 	return s
 }
 
-// over shows the end of the run. For reproduce, see record.Run.
-func (s *shownRun) over(err error, reproduce ...string) {
+// finish shows the end of the run. For reproduce, see record.Run.
+func (s *displayedRun) finish(err error, reproduce ...string) {
 	run := s.book.Run()
 	run.Reproduce = reproduce
 	if s.page != nil {
 		s.page.Finish(run, err)
 	}
-	a := s.audience
+	a := s.display
 	a.mu.Lock()
-	a.going = slices.DeleteFunc(a.going, func(o *shownRun) bool { return o == s })
-	a.ended++
+	a.active = slices.DeleteFunc(a.active, func(o *displayedRun) bool { return o == s })
+	a.finished++
 	if err != nil || !run.OK() {
-		a.bad++
+		a.failed++
 	}
 	a.mu.Unlock()
-	a.look() // remove the old status line below the result
+	a.refresh() // remove the old status line below the result
 }
 
 func newServe(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
-	f := runFlags{stay: true}
+	f := runFlags{serveAfterRuns: true}
 	cmd := &cobra.Command{
 		Use:   "serve SUITE|DIR…",
 		Short: "run suites, and watch them in a browser",
@@ -211,7 +213,7 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.audience.site, s.url = site, server.URL()+"/"
+	s.display.site, s.url = site, server.URL()+"/"
 	_, port, _ := net.SplitHostPort(server.Addr())
 	f.ui = net.JoinHostPort(network.HostOf(f.ui), port) // see handover
 	_, _ = fmt.Fprintf(s.std.Out, "serving runs on %s: %s\n", server.Addr(), s.url)
@@ -228,7 +230,7 @@ func ServePages(
 	pages = s.Guard(pages)
 	if !s.ServesTLS() {
 		host := network.HostOf(addr)
-		pages = daemon.GuardHost(func(name string) bool { return ownName(host, name) }, pages)
+		pages = daemon.GuardHost(func(name string) bool { return isOwnHostname(host, name) }, pages)
 	}
 	server, err := daemon.StartHTTP(ctx, network.System(), s, flag, addr, pages, log)
 	if err != nil {
@@ -244,10 +246,10 @@ func ClosePages(server *daemon.HTTPServer) error {
 	return server.Close(ctx)
 }
 
-// ownName reports whether name is a name of this server. bound is the host that the server listens
+// isOwnHostname reports whether name is a name of this server. bound is the host that the server listens
 // on. The server refuses requests for other names, because a web site could point its own name to
 // this server (DNS rebinding). IP addresses are safe.
-func ownName(bound, name string) bool {
+func isOwnHostname(bound, name string) bool {
 	if daemon.LoopbackHost(name) || daemon.LoopbackHost(bound) {
 		return daemon.LoopbackHost(name)
 	}
@@ -258,8 +260,8 @@ func ownName(bound, name string) bool {
 	return strings.EqualFold(name, bound) || err == nil && strings.EqualFold(name, own)
 }
 
-// stay reports err, the error of the runs, and then serves the pages until ctx ends.
-func (s *session) stay(ctx context.Context, err error) error {
+// keepServing reports err, the error of the runs, and then serves the pages until ctx ends.
+func (s *session) keepServing(ctx context.Context, err error) error {
 	if e, ok := errors.AsType[cmdline.Exit](err); cmdline.Interrupted(ctx) != nil || ok && e.Code == cmdline.Usage {
 		return err
 	}

@@ -19,8 +19,8 @@ import (
 
 // This file shows the findings of "explore", and writes the suites that repeat them.
 
-// file returns the path of the suite that reproduces a failure of a seed. For nth, see explore.Shrunk.
-func (f *exploreFlags) file(seed uint64, nth int) string {
+// reproducerPath returns the path of the suite that reproduces a failure of a seed. For nth, see explore.Shrunk.
+func (f *exploreCommand) reproducerPath(seed uint64, nth int) string {
 	dir, base := filepath.Split(f.explore.Suite.File)
 	name := fmt.Sprint(strings.TrimSuffix(base, filepath.Ext(base)), ".seed-", seed)
 	if nth > 0 {
@@ -33,12 +33,12 @@ func (f *exploreFlags) file(seed uint64, nth int) string {
 // without this mark. Older releases continue it with "coordinator explore".
 const foundBy = "Found by: peerlab "
 
-// head returns the first lines of a suite that explore writes: its origin, its command, its folder and its seed.
-func (f *exploreFlags) head(seed uint64, nth int) []string {
+// reproducerHeader returns the first lines of a suite that explore writes: its origin, its command, its folder and its seed.
+func (f *exploreCommand) reproducerHeader(seed uint64, nth int) []string {
 	name := phrase.Clean(filepath.Base(f.explore.Suite.File))
-	lines := []string{fmt.Sprintf("# %sexplore, in %s.", foundBy, name), "# Run it with: " + f.runLine(seed, f.file(seed, nth))}
-	lines = append(lines, indent("# ", sameBuild(f, f.explore.Suite))...)
-	if paths := f.explore.Suite.PathsFrom(filepath.Dir(f.file(seed, nth))); paths != "" {
+	lines := []string{fmt.Sprintf("# %sexplore, in %s.", foundBy, name), "# Run it with: " + f.runLine(seed, f.reproducerPath(seed, nth))}
+	lines = append(lines, indent("# ", buildFlagsHint(f, f.explore.Suite))...)
+	if paths := f.explore.Suite.PathsFrom(filepath.Dir(f.reproducerPath(seed, nth))); paths != "" {
 		lines = append(lines, paths)
 	}
 	if f.explore.Real || f.explore.Suite.Program.Kind != program.Own { // package labtest cannot replay it
@@ -49,23 +49,23 @@ func (f *exploreFlags) head(seed uint64, nth int) []string {
 
 // showFound names a new kind of failure at once, because the search may take long. Its evidence
 // follows in the summary.
-func (f *exploreFlags) showFound(g *explore.Group) {
-	why := reasons(g, len(g.Details))
+func (f *exploreCommand) showFound(g *explore.Group) {
+	why := failureReasons(g, len(g.Details))
 	f.print(append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What)}, indent("    ", why[:min(1, len(why))])...))
 }
 
 // showSearched says that only the shrinking is left.
-func (f *exploreFlags) showSearched(found *explore.Findings) {
-	f.print([]string{fmt.Sprintf("searched %s; shrinking for at most %s, or until Ctrl-C", counts(found), f.explore.Shrink)})
+func (f *exploreCommand) showSearched(found *explore.Findings) {
+	f.print([]string{fmt.Sprintf("searched %s; shrinking for at most %s, or until Ctrl-C", describeCounts(found), f.explore.Shrink)})
 }
 
 func indent(by string, lines []string) []string {
 	return phrase.Each(lines, func(line string) string { return by + line })
 }
 
-// show prints the results and writes the suites. If cut is set, the search ended early, and show
+// showFindings prints the results and writes the suites. If cut is set, the search ended early, and showFindings
 // must not claim that all seeds pass.
-func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult, err error) {
+func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *searchResult, err error) {
 	r = newSearchResult(f.explore.Suite, found, cut)
 	r.Settings = settingsOf(f.chosenRunner(), f.explore.Suite)
 	r.Settings.Deterministic = r.Settings.Deterministic && !found.Totals.Nondeterministic()
@@ -87,7 +87,7 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	}
 	f.showTotals(found)
 	if found.Starved() {
-		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Empty/found.Runs, f.starvedAdvice(found))
+		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Empty/found.Runs, f.inconclusiveAdvice(found))
 	}
 	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards leave gaps
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
@@ -96,7 +96,7 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	if f.explore.Real {
 		ran = phrase.Duration(found.Virtual) + " of runs"
 	}
-	r.summary = fmt.Sprintf("%s %s  %s, %s in %s", r.Verdict, r.Suite, counts(found), ran, phrase.Duration(time.Since(f.began)))
+	r.summary = fmt.Sprintf("%s %s  %s, %s in %s", r.Verdict, r.Suite, describeCounts(found), ran, phrase.Duration(time.Since(f.began)))
 	f.printEngine(r.Settings)
 	if line := found.Totals.Untested(); line != "" && r.Verdict == "PASS" {
 		f.print([]string{line})
@@ -105,8 +105,8 @@ func (f *exploreFlags) show(found *explore.Findings, cut bool) (r *searchResult,
 	return r, err
 }
 
-// counts says how many seeds have run, and with which results.
-func counts(found *explore.Findings) string {
+// describeCounts says how many seeds have run, and with which results.
+func describeCounts(found *explore.Findings) string {
 	line := phrase.Counted(found.Runs, "seed")
 	if found.Failed > 0 {
 		line += fmt.Sprintf(", %d failed in %s", found.Failed, phrase.Counted(len(found.Groups), "way"))
@@ -123,16 +123,16 @@ func counts(found *explore.Findings) string {
 	return line
 }
 
-// starvedAdvice says how more seeds can get a verdict.
-func (f *exploreFlags) starvedAdvice(found *explore.Findings) string {
+// inconclusiveAdvice says how more seeds can get a verdict.
+func (f *exploreCommand) inconclusiveAdvice(found *explore.Findings) string {
 	if len(f.explore.Suite.Chaos) == 0 || !found.Hindered() {
 		return "coverage is lower than the seed count suggests"
 	}
 	return `if the faults prevent progress, run chaos for longer, or limit it with "longest" or "at most 1 down"`
 }
 
-// writeFound writes a suite. It only replaces files that explore has written.
-func writeFound(file string, src []byte) error {
+// writeReproducer writes a suite. It only replaces files that explore has written.
+func writeReproducer(file string, src []byte) error {
 	before, err := os.ReadFile(file)
 	if err == nil && !strings.HasPrefix(string(before), "# "+foundBy) {
 		return fmt.Errorf("%s already exists and was not generated by \"explore\"; choose another directory with --out", file)
@@ -143,7 +143,7 @@ func writeFound(file string, src []byte) error {
 	return nil
 }
 
-func (f *exploreFlags) showDurations(all []explore.Duration) {
+func (f *exploreCommand) showDurations(all []explore.Duration) {
 	if len(all) == 0 {
 		return
 	}

@@ -16,7 +16,7 @@ import (
 func TestAudience(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
-		a := &audience{site: report.NewSite()}
+		a := &runDisplay{site: report.NewSite()}
 		stop := a.start()
 		a.site.Expect(true)
 		first := a.begin(record.Run{Suite: "one", Peers: []string{"alice"}}, "first")
@@ -26,7 +26,7 @@ func TestAudience(t *testing.T) {
 		<-time.After(2 * time.Second)
 		second := a.begin(record.Run{}, "second\x1b[2J")
 		<-time.After(time.Second)
-		if got, want := manyOf(a.going, a.ended, a.bad), "0 runs finished, 0 failed  2 running: first 3.0s, second[2J 1.0s"; got != want {
+		if got, want := parallelStatus(a.active, a.finished, a.failed), "0 runs finished, 0 failed  2 running: first 3.0s, second[2J 1.0s"; got != want {
 			t.Errorf("the status of two runs is %q, want %q", got, want)
 		}
 		page := httptest.NewRecorder()
@@ -34,11 +34,11 @@ func TestAudience(t *testing.T) {
 		if !strings.Contains(page.Body.String(), "waits for alice") {
 			t.Error("the page does not show that the first run waits for alice")
 		}
-		second.over(errors.New("port taken"))
+		second.finish(errors.New("port taken"))
 		first.book.Write(record.Change{End: &record.End{}})
-		first.over(nil)
-		if a.ended != 2 || a.bad != 1 || len(a.going) > 0 {
-			t.Errorf("%d runs have ended, %d of them failed", a.ended, a.bad)
+		first.finish(nil)
+		if a.finished != 2 || a.failed != 1 || len(a.active) > 0 {
+			t.Errorf("%d runs have ended, %d of them failed", a.finished, a.failed)
 		}
 		stop()
 	})
@@ -48,7 +48,7 @@ func TestProgressInALog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log strings.Builder
-		a := &audience{log: &log}
+		a := &runDisplay{log: &log}
 		stop := a.start()
 		synctest.Wait()
 		book := a.begin(record.Run{Peers: []string{"alice"}}, "long").book
@@ -67,13 +67,13 @@ func TestProgressInALog(t *testing.T) {
 func TestAudienceWithoutTerminal(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	line, std := newLine(cmdline.Stdio{Out: &out})
+	line, std := newStatusLine(cmdline.Stdio{Out: &out})
 	if line != nil || std.Out != &out {
 		t.Error("there is a status line without a terminal")
 	}
-	a := &audience{}
+	a := &runDisplay{}
 	defer a.start()()
-	a.begin(record.Run{}, "x").over(nil)
+	a.begin(record.Run{}, "x").finish(nil)
 }
 
 func TestOwnName(t *testing.T) {
@@ -94,7 +94,7 @@ func TestOwnName(t *testing.T) {
 		{"lab.example", "evil.example", false},
 		{"192.0.2.1", "evil.example", false},
 	} {
-		if got := ownName(tt.bound, tt.name); got != tt.want {
+		if got := isOwnHostname(tt.bound, tt.name); got != tt.want {
 			t.Errorf("a page on %s accepts the name %q: %v", tt.bound, tt.name, got)
 		}
 	}

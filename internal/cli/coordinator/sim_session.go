@@ -26,36 +26,36 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// simulating runs many simulations of one suite, for explorations and studies.
-type simulating struct {
+// simSession runs many simulations of one suite, for explorations and studies.
+type simSession struct {
 	runnersim.Simulator
 	setup lab.Setup
 	set   map[string]string // params of the suite
 
-	std   cmdline.Stdio
-	began time.Time
-	line  *terminal.Line // nil without a terminal
-	needs demand
+	std          cmdline.Stdio
+	began        time.Time
+	line         *terminal.Line // nil without a terminal
+	memoryNeeded memoryEstimate
 
-	mu     sync.Mutex
-	told   time.Time // guarded by mu; when status last printed a line without a terminal
-	latest string    // guarded by mu; the text of status
+	mu           sync.Mutex
+	lastLogged   time.Time // guarded by mu; when status last printed a line without a terminal
+	latestStatus string    // guarded by mu; the text of status
 }
 
-func (s *simulating) add(flags *pflag.FlagSet, jobs *int) {
+func (s *simSession) addSimFlags(flags *pflag.FlagSet, jobs *int) {
 	flags.IntVar(jobs, "jobs", runtime.GOMAXPROCS(0), "maximum parallel runs")
 	s.set = addSet(flags)
 	s.Flags(flags)
 }
 
-// read parses a suite with these params.
-func (s *simulating) read(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
+// readSimSuite parses a suite with these params.
+func (s *simSession) readSimSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
 	s.setup.Suites.Params = set
 	return parseOne(std, apps, s, file, &s.setup.Suites)
 }
 
 // parseOne parses one suite for a runner, and finds its programs.
-func parseOne(std cmdline.Stdio, apps []func() app.App, r able, file string, o *suite.Options) (*suite.Suite, error) {
+func parseOne(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, file string, o *suite.Options) (*suite.Suite, error) {
 	suites, err := parseSuites(std, apps, r, []string{file}, o)
 	if err == nil {
 		err = findPrograms(std, r, suites)
@@ -66,79 +66,79 @@ func parseOne(std cmdline.Stdio, apps []func() app.App, r able, file string, o *
 	return suites[0], nil
 }
 
-// during prepares the engine of a spec, and calls work.
-func (s *simulating) during(ctx context.Context, spec *sim.Spec, work func(context.Context) (failed bool, err error)) error {
+// withSimulator prepares the engine of a spec, and calls work.
+func (s *simSession) withSimulator(ctx context.Context, spec *sim.Spec, work func(context.Context) (failed bool, err error)) error {
 	s.setup.Itself = cmdline.SelfCommand
 	s.setup.Say = cmdline.NoticePrinter(s.std.Err)
 	if err := s.Open(ctx, &s.setup, spec); err != nil {
-		return cmp.Or(cmdline.Interrupted(ctx), exitOf(err))
+		return cmp.Or(cmdline.Interrupted(ctx), withExitCode(err))
 	}
 	defer s.Close()
-	return s.timed(ctx, work)
+	return s.withProgress(ctx, work)
 }
 
-// timed calls work with a line for its progress, and returns its exit code as an error.
-func (s *simulating) timed(ctx context.Context, work func(context.Context) (failed bool, err error)) error {
+// withProgress calls work with a line for its progress, and returns its exit code as an error.
+func (s *simSession) withProgress(ctx context.Context, work func(context.Context) (failed bool, err error)) error {
 	s.began = time.Now()
-	s.told = s.began
-	s.latest = "no run has finished yet"
+	s.lastLogged = s.began
+	s.latestStatus = "no run has finished yet"
 	defer s.line.Set("")
-	defer sleep.Repeat(ctx, quietAtMost, func(context.Context) { s.repeatStatus() })()
+	defer sleep.Repeat(ctx, heartbeatInterval, func(context.Context) { s.repeatStatus() })()
 	var failed bool
 	var err error
-	guard := memoryGuard{demand: s.needs, free: memory.Free, say: cmdline.NoticePrinter(s.std.Err)}
-	short := guard.during(ctx, func(ctx context.Context) { failed, err = work(ctx) })
+	guard := memoryGuard{memoryEstimate: s.memoryNeeded, free: memory.Free, say: cmdline.NoticePrinter(s.std.Err)}
+	short := guard.run(ctx, func(ctx context.Context) { failed, err = work(ctx) })
 	if err = cmp.Or(short, err); err == nil && failed {
 		err = cmdline.Exit{Code: cmdline.Failed}
 	}
 	return cmp.Or(cmdline.Interrupted(ctx), err)
 }
 
-// tellEvery is the time between lines of progress without a terminal.
-const tellEvery = 10 * time.Second
+// progressLogInterval is the time between lines of progress without a terminal.
+const progressLogInterval = 10 * time.Second
 
-// status shows the progress. An empty text removes it from the terminal.
-func (s *simulating) status(text string) {
+// setStatus shows the progress. An empty text removes it from the terminal.
+func (s *simSession) setStatus(text string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.latest = text
+	s.latestStatus = text
 	s.showStatus()
 }
 
 // repeatStatus shows that time passes while runs take long.
-func (s *simulating) repeatStatus() {
+func (s *simSession) repeatStatus() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.showStatus()
 }
 
 // showStatus shows the latest text. The caller holds the lock.
-func (s *simulating) showStatus() {
-	text := s.latest
+func (s *simSession) showStatus() {
+	text := s.latestStatus
 	if text != "" {
 		text = terminal.Join(terminal.Elapsed(time.Since(s.began)), text)
 	}
 	switch {
 	case s.line != nil:
 		s.line.Set(text)
-	case text != "" && time.Since(s.told) > tellEvery:
-		s.told = time.Now()
+	case text != "" && time.Since(s.lastLogged) > progressLogInterval:
+		s.lastLogged = time.Now()
 		_, _ = fmt.Fprintln(s.std.Err, text)
 	}
 }
 
-// run returns the function that runs a spec.
-func (s *simulating) run(of *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
+// simRunFunc returns the function that runs a spec.
+func (s *simSession) simRunFunc(of *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
 	return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		book := record.New(runHead(of, s, spec.Seed))
 		_, err := s.Simulate(ctx, &s.setup, spec, book)
-		return simulated(book, err)
+		return simulationResult(book, err)
 	}
 }
 
-// simulated returns the result of a simulation. The record is nil if the run did not finish, unless the
+// simulationResult returns the result of a simulation. The record is nil if the run did not finish, unless the
 // simulation broke.
-func simulated(book *record.Book, err error) (*record.Run, error) {
+func simulationResult(book *record.Book, err error) (*record.Run, error) {
 	run := book.Run()
 	if _, broke := errors.AsType[*sim.BrokenError](err); !run.Over && !broke {
 		return nil, err

@@ -1,0 +1,106 @@
+package coordinator
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/internal/cli/cmdline"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+	"peerlab.example/peerlab/internal/testcoord/lab"
+	"peerlab.example/peerlab/internal/testcoord/suite"
+)
+
+// This file gives results to the suites that cannot start.
+
+// cannotStart is the title of the failure of such a suite.
+const cannotStart = "the suite cannot start"
+
+// invalidSuite is a suite that cannot be read, has mistakes, or names a program that is missing.
+type invalidSuite struct {
+	file string
+	err  error
+}
+
+// invalidSuitesError has the exit code Usage. Its errors were already printed.
+type invalidSuitesError []invalidSuite
+
+func (e invalidSuitesError) Error() string { return e.Unwrap().Error() }
+
+func (invalidSuitesError) Unwrap() error { return cmdline.Exit{Code: cmdline.Usage} }
+
+// orNil returns nil if no suite is wrong.
+func (e invalidSuitesError) orNil() error {
+	if len(e) == 0 {
+		return nil
+	}
+	return e
+}
+
+// runnableSuites returns the suites to run, and the wrong ones. If any is wrong, the others run only with
+// --keep-going.
+func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesError, error) {
+	suites, err := s.parse(paths)
+	wrong, ok := errors.AsType[invalidSuitesError](err)
+	if err != nil && !ok {
+		return nil, nil, err
+	}
+	if suites, err = s.flags.selectSuites(suites); err != nil && len(wrong) == 0 { // else the wrong one may be meant
+		return nil, nil, err
+	}
+	missing, _ := errors.AsType[invalidSuitesError](findPrograms(s.std, s.flags.runner, suites))
+	if wrong = append(wrong, missing...); len(wrong) > 0 && !s.flags.KeepGoing {
+		return nil, wrong, nil
+	}
+	return slices.DeleteFunc(suites, func(of *suite.Suite) bool {
+		return slices.ContainsFunc(missing, func(w invalidSuite) bool { return w.file == of.File })
+	}), wrong, nil
+}
+
+// placeholderSuites returns a suite without steps for each wrong one.
+func (e invalidSuitesError) placeholderSuites() (suites []*suite.Suite) {
+	for _, w := range e {
+		base := filepath.Base(w.file)
+		suites = append(suites, &suite.Suite{Name: strings.TrimSuffix(base, filepath.Ext(base)), File: w.file})
+	}
+	return suites
+}
+
+// addInvalidSuite adds a wrong suite to the results. of is its stand-in.
+func (r *runBatch) addInvalidSuite(w invalidSuite, of *suite.Suite) error {
+	r.done, r.failed = r.done+1, append(r.failed, r.dirNames[of])
+	r.flags.github.addInvalidSuite(w)
+	run := record.New(record.Run{Suite: of.Name, File: of.File, Runner: r.flags.runnerName, Start: time.Now()}).Run()
+	if r.many {
+		run.Title = r.dirNames[of]
+	}
+	return r.reports.add(withProblem(run, cannotStart, w.err), r.runDir(of, 1), run.Title)
+}
+
+// recordOfError returns the record of a job that ended with an error. run is nil if nothing was started.
+func (r *runBatch) recordOfError(run *record.Run, err error, job *lab.Job, title string) *record.Run {
+	switch {
+	case run == nil:
+		run = withProblem(record.New(r.head(job)).Run(), cannotStart, err)
+	case run.OK():
+		run = withProblem(run, "the run ended with an error", err)
+	default:
+		return run
+	}
+	if r.many { // the session ends with only its first error
+		run.Title = title
+		_, _ = fmt.Fprintf(job.Out, "FAIL %s  %s\n", phrase.Clean(title), phrase.Clean(err.Error()))
+	}
+	return run
+}
+
+// withProblem ends a run with a problem.
+func withProblem(run *record.Run, text string, err error) *record.Run {
+	problem := record.Problem{Text: text, Details: strings.Split(err.Error(), "\n"), At: run.Duration}
+	run.Problems, run.Over = append(slices.Clone(run.Problems), problem), true
+	return run
+}
