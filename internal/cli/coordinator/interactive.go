@@ -97,7 +97,7 @@ func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 			}
 			h.keptPeers.Store(true)
 			defer begin()()
-			p.Keep(ctx)
+			p.OpenAfterFailure(ctx)
 			return true
 		}
 	}

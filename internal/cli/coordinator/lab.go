@@ -146,9 +146,9 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	seen := s.display.begin(s.head(job), of.Name, p.Follow)
 	job.Book = seen.book
 	job.Book.Verbose = true
-	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Join(c, bootstrap, job.Book.Write) }
+	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Attach(c, bootstrap, job.Book.Write) }
 	job.Keep = func(ctx context.Context) bool {
-		err = p.Lab(ctx, s.apps)
+		err = p.OpenLab(ctx, s.apps)
 		return true
 	}
 	err = errors.Join(withExitCode(f.runner.Run(ctx, job)), err)

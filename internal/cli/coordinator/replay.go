@@ -147,10 +147,10 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 	}
 	p := prompt.New(s.promptConfig(s.std), job)
 	link := func(at time.Duration) string { return replayCommand(f.runner, job.Setup, of, job.Seed, at, run.Run) }
-	if err := p.Visit(run, cmp.Or(f.replay.at, run.End), link); err != nil {
+	if err := p.AttachReplay(run, cmp.Or(f.replay.at, run.End), link); err != nil {
 		return cmdline.UsageError(fmt.Errorf("--at: %w", err))
 	}
-	err = p.Travel(ctx)
+	err = p.OpenReplay(ctx)
 	if err == nil && p.Failed() {
 		err = cmdline.Exit{Code: cmdline.Failed}
 	}

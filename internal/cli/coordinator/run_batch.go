@@ -154,7 +154,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 		waiting := c.Waiting
 		seen.waiting.Store(&waiting)
 		if p != nil {
-			p.Join(c, bootstrap, p.Follow)
+			p.Attach(c, bootstrap, p.Follow)
 		}
 	}
 	err := withExitCode(r.flags.runner.Run(ctx, job))

@@ -27,9 +27,9 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 		return console.CompleteFiles(rest), len(first) + 1
 	}
 	c := p.completer(ctx)
-	if _, noName := p.suite.Select(first); more && p.words[first].args && noName != nil {
+	if _, noName := p.suite.Select(first); more && p.builtins[first].takesArgs && noName != nil {
 		c.forms = nil
-		for _, form := range p.words[first].forms {
+		for _, form := range p.builtins[first].forms {
 			c.forms = append(c.forms, suite.Form{Line: first + " " + form})
 		}
 	}
@@ -43,9 +43,9 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 			}
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.words)) {
+	for _, name := range slices.Sorted(maps.Keys(p.builtins)) {
 		if from == 0 && name != "" && strings.HasPrefix(name, head) {
-			offers = append(offers, app.Suggestion{Text: name, Description: p.words[name].about})
+			offers = append(offers, app.Suggestion{Text: name, Description: p.builtins[name].summary})
 		}
 	}
 	if len(offers) == 0 && !more && from == 0 {
@@ -56,12 +56,12 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 
 // completer returns a completer that knows the run.
 func (p *Prompt) completer(ctx context.Context) completer {
-	run := p.place.Record()
+	run := p.runner.Record()
 	states := map[string]string{}
 	for _, l := range run.Lives {
 		states[l.Peer] = cmp.Or(string(l.State), "ended")
 	}
-	if m, is := p.place.(*moments); is {
+	if m, is := p.runner.(*replayRunner); is {
 		run = m.run.Run // "next" also finds later events
 	}
 	c := newCompleter(p.suite)

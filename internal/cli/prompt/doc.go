@@ -1,7 +1,7 @@
 // Package prompt lets a person or a program try lines of the suite language on the peers of a run.
 //
-// After [Prompt.Join], the peers are running: [Prompt.Lab] opens the prompt of "peerlab lab", and
-// [Prompt.Keep] and [Prompt.Step] those of --keep and --step. After [Prompt.Visit], [Prompt.Travel] opens
+// After [Prompt.Attach], the peers are running: [Prompt.OpenLab] opens the prompt of "peerlab lab", and
+// [Prompt.OpenAfterFailure] and [Prompt.Step] those of --keep and --step. After [Prompt.AttachReplay], [Prompt.OpenReplay] opens
 // the time machine, which goes to any moment of a simulated run.
 //
 //	p := prompt.New(prompt.Config{Out: os.Stdout, Lines: lines}, job)

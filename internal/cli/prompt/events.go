@@ -19,11 +19,11 @@ import (
 // linesListed is how many of the latest events or log lines a terminal shows without a pipe.
 const linesListed = 40
 
-// traced reports whether the lab has recorded an event by itself. There can be very many of them.
-func traced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
+// isTraced reports whether the lab has recorded an event by itself. There can be very many of them.
+func isTraced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
 
-// matcher parses a text such as "message from=alice". Its result also matches traced events.
-func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
+// parseEventFilter parses a text such as "message from=alice". Its result also matches traced events.
+func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, error) {
 	l := words.Line{No: 1, Src: "event " + text}
 	if err := l.Split(nil); err != nil {
 		return nil, err
@@ -40,22 +40,22 @@ func matcher(run *record.Run, text string) (func(record.Event) bool, error) {
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }
 
-// matching returns the matching events of a run in the order of their times.
-func matching(run *record.Run, match func(record.Event) bool) []record.Event {
+// filterEvents returns the filterEvents events of a run in the order of their times.
+func filterEvents(run *record.Run, match func(record.Event) bool) []record.Event {
 	found := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !match(e) })
 	slices.SortStableFunc(found, func(a, b record.Event) int { return cmp.Compare(a.At, b.At) })
 	return found
 }
 
-// past returns what has happened so far, with the latest lines of long logs, which a record gets only at
+// recordSoFar returns what has happened so far, with the latest lines of long logs, which a record gets only at
 // the end of its run.
-func (p *Prompt) past() *record.Run {
-	if m, is := p.place.(*moments); is && !m.future {
+func (p *Prompt) recordSoFar() *record.Run {
+	if m, is := p.runner.(*replayRunner); is && !m.forked {
 		run := *m.run.Run
-		run.Events = matching(&run, func(e record.Event) bool { return e.At <= m.run.Now })
+		run.Events = filterEvents(&run, func(e record.Event) bool { return e.At <= m.run.Now })
 		return &run
 	}
-	run := p.place.Record()
+	run := p.runner.Record()
 	if p.peers != nil {
 		lines, left := p.peers.PendingLines()
 		run.Events = slices.Concat(run.Events, lines)
@@ -70,21 +70,21 @@ func (p *Prompt) past() *record.Run {
 
 // events is the word "events [WHO] [KIND [TEST…]]".
 func (p *Prompt) events(_ context.Context, text string) (string, error) {
-	run := p.past()
+	run := p.recordSoFar()
 	first, rest, _ := strings.Cut(text, " ")
 	peers, err := p.suite.Select(first)
 	if err == nil {
 		text = strings.TrimSpace(rest)
 	}
 	match := func(e record.Event) bool {
-		return e.GetCommand() == nil && !traced(e) || e.GetNetTrace().GetRouter() != ""
+		return e.GetCommand() == nil && !isTraced(e) || e.GetNetTrace().GetRouter() != ""
 	}
 	if text != "" {
-		if match, err = matcher(run, text); err != nil {
+		if match, err = parseEventFilter(run, text); err != nil {
 			return "", err
 		}
 	}
-	found := matching(run, func(e record.Event) bool {
+	found := filterEvents(run, func(e record.Event) bool {
 		return (peers == nil || slices.Contains(peers, e.GetNode())) && match(e)
 	})
 	if p.piped() {
@@ -100,8 +100,8 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	run := p.past()
-	found := matching(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
+	run := p.recordSoFar()
+	found := filterEvents(run, func(e record.Event) bool { return e.GetLogLine() != nil && slices.Contains(peers, e.GetNode()) })
 	return p.list(run, phrase.Each(found, func(e record.Event) string {
 		text := e.GetLogLine().GetText()
 		if level := e.GetLogLine().GetLevel(); level != "" {

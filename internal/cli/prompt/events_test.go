@@ -70,7 +70,7 @@ func opened(t *testing.T, peers string) (*Prompt, *recorded, *strings.Builder) {
 	}
 	out, place := &strings.Builder{}, &recorded{run: election()}
 	p := New(Config{Out: out, Err: out}, &lab.Job{Suite: s})
-	p.place, p.open = place, true
+	p.runner, p.open = place, true
 	p.faults.Store(&[]string{})
 	return p, place, out
 }
@@ -125,8 +125,8 @@ func TestStorm(t *testing.T) {
 			for _, e := range events {
 				p.Follow(record.Change{Event: &e})
 			}
-			<-time.After(stormPeriod)
-			p.tell(newsEvery)
+			<-time.After(limitPeriod)
+			p.flushNotices(noticeBatchDelay)
 			return out.String()
 		}
 		ticks := slices.Repeat([]record.Event{emitted(time.Second, "bob", "tick")}, 500)
@@ -135,7 +135,7 @@ func TestStorm(t *testing.T) {
 		}
 		const tick, elected = "   1.0s  bob | tick term=2\n", "   5.0s  alice | elected term=2\n"
 		for i, c := range []struct{ got, want string }{
-			{period(slices.Concat(ticks, election().Events)...), strings.Repeat(tick, stormAfter) + elected + sum(490)},
+			{period(slices.Concat(ticks, election().Events)...), strings.Repeat(tick, maxEventsPerKind) + elected + sum(490)},
 			{period(ticks...), sum(500)},
 			{period(), ""},
 			{period(ticks[0]), tick},
@@ -178,19 +178,19 @@ func TestViewWatch(t *testing.T) {
 // TestSeekFollowsTracedMessages checks where prev and next go.
 func TestSeekFollowsTracedMessages(t *testing.T) {
 	t.Parallel()
-	m := &moments{run: &sim.Replay{Run: election(), End: time.Minute}}
+	m := &replayRunner{run: &sim.Replay{Run: election(), End: time.Minute}}
 	for _, c := range []struct {
 		text      string
 		direction int
 		from, to  time.Duration
 	}{
 		{"sent", -1, time.Minute, 3 * time.Second},
-		{"sent", -1, 3*time.Second + instant, time.Second},
+		{"sent", -1, 3*time.Second + eventRecordDelay, time.Second},
 		{"sent text~^v", -1, time.Minute, time.Second},
-		{"", 1, time.Second + instant, 3 * time.Second},
+		{"", 1, time.Second + eventRecordDelay, 3 * time.Second},
 		{"log_line", 1, 0, 2 * time.Second},
 	} {
-		m.asked = c.from
+		m.jumpTarget = c.from
 		if e, err := m.nearest(c.text, c.direction); err != nil || e.At != c.to {
 			t.Errorf("%+v: got %s, %v", c, e.At, err)
 		}
@@ -202,7 +202,7 @@ func TestListsEndAtTheMoment(t *testing.T) {
 	t.Parallel()
 	p, place, _ := opened(t, "alice bob")
 	place.run.LeftOut = map[string]uint64{"log lines": 7}
-	p.place = &moments{run: &sim.Replay{Run: place.run, Now: 2500 * time.Millisecond}}
+	p.runner = &replayRunner{run: &sim.Replay{Run: place.run, Now: 2500 * time.Millisecond}}
 	const note = "\nnote: 7 log lines were not recorded: limit reached"
 	if got, err := p.logs(t.Context(), ""); err != nil || got != "2.000s alice: started"+note {
 		t.Errorf("logs: got %q, %v, want only the first line", got, err)

@@ -13,11 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// optional matches the innermost optional part of a form.
-var optional = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })
+// optionalPattern matches the innermost optionalPattern part of a form.
+var optionalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })
 
-// choices returns the forms that a placeholder stands for, or nil.
-func choices(placeholder string) (forms []string) {
+// placeholderForms returns the forms that a placeholder stands for, or nil.
+func placeholderForms(placeholder string) (forms []string) {
 	switch placeholder {
 	case "RULE":
 		forms = phrase.Each(suite.RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
@@ -35,14 +35,14 @@ func choices(placeholder string) (forms []string) {
 	return forms
 }
 
-// expand returns a form with each optional part and without it, and with each of the choices.
-func expand(form string) (out []string) {
-	if at := optional().FindStringSubmatchIndex(form); at != nil {
-		return append(expand(form[:at[0]]+form[at[1]:]), expand(form[:at[3]]+form[at[4]:at[5]]+form[at[1]:])...)
+// expandForm returns a form with each optional part and without it, and with each of the choices.
+func expandForm(form string) (out []string) {
+	if at := optionalPattern().FindStringSubmatchIndex(form); at != nil {
+		return append(expandForm(form[:at[0]]+form[at[1]:]), expandForm(form[:at[3]]+form[at[4]:at[5]]+form[at[1]:])...)
 	}
 	for part := range strings.FieldsSeq(form) {
-		for _, choice := range choices(part) {
-			out = append(out, expand(strings.Replace(form, part, strings.ReplaceAll(choice, `\|`, "|"), 1))...)
+		for _, choice := range placeholderForms(part) {
+			out = append(out, expandForm(strings.Replace(form, part, strings.ReplaceAll(choice, `\|`, "|"), 1))...)
 		}
 		if out != nil {
 			return out
@@ -51,17 +51,17 @@ func expand(form string) (out []string) {
 	return []string{form}
 }
 
-// literal matches the parts of a form that are typed as they are, such as "partition" and "full|ok".
-var literal = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
+// literalPattern matches the parts of a form that are typed as they are, such as "partition" and "full|ok".
+var literalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
 
-// next returns the part of a form for the word after the typed ones, or "" if they have another form.
+// nextPart returns the part of a form for the word after the typed ones, or "" if they have another form.
 // For COMMAND, it also returns how many of them come before the command.
-func (c completer) next(form, typed []string) (part string, before int) {
+func (c completer) nextPart(form, typed []string) (part string, before int) {
 	for i, part := range form {
 		switch {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
-		case literal().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
+		case literalPattern().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
 			part == "WHO" && (slices.Contains(c.Keywords, typed[i]) || beginsCount(typed[i])) && !c.declares(typed[i]),
 			part == "$NAME" && typed[i][0] != '$',
 			part == "N" && !isDigit(typed[i][0]) && typed[i][0] != '$',

@@ -24,7 +24,7 @@ const (
 func (p *Prompt) help(_ context.Context, about string) (string, error) {
 	forms := p.overview()
 	if about != "" {
-		forms = slices.DeleteFunc(slices.Concat(suite.Forms(), p.ownForms()), func(f suite.Form) bool {
+		forms = slices.DeleteFunc(slices.Concat(suite.Forms(), p.builtinForms()), func(f suite.Form) bool {
 			return !slices.Contains(strings.Fields(f.Line), about)
 		})
 	}
@@ -57,14 +57,14 @@ func (p *Prompt) overview() (forms []suite.Form) {
 	}
 	row("partition …, kill …, heal", "inject and heal faults; see \"help lab\"")
 	row("expect …", "checks a condition; any other suite line works, too")
-	return append(forms, p.ownForms()...)
+	return append(forms, p.builtinForms()...)
 }
 
-// ownForms describes the prompt's own words.
-func (p *Prompt) ownForms() (forms []suite.Form) {
-	for _, name := range slices.Sorted(maps.Keys(p.words)) {
-		if w := p.words[name]; w.about != "" {
-			forms = append(forms, suite.Form{Line: strings.TrimSpace(name + " " + w.usage), Meaning: w.about})
+// builtinForms describes the prompt's own words.
+func (p *Prompt) builtinForms() (forms []suite.Form) {
+	for _, name := range slices.Sorted(maps.Keys(p.builtins)) {
+		if w := p.builtins[name]; w.summary != "" {
+			forms = append(forms, suite.Form{Line: strings.TrimSpace(name + " " + w.usage), Meaning: w.summary})
 		}
 	}
 	return forms

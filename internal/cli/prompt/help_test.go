@@ -29,10 +29,10 @@ func TestHelpKeepsItsIndent(t *testing.T) {
 func TestHelpRepeatsNoWord(t *testing.T) {
 	t.Parallel()
 	p, _, _ := opened(t, "alice")
-	(&moments{prompt: p}).addWords()
-	for name, w := range p.words {
-		if slices.Contains(strings.Fields(w.usage+" "+w.about), name) {
-			t.Errorf("the help of %s repeats that word: %s", name, w.about)
+	(&replayRunner{prompt: p}).addBuiltins()
+	for name, w := range p.builtins {
+		if slices.Contains(strings.Fields(w.usage+" "+w.summary), name) {
+			t.Errorf("the help of %s repeats that word: %s", name, w.summary)
 		}
 	}
 }
@@ -49,8 +49,8 @@ func TestActionsWithoutLab(t *testing.T) {
 	} {
 		p, place, _ := opened(t, "alice bob kill\ngroup stop = bob")
 		p.Execute(t.Context(), typed, nil)
-		if !slices.Equal(place.lines, []string{want}) || !slices.ContainsFunc(p.kept, func(l savedLine) bool { return l.text == want }) {
-			t.Errorf("%s: ran %q and kept %v for save, want %q", typed, place.lines, p.kept, want)
+		if !slices.Equal(place.lines, []string{want}) || !slices.ContainsFunc(p.history, func(l savedLine) bool { return l.text == want }) {
+			t.Errorf("%s: ran %q and kept %v for save, want %q", typed, place.lines, p.history, want)
 		}
 	}
 }

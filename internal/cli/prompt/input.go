@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// longestInput limits the memory for a line. The parser refuses much shorter ones.
-const longestInput = 1 << 20
+// maxLineBytes limits the memory for a line. The parser refuses much shorter ones.
+const maxLineBytes = 1 << 20
 
 // ReadLines sends the lines of a file, for Config.Lines and Config.ReadError. It cuts a line a little
 // after longestInput bytes. Its goroutine runs until the end of the file or of the process, because
@@ -25,7 +25,7 @@ func ReadLines(file io.Reader) (<-chan string, func() error) {
 		var line []byte
 		for in := bufio.NewReader(file); ; {
 			part, more, err := in.ReadLine()
-			if len(line) <= longestInput {
+			if len(line) <= maxLineBytes {
 				line = append(line, part...)
 			}
 			if !more && (err == nil || len(line) > 0) {
@@ -43,11 +43,11 @@ func ReadLines(file io.Reader) (<-chan string, func() error) {
 	return lines, func() error { return failed }
 }
 
-// read runs Config.Lines until one of them ends the prompt, or the input ends.
-func (p *Prompt) read(ctx context.Context) error {
+// readPlainInput runs Config.Lines until one of them ends the prompt, or the input ends.
+func (p *Prompt) readPlainInput(ctx context.Context) error {
 	var block []string // the lines of an unfinished block
 	for {
-		lead, _ := p.lead()
+		lead, _ := p.promptText()
 		if p.cfg.Typed {
 			_, _ = fmt.Fprint(p.cfg.Out, lead)
 		}
@@ -58,7 +58,7 @@ func (p *Prompt) read(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		huge := len(line) > longestInput
+		huge := len(line) > maxLineBytes
 		if huge {
 			line = phrase.Shorten(line)
 		}
@@ -66,7 +66,7 @@ func (p *Prompt) read(ctx context.Context) error {
 			_, _ = fmt.Fprintln(p.cfg.Out, lead+phrase.Clean(line))
 		}
 		if huge {
-			p.refuse(line, fmt.Errorf("the line is longer than %d bytes", longestInput))
+			p.rejectLine(line, fmt.Errorf("the line is longer than %d bytes", maxLineBytes))
 			continue
 		}
 		block = append(block, line)
@@ -84,13 +84,13 @@ func (p *Prompt) read(ctx context.Context) error {
 	}
 }
 
-// refuse answers a line that cannot run.
-func (p *Prompt) refuse(line string, err error) {
-	p.bad.Store(true)
+// rejectLine answers a line that cannot run.
+func (p *Prompt) rejectLine(line string, err error) {
+	p.anyFailed.Store(true)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cfg.JSON {
-		p.write(answer{Line: line, Error: err.Error()})
+		p.writeJSON(lineResult{Line: line, Error: err.Error()})
 	} else {
 		p.print("error: " + err.Error())
 	}

@@ -16,13 +16,13 @@ import (
 func TestNoInputIsDroppedSilently(t *testing.T) {
 	t.Parallel()
 	broken := errors.New("the disk is broken")
-	text := "one\r\n" + strings.Repeat("x", 3*longestInput) + "\ntwo"
+	text := "one\r\n" + strings.Repeat("x", 3*maxLineBytes) + "\ntwo"
 	var out strings.Builder
 	cfg := Config{Out: &out}
 	cfg.Lines, cfg.ReadError = ReadLines(io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken)))
 	p, n := New(cfg, &lab.Job{Suite: &suite.Suite{}}), &notebook{}
-	p.place = n
-	if _, err := p.take(t.Context()); !errors.Is(err, broken) || !p.Failed() || !slices.Equal(n.lines, []string{"one", "two"}) {
+	p.runner = n
+	if _, err := p.readLoop(t.Context()); !errors.Is(err, broken) || !p.Failed() || !slices.Equal(n.lines, []string{"one", "two"}) {
 		t.Errorf("got %v, failed %t, %d lines", err, p.Failed(), len(n.lines))
 	}
 	if got := out.String(); !strings.Contains(got, "error: the line is longer than") || len(got) > 1000 {
@@ -34,7 +34,7 @@ func TestFailuresInTheBackgroundAreObjectsOfTheirOwn(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
 	p := New(Config{Out: &out, JSON: true}, &lab.Job{Suite: &suite.Suite{}})
-	p.answer = &answer{Line: "lab sleep 3s"}
+	p.result = &lineResult{Line: "lab sleep 3s"}
 	p.Follow(record.Change{Step: &record.Step{Text: "bob fail &", Status: record.Failed}})
 	p.Follow(record.Change{Problem: &record.Problem{Text: "bob died"}})
 	for _, want := range []string{`{"line":"bob fail &","ok":false,`, `{"ok":false,"error":"bob died"}`} {

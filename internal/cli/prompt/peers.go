@@ -17,43 +17,43 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Join connects the prompt with running peers, for Lab, Keep and Step. tell receives the steps of its
+// Attach connects the prompt with running peers, for Lab, Keep and Step. tell receives the steps of its
 // lines.
-func (p *Prompt) Join(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
-	p.peers, p.place = c, c.Live(tell)
-	p.words["peers"] = word{about: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
+func (p *Prompt) Attach(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
+	p.peers, p.runner = c, c.Live(tell)
+	p.builtins["peers"] = builtin{summary: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
 		return p.consoles() + "  bootstrap  " + bootstrap, nil
 	}}
 }
 
-// Lab suggests some commands of the applications, and runs lines until the user ends the prompt.
-func (p *Prompt) Lab(ctx context.Context, apps []func() app.App) error {
-	defer sleep.Repeat(ctx, newsEvery, func(context.Context) { p.peers.ReportDeaths() })()
+// OpenLab suggests some commands of the applications, and runs lines until the user ends the prompt.
+func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
+	defer sleep.Repeat(ctx, noticeBatchDelay, func(context.Context) { p.peers.ReportDeaths() })()
 	p.welcome(apps)
-	_, err := p.take(ctx)
+	_, err := p.readLoop(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.over, p.echo = true, true
+	p.closedByUser, p.echo = true, true
 	if p.out != nil { // from here on, only invariants and cleanup blocks decide the exit code
 		p.out = nil
-		p.bad.Store(false)
+		p.anyFailed.Store(false)
 	}
 	return err
 }
 
-// Keep lists the peers of a failed run, and runs lines until the user ends the prompt. Without an
+// OpenAfterFailure lists the peers of a failed run, and runs lines until the user ends the prompt. Without an
 // editor, it only waits until ctx ends.
-func (p *Prompt) Keep(ctx context.Context) {
+func (p *Prompt) OpenAfterFailure(ctx context.Context) {
 	until := "Ctrl-C"
 	if p.out != nil {
 		until = "Ctrl-D"
 	}
-	peers, _ := p.words["peers"].run(p, ctx, "")
+	peers, _ := p.builtins["peers"].run(p, ctx, "")
 	_, _ = fmt.Fprintf(p.cfg.Out, "\nthe peers keep running until %s; cleanup runs after that\n%s\n", until, peers)
 	if p.out == nil {
 		<-ctx.Done()
 	} else {
-		_, _ = p.take(ctx) // the interruption is a normal end
+		_, _ = p.readLoop(ctx) // the interruption is a normal end
 	}
 }
 
@@ -71,7 +71,7 @@ const (
 func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
 	place := strings.TrimPrefix(fmt.Sprintf("%s:%d", phrase.Clean(next.File), next.Line), ":")
 	_, _ = fmt.Fprintf(p.cfg.Out, "next %12s  %s\n", place, phrase.Clean(next.Text))
-	last, err := p.take(ctx)
+	last, err := p.readLoop(ctx)
 	switch last {
 	case "continue", "c", endOfInput:
 		return Continue, err
@@ -81,15 +81,15 @@ func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
 	return Next, err
 }
 
-// addStepWords adds the words that end a pause.
-func (p *Prompt) addStepWords() {
+// addStepBuiltins adds the words that end a pause.
+func (p *Prompt) addStepBuiltins() {
 	p.name = "step"
-	delete(p.words, "save")
+	delete(p.builtins, "save")
 	for _, w := range []string{"", "n", "c", "q"} {
-		p.words[w] = word{}
+		p.builtins[w] = builtin{}
 	}
-	p.words["next"] = word{about: "runs this step, like Enter"}
-	p.words["continue"] = word{about: "runs all remaining steps without pauses"}
+	p.builtins["next"] = builtin{summary: "runs this step, like Enter"}
+	p.builtins["continue"] = builtin{summary: "runs all remaining steps without pauses"}
 }
 
 // consoles lists the peers with the commands that open their consoles.
@@ -117,7 +117,7 @@ func (p *Prompt) welcome(apps []func() app.App) {
 	names := p.suite.Peers
 	switch {
 	case p.cfg.JSON:
-		p.write(map[string][]string{"peers": names})
+		p.writeJSON(map[string][]string{"peers": names})
 		return
 	case p.out == nil:
 		return

@@ -26,7 +26,7 @@ func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
 		return text, nil
 	}
 	line = strings.TrimSpace(text[:typed[i].Col-1])
-	own, _, is := p.word(line)
+	own, _, is := p.lookupBuiltin(line)
 	if is && (own.run == nil || typed[0].Raw == "save") || !is && !p.suite.TakesPipe(line) {
 		return text, nil
 	}
@@ -37,12 +37,12 @@ func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
 func (p *Prompt) piped() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.answer != nil && p.answer.pipe != nil
+	return p.result != nil && p.result.pipe != nil
 }
 
-// take keeps the output of the pipe's own step if it has passed, and reports whether it did so. The
+// captureOutput keeps the output of the pipe's own step if it has passed, and reports whether it did so. The
 // pipe may be nil.
-func (to *pipe) take(s record.Step) bool {
+func (to *pipe) captureOutput(s record.Step) bool {
 	if to == nil || s.Status != record.Passed || s.Text != phrase.Clean(to.from) {
 		return false
 	}
@@ -50,17 +50,17 @@ func (to *pipe) take(s record.Step) bool {
 	return true
 }
 
-// feed runs a pipe with the output of its step, or with what a word of the prompt said. It returns the
+// runPipe runs a pipe with the output of its step, or with what a word of the prompt said. It returns the
 // output of the shell command, unless that could use the terminal.
-func (p *Prompt) feed(ctx context.Context, to *pipe, said string) (string, error) {
+func (p *Prompt) runPipe(ctx context.Context, to *pipe, said string) (string, error) {
 	p.mu.Lock()
 	lines := slices.AppendSeq(to.lines, strings.Lines(said))
-	p.news.held = true
+	p.notices.suspended = true
 	p.mu.Unlock()
 	defer func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.news.held = false
+		p.notices.suspended = false
 	}()
 	var input []byte
 	for _, line := range lines {

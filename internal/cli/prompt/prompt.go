@@ -23,8 +23,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// place is where the lines of a prompt run, such as a lab with running peers.
-type place interface {
+// lineRunner is where the lines of a prompt run, such as a lab with running peers.
+type lineRunner interface {
 	// Run runs a line or a block of the suite language, and reports whether it passed. If the text has
 	// mistakes, nothing runs, and the error is of type suite.Errors.
 	Run(ctx context.Context, text string) (passed bool, err error)
@@ -65,49 +65,49 @@ type Config struct {
 
 // Prompt runs the lines of a person or a program, and shows the results and the news.
 type Prompt struct {
-	cfg   Config
-	job   *lab.Job
-	suite *suite.Suite // the names and commands that lines can use
-	place place
-	peers *interp.Coordinator // nil before Join
-	name  string
-	words map[string]word // the prompt's own words, in addition to those of suites
-	out   *console.Output // nil without Config.Editor
-	last  string          // the word that ended the prompt; endOfInput after the last line
+	cfg      Config
+	job      *lab.Job
+	suite    *suite.Suite // the names and commands that lines can use
+	runner   lineRunner
+	peers    *interp.Coordinator // nil before Join
+	name     string
+	builtins map[string]builtin // the prompt's own words, in addition to those of suites
+	out      *console.Output    // nil without Config.Editor
+	last     string             // the word that ended the prompt; endOfInput after the last line
 
 	codeMode string // the start of each line, such as "alice eval"; see applyCodeMode
 
-	saved []string    // the files that save wrote
-	kept  []savedLine // the lines that have run
-	seen  seen
+	saved   []string    // the files that save wrote
+	history []savedLine // the lines that have run
+	tracker runTracker
 
 	commands []*command.Table // for each life in the record; see learnCommands
 
-	faults atomic.Pointer[[]string] // the active ones; set by take
-	bad    atomic.Bool              // whether a line has failed, or a peer has died
+	faults    atomic.Pointer[[]string] // the active ones; set by take
+	anyFailed atomic.Bool              // whether a line has failed, or a peer has died
 
-	mu      sync.Mutex
-	open    bool         // guarded by mu, like all below; whether to show news
-	echo    bool         // whether to show each step before its result
-	over    bool         // whether the user has ended the lab
-	answer  *answer      // to the running line
-	failure *record.Step // the latest one
-	news    news
+	mu           sync.Mutex
+	open         bool         // guarded by mu, like all below; whether to show news
+	echo         bool         // whether to show each step before its result
+	closedByUser bool         // whether the user has ended the lab
+	result       *lineResult  // to the running line
+	failure      *record.Step // the latest one
+	notices      noticeQueue
 }
 
 // endOfInput is what package term passes to Execute for Ctrl-D.
 const endOfInput = "/quit"
 
-// word is a word of a prompt that is not part of the suite language.
-type word struct {
-	about string
-	usage string // the text that can follow, for help
-	args  bool   // whether text can follow
-	// optional is set if that text is only peers or a flag at first, and may be missing. Peers and
+// builtin is a builtin of a prompt that is not part of the suite language.
+type builtin struct {
+	summary   string
+	usage     string // the text that can follow, for help
+	takesArgs bool   // whether text can follow
+	// argsOptional is set if that text is only peers or a flag at first, and may be missing. Peers and
 	// variables can have the name of such a word.
-	optional bool
-	// yields is set if each valid line for a peer or a group with this name wins over the word.
-	yields bool
+	argsOptional bool
+	// yieldsToPeer is set if each valid line for a peer or a group with this name wins over the word.
+	yieldsToPeer bool
 	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
 	forms []string
 	// run returns the answer. It is nil if the word ends the prompt.
@@ -116,63 +116,63 @@ type word struct {
 
 // New returns a prompt for the peers of a job. It starts nothing.
 func New(cfg Config, job *lab.Job) *Prompt {
-	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", words: commonWords(), echo: cfg.Echo}
-	p.words["reload"] = reloadWord(cfg.Program != nil)
+	p := &Prompt{cfg: cfg, job: job, suite: job.Suite, name: "lab", builtins: commonBuiltins(), echo: cfg.Echo}
+	p.builtins["reload"] = reloadBuiltin(cfg.Program != nil)
 	if cfg.Editor {
 		p.out = console.NewOutput(cfg.Out, cfg.Err)
 	}
 	if cfg.Stepping {
-		p.addStepWords()
+		p.addStepBuiltins()
 	}
 	return p
 }
 
 // Failed reports whether a line has failed or a peer has died, and nobody has seen it in the editor.
-func (p *Prompt) Failed() bool { return p.bad.Load() && p.out == nil }
+func (p *Prompt) Failed() bool { return p.anyFailed.Load() && p.out == nil }
 
 // Close interrupts the lines that run in the background, and waits for them.
 func (p *Prompt) Close() {
-	if p.place != nil {
-		p.place.Close(true)
+	if p.runner != nil {
+		p.runner.Close(true)
 	}
 }
 
-// take runs lines until one of them ends the prompt, or the input ends. It returns that line.
-func (p *Prompt) take(ctx context.Context) (last string, err error) {
+// readLoop runs lines until one of them ends the prompt, or the input ends. It returns that line.
+func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 	p.mu.Lock()
-	p.open, p.news.items = true, nil
+	p.open, p.notices.items = true, nil
 	p.mu.Unlock()
-	p.seen.mark(p.place.Record())
-	p.seeFaults()
-	p.learnCommands(ctx)
+	p.tracker.mark(p.runner.Record())
+	p.refreshFaults()
+	p.refreshCommands(ctx)
 	defer func() {
 		if !p.cfg.Stepping {
-			p.place.Close(p.out != nil || p.last != endOfInput)
+			p.runner.Close(p.out != nil || p.last != endOfInput)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.tell(0)
+		p.flushNotices(0)
 		p.open = false
 	}()
-	defer sleep.Repeat(ctx, newsEvery, func(context.Context) {
+	defer sleep.Repeat(ctx, noticeBatchDelay, func(context.Context) {
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.tell(newsEvery)
+		p.flushNotices(noticeBatchDelay)
 	})()
 	p.last = endOfInput
 	if p.out != nil {
 		s := console.NewSession(console.SessionConfig{Output: p.out, Language: p, Interactive: true})
 		defer s.Close()
 		s.History = console.NewHistory("")
-		err = term.Run(ctx, s, p.lead, p.cfg.Color)
+		err = term.Run(ctx, s, p.promptText, p.cfg.Color)
 		return p.last, err
 	}
-	err = p.read(ctx)
+	err = p.readPlainInput(ctx)
 	return p.last, err
 }
 
-// lead returns the text before typed lines, and whether a fault is active.
-func (p *Prompt) lead() (text string, alarm bool) {
+// promptText returns the text before typed lines, and whether a fault is active.
+func (p *Prompt) promptText() (text string, alarm bool) {
 	n := len(*p.faults.Load())
 	if p.codeMode != "" {
 		return p.codeMode + "> ", n > 0
@@ -188,8 +188,8 @@ func (p *Prompt) Unfinished(text string) bool { return p.codeMode == "" && p.sui
 
 // Lacks implements console.Language.
 func (p *Prompt) Lacks(text string) bool {
-	if own, _, is := p.word(text); is {
-		return own.args && !own.optional && !strings.Contains(text, " ")
+	if own, _, is := p.lookupBuiltin(text); is {
+		return own.takesArgs && !own.argsOptional && !strings.Contains(text, " ")
 	}
 	return p.codeMode == "" && p.suite.Lacks(p.suite.WithLab(text))
 }
@@ -198,7 +198,7 @@ func (p *Prompt) Lacks(text string) bool {
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
 	typed := p.applyCodeMode(strings.TrimSpace(text))
 	text, to := p.cutPipe(p.suite.WithLab(typed))
-	own, rest, is := p.word(text)
+	own, rest, is := p.lookupBuiltin(text)
 	switch {
 	case text == endOfInput || is && own.run == nil:
 		p.last = text
@@ -207,42 +207,42 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		return o
 	}
 	p.mu.Lock()
-	p.answer, p.echo = &answer{Line: typed, pipe: to, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
+	p.result, p.echo = &lineResult{Line: typed, pipe: to, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
 	p.mu.Unlock()
 	passed, err, said := false, error(nil), ""
 	if is {
 		said, err = own.run(p, ctx, rest)
 		passed = err == nil
 	} else {
-		before := p.seen.notice(p.place.Record(), text)
+		before := p.tracker.expectationsSinceMark(p.runner.Record(), text)
 		if passed, err = p.run(ctx, text); err == nil && (passed || ctx.Err() == nil) {
-			p.keepResult(text, passed, before)
+			p.addResultToHistory(text, passed, before)
 		}
 		if passed {
 			said = p.hint(text)
 		}
 	}
 	if passed && to != nil {
-		said, err = p.feed(ctx, to, said)
+		said, err = p.runPipe(ctx, to, said)
 		passed = err == nil
 	}
-	p.seeFaults()
-	p.learnCommands(ctx)
+	p.refreshFaults()
+	p.refreshCommands(ctx)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.tell(0)
+	p.flushNotices(0)
 	if said != "" {
 		p.print(strings.Split(strings.TrimRight(said, "\n"), "\n")...)
 	}
 	if err != nil {
-		p.wrong(err)
+		p.printError(err)
 	}
-	if p.answer.OK = passed; p.cfg.JSON {
-		p.write(p.answer)
+	if p.result.OK = passed; p.cfg.JSON {
+		p.writeJSON(p.result)
 	}
-	p.answer = nil
+	p.result = nil
 	if !passed {
-		p.bad.Store(true)
+		p.anyFailed.Store(true)
 	}
 	_, broke := errors.AsType[*sim.BrokenError](err) // nothing is left of the place
 	return command.Outcome{Err: ctx.Err(), Quit: broke}
@@ -254,7 +254,7 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		t, began, shown := p.out.Terminal(), time.Now(), false
 		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Block([]string{fmt.Sprintf("  %.1fs  waiting for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.place.Waiting(), 3, ", "))})
+				t.Block([]string{fmt.Sprintf("  %.1fs  waiting for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.runner.Waiting(), 3, ", "))})
 				shown = true
 			}
 		})
@@ -264,5 +264,5 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 			}
 		}()
 	}
-	return p.place.Run(ctx, text)
+	return p.runner.Run(ctx, text)
 }

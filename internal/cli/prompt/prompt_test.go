@@ -49,7 +49,7 @@ func TestStep(t *testing.T) {
 			n := &notebook{}
 			p := New(Config{Out: &out, Lines: lines, Stepping: true}, &lab.Job{Suite: &suite.Suite{}})
 			defer p.Close()
-			p.place = n
+			p.runner = n
 			got, err := p.Step(t.Context(), record.Step{Line: 3, Text: "alice init"})
 			if err != nil || got != c.want || p.Failed() != c.failed || !slices.Equal(n.lines, c.ran) {
 				t.Errorf("%+v: got %v, %v, failed %v, ran %q", c, got, err, p.Failed(), n.lines)

@@ -22,11 +22,11 @@ type Program interface {
 	Commands(ctx context.Context) *command.Table
 }
 
-// reloadWord returns the word "reload". Help lists it only if the prompt has a program.
-func reloadWord(listed bool) word {
-	w := word{usage: "[WHO]", args: true, optional: true, yields: true, forms: []string{"WHO"}, run: (*Prompt).reload}
+// reloadBuiltin returns the word "reload". Help lists it only if the prompt has a program.
+func reloadBuiltin(listed bool) builtin {
+	w := builtin{usage: "[WHO]", takesArgs: true, argsOptional: true, yieldsToPeer: true, forms: []string{"WHO"}, run: (*Prompt).reload}
 	if listed {
-		w.about = "rebuilds, then does a rolling restart of the peers; files are kept"
+		w.summary = "rebuilds, then does a rolling restart of the peers; files are kept"
 	}
 	return w
 }
@@ -35,7 +35,7 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	if p.cfg.Program == nil || p.job.Rebuild == nil {
 		return "", errors.New(`"reload" works only in "lab" with --runner process or netns; quit, build and start again`)
 	}
-	names, err := p.toReload(who)
+	names, err := p.peersToReload(who)
 	if err != nil {
 		return "", err
 	}
@@ -46,17 +46,17 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	if err != nil {
 		return err.Error(), errors.New("the build failed; the peers keep running")
 	}
-	p.keepLines(p.seen.notice(p.place.Record(), "")...)
-	for i := range p.kept {
-		p.kept[i].oldBuild = true
+	p.addToHistory(p.tracker.expectationsSinceMark(p.runner.Record(), "")...)
+	for i := range p.history {
+		p.history[i].oldBuild = true
 	}
-	defer func() { p.seen.mark(p.place.Record()) }()
+	defer func() { p.tracker.mark(p.runner.Record()) }()
 	for _, name := range names {
 		if passed, err := p.restart(ctx, name); !passed {
 			return "", cmp.Or(err, fmt.Errorf("the reload stopped at %s; fix the cause, and reload again", name))
 		}
 	}
-	p.kept = append(p.kept, savedLine{typed: "reload"}) // for "save --from"
+	p.history = append(p.history, savedLine{typed: "reload"}) // for "save --from"
 	said := "reloaded " + phrase.List(names) + "\nhint: to begin a test here, end with: save my.lab --from reload"
 	if hasChecks(p.suite.Vocabulary().Commands) {
 		said += "\nnote: rules and models are not reloaded; restart the lab if you changed them"
@@ -73,9 +73,9 @@ func hasChecks(t *command.Table) bool {
 	return n > 0
 }
 
-// toReload returns the peers that the text after "reload" means. As in a suite, "all" includes peers
+// peersToReload returns the peers that the text after "reload" means. As in a suite, "all" includes peers
 // that have crashed, but none that a line has ended.
-func (p *Prompt) toReload(who string) ([]string, error) {
+func (p *Prompt) peersToReload(who string) ([]string, error) {
 	who = strings.Join(strings.Fields(strings.ReplaceAll(command.CutComment(who), ",", " ")), ",")
 	if who != "" && who != "all" {
 		return p.suite.Select(who)
@@ -98,17 +98,17 @@ func (p *Prompt) restart(ctx context.Context, name string) (passed bool, err err
 		if passed, err := p.run(ctx, line); !passed {
 			return false, err
 		}
-		p.keepLines(line)
+		p.addToHistory(line)
 	}
 	return true, nil
 }
 
-// learnCommands tells the parser the commands of the peers that have started since the last call.
-func (p *Prompt) learnCommands(ctx context.Context) {
+// refreshCommands tells the parser the commands of the peers that have started since the last call.
+func (p *Prompt) refreshCommands(ctx context.Context) {
 	if p.cfg.Program == nil || p.job.Rebuild == nil || p.suite.Program.Kind != program.Own {
 		return
 	}
-	lives := p.place.Record().Lives
+	lives := p.runner.Record().Lives
 	if len(lives) == len(p.commands) {
 		return
 	}

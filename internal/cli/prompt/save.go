@@ -28,7 +28,7 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
-	d := &draft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.kept)}
+	d := &suiteDraft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.history)}
 	if !own {
 		d.header = withSetParams(d.header, p.suite.Params)
 	}
@@ -40,7 +40,7 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 			return "", err
 		}
 	}
-	for _, line := range p.seen.notice(p.place.Record(), "") {
+	for _, line := range p.tracker.expectationsSinceMark(p.runner.Record(), "") {
 		d.lines = append(d.lines, savedLine{typed: line, text: line})
 	}
 	d.dropUnneeded()
@@ -77,13 +77,13 @@ func withSetParams(text string, params []suite.Param) string {
 }
 
 // finish runs the suite, and says what it checks. once is for commands with effects outside the lab.
-func (d *draft) finish(ctx context.Context, once bool) (said string, err error) {
+func (d *suiteDraft) finish(ctx context.Context, once bool) (said string, err error) {
 	var result trialResult
 	if once {
-		result, err = d.try(ctx, noAnswers)
+		result, err = d.runTrial(ctx, noAnswers)
 		said = d.summary("no answers, because it ran only once")
 	} else {
-		result, err = d.settle(ctx)
+		result, err = d.runTrials(ctx)
 		said = d.summary(d.countChecks())
 	}
 	if err != nil {
@@ -99,7 +99,7 @@ func (d *draft) finish(ctx context.Context, once bool) (said string, err error) 
 	return d.file + " is saved, and passes:\n" + output[strings.LastIndexByte(output, '\n')+1:] + "\n" + said, nil
 }
 
-func (d *draft) countChecks() string {
+func (d *suiteDraft) countChecks() string {
 	answers, failures := 0, 0
 	for _, l := range d.lines {
 		if len(l.answers) > 0 {
@@ -115,7 +115,7 @@ func (d *draft) countChecks() string {
 }
 
 // summary says what the suite checks, and lists what it lacks.
-func (d *draft) summary(checks string) string {
+func (d *suiteDraft) summary(checks string) string {
 	text := "it checks " + checks
 	for _, l := range d.lines {
 		if l.note != "" {
@@ -153,7 +153,7 @@ func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
 
 // dropUnneeded leaves out commands that the latest build rejects. It also drops the lines that only ask a
 // peer for help or for its status, unless a later line may check the answer.
-func (d *draft) dropUnneeded() {
+func (d *suiteDraft) dropUnneeded() {
 	s, texts := d.prompt.suite, phrase.Each(d.lines, func(l savedLine) string { return l.text })
 	for i := range d.lines {
 		l := &d.lines[i]
@@ -163,9 +163,9 @@ func (d *draft) dropUnneeded() {
 		call, _ := s.Vocabulary().Commands.Parse(l.command)
 		looks := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
 		if l.oldBuild && !s.Accepts(l.text) {
-			l.leaveOut(fromOldBuild)
+			l.omit(fromOldBuild)
 		} else if looks && l.variable == "" && l.kind == passedLine && !suite.ReadsAnswer(texts[i+1:], l.who) {
-			l.leaveOut("")
+			l.omit("")
 		}
 	}
 }

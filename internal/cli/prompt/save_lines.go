@@ -47,28 +47,28 @@ var (
 	expectLine  = regexp.MustCompile(`^expect\s+(\S+(?:\s+!\S+)*)\s+(?:within\s+(\S+)\s+)?(.+)$`)
 )
 
-// keepLines adds lines that need no check.
-func (p *Prompt) keepLines(lines ...string) {
+// addToHistory adds lines that need no check.
+func (p *Prompt) addToHistory(lines ...string) {
 	for _, line := range lines {
-		p.kept = append(p.kept, savedLine{typed: line, text: line})
+		p.history = append(p.history, savedLine{typed: line, text: line})
 	}
 }
 
-// keepResult adds the line that has just run. before has the expectations that must precede it.
-func (p *Prompt) keepResult(text string, passed bool, before []string) {
+// addResultToHistory adds the line that has just run. before has the expectations that must precede it.
+func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	line := savedLine{typed: text, text: text, declares: declaresName(text)}
 	lines := []savedLine{line}
 	if p.peers != nil && len(p.suite.Current().Steps) > 0 {
 		p.mu.Lock()
-		seen := *p.answer
+		seen := *p.result
 		p.mu.Unlock()
 		lines = p.linesFor(line, p.suite.Current().Steps[0], passed, seen)
 	}
 	if slices.ContainsFunc(lines, func(l savedLine) bool { return l.text != "" }) {
-		p.keepLines(before...)
-		p.seen.mark(p.place.Record())
+		p.addToHistory(before...)
+		p.tracker.mark(p.runner.Record())
 	}
-	p.kept = append(p.kept, lines...)
+	p.history = append(p.history, lines...)
 }
 
 func declaresName(text string) bool {
@@ -77,7 +77,7 @@ func declaresName(text string) bool {
 }
 
 // linesFor returns the lines that reproduce a step.
-func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen answer) []savedLine {
+func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen lineResult) []savedLine {
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
 		m := commandLine.FindStringSubmatch(step.Text)
@@ -86,7 +86,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 			if !passed {
 				return p.failedCommand(line, m[3], seen)
 			}
-			p.takeAnswers(&line, seen)
+			p.recordAnswers(&line, seen)
 		} else if len(seen.step.Outputs) > 0 && !strings.HasPrefix(step.Text, "!") || step.Background {
 			line.note = `not checked: the line has "any", "?", "&" or a condition`
 		}
@@ -108,7 +108,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen an
 const cannotFail = "left out: a suite cannot expect this failure"
 
 // failedCommand returns a line for the peers at which a command passed, and one for those where it failed.
-func (p *Prompt) failedCommand(line savedLine, within string, seen answer) (lines []savedLine) {
+func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (lines []savedLine) {
 	var passed, failed []string
 	limit := within // of the line that must fail
 	for _, o := range seen.operations {
@@ -131,7 +131,7 @@ func (p *Prompt) failedCommand(line savedLine, within string, seen answer) (line
 	if len(passed) > 0 {
 		rest := savedLine{typed: line.typed, who: peerList(passed), command: line.command}
 		rest.text = rest.who + " " + within + line.command
-		p.takeAnswers(&rest, seen)
+		p.recordAnswers(&rest, seen)
 		lines = append(lines, rest)
 	}
 	line.kind, line.text = failedLine, "! "+peerList(failed)+" "+limit+line.command
@@ -156,8 +156,8 @@ func (p *Prompt) withoutLastStatement(text string) string {
 	return ""
 }
 
-// takeAnswers gives a line the answers of its peers, unless one of them does not belong in a suite.
-func (p *Prompt) takeAnswers(line *savedLine, seen answer) {
+// recordAnswers gives a line the answers of its peers, unless one of them does not belong in a suite.
+func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 	hasResult := func(o record.Operation) bool { return o.Result != nil }
 	if len(seen.step.Outputs) == 0 && !slices.ContainsFunc(seen.operations, hasResult) {
 		return
@@ -184,7 +184,7 @@ func (p *Prompt) takeAnswers(line *savedLine, seen answer) {
 			text = result
 		}
 		comparison, compared := comparisonWith(text)
-		if why := p.whyUnfit(compared, line.typed, fields); why != "" {
+		if why := p.whyNotSavable(compared, line.typed, fields); why != "" {
 			line.note = "not checked: " + why
 			return
 		}
@@ -210,10 +210,10 @@ func comparisonWith(answer string) (comparison, compared string) {
 }
 
 const (
-	// longestAnswer keeps a suite readable.
-	longestAnswer = 1000
-	// shortestSecret is the length from which an environment variable's value in an answer is no accident.
-	shortestSecret = 8
+	// maxAnswerBytes keeps a suite readable.
+	maxAnswerBytes = 1000
+	// minSecretLength is the length from which an environment variable's value in an answer is no accident.
+	minSecretLength = 8
 )
 
 var (
@@ -228,18 +228,18 @@ var (
 	}, "|"))
 )
 
-// whyUnfit returns why an answer must not be saved, or "". Text that the user has typed is in the suite anyway.
-func (p *Prompt) whyUnfit(answer, line string, privateFields bool) string {
+// whyNotSavable returns why an answer must not be saved, or "". Text that the user has typed is in the suite anyway.
+func (p *Prompt) whyNotSavable(answer, line string, privateFields bool) string {
 	untyped := func(text string) bool {
 		has := func(l savedLine) bool { return strings.Contains(l.text, text) }
-		return !strings.Contains(line, text) && !slices.ContainsFunc(p.kept, has)
+		return !strings.Contains(line, text) && !slices.ContainsFunc(p.history, has)
 	}
 	reveals := func(variable string) bool {
 		_, value, _ := strings.Cut(variable, "=")
-		return len(value) >= shortestSecret && strings.Contains(answer, value) && untyped(value)
+		return len(value) >= minSecretLength && strings.Contains(answer, value) && untyped(value)
 	}
 	switch {
-	case len(answer) > longestAnswer:
+	case len(answer) > maxAnswerBytes:
 		return "the answer is too long"
 	case slices.ContainsFunc(localValue.FindAllString(answer, -1), untyped):
 		return "the answer has an address, a path or a time"

@@ -50,7 +50,7 @@ func TestTrialsWeakenLines(t *testing.T) {
 		{"before a reload", savedLine{text: "alice eval old()", oldBuild: true}, []int{2}, ""},
 		{"after a reload", savedLine{text: "alice eval f()"}, []int{2}, "alice eval f()"},
 	} {
-		d := &draft{prompt: p, header: "strict", lines: []savedLine{c.line}}
+		d := &suiteDraft{prompt: p, header: "strict", lines: []savedLine{c.line}}
 		for _, number := range c.failed {
 			_, origins := d.render(repeatTrial)
 			run := &record.Run{Steps: []record.Step{{Line: number, Status: record.Failed}}}
@@ -71,7 +71,7 @@ func TestCodeMayTimeOut(t *testing.T) {
 }
 
 // answersOf returns what the prompt sees of a command with these outputs. It fails where one is "error".
-func answersOf(outputs map[string]string) (seen answer) {
+func answersOf(outputs map[string]string) (seen lineResult) {
 	for peer, text := range outputs {
 		o := record.Operation{Peer: peer, Start: 1, End: 2}
 		if text == "error" {
@@ -102,7 +102,7 @@ func TestEachAnswerIsCheckedOrListed(t *testing.T) {
 		var got []string
 		step := &suite.Step{Text: c.line, Action: &suite.Command{}}
 		for _, l := range new(Prompt).linesFor(savedLine{text: c.line}, step, c.outputs["b"] != "error", answersOf(c.outputs)) {
-			got = append(got, l.checked()...)
+			got = append(got, l.withExpectations()...)
 			if note, _, found := strings.Cut(l.note, ":"); found {
 				got = append(got, note)
 			}
@@ -115,16 +115,16 @@ func TestEachAnswerIsCheckedOrListed(t *testing.T) {
 
 func TestAnswersThatAreNotSaved(t *testing.T) {
 	t.Setenv("SAVE_TEST_TOKEN", "open-sesame")
-	p := &Prompt{kept: []savedLine{{text: "alice put /a/b 10ms"}}}
+	p := &Prompt{history: []savedLine{{text: "alice put /a/b 10ms"}}}
 	for output, saved := range map[string]bool{
 		"red": true, "1.5": true, "/a/b 10ms": true,
 		"localhost:7946": false, "10.0.0.1": false, "in /var/data": false, "took 1.2ms": false, "12:00:01": false,
-		"Bearer open-sesame": false, "addr=x token=y": false, strings.Repeat("x", longestAnswer+1): false,
+		"Bearer open-sesame": false, "addr=x token=y": false, strings.Repeat("x", maxAnswerBytes+1): false,
 	} {
 		var line savedLine
 		seen := answersOf(map[string]string{"alice": output})
 		seen.hasCode = true
-		p.takeAnswers(&line, seen)
+		p.recordAnswers(&line, seen)
 		if (len(line.answers) > 0) != saved || (line.note == "") != saved {
 			t.Errorf("%q: got %v with the note %q, want saved = %v", output, line.answers, line.note, saved)
 		}

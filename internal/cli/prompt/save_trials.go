@@ -41,14 +41,14 @@ const (
 )
 
 const (
-	mostTrials  = 8
+	maxTrials   = 8
 	slowNetwork = "lab latency 20ms as trial"
 )
 
 var errInterrupted = errors.New("interrupted")
 
-// draft is a suite that is being saved.
-type draft struct {
+// suiteDraft is a suite that is being saved.
+type suiteDraft struct {
 	prompt       *Prompt
 	file, header string
 	lines        []savedLine
@@ -62,7 +62,7 @@ type lineOrigin struct {
 }
 
 // render returns the text of the suite, and the origin of each line after the header, by its number.
-func (d *draft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
+func (d *suiteDraft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
 	text, origins := strings.Split(d.header, "\n"), map[int]lineOrigin{}
 	add := func(origin lineOrigin, lines ...string) {
 		for _, block := range lines {
@@ -82,11 +82,11 @@ func (d *draft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
 		case kind == noAnswers:
 			add(lineOrigin{line: l}, l.text)
 		case l.retry != retried:
-			add(lineOrigin{line: l}, l.checked()...)
+			add(lineOrigin{line: l}, l.withExpectations()...)
 		case kind == repeatTrial: // the shorter timeout leaves the saved suite a margin
 			add(lineOrigin{line: l}, d.retries(l, "5s")...)
 			if len(l.answers) > 0 {
-				add(lineOrigin{line: l, repeat: true}, l.checked()...)
+				add(lineOrigin{line: l, repeat: true}, l.withExpectations()...)
 			}
 		default:
 			add(lineOrigin{line: l}, d.retries(l, "10s")...)
@@ -95,8 +95,8 @@ func (d *draft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
 	return suite.Format([]byte(strings.Join(text, "\n") + "\n")), origins
 }
 
-// checked returns the line, and an expectation for each answer.
-func (l *savedLine) checked() []string {
+// withExpectations returns the line, and an expectation for each answer.
+func (l *savedLine) withExpectations() []string {
 	return append([]string{l.text}, phrase.Each(l.answers, func(a peerAnswer) string {
 		if l.variable != "" {
 			return "expect $" + l.variable + " " + a.comparison
@@ -106,7 +106,7 @@ func (l *savedLine) checked() []string {
 }
 
 // retries returns lines that wait for the answers of a command, or nil if it cannot be retried.
-func (d *draft) retries(l *savedLine, timeout string) []string {
+func (d *suiteDraft) retries(l *savedLine, timeout string) []string {
 	if l.command == "" || l.variable != "" {
 		return nil
 	}
@@ -128,21 +128,21 @@ func (d *draft) retries(l *savedLine, timeout string) []string {
 	return nil
 }
 
-// settle runs trials until two in a row need no change, and leaves the last one in the file.
-func (d *draft) settle(ctx context.Context) (last trialResult, err error) {
+// runTrials runs trials until two in a row need no change, and leaves the last one in the file.
+func (d *suiteDraft) runTrials(ctx context.Context) (last trialResult, err error) {
 	kind := slowTrial
 	for n := 1; ; n++ {
-		if last, err = d.try(ctx, kind); err != nil {
+		if last, err = d.runTrial(ctx, kind); err != nil {
 			return last, err
 		}
-		changed := n < mostTrials && d.adjust(last, kind)
+		changed := n < maxTrials && d.adjust(last, kind)
 		if !changed && !last.passed && kind == repeatTrial {
 			d.flaky = strings.TrimSpace(last.output)
 		}
 		switch {
 		case !changed && kind == finalTrial:
 			return last, nil
-		case !changed || n == mostTrials-1:
+		case !changed || n == maxTrials-1:
 			kind = finalTrial
 		default:
 			kind = repeatTrial
@@ -158,8 +158,8 @@ type trialResult struct {
 	origins map[int]lineOrigin
 }
 
-// try runs one version of the suite with the latest build.
-func (d *draft) try(ctx context.Context, kind trialKind) (result trialResult, err error) {
+// runTrial runs one version of the suite with the latest build.
+func (d *suiteDraft) runTrial(ctx context.Context, kind trialKind) (result trialResult, err error) {
 	dir, err := os.MkdirTemp("", "peerlab-save-")
 	if err != nil {
 		return result, err
@@ -195,11 +195,11 @@ func (d *draft) try(ctx context.Context, kind trialKind) (result trialResult, er
 }
 
 // adjust changes the lines that have failed in a trial, and reports whether there were any to change.
-func (d *draft) adjust(result trialResult, kind trialKind) (changed bool) {
+func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 	if result.run == nil {
 		for i := range d.lines { // a block may use a command that no longer exists
 			if l := &d.lines[i]; l.oldBuild && l.text != "" && !l.declares {
-				l.leaveOut(fromOldBuild)
+				l.omit(fromOldBuild)
 				changed = true
 			}
 		}
@@ -222,7 +222,7 @@ func (d *draft) adjust(result trialResult, kind trialKind) (changed bool) {
 const fromOldBuild = `left out: it fails since "reload"`
 
 // weaken makes a line that has failed demand less, and reports whether that was possible.
-func (d *draft) weaken(origin lineOrigin, kind trialKind) bool {
+func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	switch l := origin.line; {
 	case l.kind == cutCodeLine:
 		if l.text = d.prompt.withoutLastStatement(l.text); l.text == "" {
@@ -236,11 +236,11 @@ func (d *draft) weaken(origin lineOrigin, kind trialKind) bool {
 	case l.kind == failedLine && strings.HasPrefix(l.text, "!") && d.prompt.suite.Accepts("?"+l.text[1:]):
 		l.text, l.note = "?"+l.text[1:], "may fail or pass: it did not fail in each run"
 	case l.kind == failedLine:
-		l.leaveOut("left out: it did not fail in the same way in each run")
+		l.omit("left out: it did not fail in the same way in each run")
 	case len(l.answers) > 0:
 		l.answers, l.retry, l.note = nil, neverRetry, "not checked: the answer varies"
 	case l.oldBuild:
-		l.leaveOut(fromOldBuild)
+		l.omit(fromOldBuild)
 	case l.retry == retried:
 		l.retry = neverRetry
 	default:
@@ -249,4 +249,4 @@ func (d *draft) weaken(origin lineOrigin, kind trialKind) bool {
 	return true
 }
 
-func (l *savedLine) leaveOut(why string) { *l = savedLine{typed: l.typed, note: why} }
+func (l *savedLine) omit(why string) { *l = savedLine{typed: l.typed, note: why} }

@@ -13,8 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// answer describes the result of a line to programs.
-type answer struct {
+// lineResult describes the result of a line to programs.
+type lineResult struct {
 	Line  string        `json:"line,omitempty"`
 	OK    bool          `json:"ok"`
 	Error string        `json:"error,omitempty"`
@@ -28,15 +28,15 @@ type answer struct {
 	operations []record.Operation // the commands of that step
 }
 
-// wrong shows the mistakes of a line. The caller holds mu.
-func (p *Prompt) wrong(err error) {
+// printError shows the mistakes of a line. The caller holds mu.
+func (p *Prompt) printError(err error) {
 	mistakes, _ := errors.AsType[suite.Errors](err)
 	texts := phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() })
 	if len(mistakes) == 0 {
 		texts = []string{err.Error()}
 	}
 	if p.cfg.JSON {
-		p.answer.Error = strings.Join(texts, "; ")
+		p.result.Error = strings.Join(texts, "; ")
 		return
 	}
 	for i, text := range texts {
@@ -51,10 +51,10 @@ func (p *Prompt) wrong(err error) {
 func (p *Prompt) print(lines ...string) {
 	for _, line := range lines {
 		switch line = phrase.Clean(line); {
-		case p.cfg.JSON && p.answer != nil:
-			p.answer.Text = append(p.answer.Text, line)
+		case p.cfg.JSON && p.result != nil:
+			p.result.Text = append(p.result.Text, line)
 		case p.cfg.JSON:
-			p.write(map[string]string{"text": line})
+			p.writeJSON(map[string]string{"text": line})
 		case p.out != nil:
 			_, _ = fmt.Fprintln(p.out.Command(), line)
 		default:
@@ -63,7 +63,7 @@ func (p *Prompt) print(lines ...string) {
 	}
 }
 
-func (p *Prompt) write(v any) {
+func (p *Prompt) writeJSON(v any) {
 	e := json.NewEncoder(p.cfg.Out)
 	e.SetEscapeHTML(false)
 	_ = e.Encode(v) // package cli reports failed writes
@@ -75,32 +75,32 @@ func (p *Prompt) Follow(c record.Change) {
 	defer p.mu.Unlock()
 	switch {
 	case c.Event != nil:
-		p.hear(*c.Event)
-	case c.Operation != nil && p.answer != nil:
-		if p.answer.step.Status == record.Running && c.Operation.Start >= p.answer.step.Start {
-			p.answer.operations = append(p.answer.operations, *c.Operation)
+		p.queueNotice(*c.Event)
+	case c.Operation != nil && p.result != nil:
+		if p.result.step.Status == record.Running && c.Operation.Start >= p.result.step.Start {
+			p.result.operations = append(p.result.operations, *c.Operation)
 		}
 	case c.Step != nil:
-		if p.answer != nil && c.Step.Depth == 0 && !strings.HasSuffix(c.Step.Text, "&") {
-			p.answer.step = *c.Step
+		if p.result != nil && c.Step.Depth == 0 && !strings.HasSuffix(c.Step.Text, "&") {
+			p.result.step = *c.Step
 		}
-		p.step(*c.Step)
+		p.printStep(*c.Step)
 	case c.Invariant != nil:
 		s := c.Invariant.Step()
 		if p.echo && !p.cfg.JSON {
 			p.print("> " + s.Text)
 		}
-		p.step(s)
-	case c.Measure != nil && len(p.place.Record().Running) == 0: // a step shows its own
+		p.printStep(s)
+	case c.Measure != nil && len(p.runner.Record().Running) == 0: // a step shows its own
 		p.print(c.Measure.String())
 		for _, warning := range record.WarningLines(c.Measure.Gaps) {
 			p.print(warning)
 		}
 	case c.Problem != nil:
-		p.bad.Store(true)
+		p.anyFailed.Store(true)
 		p.failure = new(c.Problem.Step())
 		if p.cfg.JSON {
-			p.write(answer{Error: c.Problem.Text, Text: p.failure.Explained()})
+			p.writeJSON(lineResult{Error: c.Problem.Text, Text: p.failure.Explained()})
 		} else {
 			p.print(append([]string{"FAIL  " + c.Problem.Text}, p.failure.Explained()...)...)
 		}
@@ -109,12 +109,12 @@ func (p *Prompt) Follow(c record.Change) {
 	}
 }
 
-// step shows a step. The caller holds mu.
-func (p *Prompt) step(s record.Step) {
+// printStep shows a printStep. The caller holds mu.
+func (p *Prompt) printStep(s record.Step) {
 	failed := s.Status == record.Failed
 	if failed {
 		p.failure = &s
-		p.bad.Store(true)
+		p.anyFailed.Store(true)
 	}
 	if s.Status == record.Running && p.echo && !p.cfg.JSON {
 		p.print("> " + strings.Repeat("  ", s.Depth) + s.Name())
@@ -122,8 +122,8 @@ func (p *Prompt) step(s record.Step) {
 	if s.Status == record.Running || s.Status == record.Skipped || !failed && !p.open && !p.echo {
 		return
 	}
-	p.tell(0) // what happened before the result comes first
-	if p.answer != nil && p.answer.pipe.take(s) {
+	p.flushNotices(0) // what happened before the result comes first
+	if p.result != nil && p.result.pipe.captureOutput(s) {
 		return
 	}
 	background := strings.HasSuffix(strings.Join(strings.Fields(s.Text), " "), " &")
@@ -131,20 +131,20 @@ func (p *Prompt) step(s record.Step) {
 		p.print("> " + s.Name()) // other lines may have run meanwhile
 	}
 	switch judges := s.Kind == record.ExpectStep; {
-	case p.cfg.JSON && p.answer != nil && !background:
-		p.answer.Steps = append(p.answer.Steps, s)
+	case p.cfg.JSON && p.result != nil && !background:
+		p.result.Steps = append(p.result.Steps, s)
 	case p.cfg.JSON:
-		p.write(answer{Line: s.Text, OK: !failed, Steps: []record.Step{s}})
+		p.writeJSON(lineResult{Line: s.Text, OK: !failed, Steps: []record.Step{s}})
 	case failed:
 		p.print("FAIL  " + s.Err)
 		for _, cause := range s.Causes {
 			p.print("      " + cause)
 		}
 		details := record.Stack(s.Details)
-		if p.over { // nobody can ask why
+		if p.closedByUser { // nobody can ask why
 			details = s.Details
 		}
-		if p.answer != nil && p.answer.hasCode { // its output has the caret
+		if p.result != nil && p.result.hasCode { // its output has the caret
 			details = slices.Concat(s.Lines(), details)
 		}
 		if s.Hint != "" {
@@ -153,7 +153,7 @@ func (p *Prompt) step(s record.Step) {
 		for _, line := range details {
 			p.print("      " + line)
 		}
-		if !p.over && len(s.Explained()) > len(s.Causes)+len(details) {
+		if !p.closedByUser && len(s.Explained()) > len(s.Causes)+len(details) {
 			p.print(`      "why" shows more`)
 		}
 	default:

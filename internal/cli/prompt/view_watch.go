@@ -16,7 +16,7 @@ const viewEvery = 500 * time.Millisecond
 
 // viewOrWatch is the word "view [--watch]".
 func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
-	_, replay := p.place.(*moments)
+	_, replay := p.runner.(*replayRunner)
 	switch {
 	case flag == "":
 		return p.view(ctx, "")

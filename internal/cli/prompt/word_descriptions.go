@@ -2,19 +2,19 @@ package prompt
 
 import "cmp"
 
-// meaning describes a word that follows the typed ones. It returns "" if the meaning of the word's form
+// describeWord describes a word that follows the typed ones. It returns "" if the describeWord of the word's form
 // says enough.
-func meaning(typed []string, word string) string {
+func describeWord(typed []string, word string) string {
 	before := "^"
 	if len(typed) > 0 {
 		before = typed[len(typed)-1]
 	}
-	return cmp.Or(meanings[before+" "+word], meanings[word])
+	return cmp.Or(wordDescriptions[before+" "+word], wordDescriptions[word])
 }
 
-// meanings describes words for completion. A key may begin with the word before, with the placeholder
+// wordDescriptions describes words for completion. A key may begin with the word before, with the placeholder
 // that the word stands for, or with ^ for the start of a line.
-var meanings = map[string]string{
+var wordDescriptions = map[string]string{
 	"^ !":         "the command must fail",
 	"^ ?":         "the command may fail",
 	"^ lab":       "injects or heals peer and network faults",

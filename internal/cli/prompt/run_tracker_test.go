@@ -11,7 +11,7 @@ import (
 // TestSeenReadsEachEventOnce wipes the events that were read, so that a second reading would lose them.
 func TestSeenReadsEachEventOnce(t *testing.T) {
 	t.Parallel()
-	var s seen
+	var s runTracker
 	run := &record.Run{Peers: []string{"alice"}, Lives: []record.Life{{Peer: "alice"}}}
 	log := func(e *eventv1.Event) {
 		e.Node = "alice"
@@ -26,14 +26,14 @@ func TestSeenReadsEachEventOnce(t *testing.T) {
 	clear(run.Events)
 	log(joined("bob"))
 	log(&eventv1.Event{What: &eventv1.Event_Message{Message: &eventv1.Message{From: "bob", Text: "hi"}}})
-	got := append(s.notice(run, "alice leave"), s.onlyFaults(run).FaultsBefore(0).Rules()...)
+	got := append(s.expectationsSinceMark(run, "alice leave"), s.onlyFaults(run).FaultsBefore(0).Rules()...)
 	want := []string{"expect alice event message from=bob text=hi", "expect alice within 5s members alive = 2", "loss 5%"}
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 	s.mark(run)
 	run.Lives[0].End = "kill"
-	if got := append(s.notice(run, ""), s.onlyFaults(run).FaultsBefore(0).Rules()...); got != nil {
+	if got := append(s.expectationsSinceMark(run, ""), s.onlyFaults(run).FaultsBefore(0).Rules()...); got != nil {
 		t.Errorf("got %q, want nothing", got)
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // why walks from the failures to their origins.
-func (m *moments) why(string) (string, error) {
+func (m *replayRunner) why(string) (string, error) {
 	run := m.run.Run
 	failures := run.Failures()
 	m.prompt.mu.Lock()
@@ -54,7 +54,7 @@ func explain(run *record.Run, s record.Step) []string {
 	if left := timeline.LeftOut(); left != "" {
 		out = append(out, line(nil, "note    "+left))
 	}
-	for _, p := range trail(run, s.Explanation, timeline) {
+	for _, p := range failureTrail(run, s.Explanation, timeline) {
 		out = append(out, line(p.At, p.Text))
 	}
 	for _, state := range timeline.States {
@@ -74,9 +74,9 @@ const (
 
 func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
-// trail returns, in the order of time, the faults and the changes before a failure, the last dropped
+// failureTrail returns, in the order of time, the faults and the changes before a failure, the last dropped
 // messages of the peers that failed, and the proof.
-func trail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
+func failureTrail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
 	add := func(at time.Duration, sort, text string) {
 		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
 	}
@@ -90,7 +90,7 @@ func trail(run *record.Run, failure record.Explanation, timeline record.Timeline
 	if failure.LastChange != nil {
 		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)
 	}
-	isGossip := gossipOf(run)
+	isGossip := gossipPacketFilter(run)
 	var dropped, carried []record.Event
 	for _, e := range run.Events {
 		m := cmp.Or(e.GetMessage(), e.GetDropped())
@@ -116,9 +116,9 @@ func trail(run *record.Run, failure record.Explanation, timeline record.Timeline
 	return out
 }
 
-// gossipOf returns a test for the lost packets of peerlab's own gossip: those to the port of a member. An
+// gossipPacketFilter returns a test for the lost packets of peerlab's own gossip: those to the port of a member. An
 // application's packets take that port too, but they have events of their own. Routers' drops always matter.
-func gossipOf(run *record.Run) func(record.Event) bool {
+func gossipPacketFilter(run *record.Run) func(record.Event) bool {
 	ports := map[uint32]bool{}
 	for _, e := range run.Events {
 		if addr, err := netip.ParseAddrPort(e.GetJoined().GetAddr()); err == nil {

@@ -14,43 +14,43 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// commonWords are the words that every prompt has.
-func commonWords() map[string]word {
-	return map[string]word{
+// commonBuiltins are the words that every prompt has.
+func commonBuiltins() map[string]builtin {
+	return map[string]builtin{
 		"view": {
-			usage: "[--watch]", about: "shows the state that rules check, and the members that each peer sees",
-			args: true, optional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
+			usage: "[--watch]", summary: "shows the state that rules check, and the members that each peer sees",
+			takesArgs: true, argsOptional: true, forms: []string{"--watch"}, run: (*Prompt).viewOrWatch,
 		},
 		"events": {
-			usage: "[WHO] [KIND [TEST…]]", about: "lists recorded events; traced messages need a KIND, such as sent",
-			args: true, optional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
+			usage: "[WHO] [KIND [TEST…]]", summary: "lists recorded events; traced messages need a KIND, such as sent",
+			takesArgs: true, argsOptional: true, forms: []string{"[WHO] KIND"}, run: (*Prompt).events,
 		},
 		"logs": {
-			usage: "[WHO] [| grep TEXT]", about: "lists log lines and standard error",
-			args: true, optional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
+			usage: "[WHO] [| grep TEXT]", summary: "lists log lines and standard error",
+			takesArgs: true, argsOptional: true, forms: []string{"WHO"}, run: (*Prompt).logs,
 		},
-		"why": {about: "explains the latest failure", run: (*Prompt).why},
+		"why": {summary: "explains the latest failure", run: (*Prompt).why},
 		"save": {
-			usage: "FILE.lab [--once] [--from TEXT]", args: true, run: (*Prompt).save,
-			about: "saves a suite, and runs it several times to find the stable answers; " +
+			usage: "FILE.lab [--once] [--from TEXT]", takesArgs: true, run: (*Prompt).save,
+			summary: "saves a suite, and runs it several times to find the stable answers; " +
 				"--from begins at the latest line that starts with TEXT",
 		},
-		"help": {usage: "[WORD]", about: "explains a keyword, such as lab or expect", args: true, run: (*Prompt).help},
-		"quit": {about: "stops all peers, like Ctrl-D"}, "exit": {},
+		"help": {usage: "[WORD]", summary: "explains a keyword, such as lab or expect", takesArgs: true, run: (*Prompt).help},
+		"quit": {summary: "stops all peers, like Ctrl-D"}, "exit": {},
 	}
 }
 
-// word returns the prompt's own word at the start of a line, and the text after it.
-func (p *Prompt) word(line string) (own word, rest string, is bool) {
+// lookupBuiltin returns the prompt's own lookupBuiltin at the start of a line, and the text after it.
+func (p *Prompt) lookupBuiltin(line string) (own builtin, rest string, is bool) {
 	first, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)
-	own, is = p.words[first]
-	if second, _, _ := strings.Cut(rest, " "); own.optional && rest != "" && !strings.HasPrefix(rest, "--") {
+	own, is = p.builtins[first]
+	if second, _, _ := strings.Cut(rest, " "); own.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
 		_, noName := p.suite.Select(first)
 		_, noPeers := p.suite.Select(second)
-		is = second != "=" && (noName != nil || noPeers == nil && (!own.yields || !p.suite.Accepts(line)))
+		is = second != "=" && (noName != nil || noPeers == nil && (!own.yieldsToPeer || !p.suite.Accepts(line)))
 	}
-	return own, rest, is && (rest == "" || own.args)
+	return own, rest, is && (rest == "" || own.takesArgs)
 }
 
 // hint returns advice after a line that has passed, or "".
@@ -69,7 +69,7 @@ func (p *Prompt) hint(line string) string {
 
 // view returns a table with a row for each peer, and the active faults.
 func (p *Prompt) view(context.Context, string) (string, error) {
-	run := p.place.Record()
+	run := p.runner.Record()
 	now := run.Duration
 	h := run.Until(now)
 	var out strings.Builder

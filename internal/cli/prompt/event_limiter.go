@@ -12,42 +12,42 @@ import (
 
 const (
 	// In each period, a prompt shows stormAfter events of each of stormKinds kinds, and counts the rest.
-	stormPeriod = 5 * time.Second
-	stormAfter  = 10
-	stormKinds  = 10
+	limitPeriod      = 5 * time.Second
+	maxEventsPerKind = 10
+	maxEventKinds    = 10
 )
 
-// storms keeps the events of applications from flooding a prompt. Each kind has a limit of its own, so
+// eventLimiter keeps the events of applications from flooding a prompt. Each kind has a limit of its own, so
 // that a rare event stands out among frequent ones.
-type storms struct {
-	began time.Time         // of the period
-	kinds map[string]*storm // "" stands for all kinds that found no place
+type eventLimiter struct {
+	began time.Time               // of the period
+	kinds map[string]*kindCounter // "" stands for all kinds that found no place
 }
 
-// storm is one kind of events in a period.
-type storm struct {
+// kindCounter is one kind of events in a period.
+type kindCounter struct {
 	events int             // in this period
-	room   int             // how many of them may be shown
+	quota  int             // how many of them may be shown
 	hidden int             // since the latest sum
 	peers  map[string]bool // of the hidden events
 	at     time.Duration   // of the latest one
 }
 
 // admit reports whether to show an event of an application. Otherwise it counts the event.
-func (s *storms) admit(e record.Event) bool {
+func (s *eventLimiter) admit(e record.Event) bool {
 	if len(s.kinds) == 0 {
-		s.began, s.kinds = time.Now(), map[string]*storm{}
+		s.began, s.kinds = time.Now(), map[string]*kindCounter{}
 	}
 	kind := e.GetCustom().GetKind()
-	if s.kinds[kind] == nil && len(s.kinds) >= stormKinds {
+	if s.kinds[kind] == nil && len(s.kinds) >= maxEventKinds {
 		kind = ""
 	}
 	k := s.kinds[kind]
 	if k == nil {
-		k = &storm{room: stormAfter, peers: map[string]bool{}}
+		k = &kindCounter{quota: maxEventsPerKind, peers: map[string]bool{}}
 		s.kinds[kind] = k
 	}
-	if k.events++; k.events <= k.room {
+	if k.events++; k.events <= k.quota {
 		return true
 	}
 	k.hidden++
@@ -55,10 +55,10 @@ func (s *storms) admit(e record.Event) bool {
 	return false
 }
 
-// sum returns an item for each kind with hidden events, at the end of a period or if now is set. A kind
+// summarizeHidden returns an item for each kind with hidden events, at the end of a period or if now is set. A kind
 // that was frequent in one period is only counted in the next.
-func (s *storms) sum(now bool) (sums []item) {
-	over := time.Since(s.began) >= stormPeriod
+func (s *eventLimiter) summarizeHidden(now bool) (sums []notice) {
+	over := time.Since(s.began) >= limitPeriod
 	if !over && !now {
 		return nil
 	}
@@ -69,13 +69,13 @@ func (s *storms) sum(now bool) (sums []item) {
 			if kind != "" {
 				text += " " + command.Quote(kind)
 			}
-			sums = append(sums, item{At: k.at, Peers: slices.Sorted(maps.Keys(k.peers)), Text: text + `; "events" lists them`})
+			sums = append(sums, notice{At: k.at, Peers: slices.Sorted(maps.Keys(k.peers)), Text: text + `; "events" lists them`})
 			k.hidden, k.peers = 0, map[string]bool{}
 		}
-		if over && k.events <= stormAfter {
+		if over && k.events <= maxEventsPerKind {
 			delete(s.kinds, kind)
 		} else if over {
-			k.events, k.room = 0, 0
+			k.events, k.quota = 0, 0
 		}
 	}
 	if over {

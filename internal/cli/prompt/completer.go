@@ -62,8 +62,8 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 	}
 	done := map[place]bool{} // many forms continue alike
 	for _, f := range withOptions(c.forms, typed) {
-		for _, form := range expand(strings.Replace(f.Line, "invariant NAME", "invariant INVARIANT", 1)) {
-			part, before := c.next(strings.Fields(form), typed)
+		for _, form := range expandForm(strings.Replace(f.Line, "invariant NAME", "invariant INVARIANT", 1)) {
+			part, before := c.nextPart(strings.Fields(form), typed)
 			switch {
 			case done[place{part, before}]:
 			case part == "COMMAND":
@@ -71,9 +71,9 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 				if found, at := c.completeCommand(typed[:before], text); len(found) > 0 {
 					offers, start = append(offers, found...), len(line)-len(text)+at
 				}
-			case literal().MatchString(part):
+			case literalPattern().MatchString(part):
 				add(phrase.Each(strings.Split(part, "|"), func(word string) app.Suggestion {
-					return app.Suggestion{Text: word, Description: cmp.Or(meaning(typed, word), f.Meaning)}
+					return app.Suggestion{Text: word, Description: cmp.Or(describeWord(typed, word), f.Meaning)}
 				}))
 			case part == "NAME" && before > 0 && (typed[before-1] == "keeping" || typed[before-1] == "satisfy"):
 				add(phrase.Each(c.Rules, func(name string) app.Suggestion {
@@ -130,7 +130,7 @@ func (c completer) values(placeholder string) []app.Suggestion {
 		texts = invariant.Names()
 	}
 	offers := phrase.Each(texts, func(text string) app.Suggestion {
-		return app.Suggestion{Text: text, Description: meaning([]string{placeholder}, text)}
+		return app.Suggestion{Text: text, Description: describeWord([]string{placeholder}, text)}
 	})
 	if placeholder == "KIND" {
 		return append(c.kinds(), offers...)

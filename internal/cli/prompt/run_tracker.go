@@ -13,59 +13,59 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// seen is the state of a run that the prompt needs for each line. It reads each event only once, so
+// runTracker is the state of a run that the prompt needs for each line. It reads each event only once, so
 // that a long session does not get slower. It is safe for concurrent use.
-type seen struct {
-	mu      sync.Mutex // guards all below
-	read    int        // the number of events so far
-	members map[process]record.Members
-	faults  []record.Event // the events about faults
+type runTracker struct {
+	mu         sync.Mutex // guards all below
+	eventsRead int        // the number of events so far
+	members    map[peerLife]record.Members
+	faults     []record.Event // the events about faults
 
-	marked   time.Duration       // when the latest line that passed has ended
-	counts   map[string]counts   // of each peer at that time
-	messages map[string][]string // the receivers since then, by the expectation for the message
+	marked   time.Duration           // when the latest line that passed has ended
+	counts   map[string]memberCounts // of each peer at that time
+	messages map[string][]string     // the receivers since then, by the expectation for the message
 }
 
-// process is one life of a peer.
-type process struct {
+// peerLife is one life of a peer.
+type peerLife struct {
 	peer string
 	life int
 }
 
-// counts are the numbers of members that a peer believes alive and lost.
-type counts struct{ alive, lost int }
+// memberCounts are the numbers of members that a peer believes alive and lost.
+type memberCounts struct{ alive, lost int }
 
-// mostNoticed limits the expectations for messages before one line.
-const mostNoticed = 5
+// maxMessageExpectations limits the expectations for messages before one line.
+const maxMessageExpectations = 5
 
-// forget prepares for a run that does not continue the earlier one.
-func (s *seen) forget() {
+// reset prepares for a run that does not continue the earlier one.
+func (s *runTracker) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.members = nil
 }
 
 // catchUp reads the new events, and returns the running processes. The caller holds mu.
-func (s *seen) catchUp(run *record.Run) (running []process) {
+func (s *runTracker) catchUp(run *record.Run) (running []peerLife) {
 	if s.members == nil {
-		s.read, s.members, s.faults = 0, map[process]record.Members{}, nil
+		s.eventsRead, s.members, s.faults = 0, map[peerLife]record.Members{}, nil
 		s.messages = map[string][]string{}
 	}
-	for ; s.read < len(run.Events); s.read++ {
-		s.take(run.Events[s.read])
+	for ; s.eventsRead < len(run.Events); s.eventsRead++ {
+		s.addEvent(run.Events[s.eventsRead])
 	}
 	lives := map[string]int{}
 	for _, l := range run.Lives {
 		if !l.Ended() {
-			running = append(running, process{l.Peer, lives[l.Peer]})
+			running = append(running, peerLife{l.Peer, lives[l.Peer]})
 		}
 		lives[l.Peer]++
 	}
 	return running
 }
 
-func (s *seen) take(e record.Event) {
-	at := process{e.GetNode(), e.Life}
+func (s *runTracker) addEvent(e record.Event) {
+	at := peerLife{e.GetNode(), e.Life}
 	if s.members[at] == nil {
 		s.members[at] = record.Members{}
 	}
@@ -73,20 +73,20 @@ func (s *seen) take(e record.Event) {
 	if e.GetFault() != nil {
 		s.faults = append(s.faults, e)
 	}
-	if m := e.GetMessage(); m != nil && !traced(e) {
+	if m := e.GetMessage(); m != nil && !isTraced(e) {
 		what := fmt.Sprintf("event message from=%s text=%s", m.GetFrom(), command.Quote(m.GetText()))
-		if to := s.messages[what]; (to != nil || len(s.messages) < mostNoticed) && !slices.Contains(to, at.peer) {
+		if to := s.messages[what]; (to != nil || len(s.messages) < maxMessageExpectations) && !slices.Contains(to, at.peer) {
 			s.messages[what] = append(to, at.peer)
 		}
 	}
 }
 
-func (s *seen) count(at process) counts {
-	return counts{s.members[at].Count(app.Alive), s.members[at].Count(app.Lost)}
+func (s *runTracker) count(at peerLife) memberCounts {
+	return memberCounts{s.members[at].Count(app.Alive), s.members[at].Count(app.Lost)}
 }
 
 // onlyFaults returns a run without the events that are not about faults. Its episodes are cheap to find.
-func (s *seen) onlyFaults(run *record.Run) *record.Run {
+func (s *runTracker) onlyFaults(run *record.Run) *record.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.catchUp(run)
@@ -94,19 +94,19 @@ func (s *seen) onlyFaults(run *record.Run) *record.Run {
 }
 
 // mark makes the present the time since which notice looks for changes.
-func (s *seen) mark(run *record.Run) {
+func (s *runTracker) mark(run *record.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.marked, s.counts = run.Duration, map[string]counts{}
+	s.marked, s.counts = run.Duration, map[string]memberCounts{}
 	for _, at := range s.catchUp(run) {
 		s.counts[at.peer] = s.count(at)
 	}
 	clear(s.messages)
 }
 
-// notice returns expectations for what peers have noticed since mark. A saved suite needs them before
+// expectationsSinceMark returns expectations for what peers have noticed since mark. A saved suite needs them before
 // its next line, because it does not pause between lines as people do.
-func (s *seen) notice(run *record.Run, next string) (lines []string) {
+func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	within := fmt.Sprintf("within %ds ", int((run.Duration-s.marked).Seconds()*1.5)+5)

@@ -55,7 +55,7 @@ func TestDeparts(t *testing.T) {
 		"at another peer":    {lost(1002, "bob", "carol"), true},
 		"a past event again": {lost(1002, "alice", "bob"), true},
 	} {
-		if got := departs(run, []record.Event{past, tt.during}, 1); got != tt.want {
+		if got := divergesFromRun(run, []record.Event{past, tt.during}, 1); got != tt.want {
 			t.Errorf("%s: got %t, want %t", name, got, tt.want)
 		}
 	}

@@ -14,8 +14,8 @@ import (
 
 // A question changes the rest of its run, so each one costs a rerun, or a copy of all machines.
 const (
-	// mostQuestions limits the search for the times of changes. An answer with a clock always changes.
-	mostQuestions = 1000
+	// maxSamples limits the search for the times of changes. An answer with a clock always changes.
+	maxSamples = 1000
 	// evenSamples is the number of questions at even distances, if nothing tells when an answer changes.
 	evenSamples = 100
 )
@@ -24,13 +24,13 @@ const (
 const noAnswer = "no answer"
 
 // watch lists the changes of an answer in the whole run.
-func (m *moments) watch(ctx context.Context, line string) (string, error) {
+func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
 	peer, _, _ := strings.Cut(line, " ")
 	if !slices.Contains(m.run.Run.Peers, peer) {
 		return "", fmt.Errorf("unknown peer %q; example: watch %s member count", peer, m.run.Run.Peers[0])
 	}
-	defer m.remind("watching " + peer)()
-	seen := samples{}
+	defer m.showProgress("watching " + peer)()
+	seen := answerSamples{}
 	ask := func(times []time.Duration) error { return m.sample(ctx, line, times, seen) }
 	if err := ask(m.eventTimes(peer)); err != nil {
 		return "", err
@@ -57,20 +57,20 @@ func (m *moments) watch(ctx context.Context, line string) (string, error) {
 }
 
 // scan returns the moments around each change of a line's answer. ok is false if the line cannot be scanned.
-func (m *moments) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
+func (m *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
 	command, ok := m.prompt.suite.ConsoleLine(peer, line)
 	if !ok {
 		return nil, false, nil
 	}
-	return m.run.Scan(ctx, peer, command, mostQuestions)
+	return m.run.Scan(ctx, peer, command, maxSamples)
 }
 
 // eventTimes returns the first and the last moment of the run, and those after the events of a peer.
-func (m *moments) eventTimes(peer string) []time.Duration {
+func (m *replayRunner) eventTimes(peer string) []time.Duration {
 	times := []time.Duration{m.run.Run.Ready}
 	for _, e := range m.run.Run.Events {
-		t := e.At + instant
-		if e.GetNode() != peer || traced(e) || t <= times[0] || t >= m.run.End {
+		t := e.At + eventRecordDelay
+		if e.GetNode() != peer || isTraced(e) || t <= times[0] || t >= m.run.End {
 			continue
 		}
 		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
@@ -83,8 +83,8 @@ func (m *moments) eventTimes(peer string) []time.Duration {
 }
 
 // sample runs a line at some times, and adds its answers to seen.
-func (m *moments) sample(ctx context.Context, line string, times []time.Duration, seen samples) error {
-	answers, err := m.run.Watch(ctx, line, times, still)
+func (m *replayRunner) sample(ctx context.Context, line string, times []time.Duration, seen answerSamples) error {
+	answers, err := m.run.Watch(ctx, line, times, pausedLineTimeout)
 	if err != nil {
 		return err
 	}
@@ -98,15 +98,15 @@ func (m *moments) sample(ctx context.Context, line string, times []time.Duration
 	return context.Cause(ctx)
 }
 
-// samples has the answers to one question, by time.
-type samples map[time.Duration]string
+// answerSamples has the answers to one question, by time.
+type answerSamples map[time.Duration]string
 
 // answerChange has the times of two consecutive samples that differ.
 type answerChange struct{ before, after time.Duration }
 
 func (c answerChange) exact() bool { return c.after-c.before <= sim.ScanEvery }
 
-func (s samples) changes() (all []answerChange) {
+func (s answerSamples) changes() (all []answerChange) {
 	times := slices.Sorted(maps.Keys(s))
 	for i := 1; i < len(times); i++ {
 		if s[times[i-1]] != s[times[i]] {
@@ -117,8 +117,8 @@ func (s samples) changes() (all []answerChange) {
 }
 
 // bisect calls ask to add samples: first at the given times, then between those that differ.
-func (s samples) bisect(times []time.Duration, ask func([]time.Duration) error) error {
-	for left := mostQuestions; left >= 0; left -= len(times) {
+func (s answerSamples) bisect(times []time.Duration, ask func([]time.Duration) error) error {
+	for left := maxSamples; left >= 0; left -= len(times) {
 		if len(times) > 0 {
 			if err := ask(times); err != nil {
 				return err
@@ -138,7 +138,7 @@ func (s samples) bisect(times []time.Duration, ask func([]time.Duration) error) 
 }
 
 // String lists the first answer and each change. A change whose time is unknown has a range.
-func (s samples) String() string {
+func (s answerSamples) String() string {
 	first := slices.Min(slices.Collect(maps.Keys(s)))
 	var lines []string
 	for _, c := range append([]answerChange{{first, first}}, s.changes()...) {

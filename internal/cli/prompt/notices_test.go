@@ -10,9 +10,9 @@ func TestNewsThatArriveTogetherShareALine(t *testing.T) {
 	var out strings.Builder
 	p := &Prompt{cfg: Config{Out: &out}}
 	for _, pair := range [][2]string{{"carol", "alice"}, {"alice", "carol"}, {"bob", "alice"}, {"alice", "bob"}} {
-		p.news.items = append(p.news.items, item{Peers: pair[:1:1], Text: "lost ", about: pair[1:]})
+		p.notices.items = append(p.notices.items, notice{Peers: pair[:1:1], Text: "lost ", members: pair[1:]})
 	}
-	p.tell(0)
+	p.flushNotices(0)
 	if got, want := out.String(), "   0.0s  bob carol | lost alice\n   0.0s  alice | lost bob and carol\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

@@ -12,24 +12,24 @@ import (
 )
 
 // find returns the matching events of the run.
-func (m *moments) find(text string) ([]record.Event, error) {
+func (m *replayRunner) find(text string) ([]record.Event, error) {
 	run := m.run.Run
 	if text == "disagreement" {
 		return disagreements(run), nil
 	}
 	if text == "" {
-		return matching(run, func(e record.Event) bool { return e.GetCommand() == nil && e.GetLogLine() == nil }), nil
+		return filterEvents(run, func(e record.Event) bool { return e.GetCommand() == nil && e.GetLogLine() == nil }), nil
 	}
-	match, err := matcher(run, text)
+	match, err := parseEventFilter(run, text)
 	if err != nil {
 		return nil, err
 	}
-	return matching(run, match), nil
+	return filterEvents(run, match), nil
 }
 
-// needsTime returns the error for a line that cannot end while the time stands still. It names the peers
+// pausedTimeError returns the error for a line that cannot end while the time stands still. It names the peers
 // that are down, because during chaos, a command waits until its peer is back.
-func needsTime(run *record.Run, now time.Duration) error {
+func pausedTimeError(run *record.Run, now time.Duration) error {
 	h := run.Until(run.Duration)
 	down := slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool {
 		_, running := h.LifeAt(peer, now)
@@ -42,11 +42,11 @@ func needsTime(run *record.Run, now time.Duration) error {
 	return err
 }
 
-// departs reports whether a line has changed something. events is the record of a moment, and those from
+// divergesFromRun reports whether a line has changed something. events is the record of a moment, and those from
 // the index first on came during the line. Events that the run itself has at about that time do not count.
-func departs(run *record.Run, events []record.Event, first int) bool {
+func divergesFromRun(run *record.Run, events []record.Event, first int) bool {
 	for _, e := range events[first:] {
-		if e.GetCommand() == nil && !traced(e) && occurrences(events, e) > occurrences(run.Events, e) {
+		if e.GetCommand() == nil && !isTraced(e) && occurrences(events, e) > occurrences(run.Events, e) {
 			return true
 		}
 	}
@@ -57,7 +57,7 @@ func departs(run *record.Run, events []record.Event, first int) bool {
 func occurrences(events []record.Event, e record.Event) (n int) {
 	line := event.Line(e.Event)
 	for _, other := range events {
-		if other.At <= e.At+still && other.GetNode() == e.GetNode() && event.Line(other.Event) == line {
+		if other.At <= e.At+pausedLineTimeout && other.GetNode() == e.GetNode() && event.Line(other.Event) == line {
 			n++
 		}
 	}
@@ -78,7 +78,7 @@ func disagreements(run *record.Run) []record.Event {
 		if about, _ := record.MemberOf(e.Event); about == nil {
 			continue
 		}
-		now := differ(h, e.At, views)
+		now := viewsDiffer(h, e.At, views)
 		if now && !before {
 			out = append(out, e)
 		}
@@ -87,7 +87,7 @@ func disagreements(run *record.Run) []record.Event {
 	return out
 }
 
-func differ(h *record.History, at time.Duration, views map[string]record.Members) bool {
+func viewsDiffer(h *record.History, at time.Duration, views map[string]record.Members) bool {
 	for _, name := range h.Peers {
 		states := map[app.State]bool{}
 		for viewer, members := range views {

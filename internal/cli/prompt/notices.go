@@ -1,0 +1,137 @@
+package prompt
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"peerlab.example/peerlab/app"
+	"peerlab.example/peerlab/internal/event"
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+const (
+	// noticeBatchDelay is how long a prompt waits for more news, to show alike ones as one line.
+	noticeBatchDelay = 100 * time.Millisecond
+	// maxNoticesShown is the maximum number of lines of news that are shown at once.
+	maxNoticesShown = 20
+)
+
+// noticeQueue are the events that a prompt has not shown yet, and what it remembers of earlier ones.
+type noticeQueue struct {
+	items []notice
+	since time.Time // when the first item arrived
+	// memberStates has the last state of each member as each peer saw it, without suspicions.
+	memberStates map[[2]string]app.State
+	limiter      eventLimiter
+	suspended    bool // whether another program has the terminal
+}
+
+// notice is something that a peer shows, or what it learns about a member.
+type notice struct {
+	At      time.Duration `json:"at_ns"`
+	Peers   []string      `json:"peers"`
+	Text    string        `json:"news"`
+	members []string
+}
+
+// memberStateTexts has the texts for the states of members.
+var memberStateTexts = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "got a leave message from "}
+
+// queueNotice takes an event of a peer. The caller holds mu.
+func (p *Prompt) queueNotice(e record.Event) {
+	n, peer := &p.notices, e.GetNode()
+	if n.memberStates == nil {
+		n.memberStates = map[[2]string]app.State{}
+	}
+	found := notice{At: e.At, Peers: []string{peer}}
+	if e.GetFault() != nil {
+		if p.open {
+			p.refreshFaults()
+		}
+		return
+	}
+	if own := e.GetCustom(); own != nil {
+		if !p.open || !n.limiter.admit(e) {
+			return
+		}
+		found.Text = event.Line(e.Event)
+	} else if shown := e.GetShown(); shown != nil {
+		if found.Text = shown.GetText(); shown.GetView() == "presence" || strings.HasPrefix(found.Text, "<"+peer+"> ") {
+			return // the events about members say the same, and the peer has just sent the message
+		}
+	} else {
+		member, state := record.MemberOf(e.Event)
+		key := [2]string{fmt.Sprint(peer, e.Life), member.GetPeer()}
+		if memberStateTexts[state] == "" || member.GetPeer() == peer || n.memberStates[key] == state {
+			return
+		}
+		n.memberStates[key] = state
+		found.Text, found.members = memberStateTexts[state], []string{member.GetPeer()}
+	}
+	if !p.open {
+		return
+	}
+	if len(n.items) == 0 {
+		n.since = time.Now()
+	}
+	n.items = append(n.items, found)
+}
+
+// refreshFaults updates the active faults.
+func (p *Prompt) refreshFaults() {
+	run := p.runner.Record()
+	faults := p.tracker.onlyFaults(run).FaultsBefore(run.Duration).Rules()
+	p.faults.Store(&faults)
+}
+
+// flushNotices shows the news if the oldest is older than wait. The caller holds mu.
+func (p *Prompt) flushNotices(wait time.Duration) {
+	if p.notices.suspended {
+		return
+	}
+	sums := p.notices.limiter.summarizeHidden(wait == 0)
+	if len(sums) == 0 && (len(p.notices.items) == 0 || time.Since(p.notices.since) < wait) {
+		return
+	}
+	var lines []string
+	for _, i := range append(mergeNotices(p.notices.items), sums...) {
+		if p.cfg.JSON {
+			p.writeJSON(i)
+		} else {
+			lines = append(lines, fmt.Sprintf("%6.1fs  %s | %s", i.At.Seconds(), strings.Join(i.Peers, " "), i.Text))
+		}
+	}
+	p.notices.items = nil
+	answer := p.result
+	p.result = nil // news are no part of it
+	p.print(phrase.FirstLines(lines, maxNoticesShown)...)
+	p.result = answer
+}
+
+// mergeNotices joins what one peer has learned about several members, and then what several peers show.
+func mergeNotices(items []notice) []notice {
+	var perPeer, out []notice
+	for _, i := range items {
+		at := slices.IndexFunc(perPeer, func(o notice) bool { return i.members != nil && o.Text == i.Text && o.Peers[0] == i.Peers[0] })
+		if at < 0 {
+			perPeer = append(perPeer, i)
+		} else {
+			perPeer[at].members = append(perPeer[at].members, i.members...)
+		}
+	}
+	for _, i := range perPeer {
+		slices.Sort(i.members)
+		i.Text += phrase.List(i.members)
+		at := slices.IndexFunc(out, func(o notice) bool { return o.Text == i.Text && !slices.Contains(o.Peers, i.Peers[0]) })
+		if at < 0 {
+			out = append(out, i)
+		} else {
+			out[at].Peers = append(out[at].Peers, i.Peers...)
+			slices.Sort(out[at].Peers)
+		}
+	}
+	return out
+}
