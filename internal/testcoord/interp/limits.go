@@ -21,7 +21,7 @@ func (f *flow) targets(at words.Peers) []string {
 }
 
 // limits returns the limits for the table of faults, or nil if the step has none.
-func (f *flow) limits(a suite.Limits, surveyor *rule.Surveyor) *fault.Limits {
+func (f *flow) limits(a suite.Limits, surveyor *rule.KeepingChecker) *fault.Limits {
 	if a.Spelled == "" {
 		return nil
 	}

@@ -14,7 +14,7 @@ import (
 
 // play runs a step that begins faults and ends them again.
 func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
-	surveyor := f.coord.judge.NewSurveyor()
+	surveyor := f.coord.judge.NewKeepingChecker()
 	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
 	_, span.Deliberate = f.step.Action.(*suite.Outage)
 	if s.Between {
@@ -29,7 +29,7 @@ func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, sour
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
 		return &record.Verdict{Summary: check.Message, Details: check.Details()}
 	}
-	gaps := surveyor.Gaps(ctx)
+	gaps := surveyor.Warnings(ctx)
 	if err := f.conclude(played, err); err != nil {
 		f.warn(gaps)
 		return err

@@ -38,7 +38,7 @@ func (f *flow) warnOrFail(gaps []record.Warning) error {
 // withValueless adds to the gaps of a measure that some of the asked peers lack a value, unless faults excuse
 // them. If a gap already says so in other words, that one fails a strict suite.
 func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
-	owing := c.judge.Owing(lacking, asked)
+	owing := c.judge.UnexcusedMissing(lacking, asked)
 	for i, gap := range gaps {
 		inGap := phrase.In(gap.Peers)
 		named := func(s expect.Sample) bool { return inGap(s.Peer) }

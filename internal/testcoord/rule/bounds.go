@@ -23,16 +23,16 @@ type Bounds struct {
 	Each bool
 }
 
-// counts reports whether the rule is about a condition, and not about values.
-func (r Bounds) counts() bool { return !r.Agree && !r.Named }
+// countsPeers reports whether the rule is about a condition, and not about values.
+func (r Bounds) countsPeers() bool { return !r.Agree && !r.Named }
 
-// same reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
-// the same as one at which the condition is false. With Each, an error is the same as a wrong answer.
-func (r Bounds) same(a, b expect.Sample) bool {
+// sameState reports whether a peer is in the sameState state in two samples. A peer that is dead or frozen is
+// the sameState as one at which the condition is false. With Each, an error is the sameState as a wrong answer.
+func (r Bounds) sameState(a, b expect.Sample) bool {
 	switch {
 	case a.Presence == expect.Silent || b.Presence == expect.Silent:
 		return false
-	case r.counts() && !a.True && !b.True:
+	case r.countsPeers() && !a.True && !b.True:
 		return true
 	case r.Each && a.True && b.True:
 		return a.Life == b.Life
@@ -63,10 +63,10 @@ func peersOf(samples []expect.Sample) []string {
 	return phrase.Each(samples, func(s expect.Sample) string { return s.Peer })
 }
 
-// doubtful reports whether the answers of the silent peers decide if the rule is met.
-func (r Bounds) doubtful(samples []expect.Sample) bool {
+// dependsOnSilent reports whether the answers of the silent peers decide if the rule is met.
+func (r Bounds) dependsOnSilent(samples []expect.Sample) bool {
 	yes, silent := len(filter(samples, isTrue)), len(filter(samples, isSilent))
-	return silent > 0 && (!r.counts() || yes < r.Least || yes+silent > r.Most)
+	return silent > 0 && (!r.countsPeers() || yes < r.Least || yes+silent > r.Most)
 }
 
 // lacksAnswers reports whether the condition is known to be true at too few peers.
@@ -86,7 +86,7 @@ func (r Bounds) met(samples []expect.Sample) (result []string, met bool) {
 		return []string{present[0].Value}, true
 	}
 	at := peersOf(filter(samples, isTrue))
-	return at, len(at) >= r.Least && len(at) <= r.Most && !r.doubtful(samples) && r.answered(samples)
+	return at, len(at) >= r.Least && len(at) <= r.Most && !r.dependsOnSilent(samples) && r.answered(samples)
 }
 
 // answered reports whether enough peers have answered to judge the rule.
@@ -95,9 +95,9 @@ func (r Bounds) answered(samples []expect.Sample) bool {
 	return n > 1 || n == 1 && !r.Agree
 }
 
-// applies reports whether the samples put an invariant to the test: two peers have a value, or the
+// isExercised reports whether the samples put an invariant to the test: two peers have a value, or the
 // condition is true at enough peers.
-func (r Bounds) applies(samples []expect.Sample) bool {
+func (r Bounds) isExercised(samples []expect.Sample) bool {
 	switch {
 	case r.Agree:
 		return len(filter(samples, hasValue)) > 1
@@ -107,9 +107,9 @@ func (r Bounds) applies(samples []expect.Sample) bool {
 	return len(filter(samples, isTrue)) >= max(1, r.Least)
 }
 
-// against returns the samples that together contradict the rule, or nil. It only uses peers that have
+// counterexample returns the samples that together contradict the rule, or nil. It only uses peers that have
 // been in their state since the given time.
-func (r Bounds) against(samples []expect.Sample, since time.Duration) []expect.Sample {
+func (r Bounds) counterexample(samples []expect.Sample, since time.Duration) []expect.Sample {
 	steady := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Silent && s.Since <= since })
 	if r.Agree {
 		if valued := filter(steady, hasValue); differ(valued) {

@@ -33,8 +33,8 @@ const (
 	flushTime = 500 * time.Millisecond
 )
 
-// suspicions are the violations of a rule that further answers have not confirmed.
-type suspicions struct {
+// unconfirmedViolations are the violations of a rule that further answers have not confirmed.
+type unconfirmedViolations struct {
 	// seen counts them, and brief those that did not survive fewestChecks.
 	seen, brief int
 	// first and peers describe the first one.
@@ -46,7 +46,7 @@ type suspicions struct {
 }
 
 // drop notes a suspicion that check n has refuted.
-func (s *suspicions) drop(n int, what string, suspects []expect.Sample) {
+func (s *unconfirmedViolations) drop(n int, what string, suspects []expect.Sample) {
 	if n <= fewestChecks {
 		s.brief++
 	}
@@ -56,7 +56,7 @@ func (s *suspicions) drop(n int, what string, suspects []expect.Sample) {
 }
 
 // survived notes that a suspicion has survived n checks, which took some time.
-func (s *suspicions) survived(n int, took time.Duration, verdict func() record.Verdict) {
+func (s *unconfirmedViolations) survived(n int, took time.Duration, verdict func() record.Verdict) {
 	if n > s.checks && took >= slowCheckTime {
 		s.longest, s.checks = verdict(), n
 	}
@@ -64,9 +64,9 @@ func (s *suspicions) survived(n int, took time.Duration, verdict func() record.V
 
 // lasted reports whether the longest suspicion is no chance. A few checks can all meet a token that flies between
 // the peers. But such a token also causes many brief suspicions, so each of those demands two more checks.
-func (s *suspicions) lasted() bool { return s.checks >= fewestChecks+2*s.brief }
+func (s *unconfirmedViolations) lasted() bool { return s.checks >= fewestChecks+2*s.brief }
 
-func (s *suspicions) gaps() []record.Warning {
+func (s *unconfirmedViolations) warnings() []record.Warning {
 	if s.seen == 0 {
 		return nil
 	}
@@ -79,9 +79,9 @@ func (s *suspicions) gaps() []record.Warning {
 // A round alone proves nothing, because peers answer at different moments: a token may move between two
 // answers, and back before the next round. So confirm asks again many times, and drops each suspect that
 // changes its answer. In a simulation, the checks take almost no time, so they confirm short violations, too.
-func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sample {
+func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []expect.Sample {
 	start, steady, rule := h.now(), h.samples(), h.bounds
-	suspects := rule.against(steady, since)
+	suspects := rule.counterexample(steady, since)
 	if suspects == nil || rule.Each { // then one answer is proof
 		return suspects
 	}
@@ -90,25 +90,25 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
-	against, seen := suspects, h.overlap(suspects, latest(suspects).Since)
+	against, seen := suspects, h.answersOverlap(suspects, latest(suspects).Since)
 	n := 0
-	for ; against != nil && h.checksAgain(n, start); n++ {
+	for ; against != nil && h.needsMoreChecks(n, start); n++ {
 		asked := against
 		if rule.Agree { // so that the trails of dropped suspects have no holes
 			asked = filter(h.samples(), hasValue)
 		}
 		refuted := false
-		for _, got := range h.recheck(ctx, h.choose(ctx, n, start, asked), probes) {
-			if at := h.peers[got.Peer].index; !rule.same(steady[at], got) {
+		for _, got := range h.recheck(ctx, h.peersToRecheck(ctx, n, start, asked), probes) {
+			if at := h.peers[got.Peer].index; !rule.sameState(steady[at], got) {
 				steady[at], refuted = expect.Sample{}, refuted || hasAnswered(got)
-				h.note(got, h.now())
+				h.setLatest(got, h.now())
 			} else {
-				h.follow(got, h.now())
+				h.updateHistory(got, h.now())
 			}
 		}
-		if against = rule.against(steady, since); against != nil {
+		if against = rule.counterexample(steady, since); against != nil {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict {
-				return h.broken(against, start, h.rule.describe(against, start))
+				return h.violationVerdict(against, start, h.rule.describe(against, start))
 			})
 		}
 		seen = seen || !refuted || against != nil
@@ -119,16 +119,16 @@ func (h *holding) confirm(ctx context.Context, since time.Duration) []expect.Sam
 	return against
 }
 
-// confirmTogether is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
+// confirmNamedRule is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
 // new answer alone clears nobody. Instead, the function must reject the answers again after each check. Every
 // fourth check asks all peers, because some rules hold only for answers of the same moment.
-func (h *holding) confirmTogether(ctx context.Context, suspicion record.Verdict) (found finding) {
+func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.Verdict) (found checkResult) {
 	start, view := h.now(), h.samples()
 	suspects := filter(view, hasAnswered)
-	seen := h.overlap(suspects, h.wrongSince)
+	seen := h.answersOverlap(suspects, h.wrongSince)
 	n := 0
-	for ; n == 0 || found.wrong != "" && h.checksAgain(n, start); n++ {
-		names := h.choose(ctx, n, start, view)
+	for ; n == 0 || found.wrong != "" && h.needsMoreChecks(n, start); n++ {
+		names := h.peersToRecheck(ctx, n, start, view)
 		if n%4 == 3 {
 			names = h.rule.Peers
 		}
@@ -141,7 +141,7 @@ func (h *holding) confirmTogether(ctx context.Context, suspicion record.Verdict)
 		seen = seen || !found.right
 	}
 	for _, got := range view {
-		h.note(got, h.now())
+		h.setLatest(got, h.now())
 	}
 	if found.wrong == "" && seen {
 		h.suspicions.drop(n, suspicion.Summary, suspects)
@@ -154,32 +154,32 @@ func latest(samples []expect.Sample) expect.Sample {
 	return slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) })
 }
 
-// overlap reports whether the answers of the suspects may have been true at once, for as long as the rule
+// answersOverlap reports whether the answers of the suspects may have been true at once, for as long as the rule
 // tolerates. since is when the answer arrived with which the violation began. After a clean handover, the old
 // leader had last answered before the new one was asked.
-func (h *holding) overlap(suspects []expect.Sample, since time.Duration) bool {
-	asked := since - h.peers[latest(suspects).Peer].took
-	return !slices.ContainsFunc(suspects, func(s expect.Sample) bool { return h.peers[s.Peer].heard <= asked+h.tolerate })
+func (h *stateInvariant) answersOverlap(suspects []expect.Sample, since time.Duration) bool {
+	asked := since - h.peers[latest(suspects).Peer].latency
+	return !slices.ContainsFunc(suspects, func(s expect.Sample) bool { return h.peers[s.Peer].heardAt <= asked+h.tolerance })
 }
 
-// checksAgain reports whether n checks since a time are too few to confirm a suspicion at once.
-func (h *holding) checksAgain(n int, start time.Duration) bool {
+// needsMoreChecks reports whether n checks since a time are too few to confirm a suspicion at once.
+func (h *stateInvariant) needsMoreChecks(n int, start time.Duration) bool {
 	return n < mostChecks && (n < enoughChecks || h.now()-start < checkTime)
 }
 
-// choose returns the suspects to ask in check n since a time.
+// peersToRecheck returns the suspects to ask in check n since a time.
 //
 // The first check asks all, so that their answers enclose a common moment. Later ones ask a random half. If the
 // rule holds, some suspect is not in its state at any moment, and each check finds it with a chance of a half,
 // however a token moves. A slow client has time for few checks. These ask all, at a random moment.
-func (h *holding) choose(ctx context.Context, n int, start time.Duration, suspects []expect.Sample) []string {
+func (h *stateInvariant) peersToRecheck(ctx context.Context, n int, start time.Duration, suspects []expect.Sample) []string {
 	if n == 0 {
 		return peersOf(suspects)
 	}
 	if each := (h.now() - start) / time.Duration(n); each*enoughChecks <= slowCheckTime {
-		return h.half(suspects)
+		return h.randomHalf(suspects)
 	}
-	_ = sleep.For(ctx, time.Duration(h.chance.Int64N(int64(samplePause)))) // the check notices the end of ctx
+	_ = sleep.For(ctx, time.Duration(h.random.Int64N(int64(samplePause)))) // the check notices the end of ctx
 	return peersOf(suspects)
 }
 
@@ -187,14 +187,14 @@ func (h *holding) choose(ctx context.Context, n int, start time.Duration, suspec
 // Otherwise, an occasional error or delay would end every confirmation.
 func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (out []expect.Sample) {
 	for try := 1; len(names) > 0; try++ {
-		limit := s.patience(names)
+		limit := s.answerTimeout(names)
 		if s.rule.probe().Flush != "" {
 			limit = max(limit, flushTime)
 		}
-		fresh := s.judge.SampleAll(ctx, limit, names, probes)
+		fresh := s.evaluator.SampleAll(ctx, limit, names, probes)
 		names = nil
 		for _, got := range fresh {
-			if try < mostTries && s.missed(got) {
+			if try < mostTries && s.mayAnswerNextTime(got) {
 				names = append(names, got.Peer)
 			} else {
 				out = append(out, s.orKnown(ctx, got))
@@ -207,24 +207,24 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 // orKnown replaces a failed Flush by what the events say, so that it refutes no violation.
 func (s *sampler) orKnown(ctx context.Context, got expect.Sample) expect.Sample {
 	if probe := s.rule.Probes[got.Peer]; probe.Flush != "" && !hasAnswered(got) {
-		return s.judge.sample(ctx, got.Peer, probe, "")
+		return s.evaluator.sample(ctx, got.Peer, probe, "")
 	}
 	return got
 }
 
-// missed reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,
+// mayAnswerNextTime reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,
 // or its command has only just begun to fail.
-func (s *sampler) missed(got expect.Sample) bool {
+func (s *sampler) mayAnswerNextTime(got expect.Sample) bool {
 	p := s.peers[got.Peer]
 	justBegun := hasAnswered(p.known) || s.now()-p.known.Since < missTime
-	return isSilent(got) || got.Presence == expect.Failed && p.counted && p.lastLife == got.Life && justBegun
+	return isSilent(got) || got.Presence == expect.Failed && p.everAnswered && p.lastLife == got.Life && justBegun
 }
 
-// half chooses at least one of the peers at random.
-func (s *sampler) half(of []expect.Sample) (names []string) {
+// randomHalf chooses at least one of the peers at random.
+func (s *sampler) randomHalf(of []expect.Sample) (names []string) {
 	for len(names) == 0 {
 		for _, one := range of {
-			if s.chance.IntN(2) == 0 {
+			if s.random.IntN(2) == 0 {
 				names = append(names, one.Peer)
 			}
 		}
@@ -232,10 +232,10 @@ func (s *sampler) half(of []expect.Sample) (names []string) {
 	return names
 }
 
-// patience returns how long the answers of some peers may take.
-func (s *sampler) patience(names []string) (limit time.Duration) {
+// answerTimeout returns how long the answers of some peers may take.
+func (s *sampler) answerTimeout(names []string) (limit time.Duration) {
 	for _, name := range names {
-		limit = max(limit, s.peers[name].patience())
+		limit = max(limit, s.peers[name].answerTimeout())
 	}
 	return limit
 }

@@ -13,55 +13,55 @@ import (
 // SeenWithin is enough for the events of earlier steps to arrive.
 const SeenWithin = 100 * time.Millisecond
 
-// awaitTally follows the events until the rule is decided or ctx ends. The events of earlier steps get a
+// awaitEvents follows the events until the rule is decided or ctx ends. The events of earlier steps get a
 // moment to arrive, if they could change the verdict.
-func (j *Judge) awaitTally(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+func (j *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	t, why := newTally(r), ""
 	fragile := r.Agree || r.Most < len(r.Peers) || !t.probe.Event.Count.Lasts()
 	metAt := j.peers.Now()
-	j.follow(ctx, t, nil, func() bool {
+	j.followEvents(ctx, t, nil, func() bool {
 		now := j.peers.Now()
 		if why != "" {
 			metAt = now
 		}
-		why = t.unmet(now)
-		broken := !r.Agree && t.breaches() != nil // peers may come to agree on their latest events
+		why = t.whyUnmet(now)
+		broken := !r.Agree && t.violations() != nil // peers may come to agree on their latest events
 		return !broken && (why != "" || fragile && now-metAt < SeenWithin)
 	})
 	j.recordEvents(t)
-	switch lost := j.lost(r); {
-	case !r.Agree && t.breaches() != nil:
-		return nil, t.broken()
+	switch lost := j.countLostEvents(r); {
+	case !r.Agree && t.violations() != nil:
+		return nil, t.violationVerdict()
 	case lost > 0 && (fragile || why != ""):
 		return nil, record.LostEvents(lost)
-	case !r.Agree && r.Least == 0 && t.untested() != "":
-		return nil, record.InconclusiveVerdict(t.untested())
+	case !r.Agree && r.Least == 0 && t.whyInconclusive() != "":
+		return nil, record.InconclusiveVerdict(t.whyInconclusive())
 	case why != "":
 		return nil, t.kindOfUnmet().Verdict("timed out after %s; %s", r.Limit, why)
 	}
 	return t.result(), record.Verdict{Result: record.CheckPassed}
 }
 
-// holdTally follows the events until over is closed. If too few peers have logged one by then, the others get
+// holdEvents follows the events until over is closed. If too few peers have logged one by then, the others get
 // their time.
-func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
+func (j *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
 	t, tooFew := newTally(r), ""
 	if r.isInvariant() { // its violation ends nothing, so it can wait
 		<-over
 	} else if tooFew = j.awaitLeast(ctx, t, SeenWithin); tooFew == "" {
-		j.follow(ctx, t, over, func() bool { return t.breaches() == nil })
+		j.followEvents(ctx, t, over, func() bool { return t.violations() == nil })
 	}
 	if tooFew == "" {
 		tooFew = j.awaitLeast(ctx, t, r.grace())
 	}
 	j.recordEvents(t)
-	switch lost := j.lost(r); {
-	case t.breaches() != nil:
-		return t.broken()
+	switch lost := j.countLostEvents(r); {
+	case t.violations() != nil:
+		return t.violationVerdict()
 	case lost > 0:
 		return record.LostEvents(lost)
-	case t.untested() != "" && (r.isInvariant() || r.Least == 0):
-		return record.InconclusiveVerdict(t.untested())
+	case t.whyInconclusive() != "" && (r.isInvariant() || r.Least == 0):
+		return record.InconclusiveVerdict(t.whyInconclusive())
 	case tooFew != "":
 		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: j.peers.Now()}})
 	}
@@ -69,29 +69,29 @@ func (j *Judge) holdTally(ctx context.Context, r *Rule, over <-chan struct{}) re
 }
 
 // awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".
-func (j *Judge) awaitLeast(ctx context.Context, t *tally, limit time.Duration) (tooFew string) {
+func (j *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Duration) (tooFew string) {
 	until := j.peers.Now()
 	limited, stop := context.WithTimeout(ctx, limit)
 	defer stop()
-	j.follow(limited, t, nil, func() bool {
+	j.followEvents(limited, t, nil, func() bool {
 		if t.Least > 0 {
-			tooFew = t.unmet(until)
+			tooFew = t.whyUnmet(until)
 		}
-		return tooFew != "" && t.breaches() == nil
+		return tooFew != "" && t.violations() == nil
 	})
 	return tooFew
 }
 
-// follow updates a tally, and calls each: now, after new events, from time to time, and at the end. It ends
+// followEvents updates a tally, and calls each: now, after new events, from time to time, and at the end. It ends
 // with ctx, with over, or when each returns false.
-func (j *Judge) follow(ctx context.Context, t *tally, over <-chan struct{}, each func() bool) {
+func (j *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, each func() bool) {
 	events, stop := j.peers.Listen(func(e record.Event) bool {
 		probe, ok := t.Probes[e.GetNode()]
 		return ok && probe.Event.Matches(e.Event)
 	})
 	defer stop()
-	var news pace
-	for j.update(t); each() && ctx.Err() == nil && !isClosed(over); j.update(t) {
+	var news burstLimiter
+	for j.updateTally(t); each() && ctx.Err() == nil && !isClosed(over); j.updateTally(t) {
 		select {
 		case <-ctx.Done():
 		case <-over:
@@ -105,14 +105,14 @@ func (j *Judge) follow(ctx context.Context, t *tally, over <-chan struct{}, each
 	}
 }
 
-// update adds the new events of the peers.
-func (j *Judge) update(t *tally) {
+// updateTally adds the new events of the peers.
+func (j *Evaluator) updateTally(t *eventTally) {
 	var peers []record.Peer
 	j.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // events are only appended
 	ended := phrase.In(t.Ended)
 	for _, p := range peers {
 		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {
-			t.take(p.Name, p.Events)
+			t.addEvents(p.Name, p.Events)
 		}
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// broken returns the verdict for samples that contradict the rule, with its evidence.
-func (s *sampler) broken(against []expect.Sample, at time.Duration, message string) record.Verdict {
+// violationVerdict returns the verdict for samples that contradict the rule, with its evidence.
+func (s *sampler) violationVerdict(against []expect.Sample, at time.Duration, message string) record.Verdict {
 	for _, one := range against {
-		s.peers[one.Peer].breaks = true // so that the record keeps this interval
+		s.peers[one.Peer].violates = true // so that the record keeps this interval
 	}
 	if s.rule.Agree {
 		message += firstDifference(against)
 	}
 	peers := peersOf(against)
-	proof := s.judge.latestEvents(peers, at)
+	proof := s.evaluator.latestEvents(peers, at)
 	violation := record.Violation{Kind: s.rule.kindOf(against), Message: message, At: at, Proof: proof}
 	v := record.Violated([]record.Violation{violation})
 	v.Evidence, v.Details = &record.Evidence{Peers: peers, Events: proof}, describeAll(s.samples())
@@ -25,7 +25,7 @@ func (s *sampler) broken(against []expect.Sample, at time.Duration, message stri
 }
 
 // latestEvents returns the last few events that the applications of the first few peers had logged.
-func (j *Judge) latestEvents(names []string, until time.Duration) (out []record.Event) {
+func (j *Evaluator) latestEvents(names []string, until time.Duration) (out []record.Event) {
 	const maxPeers, perPeer = 4, 2
 	j.peers.Inspect(names[:min(len(names), maxPeers)], func(p *record.Peer) {
 		most := len(out) + perPeer

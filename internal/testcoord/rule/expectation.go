@@ -13,15 +13,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// watching is an expectation while it is judged. Unlike a sampler, it sees every change of its peers.
-type watching struct {
+// expectationRun is an expectation while it is judged. Unlike a sampler, it sees every change of its peers.
+type expectationRun struct {
 	*expect.Watch
-	judge   *Judge
-	locked  func(do func()) // guards the Watch
-	asking  sync.WaitGroup
-	subject string // of the readings
-	names   []string
-	hang    *record.Warning // guarded like the Watch; for the first long silence, or nil
+	evaluator *Evaluator
+	locked    func(do func()) // guards the Watch
+	asking    sync.WaitGroup
+	subject   string // of the readings
+	names     []string
+	hang      *record.Warning // guarded like the Watch; for the first long silence, or nil
 
 	explaining sync.Mutex
 	explains   func(peer string) bool // guarded by explaining; may be nil
@@ -30,21 +30,21 @@ type watching struct {
 
 // isExplained reports whether faults explain the silence of a peer. Peers that are silent together share the
 // work, which grows with their number.
-func (w *watching) isExplained(name string, now time.Duration) bool {
+func (w *expectationRun) isExplained(name string, now time.Duration) bool {
 	w.explaining.Lock()
 	defer w.explaining.Unlock()
 	if w.explains == nil || now > w.explained+samplePause {
-		w.explains, w.explained = w.judge.explainer(w.judge.book.ActiveFaults(now), w.names), now
+		w.explains, w.explained = w.evaluator.silenceExplainer(w.evaluator.book.ActiveFaults(now), w.names), now
 	}
 	return w.explains(name)
 }
 
 // Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
 // to watch them. unmet has the peers at which it failed.
-func (j *Judge) Expect(
+func (j *Evaluator) Expect(
 	ctx context.Context, e expect.Expectation, names []string, begun func(),
 ) (v record.Verdict, unmet []expect.Unmet) {
-	w := &watching{judge: j, names: names}
+	w := &expectationRun{evaluator: j, names: names}
 	e.AwaitsValues = j.Strict
 	locked, stop := j.peers.Observe(names, func(peers []*record.Peer) record.Observer {
 		w.Watch = expect.NewWatch(e, peers)
@@ -67,13 +67,13 @@ func (j *Judge) Expect(
 	}
 	var news <-chan record.Event
 	if e.When == expect.Within && len(probes) > 0 {
-		j.lull.end()
+		j.backoff.reset()
 		events, stop := j.peers.Listen(isNews)
 		defer stop()
 		news = events
 	}
 	w.subject = probes.subject(e.Text)
-	defer j.watched(w.subject, j.peers.Now())
+	defer j.recordWatch(w.subject, j.peers.Now())
 	for i, name := range names {
 		if probe, ok := probes[name]; ok {
 			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
@@ -81,7 +81,7 @@ func (j *Judge) Expect(
 	}
 	if v = w.decide(ctx, limited, news); v.Result != record.CheckPassed {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
-	} else if lacking := w.failing(); len(lacking) > 0 {
+	} else if lacking := w.failingPeers(); len(lacking) > 0 {
 		v = noValue(lacking, lacking)
 	}
 	locked(func() {
@@ -96,7 +96,7 @@ func (j *Judge) Expect(
 }
 
 // decide waits until the expectation is decided, or its time is over.
-func (w *watching) decide(ctx, limited context.Context, news <-chan record.Event) (v record.Verdict) {
+func (w *expectationRun) decide(ctx, limited context.Context, news <-chan record.Event) (v record.Verdict) {
 	for late := false; ; {
 		var wait time.Duration
 		if w.locked(func() { v, wait = w.State(late) }); v.Result != "" {
@@ -110,7 +110,7 @@ func (w *watching) decide(ctx, limited context.Context, news <-chan record.Event
 		case <-w.Changed:
 		case <-settled:
 		case <-news:
-			w.judge.lull.end()
+			w.evaluator.backoff.reset()
 		case <-limited.Done():
 			if late = true; w.When != expect.Within {
 				w.asking.Wait() // an open question may be the sign of a peer that hangs
@@ -122,23 +122,23 @@ func (w *watching) decide(ctx, limited context.Context, news <-chan record.Event
 	}
 }
 
-// owed returns the error that peer i gives in place of an answer, unless a fault explains it.
+// unexplainedError returns the error that peer i gives in place of an answer, unless a fault explains it.
 // Only "never" would pass with an error.
-func (w *watching) owed(i int) (why string) {
+func (w *expectationRun) unexplainedError(i int) (why string) {
 	w.locked(func() { why = w.Relapse(i) })
-	if why == "" || w.When != expect.Never || w.isExplained(w.names[i], w.judge.peers.Now()) {
+	if why == "" || w.When != expect.Never || w.isExplained(w.names[i], w.evaluator.peers.Now()) {
 		return ""
 	}
 	return why
 }
 
 // noteValueless adds to a verdict the peers that lack a real value. With "within", no fault excuses that.
-func (w *watching) noteValueless(v *record.Verdict) {
+func (w *expectationRun) noteValueless(v *record.Verdict) {
 	var lacking []expect.Sample
 	w.locked(func() { lacking = w.Valueless() })
 	owing := lacking
 	if w.When != expect.Within {
-		owing = w.judge.unexcused(lacking, w.names)
+		owing = w.evaluator.unexcused(lacking, w.names)
 	}
 	expect.NoteValueless(v, owing)
 	if excused := phrase.Without(peersOf(lacking), peersOf(owing)); len(excused) > 0 && v.Result == record.CheckPassed {
@@ -147,17 +147,17 @@ func (w *watching) noteValueless(v *record.Verdict) {
 }
 
 // awaitsValue reports whether peer i gets more time for a value after the end of "always" or "never".
-func (w *watching) awaitsValue(i int) (lacks bool) {
-	if w.judge.Strict && w.When != expect.Within {
+func (w *expectationRun) awaitsValue(i int) (lacks bool) {
+	if w.evaluator.Strict && w.When != expect.Within {
 		w.locked(func() { lacks = w.LacksValue(i) })
 	}
-	return lacks && !w.isExplained(w.names[i], w.judge.peers.Now()) || w.owed(i) != ""
+	return lacks && !w.isExplained(w.names[i], w.evaluator.peers.Now()) || w.unexplainedError(i) != ""
 }
 
-// failing returns the peers whose lack of an answer fails the expectation even without "strict".
-func (w *watching) failing() (lacking []expect.Sample) {
+// failingPeers returns the peers whose lack of an answer fails the expectation even without "strict".
+func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 	for i, name := range w.names {
-		if why := w.owed(i); why != "" {
+		if why := w.unexplainedError(i); why != "" {
 			lacking = append(lacking, expect.Sample{Peer: name, Presence: expect.Failed, Seen: why})
 		}
 	}
@@ -166,26 +166,26 @@ func (w *watching) failing() (lacking []expect.Sample) {
 
 // ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
 // A peer whose command fails then gets as much time as a silent one.
-func (w *watching) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
+func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
 	end, _ := limited.Deadline()
 	retries := func() bool {
-		return time.Since(end) < askAgain && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
+		return time.Since(end) < questionTimeout && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
 	for rested := false; limited.Err() == nil || retries(); rested = w.pause(limited) {
-		number := w.judge.samples.Add(1)
-		patient, stop := context.WithTimeout(ctx, askAgain)
-		reply, ok := w.judge.peers.Query(patient, name, probe.Question, "")
+		number := w.evaluator.samples.Add(1)
+		patient, stop := context.WithTimeout(ctx, questionTimeout)
+		reply, ok := w.evaluator.peers.Query(patient, name, probe.Question, "")
 		silent := patient.Err() != nil && ctx.Err() == nil
 		stop()
-		got := w.judge.sampleOf(name, probe, reply, ok)
+		got := w.evaluator.sampleOf(name, probe, reply, ok)
 		got.Number = number
-		w.judge.readings.add(w.subject, got, w.judge.peers.Now())
-		now, before := w.judge.peers.Now(), hung
+		w.evaluator.readings.add(w.subject, got, w.evaluator.peers.Now())
+		now, before := w.evaluator.peers.Now(), hung
 		hung = silent && !w.isExplained(name, now)
 		if hung && before { // a fault may have ended only just before the first question did
-			w.locked(func() { w.hang = cmp.Or(w.hang, hangGap([]string{name}, now)) })
+			w.locked(func() { w.hang = cmp.Or(w.hang, hangWarning([]string{name}, now)) })
 		}
 		switch {
 		case ok:
@@ -194,7 +194,7 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 			w.locked(func() { w.NoAnswer(i) })
 		}
 		if w.When == expect.Within {
-			w.judge.lull.note(latest, got)
+			w.evaluator.backoff.resetIfChanged(latest, got)
 			latest = got
 		}
 		if rested {
@@ -205,11 +205,11 @@ func (w *watching) ask(ctx, limited context.Context, i int, name string, probe e
 
 // pause waits until the next question. If it rests in a lull, the latest answer grows too old to be judged with
 // those of other peers. It then suspends the Watch, which the caller resumes after the next question.
-func (w *watching) pause(ctx context.Context) (rested bool) {
+func (w *expectationRun) pause(ctx context.Context) (rested bool) {
 	if sleep.For(ctx, samplePause) != nil || w.When != expect.Within {
 		return false
 	}
-	extra, lullEnded := w.judge.lull.rest(ctx, w.Every)
+	extra, lullEnded := w.evaluator.backoff.extraPause(ctx, w.Every)
 	if extra == 0 {
 		return false
 	}

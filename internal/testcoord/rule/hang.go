@@ -8,19 +8,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// hang is a long silence in the middle of a rule. It fails nothing if it ends in time, but a restart also ends
+// hangState is a long silence in the middle of a rule. It fails nothing if it ends in time, but a restart also ends
 // a deadlock.
-type hang struct {
+type hangState struct {
 	// checked is when the faults were last looked at, and explained when they last explained the silence.
 	checked, explained time.Duration
-	gap                *record.Warning // for the first such silence, or nil
+	warning            *record.Warning // for the first such silence, or nil
 }
 
 // noteHang notes if silent peers have kept the rule from being judged for long, although no fault explains that.
-func (h *holding) noteHang(samples []expect.Sample) {
+func (h *stateInvariant) noteHang(samples []expect.Sample) {
 	const pause = time.Second // explaining is costly with many peers
 	now := h.now()
-	if h.hang.gap != nil || now < max(h.doubted, h.hang.checked)+pause {
+	if h.hang.warning != nil || now < max(h.blockedSince, h.hang.checked)+pause {
 		return
 	}
 	h.hang.checked = now
@@ -28,20 +28,20 @@ func (h *holding) noteHang(samples []expect.Sample) {
 	if len(silent) == 0 {
 		h.hang.explained = now
 	}
-	calm := max(h.doubted, h.hang.explained)
-	long := peersOf(filter(silent, func(s expect.Sample) bool { return now > max(calm, h.peers[s.Peer].heard)+askAgain }))
+	calm := max(h.blockedSince, h.hang.explained)
+	long := peersOf(filter(silent, func(s expect.Sample) bool { return now > max(calm, h.peers[s.Peer].heardAt)+questionTimeout }))
 	if len(long) > 0 {
-		h.hang.gap = hangGap(long, now)
+		h.hang.warning = hangWarning(long, now)
 	}
 }
 
-func hangGap(peers []string, at time.Duration) *record.Warning {
+func hangWarning(peers []string, at time.Duration) *record.Warning {
 	return new(record.Silent.At(peers, "at %s, %s had not answered for more than %s, and no fault explains that; check the log",
-		record.Seconds(at), shortList(peers), askAgain))
+		record.Seconds(at), shortList(peers), questionTimeout))
 }
 
-// explainer returns a function that reports whether faults explain the silence of one of the peers of a check.
-func (j *Judge) explainer(faults record.Faults, peers []string) func(peer string) bool {
+// silenceExplainer returns a function that reports whether faults explain the silence of one of the peers of a check.
+func (j *Evaluator) silenceExplainer(faults record.Faults, peers []string) func(peer string) bool {
 	all := j.peers.Present()
 	explain := faults.Explainer(record.Silence{Asked: phrase.Only(all, peers), All: all})
 	return func(peer string) bool {

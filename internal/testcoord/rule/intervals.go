@@ -14,18 +14,18 @@ import (
 const maxIntervals = 20_000
 
 // recordInterval records one interval. breaks is set if it has broken the rule.
-func (j *Judge) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
+func (j *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
 	if j.intervals.Add(1) > maxIntervals && !breaks {
 		j.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
 		return
 	}
-	j.book.Write(record.Change{Truth: &record.ConditionSpan{Line: r.Line, Text: r.sought(), Peer: peer, From: from, To: to}})
+	j.book.Write(record.Change{Truth: &record.ConditionSpan{Line: r.Line, Text: r.probedCondition(), Peer: peer, From: from, To: to}})
 }
 
 // recordEvents records an interval without length for each event that made the condition true.
-func (j *Judge) recordEvents(t *tally) {
+func (j *Evaluator) recordEvents(t *eventTally) {
 	var proof []record.Event
-	if all := t.breaches(); all != nil {
+	if all := t.violations(); all != nil {
 		proof = all[0].Proof
 	}
 	for _, e := range t.reached() {
@@ -35,10 +35,10 @@ func (j *Judge) recordEvents(t *tally) {
 
 // endInterval ends the known state of a peer, and records it if the condition was true. The state has
 // lasted until the given time, or until the end of its process.
-func (s *sampler) endInterval(p *sampled, to time.Duration) {
+func (s *sampler) endInterval(p *peerState, to time.Duration) {
 	if p.known.True && !s.rule.Agree {
-		to = min(to, s.judge.peers.EndOf(p.known.Peer, p.known.Life))
-		s.judge.recordInterval(s.rule, p.known.Peer, p.known.Since, max(p.known.Since, to), p.breaks)
+		to = min(to, s.evaluator.peers.EndOf(p.known.Peer, p.known.Life))
+		s.evaluator.recordInterval(s.rule, p.known.Peer, p.known.Since, max(p.known.Since, to), p.violates)
 	}
-	p.breaks = false
+	p.violates = false
 }

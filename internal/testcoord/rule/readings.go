@@ -15,27 +15,27 @@ const (
 	// longestReading limits the bytes of one reading, and readingsRoom those of all. A reading needs
 	// readingOverhead besides its value.
 	longestReading  = 16 << 10
-	readingsRoom    = 8 << 20
+	readingsBudget  = 8 << 20
 	readingOverhead = 100
 	// lastReadings is how many readings of each peer a failure still gets when the room is used up.
 	lastReadings = 20
 	// longPause is longer than the time between two samples of a rule.
-	longPause = trustFor + time.Second
+	longPause = maxWatchAge + time.Second
 )
 
-// readings writes to a book how the answers of peers change. It is safe for concurrent use.
-type readings struct {
+// readingLog writes to a book how the answers of peers change. It is safe for concurrent use.
+type readingLog struct {
 	book *record.Book
 
 	mu     sync.Mutex
-	used   int                  // guarded by mu; the part of readingsRoom
-	series map[seriesID]*series // guarded by mu
+	used   int                         // guarded by mu; the part of readingsRoom
+	series map[seriesID]*readingSeries // guarded by mu
 }
 
 type seriesID struct{ subject, peer string }
 
-// series has the readings of one subject at one peer.
-type series struct {
+// readingSeries has the readings of one subject at one peer.
+type readingSeries struct {
 	latest record.Reading
 	number int64            // of the newest sample
 	read   time.Duration    // when that was taken
@@ -43,14 +43,14 @@ type series struct {
 }
 
 // add records a sample if it differs from the one before it. A silent peer keeps its reading.
-func (r *readings) add(subject string, got expect.Sample, at time.Duration) {
+func (r *readingLog) add(subject string, got expect.Sample, at time.Duration) {
 	if subject == "" || got.Presence == expect.Silent {
 		return
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	id := seriesID{subject, got.Peer}
-	s := cmp.Or(r.series[id], &series{})
+	s := cmp.Or(r.series[id], &readingSeries{})
 	r.series[id] = s
 	if got.Number < s.number { // another rule has a newer sample
 		return
@@ -63,7 +63,7 @@ func (r *readings) add(subject string, got expect.Sample, at time.Duration) {
 		return
 	}
 	s.latest = now
-	if r.used += len(now.Value) + readingOverhead; r.used <= readingsRoom {
+	if r.used += len(now.Value) + readingOverhead; r.used <= readingsBudget {
 		r.book.Write(record.Change{Reading: &now})
 		return
 	}
@@ -86,15 +86,15 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	return r
 }
 
-// watched records that a rule has read a subject from a time until now.
-func (j *Judge) watched(subject string, from time.Duration) {
+// recordWatch records that a rule has read a subject from a time until now.
+func (j *Evaluator) recordWatch(subject string, from time.Duration) {
 	if subject != "" {
 		j.book.Write(record.Change{Watch: &record.Watch{Subject: subject, From: from, To: j.peers.Now()}})
 	}
 }
 
 // explain adds the readings of some peers to the evidence of a verdict that fails.
-func (r *readings) explain(v *record.Verdict, subject string, probes Probes, peers []string) {
+func (r *readingLog) explain(v *record.Verdict, subject string, probes Probes, peers []string) {
 	if subject == "" || v.Result == record.CheckPassed {
 		return
 	}
@@ -106,7 +106,7 @@ func (r *readings) explain(v *record.Verdict, subject string, probes Probes, pee
 }
 
 // flush writes the readings that had no room.
-func (r *readings) flush(subject string, peers []string) {
+func (r *readingLog) flush(subject string, peers []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for _, peer := range peers {

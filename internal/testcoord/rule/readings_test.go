@@ -14,7 +14,7 @@ func TestFailureKeepsItsReadings(t *testing.T) {
 	t.Parallel()
 	const changes = 1000
 	book := record.New(record.Run{})
-	r, padding := NewJudge(nil, book, 1).readings, strings.Repeat("0", longestReading-10)
+	r, padding := NewEvaluator(nil, book, 1).readings, strings.Repeat("0", longestReading-10)
 	for n := 1; n <= changes; n++ {
 		got := expect.Sample{Peer: "alice", Presence: expect.Answered, State: strconv.Itoa(n) + padding, Number: int64(n)}
 		r.add("status", got, time.Duration(n))

@@ -47,8 +47,8 @@ type Rule struct {
 	Line      int
 	Condition string
 
-	fits  fits
-	owing []expect.Sample // the peers that owed a value at its end
+	comparability comparabilityLog
+	missingValues []expect.Sample // the peers that owed a value at its end
 }
 
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
@@ -66,10 +66,10 @@ func (all Probes) subject(typed string) (subject string) {
 }
 
 // subject returns the subject of the rule's readings, or "".
-func (r *Rule) subject() string { return r.Probes.subject(r.sought()) }
+func (r *Rule) subject() string { return r.Probes.subject(r.probedCondition()) }
 
-// sought returns the condition that the probes evaluate. With Each, that is the opposite of Condition.
-func (r *Rule) sought() string {
+// probedCondition returns the condition that the probes evaluate. With Each, that is the opposite of Condition.
+func (r *Rule) probedCondition() string {
 	if r.Each {
 		return "not " + r.Condition
 	}
@@ -81,10 +81,10 @@ func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }
 
 func (r *Rule) isInvariant() bool { return r.Until != nil }
 
-// amend adds to a verdict which answers could not be compared, or were no real values.
-func (r *Rule) amend(v *record.Verdict) {
-	r.fits.amend(v)
-	expect.NoteValueless(v, r.owing)
+// addWarnings adds to a verdict which answers could not be compared, or were no real values.
+func (r *Rule) addWarnings(v *record.Verdict) {
+	r.comparability.addWarnings(v)
+	expect.NoteValueless(v, r.missingValues)
 }
 
 // spreadTime is how long a value may take to reach the other peers, unless an invariant has a Limit.
@@ -98,8 +98,8 @@ func (r *Rule) grace() time.Duration {
 	return spreadTime
 }
 
-// Judge judges the rules and expectations of one run. It is safe for concurrent use.
-type Judge struct {
+// Evaluator judges the rules and expectations of one run. It is safe for concurrent use.
+type Evaluator struct {
 	// Strict lets checks wait until each running peer has given a real value. It may be set before the first
 	// check. In any case, verdicts have a gap for the peers that lack one.
 	Strict bool
@@ -109,30 +109,30 @@ type Judge struct {
 	seed      uint64
 	intervals atomic.Int64 // how many intervals the rules have found
 	samples   atomic.Int64 // how many samples they have asked for
-	readings  *readings
-	lull      lull
+	readings  *readingLog
+	backoff   pollBackoff
 
 	mu    sync.Mutex
 	wakes []chan struct{} // guarded by mu; of the invariants about states
 }
 
-// NewJudge returns a judge that writes to a book when the conditions of rules were true. The seed varies the
+// NewEvaluator returns a judge that writes to a book when the conditions of rules were true. The seed varies the
 // moments of its samples.
-func NewJudge(peers Peers, book *record.Book, seed uint64) *Judge {
-	return &Judge{peers: peers, book: book, seed: seed, readings: &readings{book: book, series: map[seriesID]*series{}}}
+func NewEvaluator(peers Peers, book *record.Book, seed uint64) *Evaluator {
+	return &Evaluator{peers: peers, book: book, seed: seed, readings: &readingLog{book: book, series: map[seriesID]*readingSeries{}}}
 }
 
 // Await waits until a rule is met. found is the common value, or the peers at which the condition is true.
-func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+func (j *Evaluator) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
-	j.lull.end()
-	r.fits = fits{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
-	defer r.amend(&v)
-	defer j.watched(r.subject(), j.peers.Now())
+	j.backoff.reset()
+	r.comparability = comparabilityLog{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
+	defer r.addWarnings(&v)
+	defer j.recordWatch(r.subject(), j.peers.Now())
 	switch {
 	case r.probe().Basis == expect.Log:
-		return j.awaitTally(ctx, r)
+		return j.awaitEvents(ctx, r)
 	case r.Named:
 		v = j.awaitSatisfied(ctx, r)
 	default:
@@ -144,9 +144,9 @@ func (j *Judge) Await(ctx context.Context, r *Rule) (found []string, v record.Ve
 }
 
 // Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
-func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
-	r.fits = fits{unseen: slices.Clone(r.probe().Reads)}
-	defer r.amend(&v)
+func (j *Evaluator) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
+	r.comparability = comparabilityLog{unseen: slices.Clone(r.probe().Reads)}
+	defer r.addWarnings(&v)
 	over := r.Until
 	if !r.isInvariant() {
 		limited, stop := context.WithTimeout(ctx, r.Limit)
@@ -154,9 +154,9 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 		over = limited.Done()
 	}
 	if r.probe().Basis == expect.Log {
-		return j.holdTally(ctx, r, over)
+		return j.holdEvents(ctx, r, over)
 	}
-	defer j.watched(r.subject(), j.peers.Now())
+	defer j.recordWatch(r.subject(), j.peers.Now())
 	v = j.holdSamples(ctx, r, over)
 	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	v.Question = r.probe().Question
@@ -164,8 +164,8 @@ func (j *Judge) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 }
 
 // Wake makes the invariants take a sample and the waits ask often, because a step may have changed a state.
-func (j *Judge) Wake() {
-	j.lull.end()
+func (j *Evaluator) Wake() {
+	j.backoff.reset()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for _, wake := range j.wakes {
@@ -177,7 +177,7 @@ func (j *Judge) Wake() {
 }
 
 // newWake returns a channel that Wake sends to.
-func (j *Judge) newWake() <-chan struct{} {
+func (j *Evaluator) newWake() <-chan struct{} {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	wake := make(chan struct{}, 1)
@@ -185,8 +185,8 @@ func (j *Judge) newWake() <-chan struct{} {
 	return wake
 }
 
-// lost returns the number of events that a rule would have needed, but that were lost.
-func (j *Judge) lost(r *Rule) (n uint64) {
+// countLostEvents returns the number of events that a rule would have needed, but that were countLostEvents.
+func (j *Evaluator) countLostEvents(r *Rule) (n uint64) {
 	j.peers.Inspect(r.Peers, func(p *record.Peer) { n += r.Probes[p.Name].Lost(p) })
 	return n
 }

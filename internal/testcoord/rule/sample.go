@@ -11,7 +11,7 @@ import (
 
 // sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless
 // is the Result of an earlier sample, the peer may wait until it has another.
-func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
+func (j *Evaluator) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
 	number := j.samples.Add(1)
 	reply, answered := record.Reply{}, probe.Question == ""
 	if !answered {
@@ -23,7 +23,7 @@ func (j *Judge) sample(ctx context.Context, name string, probe expect.Probe, unl
 }
 
 // sampleOf evaluates a probe with the reply of a peer, if that has answered.
-func (j *Judge) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
+func (j *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
 	j.peers.Inspect([]string{name}, func(p *record.Peer) {
 		outdated := probe.Question != "" && reply.Life != p.Starts
 		if s = withoutAnswer(p); s.Presence != expect.Silent || !answered || outdated {
@@ -38,8 +38,8 @@ func (j *Judge) sampleOf(name string, probe expect.Probe, reply record.Reply, an
 	return s
 }
 
-// unanswered returns what is known about a peer without its answer.
-func (j *Judge) unanswered(name string) (s expect.Sample) {
+// sampleWithoutAnswer returns what is known about a peer without its answer.
+func (j *Evaluator) sampleWithoutAnswer(name string) (s expect.Sample) {
 	j.peers.Inspect([]string{name}, func(p *record.Peer) { s = withoutAnswer(p) })
 	s.Number = j.samples.Add(1)
 	return s
@@ -57,20 +57,20 @@ func withoutAnswer(p *record.Peer) expect.Sample {
 	return s
 }
 
-// runs reports whether a peer takes commands, and nothing is about to end it.
-func (j *Judge) runs(name string) (runs bool) {
+// isRunning reports whether a peer takes commands, and nothing is about to end it.
+func (j *Evaluator) isRunning(name string) (runs bool) {
 	j.peers.Inspect([]string{name}, func(p *record.Peer) { runs = p.Status.Up && p.Status.Wanted && !p.Status.Away })
 	return runs
 }
 
 // SampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
-func (j *Judge) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
+func (j *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out := make([]expect.Sample, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
-		if out[i] = j.unanswered(name); isSilent(out[i]) {
+		if out[i] = j.sampleWithoutAnswer(name); isSilent(out[i]) {
 			asking.Go(func() { out[i] = j.sample(ctx, name, probes[name], "") })
 		}
 	}
@@ -80,6 +80,6 @@ func (j *Judge) SampleAll(ctx context.Context, limit time.Duration, names []stri
 
 // WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out peers that
 // need more than a second to answer.
-func (j *Judge) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
+func (j *Evaluator) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
 	return peersOf(filter(j.SampleAll(ctx, time.Second, names, probes), isTrue))
 }

@@ -22,10 +22,10 @@ const (
 	samplePause = 100 * time.Millisecond
 	newsPause   = 20 * time.Millisecond
 	newsBurst   = 10
-	// askAgain is when a question without an answer is cancelled.
-	askAgain = 5 * time.Second
-	// trustFor is how long a peer that watches its state is not asked. It may hang meanwhile.
-	trustFor = 3 * time.Second
+	// questionTimeout is when a question without an answer is cancelled.
+	questionTimeout = 5 * time.Second
+	// maxWatchAge is how long a peer that watches its state is not asked. It may hang meanwhile.
+	maxWatchAge = 3 * time.Second
 	// watchPause is the time without a watch after one has ended for nothing. Such a result changes
 	// all the time, or the peer cannot watch.
 	watchPause = time.Second
@@ -37,25 +37,25 @@ const (
 // open question at a time, and its answer counts from the next round. If the rule must stay true, peers
 // that attach watch their own state and report a change, so they are rarely asked.
 type sampler struct {
-	judge   *Judge
-	rule    *Rule
-	peers   map[string]*sampled
-	chance  *rand.Rand
-	subject string // of the readings
+	evaluator *Evaluator
+	rule      *Rule
+	peers     map[string]*peerState
+	random    *rand.Rand
+	subject   string // of the readings
 
 	rounds int
 	// answered is set once enough peers have answered to judge the rule.
 	answered bool
-	pace     pace
+	limiter  burstLimiter
 	wake     <-chan struct{} // asks for a round at once; may be nil
-	// last is the end of the rule's time. Later states do not count.
-	last time.Duration
+	// deadline is the end of the rule's time. Later states do not count.
+	deadline time.Duration
 	// over is set when the time of the rule is over. end is when, and lastRound the round before.
 	over      bool
 	end       time.Duration
 	lastRound int
-	// waits is set if the sampler may rest in a lull. rested is set once it has done so.
-	waits, rested bool
+	// mayBackOff is set if the sampler may rest in a lull. backedOff is set once it has done so.
+	mayBackOff, backedOff bool
 
 	answers chan sampleAnswer
 	changes chan expect.Sample // the ends of watches
@@ -63,23 +63,23 @@ type sampler struct {
 	asking  sync.WaitGroup
 }
 
-// sampled is what a sampler knows about a peer.
-type sampled struct {
-	index    int // in the peers of the rule
-	latest   expect.Sample
-	known    expect.Sample // the latest one that is not Silent
-	inTime   expect.Sample // the latest one that began in the rule's time
-	counted  bool          // whether any sample had an answer
-	hadValue bool          // whether any sample had a value to agree on
-	ran      bool          // whether any sample was not Absent
-	lastLife int           // the life of the latest sample with an answer
-	breaks   bool          // whether known has broken the rule
-	open     bool          // whether a question has no answer yet
-	asked    time.Duration // when the latest question was sent
-	awaited  time.Duration // when the first question after the latest answer was sent
-	took     time.Duration // how long the latest answer took
-	heard    time.Duration // when known was last seen
-	trail    trail         // only if the peers must agree
+// peerState is what a sampler knows about a peer.
+type peerState struct {
+	index        int // in the peers of the rule
+	latest       expect.Sample
+	known        expect.Sample // the latest one that is not Silent
+	inTime       expect.Sample // the latest one that began in the rule's time
+	everAnswered bool          // whether any sample had an answer
+	hadValue     bool          // whether any sample had a value to agree on
+	ran          bool          // whether any sample was not Absent
+	lastLife     int           // the life of the latest sample with an answer
+	violates     bool          // whether known has broken the rule
+	inFlight     bool          // whether a question has no answer yet
+	askedAt      time.Duration // when the latest question was sent
+	awaited      time.Duration // when the first question after the latest answer was sent
+	latency      time.Duration // how long the latest answer took
+	heardAt      time.Duration // when known was last seen
+	history      valueHistory  // only if the peers must agree
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
@@ -89,38 +89,38 @@ type sampled struct {
 	caught   bool          // whether a watch has seen a violation, so that the next round must not ask
 }
 
-// trusted reports whether the peer will tell when its latest sample is no longer right.
-func (p *sampled) trusted(now time.Duration) bool {
-	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.outdated && now-p.asked < trustFor
+// isWatching reports whether the peer will tell when its latest sample is no longer right.
+func (p *peerState) isWatching(now time.Duration) bool {
+	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.outdated && now-p.askedAt < maxWatchAge
 }
 
-// patience is how long an answer may take before the peer counts as silent.
-func (p *sampled) patience() time.Duration { return samplePause + 4*p.took }
+// answerTimeout is how long an answer may take before the peer counts as silent.
+func (p *peerState) answerTimeout() time.Duration { return samplePause + 4*p.latency }
 
 type sampleAnswer struct {
 	expect.Sample
 	at time.Duration
 }
 
-func (j *Judge) newSampler(r *Rule) *sampler {
+func (j *Evaluator) newSampler(r *Rule) *sampler {
 	s := &sampler{
-		judge: j, rule: r, peers: map[string]*sampled{}, chance: rand.New(rand.NewPCG(j.seed, 0)), last: forever,
-		subject: r.subject(), pace: pace{pause: newsPause},
+		evaluator: j, rule: r, peers: map[string]*peerState{}, random: rand.New(rand.NewPCG(j.seed, 0)), deadline: forever,
+		subject: r.subject(), limiter: burstLimiter{pause: newsPause},
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
 	for i, name := range r.Peers {
-		s.peers[name] = &sampled{index: i, latest: j.unanswered(name)}
+		s.peers[name] = &peerState{index: i, latest: j.sampleWithoutAnswer(name)}
 	}
 	return s
 }
 
-func (s *sampler) now() time.Duration { return s.judge.peers.Now() }
+func (s *sampler) now() time.Duration { return s.evaluator.peers.Now() }
 
 // run calls each after every round, until it returns false or ctx ends. When over is closed, the next round
 // asks all peers. run returns an error if the peers cannot run the command of the rule.
 func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
 	free := s.rule.probe().Question == ""
-	news, stop := s.judge.peers.Listen(func(e record.Event) bool {
+	news, stop := s.evaluator.peers.Listen(func(e record.Event) bool {
 		return free && event.TracedVia(e.Event) == "" || isNews(e)
 	})
 	defer stop()
@@ -136,12 +136,12 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 	for ; ; s.pause(ctx, over) {
 		if isClosed(over) {
 			over, s.over, s.end, s.lastRound = nil, true, s.now(), s.rounds
-			s.distrust()
+			s.forceAsking()
 		}
 		if s.round(ctx); ctx.Err() != nil {
 			return nil
 		}
-		if err := s.invalid(); err != nil || !each() {
+		if err := s.errIfNoneCanRun(); err != nil || !each() {
 			return err
 		}
 	}
@@ -150,24 +150,24 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 // await is run for a rule that has to become true. It polls as often as an expectation does, and
 // less often in a lull.
 func (s *sampler) await(ctx context.Context, each func() bool) error {
-	s.waits = true
+	s.mayBackOff = true
 	if s.rule.probe().Question != "" {
-		s.pace.pause = samplePause
+		s.limiter.pause = samplePause
 	}
-	return s.run(ctx, nil, func() bool { return s.catchesUp() || each() })
+	return s.run(ctx, nil, func() bool { return s.hasStaleAnswer() || each() })
 }
 
-// catchesUp reports whether the latest answer of a slow peer is from before a rest, and so too old to be judged
+// hasStaleAnswer reports whether the latest answer of a slow peer is from before a rest, and so too old to be judged
 // with the others.
-func (s *sampler) catchesUp() bool {
-	return s.rested && slices.ContainsFunc(s.rule.Peers, func(name string) bool {
+func (s *sampler) hasStaleAnswer() bool {
+	return s.backedOff && slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
-		return p.open && hasAnswered(p.latest) && s.now()-p.heard > p.took+samplePause
+		return p.inFlight && hasAnswered(p.latest) && s.now()-p.heardAt > p.latency+samplePause
 	})
 }
 
-// distrust makes the next round ask the peers that watch their state, too.
-func (s *sampler) distrust() {
+// forceAsking makes the next round ask the peers that watch their state, too.
+func (s *sampler) forceAsking() {
 	for _, p := range s.peers {
 		p.outdated = true
 	}
@@ -191,13 +191,13 @@ func (s *sampler) heardSinceOver() bool {
 func (s *sampler) round(ctx context.Context) {
 	s.collect()
 	s.rounds++
-	var awaited []*sampled
+	var awaited []*peerState
 	for _, name := range s.rule.Peers {
 		p := s.peers[name]
 		if p.caught {
 			p.caught = false
-		} else if !p.open && !p.trusted(s.now()) {
-			if s.ask(ctx, name); p.took < samplePause {
+		} else if !p.inFlight && !p.isWatching(s.now()) {
+			if s.ask(ctx, name); p.latency < samplePause {
 				awaited = append(awaited, p)
 			}
 		}
@@ -205,7 +205,7 @@ func (s *sampler) round(ctx context.Context) {
 	waiting, stop := context.WithTimeout(ctx, samplePause)
 	defer stop()
 	for _, p := range awaited {
-		for p.open && waiting.Err() == nil {
+		for p.inFlight && waiting.Err() == nil {
 			select {
 			case a := <-s.answers:
 				s.receive(a)
@@ -214,26 +214,26 @@ func (s *sampler) round(ctx context.Context) {
 		}
 	}
 	for _, name := range s.rule.Peers {
-		p, now := s.peers[name], s.judge.unanswered(name)
-		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.open && s.now()-p.asked > p.patience() {
-			s.note(now, s.now())
+		p, now := s.peers[name], s.evaluator.sampleWithoutAnswer(name)
+		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.inFlight && s.now()-p.askedAt > p.answerTimeout() {
+			s.setLatest(now, s.now())
 		}
 		s.watch(ctx, name)
 	}
 	s.answered = s.answered || s.rule.answered(s.samples())
-	s.rule.fits.addRound(s.samples(), s.rule.Named)
+	s.rule.comparability.addRound(s.samples(), s.rule.Named)
 }
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.open, p.outdated, p.asked, p.askedIn = true, false, s.now(), s.rounds
+	p.inFlight, p.outdated, p.askedAt, p.askedIn = true, false, s.now(), s.rounds
 	if p.latest.Presence != expect.Silent {
-		p.awaited = p.asked
+		p.awaited = p.askedAt
 	}
 	s.asking.Go(func() {
-		limited, cancel := context.WithTimeout(ctx, askAgain)
+		limited, cancel := context.WithTimeout(ctx, questionTimeout)
 		defer cancel()
-		if got := s.judge.sample(limited, name, s.rule.Probes[name], ""); ctx.Err() == nil {
+		if got := s.evaluator.sample(limited, name, s.rule.Probes[name], ""); ctx.Err() == nil {
 			s.answers <- sampleAnswer{got, s.now()}
 		}
 	})
@@ -242,21 +242,21 @@ func (s *sampler) ask(ctx context.Context, name string) {
 // watch tells a peer to report when its latest result changes.
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
-	if !s.waits && p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
+	if !s.mayBackOff && p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
 		p.watched = p.latest
-		s.asking.Go(func() { s.changes <- s.judge.sample(ctx, name, s.rule.Probes[name], result) })
+		s.asking.Go(func() { s.changes <- s.evaluator.sample(ctx, name, s.rule.Probes[name], result) })
 	}
 }
 
-// changed takes the end of a watch. The next round asks the peer, because it may have changed again.
-func (s *sampler) changed(got expect.Sample) {
+// watchEnded takes the end of a watch. The next round asks the peer, because it may have watchEnded again.
+func (s *sampler) watchEnded(got expect.Sample) {
 	p := s.peers[got.Peer]
-	if !s.rule.counts() || got.Result != "" && s.rule.same(p.watched, got) {
+	if !s.rule.countsPeers() || got.Result != "" && s.rule.sameState(p.watched, got) {
 		p.noWatch = s.now() + watchPause
 	}
 	p.watched = expect.Sample{}
 	if p.caught = s.rule.Each && got.True; p.caught {
-		s.note(got, s.now())
+		s.setLatest(got, s.now())
 	}
 }
 
@@ -266,67 +266,67 @@ func (s *sampler) collect() {
 		s.receive(<-s.answers)
 	}
 	for len(s.changes) > 0 {
-		s.changed(<-s.changes)
+		s.watchEnded(<-s.changes)
 	}
 }
 
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
-	p.open, p.took, p.heardIn = false, a.at-p.asked, p.askedIn
+	p.inFlight, p.latency, p.heardIn = false, a.at-p.askedAt, p.askedIn
 	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a confirmation has overtaken it
 		return
 	}
-	if p.latest.Presence == expect.Silent && p.awaited <= s.last {
-		a.at = min(a.at, s.last) // it was due in the rule's time, and nothing else is known of that
+	if p.latest.Presence == expect.Silent && p.awaited <= s.deadline {
+		a.at = min(a.at, s.deadline) // it was due in the rule's time, and nothing else is known of that
 	}
-	s.note(a.Sample, a.at)
+	s.setLatest(a.Sample, a.at)
 }
 
-// note makes a sample the latest one of its peer.
-func (s *sampler) note(got expect.Sample, at time.Duration) {
+// setLatest makes a sample the latest one of its peer.
+func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	p := s.peers[got.Peer]
-	s.judge.readings.add(s.subject, got, at)
-	s.follow(got, at)
+	s.evaluator.readings.add(s.subject, got, at)
+	s.updateHistory(got, at)
 	if hasAnswered(got) {
 		p.lastLife = got.Life
 	} else if s.rule.Each && got.Presence == expect.Failed { // it breaks the rule, unless the peer is still starting
-		got.True = p.counted && p.lastLife == got.Life && s.judge.runs(got.Peer)
+		got.True = p.everAnswered && p.lastLife == got.Life && s.evaluator.isRunning(got.Peer)
 	}
-	if s.waits {
-		s.judge.lull.note(p.latest, got)
+	if s.mayBackOff {
+		s.evaluator.backoff.resetIfChanged(p.latest, got)
 	}
-	if got.Since = at; s.rule.same(p.known, got) {
+	if got.Since = at; s.rule.sameState(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {
-		s.endInterval(p, at-p.took) // the state had ended when the peer was asked
+		s.endInterval(p, at-p.latency) // the state had ended when the peer was asked
 	}
 	if got.SeenSince = at; got.Seen == p.known.Seen && got.Life == p.known.Life {
 		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
 	}
-	if got.Since <= s.last {
+	if got.Since <= s.deadline {
 		p.inTime = got
 	}
-	p.counted = p.counted || got.Presence == expect.Answered
+	p.everAnswered = p.everAnswered || got.Presence == expect.Answered
 	p.hadValue = p.hadValue || hasValue(got)
 	p.ran = p.ran || got.Presence != expect.Absent
 	if p.latest = got; got.Presence != expect.Silent {
-		p.known, p.heard = got, at
+		p.known, p.heardAt = got, at
 	}
 }
 
-// invalid returns an error if no peer has ever answered, because the peers cannot run the command.
-func (s *sampler) invalid() error {
+// errIfNoneCanRun returns an error if no peer has ever answered, because the peers cannot run the command.
+func (s *sampler) errIfNoneCanRun() error {
 	able := func(got expect.Sample) bool { return !got.Invalid && got.Presence != expect.Absent }
 	if s.answered || slices.ContainsFunc(s.samples(), able) {
 		return nil
 	}
-	return s.unable()
+	return s.errIfAnyCannotRun()
 }
 
-// unable returns an error if some peer has never answered, because it cannot run the command.
-func (s *sampler) unable() error {
+// errIfAnyCannotRun returns an error if some peer has never answered, because it cannot run the command.
+func (s *sampler) errIfAnyCannotRun() error {
 	for _, got := range s.samples() {
-		if (got.Invalid || got.WrongCode) && !s.peers[got.Peer].counted {
+		if (got.Invalid || got.WrongCode) && !s.peers[got.Peer].everAnswered {
 			return fmt.Errorf("%s: %s", got.Peer, phrase.Clean(strings.TrimPrefix(got.Seen, expect.ErrorLabel)))
 		}
 	}
@@ -338,40 +338,40 @@ func (s *sampler) unable() error {
 func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	var extra time.Duration
 	var lullEnded <-chan struct{}
-	if s.waits && !s.catchesUp() {
-		extra, lullEnded = s.judge.lull.rest(ctx, s.rule.Every)
-		s.rested = s.rested || extra > 0
+	if s.mayBackOff && !s.hasStaleAnswer() {
+		extra, lullEnded = s.evaluator.backoff.extraPause(ctx, s.rule.Every)
+		s.backedOff = s.backedOff || extra > 0
 		extra += samplePause / 10 // so that the mean pause is samplePause
 	}
 	select {
 	case <-ctx.Done():
 	case <-over:
 	case <-lullEnded:
-	case <-time.After(extra + samplePause - time.Duration(s.chance.Int64N(int64(samplePause/5)))):
+	case <-time.After(extra + samplePause - time.Duration(s.random.Int64N(int64(samplePause/5)))):
 	case <-s.wake:
-		s.distrust()
+		s.forceAsking()
 	case got := <-s.changes:
-		s.changed(got)
-		s.pace.wait(ctx)
+		s.watchEnded(got)
+		s.limiter.wait(ctx)
 	case e := <-s.news:
-		if s.waits && isNews(e) {
-			s.judge.lull.end()
+		if s.mayBackOff && isNews(e) {
+			s.evaluator.backoff.reset()
 		}
-		s.pace.wait(ctx)
+		s.limiter.wait(ctx)
 	}
 	for len(s.news) > 0 {
 		<-s.news
 	}
 }
 
-// pace limits the work that a flood of news causes.
-type pace struct {
+// burstLimiter limits the work that a flood of news causes.
+type burstLimiter struct {
 	pause time.Duration
 	spent time.Time
 }
 
 // wait returns at once for a burst of calls, and then once in each pause.
-func (p *pace) wait(ctx context.Context) {
+func (p *burstLimiter) wait(ctx context.Context) {
 	if oldest := time.Now().Add(-newsBurst * p.pause); p.spent.Before(oldest) {
 		p.spent = oldest
 	}

@@ -16,22 +16,22 @@ import (
 // This file judges rules about states.
 
 // awaitSamples samples the peers until the rule is met or ctx ends.
-func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+func (j *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	s, met := j.newSampler(r), false
 	err := s.await(ctx, func() bool {
 		found, met = r.met(s.samples())
 		return !met || s.awaitsValues()
 	})
 	if met && r.Most < len(r.Peers) { // it may be true at a peer that could not be asked
-		err = cmp.Or(err, s.unable())
+		err = cmp.Or(err, s.errIfAnyCannotRun())
 	}
 	if !met {
-		r.owing = s.owing()
+		r.missingValues = s.missingValues()
 	}
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
 	kind := r.kindOfUnmet(samples)
-	switch lost := j.lost(r); {
+	switch lost := j.countLostEvents(r); {
 	case err != nil:
 		return nil, record.Undecided.Verdict("%v", err)
 	case lost > 0:
@@ -41,7 +41,7 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 			r.ExactValue = present[0].Exact
 		}
 		return found, record.Verdict{Result: record.CheckPassed}
-	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.doubtful(samples):
+	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.dependsOnSilent(samples):
 		v = record.InconclusiveVerdict("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
 		v = kind.Verdict("too few peers returned a value within %s", r.Limit)
@@ -60,21 +60,21 @@ func (j *Judge) awaitSamples(ctx context.Context, r *Rule) (found []string, v re
 	return nil, v
 }
 
-// holding is a rule about states that must stay true.
-type holding struct {
+// stateInvariant is a rule about states that must stay true.
+type stateInvariant struct {
 	*sampler
-	bounds   Bounds        // those that apply now
-	tolerate time.Duration // how long the rule may be broken
-	tests    int           // the number of rounds that have put the rule to the test
-	// doubted is since when silent peers decide whether the rule holds. It is negative while they do not.
-	doubted time.Duration
-	verdict record.Verdict // has no result while the rule holds
+	bounds       Bounds        // those that apply now
+	tolerance    time.Duration // how long the rule may be broken
+	testedRounds int           // the number of rounds that have put the rule to the test
+	// blockedSince is since when silent peers decide whether the rule holds. It is negative while they do not.
+	blockedSince time.Duration
+	verdict      record.Verdict // has no result while the rule holds
 
-	// allServed is set once all peers have answered in one round. So not only a leader answers.
-	allServed bool
+	// allAnswered is set once all peers have answered in one round. So not only a leader answers.
+	allAnswered bool
 
-	suspicions suspicions
-	hang       hang
+	suspicions unconfirmedViolations
+	hang       hangState
 
 	// Only agreement uses these. differed is set once peers had no value in common. In tooFast rounds, the values
 	// at some peers changed too fast to judge.
@@ -85,200 +85,200 @@ type holding struct {
 	tooFastSince time.Duration
 
 	// Only named rules use these. wrongSince is negative unless the function rejects the answers.
-	checker    *checker
+	checker    *namedRuleChecker
 	wrongSince time.Duration
 }
 
 // holdSamples samples the peers until over is closed, and then once more.
-func (j *Judge) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
-	h := &holding{sampler: j.newSampler(r), bounds: r.Bounds, doubted: -1, checker: &checker{probe: r.probe()}, wrongSince: -1}
-	h.last = j.peers.Now() + r.Limit - 1
+func (j *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
+	h := &stateInvariant{sampler: j.newSampler(r), bounds: r.Bounds, blockedSince: -1, checker: &namedRuleChecker{probe: r.probe()}, wrongSince: -1}
+	h.deadline = j.peers.Now() + r.Limit - 1
 	if r.isInvariant() {
-		h.wake, h.tolerate, h.last = j.newWake(), r.Limit, forever
+		h.wake, h.tolerance, h.deadline = j.newWake(), r.Limit, forever
 		h.bounds.Least = 0 // until it has been reached
 		if r.Agree {
-			h.tolerate = r.grace()
+			h.tolerance = r.grace()
 		}
 	}
 	err := h.run(ctx, over, func() bool {
 		switch {
 		case h.verdict.Result == record.CheckViolated:
 		case r.Named:
-			h.judgeTogether(ctx)
+			h.checkNamedRule(ctx)
 		default:
-			h.judgeRound(ctx)
+			h.checkRound(ctx)
 		}
-		return h.checker.err == nil && h.goesOn()
+		return h.checker.err == nil && h.needsAnotherRound()
 	})
 	if h.verdict.Result != record.CheckViolated && h.suspicions.lasted() {
 		h.verdict = h.suspicions.longest
 	}
 	if ctx.Err() == nil {
-		r.owing = h.owing()
+		r.missingValues = h.missingValues()
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.CheckViolated { // else the suspicions have come true
-		v.Warnings = slices.Concat(v.Warnings, h.uncompared(), h.suspicions.gaps())
+		v.Warnings = slices.Concat(v.Warnings, h.tooFastWarnings(), h.suspicions.warnings())
 	}
 	return v
 }
 
 // conclude returns the verdict after the last round. err is why the rounds have ended early, or nil.
-func (h *holding) conclude(err error) record.Verdict {
+func (h *stateInvariant) conclude(err error) record.Verdict {
 	r := h.rule
-	if !r.counts() || r.Most < len(r.Peers) {
-		err = cmp.Or(err, h.unable())
+	if !r.countsPeers() || r.Most < len(r.Peers) {
+		err = cmp.Or(err, h.errIfAnyCannotRun())
 	}
-	switch lost := h.judge.lost(r); {
+	switch lost := h.evaluator.countLostEvents(r); {
 	case lost > 0: // even a violation may be only the effect of that
 		return record.LostEvents(lost)
 	case h.verdict.Result != "":
 		return h.verdict
 	case err != nil:
 		return undecided(err)
-	case h.doubted >= 0 && !h.excused():
-		return h.silence()
-	case len(h.failing()) > 0 && (r.Agree || h.answered):
-		return h.lack()
-	case len(h.unexplained(h.faults(), h.failing())) > 0: // if nobody has answered, any fault may be the reason
-		return h.lack()
-	case h.tests == 0:
-		return h.untested()
+	case h.blockedSince >= 0 && !h.silenceIsExcused():
+		return h.noAnswerVerdict()
+	case len(h.failingPeers()) > 0 && (r.Agree || h.answered):
+		return h.noValueVerdict()
+	case len(h.unexplained(h.faults(), h.failingPeers())) > 0: // if nobody has answered, any fault may be the reason
+		return h.noValueVerdict()
+	case h.testedRounds == 0:
+		return h.inconclusiveVerdict()
 	}
-	basis := fmt.Sprintf("based on %d of %s", h.tests, phrase.Counted(h.rounds, "sample"))
-	if lacking := phrase.Without(h.leftOut(), peersOf(r.owing)); len(lacking) > 0 { // a gap names the others
+	basis := fmt.Sprintf("based on %d of %s", h.testedRounds, phrase.Counted(h.rounds, "sample"))
+	if lacking := phrase.Without(h.peersWithoutValue(), peersOf(r.missingValues)); len(lacking) > 0 { // a gap names the others
 		basis += "; no value at " + shortList(lacking)
 	}
-	return record.Verdict{Result: record.CheckPassed, Basis: basis, Warnings: h.unheard()}
+	return record.Verdict{Result: record.CheckPassed, Basis: basis, Warnings: h.hangWarnings()}
 }
 
-// judgeRound looks for a violation in the latest samples.
-func (h *holding) judgeRound(ctx context.Context) {
+// checkRound looks for a violation in the latest samples.
+func (h *stateInvariant) checkRound(ctx context.Context) {
 	samples, now, r := h.samples(), h.now(), h.rule
-	h.allServed = h.allServed || len(filter(samples, hasAnswered)) == len(samples)
+	h.allAnswered = h.allAnswered || len(filter(samples, hasAnswered)) == len(samples)
 	_, met := r.met(samples)
-	applies := r.applies(samples)
+	applies := r.isExercised(samples)
 	if applies {
 		h.bounds = r.Bounds
 	}
-	tested := !h.noteDoubt(samples) && (applies || met && !r.isInvariant())
-	if against := h.confirm(ctx, min(now-h.tolerate, h.last)); against != nil {
-		h.verdict = h.broken(against, now, r.describe(against, now))
+	tested := !h.noteBlocked(samples) && (applies || met && !r.isInvariant())
+	if against := h.confirm(ctx, min(now-h.tolerance, h.deadline)); against != nil {
+		h.verdict = h.violationVerdict(against, now, r.describe(against, now))
 		return
 	}
 	if r.Agree && applies {
-		tested = h.judgeCourses() && tested
+		tested = h.checkDivergence() && tested
 	}
 	if tested {
-		h.tests++
+		h.testedRounds++
 	}
 	// Silence is no answer to "at least". Other rules only lose some samples by it.
-	if h.verdict.Result == "" && h.doubted >= 0 && h.bounds.lacksAnswers(samples) && now > h.doubted+h.tolerate+askAgain {
-		h.verdict = h.silence()
+	if h.verdict.Result == "" && h.blockedSince >= 0 && h.bounds.lacksAnswers(samples) && now > h.blockedSince+h.tolerance+questionTimeout {
+		h.verdict = h.noAnswerVerdict()
 	}
 }
 
-// noteDoubt reports whether silent peers decide if the rule holds, and notes since when.
-func (h *holding) noteDoubt(samples []expect.Sample) bool {
+// noteBlocked reports whether silent peers decide if the rule holds, and notes since when.
+func (h *stateInvariant) noteBlocked(samples []expect.Sample) bool {
 	switch {
-	case !h.bounds.doubtful(samples):
-		h.doubted = -1
-	case h.doubted < 0:
-		h.doubted = h.now()
+	case !h.bounds.dependsOnSilent(samples):
+		h.blockedSince = -1
+	case h.blockedSince < 0:
+		h.blockedSince = h.now()
 	default:
 		h.noteHang(samples)
 	}
-	return h.doubted >= 0
+	return h.blockedSince >= 0
 }
 
-// followBreak is how long the end of a step or a run waits to see for how long a rule stays broken.
-const followBreak = 250 * time.Millisecond
+// followViolation is how long the end of a step or a run waits to see for how long a rule stays broken.
+const followViolation = 250 * time.Millisecond
 
-// goesOn reports whether another round is needed.
-func (h *holding) goesOn() bool {
+// needsAnotherRound reports whether another round is needed.
+func (h *stateInvariant) needsAnotherRound() bool {
 	r, now := h.rule, h.now()
 	switch {
 	case h.verdict.Result == record.CheckViolated: // further rounds only show for how long it stays broken
-		lingers := now < h.verdict.At+followBreak && len(filter(h.samples(), isTrue)) > r.Most
+		lingers := now < h.verdict.At+followViolation && len(filter(h.samples(), isTrue)) > r.Most
 		return !r.Agree && (lingers || r.isInvariant() && !h.over)
 	case !h.over:
 		return h.verdict.Result == "" || r.isInvariant()
 	case !h.heardSinceOver():
 		return true
-	case h.doubted >= 0 && h.verdict.Result == "" && !h.excused() && now < h.end+askAgain+time.Second:
+	case h.blockedSince >= 0 && h.verdict.Result == "" && !h.silenceIsExcused() && now < h.end+questionTimeout+time.Second:
 		return true // an open question is cancelled by then, and the next one may get an answer
 	case h.verdict.Result == "" && h.awaitsValues():
 		return true
 	}
 	// A violation that has begun gets its time to end.
-	begun := h.wrongSince >= 0 || h.bounds.against(h.samples(), now) != nil
-	patience := max(samplePause, h.patience(peersOf(filter(h.samples(), hasAnswered))))
-	return h.tolerate > 0 && now <= h.end+h.tolerate+patience && begun
+	begun := h.wrongSince >= 0 || h.bounds.counterexample(h.samples(), now) != nil
+	patience := max(samplePause, h.answerTimeout(peersOf(filter(h.samples(), hasAnswered))))
+	return h.tolerance > 0 && now <= h.end+h.tolerance+patience && begun
 }
 
 // awaitsValues reports whether peers that lack a value after the end of the rule get more time for one.
-func (h *holding) awaitsValues() bool {
-	late, failing := h.now()-h.end, h.failing()
-	if h.judge.Strict && len(h.owing()) > 0 || slices.ContainsFunc(failing, h.lostValue) {
-		return late < max(askAgain+time.Second, h.tolerate)
+func (h *stateInvariant) awaitsValues() bool {
+	late, failing := h.now()-h.end, h.failingPeers()
+	if h.evaluator.Strict && len(h.missingValues()) > 0 || slices.ContainsFunc(failing, h.lostValue) {
+		return late < max(questionTimeout+time.Second, h.tolerance)
 	}
-	return len(failing) > 0 && late < askAgain
+	return len(failing) > 0 && late < questionTimeout
 }
 
 // lostValue reports whether a peer has had a value to agree on, and now answers that it has none.
-func (h *holding) lostValue(s expect.Sample) bool {
+func (h *stateInvariant) lostValue(s expect.Sample) bool {
 	return h.rule.Agree && s.Fit == expect.Lacking && h.peers[s.Peer].hadValue
 }
 
-// excused reports whether the rule holds although peers are silent at its end. If faults explain that, these
+// silenceIsExcused reports whether the rule holds although peers are silent at its end. If faults explain that, these
 // peers count as little as frozen ones do.
-func (h *holding) excused() bool {
-	if h.tests == 0 || h.bounds.lacksAnswers(h.samples()) {
+func (h *stateInvariant) silenceIsExcused() bool {
+	if h.testedRounds == 0 || h.bounds.lacksAnswers(h.samples()) {
 		return false
 	}
 	return len(h.unexplained(h.faults(), filter(h.samples(), isSilent))) == 0
 }
 
-func (h *holding) faults() record.Faults { return h.judge.book.ActiveFaults(h.now()) }
+func (h *stateInvariant) faults() record.Faults { return h.evaluator.book.ActiveFaults(h.now()) }
 
 // unexplained returns the samples of those peers whose silence the faults do not explain.
-func (h *holding) unexplained(faults record.Faults, samples []expect.Sample) []expect.Sample {
-	explains := h.judge.explainer(faults, h.rule.Peers)
+func (h *stateInvariant) unexplained(faults record.Faults, samples []expect.Sample) []expect.Sample {
+	explains := h.evaluator.silenceExplainer(faults, h.rule.Peers)
 	return filter(samples, func(s expect.Sample) bool { return !explains(s.Peer) })
 }
 
-// failing returns the peers whose lack of a value fails the rule even without "strict". They get as much time
+// failingPeers returns the peers whose lack of a value fails the rule even without "strict". They get as much time
 // as silent peers.
-func (h *holding) failing() []expect.Sample {
+func (h *stateInvariant) failingPeers() []expect.Sample {
 	r, lacking := h.rule, h.withoutValue()
 	switch {
 	case len(lacking) == 0:
 		return nil
 	case r.Named || r.Each || r.Agree && !r.isInvariant():
 		return h.unexplained(h.faults().OfNetwork(), lacking)
-	case h.tests == 0 || r.probe().Question == "":
+	case h.testedRounds == 0 || r.probe().Question == "":
 		return nil
 	case r.Agree:
 		undecided := func(s expect.Sample) bool { return s.Fit == expect.Lacking && !h.lostValue(s) }
 		return h.unexplained(h.faults(), slices.DeleteFunc(lacking, undecided))
-	case h.allServed && len(filter(h.samples(), isTrue))+len(lacking) > r.Most:
+	case h.allAnswered && len(filter(h.samples(), isTrue))+len(lacking) > r.Most:
 		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Unfit }))
 	}
 	return nil
 }
 
 // withoutValue returns the running peers that have had no value since before the end of the rule.
-func (h *holding) withoutValue() []expect.Sample {
-	othersHave := h.rule.Agree && h.tests > 0 && slices.ContainsFunc(h.samples(), hasValue)
+func (h *stateInvariant) withoutValue() []expect.Sample {
+	othersHave := h.rule.Agree && h.testedRounds > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
 		empty := hasAnswered(s) && !hasValue(s)
 		absent := s.Presence == expect.Failed || valuetext.Incomplete(s.Value)
-		return h.judge.runs(s.Peer) && s.Since <= h.last && (absent || empty && othersHave)
+		return h.evaluator.isRunning(s.Peer) && s.Since <= h.deadline && (absent || empty && othersHave)
 	})
 }
 
-func (h *holding) lack() record.Verdict {
-	v := noValue(h.failing(), h.samples())
+func (h *stateInvariant) noValueVerdict() record.Verdict {
+	v := noValue(h.failingPeers(), h.samples())
 	if h.rule.Agree {
 		v.Summary = "the peers do not agree: " + v.Summary
 	}
@@ -292,21 +292,21 @@ func noValue(lacking, shown []expect.Sample) record.Verdict {
 	return v
 }
 
-func (h *holding) silence() record.Verdict {
+func (h *stateInvariant) noAnswerVerdict() record.Verdict {
 	samples := h.samples()
 	silent := peersOf(filter(samples, isSilent))
-	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be checked", shortList(silent), record.Seconds(h.doubted))
+	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be checked", shortList(silent), record.Seconds(h.blockedSince))
 	v.Kind, v.Details, v.Evidence = noAnswer, describeAll(samples), &record.Evidence{Peers: silent}
 	return v
 }
 
-// untested says why no sample has put the rule to the test.
-func (h *holding) untested() record.Verdict {
+// inconclusiveVerdict says why no sample has put the rule to the test.
+func (h *stateInvariant) inconclusiveVerdict() record.Verdict {
 	r := h.rule
-	why, help := "no peer ever had "+r.sought(), ""
+	why, help := "no peer ever had "+r.probedCondition(), ""
 	switch {
 	case h.checker.resultless:
-		return h.checker.untested()
+		return h.checker.inconclusiveVerdict()
 	case h.differed:
 		why, help = "the peers were never observed to agree", movingHelp
 	case r.Agree:
@@ -326,22 +326,22 @@ func (h *holding) untested() record.Verdict {
 	return v
 }
 
-// leftOut returns the peers that ran but never answered, or that have no value at the end.
-func (h *holding) leftOut() []string {
+// peersWithoutValue returns the peers that ran but never answered, or that have no value at the end.
+func (h *stateInvariant) peersWithoutValue() []string {
 	lacks := phrase.In(peersOf(h.withoutValue()))
 	return slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {
-		return !lacks(name) && (h.peers[name].counted || !h.peers[name].ran)
+		return !lacks(name) && (h.peers[name].everAnswered || !h.peers[name].ran)
 	})
 }
 
-// unheard returns the gap for peers that hang at the end, or did so before.
-func (h *holding) unheard() []record.Warning {
-	if silent := peersOf(filter(h.samples(), isSilent)); len(silent) > 0 && h.doubted >= 0 {
+// hangWarnings returns the gap for peers that hang at the end, or did so before.
+func (h *stateInvariant) hangWarnings() []record.Warning {
+	if silent := peersOf(filter(h.samples(), isSilent)); len(silent) > 0 && h.blockedSince >= 0 {
 		const text = "no answer from %s since %s; check the log for a hang"
-		return []record.Warning{record.Silent.At(silent, text, shortList(silent), record.Seconds(h.doubted))}
+		return []record.Warning{record.Silent.At(silent, text, shortList(silent), record.Seconds(h.blockedSince))}
 	}
-	if h.hang.gap != nil {
-		return []record.Warning{*h.hang.gap}
+	if h.hang.warning != nil {
+		return []record.Warning{*h.hang.warning}
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// fits follows how the answers or events of a rule fit its test.
-type fits struct {
+// comparabilityLog follows how the answers or events of a rule fit its test.
+type comparabilityLog struct {
 	expect.Fits
 	// latestOnly is set if the verdict rests on the last round alone.
 	latestOnly bool
@@ -19,7 +19,7 @@ type fits struct {
 }
 
 // addRound notes the samples of a round. If a function judges them together, one that is cut spoils all.
-func (f *fits) addRound(samples []expect.Sample, together bool) {
+func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	if f.latestOnly {
 		f.Fits = expect.Fits{}
 	}
@@ -37,8 +37,8 @@ func (f *fits) addRound(samples []expect.Sample, together bool) {
 	}
 }
 
-// amend adds to a verdict what could not be compared. A field that no answer has may be optional, so it fails nothing.
-func (f *fits) amend(v *record.Verdict) {
+// addWarnings adds to a verdict what could not be compared. A field that no answer has may be optional, so it fails nothing.
+func (f *comparabilityLog) addWarnings(v *record.Verdict) {
 	if f.Amend(v); f.answered && len(f.unseen) > 0 {
 		fields := phrase.Each(f.unseen, record.Quoted)
 		v.Warnings = append(v.Warnings, record.Uncompared.At(nil, "the expression reads %s, which is missing from every answer; jq treats that as null, so check the spelling", shortList(fields)))

@@ -17,9 +17,9 @@ import (
 const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
 // awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
-func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
-	s, c := j.newSampler(r), &checker{probe: r.probe()}
-	var found finding
+func (j *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
+	s, c := j.newSampler(r), &namedRuleChecker{probe: r.probe()}
+	var found checkResult
 	var lacking []expect.Sample
 	err := s.await(ctx, func() bool {
 		samples := s.samples()
@@ -43,14 +43,14 @@ func (j *Judge) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) 
 	case found.wrong != "":
 		v = found.kind.Verdict("timed out after %s; %s", r.Limit, found.wrong)
 	default:
-		v = c.untested()
+		v = c.inconclusiveVerdict()
 	}
 	v.Evidence = &record.Evidence{Peers: r.Peers}
 	return v
 }
 
-// untested says why the function has judged nothing.
-func (c *checker) untested() record.Verdict {
+// inconclusiveVerdict says why the function has judged nothing.
+func (c *namedRuleChecker) inconclusiveVerdict() record.Verdict {
 	if !c.resultless {
 		return record.InconclusiveVerdict("no peer answered")
 	}
@@ -59,47 +59,47 @@ func (c *checker) untested() record.Verdict {
 	return v
 }
 
-// judgeTogether looks for a violation of a named rule in the latest samples.
-func (h *holding) judgeTogether(ctx context.Context) {
+// checkNamedRule looks for a violation of a named rule in the latest samples.
+func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	samples, now := h.samples(), h.now()
-	if h.noteDoubt(samples) {
+	if h.noteBlocked(samples) {
 		return
 	}
 	found := h.checker.check(ctx, samples)
 	if found.wrong != "" && h.wrongSince < 0 {
-		h.wrongSince = h.beginning(ctx)
+		h.wrongSince = h.violationStart(ctx)
 	}
-	if found.wrong != "" && h.wrongSince <= min(now-h.tolerate, h.last) {
-		suspicion := h.brokenTogether(found)
-		if found = h.confirmTogether(ctx, suspicion); found.wrong != "" {
+	if found.wrong != "" && h.wrongSince <= min(now-h.tolerance, h.deadline) {
+		suspicion := h.namedRuleViolation(found)
+		if found = h.confirmNamedRule(ctx, suspicion); found.wrong != "" {
 			h.verdict = suspicion
 			return
 		}
 	}
 	if found.right {
-		h.tests++
+		h.testedRounds++
 	}
-	if samples = h.samples(); !h.noteDoubt(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.missed) {
+	if samples = h.samples(); !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
 		h.wrongSince = -1
 	}
 }
 
-// beginning returns since when the function rejects the answers. A silent peer may have delayed the judgement
+// violationStart returns since when the function rejects the answers. A silent peer may have delayed the judgement
 // beyond the rule's time. Answers with a clock are always new, so those from the end of that time then decide.
-func (h *holding) beginning(ctx context.Context) time.Duration {
+func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	since := latest(h.samples()).Since
 	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
-	if since > h.last && h.checker.check(ctx, inTime).wrong != "" {
-		return h.last
+	if since > h.deadline && h.checker.check(ctx, inTime).wrong != "" {
+		return h.deadline
 	}
 	return since
 }
 
-// brokenTogether returns the verdict for the latest samples, which the function of the rule has rejected.
-func (h *holding) brokenTogether(found finding) record.Verdict {
+// namedRuleViolation returns the verdict for the latest samples, which the function of the rule has rejected.
+func (h *stateInvariant) namedRuleViolation(found checkResult) record.Verdict {
 	at, peers := h.now(), peersOf(filter(h.samples(), hasAnswered))
 	message := fmt.Sprintf("at %s %s", record.Seconds(at), found.wrong)
-	if h.tolerate > 0 {
+	if h.tolerance > 0 {
 		message = fmt.Sprintf("since %s %s", record.Seconds(h.wrongSince), found.wrong)
 	}
 	v := record.Violated([]record.Violation{{Kind: found.kind, Message: message, At: at}})

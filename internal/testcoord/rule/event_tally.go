@@ -14,57 +14,57 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// tally has the events of a rule. Its work is linear in their number, because it looks again only at the
+// eventTally has the events of a rule. Its work is linear in their number, because it looks again only at the
 // groups that have changed.
-type tally struct {
+type eventTally struct {
 	*Rule
 	probe  expect.Probe   // of any peer
 	events int            // the number of events that the rule rests on
 	peers  []string       // those that count
 	read   map[string]int // the number of events that take has seen, by peer
-	groups []*group
-	byKey  map[string]*group
-	open   []*group // those that may be unmet
-	fresh  []*group // those that have changed since the last call of breaches
+	groups []*eventGroup
+	byKey  map[string]*eventGroup
+	open   []*eventGroup // those that may be unmet
+	fresh  []*eventGroup // those that have changed since the last call of breaches
 	found  []record.Violation
 	shared bool   // whether a group has events of two peers
 	lacks  string // describes an event that matched, but lacked a field
 }
 
-// group has the events with one value of Probe.Per.
-type group struct {
+// eventGroup has the events with one value of Probe.Per.
+type eventGroup struct {
 	key   string
 	first time.Duration
-	of    map[string]*logged
-	// open and fresh say whether it is in these lists of the tally. breached is set once it has a violation.
-	open, fresh, breached bool
+	of    map[string]*peerEvents
+	// open and fresh say whether it is in these lists of the tally. violated is set once it has a violation.
+	open, fresh, violated bool
 }
 
-// logged is what one peer has logged in a group.
-type logged struct {
+// peerEvents is what one peer has peerEvents in a group.
+type peerEvents struct {
 	n int
 	// reached is the event with which the predicate first became true.
 	reached record.Event
 	// values has the first two different values. If a peer has more, another peer contradicts one of these.
-	values []valued
-	last   valued
+	values []eventValue
+	last   eventValue
 }
 
-type valued struct {
+type eventValue struct {
 	record.Event
 	value string
 }
 
 // newTally returns a tally without peers.
-func newTally(r *Rule) *tally {
-	return &tally{Rule: r, probe: r.probe(), read: map[string]int{}, byKey: map[string]*group{}}
+func newTally(r *Rule) *eventTally {
+	return &eventTally{Rule: r, probe: r.probe(), read: map[string]int{}, byKey: map[string]*eventGroup{}}
 }
 
 // has reports whether take has added a peer.
-func (t *tally) has(peer string) bool { _, ok := t.read[peer]; return ok }
+func (t *eventTally) has(peer string) bool { _, ok := t.read[peer]; return ok }
 
-// take adds a peer and those of its events that are new.
-func (t *tally) take(peer string, events []record.Event) {
+// addEvents adds a peer and those of its events that are new.
+func (t *eventTally) addEvents(peer string, events []record.Event) {
 	if !t.has(peer) {
 		t.peers = append(t.peers, peer)
 		for _, g := range t.groups {
@@ -74,41 +74,41 @@ func (t *tally) take(peer string, events []record.Event) {
 	want := t.Probes[peer].Event
 	for _, e := range events[t.read[peer]:] {
 		fit, seen := want.Fit(e.Event)
-		if t.fits.Add(peer, fit, seen); want.Matches(e.Event) {
+		if t.comparability.Add(peer, fit, seen); want.Matches(e.Event) {
 			t.add(peer, e)
 		}
 	}
 	t.read[peer] = len(events)
 }
 
-func (t *tally) changed(g *group) {
+func (t *eventTally) changed(g *eventGroup) {
 	if !g.open {
 		g.open, t.open = true, append(t.open, g)
 	}
-	if !g.fresh && !g.breached {
+	if !g.fresh && !g.violated {
 		g.fresh, t.fresh = true, append(t.fresh, g)
 	}
 }
 
-func (t *tally) add(peer string, e record.Event) {
+func (t *eventTally) add(peer string, e record.Event) {
 	fields := expect.FieldsOf(e.Event)
 	for _, name := range append([]string{t.probe.Per}, t.probe.Fields...) {
 		if _, ok := fields[name]; !ok && name != "" {
 			t.lacks = fmt.Sprintf("the event %s has no field %q, only %s",
 				t.probe.Event.Kind, name, phrase.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
-			t.fits.Add(peer, expect.Unfit, t.lacks)
+			t.comparability.Add(peer, expect.Unfit, t.lacks)
 			return
 		}
 	}
-	t.fits.Add(peer, expect.Compared, "")
+	t.comparability.Add(peer, expect.Compared, "")
 	t.events++
 	key := fields[t.probe.Per]
 	g := t.byKey[key]
 	if g == nil {
-		g = &group{key: key, first: e.At, of: map[string]*logged{}}
+		g = &eventGroup{key: key, first: e.At, of: map[string]*peerEvents{}}
 		t.byKey[key], t.groups = g, append(t.groups, g)
 	}
-	l := cmp.Or(g.of[peer], &logged{})
+	l := cmp.Or(g.of[peer], &peerEvents{})
 	g.of[peer], g.first = l, min(g.first, e.At)
 	t.shared = t.shared || len(g.of) > 1
 	t.changed(g)
@@ -116,14 +116,14 @@ func (t *tally) add(peer string, e record.Event) {
 		l.reached = e
 	}
 	values := phrase.Each(t.probe.Fields, func(name string) string { return fields[name] })
-	l.last = valued{e, strings.Join(values, "\x00")}
+	l.last = eventValue{e, strings.Join(values, "\x00")}
 	if len(l.values) == 0 || len(l.values) == 1 && l.values[0].value != l.last.value {
 		l.values = append(l.values, l.last)
 	}
 }
 
 // reached returns the events with which the predicate became true, for each peer and value of Probe.Per.
-func (t *tally) reached() (out []record.Event) {
+func (t *eventTally) reached() (out []record.Event) {
 	for _, g := range t.groups {
 		for _, peer := range t.peers {
 			if l := g.of[peer]; l != nil && l.reached.Event != nil && !t.Agree {
@@ -136,17 +136,17 @@ func (t *tally) reached() (out []record.Event) {
 
 func byTime(a, b record.Event) int { return cmp.Compare(a.At, b.At) }
 
-// breaches returns the violations that further events cannot repair, the earliest first.
-func (t *tally) breaches() []record.Violation {
+// violations returns the violations that further events cannot repair, the earliest first.
+func (t *eventTally) violations() []record.Violation {
 	before := len(t.found)
 	for _, g := range t.fresh {
 		n := len(t.found)
 		if t.Agree {
 			t.found = append(t.found, t.conflict(g)...)
 		} else if at := t.trueAt(g); len(at) > t.Most && t.probe.Event.Count.Lasts() {
-			t.found = append(t.found, t.excess(g, at))
+			t.found = append(t.found, t.tooManyViolation(g, at))
 		}
-		g.fresh, g.breached = false, len(t.found) > n
+		g.fresh, g.violated = false, len(t.found) > n
 	}
 	if t.fresh = nil; len(t.found) > before {
 		slices.SortStableFunc(t.found, func(a, b record.Violation) int { return cmp.Compare(a.At, b.At) })
@@ -154,21 +154,21 @@ func (t *tally) breaches() []record.Violation {
 	return t.found
 }
 
-// broken returns the verdict of a tally that has breaches.
-func (t *tally) broken() record.Verdict {
-	v := record.Violated(t.breaches())
+// violationVerdict returns the verdict of a tally that has breaches.
+func (t *eventTally) violationVerdict() record.Verdict {
+	v := record.Violated(t.violations())
 	v.Basis = "checked " + phrase.Counted(t.events, "event")
 	return v
 }
 
 // trueAt returns the peers at which the predicate is true for the events of a group.
-func (t *tally) trueAt(g *group) []string {
+func (t *eventTally) trueAt(g *eventGroup) []string {
 	return slices.DeleteFunc(slices.Clone(t.peers), func(peer string) bool {
-		return !t.probe.Event.Count.Holds(cmp.Or(g.of[peer], &logged{}).n)
+		return !t.probe.Event.Count.Holds(cmp.Or(g.of[peer], &peerEvents{}).n)
 	})
 }
 
-func (t *tally) excess(g *group, peers []string) record.Violation {
+func (t *eventTally) tooManyViolation(g *eventGroup, peers []string) record.Violation {
 	proof := phrase.Each(peers, func(peer string) record.Event { return g.of[peer].reached })
 	slices.SortStableFunc(proof, byTime)
 	names := phrase.Each(proof, func(e record.Event) string {
@@ -179,16 +179,16 @@ func (t *tally) excess(g *group, peers []string) record.Violation {
 }
 
 // conflict returns the first two events of a group in which two peers have different values, if any.
-func (t *tally) conflict(g *group) []record.Violation {
-	var all []valued
+func (t *eventTally) conflict(g *eventGroup) []record.Violation {
+	var all []eventValue
 	for _, peer := range t.peers {
-		all = append(all, cmp.Or(g.of[peer], &logged{}).values...)
+		all = append(all, cmp.Or(g.of[peer], &peerEvents{}).values...)
 	}
-	slices.SortStableFunc(all, func(a, b valued) int { return byTime(a.Event, b.Event) })
+	slices.SortStableFunc(all, func(a, b eventValue) int { return byTime(a.Event, b.Event) })
 	for i, b := range all {
 		for _, a := range all[:i] {
 			if a.value != b.value && a.GetNode() != b.GetNode() {
-				text := t.contrast(g, a, b)
+				text := t.describeConflict(g, a, b)
 				return []record.Violation{{Kind: disagreement, Message: text, At: b.At, Proof: []record.Event{a.Event, b.Event}}}
 			}
 		}
@@ -197,7 +197,7 @@ func (t *tally) conflict(g *group) []record.Violation {
 }
 
 // name describes the events of a group, such as "elected with term=1".
-func (t *tally) name(g *group) string {
+func (t *eventTally) name(g *eventGroup) string {
 	if t.probe.Per == "" {
 		return t.probe.Event.Kind
 	}
@@ -208,29 +208,29 @@ func field(name, value string) string {
 	return name + "=" + phrase.Clean(command.Quote(phrase.Shorten(value)))
 }
 
-// contrast describes two events of a group that have different values.
-func (t *tally) contrast(g *group, a, b valued) string {
+// describeConflict describes two events of a group that have different values.
+func (t *eventTally) describeConflict(g *eventGroup, a, b eventValue) string {
 	where := difference(a.GetNode(), a.value, b.GetNode(), b.value)
 	return fmt.Sprintf("%s: %s, but %s%s", t.name(g), t.describe(a), t.describe(b), where)
 }
 
-func (t *tally) describe(v valued) string {
+func (t *eventTally) describe(v eventValue) string {
 	fields := expect.FieldsOf(v.Event.Event)
 	values := phrase.Each(t.probe.Fields, func(name string) string { return field(name, fields[name]) })
 	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), record.Seconds(v.At))
 }
 
-// unmet returns why the rule is not fulfilled yet, or "". Peers agree if all have logged the same latest
-// value. unmet leaves out values of Probe.Per that first appeared after the given time.
-func (t *tally) unmet(until time.Duration) string {
+// whyUnmet returns why the rule is not fulfilled yet, or "". Peers agree if all have logged the same latest
+// value. whyUnmet leaves out values of Probe.Per that first appeared after the given time.
+func (t *eventTally) whyUnmet(until time.Duration) string {
 	switch {
 	case len(t.groups) > 0:
 	case t.Agree || t.probe.Per != "":
-		return t.untested()
+		return t.whyInconclusive()
 	default:
-		return t.lack(&group{})
+		return t.whyGroupUnmet(&eventGroup{})
 	}
-	var later []*group
+	var later []*eventGroup
 	defer func() { t.open = append(t.open, later...) }()
 	for ; len(t.open) > 0; t.open = t.open[1:] {
 		g := t.open[0]
@@ -238,7 +238,7 @@ func (t *tally) unmet(until time.Duration) string {
 			later = append(later, g)
 			continue
 		}
-		if why := t.lack(g); why != "" {
+		if why := t.whyGroupUnmet(g); why != "" {
 			return why
 		}
 		g.open = false
@@ -246,8 +246,8 @@ func (t *tally) unmet(until time.Duration) string {
 	return ""
 }
 
-// lack returns why the events of a group do not fulfil the rule, or "".
-func (t *tally) lack(g *group) string {
+// whyGroupUnmet returns why the events of a group do not fulfil the rule, or "".
+func (t *eventTally) whyGroupUnmet(g *eventGroup) string {
 	if t.Agree {
 		return t.disagreement(g)
 	}
@@ -257,21 +257,21 @@ func (t *tally) lack(g *group) string {
 	return ""
 }
 
-func (t *tally) disagreement(g *group) string {
+func (t *eventTally) disagreement(g *eventGroup) string {
 	for _, peer := range t.peers {
 		switch first, l := g.of[t.peers[0]], g.of[peer]; {
 		case l == nil:
 			return fmt.Sprintf("%s has not logged %s", peer, t.name(g))
 		case l.last.value != first.last.value:
-			return t.contrast(g, first.last, l.last)
+			return t.describeConflict(g, first.last, l.last)
 		}
 	}
 	return ""
 }
 
-// untested returns why the events do not put the rule to the test, or "" if they do. Without "per", a step
+// whyInconclusive returns why the events do not put the rule to the test, or "" if they do. Without "per", a step
 // that allows at most some peers is also right if none logs the event.
-func (t *tally) untested() string {
+func (t *eventTally) whyInconclusive() string {
 	needsEvents := t.Agree || t.Most > 0 && (t.isInvariant() || t.probe.Per != "")
 	switch {
 	case t.events == 0 && t.lacks != "":
@@ -286,8 +286,8 @@ func (t *tally) untested() string {
 
 // result returns the common value, or the peers at which the predicate is true. It is for a rule that
 // is fulfilled and has no Probe.Per.
-func (t *tally) result() []string {
-	g := cmp.Or(t.byKey[""], &group{})
+func (t *eventTally) result() []string {
+	g := cmp.Or(t.byKey[""], &eventGroup{})
 	if l := g.of[t.peers[0]]; t.Agree && l != nil {
 		return strings.Split(l.last.value, "\x00")
 	}

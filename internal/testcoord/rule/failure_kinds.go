@@ -35,7 +35,7 @@ func (r Bounds) kindOf(against []expect.Sample) record.FailureKind {
 
 // kindOfUnmet returns why samples do not meet the rule.
 func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
-	switch against := r.against(samples, forever); {
+	switch against := r.counterexample(samples, forever); {
 	case against != nil:
 		return r.kindOf(against)
 	case r.Agree && !slices.ContainsFunc(samples, isSilent) && r.answered(samples): // some peers lack the value
@@ -45,13 +45,13 @@ func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
 }
 
 // kindOfUnmet returns why the events of a tally without breaches do not meet the rule.
-func (t *tally) kindOfUnmet() record.FailureKind {
-	tooMany := func(g *group) bool { return len(t.trueAt(g)) > t.Most }
+func (t *eventTally) kindOfUnmet() record.FailureKind {
+	tooMany := func(g *eventGroup) bool { return len(t.trueAt(g)) > t.Most }
 	switch {
-	case t.Agree && slices.ContainsFunc(t.groups, (*group).differs):
+	case t.Agree && slices.ContainsFunc(t.groups, (*eventGroup).differs):
 		return disagreement
 	case t.Agree:
-	case slices.ContainsFunc(t.groups, tooMany), len(t.groups) == 0 && tooMany(&group{}):
+	case slices.ContainsFunc(t.groups, tooMany), len(t.groups) == 0 && tooMany(&eventGroup{}):
 		return tooManyPeers
 	case slices.ContainsFunc(t.groups, t.overshoots):
 		return tooFewPeers
@@ -60,7 +60,7 @@ func (t *tally) kindOfUnmet() record.FailureKind {
 }
 
 // differs reports whether the latest events of two peers have different values.
-func (g *group) differs() bool {
+func (g *eventGroup) differs() bool {
 	values := map[string]bool{}
 	for _, l := range g.of {
 		values[l.last.value] = true
@@ -69,7 +69,7 @@ func (g *group) differs() bool {
 }
 
 // overshoots reports whether a peer has logged more events of a group than the predicate allows.
-func (t *tally) overshoots(g *group) bool {
+func (t *eventTally) overshoots(g *eventGroup) bool {
 	for _, l := range g.of {
 		if t.probe.Event.Count.TooMany(l.n) {
 			return true

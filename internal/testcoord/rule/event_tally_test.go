@@ -22,10 +22,10 @@ func judgeLog(tb testing.TB, n int) {
 		for _, peer := range t.Peers {
 			e := &eventv1.Custom{Kind: "put", Fields: map[string]string{"i": fmt.Sprint(i), "v": "x"}}
 			events[peer] = append(events[peer], record.Event{Event: &eventv1.Event{Node: peer, What: &eventv1.Event_Custom{Custom: e}}})
-			t.take(peer, events[peer])
+			t.addEvents(peer, events[peer])
 		}
-		if why := t.unmet(time.Hour); why != "" || t.breaches() != nil {
-			tb.Fatalf("entry %d: got %q and the breaches %v, want none", i, why, t.breaches())
+		if why := t.whyUnmet(time.Hour); why != "" || t.violations() != nil {
+			tb.Fatalf("entry %d: got %q and the breaches %v, want none", i, why, t.violations())
 		}
 	}
 }

@@ -22,47 +22,47 @@ const (
 		"agree on event committed value per index"
 )
 
-// comparison is what the values of the peers show over the grace of a rule.
-type comparison struct {
+// historyComparison is what the values of the peers show over the grace of a rule.
+type historyComparison struct {
 	from    time.Duration
-	courses []course // of the peers that have a value
+	windows []valueWindow // of the peers that have a value
 	// together is set if common values link all of them.
 	together bool
 	// apart is nil, or has one peer and then those that had no link to it for all of the grace.
-	apart []course
+	apart []valueWindow
 }
 
 // compare compares the peers over the grace before their latest answers.
-func (s *sampler) compare() (c comparison) {
+func (s *sampler) compare() (c historyComparison) {
 	valued, until := filter(s.samples(), hasValue), s.now()
 	for _, got := range valued {
 		p := s.peers[got.Peer]
-		heard := p.heard
-		if p.trusted(s.now()) && !p.open { // its watch repeats the command, so news of a change takes as long as an answer
-			heard = max(heard, s.now()-p.took)
-			s.follow(got, heard)
+		heard := p.heardAt
+		if p.isWatching(s.now()) && !p.inFlight { // its watch repeats the command, so news of a change takes as long as an answer
+			heard = max(heard, s.now()-p.latency)
+			s.updateHistory(got, heard)
 		}
-		until = min(until, heard-p.took)
+		until = min(until, heard-p.latency)
 	}
-	c.from = min(until-s.rule.grace(), s.last)
-	c.courses = phrase.Each(valued, func(got expect.Sample) course { return s.peers[got.Peer].trail.course(got, c.from) })
+	c.from = min(until-s.rule.grace(), s.deadline)
+	c.windows = phrase.Each(valued, func(got expect.Sample) valueWindow { return s.peers[got.Peer].history.window(got, c.from) })
 	if c.together = !differ(valued); c.together {
 		return c
 	}
-	first := c.courses[max(0, slices.IndexFunc(c.courses, func(one course) bool { return one.whole }))]
-	rest := unlinked(first, c.courses)
+	first := c.windows[max(0, slices.IndexFunc(c.windows, func(one valueWindow) bool { return one.whole }))]
+	rest := unlinked(first, c.windows)
 	c.together = len(rest) == 0
-	if rest = slices.DeleteFunc(rest, func(one course) bool { return !one.whole }); len(rest) > 0 {
-		c.apart = append([]course{first}, rest...)
+	if rest = slices.DeleteFunc(rest, func(one valueWindow) bool { return !one.whole }); len(rest) > 0 {
+		c.apart = append([]valueWindow{first}, rest...)
 	}
 	return c
 }
 
 // unlinked returns the peers that have no value in common with the first one, not even by way of others.
-func unlinked(first course, all []course) []course {
+func unlinked(first valueWindow, all []valueWindow) []valueWindow {
 	rest := slices.Clone(all)
-	for linked := []course{first}; len(linked) > 0 && len(rest) > 0; linked = linked[1:] {
-		meets, others := linked[0].meets(), []course(nil)
+	for linked := []valueWindow{first}; len(linked) > 0 && len(rest) > 0; linked = linked[1:] {
+		meets, others := linked[0].sharesValueFunc(), []valueWindow(nil)
 		for _, one := range rest {
 			if meets(one) {
 				linked = append(linked, one)
@@ -75,13 +75,13 @@ func unlinked(first course, all []course) []course {
 	return rest
 }
 
-// forked returns the samples of the peers that are apart, unless the samples may have missed their common values.
-func (c comparison) forked(grace time.Duration) []expect.Sample {
+// divergedPeers returns the samples of the peers that are apart, unless the samples may have missed their common values.
+func (c historyComparison) divergedPeers(grace time.Duration) []expect.Sample {
 	if c.apart == nil {
 		return nil
 	}
 	// Peers that copy from a fast one may each skip other values, so all must be slow enough.
-	followed := !slices.ContainsFunc(c.courses, func(one course) bool { return !one.followed(grace / 2) })
+	followed := !slices.ContainsFunc(c.windows, func(one valueWindow) bool { return !one.missedNoValue(grace / 2) })
 	first := c.apart[0]
 	proof := []expect.Sample{first.Sample}
 	for _, other := range c.apart[1:] {
@@ -95,25 +95,25 @@ func (c comparison) forked(grace time.Duration) []expect.Sample {
 	return proof
 }
 
-func peersOfCourses(all []course) []string {
-	return phrase.Each(all, func(one course) string { return one.Peer })
+func peersOfWindows(all []valueWindow) []string {
+	return phrase.Each(all, func(one valueWindow) string { return one.Peer })
 }
 
-// judgeCourses looks for a fork in the latest values. It reports whether they show that there is none.
-func (h *holding) judgeCourses() (together bool) {
+// checkDivergence looks for a fork in the latest values. It reports whether they show that there is none.
+func (h *stateInvariant) checkDivergence() (together bool) {
 	c := h.compare()
 	h.differed = h.differed || !c.together
-	switch proof := c.forked(h.rule.grace()); {
+	switch proof := c.divergedPeers(h.rule.grace()); {
 	case slices.ContainsFunc(proof, h.mayHang):
-		h.distrust()
+		h.forceAsking()
 	case proof != nil:
 		each := phrase.Each(proof, func(s expect.Sample) string { return s.Peer + " had " + record.Quoted(s.Value) })
-		h.verdict = h.broken(proof, h.now(), fmt.Sprintf("at %s %s, and they have had no value in common since %s",
+		h.verdict = h.violationVerdict(proof, h.now(), fmt.Sprintf("at %s %s, and they have had no value in common since %s",
 			record.Seconds(h.now()), shortList(each), record.Seconds(c.from)))
 	case c.apart != nil:
 		h.tooFast++
 		h.tooFastSince = cmp.Or(h.tooFastSince, h.now())
-		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfCourses(c.apart), h.tooFastAt)...)
+		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfWindows(c.apart), h.tooFastAt)...)
 	case c.together:
 		h.tooFastSince = 0
 	}
@@ -124,11 +124,11 @@ func (h *holding) judgeCourses() (together bool) {
 // either, so it must answer before it counts as stuck.
 func (s *sampler) mayHang(got expect.Sample) bool {
 	p := s.peers[got.Peer]
-	return p.trusted(s.now()) && !p.open && p.heardIn < s.rounds
+	return p.isWatching(s.now()) && !p.inFlight && p.heardIn < s.rounds
 }
 
-// uncompared returns the gap for the rounds in which the values were apart, but changed too fast to judge.
-func (h *holding) uncompared() []record.Warning {
+// tooFastWarnings returns the gap for the rounds in which the values were apart, but changed too fast to judge.
+func (h *stateInvariant) tooFastWarnings() []record.Warning {
 	if h.tooFast == 0 {
 		return nil
 	}
@@ -145,8 +145,8 @@ func (h *holding) uncompared() []record.Warning {
 // explainMoving adds to the verdict on peers that were never seen to agree that they may only lag.
 func (s *sampler) explainMoving(v *record.Verdict) {
 	c := s.compare()
-	moving := peersOfCourses(slices.DeleteFunc(slices.Clone(c.courses), func(one course) bool { return !one.moves() }))
-	if len(moving) > 0 && c.forked(s.rule.grace()) == nil {
+	moving := peersOfWindows(slices.DeleteFunc(slices.Clone(c.windows), func(one valueWindow) bool { return !one.moves() }))
+	if len(moving) > 0 && c.divergedPeers(s.rule.grace()) == nil {
 		v.Help = "stop the load before this line, which waits until the values are equal"
 		v.Warnings = append(v.Warnings, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))
 	}

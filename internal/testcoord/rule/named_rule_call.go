@@ -19,8 +19,8 @@ import (
 // This file calls the function of a named rule, which is the user's code.
 
 const (
-	// checkLimit is how long the function of a rule may take.
-	checkLimit = 10 * time.Second
+	// checkTimeout is how long the function of a rule may take.
+	checkTimeout = 10 * time.Second
 	// longestMessage limits the characters of its error.
 	longestMessage = 2000
 )
@@ -48,16 +48,16 @@ func undecided(err error) record.Verdict {
 	return v
 }
 
-// finding is what the function of a rule says about some samples. If it has not judged them, they are
+// checkResult is what the function of a rule says about some samples. If it has not judged them, they are
 // neither right nor wrong.
-type finding struct {
+type checkResult struct {
 	right bool
 	wrong string
 	kind  record.FailureKind // of wrong
 }
 
-// checker calls the function of a rule. It is not safe for concurrent use.
-type checker struct {
+// namedRuleChecker calls the function of a rule. It is not safe for concurrent use.
+type namedRuleChecker struct {
 	probe expect.Probe
 	// err is set when the function has failed. The checker then judges nothing more.
 	err error
@@ -65,30 +65,30 @@ type checker struct {
 	resultless bool
 
 	answers map[string]string // those of the latest call
-	found   finding
+	found   checkResult
 }
 
 // check judges the answers among some samples. It judges nothing while a peer is silent, because the function
 // would take that peer for dead.
-func (c *checker) check(ctx context.Context, samples []expect.Sample) finding {
+func (c *namedRuleChecker) check(ctx context.Context, samples []expect.Sample) checkResult {
 	answers := map[string]string{}
 	for _, s := range filter(samples, hasAnswered) {
 		answers[s.Peer] = s.State
 	}
 	if c.err != nil || len(answers) == 0 || slices.ContainsFunc(samples, isSilent) {
-		return finding{}
+		return checkResult{}
 	}
 	if !maps.Equal(answers, c.answers) {
-		c.answers, c.found = answers, c.findingOf(c.call(ctx, answers))
+		c.answers, c.found = answers, c.resultOf(c.call(ctx, answers))
 	}
 	return c.found
 }
 
-func (c *checker) findingOf(err error) finding {
+func (c *namedRuleChecker) resultOf(err error) checkResult {
 	_, failed := errors.AsType[*CheckError](err)
 	switch {
 	case err == nil:
-		return finding{right: true}
+		return checkResult{right: true}
 	case failed:
 		c.err = err
 	case errors.Is(err, expect.ErrEndless):
@@ -103,13 +103,13 @@ func (c *checker) findingOf(err error) finding {
 		if _, ok := errors.AsType[expect.JQError](err); ok {
 			kind = ruleFailed
 		}
-		return finding{kind: kind, wrong: c.probe.Name + " is broken: " + phrase.Clean(phrase.Cut(err.Error(), longestMessage))}
+		return checkResult{kind: kind, wrong: c.probe.Name + " is broken: " + phrase.Clean(phrase.Cut(err.Error(), longestMessage))}
 	}
-	return finding{}
+	return checkResult{}
 }
 
 // call runs the function, and waits for it even if ctx ends. A function that hangs is abandoned.
-func (c *checker) call(ctx context.Context, answers map[string]string) error {
+func (c *namedRuleChecker) call(ctx context.Context, answers map[string]string) error {
 	ctx, abandon := context.WithCancel(context.WithoutCancel(ctx))
 	defer abandon()
 	done := make(chan error, 1)
@@ -117,9 +117,9 @@ func (c *checker) call(ctx context.Context, answers map[string]string) error {
 	select {
 	case err := <-done:
 		return err
-	case <-time.After(checkLimit):
+	case <-time.After(checkTimeout):
 		return &CheckError{
-			Message: fmt.Sprintf("rule %s timed out after %s", c.probe.Name, checkLimit),
+			Message: fmt.Sprintf("rule %s timed out after %s", c.probe.Name, checkTimeout),
 			Stack:   command.WaitLines(command.StacksIn(runCheck)),
 		}
 	}

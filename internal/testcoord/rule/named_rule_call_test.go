@@ -16,7 +16,7 @@ func TestFunctionThatHangs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		release := make(chan struct{})
 		defer close(release)
-		c := &checker{probe: expect.Probe{Name: "slow", Check: func(context.Context, map[string]json.RawMessage) error {
+		c := &namedRuleChecker{probe: expect.Probe{Name: "slow", Check: func(context.Context, map[string]json.RawMessage) error {
 			<-release
 			return nil
 		}}}

@@ -13,27 +13,27 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// Surveyor judges the rule after "keeping" for one step. It is safe for concurrent use.
-type Surveyor struct {
-	judge *Judge
+// KeepingChecker judges the rule after "keeping" for one step. It is safe for concurrent use.
+type KeepingChecker struct {
+	evaluator *Evaluator
 
-	mu   sync.Mutex
-	fits *fits // guarded by mu; nil before the first survey
+	mu            sync.Mutex
+	comparability *comparabilityLog // guarded by mu; nil before the first survey
 	// lacking has the probes of the peers that gave no real value when they were last asked.
 	lacking Probes // guarded by mu
 	// best has the first real value of each peer, or else its latest sample.
 	best map[string]expect.Sample // guarded by mu
 }
 
-// NewSurveyor returns a Surveyor that has asked nobody yet.
-func (j *Judge) NewSurveyor() *Surveyor {
-	return &Surveyor{judge: j, lacking: Probes{}, best: map[string]expect.Sample{}}
+// NewKeepingChecker returns a Surveyor that has asked nobody yet.
+func (j *Evaluator) NewKeepingChecker() *KeepingChecker {
+	return &KeepingChecker{evaluator: j, lacking: Probes{}, best: map[string]expect.Sample{}}
 }
 
 // Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
 // peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
-func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
-	samples, c := s.judge.SampleAll(ctx, time.Second, names, probes), &checker{}
+func (s *KeepingChecker) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
+	samples, c := s.evaluator.SampleAll(ctx, time.Second, names, probes), &namedRuleChecker{}
 	if len(names) > 0 {
 		c.probe = probes[names[0]]
 		s.note(probes, samples)
@@ -54,13 +54,13 @@ func (s *Surveyor) Survey(ctx context.Context, names []string, probes Probes) fu
 	}
 }
 
-func (s *Surveyor) note(probes Probes, samples []expect.Sample) {
+func (s *KeepingChecker) note(probes Probes, samples []expect.Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fits == nil {
-		s.fits = &fits{unseen: slices.Clone(probes[samples[0].Peer].Reads)}
+	if s.comparability == nil {
+		s.comparability = &comparabilityLog{unseen: slices.Clone(probes[samples[0].Peer].Reads)}
 	}
-	s.fits.addRound(samples, true)
+	s.comparability.addRound(samples, true)
 	for _, got := range samples {
 		if got.IsReal() {
 			delete(s.lacking, got.Peer)
@@ -73,31 +73,31 @@ func (s *Surveyor) note(probes Probes, samples []expect.Sample) {
 	}
 }
 
-// Gaps returns what the surveys could not compare, and the peers that still owe a value. Call it after the
+// Warnings returns what the surveys could not compare, and the peers that still owe a value. Call it after the
 // last survey.
-func (s *Surveyor) Gaps(ctx context.Context) []record.Warning {
+func (s *KeepingChecker) Warnings(ctx context.Context) []record.Warning {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.fits == nil {
+	if s.comparability == nil {
 		return nil
 	}
 	var compared record.Verdict
-	s.fits.amend(&compared)
+	s.comparability.addWarnings(&compared)
 	v := record.Verdict{Result: record.CheckPassed, Warnings: compared.Warnings}
-	expect.NoteValueless(&v, s.owing(ctx))
+	expect.NoteValueless(&v, s.missingValues(ctx))
 	return v.Warnings
 }
 
-// owing returns the peers that owe a value. A strict suite asks the lacking peers again, and waits, because a
+// missingValues returns the peers that owe a value. A strict suite asks the lacking peers again, and waits, because a
 // fault may have been the reason. Other suites could notice that, so they name the peers that never gave one.
-func (s *Surveyor) owing(ctx context.Context) []expect.Sample {
-	j, names := s.judge, slices.Sorted(maps.Keys(s.lacking))
+func (s *KeepingChecker) missingValues(ctx context.Context) []expect.Sample {
+	j, names := s.evaluator, slices.Sorted(maps.Keys(s.lacking))
 	owingAmong := func(samples []expect.Sample) []expect.Sample {
 		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
-		return j.Owing(lacking, j.peers.Present())
+		return j.UnexcusedMissing(lacking, j.peers.Present())
 	}
 	owing := owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
-	for end := j.peers.Now() + askAgain; j.Strict; names = peersOf(owing) {
+	for end := j.peers.Now() + questionTimeout; j.Strict; names = peersOf(owing) {
 		samples := j.SampleAll(ctx, time.Second, names, s.lacking)
 		if ctx.Err() != nil { // the timeout of the suite is no excuse
 			break

@@ -11,45 +11,45 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// lull is the time since the latest step, news or changed answer. Waits with "every" ask less often in it.
+// pollBackoff is the time since the latest step, news or changed answer. Waits with "every" ask less often in it.
 // It is safe for concurrent use.
-type lull struct {
+type pollBackoff struct {
 	mu    sync.Mutex
 	since time.Time     // guarded by mu
-	ended chan struct{} // guarded by mu; nil unless a wait rests
+	wake  chan struct{} // guarded by mu; nil unless a wait rests
 }
 
-// end begins a new lull, and wakes the waits that rest.
-func (l *lull) end() {
+// reset begins a new lull, and wakes the waits that rest.
+func (l *pollBackoff) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.ended != nil {
-		close(l.ended)
+	if l.wake != nil {
+		close(l.wake)
 	}
-	l.since, l.ended = time.Now(), nil
+	l.since, l.wake = time.Now(), nil
 }
 
-// note ends the lull if a peer's answer has changed. All errors count as one answer, because their texts often
+// resetIfChanged ends the lull if a peer's answer has changed. All errors count as one answer, because their texts often
 // have a port or a time.
-func (l *lull) note(before, got expect.Sample) {
+func (l *pollBackoff) resetIfChanged(before, got expect.Sample) {
 	same := before.Presence == got.Presence && before.Life == got.Life && before.True == got.True &&
 		before.Value == got.Value && (before.Seen == got.Seen || !hasAnswered(got))
 	if !same {
-		l.end()
+		l.reset()
 	}
 }
 
-// rest returns how much longer than samplePause a wait may pause, unless ended is closed before.
-func (l *lull) rest(ctx context.Context, every time.Duration) (extra time.Duration, ended <-chan struct{}) {
+// extraPause returns how much longer than samplePause a wait may pause, unless ended is closed before.
+func (l *pollBackoff) extraPause(ctx context.Context, every time.Duration) (extra time.Duration, ended <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if extra = sleep.Slowed(ctx, samplePause, every, time.Since(l.since)) - samplePause; extra == 0 {
 		return 0, nil
 	}
-	if l.ended == nil {
-		l.ended = make(chan struct{})
+	if l.wake == nil {
+		l.wake = make(chan struct{})
 	}
-	return extra, l.ended
+	return extra, l.wake
 }
 
 // isNews reports whether an event is a fault or comes from app.Emit. States often begin with those.
