@@ -2,8 +2,8 @@ package expect
 
 import "peerlab.example/peerlab/internal/record"
 
-// asking is a predicate about the answer to a command that the coordinator repeats.
-type asking interface {
+// polledPredicate is a predicate about the answer to a command that the coordinator repeats.
+type polledPredicate interface {
 	// probe returns the question, and how to show its answers.
 	probe() Probe
 	read(r record.Reply) *Reading
@@ -12,34 +12,34 @@ type asking interface {
 // AnswerIs is "answer COMMAND [json PATH] OP TEXT" in an expectation.
 type AnswerIs struct {
 	Probe Probe
-	apart
+	eventIndependent
 }
 
 func (want AnswerIs) probe() Probe { return want.Probe }
 
 func (want AnswerIs) read(r record.Reply) *Reading {
-	s := want.Probe.Look(nil, r)
+	s := want.Probe.Evaluate(nil, r)
 	if s.Presence == Failed && !s.hasValue {
 		return &Reading{Err: s.Seen, found: s}
 	}
 	return &Reading{valued: true, found: s}
 }
 
-func (AnswerIs) fit(p *watched) Fit {
+func (AnswerIs) fit(p *watchedPeer) Comparability {
 	if p.answer == nil {
 		return Untried
 	}
 	return p.answer.found.Fit
 }
 
-func (AnswerIs) verdict(p *watched) verdict {
+func (AnswerIs) verdict(p *watchedPeer) truthValue {
 	if p.answer == nil {
 		return unknown
 	}
 	return holds(p.answer.found.True)
 }
 
-func (AnswerIs) seen(p *watched) string {
+func (AnswerIs) seen(p *watchedPeer) string {
 	switch {
 	case p.answer == nil:
 		return "no response yet"
@@ -53,7 +53,7 @@ func (AnswerIs) seen(p *watched) string {
 // Otherwise, it returns "".
 func (w *Watch) Relapse(i int) string {
 	p := w.peers[i]
-	if w.ended() || !p.judged || p.answer == nil || p.over || p.Status.Away || fitOf(p) == Unfit {
+	if w.ended() || !p.evaluated || p.answer == nil || p.ignored || p.Status.Away || comparabilityOf(p) == Unfit {
 		return ""
 	}
 	return p.answer.Err

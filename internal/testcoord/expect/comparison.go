@@ -26,8 +26,8 @@ type Comparison struct {
 	// Doubt is set if the end of the text looks like another part of the line.
 	Doubt string
 
-	// loose is set if Want has no quotes, and the check passes with every other text.
-	loose bool
+	// passesOnTypo is set if Want has no quotes, and the check passes with every other text.
+	passesOnTypo bool
 }
 
 // Compare compares quantities by their values, and everything else as text. Texts have no order.
@@ -42,13 +42,13 @@ func (t Comparison) Compare(got string) (bool, error) {
 		return false, fmt.Errorf("value %s is truncated; compare a single field", phrase.Shorten(got))
 	}
 	got, t.Want = valuetext.WithoutEscapes(got), valuetext.WithoutEscapes(t.Want)
-	if t.loose && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
+	if t.passesOnTypo && !strings.HasSuffix(got, ";") { // a stray semicolon must not make the check pass
 		t.Want = strings.TrimSuffix(t.Want, ";")
 	}
 	if order, ok := t.byValue(got); ok {
 		return Compares(t.Op, order), nil
 	}
-	if t.orders() {
+	if t.isOrdering() {
 		return false, fmt.Errorf("%s compares numbers or durations, not %q and %q", t.Op, phrase.Shorten(got), phrase.Shorten(t.Want))
 	}
 	equal := got == t.Want || !t.Exact && got == "null" && t.Want == "[]" // that is how Go encodes a nil slice
@@ -70,7 +70,7 @@ func (t Comparison) SpellingOf(v command.Variable) string {
 func (t Comparison) byValue(got string) (order int, ok bool) {
 	order, ok = quantity.Compare(got, t.Want)
 	switch {
-	case t.orders():
+	case t.isOrdering():
 		return order, ok
 	case t.Exact, isID(t.Want), strings.Contains(got, "_"), isID(got) && strings.ContainsAny(got, "eEx"):
 		return 0, false
@@ -91,53 +91,53 @@ func (t Comparison) Holds(got string) bool {
 	return holds
 }
 
-func (t Comparison) orders() bool { return strings.ContainsAny(t.Op, "<>") }
+func (t Comparison) isOrdering() bool { return strings.ContainsAny(t.Op, "<>") }
 
-// compares reports whether Compare can judge a text.
-func (t Comparison) compares(got string) bool {
+// canCompare reports whether Compare can judge a text.
+func (t Comparison) canCompare(got string) bool {
 	_, err := t.Compare(got)
 	return err == nil
 }
 
-// cutNote ends the description of an answer that was too long.
-const cutNote = ", which was truncated at about 1 MiB"
+// truncatedNote ends the description of an answer that was too long.
+const truncatedNote = ", which was truncated at about 1 MiB"
 
-// judge is like Compare, for a text that may be cut.
-func (t Comparison) judge(got string, cut bool) (holds bool, fit Fit) {
+// evaluate is like Compare, for a text that may be cut.
+func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparability) {
 	if cut {
-		return t.judgeCut(got)
+		return t.evaluateTruncated(got)
 	}
 	holds, err := t.Compare(got)
 	if err != nil {
 		return false, Unfit
 	}
-	return holds, t.fitOfText(got)
+	return holds, t.comparabilityOfText(got)
 }
 
-// fitOfText returns Near for "leader" if Want is "leader, really" or "/leader/". findTail cannot know each such end.
-func (t Comparison) fitOfText(got string) Fit {
+// comparabilityOfText returns Near for "leader" if Want is "leader, really" or "/leader/". findTail cannot know each such end.
+func (t Comparison) comparabilityOfText(got string) Comparability {
 	end, begins := strings.CutPrefix(t.Want, got)
-	if t.loose && got != "" && (begins && strings.IndexAny(end, " ,;#") == 0 || t.Want == "/"+got+"/") {
+	if t.passesOnTypo && got != "" && (begins && strings.IndexAny(end, " ,;#") == 0 || t.Want == "/"+got+"/") {
 		return Near
 	}
 	return Compared
 }
 
-// Gaps returns the gap of a check that has passed with a value of no peer, if that is no real value or only a
+// Warnings returns the gap of a check that has passed with a value of no peer, if that is no real value or only a
 // part of the text fits.
-func (t Comparison) Gaps(got string) []record.Warning {
+func (t Comparison) Warnings(got string) []record.Warning {
 	switch {
-	case t.void(got):
+	case t.lacksValue(got):
 		return []record.Warning{record.Valueless.At(nil, "it is %s, which is no value", record.Quoted(got)).FailsStrict(NoValue)}
-	case t.fitOfText(got) == Near:
-		return []record.Warning{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.misfit(Near, false))}
+	case t.comparabilityOfText(got) == Near:
+		return []record.Warning{record.Uncompared.At(nil, "it is %s%s", record.Quoted(got), t.whyUncomparable(Near, false))}
 	}
 	return nil
 }
 
-// judgeCut judges a text of which only the start is known. That can prove a match or a difference, but neither
+// evaluateTruncated judges a text of which only the start is known. That can prove a match or a difference, but neither
 // their absence nor equality.
-func (t Comparison) judgeCut(got string) (holds bool, fit Fit) {
+func (t Comparison) evaluateTruncated(got string) (holds bool, fit Comparability) {
 	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // without the notice
 	switch {
 	case t.Op == "~":
@@ -146,21 +146,21 @@ func (t Comparison) judgeCut(got string) (holds bool, fit Fit) {
 		if len(at) > 1 && (at[1] < len(start) || !strings.ContainsAny(t.Match.String(), `$\`)) {
 			return true, Compared
 		}
-	case !t.orders() && !strings.HasPrefix(t.Want, start):
+	case !t.isOrdering() && !strings.HasPrefix(t.Want, start):
 		return t.Op == "!=", Compared
 	}
 	return false, Unfit
 }
 
-// misfit ends the description of a text that does not fit the test. Otherwise, it is "".
-func (t Comparison) misfit(fit Fit, cut bool) string {
+// whyUncomparable ends the description of a text that does not fit the test. Otherwise, it is "".
+func (t Comparison) whyUncomparable(fit Comparability, cut bool) string {
 	switch {
 	case fit == Near:
 		return ", but the suite specifies " + inQuotes(t.Want) + "; quote it to match the whole text"
 	case fit != Unfit:
 		return ""
 	case cut:
-		return cutNote
+		return truncatedNote
 	}
 	return fmt.Sprintf(", which %s cannot compare with %s", t.Op, t.Want)
 }
@@ -180,26 +180,26 @@ func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error)
 
 // readComparison is ReadComparison for tails with at least these odds. A tail makes the text differ from the real one.
 // If the check would pass because of that, the line is refused. Otherwise, a failure mentions the tail.
-func (env *Env) readComparison(l words.Line, example string, least odds) (t Comparison, err error) {
+func (env *Env) readComparison(l words.Line, example string, least likelihood) (t Comparison, err error) {
 	value := l.After(1)
 	if l.Is(0, "~") && len(l.Words) > 1 {
 		t.Op = "~"
 		t.Match, err = value.Regexp()
 	} else if t.Op, err = l.Operator(example); err == nil {
 		t.Want, t.Exact = value.Text(), slices.ContainsFunc(value.Words, hasQuotes)
-		t.loose = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
+		t.passesOnTypo = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
 	}
 	end := findTail(t.Op, value)
 	switch {
-	case end.odds < least && t.orders() && !value.HasVariables() && !t.compares(t.Want):
+	case end.odds < least && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
 		return t, words.Wrong(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.Op == "" || end.odds < least:
 		return t, err
-	case t.orders():
-		return t, end.wrong()
+	case t.isOrdering():
+		return t, end.asError()
 	}
-	t.Doubt = end.doubt(t.Op + " " + inQuotes(value.Unquoted()))
-	mayBeText := t.loose && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;") // as in SQL; the run notices an answer that lacks only this sign
+	t.Doubt = end.warningText(t.Op + " " + inQuotes(value.Unquoted()))
+	mayBeText := t.passesOnTypo && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;") // as in SQL; the run notices an answer that lacks only this sign
 	if end.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
 		err = words.Wrong(end.Col(0), "", "%s", t.Doubt)
 	}

@@ -36,7 +36,7 @@ func TestCutText(t *testing.T) {
 	for _, c := range []struct {
 		op, want string
 		holds    bool
-		fit      Fit
+		fit      Comparability
 	}{
 		{"~", "one", true, Compared}, {"~", "(?m)^one$", true, Compared}, {"~", "(?s)one.*", true, Compared},
 		{"~", "three", false, Unfit}, {"~", "bytes", false, Unfit}, {"~", "two$", false, Unfit}, {"~", "^[^x]*$", false, Unfit},
@@ -44,7 +44,7 @@ func TestCutText(t *testing.T) {
 		{"=", "one\ntwo", false, Unfit}, {"!=", "one\ntwo\nthree", false, Unfit}, {">", "1", false, Unfit},
 	} {
 		test := Comparison{Op: c.op, Want: c.want, Match: regexp.MustCompile(c.want)}
-		if holds, fit := test.judge(got, true); holds != c.holds || fit != c.fit {
+		if holds, fit := test.evaluate(got, true); holds != c.holds || fit != c.fit {
 			t.Errorf("%s %q: got %t and the fit %d, want %t and %d", c.op, c.want, holds, fit, c.holds, c.fit)
 		}
 	}
@@ -52,7 +52,7 @@ func TestCutText(t *testing.T) {
 
 func TestAStraySemicolonMakesNoDifference(t *testing.T) {
 	t.Parallel()
-	test := Comparison{Op: "!=", Want: "3;", loose: true}
+	test := Comparison{Op: "!=", Want: "3;", passesOnTypo: true}
 	for got, want := range map[string]bool{"3": false, "3;": false, "4": true, "4;": true} {
 		if test.Holds(got) != want {
 			t.Errorf("%s != 3;: want %t", got, want)

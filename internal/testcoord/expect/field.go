@@ -31,8 +31,8 @@ func (t Test) Holds(fields map[string]string) bool {
 	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
 
-// subject is what tests look at: the events of a kind, or the values of a metric.
-type subject struct {
+// testSubject is what tests look at: the events of a kind, or the values of a metric.
+type testSubject struct {
 	name string
 	// noun is "field" or "label".
 	noun string
@@ -74,7 +74,7 @@ func joinTests(l words.Line) words.Line {
 			}
 		}
 		m := testShape().FindStringSubmatch(w.Text)
-		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.orders()) {
+		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.isOrdering()) {
 			join()
 		}
 		if m = testShape().FindStringSubmatch(w.Text); len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
@@ -88,7 +88,7 @@ func joinTests(l words.Line) words.Line {
 }
 
 // addTest parses a test, and appends it to the others. If its value has variables, the test is incomplete.
-func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error) {
+func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, error) {
 	t, err := splitTest(w, s)
 	if s.name == "log_line" && s.noun == "field" && !isLineField(t.Field) && (t.Field != "x" || w.Quoted) {
 		s.fields = nil // programs choose all other fields of a line
@@ -109,7 +109,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 			return nil, words.Wrong(w.Col, "", "%s", err)
 		}
 	}
-	if err := t.settle(s, w.Col); err != nil {
+	if err := t.normalize(s, w.Col); err != nil {
 		return nil, err
 	}
 	for _, o := range tests {
@@ -125,7 +125,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s subject) ([]Test, error)
 func typed(w command.Word, text string) bool { return !w.Quoted && strings.Contains(w.Raw, text) }
 
 // splitTest splits a test at its operator. It also knows the operators of other languages.
-func splitTest(w command.Word, s subject) (t Test, err error) {
+func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	m := testShape().FindStringSubmatch(w.Text)
 	if quoted := quotedField().FindStringSubmatch(w.Raw); quoted != nil {
 		m = []string{w.Text, quoted[1], quoted[2], strings.TrimPrefix(w.Text, quoted[1]+quoted[2])}
@@ -146,7 +146,7 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 		return t, words.Wrong(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
 	case t.Field == "x" && s.noun == "field" && s.fields != nil:
 		return t, words.Wrong(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
-	case t.Field == "x" && s.fields == nil && t.orders() && !w.Quoted:
+	case t.Field == "x" && s.fields == nil && t.isOrdering() && !w.Quoted:
 		return t, words.Wrong(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
 	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
 		t.Want = t.Want[1:]
@@ -163,7 +163,7 @@ func splitTest(w command.Word, s subject) (t Test, err error) {
 
 // checkPeers returns an error if a test names a peer that the suite does not have, or several peers where
 // an event has only one.
-func (env *Env) checkPeers(t Test, w command.Word, s subject) (err error) {
+func (env *Env) checkPeers(t Test, w command.Word, s testSubject) (err error) {
 	single := slices.Contains([]string{"from", "to", "peer", "by"}, t.Field)
 	if s.fields == nil || t.Op != "=" && t.Op != "!=" || !single && t.Field != "peers" && t.Field != "receivers" {
 		return nil

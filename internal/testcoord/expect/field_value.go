@@ -24,8 +24,8 @@ var (
 	networkKinds = network.FaultKinds()
 )
 
-// fewValues has all values of the fields and labels that have few, by the kind of event or the metric.
-var fewValues = map[string]map[string][]string{
+// enumValues has all values of the fields and labels that have few, by the kind of event or the metric.
+var enumValues = map[string]map[string][]string{
 	"sent": {"via": vias}, "message": {"via": vias}, "dropped": {"via": vias},
 	"net_trace": {
 		"what": {"opened", "refused", "dropped"}, "protocol": {"tcp", "udp"},
@@ -47,38 +47,38 @@ var fewValues = map[string]map[string][]string{
 	"fault_hits": {"kind": networkKinds}, "fault_lost": {"kind": networkKinds},
 }
 
-// spellings has other words for some of the fewValues.
-var spellings = map[string][]string{
+// enumAliases has other words for some of the fewValues.
+var enumAliases = map[string][]string{
 	"trace": {"trc"}, "debug": {"dbg"}, "info": {"inf"}, "warn": {"warning", "wrn"}, "error": {"err"},
 	"true": {"yes", "1"}, "false": {"no", "0"}, event.ViaSend: {"post"},
 }
 
-// numbers are the fields of peerlab's events that have whole numbers.
-var numbers = []string{"seq", "hop", "size", "port", "count", "duration_ns", "revision", "max_peers"}
+// integerFields are the fields of peerlab's events that have whole integerFields.
+var integerFields = []string{"seq", "hop", "size", "port", "count", "duration_ns", "revision", "max_peers"}
 
-// settle rewrites the value of a test in the way of its field. It returns an error if the field can never
+// normalize rewrites the value of a test in the way of its field. It returns an error if the field can never
 // have the value.
-func (t *Test) settle(s subject, col int) error {
-	if values := fewValues[s.name][t.Field]; values != nil && s.fields != nil {
-		return t.choose(values, col)
+func (t *Test) normalize(s testSubject, col int) error {
+	if values := enumValues[s.name][t.Field]; values != nil && s.fields != nil {
+		return t.matchEnum(values, col)
 	}
-	if t.Field == "level" && t.orders() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
+	if t.Field == "level" && t.isOrdering() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
 		return t.chooseLevels(event.LevelNamed(t.Want), col)
 	}
 	ours := s.fields != nil && s.noun == "field"
-	number := ours && slices.Contains(numbers, t.Field)
+	number := ours && slices.Contains(integerFields, t.Field)
 	t.Exact = t.Exact || ours && event.IsText(s.name, t.Field)
 	d, notTime := time.ParseDuration(t.Want)
-	if notTime == nil && strings.HasSuffix(t.Field, "_ns") && (number || t.orders()) {
+	if notTime == nil && strings.HasSuffix(t.Field, "_ns") && (number || t.isOrdering()) {
 		t.Want = strconv.FormatInt(int64(d), 10)
 	}
 	switch n, notWhole := strconv.ParseUint(t.Want, 10, 64); {
 	case t.Op == "~":
-	case t.orders() && ours && !number && t.Field != "text" && t.Field != "value":
+	case t.isOrdering() && ours && !number && t.Field != "text" && t.Field != "value":
 		return words.Wrong(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
-	case t.orders() && !isNumber(t.Want) && (number || !t.compares(t.Want)):
+	case t.isOrdering() && !isNumber(t.Want) && (number || !t.canCompare(t.Want)):
 		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
-	case t.orders() || !number:
+	case t.isOrdering() || !number:
 	case notWhole != nil:
 		return words.Wrong(col, "", "%s needs an integer, not %q; example: %[1]s%[3]s3", t.Field, t.Want, t.Op)
 	default:
@@ -87,8 +87,8 @@ func (t *Test) settle(s subject, col int) error {
 	return nil
 }
 
-// choose finds out which of a few values a test means. Capitals and other spellings make no difference.
-func (t *Test) choose(values []string, col int) error {
+// matchEnum finds out which of a few values a test means. Capitals and other spellings make no difference.
+func (t *Test) matchEnum(values []string, col int) error {
 	all := strings.Join(phrase.Each(values, command.Quote), ", ")
 	is := func(word string) bool { return strings.EqualFold(word, t.Want) }
 	means := is
@@ -101,7 +101,7 @@ func (t *Test) choose(values []string, col int) error {
 		is, means = func(word string) bool { return re.FindString(word) == word }, re.MatchString
 	}
 	meant := slices.DeleteFunc(slices.Clone(values), func(value string) bool {
-		return !means(value) && !slices.ContainsFunc(spellings[value], is)
+		return !means(value) && !slices.ContainsFunc(enumAliases[value], is)
 	})
 	names := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
 	switch {
@@ -109,7 +109,7 @@ func (t *Test) choose(values []string, col int) error {
 		return words.Wrong(col, "", "fatal lines and panics have the level \"error\"; write: level=error text~(?i)fatal|panic")
 	case len(meant) == 0:
 		return words.Wrong(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
-	case t.orders():
+	case t.isOrdering():
 		return t.chooseLevels(meant[0], col)
 	case t.Op == "~":
 		t.Match = regexp.MustCompile(oneOf(meant))

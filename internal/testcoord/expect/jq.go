@@ -49,15 +49,15 @@ func (e *JQ) check(ctx context.Context, answers map[string]json.RawMessage) erro
 	if err != nil {
 		return err
 	}
-	b := &budget{Context: ctx, room: leastRoom, counted: map[address]any{}}
+	b := &jqBudget{Context: ctx, maxBytes: minValueBytes, counted: map[valueAddress]any{}}
 	for _, answer := range answers {
-		b.room += roomPerByte * len(answer)
+		b.maxBytes += valueBytesPerInputByte * len(answer)
 	}
 	code, err := gojq.Compile(e.query, b.guards()...)
 	if err != nil {
 		return err
 	}
-	return judgeResults(code.RunWithContext(b, input))
+	return checkResults(code.RunWithContext(b, input))
 }
 
 // decodeAll returns the answers as gojq needs them. Large integers keep all their digits.
@@ -75,18 +75,18 @@ func decodeAll(answers map[string]json.RawMessage) (map[string]any, error) {
 	return all, nil
 }
 
-// judgeResults returns an error for the first result that is not true.
-func judgeResults(results gojq.Iter) error {
+// checkResults returns an error for the first result that is not true.
+func checkResults(results gojq.Iter) error {
 	outcome := ErrNoResult
 	for result, ok := results.Next(); ok; result, ok = results.Next() {
-		if outcome = judgeResult(result); outcome != nil {
+		if outcome = checkResult(result); outcome != nil {
 			break
 		}
 	}
 	return outcome
 }
 
-func judgeResult(result any) error {
+func checkResult(result any) error {
 	switch result := result.(type) {
 	case gojq.ValueError: // from error("…")
 		return fmt.Errorf("jq: %w", result)

@@ -8,14 +8,14 @@ import (
 
 // These limits are counted, and not measured. So they are the same in each run, whatever else the process does.
 const (
-	// mostSteps limits the work of an expression. A limit of time would not do, because virtual time stands
+	// maxJQSteps limits the work of an expression. A limit of time would not do, because virtual time stands
 	// still while the coordinator computes.
-	mostSteps = 10_000_000
-	// leastRoom limits the bytes of each of its values. Each byte of the answers adds roomPerByte.
-	leastRoom   = 64 << 20
-	roomPerByte = 16
-	// keptRooms limits all that it collects in arrays, as a multiple of its room.
-	keptRooms = 4
+	maxJQSteps = 10_000_000
+	// minValueBytes limits the bytes of each of its values. Each byte of the answers adds roomPerByte.
+	minValueBytes          = 64 << 20
+	valueBytesPerInputByte = 16
+	// keptFactor limits all that it collects in arrays, as a multiple of its room.
+	keptFactor = 4
 )
 
 // The approximate bytes for an element of an array, and for a field of an object.
@@ -24,27 +24,27 @@ const (
 	fieldSize   = 48
 )
 
-// budget is a context that ends when an expression has had its steps or its room. gojq calls Done before each step.
-type budget struct {
+// jqBudget is a context that ends when an expression has had its steps or its room. gojq calls Done before each step.
+type jqBudget struct {
 	context.Context //nolint:containedctx // it is a context
 
-	steps      int
-	extra      int  // those of the steps that guards have caused
-	room, kept int  // bytes
-	full       bool // whether a guard has found a value too large
+	steps          int
+	extra          int  // those of the steps that guards have caused
+	maxBytes, kept int  // bytes
+	full           bool // whether a guard has found a value too large
 	// counted has the values in kept. It holds on to them, so that no other value gets their address.
-	counted map[address]any
+	counted map[valueAddress]any
 }
 
-// address identifies a value that several others may share.
-type address struct {
+// valueAddress identifies a value that several others may share.
+type valueAddress struct {
 	start uintptr
 	size  int
 }
 
-func (b *budget) spent() bool { return b.steps-b.extra > mostSteps || b.full }
+func (b *jqBudget) spent() bool { return b.steps-b.extra > maxJQSteps || b.full }
 
-func (b *budget) Done() <-chan struct{} {
+func (b *jqBudget) Done() <-chan struct{} {
 	if b.steps++; !b.spent() {
 		return b.Context.Done()
 	}
@@ -53,7 +53,7 @@ func (b *budget) Done() <-chan struct{} {
 	return done
 }
 
-func (b *budget) Err() error {
+func (b *jqBudget) Err() error {
 	switch {
 	case b.full:
 		return ErrTooLarge
@@ -64,8 +64,8 @@ func (b *budget) Err() error {
 }
 
 // keep counts a value that goes into an array, and returns the bytes of all such values.
-func (b *budget) keep(v any) int {
-	b.kept += wholeSize(v, keptRooms*b.room-b.kept, b.counted)
+func (b *jqBudget) keep(v any) int {
+	b.kept += wholeSize(v, keptFactor*b.maxBytes-b.kept, b.counted)
 	return b.kept
 }
 
@@ -86,10 +86,10 @@ func ownSize(v any) int {
 
 // wholeSize returns the bytes of a value with all that is in it. It stops when they exceed a limit. If counted is
 // not nil, a part that it has counts no more.
-func wholeSize(v any, limit int, counted map[address]any) int {
+func wholeSize(v any, limit int, counted map[valueAddress]any) int {
 	size := ownSize(v)
 	if counted != nil && size > fieldSize { // to remember a smaller one costs more than it has
-		at := address{reflect.ValueOf(v).Pointer(), size}
+		at := valueAddress{reflect.ValueOf(v).Pointer(), size}
 		if counted[at] != nil {
 			return 0
 		}

@@ -121,30 +121,30 @@ func call(name string, args ...*gojq.Query) *gojq.Query {
 }
 
 // guards returns the functions that a guarded expression calls.
-func (b *budget) guards() []gojq.CompilerOption {
+func (b *jqBudget) guards() []gojq.CompilerOption {
 	guard := func(name string, arity int, need func(input any, args []any) float64) gojq.CompilerOption {
 		return gojq.WithFunction(name, arity, arity, func(input any, args []any) any {
 			b.steps-- // this one is not the user's
-			b.full = b.full || need(input, args) > float64(b.room)
+			b.full = b.full || need(input, args) > float64(b.maxBytes)
 			return input
 		})
 	}
 	levels := map[any]int{} // the bytes of each recursive function
 	return []gojq.CompilerOption{
 		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
-		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.room, nil)) }),
-		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptRooms }),
+		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.maxBytes, nil)) }),
+		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptFactor }),
 		guard("_guard_enter", 1, func(_ any, name []any) float64 {
 			delete(levels, name[0])
 			return 0
 		}),
 		guard("_guard_level", 1, func(v any, name []any) float64 {
 			levels[name[0]] += ownSize(v)
-			return float64(max(ownSize(v), levels[name[0]]/keptRooms))
+			return float64(max(ownSize(v), levels[name[0]]/keptFactor))
 		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
-			b.extra = min(b.extra+timesSteps, 4*mostSteps) // with a generator as a factor, it needs fewer
+			b.extra = min(b.extra+timesSteps, 4*maxJQSteps) // with a generator as a factor, it needs fewer
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
 		}),
 	}

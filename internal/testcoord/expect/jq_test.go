@@ -18,7 +18,7 @@ func runJQ(t *testing.T, src string, input any) (results []any) {
 	if err != nil {
 		t.Fatalf("%s: %v", src, err)
 	}
-	b := &budget{Context: t.Context(), room: 64 << 10, counted: map[address]any{}}
+	b := &jqBudget{Context: t.Context(), maxBytes: 64 << 10, counted: map[valueAddress]any{}}
 	code, err := gojq.Compile(e.query, b.guards()...)
 	if err != nil {
 		t.Fatalf("%s: %v", src, err)
@@ -116,9 +116,9 @@ func TestGuardsCostNoSteps(t *testing.T) {
 	for _, each := range []string{". * 2", ". + 2", "tostring"} {
 		steps := func(wrap func(*gojq.Query) *gojq.Query) int {
 			q, _ := gojq.Parse(fmt.Sprintf("[range(%d)] | map(%s) | true", values, each))
-			b := &budget{Context: t.Context(), room: leastRoom, counted: map[address]any{}}
+			b := &jqBudget{Context: t.Context(), maxBytes: minValueBytes, counted: map[valueAddress]any{}}
 			code, err := gojq.Compile(wrap(q), b.guards()...)
-			if err != nil || judgeResults(code.RunWithContext(b, nil)) != nil {
+			if err != nil || checkResults(code.RunWithContext(b, nil)) != nil {
 				t.Fatalf("%s does not run: %v", each, err)
 			}
 			return (b.steps - b.extra) / values

@@ -66,15 +66,15 @@ func (m Metric) In(t network.Traffic) float64 {
 }
 
 // readTraffic returns the sample of the metric in an answer to agent.TrafficQuestion.
-func (m Metric) readTraffic(result string) ([]sample, error) {
+func (m Metric) readTraffic(result string) ([]metricSample, error) {
 	var t agent.Traffic
 	err := json.Unmarshal([]byte(result), &t)
-	return []sample{{Name: m.Name, Value: new(m.In(t.Traffic))}}, err
+	return []metricSample{{Name: m.Name, Value: new(m.In(t.Traffic))}}, err
 }
 
 // readGauge returns the sample of the metric in an answer to its Gauge.
-func (m Metric) readGauge(result string) ([]sample, error) {
-	s := sample{Name: m.Name}
+func (m Metric) readGauge(result string) ([]metricSample, error) {
+	s := metricSample{Name: m.Name}
 	err := json.Unmarshal([]byte(result), &s.Value)
-	return []sample{s}, err
+	return []metricSample{s}, err
 }

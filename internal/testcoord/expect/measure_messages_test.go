@@ -46,7 +46,7 @@ func TestTheLineSaysWhatADurationMeans(t *testing.T) {
 			t.Fatal(err)
 		}
 		run := readRun(t, "0 all starts\n"+strings.ReplaceAll(tt.log, "/", "\n"), time.Minute)
-		got := m.Take(run, 0, measure.Requests{}).Parts[0]
+		got := m.Compute(run, 0, measure.Requests{}).Parts[0]
 		values := phrase.Each(got.Samples, func(s record.Sample) string { return s.Peer + " " + got.Format(s.Value) })
 		if strings.Join(values, ", ") != tt.want {
 			t.Errorf("%s, with %s: got %q, want %s", tt.line, tt.log, values, tt.want)

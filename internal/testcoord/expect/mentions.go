@@ -10,8 +10,8 @@ import (
 
 // Extras are the events that cost time and memory, so that a run has them only if a line needs them.
 type Extras struct {
-	// Overheard stands for log lines and the fate of sockets, and Traced for traced messages.
-	Overheard, Traced bool
+	// LogLines stands for log lines and the fate of sockets, and Traced for traced messages.
+	LogLines, Traced bool
 	// CountsTraced is set if traced messages decide a verdict, and do not only explain it.
 	CountsTraced bool
 }
@@ -21,7 +21,7 @@ type Extras struct {
 func (e Event) extras() Extras {
 	traced := slices.Contains([]string{"", "sent", "message", "dropped"}, e.Kind)
 	return Extras{
-		Overheard:    slices.Contains([]string{"", "log_line", "net_trace"}, e.Kind),
+		LogLines:     slices.Contains([]string{"", "log_line", "net_trace"}, e.Kind),
 		Traced:       traced,
 		CountsTraced: traced && !e.Logged,
 	}
@@ -31,12 +31,12 @@ func (e Event) extras() Extras {
 // a line with variables is parsed again when it runs. A nil Mentions stays empty.
 type Mentions struct {
 	mu     sync.Mutex
-	extras Extras              // guarded by mu
-	tests  []openTest          // guarded by mu
-	lines  map[openTest]string // guarded by mu; the first line with each test
-	names  []naming            // guarded by mu
-	named  map[naming]bool     // guarded by mu; the same as a set
-	asked  map[string]bool     // guarded by mu; the kinds of programs in the lines, where "" stands for all
+	extras Extras                 // guarded by mu
+	tests  []runtimeTest          // guarded by mu
+	lines  map[runtimeTest]string // guarded by mu; the first line with each test
+	names  []eventNameUse         // guarded by mu
+	named  map[eventNameUse]bool  // guarded by mu; the same as a set
+	asked  map[string]bool        // guarded by mu; the kinds of programs in the lines, where "" stands for all
 }
 
 func (m *Mentions) add(e Event, l words.Line) {
@@ -46,22 +46,22 @@ func (m *Mentions) add(e Event, l words.Line) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	more := e.extras()
-	m.extras.Overheard = m.extras.Overheard || more.Overheard
+	m.extras.LogLines = m.extras.LogLines || more.LogLines
 	m.extras.Traced = m.extras.Traced || more.Traced
 	m.extras.CountsTraced = m.extras.CountsTraced || more.CountsTraced
 	if m.lines == nil {
-		m.lines, m.named, m.asked = map[openTest]string{}, map[naming]bool{}, map[string]bool{}
+		m.lines, m.named, m.asked = map[runtimeTest]string{}, map[eventNameUse]bool{}, map[string]bool{}
 	}
 	if e.Own || e.Kind == "custom" && !e.Emitted {
 		m.asked[e.ownKind()] = true
 	}
 	at := Source{l.No, l.Src}
-	for _, n := range e.namings(at) {
+	for _, n := range e.nameUses(at) {
 		if !m.named[n] {
 			m.names, m.named[n] = append(m.names, n), true
 		}
 	}
-	for _, t := range e.openTests() {
+	for _, t := range e.runtimeTests() {
 		if m.lines[t] == "" {
 			m.tests, m.lines[t] = append(m.tests, t), at.Text()
 		}

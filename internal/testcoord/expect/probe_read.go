@@ -36,7 +36,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
 			"expected a predicate (%s) or a comparison; example: answer role = leader", strings.Join(Names(), ", "))
 	}
-	test, err := r.readComparison(l.After(at), "answer role = leader", inRules)
+	test, err := r.readComparison(l.After(at), "answer role = leader", likelyInRules)
 	question, path, errAnswer := r.answer(l.Part(0, at))
 	return answerProbe(question, &test, path), cmp.Or(errAnswer, err, checkColumn(path, test, l.After(at+1)))
 }
@@ -54,8 +54,8 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	switch {
 	case len(l.Words) == 0:
 		return Probe{}, words.Wrong(l.Col(0), "", "missing command, metric or event; example: agree on member count")
-	case l.Is(0, "members") && len(l.Words) == 1 && r.Blind["members"] == "":
-		return Probe{Basis: State, Flush: flush, look: aliveMembers}, nil
+	case l.Is(0, "members") && len(l.Words) == 1 && r.Uncheckable["members"] == "":
+		return Probe{Basis: State, Flush: flush, evaluate: aliveMembers}, nil
 	case r.beginsCommand(l):
 	case l.Is(0, "event"):
 		return r.events(l.After(1), true)
@@ -64,7 +64,7 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return m.probe(), cmp.Or(err, l.Ends(2))
 	case l.Is(0, "output"), l.Is(0, "json"):
 		rest, path, err := cutPath(l)
-		return Probe{Basis: Answer, look: path.lastSample}, cmp.Or(err, rest.Ends(0))
+		return Probe{Basis: Answer, evaluate: path.lastSample}, cmp.Or(err, rest.Ends(0))
 	}
 	question, path, err := r.answer(l)
 	return answerProbe(question, nil, path), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
@@ -86,7 +86,7 @@ func (r ProbeReader) checkArguments(l words.Line) error {
 		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json") // unlike a query in SQL
 		switch {
 		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
-			return words.Wrong(t.Col(0), "", "%s", t.doubt("the command in quotes"))
+			return words.Wrong(t.Col(0), "", "%s", t.warningText("the command in quotes"))
 		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
 			return words.Wrong(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
 				l.Shown().V)
@@ -179,7 +179,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 			case t.Is(0, "and"):
 				return out, words.Wrong(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
 			case t.odds != noTail && !isCondition(t.Line): // a field may have the name of a predicate
-				return out, t.wrong()
+				return out, t.asError()
 			default:
 				named, out.Fields = append(named, w), append(out.Fields, w.Text)
 			}

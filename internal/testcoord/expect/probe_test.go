@@ -14,7 +14,7 @@ func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 	t.Parallel()
 	hides := command.Unshown{Fields: true, Struct: true}
 	hidesKey := command.Unshown{Exact: `{"{}":1}`, Fields: true, Struct: true}
-	for reply, want := range map[record.Reply]Fit{
+	for reply, want := range map[record.Reply]Comparability{
 		{Result: `{"seen":{"(not shown)":"map[int]bool"}}`}: Unfit,
 		{Result: `{}`, Unshown: hides}:                      Hidden,
 		{Result: `{"clock":{},"text":""}`, Unshown: hides}:  Hidden,
@@ -25,7 +25,7 @@ func TestAgreementOnContentThatIsNotShown(t *testing.T) {
 			t.Errorf("%+v: got %+v, want the fit %v", reply, got, want)
 		}
 	}
-	var fits Fits
+	var fits ComparabilityLog
 	fits.Add("alice", Hidden, "got {}")
 	v := record.Verdict{Result: record.CheckPassed}
 	if fits.Amend(&v); v.Result != record.CheckPassed || len(v.Warnings) != 1 {
@@ -59,7 +59,7 @@ func TestRulesGetBytesWithoutEscapes(t *testing.T) {
 	t.Parallel()
 	reply := record.Reply{Result: `["bytes(1234)","bytes(blue\n)","bytes(hex:ff)","bytes(hex:0122)","bytes(",")"]`}
 	want := `["1234","blue\n","ff","\u0001\"","bytes(",")"]`
-	for _, got := range []string{wholeAnswer(reply), AppRule("r", app.Rule{}).Look(nil, reply).State} {
+	for _, got := range []string{wholeAnswer(reply), AppRule("r", app.Rule{}).Evaluate(nil, reply).State} {
 		if got != want {
 			t.Errorf("got %s, want %s", got, want)
 		}
@@ -77,9 +77,9 @@ func TestStructWithoutShownFields(t *testing.T) {
 		"agree":   {answerProbe("status", nil, Path{}), true},
 		"satisfy": {AppRule("r", app.Rule{Command: "status"}), false},
 	} {
-		var fits Fits
+		var fits ComparabilityLog
 		v := record.Verdict{Result: record.CheckPassed}
-		fits.Add("alice", tt.probe.Look(nil, reply).Fit, "")
+		fits.Add("alice", tt.probe.Evaluate(nil, reply).Fit, "")
 		fits.Amend(&v)
 		if got := slices.ContainsFunc(v.Warnings, record.Warning.IsStrict); got != tt.fails {
 			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Warnings, tt.fails)

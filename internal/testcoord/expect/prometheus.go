@@ -29,7 +29,7 @@ var (
 )
 
 // readPage returns the samples of a metric. It is an error if the page does not know the metric or its labels.
-func (m Metric) readPage(page string) (all []sample, err error) {
+func (m Metric) readPage(page string) (all []metricSample, err error) {
 	var names []string
 	for i, line := range strings.Split(strings.TrimPrefix(page, "\ufeff"), "\n") {
 		line = strings.TrimSpace(line)
@@ -54,7 +54,7 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 		return nil, fmt.Errorf("unknown metric %s; the %s command shows the metrics page", m.Name, MetricsPage)
 	}
 	for _, t := range m.Labels {
-		has := func(s sample) bool { return s.Labels[t.Field] != "" }
+		has := func(s metricSample) bool { return s.Labels[t.Field] != "" }
 		if len(all) > 0 && !t.Holds(nil) && !slices.ContainsFunc(all, has) {
 			return nil, fmt.Errorf("%s has no label %s", m.Name, t.Field)
 		}
@@ -62,12 +62,12 @@ func (m Metric) readPage(page string) (all []sample, err error) {
 	return all, nil
 }
 
-func parseSample(line string) (s sample, ok bool) {
+func parseSample(line string) (s metricSample, ok bool) {
 	parts := promLine().FindStringSubmatch(line)
 	if parts == nil {
 		return s, false
 	}
-	s = sample{Name: parts[1], Labels: map[string]string{}}
+	s = metricSample{Name: parts[1], Labels: map[string]string{}}
 	for _, label := range promLabels().FindAllStringSubmatch(parts[2], -1) {
 		s.Labels[label[1]] = promEscapes.Replace(label[2])
 	}

@@ -49,7 +49,7 @@ func TestFailureShowsTheSamplesThatCount(t *testing.T) {
 	t.Parallel()
 	text := strings.Repeat("calls{code=\"OK\"} 1\ncalls{code=\"Internal\"} 0\n", 10) + `calls{code="Internal",method="Compact"} 1`
 	m := Metric{Name: "calls", OfPage: true, Labels: []Test{{"code", Comparison{Op: "=", Want: "Internal"}}}}
-	if got := (MetricIs{Metric: m}).seen(&watched{answer: m.Read(record.Reply{Output: text})}); !strings.Contains(got, "Compact") {
+	if got := (MetricIs{Metric: m}).seen(&watchedPeer{answer: m.Read(record.Reply{Output: text})}); !strings.Contains(got, "Compact") {
 		t.Errorf("got %q, want the sample of Compact", got)
 	}
 }

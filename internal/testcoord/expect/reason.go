@@ -18,10 +18,10 @@ type reason struct {
 	why        *reason        // explains the text, or is nil
 }
 
-// at is a time of the run in a reason.
-type at time.Duration
+// runTime is a time of the run in a reason.
+type runTime time.Duration
 
-func (t at) String() string { return record.Seconds(time.Duration(t)) }
+func (t runTime) String() string { return record.Seconds(time.Duration(t)) }
 
 // fact returns a reason that is its own root. It takes its time from the arguments.
 func fact(format string, args ...any) reason {
@@ -29,7 +29,7 @@ func fact(format string, args ...any) reason {
 	r := reason{text: text, root: text}
 	for _, arg := range args {
 		switch arg := arg.(type) {
-		case at:
+		case runTime:
 			r.at = cmp.Or(r.at, new(time.Duration(arg)))
 		case reason:
 			r.at = cmp.Or(r.at, arg.at)
@@ -38,8 +38,8 @@ func fact(format string, args ...any) reason {
 	return r
 }
 
-// because combines an event with its reason. It returns an empty reason if why is empty.
-func because(what, why reason) reason {
+// withCause combines an event with its reason. It returns an empty reason if why is empty.
+func withCause(what, why reason) reason {
 	if why.text == "" {
 		return reason{}
 	}
@@ -47,8 +47,8 @@ func because(what, why reason) reason {
 	return what
 }
 
-// describe also combines an event with its reason, but returns the event alone if why is empty.
-func describe(what, why reason) reason { return cmp.Or(because(what, why), what) }
+// withOptionalCause also combines an event with its reason, but returns the event alone if why is empty.
+func withOptionalCause(what, why reason) reason { return cmp.Or(withCause(what, why), what) }
 
 func addCause(e *record.Explanation, r reason) {
 	e.Causes, e.Parts = append(e.Causes, r.String()), append(e.Parts, r.parts()...)

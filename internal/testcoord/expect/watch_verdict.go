@@ -13,12 +13,12 @@ func (w *Watch) State(late bool) (v record.Verdict, wait time.Duration) {
 	if v, wait = w.state(late); v.Result == "" {
 		return v, wait
 	}
-	if !w.lasts() { // only the last answers count
+	if !w.mustHoldThroughout() { // only the last answers count
 		for _, p := range w.peers {
-			w.noteFit(p)
+			w.noteComparability(p)
 		}
 	}
-	w.fits.Amend(&v)
+	w.comparability.Amend(&v)
 	return v, 0
 }
 
@@ -30,7 +30,7 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	case w.ended() || w.since.IsZero():
 		return w.result, 0
 	}
-	if left := settle - time.Since(w.since); left > 0 {
+	if left := settleTime - time.Since(w.since); left > 0 {
 		return v, left
 	}
 	return record.Verdict{Result: record.CheckPassed}, 0
@@ -38,46 +38,46 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 
 // expire returns the verdict at the end of the time.
 func (w *Watch) expire() record.Verdict {
-	if down := w.onlyDown(); len(down) > 0 {
-		return record.Verdict{Result: record.CheckPassed, Basis: "skipped because they were down: " + list(down)}
+	if down := w.downPeersIfOthersPass(); len(down) > 0 {
+		return record.Verdict{Result: record.CheckPassed, Basis: "skipped because they were down: " + joinNames(down)}
 	}
 	for _, p := range w.peers {
-		if p.over { // its time may have run out
-			w.judgePeer(p)
+		if p.ignored { // its time may have run out
+			w.evaluatePeer(p)
 		}
 		switch {
 		case w.ended():
 			return w.result
-		case p.over || p.Status.Away:
-		case p.want.verdict(p) == unknown && w.lasts():
+		case p.ignored || p.Status.Away:
+		case p.want.verdict(p) == unknown && w.mustHoldThroughout():
 			v := record.Undecided.Verdict("%s has not answered, so this cannot be checked", p.Name)
 			v.Kind = NoAnswer
 			return v
 		case p.want.verdict(p) == unknown:
 			return NoAnswer.Verdict("%s has not answered within %s", p.Name, w.Limit)
-		case w.lasts() && !p.judged:
+		case w.mustHoldThroughout() && !p.evaluated:
 			return record.InconclusiveVerdict(p.Name + ": " + p.want.seen(p))
 		}
 	}
 	switch {
-	case w.lasts() && !w.judged:
+	case w.mustHoldThroughout() && !w.evaluated:
 		return record.InconclusiveVerdict("the peers were down throughout")
-	case w.lasts() || w.bad == 0: // also if it is suspended, because pauses are short near the end
+	case w.mustHoldThroughout() || w.unsatisfied == 0: // also if it is suspended, because pauses are short near the end
 		return record.Verdict{Result: record.CheckPassed, Basis: w.basis()}
 	}
 	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
 }
 
-// onlyDown returns the peers that a fault has ended, if the predicate is true at all others. One must remain.
-func (w *Watch) onlyDown() (names []string) {
-	if w.lasts() || !w.OfAll {
+// downPeersIfOthersPass returns the peers that a fault has ended, if the predicate is true at all others. One must remain.
+func (w *Watch) downPeersIfOthersPass() (names []string) {
+	if w.mustHoldThroughout() || !w.OfAll {
 		return nil
 	}
 	remains := false
 	for _, p := range w.peers {
-		unasked := p.want.verdict(p) == unknown && time.Since(p.back) < min(w.Limit/2, 2*settle) // it has only just returned
+		unasked := p.want.verdict(p) == unknown && time.Since(p.upSince) < min(w.Limit/2, 2*settleTime) // it has only just returned
 		switch {
-		case p.good:
+		case p.satisfied:
 			remains = remains || !p.Status.Away
 		case p.Status.Away && !p.Status.Frozen, unasked:
 			names = append(names, p.Name)
@@ -95,12 +95,12 @@ func (w *Watch) onlyDown() (names []string) {
 func (w *Watch) basis() string {
 	var ended []string
 	for _, p := range w.peers {
-		if p.over && !w.watchesAgain(p) {
+		if p.ignored && !w.watchesAgain(p) {
 			ended = append(ended, p.Name)
 		}
 	}
 	if len(ended) == 0 {
 		return ""
 	}
-	return "checked only until the suite stopped " + list(ended)
+	return "checked only until the suite stopped " + joinNames(ended)
 }

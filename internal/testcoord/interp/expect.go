@@ -45,7 +45,7 @@ func (f *flow) runExpectValue(e *suite.ExpectValue) error {
 		return &record.Verdict{Summary: err.Error(), Kind: expect.Uncomparable}
 	}
 	if ok {
-		return f.decide(record.Verdict{Result: record.CheckPassed, Warnings: e.Want.V.Gaps(got)})
+		return f.decide(record.Verdict{Result: record.CheckPassed, Warnings: e.Want.V.Warnings(got)})
 	}
 	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(got)), got)
 	return &record.Verdict{Summary: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}

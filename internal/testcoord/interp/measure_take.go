@@ -44,7 +44,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	}
 	// Real clocks are aligned by all events of a run, and traced messages are paired by them.
 	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Window > 0 {
-		return m.Take(run, c.began, check), lost
+		return m.Compute(run, c.began, check), lost
 	}
 	return c.measureNew(m, run, check), lost
 }
@@ -57,14 +57,14 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 	if ok = ok && earlier.events <= len(run.Events); ok {
 		rest := *run
 		rest.Events = run.Events[earlier.events:]
-		if t = m.Take(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
+		if t = m.Compute(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
 			c.closed.Store(m.Name, earlier)
 			return measure.Taken{Due: t.Due}
 		}
 		t, ok = earlier.Continued(t)
 	}
 	if !ok {
-		t = m.Take(run, c.began, check)
+		t = m.Compute(run, c.began, check)
 	}
 	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Gaps) == 0 {
 		c.closed.Store(m.Name, closedMeasure{t, len(run.Events)})

@@ -4,7 +4,7 @@ package interp
 // other runs, they cannot change a verdict. It also tells the crew which events of log lines it must keep.
 func (c *Coordinator) reveal() {
 	c.AskFor(c.suite.Mentions.Asks)
-	if !c.suite.Mentions.Extras().Overheard {
+	if !c.suite.Mentions.Extras().LogLines {
 		return
 	}
 	c.revealing.Do(func() {

@@ -18,7 +18,7 @@ func (c *Coordinator) noteMisfits(complete bool) {
 	}
 	decides := complete && c.Missed() == 0 && len(run.Failures()) == 0
 	kind := c.suite.Program.Kind
-	for _, d := range c.suite.Mentions.Doubts(run.Events, kind == program.Server || kind == program.Node) {
+	for _, d := range c.suite.Mentions.SuspectNames(run.Events, kind == program.Server || kind == program.Node) {
 		switch s, inFile := c.suite.StepAt(d.Source); {
 		case inFile && s.Action != nil && !ranIn(s, run):
 		case inFile && d.Likely && decides && s.Kind != record.SometimesStep:
@@ -31,7 +31,7 @@ func (c *Coordinator) noteMisfits(complete bool) {
 }
 
 // failSpelling records that a line had nothing to judge. A search fails only if that is so in all its runs.
-func (c *Coordinator) failSpelling(s *suite.Step, d expect.Doubt) {
+func (c *Coordinator) failSpelling(s *suite.Step, d expect.SuspectName) {
 	v := record.InconclusiveVerdict(d.Why)
 	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}
 	line := record.Invariant{Name: "spelling", Place: s.Place, Text: "spelling of " + d.Name, Start: c.Now()}

@@ -46,5 +46,5 @@ func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Samp
 			gaps[i], owing = gap.FailsStrict(expect.NoValue), slices.DeleteFunc(owing, named)
 		}
 	}
-	return append(gaps, expect.NoValueGaps(owing)...)
+	return append(gaps, expect.NoValueWarnings(owing)...)
 }

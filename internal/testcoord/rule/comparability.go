@@ -10,7 +10,7 @@ import (
 
 // comparabilityLog follows how the answers or events of a rule fit its test.
 type comparabilityLog struct {
-	expect.Fits
+	expect.ComparabilityLog
 	// latestOnly is set if the verdict rests on the last round alone.
 	latestOnly bool
 	// answered is set once a peer has answered. unseen are the fields of Probe.Reads that no answer has had.
@@ -21,7 +21,7 @@ type comparabilityLog struct {
 // addRound notes the samples of a round. If a function judges them together, one that is cut spoils all.
 func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	if f.latestOnly {
-		f.Fits = expect.Fits{}
+		f.ComparabilityLog = expect.ComparabilityLog{}
 	}
 	spoiled := together && slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Fit == expect.Unfit })
 	for _, s := range samples {

@@ -29,7 +29,7 @@ func (j *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply
 		if s = withoutAnswer(p); s.Presence != expect.Silent || !answered || outdated {
 			return
 		}
-		s = probe.Look(p, reply)
+		s = probe.Evaluate(p, reply)
 		s.Peer, s.Life, s.Invalid, s.WrongCode = name, p.Starts, reply.Invalid, reply.WrongCode
 		if reply.Watchable {
 			s.Result = reply.Result

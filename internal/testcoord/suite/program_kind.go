@@ -31,7 +31,7 @@ func (p *parser) chooseKind(l words.Line) error {
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
 		return words.Wrong(l.Col(1), "", "%s", err)
 	}
-	p.Blind, p.Foreign = p.blind(), !s.HasPeer()
+	p.Uncheckable, p.Foreign = p.blind(), !s.HasPeer()
 	if s.HasPeer() {
 		table = withOthers(table, p.builtIn)
 	} else {

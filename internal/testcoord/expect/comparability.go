@@ -9,32 +9,34 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Fit says whether a test could compare an answer or an event.
-type Fit byte
+// Comparability says whether a test could compare an answer or an event.
+type Comparability byte
 
 // The values of Fit.
 const (
-	Untried  Fit = iota // there was no answer, or the test compares nothing
-	Compared            // the test is true or false
-	Near                // likewise, but the value is the text of the test without its end, which may be no text
-	Hidden              // peers must agree on the value, but a struct in it shows none of its fields
-	Lacking             // the value is left out, which makes the test false; or it is empty, and peers must agree on it
-	Unfit               // the test is neither true nor false: the value is of another sort, or was cut
+	Untried  Comparability = iota // there was no answer, or the test compares nothing
+	Compared                      // the test is true or false
+	Near                          // likewise, but the value is the text of the test without its end, which may be no text
+	Hidden                        // peers must agree on the value, but a struct in it shows none of its fields
+	Lacking                       // the value is left out, which makes the test false; or it is empty, and peers must agree on it
+	Unfit                         // the test is neither true nor false: the value is of another sort, or was cut
 
 	absent  // a metric has no value, or a log line no level; a check needs at least one
 	present // a log line has a level, but nothing else was compared
 )
 
-// fitOf returns how the current answer of a peer fits its predicate.
-func fitOf(p *watched) Fit {
-	if want, ok := p.want.(interface{ fit(p *watched) Fit }); ok {
+// comparabilityOf returns how the current answer of a peer fits its predicate.
+func comparabilityOf(p *watchedPeer) Comparability {
+	if want, ok := p.want.(interface {
+		fit(p *watchedPeer) Comparability
+	}); ok {
 		return want.fit(p)
 	}
 	return Untried
 }
 
-// Fits collects how the answers or events of a check fit its test. The zero value is ready for use.
-type Fits struct {
+// ComparabilityLog collects how the answers or events of a check fit its test. The zero value is ready for use.
+type ComparabilityLog struct {
 	compared, present bool
 	absent            string // describes the first such answer or event
 	// unfit, lacking, near and hidden describe the latest such answer of each peer.
@@ -42,7 +44,7 @@ type Fits struct {
 }
 
 // Add notes one answer or event. seen describes it.
-func (f *Fits) Add(peer string, fit Fit, seen string) {
+func (f *ComparabilityLog) Add(peer string, fit Comparability, seen string) {
 	if f.unfit == nil {
 		f.unfit, f.lacking = map[string]string{}, map[string]string{}
 		f.near, f.hidden = map[string]string{}, map[string]string{}
@@ -68,7 +70,7 @@ func (f *Fits) Add(peer string, fit Fit, seen string) {
 
 // Amend adds a gap to a verdict for what could not be compared. If nothing else could be compared, the
 // check does not pass. Programs leave out values that do not apply, so those are a gap only if no peer had one.
-func (f *Fits) Amend(v *record.Verdict) {
+func (f *ComparabilityLog) Amend(v *record.Verdict) {
 	switch {
 	case len(f.unfit) > 0:
 		if !f.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
@@ -76,30 +78,30 @@ func (f *Fits) Amend(v *record.Verdict) {
 			*v = record.InconclusiveVerdict("no value could be compared")
 			v.Kind, v.Details, v.Warnings = Uncomparable, details, gaps
 		}
-		v.Warnings = append(v.Warnings, gapOf("values could not be compared at", f.unfit))
+		v.Warnings = append(v.Warnings, warningAt("values could not be compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.CheckPassed:
-		v.Warnings = append(v.Warnings, gapOf("there was never a value to compare at", f.lacking))
+		v.Warnings = append(v.Warnings, warningAt("there was never a value to compare at", f.lacking))
 	}
 	if f.absent != "" && !f.present && !f.compared && v.Result == record.CheckPassed {
 		*v = record.InconclusiveVerdict("there was never a value to compare at " + phrase.Clean(f.absent))
 		v.Kind = Uncomparable
 	}
 	if len(f.near) > 0 && v.Result == record.CheckPassed {
-		v.Warnings = append(v.Warnings, gapOf("the text matches only partially at", f.near))
+		v.Warnings = append(v.Warnings, warningAt("the text matches only partially at", f.near))
 	}
 	if len(f.hidden) > 0 && v.Result == record.CheckPassed {
-		gap := gapOf("unexported fields leave nothing to compare in {} at", f.hidden)
+		gap := warningAt("unexported fields leave nothing to compare in {} at", f.hidden)
 		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
 		v.Warnings = append(v.Warnings, gap.FailsStrict(NoValue))
 	}
 }
 
-// gapOf returns a gap at some peers, with what the first has as an example.
-func gapOf(what string, seen map[string]string) record.Warning {
+// warningAt returns a gap at some peers, with what the first has as an example.
+func warningAt(what string, seen map[string]string) record.Warning {
 	peers := slices.Sorted(maps.Keys(seen))
 	example := phrase.Clean(seen[peers[0]])
 	if len(peers) > 1 {
 		example = peers[0] + ": " + example
 	}
-	return record.Uncompared.At(peers, "%s %s (%s)", what, list(peers), example)
+	return record.Uncompared.At(peers, "%s %s (%s)", what, joinNames(peers), example)
 }

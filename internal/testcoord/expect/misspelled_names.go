@@ -21,15 +21,15 @@ type Source struct {
 // Text returns the line without its comment.
 func (s Source) Text() string { return strings.Join(strings.Fields(command.CutComment(s.Src)), " ") }
 
-// naming is a kind of events in a line, or a field of log_line. Programs choose such names, so only a run
+// eventNameUse is a kind of events in a line, or a field of log_line. Programs choose such names, so only a run
 // shows whether one is misspelled.
-type naming struct {
+type eventNameUse struct {
 	Source
 	kind, field string
 }
 
-// Doubt is a name in a line that may not mean what its author wants.
-type Doubt struct {
+// SuspectName is a name in a line that may not mean what its author wants.
+type SuspectName struct {
 	Source
 	Name string
 	// Why says what the run had instead, and Help what to write.
@@ -38,14 +38,14 @@ type Doubt struct {
 	Likely bool
 }
 
-// namings returns the names in the predicate that Doubts checks. "custom kind=NAME" is beyond doubt.
-func (e Event) namings(at Source) (out []naming) {
+// nameUses returns the names in the predicate that Doubts checks. "custom kind=NAME" is beyond doubt.
+func (e Event) nameUses(at Source) (out []eventNameUse) {
 	if e.Kind != "" && e.Kind != "custom" {
-		out = append(out, naming{Source: at, kind: e.Kind})
+		out = append(out, eventNameUse{Source: at, kind: e.Kind})
 	}
 	for _, t := range e.Tests {
 		if e.Kind == "log_line" && !isLineField(t.Field) && nearestLineField(t.Field) != "" {
-			out = append(out, naming{at, e.Kind, t.Field})
+			out = append(out, eventNameUse{at, e.Kind, t.Field})
 		}
 	}
 	return out
@@ -57,24 +57,24 @@ func NearestKind(name string) string { return phrase.Nearest(name, Values("KIND"
 // nearestLineField returns the field of every log line that a name resembles, or "".
 func nearestLineField(name string) string { return phrase.Nearest(name, lineFields) }
 
-// Doubts returns the doubtful names in the lines, given the events of a whole run. onlyLines is set if the
+// SuspectNames returns the doubtful names in the lines, given the events of a whole run. onlyLines is set if the
 // program has no other way to log its own events than its output.
-func (m *Mentions) Doubts(events []record.Event, onlyLines bool) (doubts []Doubt) {
+func (m *Mentions) SuspectNames(events []record.Event, onlyLines bool) (doubts []SuspectName) {
 	if m == nil {
 		return nil
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	seen, builtIn := ownKindsOf(events), event.Kinds()
+	seen, builtIn := programEventKindsOf(events), event.Kinds()
 	for _, n := range m.names {
-		var d Doubt
+		var d SuspectName
 		switch _, ours := builtIn[n.kind]; {
 		case n.field != "":
-			d = doubtField(n.field, events)
+			d = checkFieldName(n.field, events)
 		case ours:
-			d = seen.doubtOurs(n.kind)
+			d = seen.checkBuiltInKind(n.kind)
 		default:
-			d = seen.doubtOwn(n.kind, onlyLines)
+			d = seen.checkProgramKind(n.kind, onlyLines)
 		}
 		if d.Source = n.Source; d.Why != "" {
 			doubts = append(doubts, d)
@@ -83,14 +83,14 @@ func (m *Mentions) Doubts(events []record.Event, onlyLines bool) (doubts []Doubt
 	return doubts
 }
 
-// ownKinds has the kinds of a run that the program has chosen.
-type ownKinds struct {
+// programEventKinds has the kinds of a run that the program has chosen.
+type programEventKinds struct {
 	emitted, logged map[string]bool
 	all             []string // sorted
 }
 
-func ownKindsOf(events []record.Event) ownKinds {
-	k := ownKinds{emitted: map[string]bool{}, logged: map[string]bool{}}
+func programEventKindsOf(events []record.Event) programEventKinds {
+	k := programEventKinds{emitted: map[string]bool{}, logged: map[string]bool{}}
 	for _, e := range events {
 		if event.FromLine(e.Event) {
 			k.logged[e.GetCustom().GetKind()] = true
@@ -104,29 +104,29 @@ func ownKindsOf(events []record.Event) ownKinds {
 	return k
 }
 
-// doubtOurs doubts a kind of peerlab if log lines have used its name.
-func (k ownKinds) doubtOurs(kind string) Doubt {
+// checkBuiltInKind doubts a kind of peerlab if log lines have used its name.
+func (k programEventKinds) checkBuiltInKind(kind string) SuspectName {
 	if !k.logged[kind] {
-		return Doubt{}
+		return SuspectName{}
 	}
-	return Doubt{
+	return SuspectName{
 		Name: kind, Why: fmt.Sprintf("log lines had event=%s, but that kind is reserved for peerlab's own events", kind),
 		Help: "to match these log lines, write custom kind=" + kind,
 	}
 }
 
-// doubtOwn doubts a kind of the program. It may rightly never occur, because suites forbid events.
-func (k ownKinds) doubtOwn(kind string, onlyLines bool) Doubt {
+// checkProgramKind doubts a kind of the program. It may rightly never occur, because suites forbid events.
+func (k programEventKinds) checkProgramKind(kind string, onlyLines bool) SuspectName {
 	if k.emitted[kind] && k.logged[kind] {
-		return Doubt{
+		return SuspectName{
 			Name: kind, Why: fmt.Sprintf("%s events came from both app.Emit and log lines, and both are counted", kind),
 			Help: `if they are duplicates, rename the field "event" in the log`,
 		}
 	}
 	if k.emitted[kind] || k.logged[kind] {
-		return Doubt{}
+		return SuspectName{}
 	}
-	d := Doubt{Name: kind, Why: "no peer logged an event " + kind}
+	d := SuspectName{Name: kind, Why: "no peer logged an event " + kind}
 	const ifRight = "if the name is correct and the event is optional, write custom kind="
 	switch ours, own := NearestKind(kind), phrase.Nearest(kind, k.all); {
 	case own != "":
@@ -137,17 +137,17 @@ func (k ownKinds) doubtOwn(kind string, onlyLines bool) Doubt {
 		d.Why += `, and no log line had a field "event"`
 		d.Help, d.Likely = fmt.Sprintf("to match text in a log line, write log_line text~%s; %s%[1]s", kind, ifRight), true
 	default:
-		return Doubt{}
+		return SuspectName{}
 	}
 	return d
 }
 
-// doubtField doubts a field that resembles "level" or "text" if no log line had it.
-func doubtField(field string, events []record.Event) Doubt {
+// checkFieldName doubts a field that resembles "level" or "text" if no log line had it.
+func checkFieldName(field string, events []record.Event) SuspectName {
 	if slices.ContainsFunc(events, func(e record.Event) bool { return hasLineField(e, field) }) {
-		return Doubt{}
+		return SuspectName{}
 	}
-	return Doubt{
+	return SuspectName{
 		Name: field, Why: fmt.Sprintf("no log line had a field %q", field), Likely: true,
 		Help: fmt.Sprintf("did you mean %q? if the name is correct and the field is optional, write text~%s", nearestLineField(field), field),
 	}

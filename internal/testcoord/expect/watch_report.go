@@ -19,7 +19,7 @@ const (
 // Explain describes the expectation, the state of each peer, and the latest relevant events.
 func (w *Watch) Explain() []string {
 	when := string(w.When)
-	if w.lasts() {
+	if w.mustHoldThroughout() {
 		when += " for"
 	}
 	out := []string{fmt.Sprintf("wanted  %s %s  %s", when, w.Limit, w.Text)}
@@ -53,7 +53,7 @@ func (w *Watch) Explain() []string {
 }
 
 // seen describes what the peer has. A command that has failed has an error, and not an empty answer.
-func (p *watched) seen() string {
+func (p *watchedPeer) seen() string {
 	if p.Err == "" || BasisOf(p.want) != Answer {
 		return p.want.seen(p)
 	}
@@ -65,7 +65,7 @@ func (p *watched) seen() string {
 }
 
 // lastEvents describes the latest events that matter. Repeats of a command take one line.
-func (p *watched) lastEvents(n int) []string {
+func (p *watchedPeer) lastEvents(n int) []string {
 	matter := slices.DeleteFunc(slices.Clone(p.Events), func(e record.Event) bool { return !p.want.matters(e.Event) })
 	folded := record.FoldPolling(matter)
 	return phrase.Each(folded[max(0, len(folded)-n):], func(e record.FoldedEvent) string {
@@ -79,7 +79,7 @@ func (w *Watch) Causes() []Unmet {
 	never := w.When == Never
 	var out []Unmet
 	for _, p := range w.peers {
-		if good := p.want.verdict(p) == yes; good == never && !p.over {
+		if good := p.want.verdict(p) == yes; good == never && !p.ignored {
 			out = append(out, Unmet{Peer: p.Name, Want: p.want, Never: never})
 		}
 	}

@@ -8,41 +8,41 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// present explains why a peer sees unexpected members. right is the explanation to use if the
+// explainExtraMembers explains why a peer sees unexpected members. right is the explanation to use if the
 // peer's view is correct.
-func (h *history) present(peer string, names []string, right reason) []reason {
-	if out := h.beliefs(peer, names); len(out) > 0 || len(names) == 0 {
+func (h *runHistory) explainExtraMembers(peer string, names []string, right reason) []reason {
+	if out := h.explainView(peer, names); len(out) > 0 || len(names) == 0 {
 		return out
 	}
 	return []reason{right}
 }
 
-// notYet explains why a peer does not see others in a state.
-func (h *history) notYet(peer string, names []string, want app.State) []reason {
+// explainMissingState explains why a peer does not see others in a state.
+func (h *runHistory) explainMissingState(peer string, names []string, want app.State) []reason {
 	view := h.MembersAt(peer, h.End)
 	var out []reason
 	var wrong []string
 	for _, name := range names {
 		switch m := view[name]; {
 		case want == app.Alive && !slices.Contains(h.members, name):
-			out = append(out, h.absence(name, h.End))
+			out = append(out, h.explainAbsence(name, h.End))
 		case want == app.Alive:
 			wrong = append(wrong, name)
 		case name == peer, m.State == "":
 		case m.State == app.Left:
-			out = append(out, fact("%s left gracefully at %s, so its state is \"left\", not \"%s\"", name, at(m.Since), want))
+			out = append(out, fact("%s left gracefully at %s, so its state is \"left\", not \"%s\"", name, runTime(m.Since), want))
 		case m.State == app.Suspect && want == app.Lost:
-			out = append(out, fact("%s had suspected %s since %s, but had not declared it lost", peer, name, at(m.Since)))
+			out = append(out, fact("%s had suspected %s since %s, but had not declared it lost", peer, name, runTime(m.Since)))
 		default:
 			wrong = append(wrong, name)
 		}
 	}
-	return append(out, h.beliefs(peer, wrong)...)
+	return append(out, h.explainView(peer, wrong)...)
 }
 
-// beliefs explains the states in which a peer sees others. States with the same root cause become
+// explainView explains the states in which a peer sees others. States with the same root cause become
 // one reason. Correct states need no reason.
-func (h *history) beliefs(peer string, names []string) []reason {
+func (h *runHistory) explainView(peer string, names []string) []reason {
 	type group struct {
 		record.Member
 		why   reason
@@ -52,7 +52,7 @@ func (h *history) beliefs(peer string, names []string) []reason {
 	view := h.MembersAt(peer, h.End)
 	for _, name := range names {
 		m := view[name]
-		why := h.whyBelieved(peer, name, m)
+		why := h.explainMemberState(peer, name, m)
 		if m.State == app.Alive && why.text == "" {
 			continue
 		}
@@ -66,7 +66,7 @@ func (h *history) beliefs(peer string, names []string) []reason {
 	}
 	var out []reason
 	for _, g := range groups {
-		r := describe(believed(peer, g.names, g.Member), g.why)
+		r := withOptionalCause(describeMemberState(peer, g.names, g.Member), g.why)
 		if g.State == "" && g.why.text == "" {
 			r.root = "separate groups" // the reason is the same for all members of both groups
 		}
@@ -75,8 +75,8 @@ func (h *history) beliefs(peer string, names []string) []reason {
 	return out
 }
 
-func believed(peer string, names []string, m record.Member) reason {
-	others, since := list(names), at(m.Since)
+func describeMemberState(peer string, names []string, m record.Member) reason {
+	others, since := joinNames(names), runTime(m.Since)
 	switch m.State {
 	case "":
 		return fact("%s had never heard of %s", peer, others)
@@ -90,8 +90,8 @@ func believed(peer string, names []string, m record.Member) reason {
 	return fact("%s had considered %s lost since %s", peer, others, since)
 }
 
-// whyBelieved explains why a peer saw a member in this state.
-func (h *history) whyBelieved(peer, name string, m record.Member) reason {
+// explainMemberState explains why a peer saw a member in this state.
+func (h *runHistory) explainMemberState(peer, name string, m record.Member) reason {
 	const slack = 100 * time.Millisecond // other peers may notice the end of a process before the coordinator does
 	from, to := m.Doubted, m.Since
 	if m.State == "" || m.State == app.Alive { // look for a current fault that hides the change
@@ -101,10 +101,10 @@ func (h *history) whyBelieved(peer, name string, m record.Member) reason {
 		return reason{}
 	}
 	if l, _ := h.LifeAt(name, to); l.Ended() && l.To <= to+slack {
-		return h.absence(name, l.To)
+		return h.explainAbsence(name, l.To)
 	}
-	if m.State == app.Alive && !h.takesPart(name, to) {
-		return h.absence(name, to)
+	if m.State == app.Alive && !h.isMemberAt(name, to) {
+		return h.explainAbsence(name, to)
 	}
-	return h.disturbed(link{peer, name, gossip, from, to, "them"})
+	return h.explainLinkFault(linkTraffic{peer, name, gossip, from, to, "them"})
 }

@@ -16,8 +16,8 @@ func isVoid(text string) bool {
 	return strings.TrimSpace(text) == "" || text == "null" || valuetext.Incomplete(text)
 }
 
-// void reports whether a text is no real value, and the comparison does not spell it out.
-func (t Comparison) void(got string) bool {
+// lacksValue reports whether a text is no real value, and the comparison does not spell it out.
+func (t Comparison) lacksValue(got string) bool {
 	switch {
 	case !isVoid(got):
 		return false
@@ -35,22 +35,24 @@ func (t Comparison) void(got string) bool {
 // /^[a-z]*$/ merely allows one.
 var spellsEmpty = regexp.MustCompile(`(^|[^[])\^(\\s\*)?\$|\(\||\|\)`)
 
-// void reports whether the predicate is about a value, and the peer has no real one.
-func (p *watched) void() bool {
+// lacksValue reports whether the predicate is about a value, and the peer has no real one.
+func (p *watchedPeer) lacksValue() bool {
 	switch want := p.want.(type) {
-	case asking:
-		return p.answer == nil || !p.answer.valued || p.answer.Unlisted || p.answer.found.Void || fitOf(p) == Unfit
+	case polledPredicate:
+		return p.answer == nil || !p.answer.valued || p.answer.Unlisted || p.answer.found.Void || comparabilityOf(p) == Unfit
 	case Output:
-		return !p.Ran || want.void(want.text(p)) || fitOf(p) == Unfit
+		return !p.Ran || want.lacksValue(want.text(p)) || comparabilityOf(p) == Unfit
 	case JSON:
 		got, err := want.value(p)
-		return err != nil || want.void(got) || fitOf(p) == Unfit
+		return err != nil || want.lacksValue(got) || comparabilityOf(p) == Unfit
 	}
 	return false
 }
 
 // IsVoid reports whether a predicate is about a value of the last command, and that is no real one.
-func IsVoid(p *record.Peer, want Predicate) bool { return (&watched{Peer: p, want: want}).void() }
+func IsVoid(p *record.Peer, want Predicate) bool {
+	return (&watchedPeer{Peer: p, want: want}).lacksValue()
+}
 
 // ProvesAgreement reports whether peers agree if they all give this answer to their last command.
 func ProvesAgreement(p *record.Peer) bool {
@@ -75,11 +77,11 @@ func (w *Watch) Valueless() (out []Sample) {
 func (w *Watch) LacksValue(i int) bool {
 	p := w.peers[i]
 	runs := p.Status.Up && p.Status.Wanted && !p.Status.Away && !p.Status.Frozen
-	return runs && (p.good || w.lasts()) && p.void() // "within" has its own rules for the others
+	return runs && (p.satisfied || w.mustHoldThroughout()) && p.lacksValue() // "within" has its own rules for the others
 }
 
-// NoValueGaps returns one gap for the peers that have given no real value, if there are any.
-func NoValueGaps(lacking []Sample) []record.Warning {
+// NoValueWarnings returns one gap for the peers that have given no real value, if there are any.
+func NoValueWarnings(lacking []Sample) []record.Warning {
 	if len(lacking) == 0 {
 		return nil
 	}
@@ -87,7 +89,7 @@ func NoValueGaps(lacking []Sample) []record.Warning {
 	for _, s := range lacking {
 		seen[s.Peer] = s.Seen
 	}
-	gap := gapOf("there is no value at", seen)
+	gap := warningAt("there is no value at", seen)
 	gap.Kind = record.Valueless
 	return []record.Warning{gap.FailsStrict(NoValue)}
 }
@@ -98,7 +100,7 @@ func NoteValueless(v *record.Verdict, lacking []Sample) {
 	if len(lacking) == 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return
 	}
-	gap := NoValueGaps(lacking)[0]
+	gap := NoValueWarnings(lacking)[0]
 	for i, old := range v.Warnings {
 		if old.Kind == record.Uncompared && slices.Equal(old.Peers, gap.Peers) {
 			v.Warnings[i] = old.FailsStrict(NoValue)

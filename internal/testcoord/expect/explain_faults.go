@@ -11,11 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-func when(e record.Episode) reason {
+func describePeriod(e record.Episode) reason {
 	if e.Over {
-		return fact("from %s to %s", at(e.From), at(e.To))
+		return fact("from %s to %s", runTime(e.From), runTime(e.To))
 	}
-	return fact("since %s", at(e.From))
+	return fact("since %s", runTime(e.From))
 }
 
 // Kinds of traffic that a rule can be limited to.
@@ -24,8 +24,8 @@ var (
 	messages = []network.Channel{network.RPC}
 )
 
-// link is the traffic between two peers during some time.
-type link struct {
+// linkTraffic is the traffic between two peers during some time.
+type linkTraffic struct {
 	a, b     string
 	traffic  []network.Channel
 	from, to time.Duration
@@ -33,18 +33,18 @@ type link struct {
 }
 
 // has reports whether a peer of the link had a fault during the link's time.
-func (l link) has(e record.Episode) bool {
+func (l linkTraffic) has(e record.Episode) bool {
 	return slices.ContainsFunc(e.At, func(f record.Fault) bool {
 		return (f.Peer == l.a || f.Peer == l.b) && f.From <= l.to && l.from <= f.To
 	})
 }
 
-// disturbed returns a reason if a peer of the link was frozen, or if a partition cut the link. Other
+// explainLinkFault returns a reason if a peer of the link was frozen, or if a partition cut the link. Other
 // faults are no certain causes, because some traffic gets through them.
-func (h *history) disturbed(l link) reason {
+func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	for _, e := range h.faults {
 		if e.Kind == event.Freeze && l.has(e) {
-			return fact("%s was frozen %s", e.At[0].Peer, when(e))
+			return fact("%s was frozen %s", e.At[0].Peer, describePeriod(e))
 		}
 	}
 	for _, e := range h.faults {
@@ -53,7 +53,7 @@ func (h *history) disturbed(l link) reason {
 			if e.Network.Kind == network.Unreachable {
 				cause = "a missing route"
 			}
-			r := fact("%s %s %s", cause, effect, when(e))
+			r := fact("%s %s %s", cause, effect, describePeriod(e))
 			r.root = e.Text
 			return r
 		}
@@ -62,7 +62,7 @@ func (h *history) disturbed(l link) reason {
 }
 
 // cut describes what a partition does to the link. It returns "" if the rule does not cut it.
-func (l link) cut(r network.Fault) string {
+func (l linkTraffic) cut(r network.Fault) string {
 	if !r.Kind.Blocks() || !slices.ContainsFunc(l.traffic, r.On) {
 		return ""
 	}

@@ -53,8 +53,8 @@ func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error)
 // null and an empty answer are real values.
 func ruleProbe(question string, takesEmpty bool) Probe {
 	probe := answerProbe(question, nil, Path{})
-	look := probe.look
-	probe.look = func(p *record.Peer, r record.Reply) Sample {
+	look := probe.evaluate
+	probe.evaluate = func(p *record.Peer, r record.Reply) Sample {
 		s := look(p, r)
 		if s.Fit == Hidden || takesEmpty && s.Fit == Lacking { // unlike "agree", a function picks what it compares
 			s.Fit, s.Void = Compared, false

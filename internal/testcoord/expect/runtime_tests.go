@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// openTest is a test that no parser can check, because programs choose their fields, views and logs.
-type openTest struct {
+// runtimeTest is a test that no parser can check, because programs choose their fields, views and logs.
+type runtimeTest struct {
 	// kind is "custom" for the events of applications. own is then their kind, or "" for any.
 	kind, own string
 	field     string
@@ -27,33 +27,33 @@ func (e Event) ownKind() string {
 	if e.Own {
 		return e.Kind
 	}
-	return equal(e, "kind")
+	return requiredValue(e, "kind")
 }
 
-// openTests returns the tests of the predicate that only a run can check.
-func (e Event) openTests() (out []openTest) {
+// runtimeTests returns the tests of the predicate that only a run can check.
+func (e Event) runtimeTests() (out []runtimeTest) {
 	for _, t := range e.Tests {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
-			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "log_line" && t.Field == "level" && !t.Comparison.Holds(""):
-			out = append(out, openTest{kind: e.Kind, field: t.Field})
+			out = append(out, runtimeTest{kind: e.Kind, field: t.Field})
 		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
-			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.Want})
+			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "log_line" && !isLineField(t.Field):
-			out = append(out, openTest{kind: e.Kind, field: t.Field, like: t.sort()})
+			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.exampleValue()})
 		case e.Kind == "custom" || e.Own && e.Kind != "":
-			out = append(out, openTest{"custom", e.ownKind(), t.Field, t.sort()})
+			out = append(out, runtimeTest{"custom", e.ownKind(), t.Field, t.exampleValue()})
 		}
 	}
 	return out
 }
 
-// sort returns a value that compares with the same values as that of the test, or "" if it compares texts.
+// exampleValue returns a value that compares with the same values as that of the test, or "" if it compares texts.
 // That keeps the open tests few, even if each round of a loop has another number.
-func (t Test) sort() string {
+func (t Test) exampleValue() string {
 	switch {
-	case !t.orders():
+	case !t.isOrdering():
 		return ""
 	case t.Want == "0": // it is a number and a duration
 		return t.Want
@@ -88,7 +88,7 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 
 // wrongField says why the test did not fit any event. It returns "" if it did, or without such events of
 // an application.
-func (t openTest) wrongField(events []record.Event) string {
+func (t runtimeTest) wrongField(events []record.Event) string {
 	names, other := map[string]string{}, ""
 	for _, e := range events {
 		if !t.isAbout(e) {
@@ -96,7 +96,7 @@ func (t openTest) wrongField(events []record.Event) string {
 		}
 		fields := FieldsOf(e.Event)
 		value, has := fields[t.field]
-		if has && (t.like == "" || Comparison{Op: "<", Want: t.like}.compares(value)) {
+		if has && (t.like == "" || Comparison{Op: "<", Want: t.like}.canCompare(value)) {
 			return ""
 		}
 		if maps.Copy(names, fields); has {
@@ -117,7 +117,7 @@ func (t openTest) wrongField(events []record.Event) string {
 }
 
 // isAbout reports whether an event has the kind of a test for wrongField.
-func (t openTest) isAbout(e record.Event) bool {
+func (t runtimeTest) isAbout(e record.Event) bool {
 	if t.kind == "log_line" {
 		return e.GetLogLine() != nil
 	}
@@ -126,7 +126,7 @@ func (t openTest) isAbout(e record.Event) bool {
 }
 
 // subject returns the name of that kind for people.
-func (t openTest) subject() string {
+func (t runtimeTest) subject() string {
 	if t.kind == "log_line" {
 		return t.kind
 	}
@@ -134,7 +134,7 @@ func (t openTest) subject() string {
 }
 
 // wrongView returns a text if only a view with a similar name has shown lines.
-func (t openTest) wrongView(events []record.Event) string {
+func (t runtimeTest) wrongView(events []record.Event) string {
 	views := map[string]bool{}
 	for _, e := range events {
 		if line := e.GetShown(); line != nil {
@@ -148,7 +148,7 @@ func (t openTest) wrongView(events []record.Event) string {
 }
 
 // wrongLine returns a text if no log line had a level, or if the wanted text was only a part of a line.
-func (t openTest) wrongLine(events []record.Event) (why string) {
+func (t runtimeTest) wrongLine(events []record.Event) (why string) {
 	part := strings.Trim(t.like, "/*") // as in text=/boom/ and text=*boom*
 	for _, e := range events {
 		switch line := e.GetLogLine(); {

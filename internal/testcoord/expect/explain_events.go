@@ -12,37 +12,37 @@ import (
 var newStates = map[string]app.State{"joined": app.Alive, "recovered": app.Alive, "suspected": app.Suspect, "left": app.Left, "lost": app.Lost}
 
 // explain explains why a peer logged too few events, or one that should not have happened.
-func (e Event) explain(h *history, peer string, never bool) []reason {
+func (e Event) explain(h *runHistory, peer string, never bool) []reason {
 	want := e
 	if never {
-		return []reason{h.unexpected(last(h.Of[peer], func(e record.Event) bool { return want.Matches(e.Event) }))}
+		return []reason{h.explainUnexpected(lastEvent(h.Of[peer], func(e record.Event) bool { return want.Matches(e.Event) }))}
 	}
-	state, member := newStates[want.Kind], equal(want, "peer")
+	state, member := newStates[want.Kind], requiredValue(want, "peer")
 	got := slices.DeleteFunc(slices.Clone(h.Of[peer]), func(e record.Event) bool { return !want.Matches(e.Event) })
 	switch {
 	case !want.Count.TooFew(len(got)):
 		return nil
 	case !slices.Contains(h.members, peer) && (state != "" || slices.Contains([]string{"message", "shown", "data"}, want.Kind)):
-		return []reason{h.absence(peer, h.End)}
+		return []reason{h.explainAbsence(peer, h.End)}
 	case state != "" && member != "":
-		return h.notYet(peer, []string{member}, state)
+		return h.explainMissingState(peer, []string{member}, state)
 	case want.Kind == "message":
-		return h.noMessage(peer, h.senders(want), only(want, "sent", "app", "id", "from", "text", "seq", "via").Matches)
+		return h.explainMissingMessage(peer, h.senders(want), withTestsOn(want, "sent", "app", "id", "from", "text", "seq", "via").Matches)
 	case want.Kind == "data":
-		return h.noData(peer, want)
+		return h.explainMissingData(peer, want)
 	}
 	return nil
 }
 
-// only(e, kind, fields...) returns an expectation of this kind of event, with e's tests of these
+// withTestsOn(e, kind, fields...) returns an expectation of this kind of event, with e's tests of these
 // fields.
-func only(e Event, kind string, fields ...string) Event {
+func withTestsOn(e Event, kind string, fields ...string) Event {
 	tests := slices.DeleteFunc(slices.Clone(e.Tests), func(t Test) bool { return !slices.Contains(fields, t.Field) })
 	return Event{Kind: kind, Tests: tests, Logged: e.Logged}
 }
 
-// equal returns the only accepted value of a field, or "" if several are accepted.
-func equal(e Event, field string) string {
+// requiredValue returns the only accepted value of a field, or "" if several are accepted.
+func requiredValue(e Event, field string) string {
 	for _, t := range e.Tests {
 		if t.Field == field && t.Op == "=" {
 			return t.Want
@@ -51,32 +51,32 @@ func equal(e Event, field string) string {
 	return ""
 }
 
-// unexpected explains an event that should not have happened: a member changed its state, or a
+// explainUnexpected explains an event that should not have happened: a member changed its state, or a
 // message that was sent earlier arrived late.
-func (h *history) unexpected(e record.Event) reason {
+func (h *runHistory) explainUnexpected(e record.Event) reason {
 	peer := e.GetNode()
 	if about, _ := record.MemberOf(e.Event); about != nil {
 		m := h.MembersAt(peer, e.At)[about.GetPeer()]
-		return because(believed(peer, []string{about.GetPeer()}, m), h.whyBelieved(peer, about.GetPeer(), m))
+		return withCause(describeMemberState(peer, []string{about.GetPeer()}, m), h.explainMemberState(peer, about.GetPeer(), m))
 	}
 	const late = 100 * time.Millisecond
 	m := e.GetMessage()
-	sent := last(h.Of[m.GetFrom()], func(e record.Event) bool {
+	sent := lastEvent(h.Of[m.GetFrom()], func(e record.Event) bool {
 		return e.GetSent() != nil && e.GetSent().GetId() == m.GetId() && e.GetSent().GetApp() == m.GetApp()
 	})
 	if sent.Event == nil || e.At-sent.At < late {
 		return reason{}
 	}
-	said := fact("%s sent the message at %s", m.GetFrom(), at(sent.At))
-	return because(said, h.disturbed(link{m.GetFrom(), peer, messages, sent.At, e.At, ""}))
+	said := fact("%s sent the message at %s", m.GetFrom(), runTime(sent.At))
+	return withCause(said, h.explainLinkFault(linkTraffic{m.GetFrom(), peer, messages, sent.At, e.At, ""}))
 }
 
 // senders returns the peers whose chat may send the expected message.
-func (h *history) senders(want Event) []string {
-	if app := equal(want, "app"); app != "" && app != "chat" {
+func (h *runHistory) senders(want Event) []string {
+	if app := requiredValue(want, "app"); app != "" && app != "chat" {
 		return nil
 	}
-	if from := equal(want, "from"); from != "" {
+	if from := requiredValue(want, "from"); from != "" {
 		return []string{from}
 	}
 	return h.Peers

@@ -22,7 +22,7 @@ func TestKindsThatAServerNeverLogged(t *testing.T) {
 		{"deliver", delivered, ""},
 		{"violation", delivered, ""},
 	} {
-		if d := ownKindsOf(tt.events).doubtOwn(tt.kind, true); d.Likely != (tt.help != "") || !strings.Contains(d.Help, tt.help) {
+		if d := programEventKindsOf(tt.events).checkProgramKind(tt.kind, true); d.Likely != (tt.help != "") || !strings.Contains(d.Help, tt.help) {
 			t.Errorf("%s: got %+v, want the help %q", tt.kind, d, tt.help)
 		}
 	}

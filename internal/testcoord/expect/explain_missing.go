@@ -13,9 +13,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// noMessage explains why a peer received too few messages. wanted selects the "sent" events of the
+// explainMissingMessage explains why a peer received too few messages. wanted selects the "sent" events of the
 // expected messages. senders are the peers whose chat may send them.
-func (h *history) noMessage(to string, senders []string, wanted func(sent *eventv1.Event) bool) []reason {
+func (h *runHistory) explainMissingMessage(to string, senders []string, wanted func(sent *eventv1.Event) bool) []reason {
 	arrived := map[string]bool{}
 	for _, e := range h.Of[to] {
 		if m := e.GetMessage(); m != nil {
@@ -32,7 +32,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 			case from == to:
 				own++
 			case !arrived[m.GetApp()+" "+m.GetId()]:
-				return []reason{h.undelivered(e, to)}
+				return []reason{h.explainUndelivered(e, to)}
 			default:
 				sent++
 			}
@@ -45,7 +45,7 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 		return []reason{fact("the other peers sent only %s", phrase.Counted(sent, "such message"))}
 	}
 	// Look only at the chat, because other applications do not log every message.
-	other := last(h.Events, func(e record.Event) bool {
+	other := lastEvent(h.Events, func(e record.Event) bool {
 		return e.GetSent().GetApp() == "chat" && slices.Contains(senders, e.GetNode())
 	})
 	who := "no peer sent such a message"
@@ -63,21 +63,21 @@ func (h *history) noMessage(to string, senders []string, wanted func(sent *event
 
 func quoted(text string) string { return strconv.Quote(phrase.Shorten(text)) }
 
-func (h *history) undelivered(sent record.Event, to string) reason {
+func (h *runHistory) explainUndelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()
-	said := fact("%s sent the message at %s", from, at(sent.At))
-	dropped := h.dropped(sent, to)
+	said := fact("%s sent the message at %s", from, runTime(sent.At))
+	dropped := h.explainDrop(sent, to)
 	if m.GetVia() != "" && dropped.text != "" { // the trace knows what became of it
-		return because(said, dropped)
+		return withCause(said, dropped)
 	}
-	if !h.takesPart(to, sent.At) && m.GetVia() != "node" { // nodes join no group
-		joined := last(h.Of[to], func(e record.Event) bool { return e.GetJoined().GetPeer() == to })
-		return fact("%s, before %s joined at %s", said, to, at(joined.At))
+	if !h.isMemberAt(to, sent.At) && m.GetVia() != "node" { // nodes join no group
+		joined := lastEvent(h.Of[to], func(e record.Event) bool { return e.GetJoined().GetPeer() == to })
+		return fact("%s, before %s joined at %s", said, to, runTime(joined.At))
 	}
 	if !slices.Contains(m.GetReceivers(), to) {
-		why := h.notRunning(to, m.GetApp(), sent.At)
+		why := h.explainStoppedApp(to, m.GetApp(), sent.At)
 		if b := h.MembersAt(from, sent.At)[to]; b.State != app.Alive {
-			why = describe(believed(from, []string{to}, b), h.whyBelieved(from, to, b))
+			why = withOptionalCause(describeMemberState(from, []string{to}, b), h.explainMemberState(from, to, b))
 		}
 		if why.text == "" {
 			return fact("%s was not a recipient", to)
@@ -85,35 +85,35 @@ func (h *history) undelivered(sent record.Event, to string) reason {
 		why.text = to + " was not a recipient: " + why.text
 		return why
 	}
-	return because(said, cmp.Or(
-		h.disturbed(link{from, to, messages, sent.At, h.End, ""}), dropped, h.notRunning(to, m.GetApp(), sent.At),
+	return withCause(said, cmp.Or(
+		h.explainLinkFault(linkTraffic{from, to, messages, sent.At, h.End, ""}), dropped, h.explainStoppedApp(to, m.GetApp(), sent.At),
 	))
 }
 
-func (h *history) ending(peer string) reason {
+func (h *runHistory) explainExit(peer string) reason {
 	if _, running := h.LifeAt(peer, h.End); running {
 		return reason{}
 	}
-	return h.absence(peer, h.End)
+	return h.explainAbsence(peer, h.End)
 }
 
-func (h *history) dropped(sent record.Event, to string) reason {
+func (h *runHistory) explainDrop(sent record.Event, to string) reason {
 	for _, e := range slices.Concat(h.Of[sent.GetNode()], h.Of[to]) {
 		m, want := e.GetDropped(), sent.GetSent()
 		switch {
 		case m == nil || m.GetId() != want.GetId() || m.GetVia() != want.GetVia() || m.GetTo() != to:
 		case m.GetFault() != "":
-			return fact("the fault %q dropped the message at %s", m.GetFault(), at(e.At))
+			return fact("the fault %q dropped the message at %s", m.GetFault(), runTime(e.At))
 		default:
-			return fact("%s dropped the message at %s: %s", e.GetNode(), at(e.At), m.GetReason())
+			return fact("%s dropped the message at %s: %s", e.GetNode(), runTime(e.At), m.GetReason())
 		}
 	}
 	return reason{}
 }
 
-// notRunning explains that an application was not running at a peer, if the commands of the run
+// explainStoppedApp explains that an application was not running at a peer, if the commands of the run
 // show that.
-func (h *history) notRunning(peer, application string, t time.Duration) reason {
+func (h *runHistory) explainStoppedApp(peer, application string, t time.Duration) reason {
 	not := fact("the %s was not running at %s", application, peer)
 	life, _ := h.LifeAt(peer, t)
 	stepwise := false
@@ -137,39 +137,39 @@ func (h *history) notRunning(peer, application string, t time.Duration) reason {
 	return reason{}
 }
 
-// noData explains why a peer has not seen a change of a replicated key.
-func (h *history) noData(peer string, want Event) []reason {
-	ofKey := only(want, want.Kind, "app", "key").Matches
-	wrote, other, key := h.written(want.Matches), h.written(ofKey), equal(want, "key")
+// explainMissingData explains why a peer has not seen a change of a replicated key.
+func (h *runHistory) explainMissingData(peer string, want Event) []reason {
+	ofKey := withTestsOn(want, want.Kind, "app", "key").Matches
+	wrote, other, key := h.lastWrite(want.Matches), h.lastWrite(ofKey), requiredValue(want, "key")
 	switch {
 	case wrote.Event != nil:
 	case key == "":
 		return nil
 	case other.Event != nil:
-		return []reason{fact("the last change to %s did not match: %s", quoted(key), change(other))}
+		return []reason{fact("the last change to %s did not match: %s", quoted(key), describeChange(other))}
 	default:
 		return []reason{fact("no peer changed %s", quoted(key))}
 	}
-	writer, seen := wrote.GetNode(), last(h.Of[peer], func(e record.Event) bool { return ofKey(e.Event) }).GetData()
-	newer := h.written(func(e *eventv1.Event) bool {
+	writer, seen := wrote.GetNode(), lastEvent(h.Of[peer], func(e record.Event) bool { return ofKey(e.Event) }).GetData()
+	newer := h.lastWrite(func(e *eventv1.Event) bool {
 		return ofKey(e) && e.GetData().GetValue() == seen.GetValue() && e.GetNode() == seen.GetBy()
 	})
 	if newer.Event != nil && newer.At > wrote.At {
-		split := h.disturbed(link{writer, newer.GetNode(), gossip, wrote.At, newer.At, "them"})
-		return []reason{describe(fact("%s, but later %s", change(wrote), change(newer)), split)}
+		split := h.explainLinkFault(linkTraffic{writer, newer.GetNode(), gossip, wrote.At, newer.At, "them"})
+		return []reason{withOptionalCause(fact("%s, but later %s", describeChange(wrote), describeChange(newer)), split)}
 	}
-	return []reason{because(change(wrote), cmp.Or(h.disturbed(link{writer, peer, gossip, wrote.At, h.End, ""}), h.ending(writer)))}
+	return []reason{withCause(describeChange(wrote), cmp.Or(h.explainLinkFault(linkTraffic{writer, peer, gossip, wrote.At, h.End, ""}), h.explainExit(writer)))}
 }
 
-// written returns the newest matching change, as recorded by the peer that made the change.
-func (h *history) written(match func(*eventv1.Event) bool) record.Event {
-	return last(h.Events, func(e record.Event) bool { return e.GetData().GetBy() == e.GetNode() && match(e.Event) })
+// lastWrite returns the newest matching change, as recorded by the peer that made the change.
+func (h *runHistory) lastWrite(match func(*eventv1.Event) bool) record.Event {
+	return lastEvent(h.Events, func(e record.Event) bool { return e.GetData().GetBy() == e.GetNode() && match(e.Event) })
 }
 
-// change describes a change of a key, such as "alice deleted it at 3.00 s".
-func change(e record.Event) reason {
+// describeChange describes a describeChange of a key, such as "alice deleted it at 3.00 s".
+func describeChange(e record.Event) reason {
 	if e.GetData().GetDeleted() {
-		return fact("%s deleted the key at %s", e.GetNode(), at(e.At))
+		return fact("%s deleted the key at %s", e.GetNode(), runTime(e.At))
 	}
-	return fact("%s set the key to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), at(e.At))
+	return fact("%s set the key to %s at %s", e.GetNode(), quoted(e.GetData().GetValue()), runTime(e.At))
 }

@@ -16,13 +16,13 @@ const (
 )
 
 // failureKind says why the predicate is not true at a peer.
-func (p *watched) failureKind() record.FailureKind {
+func (p *watchedPeer) failureKind() record.FailureKind {
 	switch want, counts := p.want.(Event); {
-	case fitOf(p) == Unfit:
+	case comparabilityOf(p) == Unfit:
 		return Uncomparable
 	case counts && !want.Count.TooMany(p.events):
 		return MissingEvent
-	case !p.informed():
+	case !p.hasData():
 		return NoAnswer
 	}
 	return WrongValue
@@ -32,7 +32,7 @@ func (p *watched) failureKind() record.FailureKind {
 func (w *Watch) kindOfUnmet() record.FailureKind {
 	kind := NoAnswer
 	for _, p := range w.peers {
-		if own := p.failureKind(); !p.good && own != NoAnswer && kind != WrongValue {
+		if own := p.failureKind(); !p.satisfied && own != NoAnswer && kind != WrongValue {
 			kind = own
 		}
 	}

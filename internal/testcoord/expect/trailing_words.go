@@ -15,27 +15,27 @@ import (
 // A text without quotes takes the rest of its line. This file finds its tail: words such as "within 5s",
 // which the writer probably did not mean as text.
 
-// odds says how likely it is that a tail is not text.
-type odds int
+// likelihood says how likely it is that a tail is not text.
+type likelihood int
 
 const (
-	noTail  odds = iota
-	remote       // "salt and pepper"
-	inRules      // "leader per term", but also "5 per second"
-	likely       // "leader or candidate", "done within 5s"
-	certain      // "a and output = b", "/done/ within 5s"
+	noTail        likelihood = iota
+	unlikely                 // "salt and pepper"
+	likelyInRules            // "leader per term", but also "5 per second"
+	likely                   // "leader or candidate", "done within 5s"
+	certain                  // "a and output = b", "/done/ within 5s"
 )
 
-// tail is the end of a line, from a word on.
-type tail struct {
+// trailingWords is the end of a line, from a word on.
+type trailingWords struct {
 	words.Line
-	odds odds
+	odds likelihood
 	// advice says how to write what the words probably mean.
 	advice string
 }
 
 // findTail returns the likeliest tail of the value after an operator.
-func findTail(op string, value words.Line) tail {
+func findTail(op string, value words.Line) trailingWords {
 	found := findWords(op, value)
 	if end := semicolon(op, value); end.odds > found.odds {
 		return end
@@ -44,28 +44,28 @@ func findTail(op string, value words.Line) tail {
 }
 
 // semicolon returns a ";" at the end of a line as a tail. In a regular expression without slashes, it is text.
-func semicolon(op string, l words.Line) tail {
+func semicolon(op string, l words.Line) trailingWords {
 	if len(l.Words) == 0 {
-		return tail{}
+		return trailingWords{}
 	}
 	last := l.Words[len(l.Words)-1]
 	before, found := strings.CutSuffix(last.Raw, ";")
 	text := strings.TrimRight(l.Text(), "; ")
 	closed := strings.HasSuffix(text, "/") || strings.HasSuffix(text, "/i")
 	if !found || before == "" && len(l.Words) == 1 || strings.HasSuffix(before, `\`) || op == "~" && !closed {
-		return tail{}
+		return trailingWords{}
 	}
 	l.Words = []command.Word{{Text: ";", Raw: ";", Col: last.Col + len(before)}}
-	return tail{l, likely, "remove the semicolon"}
+	return trailingWords{l, likely, "remove the semicolon"}
 }
 
 // findWords is findTail for tails of whole words.
-func findWords(op string, value words.Line) (found tail) {
+func findWords(op string, value words.Line) (found trailingWords) {
 	if len(value.Words) < 2 {
 		return found
 	}
 	if first := value.Words[0].Raw; first == "~" || slices.Contains(words.Operators, first) {
-		return tail{value, likely, "only one operator is allowed per comparison"}
+		return trailingWords{value, likely, "only one operator is allowed per comparison"}
 	}
 	if op == "~" && strings.HasPrefix(value.Words[0].Raw, "/") {
 		return afterSlashes(value)
@@ -77,13 +77,13 @@ func findWords(op string, value words.Line) (found tail) {
 	}
 	first, second := value.Words[0], value.Words[1]
 	if found.odds < likely && !second.Quoted && (isQuoted(first) || isNumber(first.Text) && value.Is(1, "and")) {
-		return tail{value.After(1), likely, cmp.Or(found.advice, oneValue)}
+		return trailingWords{value.After(1), likely, cmp.Or(found.advice, oneValue)}
 	}
 	return found
 }
 
 // afterSlashes returns the tail of /RE/. What stands between the slashes is text.
-func afterSlashes(value words.Line) tail {
+func afterSlashes(value words.Line) trailingWords {
 	for i, w := range value.Words[:len(value.Words)-1] {
 		closes := (strings.HasSuffix(w.Raw, "/") || strings.HasSuffix(w.Raw, "/i")) && (i > 0 || len(w.Raw) > 2)
 		switch t := tailAt(value, i+1); {
@@ -91,10 +91,10 @@ func afterSlashes(value words.Line) tail {
 			t.odds = certain
 			return t
 		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/':
-			return tail{t.Line, likely, oneValue}
+			return trailingWords{t.Line, likely, oneValue}
 		}
 	}
-	return tail{}
+	return trailingWords{}
 }
 
 const (
@@ -104,8 +104,8 @@ const (
 )
 
 // tailAt judges the words from i on. What stands before them may show that the text is over.
-func tailAt(l words.Line, i int) tail {
-	t := tail{Line: l.After(i)}
+func tailAt(l words.Line, i int) trailingWords {
+	t := trailingWords{Line: l.After(i)}
 	if t.Words[0].Quoted {
 		return t
 	}
@@ -125,11 +125,11 @@ func tailAt(l words.Line, i int) tail {
 	case word == "x" && isCount(next):
 		t.odds, t.advice = likely, "\"x N\" is valid only after \"event\"; example: event message x 2"
 	case word == "per" && len(next.Words) == 1:
-		t.odds, t.advice = inRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
+		t.odds, t.advice = likelyInRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
 	case word == "as" && len(next.Words) == 1:
-		t.odds, t.advice = inRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
+		t.odds, t.advice = likelyInRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
 	case word == "at" && next.Is(0, "once"):
-		t.odds, t.advice = inRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
+		t.odds, t.advice = likelyInRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
 	}
 	return t
 }
@@ -138,14 +138,14 @@ func tailAt(l words.Line, i int) tail {
 func isQuoted(w command.Word) bool { return w.Quoted && w.Raw[0] != '$' }
 
 // joins judges a word such as "and" or "or" by the words after it.
-func joins(word string, next words.Line) (odds, string) {
+func joins(word string, next words.Line) (likelihood, string) {
 	switch {
 	case isCondition(next):
 		return certain, oneCondition
 	case word == "&&" || slices.ContainsFunc(next.Words, isComparison) || next.Is(0, "event"):
 		return likely, oneCondition
 	case word == "and":
-		return remote, oneCondition
+		return unlikely, oneCondition
 	}
 	return likely, "use one line per condition, or allow several values with ~ /^(a|b)$/"
 }
@@ -180,13 +180,13 @@ func isCount(l words.Line) bool {
 	return err == nil
 }
 
-// wrong returns the error for a tail that cannot be text.
-func (t tail) wrong() error {
+// asError returns the error for a tail that cannot be text.
+func (t trailingWords) asError() error {
 	return words.Wrong(t.Col(0), "", "unexpected %q; %s", t.First(), t.advice)
 }
 
-// doubt says that a tail is part of a text. quoted is the way to write that text.
-func (t tail) doubt(quoted string) string {
+// warningText says that a tail is part of a text. quoted is the way to write that text.
+func (t trailingWords) warningText(quoted string) string {
 	return strconv.Quote(t.Shown().V) + " is read as text; " + t.advice + "; to match it literally, write " + quoted
 }
 
