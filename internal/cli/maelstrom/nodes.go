@@ -72,7 +72,7 @@ func (n *nodeFlags) explicitNames() ([]string, error) {
 		if slices.Contains(names[:i], name) {
 			return nil, fmt.Errorf("duplicate node name %q", name)
 		}
-		if why := cmp.Or(words.NewNames().Taken(name), invalidNodeName(name)); why != "" {
+		if why := cmp.Or(words.NewNames().WhyReserved(name), invalidNodeName(name)); why != "" {
 			return nil, fmt.Errorf("%s; give the node another name, such as n1", why)
 		}
 	}

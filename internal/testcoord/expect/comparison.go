@@ -192,7 +192,7 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 	end := findTail(t.Op, value)
 	switch {
 	case end.odds < least && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
-		return t, words.Wrong(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
+		return t, words.ErrorAt(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.Op == "" || end.odds < least:
 		return t, err
 	case t.isOrdering():
@@ -201,7 +201,7 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 	t.Doubt = end.warningText(t.Op + " " + inQuotes(value.Unquoted()))
 	mayBeText := t.passesOnTypo && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;") // as in SQL; the run notices an answer that lacks only this sign
 	if end.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
-		err = words.Wrong(end.Col(0), "", "%s", t.Doubt)
+		err = words.ErrorAt(end.Col(0), "", "%s", t.Doubt)
 	}
 	return t, err
 }
@@ -215,7 +215,7 @@ func ReadBound(l words.Line, example string) (t Comparison, err error) {
 	t.Op, err = l.Operator(example)
 	want, errWant := words.Word(l, 1, "a number", func(text string) (string, error) { return text, nil })
 	t.Want = want.V
-	return t, cmp.Or(err, errWant, l.Ends(2))
+	return t, cmp.Or(err, errWant, l.MustEndAt(2))
 }
 
 // quotes are the signs that can open a quote.

@@ -98,7 +98,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 		return nil, err
 	}
 	if s.fields != nil && !slices.Contains(s.fields, t.Field) {
-		return nil, words.Wrong(w.Col, phrase.Nearest(t.Field, s.fields),
+		return nil, words.ErrorAt(w.Col, phrase.Nearest(t.Field, s.fields),
 			"unknown %s %q; available: %s", s.noun, t.Field, strings.Join(s.fields, ", "))
 	}
 	if w.Open {
@@ -106,7 +106,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 	}
 	if t.Op == "~" {
 		if t.Match, err = words.ParseRegexp(t.Want); err != nil {
-			return nil, words.Wrong(w.Col, "", "%s", err)
+			return nil, words.ErrorAt(w.Col, "", "%s", err)
 		}
 	}
 	if err := t.normalize(s, w.Col); err != nil {
@@ -114,7 +114,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 	}
 	for _, o := range tests {
 		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
-			return nil, words.Wrong(w.Col, "", "conflicting conditions on the field %s; to match either value, write %s",
+			return nil, words.ErrorAt(w.Col, "", "conflicting conditions on the field %s; to match either value, write %s",
 				t.Field, anyOf(t.Field, o.Want, t.Want))
 		}
 	}
@@ -131,7 +131,7 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 		m = []string{w.Text, quoted[1], quoted[2], strings.TrimPrefix(w.Text, quoted[1]+quoted[2])}
 	}
 	if m == nil {
-		return t, words.Wrong(w.Col, "", "invalid field condition %q: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
+		return t, words.ErrorAt(w.Col, "", "invalid field condition %q: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
 	}
 	t = Test{m[1], Comparison{Op: m[2], Want: m[3]}}
 	_, typedValue, _ := strings.Cut(w.Raw, t.Field+t.Op)
@@ -143,19 +143,19 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	second := secondTest().FindStringSubmatch(t.Want)
 	switch {
 	case t.Op == "!~":
-		return t, words.Wrong(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
+		return t, words.ErrorAt(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
 	case t.Field == "x" && s.noun == "field" && s.fields != nil:
-		return t, words.Wrong(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
+		return t, words.ErrorAt(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
 	case t.Field == "x" && s.fields == nil && t.isOrdering() && !w.Quoted:
-		return t, words.Wrong(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
+		return t, words.ErrorAt(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
 	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
 		t.Want = t.Want[1:]
 	case t.Op == "=" && begins("~"):
 		t.Op, t.Want = "~", t.Want[1:]
 	case t.Op == "=" && (begins("<") || begins(">")) && isNumber(t.Want[1:]) && t.Field != "text":
-		return t, words.Wrong(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "unknown operator =%s", t.Want[:1])
+		return t, words.ErrorAt(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "unknown operator =%s", t.Want[:1])
 	case t.Op != "~" && second != nil && typed(w, second[0]) && (s.fields == nil || slices.Contains(s.fields, second[1])):
-		return t, words.Wrong(w.Col, "", "separate field conditions with spaces; to match this literally, use %s%s%s",
+		return t, words.ErrorAt(w.Col, "", "separate field conditions with spaces; to match this literally, use %s%s%s",
 			t.Field, t.Op, inQuotes(t.Want))
 	}
 	return t, nil
@@ -178,7 +178,7 @@ func (env *Env) checkPeers(t Test, w command.Word, s testSubject) (err error) {
 		if t.Op == "!=" {
 			meant = t.Field + "!=" + strings.Join(several, " "+t.Field+"!=")
 		}
-		return words.Wrong(w.Col, "", "%s takes a single peer; to match several, write %s", t.Field, meant)
+		return words.ErrorAt(w.Col, "", "%s takes a single peer; to match several, write %s", t.Field, meant)
 	}
 	for name := range strings.SplitSeq(t.Want, ",") {
 		if words.ValidName(name) && name != network.Bootstrap { // it can also be an address

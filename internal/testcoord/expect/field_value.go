@@ -75,12 +75,12 @@ func (t *Test) normalize(s testSubject, col int) error {
 	switch n, notWhole := strconv.ParseUint(t.Want, 10, 64); {
 	case t.Op == "~":
 	case t.isOrdering() && ours && !number && t.Field != "text" && t.Field != "value":
-		return words.Wrong(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
+		return words.ErrorAt(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
 	case t.isOrdering() && !isNumber(t.Want) && (number || !t.canCompare(t.Want)):
-		return words.Wrong(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
+		return words.ErrorAt(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.isOrdering() || !number:
 	case notWhole != nil:
-		return words.Wrong(col, "", "%s needs an integer, not %q; example: %[1]s%[3]s3", t.Field, t.Want, t.Op)
+		return words.ErrorAt(col, "", "%s needs an integer, not %q; example: %[1]s%[3]s3", t.Field, t.Want, t.Op)
 	default:
 		t.Want = strconv.FormatUint(n, 10)
 	}
@@ -95,7 +95,7 @@ func (t *Test) matchEnum(values []string, col int) error {
 	if t.Op == "~" {
 		re, err := regexp.Compile("(?i)" + t.Match.String())
 		if err != nil {
-			return words.Wrong(col, "", "%s", err)
+			return words.ErrorAt(col, "", "%s", err)
 		}
 		re.Longest()
 		is, means = func(word string) bool { return re.FindString(word) == word }, re.MatchString
@@ -106,9 +106,9 @@ func (t *Test) matchEnum(values []string, col int) error {
 	names := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
 	switch {
 	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
-		return words.Wrong(col, "", "fatal lines and panics have the level \"error\"; write: level=error text~(?i)fatal|panic")
+		return words.ErrorAt(col, "", "fatal lines and panics have the level \"error\"; write: level=error text~(?i)fatal|panic")
 	case len(meant) == 0:
-		return words.Wrong(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
+		return words.ErrorAt(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
 	case t.isOrdering():
 		return t.chooseLevels(meant[0], col)
 	case t.Op == "~":
@@ -123,13 +123,13 @@ func (t *Test) matchEnum(values []string, col int) error {
 func (t *Test) chooseLevels(bound string, col int) error {
 	at := slices.Index(levels, bound)
 	if at < 0 {
-		return words.Wrong(col, t.Field+"="+command.Quote(bound), "%s compares only numbers and levels", t.Op)
+		return words.ErrorAt(col, t.Field+"="+command.Quote(bound), "%s compares only numbers and levels", t.Op)
 	}
 	meant := slices.DeleteFunc(slices.Clone(levels), func(level string) bool {
 		return !Compares(t.Op, cmp.Compare(slices.Index(levels, level), at))
 	})
 	if len(meant) == 0 {
-		return words.Wrong(col, "", "no log level matches; levels range from trace to error")
+		return words.ErrorAt(col, "", "no log level matches; levels range from trace to error")
 	}
 	t.Op, t.Match = "~", regexp.MustCompile(oneOf(meant))
 	return nil

@@ -36,11 +36,11 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	to := findWord(l, from+2, "to")
 	end := findWord(l, to+2, DurationOptions.Keywords()...)
 	if from != 2 {
-		return nil, words.Wrong(l.Col(min(2, len(l.Words))), "",
+		return nil, words.ErrorAt(l.Col(min(2, len(l.Words))), "",
 			`expected a measure name followed by "from", "of", "rate" or "graph"; example: measure delay from sent to message`)
 	}
 	if to+1 >= end {
-		return nil, words.Wrong(l.Col(from), "", "expected a start and an end event; example: measure delay from sent to message")
+		return nil, words.ErrorAt(l.Col(from), "", "expected a start and an end event; example: measure delay from sent to message")
 	}
 	m := &Measure{Name: l.Words[1].Text, Unit: record.Nanoseconds}
 	var errFrom, errTo error
@@ -52,10 +52,10 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	if m.Field == "" {
 		m.Within, m.Window = m.Window, 0
 	} else if m.Window == 0 {
-		return nil, words.Wrong(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive; example: %s", spreadUsage)
+		return nil, words.ErrorAt(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive; example: %s", spreadUsage)
 	}
 	if m.ofMessages() && m.Due == measure.AtOrigin && m.Within == 0 { // only a deadline shows that a reply is lost
-		return nil, words.Wrong(l.Col(len(l.Words)), "", `a round trip needs a deadline, such as "within 5s"`)
+		return nil, words.ErrorAt(l.Col(len(l.Words)), "", `a round trip needs a deadline, such as "within 5s"`)
 	}
 	return m, nil
 }
@@ -76,7 +76,7 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 		}
 	}
 	if len(fields) != 1 {
-		return nil, words.Wrong(l.Col(min(1, end)), "", "expected an event and a field name; example: measure hops of event deliver hops")
+		return nil, words.ErrorAt(l.Col(min(1, end)), "", "expected an event and a field name; example: measure hops of event deliver hops")
 	}
 	m := &Measure{Name: name, Field: fields[0].Text}
 	var err error
@@ -111,7 +111,7 @@ func (m *Measure) readOptions(env *Env, l words.Line, options words.Options) err
 	who := given[OptBy].After(1)
 	peers, err := env.Names.Select(who)
 	if peers.V.Others || peers.V.Any > 0 {
-		return words.Wrong(who.Col(0), "", "a measure covers the whole run, so it cannot use \"%s\"", who.First())
+		return words.ErrorAt(who.Col(0), "", "a measure covers the whole run, so it cannot use \"%s\"", who.First())
 	}
 	m.By, m.Except = peers.V.Names, peers.V.Except
 	return err

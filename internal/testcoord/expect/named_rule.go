@@ -42,7 +42,7 @@ func AppRule(name string, rule app.Rule) Probe {
 func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error) {
 	question, path, err := r.answer(l)
 	if err == nil && path.Text != "" {
-		err = words.Wrong(l.Col(len(l.Words)-2), "", "a field selector is not allowed here; select fields in the expression")
+		err = words.ErrorAt(l.Col(len(l.Words)-2), "", "a field selector is not allowed here; select fields in the expression")
 	}
 	probe := ruleProbe(question, jq.takesEmpty)
 	probe.Name, probe.Check, probe.Reads = name, jq.check, jq.reads

@@ -33,7 +33,7 @@ func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 		return !w.Quoted && (w.Text == "~" || slices.Contains(words.Operators, w.Text))
 	})
 	if at < 0 || at == len(l.Words)-1 {
-		return Probe{}, words.Wrong(l.Col(len(l.Words)), "",
+		return Probe{}, words.ErrorAt(l.Col(len(l.Words)), "",
 			"expected a predicate (%s) or a comparison; example: answer role = leader", strings.Join(Names(), ", "))
 	}
 	test, err := r.readComparison(l.After(at), "answer role = leader", likelyInRules)
@@ -53,7 +53,7 @@ func (r ProbeReader) predicate(l words.Line) (Probe, error) {
 func (r ProbeReader) Value(l words.Line) (Probe, error) {
 	switch {
 	case len(l.Words) == 0:
-		return Probe{}, words.Wrong(l.Col(0), "", "missing command, metric or event; example: agree on member count")
+		return Probe{}, words.ErrorAt(l.Col(0), "", "missing command, metric or event; example: agree on member count")
 	case l.Is(0, "members") && len(l.Words) == 1 && r.Uncheckable["members"] == "":
 		return Probe{Basis: State, Flush: flush, evaluate: aliveMembers}, nil
 	case r.beginsCommand(l):
@@ -61,10 +61,10 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return r.events(l.After(1), true)
 	case l.Is(0, "metric"):
 		m, err := r.Metric(l.After(1), "agree on metric members{state=alive}")
-		return m.probe(), cmp.Or(err, l.Ends(2))
+		return m.probe(), cmp.Or(err, l.MustEndAt(2))
 	case l.Is(0, "output"), l.Is(0, "json"):
 		rest, path, err := cutPath(l)
-		return Probe{Basis: Answer, evaluate: path.lastSample}, cmp.Or(err, rest.Ends(0))
+		return Probe{Basis: Answer, evaluate: path.lastSample}, cmp.Or(err, rest.MustEndAt(0))
 	}
 	question, path, err := r.answer(l)
 	return answerProbe(question, nil, path), cmp.Or(r.checkSpelling(l), r.checkArguments(l), err)
@@ -86,9 +86,9 @@ func (r ProbeReader) checkArguments(l words.Line) error {
 		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json") // unlike a query in SQL
 		switch {
 		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
-			return words.Wrong(t.Col(0), "", "%s", t.warningText("the command in quotes"))
+			return words.ErrorAt(t.Col(0), "", "%s", t.warningText("the command in quotes"))
 		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
-			return words.Wrong(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
+			return words.ErrorAt(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
 				l.Shown().V)
 		}
 	}
@@ -128,7 +128,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 	if len(l.Words) > 0 && l.Words[0].Quoted && !l.Words[0].Open {
 		inner, err := r.Commands.SplitWord(l.Words[0])
 		if err != nil {
-			return "", path, words.Wrong(col, "", "%s", err)
+			return "", path, words.ErrorAt(col, "", "%s", err)
 		}
 		for i := range inner {
 			inner[i].Col += col
@@ -136,7 +136,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 		l.Words = append(inner, l.Words[1:]...)
 	}
 	if len(l.Words) == 0 {
-		return "", path, words.Wrong(col, "", "missing command; example: answer role = leader")
+		return "", path, words.ErrorAt(col, "", "missing command; example: answer role = leader")
 	}
 	l.Words = r.Commands.WithExactArguments(l.Words)
 	return l.Command(), path, r.Check(l)
@@ -166,7 +166,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	l = joinTests(l)
 	var named []command.Word
 	if n := len(l.Words); n > 1 && l.Is(n-1, "per") {
-		return out, words.Wrong(end, "", "missing field name after \"per\"; example: event elected per term")
+		return out, words.ErrorAt(end, "", "missing field name after \"per\"; example: event elected per term")
 	} else if n > 2 && l.Is(n-2, "per") {
 		out.Per, named, l = l.Words[n-1].Text, []command.Word{l.Words[n-1]}, l.Part(0, n-2)
 	}
@@ -177,7 +177,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 			case hasOperator(w):
 				tests = append(tests, w)
 			case t.Is(0, "and"):
-				return out, words.Wrong(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
+				return out, words.ErrorAt(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
 			case t.odds != noTail && !isCondition(t.Line): // a field may have the name of a predicate
 				return out, t.asError()
 			default:
@@ -191,7 +191,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 		return out, err
 	}
 	if out.Event, _ = want.(Event); agree && len(out.Fields) == 0 {
-		return out, words.Wrong(end, "",
+		return out, words.ErrorAt(end, "",
 			"missing field to agree on; example: agree on event committed value per index")
 	}
 	return out, out.Event.checkFields(named)
@@ -202,7 +202,7 @@ func (e Event) checkFields(named []command.Word) error {
 	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom" || e.Kind == "log_line"
 	for _, w := range named {
 		if !free && !w.Open && !slices.Contains(fields, w.Text) {
-			return words.Wrong(w.Col, phrase.Nearest(w.Text, fields),
+			return words.ErrorAt(w.Col, phrase.Nearest(w.Text, fields),
 				"unknown field %q; available: %s", w.Text, strings.Join(fields, ", "))
 		}
 	}

@@ -182,7 +182,7 @@ func isCount(l words.Line) bool {
 
 // asError returns the error for a tail that cannot be text.
 func (t trailingWords) asError() error {
-	return words.Wrong(t.Col(0), "", "unexpected %q; %s", t.First(), t.advice)
+	return words.ErrorAt(t.Col(0), "", "unexpected %q; %s", t.First(), t.advice)
 }
 
 // warningText says that a tail is part of a text. quoted is the way to write that text.

@@ -34,7 +34,7 @@ func (l Line) IsRequest() bool {
 func ReadRequest(l words.Line) (a Action, err error) {
 	method, target := l.First(), l.After(1).First()
 	if u, err := url.Parse(withOnes(target)); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
-		return a, words.Wrong(l.Col(1), "", "missing URL after %s; example: %[1]s http://localhost:8080/health", method)
+		return a, words.ErrorAt(l.Col(1), "", "missing URL after %s; example: %[1]s http://localhost:8080/health", method)
 	}
 	var body []command.Word
 	for i := 2; i < len(l.Words); i++ {
@@ -45,7 +45,7 @@ func ReadRequest(l words.Line) (a Action, err error) {
 		i++
 		text := l.After(i).First()
 		if !header.MatchString(text) || strings.HasSuffix(text, ":") && !l.Words[i].Quoted {
-			return a, words.Wrong(l.Col(i), "", `invalid header; quote it and use a literal name, as in -H "Name: value"`)
+			return a, words.ErrorAt(l.Col(i), "", `invalid header; quote it and use a literal name, as in -H "Name: value"`)
 		}
 		a.Headers = append(a.Headers, text)
 	}
@@ -67,13 +67,13 @@ func checkBody(start string, body []command.Word) error {
 		case w.Quoted:
 		case usualHeader.MatchString(w.Text) && (i == 0 || body[i-1].Quoted):
 			name, _, _ := strings.Cut(w.Text, ":")
-			return words.Wrong(w.Col, "", `this argument would be sent as the body; for a header, write: %s -H "%s: value"`, start, name)
+			return words.ErrorAt(w.Col, "", `this argument would be sent as the body; for a header, write: %s -H "%s: value"`, start, name)
 		case option.MatchString(w.Text) && (i == 0 || body[i-1].Quoted || looksLikeJSON):
-			return words.Wrong(w.Col, "", `unknown request option %s; write: %s -H "Name: value" "BODY"`, w.Raw, start)
+			return words.ErrorAt(w.Col, "", `unknown request option %s; write: %s -H "Name: value" "BODY"`, w.Raw, start)
 		case slices.Contains([]string{"|", "&&", "||"}, w.Text) && (i == 0 || body[i-1].Quoted):
-			return words.Wrong(w.Col, "", "unexpected %s in an HTTP request; to check the response, write: expect alice output ~ /ok/", w.Text)
+			return words.ErrorAt(w.Col, "", "unexpected %s in an HTTP request; to check the response, write: expect alice output ~ /ok/", w.Text)
 		case !takesText && !w.Open:
-			return words.Wrong(w.Col, "", `%q would be sent as the body of a %s request; remove it, or write: %s "%[1]s"`,
+			return words.ErrorAt(w.Col, "", `%q would be sent as the body of a %s request; remove it, or write: %s "%[1]s"`,
 				w.Text, method, start)
 		}
 	}

@@ -19,7 +19,7 @@ type Add struct{ Names []string }
 
 func (p *parser) add(l words.Line) (any, error) {
 	if l.HasVariables() {
-		return nil, words.Wrong(l.Col(1), "", "new peer names are resolved before the run, so the only variables allowed are params")
+		return nil, words.ErrorAt(l.Col(1), "", "new peer names are resolved before the run, so the only variables allowed are params")
 	}
 	a := &Add{}
 	for _, w := range l.Words[1:] {
@@ -29,7 +29,7 @@ func (p *parser) add(l words.Line) (any, error) {
 			return nil, err
 		}
 		if at := slices.IndexFunc(found, phrase.In(first)); at >= 0 {
-			return nil, words.Wrong(w.Col, "", "peer %q already exists; \"lab add\" needs a name that no earlier line uses", found[at])
+			return nil, words.ErrorAt(w.Col, "", "peer %q already exists; \"lab add\" needs a name that no earlier line uses", found[at])
 		}
 		a.Names = append(a.Names, phrase.Without(found, a.Names)...)
 		p.suite.Added = slices.Concat(p.suite.Added, phrase.Without(found, p.suite.Added))

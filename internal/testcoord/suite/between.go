@@ -44,16 +44,16 @@ func errTwice(first *BetweenPlan) error {
 func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
-		return words.Wrong(l.Col(0), "", "\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
+		return words.ErrorAt(l.Col(0), "", "\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
 	case p.suite.Between != nil:
-		return words.Wrong(l.Col(0), "", "%s", errTwice(p.suite.Between))
+		return words.ErrorAt(l.Col(0), "", "%s", errTwice(p.suite.Between))
 	}
 	plan := &BetweenPlan{Step: p.step}
 	p.suite.Between = plan
 	p.atEnd(l, func() error {
 		p.suite.Steps = slices.DeleteFunc(p.suite.Steps, func(s *Step) bool { return s == plan.Step })
 		if plan.expose(p.suite, p.Names.Peers); plan.Steps == 0 && len(p.errs) == 0 {
-			return words.Wrong(l.Col(0), "", "%s", errNoPlace)
+			return words.ErrorAt(l.Col(0), "", "%s", errNoPlace)
 		}
 		plan.Step.Background = true
 		return nil

@@ -75,7 +75,7 @@ func (p *parser) isWholeOption(l words.Line) bool {
 	var err error
 	switch o {
 	case optMost, optKeeping:
-		_, err = p.limits(words.Given{o: l.Part(0, n)})
+		_, err = p.limits(words.GivenOptions{o: l.Part(0, n)})
 	case optRecovery:
 		_, err = l.Duration(1)
 	case optAt:

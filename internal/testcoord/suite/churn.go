@@ -38,7 +38,7 @@ func (p *parser) churn(l words.Line) (any, error) {
 	}
 	for _, o := range (words.Options{optUp, optDown, optFor}) {
 		if !given.Has(o) {
-			return nil, words.Wrong(l.Col(len(l.Words)), "", "missing %q; example: lab churn up 1m down 10s for 10m", o.Form)
+			return nil, words.ErrorAt(l.Col(len(l.Words)), "", "missing %q; example: lab churn up 1m down 10s for 10m", o.Form)
 		}
 	}
 	if given.Has(optShape) {

@@ -50,7 +50,7 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 	default:
 		return command.CodeWord
 	}
-	_, rest := words.Who(l)
+	_, rest := words.CutPeers(l)
 	if len(rest.Words) == 0 || (rest.Is(0, "within") || p.beginsWithFor(rest)) && p.nameOf(rest.After(2)) == "" {
 		return command.CodeRest
 	}
@@ -68,9 +68,9 @@ func checkValueAfterCode(l words.Line) error {
 		isName := strings.IndexFunc(value, unicode.IsLetter) == 0 && !slices.Contains([]string{"true", "false", "null"}, value)
 		switch {
 		case op == "==":
-			return words.Wrong(l.Col(i+1), "", "== is outside the Go expression; write =, or: (%s == %s) = true", w.Raw, value)
+			return words.ErrorAt(l.Col(i+1), "", "== is outside the Go expression; write =, or: (%s == %s) = true", w.Raw, value)
 		case op == "!=" && isName:
-			return words.Wrong(l.Col(i+2), "", "%s is outside the Go expression; put it in quotes if it is text, or write: (%s != %s) = true",
+			return words.ErrorAt(l.Col(i+2), "", "%s is outside the Go expression; put it in quotes if it is text, or write: (%s != %s) = true",
 				value, w.Raw, value)
 		}
 	}

@@ -55,7 +55,7 @@ func (p *parser) timedFault(l words.Line) error {
 	}
 	span := block.Span
 	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(Repeats) {
-		return words.Wrong(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
+		return words.ErrorAt(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
 	if err != nil || f.Kind == "" || given.Has(optFor) && length.V == 0 {
@@ -67,7 +67,7 @@ func (p *parser) timedFault(l words.Line) error {
 		peers = p.step.Peers.V
 	}
 	if peers.Any > 0 || peers.Others {
-		return words.Wrong(l.Col(2), "", "\"any\" and \"others\" are not allowed in this block; name the peers")
+		return words.ErrorAt(l.Col(2), "", "\"any\" and \"others\" are not allowed in this block; name the peers")
 	}
 	block.List, block.Peers = append(block.List, f), append(block.Peers, peers)
 	return nil
@@ -75,7 +75,7 @@ func (p *parser) timedFault(l words.Line) error {
 
 // cutTimes returns a line of the block without "lab", and without the options that only a block has. Some faults
 // have no length.
-func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err error) {
+func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptions, err error) {
 	verb := l.After(1).First()
 	own := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
 	rest, given, err = append(own[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
@@ -87,17 +87,17 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.Given, err
 	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
 	case err != nil:
 	case instant != "" && (!timed || given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, instant)
+		err = words.ErrorAt(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, instant)
 	case instant == "" && (!timed || !given.Has(optFor)):
-		err = words.Wrong(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
+		err = words.ErrorAt(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
-		err = words.Wrong(given[optTo].Col(0), "and move to", "\"to\" is valid only after \"and move\"")
+		err = words.ErrorAt(given[optTo].Col(0), "and move to", "\"to\" is valid only after \"and move\"")
 	}
 	return rest, given, err
 }
 
 // blockFault parses the results of cutTimes. The fault lacks its times and its peers.
-func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err error) {
+func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fault, err error) {
 	if err := l.OneOf("a fault", kindNames(chaos.All)); err != nil {
 		return f, err
 	}
@@ -127,9 +127,9 @@ func (p *parser) blockFault(l words.Line, given words.Given) (f chaos.Fault, err
 	case err != nil, f.Kind == chaos.Stop:
 		return f, err
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
-		return f, words.Wrong(l.Col(1), "stop", "only \"stop\" is supported for the bootstrap service in this block")
+		return f, words.ErrorAt(l.Col(1), "stop", "only \"stop\" is supported for the bootstrap service in this block")
 	case step.Fault.V.Rule.ID != "":
-		return f, words.Wrong(l.Col(0), "", `named faults ("as NAME") are not supported in this block`)
+		return f, words.ErrorAt(l.Col(0), "", `named faults ("as NAME") are not supported in this block`)
 	}
 	step.Fault.V.AsNew, step.Fault.V.Moves, step.Fault.V.To = f.AsNew, f.Moves, f.To
 	return step.Fault.V, nil

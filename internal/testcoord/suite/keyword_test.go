@@ -34,7 +34,7 @@ func freeWords() []string {
 		all = append(all, regexp.MustCompile(`\b[a-z]{2,}\b`).FindAllString(form, -1)...)
 	}
 	slices.Sort(all)
-	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return words.NewNames().Taken(word) != "" })
+	return slices.DeleteFunc(slices.Compact(all), func(word string) bool { return words.NewNames().WhyReserved(word) != "" })
 }
 
 // shape returns the peers of a suite, and the kinds of its steps.

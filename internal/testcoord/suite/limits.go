@@ -23,7 +23,7 @@ type Limits struct {
 }
 
 // limits parses the limitOptions of a line.
-func (p *parser) limits(given words.Given) (a Limits, err error) {
+func (p *parser) limits(given words.GivenOptions) (a Limits, err error) {
 	a.Spelled, a.Counts = given.Spelled(limitOptions...), given.Has(optMost)
 	if a.Counts {
 		a.Most, err = given[optMost].Int(2)
@@ -33,25 +33,25 @@ func (p *parser) limits(given words.Given) (a Limits, err error) {
 		*a.Keeping, err = p.namedRule(given[optKeeping].After(1))
 	}
 	if given.Has(optRecovery) && !a.Counts && a.Keeping == nil {
-		err = words.Wrong(given[optRecovery].Col(0), "", `"recovery" alone has no effect; add "at most 1 down" or "keeping RULE"`)
+		err = words.ErrorAt(given[optRecovery].Col(0), "", `"recovery" alone has no effect; add "at most 1 down" or "keeping RULE"`)
 	}
 	return a, cmp.Or(err, given.Duration(optRecovery, 0, &a.Recovery))
 }
 
 // targets parses the "at WHO" of chaos or churn, if the line has it.
-func (p *parser) targets(given words.Given, step string, at *words.Value[words.Peers]) (err error) {
+func (p *parser) targets(given words.GivenOptions, step string, at *words.Value[words.Peers]) (err error) {
 	l := given[optAt].After(1)
 	switch {
 	case !given.Has(optAt):
 		return nil
 	case l.Is(0, "others"):
-		return words.Wrong(l.Col(0), "", `"others" is not allowed after "at"; example: at alice,bob`)
+		return words.ErrorAt(l.Col(0), "", `"others" is not allowed after "at"; example: at alice,bob`)
 	}
 	*at, err = p.Names.Select(l)
 	p.selected = at
 	p.atEnd(l, func() error {
 		if n := len(at.V.Of(p.Names.Peers)); at.Known() && len(p.errs) == 0 && n < max(1, at.V.Any) {
-			return words.Wrong(l.Col(0), "", `"at" selects only %s for %s; list more peers`, phrase.Counted(n, "peer"), step)
+			return words.ErrorAt(l.Col(0), "", `"at" selects only %s for %s; list more peers`, phrase.Counted(n, "peer"), step)
 		}
 		return nil
 	})
@@ -63,7 +63,7 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 	harmless := func(k chaos.Kind) bool { return !k.TakesDown() }
 	noneDown := a.Limits.Counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
 	if noneDown && !slices.ContainsFunc(a.Kinds, harmless) {
-		return words.Wrong(col, "", `"at most 0 down" prevents all of these faults; write "at most 1 down"`)
+		return words.ErrorAt(col, "", `"at most 0 down" prevents all of these faults; write "at most 1 down"`)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 func (p *parser) reachesARouter(a *Chaos, col int) error {
 	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
 	if onlyRouters && a.HasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.Routed(a.At.V.Of(p.Names.Peers))) == 0 {
-		return words.Wrong(col, "", `cannot inject router faults: no peer after "at" has a router`)
+		return words.ErrorAt(col, "", `cannot inject router faults: no peer after "at" has a router`)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func init() {
 // link parses both forms of the line. It finds the peers at the end, because later lines may add some.
 func (p *parser) link(l words.Line) (any, error) {
 	if p.typed() { // in a file that the prompt includes
-		return nil, words.Wrong(l.Col(0), "", "links are configured before the run; put this line in a suite, and start with that file")
+		return nil, words.ErrorAt(l.Col(0), "", "links are configured before the run; put this line in a suite, and start with that file")
 	}
 	who, rest := p.cutSettings(l.After(1))
 	settings, err := network.ParseLinkSettings(rest.Text())
@@ -42,7 +42,7 @@ func (p *parser) link(l words.Line) (any, error) {
 	link := settings.Apply(network.Link{})
 	if link.Up > 0 || link.Down > 0 {
 		if len(sides) > 1 {
-			return nil, words.Wrong(rest.Col(0), "", "a link between two groups takes only a latency; "+
+			return nil, words.ErrorAt(rest.Col(0), "", "a link between two groups takes only a latency; "+
 				`write "up" and "down" in a line without an arrow, or use the fault "lab bandwidth"`)
 		}
 		p.needAtEnd(l, CanLimit)
@@ -87,17 +87,17 @@ func linkSides(who words.Line, end int) ([]words.Line, error) {
 		case arrow == "":
 			continue
 		case arrow != "<->":
-			return nil, words.Wrong(col, "", `one-way links are not supported; write <->, or use the fault "lab latency"`)
+			return nil, words.ErrorAt(col, "", `one-way links are not supported; write <->, or use the fault "lab latency"`)
 		case len(sides) > 1:
-			return nil, words.Wrong(col, "", "too many link endpoints; use one line per pair of groups")
+			return nil, words.ErrorAt(col, "", "too many link endpoints; use one line per pair of groups")
 		case len(sides[0].Words) == 0:
-			return nil, words.Wrong(col, "", "missing peer before <->")
+			return nil, words.ErrorAt(col, "", "missing peer before <->")
 		}
 		sides = append(sides, words.Line{No: who.No, Src: who.Src})
 		add(after, w.Col+len(w.Text)-len(after))
 	}
 	if len(sides[len(sides)-1].Words) == 0 {
-		return nil, words.Wrong(end, "", "expected a peer name before the link settings")
+		return nil, words.ErrorAt(end, "", "expected a peer name before the link settings")
 	}
 	return sides, nil
 }
@@ -109,7 +109,7 @@ func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
 		return nil, err
 	}
 	if which.V.Others || which.V.Any > 0 {
-		return nil, words.Wrong(side.Col(0), "", `"any" and "others" are not allowed in a link; use peer names, a group or "all"`)
+		return nil, words.ErrorAt(side.Col(0), "", `"any" and "others" are not allowed in a link; use peer names, a group or "all"`)
 	}
 	p.suite.LinksAll = p.suite.LinksAll || which.V.All
 	peers := map[string]bool{}
@@ -117,7 +117,7 @@ func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
 		peers[name] = true
 	}
 	if len(peers) == 0 && len(p.errs) == 0 {
-		return nil, words.Wrong(side.Col(0), "", "%q matches no peer in this suite", side.Text())
+		return nil, words.ErrorAt(side.Col(0), "", "%q matches no peer in this suite", side.Text())
 	}
 	return peers, nil
 }
@@ -144,7 +144,7 @@ func (p *parser) addDistance(a, b words.Line, latency time.Duration) (err error)
 		return err
 	}
 	if len(d.A) == 1 && maps.Equal(d.A, d.B) {
-		return words.Wrong(b.Col(0), "", "missing second peer of the link")
+		return words.ErrorAt(b.Col(0), "", "missing second peer of the link")
 	}
 	if links := &p.suite.Links; latency > 0 || len(links.Between) > 0 { // 0 only replaces earlier lines
 		links.Between = append(links.Between, d)

@@ -20,7 +20,7 @@ func init() {
 
 func (p *parser) limit(l words.Line) (any, error) {
 	if p.typed() { // in a file that the prompt includes
-		return nil, words.Wrong(l.Col(0), "", "limits are set before the run; put this line in a suite, and start with that file")
+		return nil, words.ErrorAt(l.Col(0), "", "limits are set before the run; put this line in a suite, and start with that file")
 	}
 	err := readLimit(&p.suite.MachineLimits, l)
 	if err == nil {
@@ -37,7 +37,7 @@ func readLimit(limits *MachineLimits, l words.Line) error {
 	text := l.After(2).Text()
 	size, ok := quantity.Bytes(text)
 	if !ok || size < least || size > most {
-		return words.Wrong(l.Col(2), "", "invalid size %q; write from 1MiB to 16384GiB, in MB, MiB, GB or GiB", text)
+		return words.ErrorAt(l.Col(2), "", "invalid size %q; write from 1MiB to 16384GiB, in MB, MiB, GB or GiB", text)
 	}
 	if l.Is(1, "disk") {
 		limits.Disk = int64(size)

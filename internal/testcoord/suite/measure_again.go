@@ -34,7 +34,7 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		Shown: shown, Source: p.repeatable[m.Name],
 	}
 	if e.Source == nil {
-		return nil, words.Wrong(l.Col(0), "", "%s cannot be measured again; that needs a line such as: "+
+		return nil, words.ErrorAt(l.Col(0), "", "%s cannot be measured again; that needs a line such as: "+
 			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
 	}
 	if l = l.After(1); l.Is(0, "within") {
@@ -44,7 +44,7 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		l = l.After(2)
 	}
 	if !l.Is(0, "again") || !l.Is(1, "<=") {
-		return nil, words.Wrong(l.Col(0), "", `expected "again <=" and a multiple of the baseline; example: %s`, usage)
+		return nil, words.ErrorAt(l.Col(0), "", `expected "again <=" and a multiple of the baseline; example: %s`, usage)
 	}
 	if e.Factor, err = words.Word(l, 2, "a multiple such as 2x or 1.5x", readFactor); err != nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		e.Slack, err = p.amount(l.After(1), m.Unit)
 		l = l.After(2)
 	}
-	return e, cmp.Or(err, l.Ends(0))
+	return e, cmp.Or(err, l.MustEndAt(0))
 }
 
 func readFactor(text string) (record.Number, error) {

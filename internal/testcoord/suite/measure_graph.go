@@ -22,7 +22,7 @@ func (p *parser) graph(l words.Line) (_ any, err error) {
 		return nil, err
 	}
 	if l = l.After(3); len(l.Words) == 0 || l.Is(0, "json") && len(l.Words) == 2 {
-		return nil, words.Wrong(l.Col(0), "", "missing command that lists the neighbours; example: measure shape graph overlay view")
+		return nil, words.ErrorAt(l.Col(0), "", "missing command that lists the neighbours; example: measure shape graph overlay view")
 	}
 	everyone := words.Known(words.Peers{All: true})
 	p.step.Peers, p.selected = &everyone, &everyone

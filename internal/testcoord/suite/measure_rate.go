@@ -28,11 +28,11 @@ func (p *parser) rate(l words.Line) (any, error) {
 	case err != nil:
 		return nil, err
 	case !r.Metric.V.Grows() && !r.Metric.V.OfPage:
-		return nil, words.Wrong(l.Col(0), "", "%s is not a counter, so it has no rate; use a metric that ends in _total", r.Metric.V.Name)
+		return nil, words.ErrorAt(l.Col(0), "", "%s is not a counter, so it has no rate; use a metric that ends in _total", r.Metric.V.Name)
 	}
 	given, err := words.Options{optFor, expect.OptBy}.Parse(l.After(1))
 	if !given.Has(optFor) {
-		return nil, cmp.Or(err, words.Wrong(l.Col(1), "", "missing duration; example: %s", usage))
+		return nil, cmp.Or(err, words.ErrorAt(l.Col(1), "", "missing duration; example: %s", usage))
 	}
 	p.step.Peers = new(words.Known(words.Peers{All: true}))
 	if given.Has(expect.OptBy) {

@@ -22,7 +22,7 @@ func (p *parser) move(l words.Line) (any, error) {
 }
 
 // formerOwner parses "to PEER", if the line has it.
-func (p *parser) formerOwner(given words.Given) (to words.Value[string], err error) {
+func (p *parser) formerOwner(given words.GivenOptions) (to words.Value[string], err error) {
 	const example = "lab move alice to bob"
 	if !given.Has(optTo) {
 		return to, nil
@@ -30,7 +30,7 @@ func (p *parser) formerOwner(given words.Given) (to words.Value[string], err err
 	return words.Read(given[optTo].After(1), func(l words.Line) (string, error) {
 		names, err := p.Names.List(l.First(), l.Col(0))
 		if err == nil && (len(names) != 1 || names[0] == "all") {
-			err = words.Wrong(l.Col(0), "", `expected exactly one peer after "to"; example: %s`, example)
+			err = words.ErrorAt(l.Col(0), "", `expected exactly one peer after "to"; example: %s`, example)
 		}
 		if err != nil {
 			return "", err

@@ -26,7 +26,7 @@ func init() {
 }
 
 func (p *parser) needs(l words.Line) (any, error) {
-	err := cmp.Or(l.After(1).OneOf("a requirement", []string{powerCuts, machines}), l.Ends(2))
+	err := cmp.Or(l.After(1).OneOf("a requirement", []string{powerCuts, machines}), l.MustEndAt(2))
 	if err == nil {
 		p.needAtEnd(l, map[string]Ability{powerCuts: CanCutPower, machines: CanIsolate}[l.Words[1].Text])
 	}

@@ -48,7 +48,7 @@ var (
 )
 
 // lengthOf parses the "for D" of a fault. It returns nil if the line has none.
-func lengthOf(given words.Given) (length *words.Value[time.Duration], err error) {
+func lengthOf(given words.GivenOptions) (length *words.Value[time.Duration], err error) {
 	if given.Has(optFor) {
 		length = new(words.Value[time.Duration])
 	}

@@ -34,7 +34,7 @@ func (p *parser) outage(l words.Line) (any, error) {
 		l.Words[0].Text, l.Words[0].Raw = string(network.Partition), string(network.Partition)
 		rule, err := p.rule(l)
 		if err == nil && (rule.For == 0 || len(rule.Groups) == 0 || rule.ID != "") {
-			err = words.Wrong(l.Col(1), "", `an outage needs partition sides and a duration, and takes no "as"; example: %s`, outageExample)
+			err = words.ErrorAt(l.Col(1), "", `an outage needs partition sides and a duration, and takes no "as"; example: %s`, outageExample)
 		}
 		return rule, err
 	})

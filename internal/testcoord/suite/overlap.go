@@ -31,7 +31,7 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
 		}
 		text := fmt.Sprintf("this block overrides %q for %s (previously set in %s)", name, phrase.JoinFirst(shared, 5, ", "), earlier.at)
 		if hidden && old.isProgram {
-			return words.Wrong(l.Col(1), "", "%s; put the block that covers more peers first", text)
+			return words.ErrorAt(l.Col(1), "", "%s; put the block that covers more peers first", text)
 		}
 		p.note(l, "%s", text)
 	}

@@ -39,7 +39,7 @@ func (s *scope) has(peer string) bool { return !s.isPart() || slices.Contains(s.
 // once returns an error if the scope already has a line with this keyword.
 func (s *scope) once(l words.Line) error {
 	if before, ok := s.lines[l.First()]; ok {
-		return words.Wrong(l.Col(0), "", "%s is already set in line %d", l.First(), before)
+		return words.ErrorAt(l.Col(0), "", "%s is already set in line %d", l.First(), before)
 	}
 	s.lines[l.First()] = l.No
 	return nil
@@ -48,7 +48,7 @@ func (s *scope) once(l words.Line) error {
 // readPart parses a block "for" up to its end.
 func (p *parser) readPart(l words.Line) (any, error) {
 	if len(p.blocks) > 0 {
-		return nil, words.Wrong(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
+		return nil, words.ErrorAt(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
 	}
 	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
 	part.at, part.who = place{p.file, l.No}, l.After(1)
@@ -72,9 +72,9 @@ func (p *parser) readPart(l words.Line) (any, error) {
 	switch {
 	case p.stopped || len(p.errs) > errs:
 	case !ended:
-		p.report(l, words.Wrong(l.Col(0), "", "this \"for\" block has no \"end\""))
+		p.report(l, words.ErrorAt(l.Col(0), "", "this \"for\" block has no \"end\""))
 	case !part.used:
-		p.report(l, words.Wrong(l.Col(0), "", "this \"for\" block is empty"))
+		p.report(l, words.ErrorAt(l.Col(0), "", "this \"for\" block is empty"))
 	}
 	return nil, nil
 }
@@ -87,7 +87,7 @@ func (p *parser) mentioned(l words.Line) (peers []string, err error) {
 			return nil, err
 		}
 		if slices.Contains(found, "all") {
-			return nil, words.Wrong(w.Col, "", `expected peer or group names; for all peers, put the lines outside "for"`)
+			return nil, words.ErrorAt(w.Col, "", `expected peer or group names; for all peers, put the lines outside "for"`)
 		}
 		peers = append(peers, phrase.Without(found, peers)...)
 	}
@@ -100,7 +100,7 @@ func (p *parser) checkInPart(l words.Line) error {
 		return nil
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
-	return words.Wrong(l.Col(0), phrase.Nearest(l.First(), allowed),
+	return words.ErrorAt(l.Col(0), phrase.Nearest(l.First(), allowed),
 		`a "for" block can contain only %s, and then "end"`, phrase.List(allowed))
 }
 
@@ -151,6 +151,6 @@ func (p *parser) checkHasCommand(l words.Line, name string) {
 		}
 		p.refused[place{p.file, l.No}] = true
 		owners := slices.DeleteFunc(slices.Clone(p.Names.Peers), func(name string) bool { return !has(p.suite.Program.Of(name)) })
-		return words.Wrong(l.Col(0), "", "%s has no command %q; it is defined only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
+		return words.ErrorAt(l.Col(0), "", "%s has no command %q; it is defined only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
 	})
 }

@@ -18,14 +18,14 @@ func init() {
 func (p *parser) paths(l words.Line) (any, error) {
 	switch {
 	case !l.Is(1, "from"):
-		return nil, words.Wrong(l.Col(1), "from", `expected "from" and a directory after "paths"`)
+		return nil, words.ErrorAt(l.Col(1), "from", `expected "from" and a directory after "paths"`)
 	case len(p.texts) > 1: // earlier lines have already looked for their files
-		return nil, words.Wrong(l.Col(0), "", `"paths" must be the first line of the main file`)
+		return nil, words.ErrorAt(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}
 	if p.suite.PathsLine = l.No; p.Folder == "" {
 		p.suite.Folder = p.besideFile(l.Words[2].Text)
 	}
-	return nil, l.Ends(3)
+	return nil, l.MustEndAt(3)
 }
 
 // PathsFrom returns the line that lets a file in dir find the files of the suite, or "" if it needs none.

@@ -29,7 +29,7 @@ func (p *parser) chooseKind(l words.Line) error {
 	if err != nil {
 		own := p.scope.spec
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
-		return words.Wrong(l.Col(1), "", "%s", err)
+		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}
 	p.Uncheckable, p.Foreign = p.blind(), !s.HasPeer()
 	if s.HasPeer() {
@@ -117,19 +117,19 @@ func (p *parser) checkSameKind(col int) error {
 		return nil // a wrong line may have named the program
 	}
 	if peer := p.lacking(p.Names.Peers, (*program.Spec).NamesProgram); peer != "" {
-		return words.Wrong(col, "", "%s has no program or image, so it would run peerlab's own program; %s", peer, why)
+		return words.ErrorAt(col, "", "%s has no program or image, so it would run peerlab's own program; %s", peer, why)
 	}
 	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
-		return words.Wrong(col, "", `an image without a "program" line is a server, but other peers are nodes; %s`, why)
+		return words.ErrorAt(col, "", `an image without a "program" line is a server, but other peers are nodes; %s`, why)
 	}
 	if p.suite.Program.Kind != program.Service {
 		return nil
 	}
 	if peer := p.lacking(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
-		return words.Wrong(col, "", "%s is not passed $COORDINATOR, but other peers are services; %s", peer, why)
+		return words.ErrorAt(col, "", "%s is not passed $COORDINATOR, but other peers are services; %s", peer, why)
 	}
 	if peer := p.lacking(p.Names.Peers, isAlwaysService); peer != "" {
-		return words.Wrong(col, "", "only some versions of the program of %s get $COORDINATOR; %s", peer, why)
+		return words.ErrorAt(col, "", "only some versions of the program of %s get $COORDINATOR; %s", peer, why)
 	}
 	return nil
 }

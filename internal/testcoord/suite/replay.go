@@ -33,13 +33,13 @@ func (r Replay) SeedLine(seed uint64) string {
 func readReplay(l words.Line) (*Replay, error) {
 	n := len(l.Words)
 	if n == 1 || n == 3 && l.Is(2, "latency") {
-		return nil, words.Wrong(l.Col(n), "", "incomplete line; example: seed 42 replay fast latency wan")
+		return nil, words.ErrorAt(l.Col(n), "", "incomplete line; example: seed 42 replay fast latency wan")
 	}
 	r := &Replay{Fast: l.Is(1, "fast"), Latency: Latencies()[0]}
 	err := l.After(1).OneOf("a simulation", []string{"fast", "default"})
 	if !l.Is(2, "latency") {
-		return r, cmp.Or(err, l.Ends(2))
+		return r, cmp.Or(err, l.MustEndAt(2))
 	}
 	r.Latency = l.Words[3].Text
-	return r, cmp.Or(err, l.After(3).OneOf("a latency profile", Latencies()), l.Ends(4))
+	return r, cmp.Or(err, l.After(3).OneOf("a latency profile", Latencies()), l.MustEndAt(4))
 }

@@ -47,9 +47,9 @@ const (
 func (r *Rule) CheckSize(col, peers int) error {
 	switch {
 	case r.Form == agree && peers < 2:
-		return words.Wrong(col, "", "\"agree\" needs at least two peers, but this line selects %d", peers)
+		return words.ErrorAt(col, "", "\"agree\" needs at least two peers, but this line selects %d", peers)
 	case r.N.V > peers || peers == 0:
-		return words.Wrong(col, "", "the rule's peer count is %d, but this line selects only %s", r.N.V, phrase.Counted(peers, "peer"))
+		return words.ErrorAt(col, "", "the rule's peer count is %d, but this line selects only %s", r.N.V, phrase.Counted(peers, "peer"))
 	}
 	return nil
 }
@@ -57,7 +57,7 @@ func (r *Rule) CheckSize(col, peers int) error {
 // CheckLasting returns an error if a rule cannot judge a probe over a stretch of time.
 func CheckLasting(col int, probe expect.Probe) error {
 	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
-		return words.Wrong(col, "", `unsupported event count in this rule, because counts only grow; use "x >= N" with N at least 1`)
+		return words.ErrorAt(col, "", `unsupported event count in this rule, because counts only grow; use "x >= N" with N at least 1`)
 	}
 	return nil
 }

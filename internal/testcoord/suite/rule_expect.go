@@ -26,7 +26,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 			return nil, err
 		}
 		if e.As = l.Words[n-1].Text; p.vars[e.As] != nil && p.vars[e.As].round {
-			return nil, words.Wrong(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
+			return nil, words.ErrorAt(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
 		}
 		p.vars[e.As], l = &variable{}, l.Part(0, n-2)
 	}
@@ -38,9 +38,9 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	case err != nil:
 		return nil, err
 	case e.As != "" && (e.When == expect.Always || p.step.Background || p.step.Is(NeverFails) || e.Probe.V.Per != ""):
-		return nil, words.Wrong(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
+		return nil, words.ErrorAt(as, "", `"as" does not work with "always", "sometimes", "per" or "&"`)
 	case e.As != "" && e.Form == satisfy:
-		return nil, words.Wrong(as, "", `"as" does not work with "satisfy", which yields no value`)
+		return nil, words.ErrorAt(as, "", `"as" does not work with "satisfy", which yields no value`)
 	case e.When == expect.Always:
 		p.step.traits |= Lingers
 		if e.Probe.Known() {

@@ -36,21 +36,21 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	_, ofApp := p.builtIn.Rules[name]
 	switch before := p.rules[name]; {
 	case !words.ValidName(name):
-		return nil, words.Wrong(l.Col(1), "", "invalid rule name %q", name)
+		return nil, words.ErrorAt(l.Col(1), "", "invalid rule name %q", name)
 	case before != nil:
-		return nil, words.Wrong(l.Col(1), "", "rule %s is already declared in %s", name, before.place)
+		return nil, words.ErrorAt(l.Col(1), "", "rule %s is already declared in %s", name, before.place)
 	case ofApp:
-		return nil, words.Wrong(l.Col(1), "", "an application already defines rule %s; choose another name", name)
+		return nil, words.ErrorAt(l.Col(1), "", "an application already defines rule %s; choose another name", name)
 	}
 	r := &declaredRule{place: place{p.file, l.No}}
 	p.rules[name] = r // also after a mistake, so that later lines find the name
 	switch {
 	case !l.Is(2, "=") || jq < 4 || jq == last:
-		return nil, words.Wrong(l.Col(0), "", "invalid rule declaration; for example: %s", ruleExample)
+		return nil, words.ErrorAt(l.Col(0), "", "invalid rule declaration; for example: %s", ruleExample)
 	case l.Is(jq-1, "|"):
-		return nil, words.Wrong(l.Col(jq-1), "", "unexpected | before \"jq\"; the expression receives the answers of all peers together")
+		return nil, words.ErrorAt(l.Col(jq-1), "", "unexpected | before \"jq\"; the expression receives the answers of all peers together")
 	case jq+1 < last:
-		return nil, words.Wrong(l.Col(jq+1), "", "jq takes one argument and no flags; put the expression in single quotes")
+		return nil, words.ErrorAt(l.Col(jq+1), "", "jq takes one argument and no flags; put the expression in single quotes")
 	}
 	expression, err := p.readJQ(l.After(jq))
 	if err != nil {
@@ -74,7 +74,7 @@ func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
 		}
 	}
 	if jq, err = expect.ParseJQ(src); err != nil {
-		return nil, words.Wrong(l.Col(1), "", "%s: %s", name, err)
+		return nil, words.ErrorAt(l.Col(1), "", "%s: %s", name, err)
 	}
 	return jq, nil
 }
@@ -82,7 +82,7 @@ func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
 // namedRule parses the name of a rule that the suite or an application has.
 func (p *parser) namedRule(l words.Line) (words.Value[expect.Probe], error) {
 	probe, err := p.findRule(l)
-	return words.Known(probe), cmp.Or(err, l.Ends(1))
+	return words.Known(probe), cmp.Or(err, l.MustEndAt(1))
 }
 
 func (p *parser) findRule(l words.Line) (expect.Probe, error) {
@@ -100,9 +100,9 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	case found:
 		return expect.AppRule(name, ofApp), p.checkRuleCommand(l, ofApp.Command)
 	case l.HasVariables():
-		return expect.Probe{}, words.Wrong(l.Col(0), "", "the rule name is resolved before the run, so the only variables allowed are params")
+		return expect.Probe{}, words.ErrorAt(l.Col(0), "", "the rule name is resolved before the run, so the only variables allowed are params")
 	case len(all) == 0:
-		return expect.Probe{}, words.Wrong(l.Col(0), "",
+		return expect.Probe{}, words.ErrorAt(l.Col(0), "",
 			"no rule is defined; implement app.Ruler, or declare one in the header: %s", ruleExample)
 	}
 	return expect.Probe{}, l.OneOf("a rule", all)
@@ -116,7 +116,7 @@ func (p *parser) checkRuleCommand(l words.Line, text string) error {
 		err = p.check(line)
 	}
 	if err != nil {
-		return words.Wrong(l.Col(0), "", "rule %s has an invalid command %q: %s", l.First(), text, err)
+		return words.ErrorAt(l.Col(0), "", "rule %s has an invalid command %q: %s", l.First(), text, err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func splitRule(l words.Line) (parts ruleParts) {
 		parts.count, l = l.Cut(2)
 	}
 	parts.afterCount = l
-	parts.who, l = words.Who(l)
+	parts.who, l = words.CutPeers(l)
 	if isWhen(l) {
 		parts.when, l = l.Cut(2)
 	}
@@ -117,11 +117,11 @@ func (r *Rule) readCount(parts ruleParts) (err error) {
 	}
 	switch {
 	case l.Part(0, 1).UsesPeer():
-		return words.Wrong(l.Col(0), "", "$SELF and $I do not work in a count, which is the same for all peers")
+		return words.ErrorAt(l.Col(0), "", "$SELF and $I do not work in a count, which is the same for all peers")
 	case !l.Is(1, "of"):
-		return words.Wrong(l.Col(1), "", `missing "of" and peers after the count; example: at most 1 of all`)
+		return words.ErrorAt(l.Col(1), "", `missing "of" and peers after the count; example: at most 1 of all`)
 	case r.Form == atLeast && r.N.Known() && r.N.V == 0:
-		return words.Wrong(l.Col(0), "", `"at least 0" is always true`)
+		return words.ErrorAt(l.Col(0), "", `"at least 0" is always true`)
 	}
 	return nil
 }
@@ -137,7 +137,7 @@ func readBound(l words.Line) (ruleForm, error) {
 		return atLeast, nil
 	}
 	hint := phrase.Nearest(l.Text(), []string{"at most", "at least", "exactly"})
-	return "", words.Wrong(l.Col(0), hint,
+	return "", words.ErrorAt(l.Col(0), hint,
 		"invalid quantifier %q; examples: at most 1 of all, at least 1 of all, or 1 of all", l.Text())
 }
 
@@ -145,9 +145,9 @@ func readBound(l words.Line) (ruleForm, error) {
 func (p *parser) checkHasWho(parts ruleParts) error {
 	switch l := parts.afterCount; {
 	case isAgreeOn(l) && !parts.hasCount():
-		return words.Wrong(l.Col(0), "all "+l.Text(), "missing peers before \"agree\"")
+		return words.ErrorAt(l.Col(0), "all "+l.Text(), "missing peers before \"agree\"")
 	case p.lacksPeer(l):
-		return words.Wrong(l.Col(0), "all "+l.Text(), "missing peers at the start of the rule")
+		return words.ErrorAt(l.Col(0), "all "+l.Text(), "missing peers at the start of the rule")
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (r *Rule) readWhen(l words.Line) (err error) {
 	}
 	r.When = whenOf(l)
 	if r.When == expect.Never {
-		return words.Wrong(l.Col(0), "", "\"never\" is not allowed in a rule; use \"always\", as in: at most 1 of all always 30s …")
+		return words.ErrorAt(l.Col(0), "", "\"never\" is not allowed in a rule; use \"always\", as in: at most 1 of all always 30s …")
 	}
 	r.Limit, err = l.Duration(1)
 	return err
@@ -182,19 +182,19 @@ func (p *parser) readClaim(r *Rule, parts ruleParts) (err error) {
 		r.Form = each
 		return p.readProbe(r, l, p.probes().Condition)
 	case l.Is(0, "agree"):
-		return words.Wrong(l.Col(1), "", `missing "on" after "agree"; example: all agree on member count`)
+		return words.ErrorAt(l.Col(1), "", `missing "on" after "agree"; example: all agree on member count`)
 	}
-	return words.Wrong(l.Col(0), "", "unexpected %q; example: alice,bob within 2s agree on member count", l.First())
+	return words.ErrorAt(l.Col(0), "", "unexpected %q; example: alice,bob within 2s agree on member count", l.First())
 }
 
 // readCountedClaim parses the claim of a rule with a count, which can only be a CONDITION.
 func (p *parser) readCountedClaim(r *Rule, l words.Line) error {
 	switch {
 	case isAgreeOn(l):
-		return words.Wrong(l.Col(0), "",
+		return words.ErrorAt(l.Col(0), "",
 			"\"agree\" takes peers, not a count; example: all !alice agree on …")
 	case isSatisfy(l):
-		return words.Wrong(l.Col(0), "", "\"satisfy\" takes peers, not a count; example: all !alice satisfy …")
+		return words.ErrorAt(l.Col(0), "", "\"satisfy\" takes peers, not a count; example: all !alice satisfy …")
 	case r.Form == exactly && !r.N.Known(): // it may be 0 or not, so the words must be safe in both cases
 		return cmp.Or(p.readProbe(r, l, p.negatedProbes().Condition), p.readProbe(r, l, p.probes().Condition))
 	case r.Form == atMost, r.Form == exactly && r.N.V == 0:

@@ -15,7 +15,7 @@ type Section struct{ Title string }
 
 func (p *parser) section(l words.Line) (any, error) {
 	if p.around(Concurrent) {
-		return nil, words.Wrong(l.Col(0), "", "a section cannot begin in a parallel block, where steps run at the same time")
+		return nil, words.ErrorAt(l.Col(0), "", "a section cannot begin in a parallel block, where steps run at the same time")
 	}
 	title := l.After(1).Text()
 	p.sections = append(p.sections, title)

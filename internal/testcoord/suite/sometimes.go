@@ -28,7 +28,7 @@ func (p *parser) sometimes(l words.Line) (any, error) {
 	case err != nil:
 		return nil, err
 	case e.When != expect.Within:
-		return nil, words.Wrong(l.Col(0), "expect", "\"sometimes\" cannot be combined with %q", e.When)
+		return nil, words.ErrorAt(l.Col(0), "expect", "\"sometimes\" cannot be combined with %q", e.When)
 	}
 	return &Sometimes{*e}, nil
 }
@@ -39,7 +39,7 @@ func (p *parser) sometimesRule(l words.Line) (any, error) {
 	case err != nil:
 		return nil, err
 	case e.When != expect.Within:
-		return nil, words.Wrong(l.Col(0), "expect", "\"sometimes\" cannot be combined with %q", e.When)
+		return nil, words.ErrorAt(l.Col(0), "expect", "\"sometimes\" cannot be combined with %q", e.When)
 	}
 	e.Sometimes = true
 	return e, nil

@@ -16,15 +16,15 @@ type Span struct {
 }
 
 // span parses "for D" or "between steps". step is how the line begins.
-func (p *parser) span(given words.Given, step string, s *Span) error {
+func (p *parser) span(given words.GivenOptions, step string, s *Span) error {
 	s.Spelled, s.Between = given.Spelled(optFor, optBetween), given.Has(optBetween)
 	switch {
 	case s.Spelled == "":
-		return words.Wrong(p.current.Col(len(p.current.Words)), "", "%s needs a duration; example: %s for 30s", strings.TrimPrefix(step, "lab "), step)
+		return words.ErrorAt(p.current.Col(len(p.current.Words)), "", "%s needs a duration; example: %s for 30s", strings.TrimPrefix(step, "lab "), step)
 	case !s.Between:
 		return given.Duration(optFor, 1, &s.For)
 	case given.Has(optFor):
-		return words.Wrong(given[optFor].Col(0), "", `"for" cannot be combined with "between steps"`)
+		return words.ErrorAt(given[optFor].Col(0), "", `"for" cannot be combined with "between steps"`)
 	}
 	return p.between(given[optBetween])
 }

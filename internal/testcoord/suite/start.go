@@ -21,7 +21,7 @@ func init() {
 
 func (p *parser) after(l words.Line) error {
 	if !p.scope.isPart() {
-		return words.Wrong(l.Col(0), "", `"after" needs a "for" block: put this line between "for WHO" and "end"`)
+		return words.ErrorAt(l.Col(0), "", `"after" needs a "for" block: put this line between "for WHO" and "end"`)
 	}
 	s := p.scope.spec
 	p.needAtEnd(l, CanAdd)
@@ -38,12 +38,12 @@ func (p *parser) checkOrder(l words.Line, others []string) error {
 	for _, peer := range p.scope.peers {
 		for _, other := range others {
 			if slices.Contains(p.suite.Added, other) && !slices.Contains(p.suite.Added, peer) {
-				return words.Wrong(l.Col(1), "", `%s cannot wait for %s, which only "lab add" starts`, peer, other)
+				return words.ErrorAt(l.Col(1), "", `%s cannot wait for %s, which only "lab add" starts`, peer, other)
 			}
 		}
 		if circle := p.waitsFor(peer, peer, map[string]bool{}); circle != nil {
 			p.scope.spec.After = nil // so that later lines do not report it again
-			return words.Wrong(l.Col(1), "", "cycle in the start order: %s after %s", peer, strings.Join(circle, " after "))
+			return words.ErrorAt(l.Col(1), "", "cycle in the start order: %s after %s", peer, strings.Join(circle, " after "))
 		}
 	}
 	return nil
@@ -71,16 +71,16 @@ const shortestPause = 100 * time.Millisecond
 
 func (p *parser) respawn(l words.Line) error {
 	pause, err := l.Duration(1)
-	if err := cmp.Or(err, l.Ends(2), p.scope.once(l)); err != nil {
+	if err := cmp.Or(err, l.MustEndAt(2), p.scope.once(l)); err != nil {
 		return err
 	}
 	if pause.V < shortestPause {
-		return words.Wrong(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", shortestPause)
+		return words.ErrorAt(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", shortestPause)
 	}
 	p.scope.spec.Respawn = pause.V
 	p.atLast(l, func() error {
 		if kind := p.suite.Program.Kind; kind != program.Server {
-			return words.Wrong(l.Col(0), "", "\"respawn\" is supported only for servers, not for %s", kind)
+			return words.ErrorAt(l.Col(0), "", "\"respawn\" is supported only for servers, not for %s", kind)
 		}
 		return nil
 	})

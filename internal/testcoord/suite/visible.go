@@ -41,14 +41,14 @@ var simulatedPaths = []string{"/dev", "/proc", "/sys"}
 
 func (p *parser) visible(l words.Line) (any, error) {
 	if p.typed() { // in a file that the prompt includes
-		return nil, words.Wrong(l.Col(0), "", "files are made visible before the run; put this line in a suite, and start with that file")
+		return nil, words.ErrorAt(l.Col(0), "", "files are made visible before the run; put this line in a suite, and start with that file")
 	}
 	for _, w := range l.Words[1:] {
 		v, clean := Visible{Name: w.Text, at: p.at(l, w.Col)}, path.Clean(w.Text)
 		isSimulated := func(dir string) bool { return strings.HasPrefix(clean+"/", dir+"/") }
 		switch {
 		case clean == "/" || slices.ContainsFunc(simulatedPaths, isSimulated):
-			return nil, words.Wrong(w.Col, "", "%s cannot be visible, because each machine has its own; name another path", clean)
+			return nil, words.ErrorAt(w.Col, "", "%s cannot be visible, because each machine has its own; name another path", clean)
 		case path.IsAbs(clean):
 			v.Name = clean
 		case strings.HasPrefix(w.Text, "~/"):

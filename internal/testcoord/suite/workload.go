@@ -36,7 +36,7 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if p.suite.Program.Kind == program.Node {
 		names = append(workload.Names(), names...)
 	} else if slices.Contains(workload.Names(), name) {
-		return nil, words.Wrong(l.Col(1), "", "the workload %s needs a Maelstrom node, "+
+		return nil, words.ErrorAt(l.Col(1), "", "the workload %s needs a Maelstrom node, "+
 			"with no \"ready\" or \"command\" line; other programs can use the \"register\" and \"set\" workloads", name)
 	}
 	if err := l.After(1).OneOf("a workload", names); err != nil {
@@ -95,7 +95,7 @@ func (p *parser) checkRepeats(l words.Line) error {
 		}
 		first := l.Words[before].Raw + " " + l.Words[before+1].Raw
 		if name == "availability" || name == "consistency-models" {
-			return words.Wrong(l.Col(i), "", "this option is already set by %q; remove one", first)
+			return words.ErrorAt(l.Col(i), "", "this option is already set by %q; remove one", first)
 		}
 		p.note(l, "%q has no effect, because %q overrides it", first, l.Words[i].Raw+" "+l.Words[i+1].Raw)
 	}
@@ -108,16 +108,16 @@ func readSetting(s *workload.Settings, l words.Line, i int, others ...string) er
 	name := settingAt(l, i)
 	known := slices.Concat(s.Words(), others, []string{"for"})
 	if !slices.Contains(known, name) && !l.Part(i, i+1).HasVariables() {
-		return words.Wrong(l.Col(i), phrase.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
+		return words.ErrorAt(l.Col(i), phrase.Nearest(name, known), "the workload %s has no setting %q", s.Name, name)
 	}
 	if i+1 == len(l.Words) {
-		return words.Wrong(l.Col(i+1), "", "missing value for %s", l.Words[i].Raw)
+		return words.ErrorAt(l.Col(i+1), "", "missing value for %s", l.Words[i].Raw)
 	}
 	if l.Part(i, i+2).HasVariables() {
 		return nil
 	}
 	if err := s.Set(name, l.Words[i+1].Text); err != nil {
-		return words.Wrong(l.Col(i+1), "", "%s", err)
+		return words.ErrorAt(l.Col(i+1), "", "%s", err)
 	}
 	return nil
 }

@@ -43,11 +43,11 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 	job := w.Jobs.V[0]
 	p.atEnd(l, func() error {
 		if len(p.Names.Peers) == 0 {
-			return words.Wrong(l.Col(0), "", "a workload needs peers; before the first step, write: peers alice bob")
+			return words.ErrorAt(l.Col(0), "", "a workload needs peers; before the first step, write: peers alice bob")
 		}
 		peers := w.At.V.Of(p.Names.Peers)
 		if len(peers) == 0 {
-			return words.Wrong(who.Col(1), "", "the selection excludes all peers")
+			return words.ErrorAt(who.Col(1), "", "the selection excludes all peers")
 		}
 		return job.Check(len(peers))
 	})
@@ -98,11 +98,11 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 		name, joined := l.Words[i].Text, l.Part(i-1, i+1).Text()
 		switch _, twice := given[name]; {
 		case twice:
-			err = words.Wrong(l.Col(i), "", "the workload already has a command for %s", name)
+			err = words.ErrorAt(l.Col(i), "", "the workload already has a command for %s", name)
 		case l.Is(i, "at"):
-			err = words.Wrong(l.Col(i), "", `duplicate "at"; list all peers in one, as in: at alice,bob`)
+			err = words.ErrorAt(l.Col(i), "", `duplicate "at"; list all peers in one, as in: at alice,bob`)
 		case i > 2 && p.Table.Lookup(joined) != nil:
-			err = words.Wrong(l.Col(i-1), "", "a command with spaces must be quoted; write %s", command.Quote(joined))
+			err = words.ErrorAt(l.Col(i-1), "", "a command with spaces must be quoted; write %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
 		default:
@@ -114,7 +114,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 	}
 	for _, name := range requests[:2] {
 		if _, ok := given[name]; !ok {
-			return nil, words.Wrong(l.Col(len(l.Words)), "", `the workload %s needs a command; add %s "COMMAND"`, s.Name, name)
+			return nil, words.ErrorAt(l.Col(len(l.Words)), "", `the workload %s needs a command; add %s "COMMAND"`, s.Name, name)
 		}
 	}
 	shapes, err := p.shapes(s.Name, given)

@@ -18,12 +18,12 @@ import (
 // Word parses word i. If there is no such word, the error says what is missing, such as "a number".
 func Word[T any](l Line, i int, missing string, parse func(text string) (T, error)) (Value[T], error) {
 	if i >= len(l.Words) {
-		return Value[T]{}, Wrong(l.Col(i), "", "%s is missing", missing)
+		return Value[T]{}, ErrorAt(l.Col(i), "", "%s is missing", missing)
 	}
 	return Read(l.Part(i, i+1), func(l Line) (T, error) {
 		v, err := parse(l.First())
 		if err != nil {
-			err = Wrong(l.Col(0), "", "%s", err)
+			err = ErrorAt(l.Col(0), "", "%s", err)
 		}
 		return v, err
 	})
@@ -35,7 +35,7 @@ func (l Line) Duration(i int) (Value[time.Duration], error) { return l.DurationF
 // DurationFrom parses word i as a duration of least or more.
 func (l Line) DurationFrom(i int, least time.Duration) (Value[time.Duration], error) {
 	if i < len(l.Words) && l.Part(i, i+1).UsesPeer() {
-		return Value[time.Duration]{}, Wrong(l.Col(i), "", "$SELF and $I do not work in a duration, which is the same for all peers")
+		return Value[time.Duration]{}, ErrorAt(l.Col(i), "", "$SELF and $I do not work in a duration, which is the same for all peers")
 	}
 	return Word(l, i, "a duration such as 300ms, 1.5s or 2m", func(text string) (time.Duration, error) {
 		d, err := app.ParseDuration(text)
@@ -93,7 +93,7 @@ func (l Line) Regexp() (*regexp.Regexp, error) {
 	}
 	re, err := ParseRegexp(l.spaced())
 	if err != nil {
-		return nil, Wrong(l.Col(0), "", "%s", err)
+		return nil, ErrorAt(l.Col(0), "", "%s", err)
 	}
 	return re, nil
 }
@@ -115,7 +115,7 @@ var Operators = []string{"=", "!=", ">=", "<=", ">", "<"}
 // Operator parses the first word as an operator. example appears in the error.
 func (l Line) Operator(example string) (string, error) {
 	if len(l.Words) == 0 || l.Words[0].Quoted || !slices.Contains(Operators, l.First()) {
-		return "", Wrong(l.Col(0), phrase.Nearest(l.First(), Operators), "expected an operator surrounded by spaces; example: %s (or %s)", example, strings.Join(Operators[1:], ", "))
+		return "", ErrorAt(l.Col(0), phrase.Nearest(l.First(), Operators), "expected an operator surrounded by spaces; example: %s (or %s)", example, strings.Join(Operators[1:], ", "))
 	}
 	return l.First(), nil
 }
@@ -127,19 +127,19 @@ func (l Line) OneOf(what string, values []string) error {
 		return nil
 	}
 	if len(l.Words) == 0 {
-		return Wrong(l.Col(0), "", "%s is missing: use one of %s", what, strings.Join(values, ", "))
+		return ErrorAt(l.Col(0), "", "%s is missing: use one of %s", what, strings.Join(values, ", "))
 	}
 	got := l.First()
 	if l.Words[0].Open {
 		got = l.Words[0].Raw
 	}
-	return Wrong(l.Col(0), phrase.Nearest(got, values), "%q is not %s: use one of %s", got, what, strings.Join(values, ", "))
+	return ErrorAt(l.Col(0), phrase.Nearest(got, values), "%q is not %s: use one of %s", got, what, strings.Join(values, ", "))
 }
 
-// Ends returns an error if the line has a word i.
-func (l Line) Ends(i int) error {
+// MustEndAt returns an error if the line has a word i.
+func (l Line) MustEndAt(i int) error {
 	if i < len(l.Words) {
-		return Wrong(l.Col(i), "", "unexpected %q", strings.TrimSpace(l.Words[i].Raw))
+		return ErrorAt(l.Col(i), "", "unexpected %q", strings.TrimSpace(l.Words[i].Raw))
 	}
 	return nil
 }

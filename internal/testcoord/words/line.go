@@ -51,7 +51,7 @@ func (l *Line) SplitWith(syntax command.Syntax, vars command.Lookup) error {
 // expandCode quotes the values of params. Bind does the same for the other variables.
 func expandCode(w command.Word, vars command.Lookup) (string, error) {
 	if at := strings.Index(w.Raw, openVar); at >= 0 {
-		return "", Wrong(w.Col+at, "", "control character in the line")
+		return "", ErrorAt(w.Col+at, "", "control character in the line")
 	}
 	return command.ExpandCode(w, func(name string) (string, error) {
 		value, err := vars(name)
@@ -187,7 +187,7 @@ func (l Line) Shown() Value[string] {
 // the step fails.
 type Mistake = command.UsageError
 
-// Wrong returns a Mistake. hint may be empty.
-func Wrong(col int, hint, format string, args ...any) error {
+// ErrorAt returns a Mistake. hint may be empty.
+func ErrorAt(col int, hint, format string, args ...any) error {
 	return &Mistake{Col: col, Msg: fmt.Sprintf(format, args...), Hint: hint}
 }

@@ -16,13 +16,13 @@ type Option struct{ Form, Meaning string }
 // Options is the table of a keyword. If several options fit, the first counts.
 type Options []Option
 
-// Given has the words of the options that a line has.
-type Given map[Option]Line
+// GivenOptions has the words of the options that a line has.
+type GivenOptions map[Option]Line
 
 // Cut returns the options of a line, and its other words. isName reports whether a word names a peer, and
 // so begins no option that could be a list of peers. It may be nil.
-func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given, err error) {
-	rest, given = l, Given{}
+func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given GivenOptions, err error) {
+	rest, given = l, GivenOptions{}
 	rest.Words = nil
 	for len(l.Words) > 0 {
 		o, n := all.First(l)
@@ -31,16 +31,16 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 			word = o.keyword() // it follows the time in "D into start"
 		}
 		name := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
-		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.lasts(l.After(n-1), m) {
+		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.endsInDuration(l.After(n-1), m) {
 			n = 0 // its value is missing, as in "recovery for 1s"
 		}
 		switch {
-		case name && !o.overrides(l, n), n == 0 && len(all.begunBy(l)) == 0:
+		case name && !o.winsOverPeerName(l, n), n == 0 && len(all.startingWith(l)) == 0:
 			rest.Words, n = append(rest.Words, l.Words[0]), 1
 		case n == 0:
-			return rest, nil, Wrong(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.begunBy(l))
+			return rest, nil, ErrorAt(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.startingWith(l))
 		case given.Has(o):
-			return rest, nil, Wrong(l.Col(0), "", "this option is already set by %q; remove one", given.Spelled(o))
+			return rest, nil, ErrorAt(l.Col(0), "", "this option is already set by %q; remove one", given.Spelled(o))
 		default:
 			given[o] = l.Part(0, n)
 		}
@@ -50,11 +50,11 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 }
 
 // Parse is like Cut, for a line that has only options.
-func (all Options) Parse(l Line) (Given, error) {
+func (all Options) Parse(l Line) (GivenOptions, error) {
 	rest, given, err := all.Cut(l, nil)
 	if len(rest.Words) > 0 {
 		hint := phrase.Nearest(rest.First(), all.Keywords())
-		return nil, Wrong(rest.Col(0), hint, "unexpected %q; valid options: %s", rest.Words[0].Raw, all)
+		return nil, ErrorAt(rest.Col(0), hint, "unexpected %q; valid options: %s", rest.Words[0].Raw, all)
 	}
 	return given, err
 }
@@ -75,7 +75,7 @@ func (o Option) length(l Line) (n int) {
 		case n == len(l.Words):
 			return 0
 		case part == "WHO":
-			who, _ := Who(l.After(n))
+			who, _ := CutPeers(l.After(n))
 			n += len(who.Words)
 		case isValue(part), canBeKeyword(l.Words[n], n) && slices.Contains(strings.Split(part, "|"), l.Words[n].Text):
 			n++
@@ -86,16 +86,16 @@ func (o Option) length(l Line) (n int) {
 	return n
 }
 
-// overrides reports whether the first n words are this option, although a peer has the name of the first.
-func (o Option) overrides(l Line, n int) bool {
+// winsOverPeerName reports whether the first n words are this option, although a peer has the name of the first.
+func (o Option) winsOverPeerName(l Line, n int) bool {
 	if strings.HasSuffix(o.Form, " D") {
-		return o.lasts(l, n)
+		return o.endsInDuration(l, n)
 	}
 	return n > 1 && isValue(o.Form[len(o.Form)-1:]) && n == len(l.Words)
 }
 
-// lasts reports whether the option ends in a duration, and the first n words do too.
-func (o Option) lasts(l Line, n int) bool {
+// endsInDuration reports whether the option ends in a duration, and the first n words do too.
+func (o Option) endsInDuration(l Line, n int) bool {
 	if n == 0 || !strings.HasSuffix(o.Form, " D") {
 		return false
 	}
@@ -114,7 +114,7 @@ func (o Option) keyword() string { return slices.DeleteFunc(strings.Fields(o.For
 // Keywords returns the words by which the options are known.
 func (all Options) Keywords() []string { return phrase.Each(all, Option.keyword) }
 
-func (all Options) begunBy(l Line) Options {
+func (all Options) startingWith(l Line) Options {
 	return slices.DeleteFunc(slices.Clone(all), func(o Option) bool { return !l.Is(0, o.keyword()) })
 }
 
@@ -124,10 +124,10 @@ func (all Options) String() string {
 }
 
 // Has reports whether the line has an option.
-func (g Given) Has(o Option) bool { return len(g[o].Words) > 0 }
+func (g GivenOptions) Has(o Option) bool { return len(g[o].Words) > 0 }
 
 // Spelled returns those of some options that the line has, as they were typed.
-func (g Given) Spelled(options ...Option) string {
+func (g GivenOptions) Spelled(options ...Option) string {
 	var typed []command.Word
 	for _, o := range options {
 		typed = append(typed, g[o].Words...)
@@ -136,7 +136,7 @@ func (g Given) Spelled(options ...Option) string {
 }
 
 // Duration parses the D of an option into to, if the line has the option.
-func (g Given) Duration(o Option, least time.Duration, to *Value[time.Duration]) (err error) {
+func (g GivenOptions) Duration(o Option, least time.Duration, to *Value[time.Duration]) (err error) {
 	if g.Has(o) {
 		*to, err = g[o].DurationFrom(slices.Index(strings.Fields(o.Form), "D"), least)
 	}

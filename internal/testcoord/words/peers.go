@@ -41,9 +41,9 @@ func (p Peers) Of(all []string) []string {
 	return phrase.Without(all, p.Except)
 }
 
-// Who splits a line after the words that select peers: a list, all, others, any or "any N",
+// CutPeers splits a line after the words that select peers: a list, all, others, any or "any N",
 // optionally followed by peers to leave out, such as !alice.
-func Who(l Line) (who, rest Line) {
+func CutPeers(l Line) (who, rest Line) {
 	count := min(1, len(l.Words))
 	if l.Is(0, "any") && beginsWithNumber(l.After(1)) {
 		count++
@@ -59,9 +59,9 @@ func Who(l Line) (who, rest Line) {
 func (n *Names) Select(l Line) (Value[Peers], error) {
 	switch {
 	case len(l.Words) == 0:
-		return Value[Peers]{}, Wrong(l.Col(0), "", "missing peer name")
+		return Value[Peers]{}, ErrorAt(l.Col(0), "", "missing peer name")
 	case l.UsesPeer():
-		return Value[Peers]{}, Wrong(l.Col(0), "", "$SELF and $I do not work in the name of the peer, only after it")
+		return Value[Peers]{}, ErrorAt(l.Col(0), "", "$SELF and $I do not work in the name of the peer, only after it")
 	}
 	return Read(l, n.peers)
 }
@@ -83,7 +83,7 @@ func (p *Peers) setSize(text string, col int) error {
 	case err == nil && n == 0, ok && q.Kind == quantity.Percentage && q.Value >= 0 && q.Value <= 1:
 		p.Any, p.Fraction = 1, &q.Value
 	default:
-		return Wrong(col, "", "\"any\" needs a number from 0 to %d, or a percentage from 0%% to 100%%", MaxPeers)
+		return ErrorAt(col, "", "\"any\" needs a number from 0 to %d, or a percentage from 0%% to 100%%", MaxPeers)
 	}
 	return nil
 }
@@ -95,7 +95,7 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 		switch {
 		case marked && i > 0:
 			if out.Except, err = n.List(except, col+1); slices.Contains(out.Except, "all") {
-				err = Wrong(col, "", "the selection excludes all peers")
+				err = ErrorAt(col, "", "the selection excludes all peers")
 			}
 		case text == "others":
 			out.Others = true
@@ -103,7 +103,7 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 			i++
 			err = out.setSize(l.Words[i].Text, l.Col(i))
 		case text == "any" && strings.IndexAny(l.After(i+1).First(), "0123456789") == 0:
-			err = Wrong(l.Col(i+1), "", "\"any\" needs a whole number or a percentage, as in \"any 3\" or \"any 30%%\"")
+			err = ErrorAt(l.Col(i+1), "", "\"any\" needs a whole number or a percentage, as in \"any 3\" or \"any 30%%\"")
 		case text == "any":
 			out.Any = 1
 		default:
@@ -114,7 +114,7 @@ func (n *Names) peers(l Line) (out Peers, err error) {
 		}
 	}
 	if err == nil && (out.Others || out.Any > 0) && len(out.Names) > 0 {
-		err = Wrong(l.Col(0), "", "\"others\" and \"any\" cannot be combined with other names")
+		err = ErrorAt(l.Col(0), "", "\"others\" and \"any\" cannot be combined with other names")
 	}
 	out.Names = distinct(out.Names)
 	if out.All {
