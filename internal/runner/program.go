@@ -26,7 +26,7 @@ func Find(of *suite.Suite, path string) error {
 		}
 		return fmt.Errorf("%s is Go source, and building it needs the \"go\" command: %w", path, err)
 	}
-	_, err := gobuild.Find(context.Background(), path, of.Near())
+	_, err := gobuild.Find(context.Background(), path, of.ProgramDir())
 	return err
 }
 
@@ -42,7 +42,7 @@ func IsNear(of *suite.Suite, path string) bool {
 
 // Build builds a program of the job's suite into a file. See IsSource.
 func Build(ctx context.Context, j *lab.Job, path string, t gobuild.Target, file string) error {
-	source, err := gobuild.Find(ctx, path, j.Suite.Near())
+	source, err := gobuild.Find(ctx, path, j.Suite.ProgramDir())
 	if err == nil {
 		err = gobuild.Builder{Say: j.Say}.Build(ctx, source, t, file)
 	}

@@ -108,7 +108,7 @@ func (s *session) watchPrograms(ctx context.Context, suites []*suite.Suite) {
 				continue
 			}
 			added[path] = true
-			if source, err := gobuild.Find(ctx, path, of.Near()); err == nil { // the run reports the error
+			if source, err := gobuild.Find(ctx, path, of.ProgramDir()); err == nil { // the run reports the error
 				s.programs.Add(ctx, source)
 			}
 		}

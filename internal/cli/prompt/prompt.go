@@ -191,7 +191,7 @@ func (p *Prompt) Lacks(text string) bool {
 	if own, _, is := p.lookupBuiltin(text); is {
 		return own.takesArgs && !own.argsOptional && !strings.Contains(text, " ")
 	}
-	return p.codeMode == "" && p.suite.Lacks(p.suite.WithLab(text))
+	return p.codeMode == "" && p.suite.IsIncomplete(p.suite.WithLab(text))
 }
 
 // Execute implements console.Language.

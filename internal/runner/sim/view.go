@@ -38,7 +38,7 @@ func isSystem(file string) bool {
 
 // newView returns a view with the system directories, and with the lines "visible".
 func newView(of *suite.Suite) *view {
-	v := &view{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.Near()), Root: rootOf(of)}}
+	v := &view{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.ProgramDir()), Root: rootOf(of)}}
 	v.Mounts = phrase.Each(systemMounts(), func(m machine.Mount) sim.Mount { return sim.Mount(m) })
 	for _, named := range of.Visible {
 		switch {
@@ -55,7 +55,7 @@ func newView(of *suite.Suite) *view {
 		if !named.IsProgram() {
 			continue
 		}
-		if e, err := findExecutable(named.Name, of.Near()); err == nil { // Parse reports the error
+		if e, err := findExecutable(named.Name, of.ProgramDir()); err == nil { // Parse reports the error
 			v.addProgram(e)
 		}
 	}
@@ -64,7 +64,7 @@ func newView(of *suite.Suite) *view {
 
 // rootOf returns the lowest directory that has a suite, and all that the suite names relative to itself.
 func rootOf(of *suite.Suite) string {
-	root := absolute(of.Near())
+	root := absolute(of.ProgramDir())
 	include := func(file string) {
 		for root != filepath.Dir(root) && !isInside(absolute(file), root) {
 			root = filepath.Dir(root)
@@ -86,7 +86,7 @@ func rootOf(of *suite.Suite) string {
 // isInCheckout reports whether the absolute path of a program seems to depend on where the suite is, as with
 // "maelstrom test --bin ../node". Both then share a directory, and nothing else needs that path.
 func isInCheckout(of *suite.Suite, program string) bool {
-	top, _, _ := strings.Cut(strings.TrimPrefix(absolute(of.Near()), "/"), "/")
+	top, _, _ := strings.Cut(strings.TrimPrefix(absolute(of.ProgramDir()), "/"), "/")
 	keepsPath := func(named suite.Visible) bool { return !named.Near && isInside(program, named.Name) }
 	return isInside(program, "/"+top) && !isSystem(program) && installationOf(program) == "" &&
 		!slices.ContainsFunc(of.Visible, keepsPath)

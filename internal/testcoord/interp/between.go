@@ -36,7 +36,7 @@ func (b *betweenSteps) enter(ctx context.Context, s *suite.Step) (leave func()) 
 	if !b.started.Swap(true) {
 		b.start()
 	}
-	return b.Enter(ctx, s.Background || s.Is(suite.Lingers), s.Exposure == suite.Guarded)
+	return b.Enter(ctx, s.Background || s.Is(suite.OnlyWaits), s.Exposure == suite.Guarded)
 }
 
 // end waits until all faults are over. If cut is set, it repairs them at once.

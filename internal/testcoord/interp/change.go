@@ -41,7 +41,7 @@ func (f *flow) setVersion(a *suite.Change) error {
 	if a.Version == "" {
 		return nil
 	}
-	if heirs := f.coord.suite.Heirs(f.names, a.Version); len(heirs) > 0 { // the parser cannot note "others" and variables
+	if heirs := f.coord.suite.PeersInheriting(f.names, a.Version); len(heirs) > 0 { // the parser cannot note "others" and variables
 		f.trace.Detail("%s overrides the program configured for %s", a.Version, phrase.JoinFirst(heirs, 5, ", "))
 	}
 	f.coord.NoteVersion(f.names, a.Version)

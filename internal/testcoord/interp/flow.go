@@ -165,7 +165,7 @@ func (f *flow) act(ctx context.Context) (err error) {
 		}
 		defer release()
 	}
-	if f.step.Is(suite.ChangesLab) && !f.step.Is(suite.Lingers) {
+	if f.step.Is(suite.ChangesLab) && !f.step.Is(suite.OnlyWaits) {
 		defer f.coord.faults.Changing(nil)()
 	}
 	err = f.run(ctx, a)

@@ -8,9 +8,9 @@ import (
 )
 
 func init() {
-	labKinds["add"] = &kind{
+	labKinds["add"] = &lineKind{
 		needs: CanAdd, args: 1, example: "lab add dave", parse: (*parser).add, table: "lab",
-		rows: []row{{"lab add NAME…", "starts new peers; `$PEERS` and `node_ids` list them up front"}},
+		rows: []docRow{{"lab add NAME…", "starts new peers; `$PEERS` and `node_ids` list them up front"}},
 	}
 }
 
@@ -34,7 +34,7 @@ func (p *parser) add(l words.Line) (any, error) {
 		a.Names = append(a.Names, phrase.Without(found, a.Names)...)
 		p.suite.Added = slices.Concat(p.suite.Added, phrase.Without(found, p.suite.Added))
 	}
-	p.named = true
+	p.namesPeers = true
 	return a, nil
 }
 

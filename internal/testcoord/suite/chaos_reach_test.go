@@ -50,7 +50,7 @@ func TestJudgedEvents(t *testing.T) {
 		s, err := Parse("x.lab", []byte("peers a b\ninvariant "+rule), Options{Table: chatTable(t), Runners: runners, Runner: "sim"})
 		if err != nil {
 			t.Errorf("%s: %v", rule, err)
-		} else if got := len(s.JudgedEvents()); got != want {
+		} else if got := len(s.InvariantEvents()); got != want {
 			t.Errorf("%s: got %d tests, want %d", rule, got, want)
 		}
 	}

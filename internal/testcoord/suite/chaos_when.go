@@ -35,8 +35,8 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 	return l, when.Part(0, n)
 }
 
-// doubtAbout returns a note if the text of a predicate has words that may be meant as an option, or "".
-func doubtAbout(predicate words.Line) string {
+// ambiguityNote returns a note if the text of a predicate has words that may be meant as an option, or "".
+func ambiguityNote(predicate words.Line) string {
 	text := bareText(predicate)
 	for i := 1; i < len(text.Words); i++ {
 		takesValue := text.Is(i, "at") || text.Is(i, "recovery") || text.Is(i, "keeping")

@@ -11,10 +11,10 @@ import (
 )
 
 func init() {
-	labKinds["churn"] = &kind{
-		needs: CanRestart, background: true, traits: Lingers, parse: (*parser).churn, table: "faults",
+	labKinds["churn"] = &lineKind{
+		needs: CanRestart, background: true, traits: OnlyWaits, parse: (*parser).churn, table: "faults",
 		options: churnOptions,
-		rows:    []row{{"lab churn OPTIONS", "lets peers [come and go](faults.md#churn); needs `up`, `down` and `for`"}},
+		rows:    []docRow{{"lab churn OPTIONS", "lets peers [come and go](faults.md#churn); needs `up`, `down` and `for`"}},
 	}
 }
 

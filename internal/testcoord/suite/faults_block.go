@@ -11,13 +11,13 @@ import (
 )
 
 func init() {
-	kinds["faults"] = &kind{
-		step: true, background: true, traits: HasBody | ListsFaults | ChangesLab | Lingers,
+	kinds["faults"] = &lineKind{
+		step: true, background: true, traits: HasBody | ListsFaults | ChangesLab | OnlyWaits,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
-		claims: func(_ *parser, l words.Line) bool {
+		matchesForm: func(_ *parser, l words.Line) bool {
 			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
 		},
-		table: "blocks", options: faultsOptions, rows: []row{
+		table: "blocks", options: faultsOptions, rows: []docRow{
 			{"faults OPTIONS", "injects lines such as `lab kill bob at 2s for 50ms` as [chaos](faults.md#chaos) does; fails if they exceed its [limits](faults.md#limits)"},
 		},
 	}
@@ -54,7 +54,7 @@ func (p *parser) timedFault(l words.Line) error {
 		return err
 	}
 	span := block.Span
-	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.around(Repeats) {
+	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.anyBlockIs(Repeats) {
 		return words.ErrorAt(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
@@ -108,9 +108,9 @@ func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fau
 	if err := p.needKind(l.Col(0), f.Kind); err != nil {
 		return f, err
 	}
-	named := p.named
-	defer func() { p.named = named }() // "others" does not depend on this line
-	to, err := p.formerOwner(given)
+	named := p.namesPeers
+	defer func() { p.namesPeers = named }() // "others" does not depend on this line
+	to, err := p.parseMoveTarget(given)
 	f.AsNew, f.Moves, f.To = given.Has(optAsNew), given.Has(optAndMove) || f.Kind == chaos.Move, to.V
 	p.suite.Renews = p.suite.Renews || f.AsNew
 	if f.Kind == chaos.Move {

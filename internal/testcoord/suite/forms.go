@@ -21,12 +21,12 @@ type Form struct {
 // Forms returns the forms of all lines that can follow the header of a suite.
 func Forms() []Form {
 	var out []Form
-	for _, of := range []map[string]*kind{kinds, labKinds} {
+	for _, of := range []map[string]*lineKind{kinds, labKinds} {
 		for _, word := range slices.Sorted(maps.Keys(of)) {
 			for _, r := range of[word].rows {
 				for line := range strings.SplitSeq(strings.ReplaceAll(r.line, `\|`, "|"), "`, `") {
 					if !of[word].header {
-						out = append(out, Form{line, link().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1"), of[word].options})
+						out = append(out, Form{line, markdownLink().ReplaceAllString(strings.ReplaceAll(r.meaning, "`", ""), "$1"), of[word].options})
 					}
 				}
 			}
@@ -35,19 +35,19 @@ func Forms() []Form {
 	return out
 }
 
-// link matches a link of the manual, and its text.
-var link = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
+// markdownLink matches a markdownLink of the manual, and its text.
+var markdownLink = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
 
 // RuleForms returns the forms of the placeholder RULE.
 func RuleForms() []string {
-	return phrase.Each(ruleRows, func(r row) string { return r.line })
+	return phrase.Each(ruleRows, func(r docRow) string { return r.line })
 }
 
 // Keywords returns the words that can begin a line, each with its forms in the manual.
 func Keywords() map[string][]string {
 	forms := map[string][]string{}
 	for _, word := range firstWords() {
-		forms[word] = phrase.Each(kinds[word].rows, func(r row) string { return r.line })
+		forms[word] = phrase.Each(kinds[word].rows, func(r docRow) string { return r.line })
 	}
 	return forms
 }

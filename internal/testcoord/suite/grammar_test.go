@@ -27,7 +27,7 @@ func TestGrammarIsUpToDate(t *testing.T) {
 // innerWords returns the keywords of expectations, predicates, rules and options.
 func innerWords() []string {
 	forms := slices.Concat(Keywords()["expect"], expect.Names(), RuleForms())
-	for _, of := range []map[string]*kind{kinds, labKinds} {
+	for _, of := range []map[string]*lineKind{kinds, labKinds} {
 		for k := range maps.Values(of) {
 			forms = append(forms, k.options.Keywords()...)
 		}

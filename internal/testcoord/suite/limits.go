@@ -58,8 +58,8 @@ func (p *parser) targets(given words.GivenOptions, step string, at *words.Value[
 	return err
 }
 
-// allowsAFault returns an error if it is known before the run that the limits of chaos allow no fault.
-func (p *parser) allowsAFault(a *Chaos, col int) error {
+// checkAllowsFault returns an error if it is known before the run that the limits of chaos allow no fault.
+func (p *parser) checkAllowsFault(a *Chaos, col int) error {
 	harmless := func(k chaos.Kind) bool { return !k.TakesDown() }
 	noneDown := a.Limits.Counts && a.Limits.Most.Known() && a.Limits.Most.V == 0
 	if noneDown && !slices.ContainsFunc(a.Kinds, harmless) {
@@ -68,8 +68,8 @@ func (p *parser) allowsAFault(a *Chaos, col int) error {
 	return nil
 }
 
-// reachesARouter returns an error if "at WHO" allows no fault of routers. It needs all peers of the suite.
-func (p *parser) reachesARouter(a *Chaos, col int) error {
+// checkReachesRouter returns an error if "at WHO" allows no fault of routers. It needs all peers of the suite.
+func (p *parser) checkReachesRouter(a *Chaos, col int) error {
 	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
 	if onlyRouters && a.HasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.Routed(a.At.V.Of(p.Names.Peers))) == 0 {
 		return words.ErrorAt(col, "", `cannot inject router faults: no peer after "at" has a router`)

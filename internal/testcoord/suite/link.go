@@ -11,14 +11,14 @@ import (
 )
 
 func init() {
-	kinds["link"] = &kind{
+	kinds["link"] = &lineKind{
 		header: true, args: 1, example: "link alice up 10Mbit/s down 50Mbit/s latency 10ms", parse: (*parser).link,
-		claims: func(p *parser, l words.Line) bool {
+		matchesForm: func(p *parser, l words.Line) bool {
 			who, rest := p.cutSettings(l.After(1))
 			_, err := network.ParseLinkSettings(rest.Text())
 			return len(who.Words) > 0 && err == nil
 		},
-		table: "header", rows: []row{
+		table: "header", rows: []docRow{
 			{"link WHO [up RATE] [down RATE] [latency D]", "gives each of these peers a [link](network.md) of its own"},
 			{"link WHO <-> WHO latency D", "sets the latency between two groups, in each direction"},
 		},
@@ -27,13 +27,13 @@ func init() {
 
 // link parses both forms of the line. It finds the peers at the end, because later lines may add some.
 func (p *parser) link(l words.Line) (any, error) {
-	if p.typed() { // in a file that the prompt includes
+	if p.atPrompt() { // in a file that the prompt includes
 		return nil, words.ErrorAt(l.Col(0), "", "links are configured before the run; put this line in a suite, and start with that file")
 	}
 	who, rest := p.cutSettings(l.After(1))
 	settings, err := network.ParseLinkSettings(rest.Text())
 	if err != nil {
-		return nil, ruleMistake(rest, err, "")
+		return nil, ruleError(rest, err, "")
 	}
 	sides, err := linkSides(who, rest.Col(0))
 	if err != nil {

@@ -9,17 +9,17 @@ import (
 type MachineLimits struct{ Disk, Memory int64 }
 
 func init() {
-	kinds["limit"] = &kind{
+	kinds["limit"] = &lineKind{
 		header: true, args: 2, example: "limit memory 8GiB", parse: (*parser).limit,
-		claims: func(_ *parser, l words.Line) bool { return readLimit(&MachineLimits{}, l) == nil },
-		table:  "header", rows: []row{
+		matchesForm: func(_ *parser, l words.Line) bool { return readLimit(&MachineLimits{}, l) == nil },
+		table:       "header", rows: []docRow{
 			{"limit disk|memory SIZE", "sets that [limit](simulation.md#limits) for each simulated machine; other runners ignore it"},
 		},
 	}
 }
 
 func (p *parser) limit(l words.Line) (any, error) {
-	if p.typed() { // in a file that the prompt includes
+	if p.atPrompt() { // in a file that the prompt includes
 		return nil, words.ErrorAt(l.Col(0), "", "limits are set before the run; put this line in a suite, and start with that file")
 	}
 	err := readLimit(&p.suite.MachineLimits, l)

@@ -8,12 +8,12 @@ import (
 
 func init() {
 	programKind("metrics", 1, "metrics GET http://localhost:8080/metrics", (*parser).metrics,
-		row{"metrics ACTION", "reads the program's own [metrics](servers.md#prometheus), in the text format of Prometheus"})
-	kinds["metrics"].claims = func(_ *parser, l words.Line) bool { return program.Line(textsOf(l.After(1))).IsRequest() }
+		docRow{"metrics ACTION", "reads the program's own [metrics](servers.md#prometheus), in the text format of Prometheus"})
+	kinds["metrics"].matchesForm = func(_ *parser, l words.Line) bool { return program.Line(textsOf(l.After(1))).IsRequest() }
 }
 
 func (p *parser) metrics(l words.Line) error {
-	if err := p.scope.once(l); err != nil {
+	if err := p.scope.rejectDuplicate(l); err != nil {
 		return err
 	}
 	action, err := p.action(l.After(1), expect.MetricsPage)

@@ -7,8 +7,8 @@ import (
 )
 
 func init() {
-	labKinds["move"] = &kind{
-		needs: CanMove, traits: UsesPeers, args: 1, example: "lab move alice", parse: (*parser).move, table: "lab", rows: []row{
+	labKinds["move"] = &lineKind{
+		needs: CanMove, traits: UsesPeers, args: 1, example: "lab move alice", parse: (*parser).move, table: "lab", rows: []docRow{
 			{"lab move WHO [to PEER]", "restarts a peer at a [fresh address](faults.md#moves), or at one that PEER had"},
 		},
 	}
@@ -17,12 +17,12 @@ func init() {
 // move parses "move WHO [to PEER]".
 func (p *parser) move(l words.Line) (any, error) {
 	who, given, errCut := words.Options{optTo}.Cut(l.After(1), p.isName)
-	to, err := p.formerOwner(given)
-	return &Change{Verb: words.Known("restart"), Moves: true, To: to}, cmp.Or(errCut, err, p.changed(who))
+	to, err := p.parseMoveTarget(given)
+	return &Change{Verb: words.Known("restart"), Moves: true, To: to}, cmp.Or(errCut, err, p.parseLabPeers(who))
 }
 
-// formerOwner parses "to PEER", if the line has it.
-func (p *parser) formerOwner(given words.GivenOptions) (to words.Value[string], err error) {
+// parseMoveTarget parses "to PEER", if the line has it.
+func (p *parser) parseMoveTarget(given words.GivenOptions) (to words.Value[string], err error) {
 	const example = "lab move alice to bob"
 	if !given.Has(optTo) {
 		return to, nil

@@ -15,10 +15,10 @@ const NeedsPowerCuts = "needs " + powerCuts
 const NeedsMachines = "needs " + machines
 
 func init() {
-	kinds["needs"] = &kind{
+	kinds["needs"] = &lineKind{
 		header: true, args: 1, example: NeedsPowerCuts, parse: (*parser).needs,
-		claims: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) || l.Is(1, machines) },
-		table:  "header", rows: []row{
+		matchesForm: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) || l.Is(1, machines) },
+		table:       "header", rows: []docRow{
 			{NeedsPowerCuts, "rejects runners where a kill is not a [power loss](faults.md#kills)"},
 			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#two-modes)"},
 		},

@@ -62,8 +62,8 @@ func (p *parser) cutFor(l words.Line) (words.Line, *words.Value[time.Duration], 
 	return l, length, cmp.Or(errCut, err)
 }
 
-// beforeTimes has the words that a duration follows, by the first word of a line. "" stands for commands.
-var beforeTimes = map[string]string{
+// wordsBeforeDurations has the words that a duration follows, by the first word of a line. "" stands for commands.
+var wordsBeforeDurations = map[string]string{
 	"lab":    "for at every longest recovery up down sleep slow latency",
 	"faults": "for recovery", "workload": "for", "measure": "for within after", "timeout": "timeout",
 	"expect": "within never always", "sometimes": "within never always", "invariant": "within", "retry": "within",
@@ -73,7 +73,7 @@ var beforeTimes = map[string]string{
 // joinUnits makes one word of each duration such as 500 ms, and notes the durations without a unit.
 // It leaves the commands and the texts of a line alone.
 func (p *parser) joinUnits(l words.Line, keyword string) words.Line {
-	before := strings.Fields(beforeTimes[keyword])
+	before := strings.Fields(wordsBeforeDurations[keyword])
 	for i := 1; i < len(l.Words) && (keyword == "lab" || keyword == "measure" || !isComparing(l.Words[i])); i++ {
 		isTime := slices.Contains(before, l.Words[i-1].Raw)
 		next, _ := p.Table.Find(l.Words[i+1:])

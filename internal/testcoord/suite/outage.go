@@ -12,9 +12,9 @@ import (
 const outageExample = "lab outage alice bob | * for 1h"
 
 func init() {
-	labKinds["outage"] = &kind{
-		background: true, traits: Lingers, args: 1, example: outageExample, parse: (*parser).outage, table: "faults",
-		rows: []row{{"lab outage LINKS for D", "partitions the peers, [restarts them meanwhile](faults.md#outages), and waits until it heals"}},
+	labKinds["outage"] = &lineKind{
+		background: true, traits: OnlyWaits, args: 1, example: outageExample, parse: (*parser).outage, table: "faults",
+		rows: []docRow{{"lab outage LINKS for D", "partitions the peers, [restarts them meanwhile](faults.md#outages), and waits until it heals"}},
 	}
 }
 

@@ -9,64 +9,64 @@ import (
 type parser struct {
 	Options
 	expect.Env
-	input
-	position
-	symbols
-	summary
-	pending
+	parserInput
+	parserPosition
+	symbolTable
+	parsedSoFar
+	deferredChecks
 	builtIn *command.Table // the commands of peerlab's own program
 	suite   *Suite
 	errs    Errors
 }
 
-// input is the text that remains.
-type input struct {
+// parserInput is the text that remains.
+type parserInput struct {
 	file    string       // the current file
 	lines   []words.Line // the remaining lines of the current file
 	outer   []words.Line // the remaining lines of the files that include it
-	from    []place      // the lines that include the current file
+	from    []sourcePos  // the lines that include the current file
 	bytes   int          // the total size of all files
 	stopped bool         // whether parsing has stopped because of too many mistakes or too much input
 }
 
-// position is the current line, and the blocks around it.
-type position struct {
+// parserPosition is the current line, and the blocks around it.
+type parserPosition struct {
 	current  words.Line
 	step     *Step
-	scope    *scope
+	scope    *programScope
 	selected *words.Value[words.Peers] // the peers that the line has named, or nil
 	blocks   []*Step                   // the innermost is last
 	rounds   int                       // how often each line in the innermost block runs
 	end      *words.Line               // the line that ends the innermost block, or nil
 }
 
-// symbols has what earlier lines have declared.
-type symbols struct {
-	vars       map[string]*variable
+// symbolTable has what earlier lines have declared.
+type symbolTable struct {
+	vars       map[string]*parsedVariable
 	rules      map[string]*declaredRule
 	defined    map[string]int          // the lines of header words
 	scripts    map[string][]ScriptLine // the commands of executed files, by the name of the file
 	repeatable map[string]*Step        // by the name of their measure
 	sections   []string                // their titles
-	parts      []*scope                // of all blocks "for"
+	parts      []*programScope         // of all blocks "for"
 }
 
-// summary describes the lines so far.
-type summary struct {
-	written       map[expect.Source]*Step // see StepAt
-	texts         map[string]int          // how many steps have each text
-	refused       map[place]bool          // see checkHasCommand
-	headerNeeds   []Ability               // no condition can skip their lines
-	hasSteps      bool                    // whether the current file has a step
-	hasBackground bool                    // whether a step runs in the background
-	asked         bool                    // whether a step needs an answer or an event of a peer
-	named         bool                    // whether a step names peers
+// parsedSoFar describes the lines so far.
+type parsedSoFar struct {
+	stepsBySource   map[expect.Source]*Step // see StepAt
+	texts           map[string]int          // how many steps have each text
+	reportedMissing map[sourcePos]bool      // see checkHasCommand
+	headerNeeds     []Ability               // no condition can skip their lines
+	hasSteps        bool                    // whether the current file has a step
+	hasBackground   bool                    // whether a step runs in the background
+	queriesPeers    bool                    // whether a step needs an answer or an event of a peer
+	namesPeers      bool                    // whether a step names peers
 }
 
-// pending is the work that needs the whole suite.
-type pending struct {
-	first    []func() // find the peers of blocks "for"
-	finally  []func() // checks
-	settled  bool     // whether settleAtEnd was called
-	finished bool     // whether Parse has returned
+// deferredChecks is the work that needs the whole suite.
+type deferredChecks struct {
+	resolveForBlocks []func() // find the peers of blocks "for"
+	endChecks        []func() // checks
+	kindCheckQueued  bool     // whether settleAtEnd was called
+	finished         bool     // whether Parse has returned
 }

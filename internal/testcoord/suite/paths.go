@@ -9,10 +9,10 @@ import (
 
 func init() {
 	const example = `paths from "../suites"`
-	kinds["paths"] = &kind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []row{
+	kinds["paths"] = &lineKind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []docRow{
 		{example, "as the first line, sets the base directory for this file's relative paths"},
 	}}
-	kinds["paths"].claims = func(_ *parser, l words.Line) bool { return l.Is(1, "from") }
+	kinds["paths"].matchesForm = func(_ *parser, l words.Line) bool { return l.Is(1, "from") }
 }
 
 func (p *parser) paths(l words.Line) (any, error) {
@@ -22,8 +22,8 @@ func (p *parser) paths(l words.Line) (any, error) {
 	case len(p.texts) > 1: // earlier lines have already looked for their files
 		return nil, words.ErrorAt(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}
-	if p.suite.PathsLine = l.No; p.Folder == "" {
-		p.suite.Folder = p.besideFile(l.Words[2].Text)
+	if p.suite.PathsLine = l.No; p.Dir == "" {
+		p.suite.Dir = p.relativeToFile(l.Words[2].Text)
 	}
 	return nil, l.MustEndAt(3)
 }
@@ -33,7 +33,7 @@ func (s *Suite) PathsFrom(dir string) string {
 	if len(s.Sources) == 1 && len(s.Files())+len(s.Copies) == 0 {
 		return ""
 	}
-	folder, _ := filepath.Abs(s.Folder) // without a working folder, the suite could not be read
+	folder, _ := filepath.Abs(s.Dir) // without a working folder, the suite could not be read
 	dir, _ = filepath.Abs(dir)
 	if withoutLinks(dir) == withoutLinks(folder) {
 		return ""

@@ -31,9 +31,9 @@ func (p *parser) chooseKind(l words.Line) error {
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
 		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}
-	p.Uncheckable, p.Foreign = p.blind(), !s.HasPeer()
+	p.Uncheckable, p.Foreign = p.uncheckable(), !s.HasPeer()
 	if s.HasPeer() {
-		table = withOthers(table, p.builtIn)
+		table = mergeCommands(table, p.builtIn)
 	} else {
 		table.Moved = map[string]string{"call": "only Maelstrom nodes have this command, and a \"ready\" or \"command\" line makes the program a server"}
 	}
@@ -44,8 +44,8 @@ func (p *parser) chooseKind(l words.Line) error {
 // noMembership is why a suite with the profile none cannot ask about members.
 const noMembership = `membership is disabled by "profile none"`
 
-// blind returns expect.Env.Blind for the lines so far.
-func (p *parser) blind() map[string]string {
+// uncheckable returns expect.Env.Blind for the lines so far.
+func (p *parser) uncheckable() map[string]string {
 	s := p.suite.Program
 	switch {
 	case !s.HasPeer():
@@ -76,9 +76,9 @@ func withoutPeer(s *program.Spec) map[string]string {
 	return blind
 }
 
-// withOthers returns the commands of a suite together with those of a peer. The suite's hide all others
+// mergeCommands returns the commands of a suite together with those of a peer. The suite's hide all others
 // that begin with the same word.
-func withOthers(own, others *command.Table) *command.Table {
+func mergeCommands(own, others *command.Table) *command.Table {
 	specs := phrase.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
 	hidden := func(name string) bool {
 		first, _, _ := strings.Cut(name, " ")
@@ -98,15 +98,15 @@ func withOthers(own, others *command.Table) *command.Table {
 	return all
 }
 
-// settleAtEnd checks the programs of all peers, at the first line that names one.
-func (p *parser) settleAtEnd(l words.Line) {
-	if p.settled {
+// checkProgramsAtEnd checks the programs of all peers, at the first line that names one.
+func (p *parser) checkProgramsAtEnd(l words.Line) {
+	if p.kindCheckQueued {
 		return
 	}
-	p.settled = true
+	p.kindCheckQueued = true
 	p.atEnd(l, func() error {
-		p.settleKind()
-		return cmp.Or(p.checkSameKind(l.Col(0)), p.checkFit(l.Col(0)))
+		p.finalizeProgramKind()
+		return cmp.Or(p.checkSameKind(l.Col(0)), p.checkRunnerFits(l.Col(0)))
 	})
 }
 
@@ -116,7 +116,7 @@ func (p *parser) checkSameKind(col int) error {
 	if len(p.errs) > 0 {
 		return nil // a wrong line may have named the program
 	}
-	if peer := p.lacking(p.Names.Peers, (*program.Spec).NamesProgram); peer != "" {
+	if peer := p.firstPeerWithout(p.Names.Peers, (*program.Spec).NamesProgram); peer != "" {
 		return words.ErrorAt(col, "", "%s has no program or image, so it would run peerlab's own program; %s", peer, why)
 	}
 	if s := p.suite.Program; s.Kind == program.Node && s.ImageCommand {
@@ -125,10 +125,10 @@ func (p *parser) checkSameKind(col int) error {
 	if p.suite.Program.Kind != program.Service {
 		return nil
 	}
-	if peer := p.lacking(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
+	if peer := p.firstPeerWithout(p.Names.Peers, func(s *program.Spec) bool { return s.Gets(program.VarCoordinator) }); peer != "" {
 		return words.ErrorAt(col, "", "%s is not passed $COORDINATOR, but other peers are services; %s", peer, why)
 	}
-	if peer := p.lacking(p.Names.Peers, isAlwaysService); peer != "" {
+	if peer := p.firstPeerWithout(p.Names.Peers, isAlwaysService); peer != "" {
 		return words.ErrorAt(col, "", "only some versions of the program of %s get $COORDINATOR; %s", peer, why)
 	}
 	return nil
@@ -141,14 +141,14 @@ func isAlwaysService(s *program.Spec) bool {
 	return s.Env.Has(v) || (s.Start.Has(v) || s.ImageArgs.Has(v)) && !slices.ContainsFunc(s.Versions, lacks)
 }
 
-// settleKind makes a program without ready and commands a server, if the suite asks nothing of it and
+// finalizeProgramKind makes a program without ready and commands a server, if the suite asks nothing of it and
 // the runner can run it as one. Nothing then says that it speaks Maelstrom's protocol.
-func (p *parser) settleKind() {
+func (p *parser) finalizeProgramKind() {
 	r, _ := p.runner()
 	s := p.suite.Program
 	listens := slices.Contains(r.Can, CanServer) && s.Gets(program.VarPort)
 	mayListen := slices.Contains(r.Can, CanOwnPorts)
-	if s.Kind == program.Node && !p.asked && (listens || mayListen) {
+	if s.Kind == program.Node && !p.queriesPeers && (listens || mayListen) {
 		s.Kind, p.Table = program.Server, &command.Table{} // without "call" for later lines
 	}
 }

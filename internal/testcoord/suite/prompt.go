@@ -52,7 +52,7 @@ func (s *Suite) SetCommands(versions []*command.Table) {
 	all.Metrics, all.Models, all.Rules, all.Moved = versions[0].Metrics, old.Models, old.Rules, old.Moved
 	all.MemberCommands, all.MemberMetrics = old.MemberCommands, old.MemberMetrics
 	own, _ := command.New(s.Program.Specs()...) // chooseKind has checked them
-	table := withOthers(own, all)
+	table := mergeCommands(own, all)
 	p.builtIn, p.Table, p.Commands = all, table, table
 }
 

@@ -22,13 +22,13 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	n := len(l.Words)
 	as := l.Col(max(0, n-2))
 	if n > 2 && l.Is(n-2, "as") {
-		if err := p.settable(l, n-1); err != nil {
+		if err := p.checkAssignable(l, n-1); err != nil {
 			return nil, err
 		}
 		if e.As = l.Words[n-1].Text; p.vars[e.As] != nil && p.vars[e.As].round {
 			return nil, words.ErrorAt(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
 		}
-		p.vars[e.As], l = &variable{}, l.Part(0, n-2)
+		p.vars[e.As], l = &parsedVariable{}, l.Part(0, n-2)
 	}
 	e.Rule, err = p.readRule(l, limit, func(who words.Line) error {
 		_, err := p.selectPeers(who)
@@ -42,7 +42,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 	case e.As != "" && e.Form == satisfy:
 		return nil, words.ErrorAt(as, "", `"as" does not work with "satisfy", which yields no value`)
 	case e.When == expect.Always:
-		p.step.traits |= Lingers
+		p.step.traits |= OnlyWaits
 		if e.Probe.Known() {
 			err = CheckLasting(l.Col(0), e.Probe.V)
 		}

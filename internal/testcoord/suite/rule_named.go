@@ -15,9 +15,9 @@ import (
 const ruleExample = `rule one-term = status jq 'map(.term) | unique | length == 1'`
 
 func init() {
-	kinds["rule"] = &kind{
+	kinds["rule"] = &lineKind{
 		header: true, args: 1, example: ruleExample, parse: (*parser).declareRule,
-		table: "header", rows: []row{
+		table: "header", rows: []docRow{
 			{"rule NAME = COMMAND jq EXPRESSION", "names a [rule over all peers](#rules-over-all-peers); EXPRESSION can also be the name of a `.jq` file"},
 		},
 	}
@@ -25,7 +25,7 @@ func init() {
 
 // declaredRule is a line "rule NAME = COMMAND jq EXPRESSION".
 type declaredRule struct {
-	place
+	sourcePos
 	command words.Line
 	jq      *expect.JQ
 }
@@ -38,11 +38,11 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 	case !words.ValidName(name):
 		return nil, words.ErrorAt(l.Col(1), "", "invalid rule name %q", name)
 	case before != nil:
-		return nil, words.ErrorAt(l.Col(1), "", "rule %s is already declared in %s", name, before.place)
+		return nil, words.ErrorAt(l.Col(1), "", "rule %s is already declared in %s", name, before.sourcePos)
 	case ofApp:
 		return nil, words.ErrorAt(l.Col(1), "", "an application already defines rule %s; choose another name", name)
 	}
-	r := &declaredRule{place: place{p.file, l.No}}
+	r := &declaredRule{sourcePos: sourcePos{p.file, l.No}}
 	p.rules[name] = r // also after a mistake, so that later lines find the name
 	switch {
 	case !l.Is(2, "=") || jq < 4 || jq == last:
@@ -68,7 +68,7 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 func (p *parser) readJQ(l words.Line) (jq *expect.JQ, err error) {
 	src, name := l.Words[1].Text, "jq"
 	if strings.EqualFold(filepath.Ext(src), ".jq") {
-		name = p.besideFile(src)
+		name = p.relativeToFile(src)
 		if err := p.readOther(l, name, func(content []byte) { src = string(content) }); err != nil {
 			return nil, err
 		}
@@ -94,7 +94,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	case declared != nil && declared.jq == nil: // its own line has the error
 		return expect.Probe{}, nil
 	case declared != nil:
-		p.checkHasCommand(l, p.nameOf(declared.command))
+		p.checkHasCommand(l, p.commandName(declared.command))
 		probe, _ := p.probes().SuiteRule(name, declared.command, declared.jq)
 		return probe, nil
 	case found:
@@ -113,7 +113,7 @@ func (p *parser) checkRuleCommand(l words.Line, text string) error {
 	line := words.Line{Src: text}
 	err := line.SplitWith(p.Table.Syntax(), nil)
 	if err == nil && len(line.Words) > 0 {
-		err = p.check(line)
+		err = p.checkCommand(line)
 	}
 	if err != nil {
 		return words.ErrorAt(l.Col(0), "", "rule %s has an invalid command %q: %s", l.First(), text, err)

@@ -210,9 +210,11 @@ func (p *parser) readProbe(r *Rule, l words.Line, read func(words.Line) (expect.
 	return err
 }
 
-func (p *parser) probes() expect.ProbeReader { return expect.ProbeReader{Env: &p.Env, Check: p.check} }
+func (p *parser) probes() expect.ProbeReader {
+	return expect.ProbeReader{Env: &p.Env, Check: p.checkCommand}
+}
 
 // negatedProbes is like probes, for a line that passes if its condition is never true.
 func (p *parser) negatedProbes() expect.ProbeReader {
-	return expect.ProbeReader{Env: p.Negated(), Check: p.check}
+	return expect.ProbeReader{Env: p.Negated(), Check: p.checkCommand}
 }

@@ -5,7 +5,7 @@ import (
 )
 
 func init() {
-	kinds["section"] = &kind{traits: Heading, args: 1, example: `section "the split"`, parse: (*parser).section, table: "lab", rows: []row{
+	kinds["section"] = &lineKind{traits: Heading, args: 1, example: `section "the split"`, parse: (*parser).section, table: "lab", rows: []docRow{
 		{`section "…"`, "begins a timed group of steps"},
 	}}
 }
@@ -14,7 +14,7 @@ func init() {
 type Section struct{ Title string }
 
 func (p *parser) section(l words.Line) (any, error) {
-	if p.around(Concurrent) {
+	if p.anyBlockIs(Concurrent) {
 		return nil, words.ErrorAt(l.Col(0), "", "a section cannot begin in a parallel block, where steps run at the same time")
 	}
 	title := l.After(1).Text()

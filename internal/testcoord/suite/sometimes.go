@@ -7,9 +7,9 @@ import (
 )
 
 func init() {
-	kinds["sometimes"] = &kind{
+	kinds["sometimes"] = &lineKind{
 		step: true, background: true, traits: NeverFails, args: 2, example: "sometimes all event lost",
-		parse: (*parser).sometimes, table: "expectations", rows: []row{
+		parse: (*parser).sometimes, table: "expectations", rows: []docRow{
 			{"sometimes WHO [within D] PREDICATE", "always passes, but [`explore`](explore.md) fails if no run makes it true at one of WHO"},
 		},
 	}

@@ -18,7 +18,7 @@ func (p *parser) needLabMetric(l words.Line, m expect.Metric) {
 		return
 	}
 	p.step.traits |= ReadsLab
-	p.atLast(l, func() error {
+	p.afterEndChecks(l, func() error {
 		if p.skipped() {
 			return nil
 		}

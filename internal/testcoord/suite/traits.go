@@ -7,7 +7,7 @@ type Traits uint16
 const (
 	UsesPeers   Traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
 	SparesPeers                    // it leaves its peers in a state that a restart or another fault would change
-	Lingers                        // it mainly lets time pass, so faults between steps may begin during it
+	OnlyWaits                      // it mainly lets time pass, so faults between steps may begin during it
 	ChangesLab                     // it belongs to the steps that break and repair the lab
 	Waits                          // it waits for other steps
 	OfRouters                      // its peers must have routers

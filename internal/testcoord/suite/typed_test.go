@@ -67,11 +67,11 @@ func TestLacks(t *testing.T) {
 		"alice": true, "alice member": true, "alice tell bob": true, "lab": true, "lab partition alice": true, "expect": true, "expect alice members": true,
 		"alice member list": false, "lab heal": false, "lab heal lab1": false, "expect alice members alive = 2": false, "lab nonsense": false,
 	} {
-		if got := s.Lacks(line); got != want {
+		if got := s.IsIncomplete(line); got != want {
 			t.Errorf("%q: got %v, want %v", line, got, want)
 		}
 	}
-	if s.Lacks("peers dora"); s.parser.Names.Peer("dora") {
+	if s.IsIncomplete("peers dora"); s.parser.Names.Peer("dora") {
 		t.Error("a line that was only checked has declared a peer")
 	}
 }

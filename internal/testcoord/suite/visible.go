@@ -26,10 +26,10 @@ func (v Visible) IsProgram() bool { return !strings.ContainsAny(v.Name, `/\`) }
 
 func init() {
 	const example = "visible ./lib /opt/kafka jq"
-	kinds["visible"] = &kind{
+	kinds["visible"] = &lineKind{
 		header: true, args: 1, example: example, parse: (*parser).visible,
-		claims: func(_ *parser, l words.Line) bool { return strings.Contains(l.After(1).First(), "/") },
-		table:  "header", rows: []row{
+		matchesForm: func(_ *parser, l words.Line) bool { return strings.Contains(l.After(1).First(), "/") },
+		table:       "header", rows: []docRow{
 			{example, "lets [unmodified programs](simulation.md#unmodified-programs) in a simulation read these paths, " +
 				"and start these programs in `PATH`"},
 		},
@@ -40,11 +40,11 @@ func init() {
 var simulatedPaths = []string{"/dev", "/proc", "/sys"}
 
 func (p *parser) visible(l words.Line) (any, error) {
-	if p.typed() { // in a file that the prompt includes
+	if p.atPrompt() { // in a file that the prompt includes
 		return nil, words.ErrorAt(l.Col(0), "", "files are made visible before the run; put this line in a suite, and start with that file")
 	}
 	for _, w := range l.Words[1:] {
-		v, clean := Visible{Name: w.Text, at: p.at(l, w.Col)}, path.Clean(w.Text)
+		v, clean := Visible{Name: w.Text, at: p.errorAt(l, w.Col)}, path.Clean(w.Text)
 		isSimulated := func(dir string) bool { return strings.HasPrefix(clean+"/", dir+"/") }
 		switch {
 		case clean == "/" || slices.ContainsFunc(simulatedPaths, isSimulated):
@@ -55,7 +55,7 @@ func (p *parser) visible(l words.Line) (any, error) {
 			home, _ := os.UserHomeDir() // without one, FindVisible reports the path
 			v.Name = filepath.Join(cmp.Or(home, "~"), w.Text[1:])
 		case strings.Contains(w.Text, "/") || clean == "." || clean == "..":
-			v.Name, _ = filepath.Abs(filepath.Join(p.folder(), w.Text)) // without a working folder, nothing is found
+			v.Name, _ = filepath.Abs(filepath.Join(p.currentDir(), w.Text)) // without a working folder, nothing is found
 			v.Near = true
 		}
 		p.suite.Visible = append(p.suite.Visible, v)
@@ -81,7 +81,7 @@ func (s *Suite) FindVisible(find func(Visible) error) error {
 // Modules returns the files and folders near a script that it loads, as for a copy of that script. It
 // looks no higher than the suite's folder.
 func (s *Suite) Modules(script string) (files []string) {
-	home, _ := filepath.Abs(s.Near()) // without a working folder, the suite could not be read
+	home, _ := filepath.Abs(s.ProgramDir()) // without a working folder, the suite could not be read
 	name, err := filepath.Rel(home, script)
 	if err != nil || !filepath.IsLocal(name) {
 		name = filepath.Base(script)

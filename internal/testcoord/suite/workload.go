@@ -10,9 +10,9 @@ import (
 )
 
 func init() {
-	kinds["workload"] = &kind{
-		step: true, background: true, traits: SendsLoad | Lingers, args: 1, needs: CanLoad, parse: (*parser).workload,
-		example: `workload register read "kv get" write "kv set" for 20s`, table: "programs", rows: []row{
+	kinds["workload"] = &lineKind{
+		step: true, background: true, traits: SendsLoad | OnlyWaits, args: 1, needs: CanLoad, parse: (*parser).workload,
+		example: `workload register read "kv get" write "kv set" for 20s`, table: "programs", rows: []docRow{
 			{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and checks the answers"},
 			{`workload register read "COMMAND" write "COMMAND" [cas "COMMAND"] [at WHO] [for D]`, "checks that keys are linearizable"},
 			{`workload set add "COMMAND" read "COMMAND" [at WHO] [for D]`, "checks that no value is lost"},
@@ -61,7 +61,7 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if s.Known() {
 		p.atEnd(l, func() error { return s.V.Check(len(p.Names.Peers)) })
 	}
-	return w, p.checkBeside(workload.Job{Settings: s.V})
+	return w, p.checkConcurrentWorkloads(workload.Job{Settings: s.V})
 }
 
 // nodeSettings parses the line of a workload for nodes.

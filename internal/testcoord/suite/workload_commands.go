@@ -27,7 +27,7 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 	w := &CommandWorkload{At: words.Known(words.Peers{All: true}), Skipped: p.skipped()}
 	l, who := cutAt(l)
 	if len(who.Words) > 0 {
-		if err := p.allPeers(who.After(1)); err != nil {
+		if err := p.parseStepPeers(who.After(1)); err != nil {
 			return nil, err
 		}
 		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
@@ -51,12 +51,12 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		}
 		return job.Check(len(peers))
 	})
-	return w, p.checkBeside(job)
+	return w, p.checkConcurrentWorkloads(job)
 }
 
-// checkBeside returns an error if a job collides with a workload that may still run.
-func (p *parser) checkBeside(job workload.Job) error {
-	for _, s := range p.beside() {
+// checkConcurrentWorkloads returns an error if a job collides with a workload that may still run.
+func (p *parser) checkConcurrentWorkloads(job workload.Job) error {
+	for _, s := range p.concurrentSteps() {
 		var other workload.Job
 		if w, ok := s.Action.(*CommandWorkload); ok && len(w.Jobs.V) > 0 && !w.Skipped {
 			other = w.Jobs.V[0]
@@ -117,12 +117,12 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 			return nil, words.ErrorAt(l.Col(len(l.Words)), "", `the workload %s needs a command; add %s "COMMAND"`, s.Name, name)
 		}
 	}
-	shapes, err := p.shapes(s.Name, given)
+	shapes, err := p.argumentShapes(s.Name, given)
 	return phrase.Each(shapes, func(c workload.Commands) workload.Job { return workload.Job{Settings: *s, Commands: c} }), err
 }
 
-// beside returns the earlier steps that may still run when the current step begins.
-func (p *parser) beside() (running []*Step) {
+// concurrentSteps returns the earlier steps that may still run when the current step begins.
+func (p *parser) concurrentSteps() (running []*Step) {
 	var visit func(steps []*Step, all bool)
 	visit = func(steps []*Step, all bool) {
 		for _, s := range steps {

@@ -11,33 +11,37 @@ import (
 // This file has the block "for", which gives some peers their own program.
 
 func init() {
-	kinds["for"] = &kind{
-		header: true, traits: HasBody, args: 1, example: "for alice,bob", parse: (*parser).readPart, table: "programs",
-		rows: []row{{"for WHO … end", "applies header lines to [some peers](servers.md#several-programs)"}},
+	kinds["for"] = &lineKind{
+		header: true, traits: HasBody, args: 1, example: "for alice,bob", parse: (*parser).parseForBlock, table: "programs",
+		rows: []docRow{{"for WHO … end", "applies header lines to [some peers](servers.md#several-programs)"}},
 	}
 }
 
-// scope has the general lines about programs, or those of one block "for".
-type scope struct {
+// programScope has the general lines about programs, or those of one block "for".
+type programScope struct {
 	spec      *program.Spec
 	lines     map[string]int // of the keywords that it may have once
 	used      bool           // whether it has a line
-	lastReady place          // the latest line "ready"
+	lastReady sourcePos      // the latest line "ready"
 
-	at    place      // the first line of a block
+	at    sourcePos  // the first line of a block
 	who   words.Line // the peers of a block; empty for the general lines
 	peers []string   // valid once all lines are parsed
 }
 
-func newScope(spec *program.Spec) *scope { return &scope{spec: spec, lines: map[string]int{}} }
+func newScope(spec *program.Spec) *programScope {
+	return &programScope{spec: spec, lines: map[string]int{}}
+}
 
-func (s *scope) isPart() bool { return len(s.who.Words) > 0 }
+func (s *programScope) isForBlock() bool { return len(s.who.Words) > 0 }
 
 // has reports whether the lines are for a peer.
-func (s *scope) has(peer string) bool { return !s.isPart() || slices.Contains(s.peers, peer) }
+func (s *programScope) has(peer string) bool {
+	return !s.isForBlock() || slices.Contains(s.peers, peer)
+}
 
-// once returns an error if the scope already has a line with this keyword.
-func (s *scope) once(l words.Line) error {
+// rejectDuplicate returns an error if the scope already has a line with this keyword.
+func (s *programScope) rejectDuplicate(l words.Line) error {
 	if before, ok := s.lines[l.First()]; ok {
 		return words.ErrorAt(l.Col(0), "", "%s is already set in line %d", l.First(), before)
 	}
@@ -45,21 +49,21 @@ func (s *scope) once(l words.Line) error {
 	return nil
 }
 
-// readPart parses a block "for" up to its end.
-func (p *parser) readPart(l words.Line) (any, error) {
+// parseForBlock parses a block "for" up to its end.
+func (p *parser) parseForBlock(l words.Line) (any, error) {
 	if len(p.blocks) > 0 {
 		return nil, words.ErrorAt(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
 	}
 	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
-	part.at, part.who = place{p.file, l.No}, l.After(1)
+	part.at, part.who = sourcePos{p.file, l.No}, l.After(1)
 	earlier := p.parts
 	p.parts = append(p.parts, part)
 	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
 	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
-	p.first = append(p.first, func() {
+	p.resolveForBlocks = append(p.resolveForBlocks, func() {
 		p.file, p.from = file, from
 		var err error
-		part.peers, err = p.mentioned(part.who)
+		part.peers, err = p.resolvePeers(part.who)
 		general.spec.Parts[at].Peers = part.peers
 		for i := 0; i < len(earlier) && err == nil; i++ {
 			err = p.checkOverlap(l, part, earlier[i])
@@ -79,8 +83,8 @@ func (p *parser) readPart(l words.Line) (any, error) {
 	return nil, nil
 }
 
-// mentioned returns the peers of names and groups. All peers of the suite must be known.
-func (p *parser) mentioned(l words.Line) (peers []string, err error) {
+// resolvePeers returns the peers of names and groups. All peers of the suite must be known.
+func (p *parser) resolvePeers(l words.Line) (peers []string, err error) {
 	for _, w := range l.Words {
 		found, err := p.Names.Mentioned(w.Text, w.Col)
 		if err != nil {
@@ -94,9 +98,9 @@ func (p *parser) mentioned(l words.Line) (peers []string, err error) {
 	return peers, nil
 }
 
-// checkInPart returns an error for a line that a block "for" cannot have.
-func (p *parser) checkInPart(l words.Line) error {
-	if k := kinds[l.First()]; !p.scope.isPart() || l.Is(0, "end") || k != nil && k.program && !l.Words[0].Quoted {
+// checkInForBlock returns an error for a line that a block "for" cannot have.
+func (p *parser) checkInForBlock(l words.Line) error {
+	if k := kinds[l.First()]; !p.scope.isForBlock() || l.Is(0, "end") || k != nil && k.program && !l.Words[0].Quoted {
 		return nil
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })
@@ -104,8 +108,8 @@ func (p *parser) checkInPart(l words.Line) error {
 		`a "for" block can contain only %s, and then "end"`, phrase.List(allowed))
 }
 
-// lacking returns the first of some peers whose spec lacks a property, or "".
-func (p *parser) lacking(peers []string, has func(*program.Spec) bool) string {
+// firstPeerWithout returns the first of some peers whose spec lacks a property, or "".
+func (p *parser) firstPeerWithout(peers []string, has func(*program.Spec) bool) string {
 	for _, peer := range peers {
 		if !has(p.suite.Program.Of(peer)) {
 			return peer
@@ -116,7 +120,7 @@ func (p *parser) lacking(peers []string, has func(*program.Spec) bool) string {
 
 // peersInScope returns the peers that the current line is for. All peers of the suite must be known.
 func (p *parser) peersInScope() []string {
-	if p.scope.isPart() {
+	if p.scope.isForBlock() {
 		return p.scope.peers
 	}
 	return p.Names.Peers
@@ -145,11 +149,11 @@ func (p *parser) checkHasCommand(l words.Line, name string) {
 		l = p.current
 	}
 	p.checkSelected(l, func(peers []string) error {
-		peer := p.lacking(peers, has)
-		if peer == "" || p.refused[place{p.file, l.No}] { // the parser may try a command in several forms
+		peer := p.firstPeerWithout(peers, has)
+		if peer == "" || p.reportedMissing[sourcePos{p.file, l.No}] { // the parser may try a command in several forms
 			return nil
 		}
-		p.refused[place{p.file, l.No}] = true
+		p.reportedMissing[sourcePos{p.file, l.No}] = true
 		owners := slices.DeleteFunc(slices.Clone(p.Names.Peers), func(name string) bool { return !has(p.suite.Program.Of(name)) })
 		return words.ErrorAt(l.Col(0), "", "%s has no command %q; it is defined only for %s", peer, name, phrase.JoinFirst(owners, 5, ", "))
 	})

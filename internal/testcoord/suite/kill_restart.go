@@ -23,12 +23,12 @@ type Change struct {
 	To    words.Value[string]
 }
 
-// changes are the verbs of Change.
-var changes = []string{"freeze", "kill", "restart", "stop", "thaw"}
+// changeVerbs are the verbs of Change.
+var changeVerbs = []string{"freeze", "kill", "restart", "stop", "thaw"}
 
 func init() {
 	add := func(verb string, needs Ability, line, meaning string) {
-		labKinds[verb] = &kind{needs: needs, args: 1, example: "lab " + verb + " alice", parse: (*parser).change, table: "lab", rows: []row{{line, meaning}}}
+		labKinds[verb] = &lineKind{needs: needs, args: 1, example: "lab " + verb + " alice", parse: (*parser).change, table: "lab", rows: []docRow{{line, meaning}}}
 	}
 	add("kill", CanKill, "lab kill WHO [OPTIONS]",
 		"kills a peer without warning: by SIGKILL, or by [power loss](faults.md#kills) in a simulation")
@@ -36,7 +36,7 @@ func init() {
 	add("stop", "", "lab stop WHO [for D]", "shuts a peer down gracefully")
 	add("restart", CanRestart, "lab restart WHO [as new]", "stops a peer if it is running, and starts it again; `as new` erases its member list and its files")
 	restart := labKinds["restart"]
-	restart.rows = append(restart.rows, row{"lab restart WHO as NAME", "restarts it with [another program](servers.md#upgrades), and keeps its files"})
+	restart.rows = append(restart.rows, docRow{"lab restart WHO as NAME", "restarts it with [another program](servers.md#upgrades), and keeps its files"})
 	add("freeze", CanFreeze, "lab freeze WHO [for D]", "pauses a peer's process (SIGSTOP) with all its connections open")
 	add("thaw", CanFreeze, "lab thaw WHO", "resumes it")
 }
@@ -54,22 +54,22 @@ func (p *parser) change(l words.Line) (any, error) {
 		rest, length, err := p.cutFor(l.After(1))
 		if l.Is(0, "freeze") || length != nil || err != nil {
 			f := chaos.Fault{Kind: chaos.Kind(l.First())}
-			return &Fault{words.Known(f), length}, cmp.Or(err, p.changed(rest), p.needKind(l.Col(0), f.Kind))
+			return &Fault{words.Known(f), length}, cmp.Or(err, p.parseLabPeers(rest), p.needKind(l.Col(0), f.Kind))
 		}
 	}
 	verb, err := words.Read(l.Part(0, 1), func(l words.Line) (string, error) {
-		return l.First(), l.OneOf("an action allowed in a variable", changes)
+		return l.First(), l.OneOf("an action allowed in a variable", changeVerbs)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &Change{Verb: verb}, p.changed(l.After(1))
+	return &Change{Verb: verb}, p.parseLabPeers(l.After(1))
 }
 
 // restartAs parses the peers of a restart, and the word after "as".
 func (p *parser) restartAs(who, as words.Line) (any, error) {
 	a, name := &Change{Verb: words.Known("restart")}, as.First()
-	if err := p.changed(who); err != nil || as.Is(0, "new") {
+	if err := p.parseLabPeers(who); err != nil || as.Is(0, "new") {
 		a.AsNew, p.suite.Renews = true, true
 		return a, err
 	}
@@ -83,10 +83,10 @@ func (p *parser) restartAs(who, as words.Line) (any, error) {
 			`expected "new" or a program name after "as"; declare programs in the header, as in: program v2 = ./server-v2`)
 	}
 	p.checkSelected(as, func(peers []string) error {
-		if peer := p.lacking(peers, has); peer != "" {
+		if peer := p.firstPeerWithout(peers, has); peer != "" {
 			return words.ErrorAt(as.Col(0), "", "%s has no program %q", peer, name)
 		}
-		if heirs := p.suite.Heirs(peers, name); len(heirs) > 0 && len(peers) > 1 {
+		if heirs := p.suite.PeersInheriting(peers, name); len(heirs) > 0 && len(peers) > 1 {
 			p.note(as, `%s also replaces the program that a "for" block gives %s`, name, phrase.JoinFirst(heirs, 5, ", "))
 		}
 		return nil
@@ -126,7 +126,7 @@ func (p *parser) kill(l words.Line) (any, error) {
 	}
 	p.suite.CutsPower = p.suite.CutsPower || !f.Process
 	p.suite.Silences = p.suite.Silences || f.Silent && !p.skipped()
-	return &Fault{words.Known(f), length}, cmp.Or(p.changed(who), err)
+	return &Fault{words.Known(f), length}, cmp.Or(p.parseLabPeers(who), err)
 }
 
 // isName reports whether a word names a peer or a group. Without a line "peers", a later line may be the
@@ -145,12 +145,12 @@ func (p *parser) isName(word string) bool {
 	return p.declares(word) || !p.Names.Closed && slices.ContainsFunc(p.lines, usesAsPeer)
 }
 
-// changed parses the peers of a "lab" step.
-func (p *parser) changed(l words.Line) error {
+// parseLabPeers parses the peers of a "lab" step.
+func (p *parser) parseLabPeers(l words.Line) error {
 	for i := range l.Words {
 		if l.Is(i, "as") {
 			return words.ErrorAt(l.Col(i), "", `"as" is valid only in "lab restart WHO as NAME"`)
 		}
 	}
-	return p.allPeers(l)
+	return p.parseStepPeers(l)
 }

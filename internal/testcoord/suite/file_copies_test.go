@@ -73,7 +73,7 @@ func TestFilesNextToSuite(t *testing.T) {
 	err := cmp.Or(
 		os.WriteFile(dir+"/empty.conf", nil, 0o600),
 		os.WriteFile(dir+"/main.conf", []byte("log app.log\ninclude ./main.conf;\ninclude \"sub/*.conf\"\ninclude ../*"), 0o600),
-		os.Truncate(dir+"/big.d/file", maxFolderBytes+1),
+		os.Truncate(dir+"/big.d/file", maxDirBytes+1),
 		os.Symlink("../a.conf", dir+"/conf.d/link"), os.Symlink(".", dir+"/conf.d/loop"), os.Symlink("none", dir+"/conf.d/broken"),
 	)
 	if err != nil {

@@ -20,8 +20,8 @@ var (
 	// word, because a folder "env" may have thousands of files.
 	moduleName = regexp.MustCompile(`^#!.*|[\pL\d_-]+`)
 	fileName   = regexp.MustCompile(`[\pL\d_.-]+`)
-	// importing matches a statement that loads a module, such as "import app" or "require('./conf.json')".
-	importing = regexp.MustCompile(`(?m)^[ \t]*(import|from \S+ import|source|\.) [^;#\n]*|\brequire\w*[ (]+["'][^"'\n]*`)
+	// importStatement matches a statement that loads a module, such as "import app" or "require('./conf.json')".
+	importStatement = regexp.MustCompile(`(?m)^[ \t]*(import|from \S+ import|source|\.) [^;#\n]*|\brequire\w*[ (]+["'][^"'\n]*`)
 )
 
 // modulesOf returns the code in a script's language that is near it, and that the script or another module
@@ -36,7 +36,7 @@ func modulesOf(script Entry) (found [][]Entry) {
 		return slices.DeleteFunc(slices.Clone(entries), isOther)
 	}
 	unnamed := map[string][]Entry{} // by the part of their name before the first dot
-	for _, e := range neighbours(script) {
+	for _, e := range filesNextTo(script) {
 		if base := path.Base(e.Name); !slices.Contains(nodeFiles, base) {
 			stem, _, _ := strings.Cut(base, ".")
 			unnamed[stem] = append(unnamed[stem], e)
@@ -70,16 +70,16 @@ func modulesOf(script Entry) (found [][]Entry) {
 
 // importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in the folder "app".
 func importedBy(text string) (names []string) {
-	for _, name := range fileName.FindAllString(strings.Join(importing.FindAllString(text, -1), " "), -1) {
+	for _, name := range fileName.FindAllString(strings.Join(importStatement.FindAllString(text, -1), " "), -1) {
 		stem, _, _ := strings.Cut(name, ".")
 		names = append(names, name, stem)
 	}
 	return names
 }
 
-// neighbours returns the files and folders next to a script. For "src/main.py", it adds those next to "src".
+// filesNextTo returns the files and folders next to a script. For "src/main.py", it adds those next to "src".
 // They have no mode.
-func neighbours(script Entry) (all []Entry) {
+func filesNextTo(script Entry) (all []Entry) {
 	for name, from := script.Name, script.From; path.Base(name) == filepath.Base(from) && name != "."; {
 		name, from = path.Dir(name), filepath.Dir(from)
 		inside, _ := os.ReadDir(from) // an unreadable folder has no modules

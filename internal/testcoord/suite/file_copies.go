@@ -13,13 +13,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Near returns the folder from which the main file finds programs and their files.
-func (s *Suite) Near() string { return cmp.Or(s.near, s.Folder) }
+// ProgramDir returns the folder from which the main file finds programs and their files.
+func (s *Suite) ProgramDir() string { return cmp.Or(s.near, s.Dir) }
 
-// folder is like Suite.Near, for the current file.
-func (p *parser) folder() string {
+// currentDir is like Suite.Near, for the current file.
+func (p *parser) currentDir() string {
 	if p.file == p.suite.File {
-		return p.suite.Near()
+		return p.suite.ProgramDir()
 	}
 	return filepath.Dir(p.file)
 }
@@ -46,11 +46,11 @@ func (s *Suite) CopiesOf(peer string) (entries []Entry) {
 	return entries
 }
 
-// nextToSuite returns word i as a program gets it. The word, or the value of --flag=value, may name a file
+// resolveFileArg returns word i as a program gets it. The word, or the value of --flag=value, may name a file
 // or folder next to the suite. ./NAME and ../NAME then become whole paths. Other names become copies. They
 // need a dot or a slash, so that "--dir data" never brings old data. folder leads to the copies if the
 // program works elsewhere.
-func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
+func (p *parser) resolveFileArg(l words.Line, i int, folder string) string {
 	text := l.Words[i].Text
 	flag, name := "", filepath.ToSlash(text)
 	if before, value, ok := strings.Cut(text, "="); ok && strings.HasPrefix(text, "-") {
@@ -60,7 +60,7 @@ func (p *parser) nextToSuite(l words.Line, i int, folder string) string {
 	if !isName || !strings.ContainsAny(name, "./") {
 		return text
 	}
-	whole, _ := filepath.Abs(filepath.Join(p.folder(), name)) // without a working folder, nothing is found
+	whole, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working folder, nothing is found
 	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers, p.scope.has), isAbsent)
 	if len(paths) == 0 {
 		return text
@@ -123,7 +123,7 @@ func isExplicit(name string) bool {
 // copied gets a note, because the word may only happen to be the name of a file.
 func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	peers := p.Names.Peers
-	if words.BeforeVariables(whole) == whole && !p.scope.isPart() {
+	if words.BeforeVariables(whole) == whole && !p.scope.isForBlock() {
 		peers = []string{""}
 	}
 	for i, peer := range peers {
@@ -163,6 +163,6 @@ func isAbsent(file string) bool {
 func (p *parser) note(l words.Line, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if !slices.ContainsFunc(p.suite.Notes, func(old string) bool { return strings.HasSuffix(old, text) }) {
-		p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", place{p.file, l.No}, text))
+		p.suite.Notes = append(p.suite.Notes, fmt.Sprintf("%s: %s", sourcePos{p.file, l.No}, text))
 	}
 }

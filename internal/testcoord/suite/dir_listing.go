@@ -12,8 +12,8 @@ import (
 
 // Limits of a folder that is copied to machines.
 const (
-	maxEntries     = 10_000
-	maxFolderBytes = 256 << 20
+	maxEntries  = 10_000
+	maxDirBytes = 256 << 20
 )
 
 // Entry is a file or a folder for a machine.
@@ -27,18 +27,18 @@ type Entry struct {
 // List returns a file, or a folder and then all that it has, under a new name. It follows symbolic links,
 // so that no copy leads back to the original. It leaves out sockets, broken links and loops of links.
 func List(from, name string) ([]Entry, error) {
-	var l listing
+	var l dirListing
 	err := l.add(from, name, nil)
 	return l.entries, err
 }
 
-type listing struct {
+type dirListing struct {
 	entries []Entry
 	bytes   int64
 }
 
 // add adds a file or a folder. above has the folders around it.
-func (l *listing) add(from, name string, above []fs.FileInfo) error {
+func (l *dirListing) add(from, name string, above []fs.FileInfo) error {
 	if len(above) > 0 && isAbsent(from) {
 		return nil
 	}
@@ -51,8 +51,8 @@ func (l *listing) add(from, name string, above []fs.FileInfo) error {
 	if err != nil || slices.ContainsFunc(above, func(o fs.FileInfo) bool { return os.SameFile(o, info) }) {
 		return err
 	}
-	if l.bytes += info.Size(); len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxFolderBytes) {
-		return fmt.Errorf("the directory has more than %d files or %d MiB", maxEntries, maxFolderBytes>>20)
+	if l.bytes += info.Size(); len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxDirBytes) {
+		return fmt.Errorf("the directory has more than %d files or %d MiB", maxEntries, maxDirBytes>>20)
 	}
 	if !info.IsDir() {
 		l.entries = append(l.entries, Entry{name, from, info.Mode().Perm()})
@@ -67,13 +67,13 @@ func (l *listing) add(from, name string, above []fs.FileInfo) error {
 	return err
 }
 
-// include matches a line such as "include auth.conf;" or "import conf.d/*.conf".
-var include = regexp.MustCompile(`(?im)^[ \t]*[!.@]?(?:include\w*|import)[ \t=:]+["']?([-\w.*][-\w.*/]*)`)
+// includeLine matches a line such as "includeLine auth.conf;" or "import conf.d/*.conf".
+var includeLine = regexp.MustCompile(`(?im)^[ \t]*[!.@]?(?:include\w*|import)[ \t=:]+["']?([-\w.*][-\w.*/]*)`)
 
 // includedBy returns the files that a configuration includes. Programs look for them next to it.
 func includedBy(config Entry) (found []Entry) {
 	dir := filepath.Dir(config.From)
-	for _, m := range include.FindAllSubmatch(textOf(config.From), -1) {
+	for _, m := range includeLine.FindAllSubmatch(textOf(config.From), -1) {
 		names, _ := fs.Glob(os.DirFS(dir), path.Clean(string(m[1]))) // the pattern has no other sign than *
 		for _, name := range names {
 			if from := filepath.Join(dir, name); isFile(from) {

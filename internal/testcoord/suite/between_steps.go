@@ -33,27 +33,27 @@ type BetweenPlan struct {
 	Spared []string // peers whose state a restart or a fault would change: the suite has stopped or broken a part
 }
 
-// errNoPlace is the mistake of a suite without steps for "between steps".
-var errNoPlace = errors.New("cannot inject faults between steps; add a step after the first \"init\"")
+// errNoExposedSteps is the mistake of a suite without steps for "between steps".
+var errNoExposedSteps = errors.New("cannot inject faults between steps; add a step after the first \"init\"")
 
-func errTwice(first *BetweenPlan) error {
+func errDuplicateBetween(first *BetweenPlan) error {
 	return fmt.Errorf("line %d already adds faults between steps", first.Step.Line)
 }
 
 // between plans the faults of a line with the words "between steps".
 func (p *parser) between(l words.Line) error {
 	switch {
-	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.typed():
+	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.atPrompt():
 		return words.ErrorAt(l.Col(0), "", "\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
 	case p.suite.Between != nil:
-		return words.ErrorAt(l.Col(0), "", "%s", errTwice(p.suite.Between))
+		return words.ErrorAt(l.Col(0), "", "%s", errDuplicateBetween(p.suite.Between))
 	}
 	plan := &BetweenPlan{Step: p.step}
 	p.suite.Between = plan
 	p.atEnd(l, func() error {
 		p.suite.Steps = slices.DeleteFunc(p.suite.Steps, func(s *Step) bool { return s == plan.Step })
 		if plan.expose(p.suite, p.Names.Peers); plan.Steps == 0 && len(p.errs) == 0 {
-			return words.ErrorAt(l.Col(0), "", "%s", errNoPlace)
+			return words.ErrorAt(l.Col(0), "", "%s", errNoExposedSteps)
 		}
 		plan.Step.Background = true
 		return nil

@@ -14,7 +14,7 @@ import (
 
 // checkOverlap compares a block "for" with an earlier one. A block may replace lines of a block that has
 // all its peers. If it is the other way round, a line about the program could never count.
-func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
+func (p *parser) checkOverlap(l words.Line, part, earlier *programScope) error {
 	shared := slices.DeleteFunc(slices.Clone(part.peers), func(peer string) bool { return !earlier.has(peer) })
 	if len(shared) == 0 || len(shared) == len(part.peers) {
 		return nil
@@ -22,7 +22,7 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
 	hidden := len(shared) == len(earlier.peers) && part.at.file == earlier.at.file
 	before, now := settingsOf(earlier.spec), settingsOf(part.spec)
 	if _, ok := before["program"]; !ok && earlier.spec.HasImage() {
-		before["program"] = setting{} // the command of the image, which a suite may mean to replace
+		before["program"] = blockSetting{} // the command of the image, which a suite may mean to replace
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		old, ok := before[name]
@@ -38,34 +38,34 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *scope) error {
 	return nil
 }
 
-// setting is a line that a later block can replace.
-type setting struct {
+// blockSetting is a line that a later block can replace.
+type blockSetting struct {
 	value     string
 	isProgram bool
 }
 
 // settingsOf returns the settings of a block by their first words, such as "command get".
-func settingsOf(s *program.Spec) map[string]setting {
-	all := map[string]setting{}
+func settingsOf(s *program.Spec) map[string]blockSetting {
+	all := map[string]blockSetting{}
 	if start := slices.Concat(s.Start, s.ImageArgs); len(start) > 0 {
-		all["program"] = setting{start.String(), true}
+		all["program"] = blockSetting{start.String(), true}
 	}
 	if s.HasImage() {
-		all["image"] = setting{s.Image, true}
+		all["image"] = blockSetting{s.Image, true}
 	}
 	for _, v := range s.Versions {
-		all["program "+v.Name] = setting{v.Start.String(), true}
+		all["program "+v.Name] = blockSetting{v.Start.String(), true}
 	}
 	if len(s.Ready) > 0 {
-		all["ready"] = setting{value: fmt.Sprint(s.Ready)}
+		all["ready"] = blockSetting{value: fmt.Sprint(s.Ready)}
 	}
 	for _, c := range s.Commands {
-		all["command "+c.Name] = setting{value: fmt.Sprint(c)}
+		all["command "+c.Name] = blockSetting{value: fmt.Sprint(c)}
 	}
 	return all
 }
 
-// Heirs returns the peers whose block has a program, but leaves a version to earlier lines.
-func (s *Suite) Heirs(peers []string, version string) []string {
+// PeersInheriting returns the peers whose block has a program, but leaves a version to earlier lines.
+func (s *Suite) PeersInheriting(peers []string, version string) []string {
 	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
 }

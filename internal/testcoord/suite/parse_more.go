@@ -9,8 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// Lacks reports whether a word is missing at the end of a line.
-func (s *Suite) Lacks(line string) bool {
+// IsIncomplete reports whether a word is missing at the end of a line.
+func (s *Suite) IsIncomplete(line string) bool {
 	forget, err := s.ParseMore(line)
 	forget()
 	mistakes, _ := errors.AsType[Errors](err)
@@ -22,19 +22,19 @@ func (s *Suite) Current() *Suite { return s.parser.suite }
 
 // StepAt returns a line of the suite's files. One that is no step has no action.
 func (s *Suite) StepAt(source expect.Source) (*Step, bool) {
-	step, found := s.parser.written[source]
+	step, found := s.parser.stepsBySource[source]
 	return step, found
 }
 
-// typed reports whether the parser reads lines of Live, and not the file of the suite.
-func (p *parser) typed() bool { return p.suite.parser != nil }
+// atPrompt reports whether the parser reads lines of Live, and not the file of the suite.
+func (p *parser) atPrompt() bool { return p.suite.parser != nil }
 
 // ParseMore parses more lines. forget undoes what they have set.
 func (s *Suite) ParseMore(text string) (forget func(), err error) {
 	p := s.parser
 	before, names, vars := *p.suite, p.Names.Clone(), maps.Clone(p.vars)
 	forgetMentions := p.Mentions.Mark()
-	p.errs, p.finally, p.stopped, p.hasSteps, p.suite.Steps = nil, nil, false, true, nil
+	p.errs, p.endChecks, p.stopped, p.hasSteps, p.suite.Steps = nil, nil, false, true, nil
 	p.bytes, p.suite.Lines = 0, 0 // the limits apply to each text
 	clear(p.scripts)              // their files may have changed
 	p.readText([]byte(text))

@@ -51,7 +51,7 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 		return command.CodeWord
 	}
 	_, rest := words.CutPeers(l)
-	if len(rest.Words) == 0 || (rest.Is(0, "within") || p.beginsWithFor(rest)) && p.nameOf(rest.After(2)) == "" {
+	if len(rest.Words) == 0 || (rest.Is(0, "within") || p.beginsWithFor(rest)) && p.commandName(rest.After(2)) == "" {
 		return command.CodeRest
 	}
 	return command.NoCode

@@ -14,19 +14,19 @@ import (
 
 func init() {
 	programKind("after", 1, "after db", (*parser).after,
-		row{"after WHO", "in a `for` block, waits for these peers to be ready whenever they start together"})
+		docRow{"after WHO", "in a `for` block, waits for these peers to be ready whenever they start together"})
 	programKind("respawn", 1, "respawn 1s", (*parser).respawn,
-		row{"respawn D", "restarts a server that has exited on its own, after a delay"})
+		docRow{"respawn D", "restarts a server that has exited on its own, after a delay"})
 }
 
 func (p *parser) after(l words.Line) error {
-	if !p.scope.isPart() {
+	if !p.scope.isForBlock() {
 		return words.ErrorAt(l.Col(0), "", `"after" needs a "for" block: put this line between "for WHO" and "end"`)
 	}
 	s := p.scope.spec
 	p.needAtEnd(l, CanAdd)
 	p.atEnd(l, func() error {
-		others, err := p.mentioned(l.After(1))
+		others, err := p.resolvePeers(l.After(1))
 		s.After = append(s.After, others...)
 		return cmp.Or(err, p.checkOrder(l, others))
 	})
@@ -71,14 +71,14 @@ const shortestPause = 100 * time.Millisecond
 
 func (p *parser) respawn(l words.Line) error {
 	pause, err := l.Duration(1)
-	if err := cmp.Or(err, l.MustEndAt(2), p.scope.once(l)); err != nil {
+	if err := cmp.Or(err, l.MustEndAt(2), p.scope.rejectDuplicate(l)); err != nil {
 		return err
 	}
 	if pause.V < shortestPause {
 		return words.ErrorAt(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", shortestPause)
 	}
 	p.scope.spec.Respawn = pause.V
-	p.atLast(l, func() error {
+	p.afterEndChecks(l, func() error {
 		if kind := p.suite.Program.Kind; kind != program.Server {
 			return words.ErrorAt(l.Col(0), "", "\"respawn\" is supported only for servers, not for %s", kind)
 		}

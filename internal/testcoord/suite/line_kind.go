@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// kind describes the lines that begin with a keyword.
-type kind struct {
+// lineKind describes the lines that begin with a keyword.
+type lineKind struct {
 	header     bool    // whether the lines must come before the first step
 	program    bool    // whether a header line describes the program, and has its variables
 	step       bool    // whether the line is a step, with conditions and run-time variables
@@ -19,24 +19,24 @@ type kind struct {
 	args       int     // the smallest number of words after the keyword
 	example    string  // a correct line, for the error if args are missing
 	parse      func(p *parser, l words.Line) (any, error)
-	// claims reports whether a line has the keyword's own form, although it could also be a command of a
+	// matchesForm reports whether a line has the keyword's own form, although it could also be a command of a
 	// service. It may be nil. See parser.mayBeStep.
-	claims func(p *parser, l words.Line) bool
+	matchesForm func(p *parser, l words.Line) bool
 
 	table   string // the table of docs/reference/suites.md that has the rows; "task generate" writes it
-	rows    []row
+	rows    []docRow
 	options words.Options // what OPTIONS stands for in the rows
 }
 
-// row describes one form of a line for users.
-type row struct{ line, meaning string }
+// docRow describes one form of a line for users.
+type docRow struct{ line, meaning string }
 
 // kinds maps the first word of a line to its kind. If that word is "lab", labKinds maps the second
 // word, such as "kill".
-var kinds, labKinds = map[string]*kind{}, map[string]*kind{}
+var kinds, labKinds = map[string]*lineKind{}, map[string]*lineKind{}
 
 // parseAs parses a line of a kind. For "lab kill alice", l begins with "kill".
-func (p *parser) parseAs(k *kind, l words.Line) (any, error) {
+func (p *parser) parseAs(k *lineKind, l words.Line) (any, error) {
 	cannot := p.need(l.Col(0), k.needs, !k.header)
 	if len(l.Words) <= k.args {
 		return nil, cmp.Or(cannot, words.ErrorAt(l.Col(len(l.Words)), "", "incomplete line; example: %s", k.example))
