@@ -9,7 +9,7 @@ import (
 )
 
 // run does what a step says. Its arguments have their values.
-func (f *flow) run(ctx context.Context, action any) error { //nolint:funlen // one case for each step
+func (f *stepRunner) run(ctx context.Context, action any) error { //nolint:funlen // one case for each step
 	switch a := action.(type) {
 	case *suite.Add:
 		return f.runAdd(ctx, a)

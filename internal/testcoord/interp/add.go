@@ -9,10 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runAdd(ctx context.Context, a *suite.Add) error {
-	f.last = a.Names
+func (f *stepRunner) runAdd(ctx context.Context, a *suite.Add) error {
+	f.lastPeers = a.Names
 	err := f.coord.Add(ctx, a.Names)
-	if err == nil && f.tell != nil && f.coord.suite.NeedsInit() {
+	if err == nil && f.onLiveChange != nil && f.coord.suite.NeedsInit() {
 		f.trace.Detail("to join the others, write: %s init", a.Names[0])
 	}
 	return err

@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-type job struct {
+type backgroundStep struct {
 	line   int
 	cancel context.CancelCauseFunc
 	good   chan bool // receives whether the step passed
@@ -20,18 +20,18 @@ type job struct {
 
 // background starts the current step. It returns when the step has sent its commands, and calls
 // ended when the step is over.
-func (f *flow) background(ctx context.Context, ended func()) {
+func (f *stepRunner) background(ctx context.Context, ended func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	in := f.inner()
+	in := f.nested()
 	in.depth = f.depth
-	j := &job{line: f.step.Line, cancel: cancel, good: make(chan bool, 1)}
+	j := &backgroundStep{line: f.step.Line, cancel: cancel, good: make(chan bool, 1)}
 	*f.jobs = append(*f.jobs, j)
 	begun, begin := context.WithCancel(context.Background())
 	in.begun = begin
 	in.write(record.Change{Step: &in.rec})
 	go func() { // endJobs waits for this goroutine
 		defer cancel(nil)
-		good := in.end(ctx, in.act(ctx))
+		good := in.end(ctx, in.runAction(ctx))
 		ended()
 		begin()
 		j.good <- good
@@ -42,10 +42,10 @@ func (f *flow) background(ctx context.Context, ended func()) {
 		// moment, and Go orders such timers by chance.
 		time.Sleep(time.Nanosecond)
 	}
-	f.last = in.last
+	f.lastPeers = in.lastPeers
 }
 
-func (f *flow) runWait(ctx context.Context) error {
+func (f *stepRunner) runWait(ctx context.Context) error {
 	failed := f.endJobs(false)
 	if len(failed) == 0 {
 		return context.Cause(ctx)
@@ -63,7 +63,7 @@ func (lines failedJobs) Error() string {
 
 // endJobs waits for the background steps, and returns the lines of those that failed. If cut is set,
 // it interrupts them.
-func (f *flow) endJobs(cut bool) (failed []string) {
+func (f *stepRunner) endJobs(cut bool) (failed []string) {
 	for _, j := range *f.jobs {
 		if cut {
 			j.cancel(crew.ErrOther)

@@ -52,9 +52,9 @@ func BenchmarkStep(b *testing.B) {
 	}
 	times := make([]time.Duration, 0, b.N)
 	for b.Loop() {
-		c.ran.Store(0) // avoids the limit of steps
+		c.stepsRun.Store(0) // avoids the limit of steps
 		begin := time.Now()
-		if !c.newFlow(false).runStep(ctx, s.Steps[0]) {
+		if !c.newStepRunner(false).runStep(ctx, s.Steps[0]) {
 			b.Fatal("the step failed")
 		}
 		times = append(times, time.Since(begin))

@@ -247,7 +247,7 @@ func TestCleanupTriesAll(t *testing.T) {
 	wantStatuses(t, l, r, "4 FAIL", "3 ok")
 	l, r, _ = runSuite(t, "peers alice\nlab sleep 1s\nalice noop\ncleanup\n  alice noop\nend\n", testOptions{}, func(l *fakeLab, _ context.CancelFunc) {
 		time.Sleep(500 * time.Millisecond)
-		l.c.ran.Store(suite.MaxRuns)
+		l.c.stepsRun.Store(suite.MaxRuns)
 	})
 	wantStatuses(t, l, r, "2 ok", "3 FAIL", "5 ok")
 }

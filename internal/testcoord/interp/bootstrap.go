@@ -20,7 +20,7 @@ type BootstrapControl interface {
 
 var errForeignBootstrap = errors.New("this run uses a bootstrap service that the coordinator did not start")
 
-func (f *flow) runBootstrap(ctx context.Context, a *suite.Bootstrap) error {
+func (f *stepRunner) runBootstrap(ctx context.Context, a *suite.Bootstrap) error {
 	switch control := f.coord.opt.Control; {
 	case control == nil:
 		return errForeignBootstrap

@@ -8,11 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runChurn(ctx context.Context, a *suite.Churn) error {
+func (f *stepRunner) runChurn(ctx context.Context, a *suite.Churn) error {
 	if a.At.V.Nobody() {
-		return f.idle(ctx, a.Span)
+		return f.waitWithoutFaults(ctx, a.Span)
 	}
-	return f.play(ctx, a.Span, suite.Limits{}, fault.Churn{
+	return f.runFaultSource(ctx, a.Span, suite.Limits{}, fault.Churn{
 		Churn: chaos.Churn{Up: a.Up.V, Down: a.Down.V, Shape: a.Shape.V},
 		Rand:  f.random("churn", a.Number), Targets: f.targets(a.At.V), Departure: a.Departure,
 	})

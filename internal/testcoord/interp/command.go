@@ -11,13 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runCommand(ctx context.Context, c *suite.Command) error {
+func (f *stepRunner) runCommand(ctx context.Context, c *suite.Command) error {
 	_, err := f.send(ctx, c)
 	return err
 }
 
 // send runs the command at all peers at the same time, and waits for the results.
-func (f *flow) send(ctx context.Context, c *suite.Command) (crew.Commands, error) {
+func (f *stepRunner) send(ctx context.Context, c *suite.Command) (crew.Commands, error) {
 	lines, err := f.commandLines(c)
 	if err != nil {
 		return nil, err
@@ -37,12 +37,12 @@ func (f *flow) send(ctx context.Context, c *suite.Command) (crew.Commands, error
 	return sent, err
 }
 
-func (f *flow) commandLimit(c *suite.Command) time.Duration {
+func (f *stepRunner) commandLimit(c *suite.Command) time.Duration {
 	return cmp.Or(c.Within.V, f.coord.opt.StepTimeout)
 }
 
 // commandLines returns the command line for each peer.
-func (f *flow) commandLines(c *suite.Command) ([]string, error) {
+func (f *stepRunner) commandLines(c *suite.Command) ([]string, error) {
 	lines := make([]string, len(f.names))
 	for i, name := range f.names {
 		var err error

@@ -44,9 +44,9 @@ func (l *syncFaultLine) idle() []string {
 	return idle
 }
 
-// judgeSyncFaults makes a line inconclusive if it has reached no sync, and warns if it has missed some of its peers.
+// checkSyncFaults makes a line inconclusive if it has reached no sync, and warns if it has missed some of its peers.
 // All steps must have ended.
-func (c *Coordinator) judgeSyncFaults() {
+func (c *Coordinator) checkSyncFaults() {
 	for _, l := range c.syncFaults.lines {
 		idle := l.idle()
 		if len(idle) == 0 {
@@ -59,6 +59,6 @@ func (c *Coordinator) judgeSyncFaults() {
 			continue
 		}
 		line := record.Invariant{Name: "disk", Place: l.step.Place, Text: l.step.Text, Start: c.Now()}
-		c.decideInvariant(line, record.Inconclusive.Verdict("%s; %s", why, fault.SyncNeeds), topic{}, false)
+		c.recordInvariant(line, record.Inconclusive.Verdict("%s; %s", why, fault.SyncNeeds), checkTopic{}, false)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runExpect(ctx context.Context, e *suite.Expect) error {
-	f.failure.topic = topic{members: expect.AboutMembers(e.Predicate.V), awaits: e.When == expect.Within}
+func (f *stepRunner) runExpect(ctx context.Context, e *suite.Expect) error {
+	f.failure.topic = checkTopic{members: expect.AboutMembers(e.Predicate.V), awaits: e.When == expect.Within}
 	v, unmet, err := f.watch(ctx, e, f.names)
 	if err != nil {
 		return err
@@ -20,11 +20,11 @@ func (f *flow) runExpect(ctx context.Context, e *suite.Expect) error {
 	if v.Result == record.Undecided && ctx.Err() != nil { // it fails like any step that is cut off
 		return &record.Verdict{Summary: v.Summary, Details: v.Details}
 	}
-	return f.decide(v)
+	return f.applyVerdict(v)
 }
 
 // watch judges the expectation at some peers.
-func (f *flow) watch(ctx context.Context, e *suite.Expect, names []string) (v record.Verdict, unmet []expect.Unmet, err error) {
+func (f *stepRunner) watch(ctx context.Context, e *suite.Expect, names []string) (v record.Verdict, unmet []expect.Unmet, err error) {
 	want := expect.Expectation{When: e.When, Limit: e.Limit.V, Every: f.step.Every, Text: e.Text.V}
 	want.OfAll = f.step.Peers.V.All
 	for _, name := range names {
@@ -34,18 +34,18 @@ func (f *flow) watch(ctx context.Context, e *suite.Expect, names []string) (v re
 		}
 		want.Want = append(want.Want, one)
 	}
-	v, unmet = f.coord.judge.Expect(ctx, want, names, f.begun)
+	v, unmet = f.coord.evaluator.Expect(ctx, want, names, f.begun)
 	return v, unmet, nil
 }
 
-func (f *flow) runExpectValue(e *suite.ExpectValue) error {
+func (f *stepRunner) runExpectValue(e *suite.ExpectValue) error {
 	got := e.Want.V.SpellingOf(e.Got.V)
 	ok, err := e.Want.V.Compare(got)
 	if err != nil {
 		return &record.Verdict{Summary: err.Error(), Kind: expect.Uncomparable}
 	}
 	if ok {
-		return f.decide(record.Verdict{Result: record.CheckPassed, Warnings: e.Want.V.Warnings(got)})
+		return f.applyVerdict(record.Verdict{Result: record.CheckPassed, Warnings: e.Want.V.Warnings(got)})
 	}
 	msg := e.Want.V.Seen("it is "+strconv.Quote(phrase.Shorten(got)), got)
 	return &record.Verdict{Summary: msg, Kind: expect.WrongValue, Details: []string{"wanted  " + e.Shown.V}}

@@ -15,25 +15,25 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// failure is what the explanation of a failed step or invariant starts from.
-type failure struct {
-	topic    topic
-	brokenAt time.Duration    // 0 if only the end of the check has shown the failure
-	evidence *record.Evidence // may be nil
-	unmet    []expect.Unmet   // the expectations that have failed
-	final    bool             // it ends the run even if it had nothing to judge, because later steps need its result
+// failureInfo is what the explanation of a failed step or invariant starts from.
+type failureInfo struct {
+	topic      checkTopic
+	violatedAt time.Duration    // 0 if only the end of the check has shown the failure
+	evidence   *record.Evidence // may be nil
+	unmet      []expect.Unmet   // the expectations that have failed
+	final      bool             // it ends the run even if it had nothing to judge, because later steps need its result
 }
 
-// topic is what a line is about.
-type topic struct {
+// checkTopic is what a line is about.
+type checkTopic struct {
 	members bool // it is about members, and not about an application
 	awaits  bool // it waits for a state, so it fails long after its cause
 }
 
 // moment returns the best known time of the failure.
-func (fail failure) moment(run *record.Run) time.Duration {
-	if fail.brokenAt != 0 {
-		return fail.brokenAt
+func (fail failureInfo) moment(run *record.Run) time.Duration {
+	if fail.violatedAt != 0 {
+		return fail.violatedAt
 	}
 	if at := fail.evidence.Complete(); at != 0 {
 		return at
@@ -42,13 +42,13 @@ func (fail failure) moment(run *record.Run) time.Duration {
 }
 
 // explainInvariant explains a verdict that is not Held. Its first violation supplies what the verdict lacks.
-func (c *Coordinator) explainInvariant(v record.Verdict, about topic) record.Explanation {
-	fail := failure{topic: about, brokenAt: v.At, evidence: v.Evidence}
+func (c *Coordinator) explainInvariant(v record.Verdict, about checkTopic) record.Explanation {
+	fail := failureInfo{topic: about, violatedAt: v.At, evidence: v.Evidence}
 	if len(v.Violations) > 0 {
 		first := v.Violations[0]
 		fail.unmet = expect.Violated(first)
-		if fail.brokenAt == 0 {
-			fail.brokenAt = first.At
+		if fail.violatedAt == 0 {
+			fail.violatedAt = first.At
 		}
 		if fail.evidence == nil {
 			fail.evidence = first.Evidence()
@@ -59,7 +59,7 @@ func (c *Coordinator) explainInvariant(v record.Verdict, about topic) record.Exp
 
 // failedPeers returns the peers at which the current step has failed: those that its check blames,
 // or else those whose commands have failed, or else all its peers.
-func (f *flow) failedPeers() []string {
+func (f *stepRunner) failedPeers() []string {
 	blamed := f.failure.evidence.Involved()
 	for _, u := range f.failure.unmet {
 		blamed = append(blamed, u.Peer)
@@ -74,7 +74,7 @@ func (f *flow) failedPeers() []string {
 }
 
 // initHint returns advice if the current step has failed because a restarted peer has not run init.
-func (f *flow) initHint() string {
+func (f *stepRunner) initHint() string {
 	said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n")
 	peers := slices.DeleteFunc(slices.Clone(f.failedPeers()), func(peer string) bool { return !f.coord.LacksInit(peer) })
 	if len(peers) == 0 || !strings.Contains(said, app.ErrNotStarted.Error()) {
@@ -85,7 +85,7 @@ func (f *flow) initHint() string {
 
 // programHint returns advice if the current step may have failed because of a private copy. Checks and
 // workloads get none after faults, which make commands fail anyway.
-func (f *flow) programHint(e record.Explanation) string {
+func (f *stepRunner) programHint(e record.Explanation) string {
 	switch f.step.Action.(type) {
 	case *suite.Change, *suite.Add:
 		down := func(s record.PeerStatus) bool { return s.Wanted && !s.Up }
@@ -108,7 +108,7 @@ func (f *flow) programHint(e record.Explanation) string {
 }
 
 // explain collects what the record knows about a failure at some peers.
-func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
+func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanation {
 	run := c.Record()
 	moment := fail.moment(run)
 	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
@@ -119,7 +119,7 @@ func (c *Coordinator) explain(fail failure, peers []string) record.Explanation {
 	if c.opt.Wire == nil || c.opt.Wire.Lenient { // "maelstrom test" points to the logs of its nodes
 		out.Logged = record.ErrorLines(slices.DeleteFunc(c.LoggedErrors(out.Peers, 0, moment), c.isRecoveredPanic))
 	}
-	if fail.topic.awaits && fail.brokenAt == 0 {
+	if fail.topic.awaits && fail.violatedAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
 	}
 	if fail.evidence != nil && fail.evidence.Subject != "" {

@@ -79,7 +79,7 @@ func TestFaultsBeforeEvidence(t *testing.T) {
 	t.Parallel()
 	l, _, _ := runSuite(t, "peers alice bob\nlab sleep 1s\nlab kill alice\nlab sleep 2s\nlab kill bob\n", testOptions{}, nil)
 	ops := []record.Operation{{Start: 1, End: 2 * time.Second}, {Start: 2, End: time.Minute, Err: "no answer"}}
-	got := l.c.explainInvariant(record.Verdict{Evidence: &record.Evidence{Operations: ops}}, topic{}).Faults
+	got := l.c.explainInvariant(record.Verdict{Evidence: &record.Evidence{Operations: ops}}, checkTopic{}).Faults
 	if want := []string{"kill alice (process only), since 1.000 s"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}

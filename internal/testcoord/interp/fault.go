@@ -26,7 +26,7 @@ func (c *Coordinator) lacksFault(ctx context.Context, k chaos.Kind, strict bool)
 	return c.CheckFault(ctx, network.FaultKind(k))
 }
 
-func (f *flow) runFault(ctx context.Context, a *suite.Fault) error {
+func (f *stepRunner) runFault(ctx context.Context, a *suite.Fault) error {
 	one := a.Fault.V
 	one.For = one.Rule.For
 	if a.For != nil {
@@ -38,16 +38,16 @@ func (f *flow) runFault(ctx context.Context, a *suite.Fault) error {
 	if f.step.Peers != nil {
 		one.Peers = f.names
 	}
-	if f.tell == nil {
+	if f.onLiveChange == nil {
 		f.coord.namedKinds.add(f.step, one.Rule)
 	}
 	out, err := f.coord.faults.Begin(ctx, one, f.begun)
-	if out.Reached != nil && f.tell == nil { // a person at a prompt sees for themselves
+	if out.Reached != nil && f.onLiveChange == nil { // a person at a prompt sees for themselves
 		f.coord.syncFaults.add(f.step, one.Peers, out.Reached)
 	}
-	return f.conclude(out, err)
+	return f.applyFaultResult(out, err)
 }
 
-func (f *flow) runHealFault(ctx context.Context, a *suite.HealFault) error {
+func (f *stepRunner) runHealFault(ctx context.Context, a *suite.HealFault) error {
 	return f.coord.faults.HealFault(ctx, a.ID.V)
 }

@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runFaults(ctx context.Context, a *suite.Faults) error {
+func (f *stepRunner) runFaults(ctx context.Context, a *suite.Faults) error {
 	list, present := slices.Clone(a.List), f.coord.Present()
 	for i := range list {
 		f.coord.namedKinds.add(f.step, list[i].Rule)
@@ -20,5 +20,5 @@ func (f *flow) runFaults(ctx context.Context, a *suite.Faults) error {
 			list[i].Peers = f.coord.suite.Routed(list[i].Peers)
 		}
 	}
-	return f.play(ctx, a.Span, a.Limits, fault.List(list))
+	return f.runFaultSource(ctx, a.Span, a.Limits, fault.List(list))
 }

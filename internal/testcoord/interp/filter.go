@@ -2,7 +2,7 @@ package interp
 
 import "peerlab.example/peerlab/internal/testcoord/suite"
 
-func (f *flow) runFilters(a *suite.Filters) error {
+func (f *stepRunner) runFilters(a *suite.Filters) error {
 	f.trace.Details = append(f.trace.Details, a.List...)
 	return nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // targets returns the peers that "at WHO" means, or all if the line does not have it.
-func (f *flow) targets(at words.Peers) []string {
+func (f *stepRunner) targets(at words.Peers) []string {
 	names := at.Of(f.coord.Present())
 	if at.Any > 0 {
 		return phrase.Only(names, f.shuffled(names)[:min(at.Count(len(names)), len(names))])
@@ -21,7 +21,7 @@ func (f *flow) targets(at words.Peers) []string {
 }
 
 // limits returns the limits for the table of faults, or nil if the step has none.
-func (f *flow) limits(a suite.Limits, surveyor *rule.KeepingChecker) *fault.Limits {
+func (f *stepRunner) limits(a suite.Limits, surveyor *rule.KeepingChecker) *fault.Limits {
 	if a.Spelled == "" {
 		return nil
 	}

@@ -14,24 +14,24 @@ type Live struct {
 	// Visiting refuses invariants and cleanup blocks, because the user leaves before the run ends.
 	Visiting bool
 
-	flow *flow
+	runner *stepRunner
 }
 
 // Live returns a Live. tell receives the steps, which are not part of the record.
 func (c *Coordinator) Live(tell func(record.Change)) Live {
-	f := c.newFlow(false)
-	f.tell = tell
-	return Live{flow: f}
+	f := c.newStepRunner(false)
+	f.onLiveChange = tell
+	return Live{runner: f}
 }
 
 // Run runs a line or a whole block, and reports whether all steps passed. If the text has mistakes,
 // nothing runs, and the error is of type Errors. Steps in the background continue when Run returns.
 // Invariants and cleanup blocks have their turn at the end of the run, after RunOptions.Keep.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
-	c := l.flow.coord
+	c := l.runner.coord
 	before, now := *c.suite.Current(), c.suite.Current()
 	forget, err := c.suite.ParseMore(text)
-	if err == nil && l.Visiting && forTheEnd(now) > forTheEnd(&before) {
+	if err == nil && l.Visiting && countEndChecks(now) > countEndChecks(&before) {
 		err = errors.New("this line is evaluated at the end of a run; add it to the suite, or use \"expect\"")
 	}
 	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().CountsTraced {
@@ -44,27 +44,27 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 		forget()
 		return false, err
 	}
-	c.reveal()
-	c.expectEnd(context.WithoutCancel(ctx), &before, now, func() {})
-	c.ran.Store(0)
+	c.enableLogEvents()
+	c.addEndChecks(context.WithoutCancel(ctx), &before, now, func() {})
+	c.stepsRun.Store(0)
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	return l.flow.steps(running, now.Steps), nil
+	return l.runner.steps(running, now.Steps), nil
 }
 
 // Close waits for the steps in the background, and reports whether all passed. If cut is set, it
 // interrupts them.
-func (l Live) Close(cut bool) bool { return len(l.flow.endJobs(cut)) == 0 }
+func (l Live) Close(cut bool) bool { return len(l.runner.endJobs(cut)) == 0 }
 
 // Record returns the run so far.
-func (l Live) Record() *record.Run { return l.flow.coord.Record() }
+func (l Live) Record() *record.Run { return l.runner.coord.Record() }
 
 // Waiting returns what the run is waiting for.
-func (l Live) Waiting() []string { return l.flow.coord.Waiting() }
+func (l Live) Waiting() []string { return l.runner.coord.Waiting() }
 
 // Snapshot reads a record.Reading.Subject at all peers. It returns nil unless that is a command or a metric.
 func (l Live) Snapshot(ctx context.Context, subject string) []record.Reading {
-	c := l.flow.coord
+	c := l.runner.coord
 	forget, err := c.suite.ParseMore("expect all agree on " + subject)
 	defer forget()
 	if err != nil {
@@ -79,5 +79,5 @@ func (l Live) Snapshot(ctx context.Context, subject string) []record.Reading {
 	if err != nil {
 		return nil
 	}
-	return c.judge.Snapshot(ctx, names, probes)
+	return c.evaluator.Snapshot(ctx, names, probes)
 }

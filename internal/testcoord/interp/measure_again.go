@@ -18,20 +18,20 @@ import (
 // grown is the kind of failure for a number that is too large, compared with its earlier value.
 const grown record.FailureKind = "grown"
 
-func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
+func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
 		return err
 	}
 	before := f.coord.rounds.joined(a.Name)
 	if before.Count == 0 {
-		return f.decide(record.InconclusiveVerdict(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
+		return f.applyVerdict(record.InconclusiveVerdict(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
 	}
 	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
 	if err != nil {
 		return err
 	}
 	f.begun()
-	at := f.inner()
+	at := f.nested()
 	defer func() { f.trace.Add(at.trace) }()
 	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
 	for began := f.coord.Now(); ; {
@@ -39,14 +39,14 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 		if err != nil {
 			return err
 		}
-		now.LeftOut.Add("peers without an earlier value", f.newcomers(a, before))
-		v, waited := judgeAgain(a, before, now, silent, slack), f.coord.Now()-began
+		now.LeftOut.Add("peers without an earlier value", f.countNewPeers(a, before))
+		v, waited := checkAgainstBaseline(a, before, now, silent, slack), f.coord.Now()-began
 		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a storm outlives a restart
-			v = f.coord.despiteRestarts(v, before, now)
+			v = f.coord.accountForRestarts(v, before, now)
 		}
 		if v.Result == record.CheckPassed || waited >= a.Limit.V {
 			v.Warnings = slices.Concat(before.Gaps, now.Gaps)
-			return f.decide(v)
+			return f.applyVerdict(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
 			return err
@@ -54,8 +54,8 @@ func (f *flow) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 	}
 }
 
-// judgeAgain compares the new value of each peer with its limit.
-func judgeAgain(a *suite.ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
+// checkAgainstBaseline compares the new value of each peer with its limit.
+func checkAgainstBaseline(a *suite.ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
@@ -111,8 +111,8 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 	return out
 }
 
-// newcomers counts the peers that a measure of all has not asked, because they were down or not added yet.
-func (f *flow) newcomers(a *suite.ExpectAgain, before record.Measure) int {
+// countNewPeers counts the peers that a measure of all has not asked, because they were down or not added yet.
+func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) int {
 	which, err := a.Source.Peers.Bind(f.vars)
 	if err != nil || !which.All || which.Any > 0 {
 		return 0
@@ -120,9 +120,9 @@ func (f *flow) newcomers(a *suite.ExpectAgain, before record.Measure) int {
 	return len(phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })))
 }
 
-// despiteRestarts amends a pass, because a restart ends a leak. There is nothing to judge unless some process has
+// accountForRestarts amends a pass, because a restart ends a leak. There is nothing to judge unless some process has
 // run for a tenth of the time between its two values.
-func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
+func (c *Coordinator) accountForRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
 	var restarted []string
 	latest, aged := byPeer(before.Samples), false
 	for _, s := range now.Samples {
@@ -142,7 +142,7 @@ func (c *Coordinator) despiteRestarts(v record.Verdict, before, now record.Measu
 }
 
 // measureAgain repeats a step at the peers of the flow, and records nothing. silent has the peers without an answer.
-func (f *flow) measureAgain(ctx context.Context, s *suite.Step) (m record.Measure, silent []expect.Sample, err error) {
+func (f *stepRunner) measureAgain(ctx context.Context, s *suite.Step) (m record.Measure, silent []expect.Sample, err error) {
 	switch a := s.Action.(type) {
 	case *suite.Rate:
 		m, err = f.takeRate(ctx, a)

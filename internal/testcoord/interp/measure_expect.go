@@ -25,13 +25,13 @@ func amountFor(text string, m record.Measure, unit, declared record.Unit) (recor
 	return n, nil
 }
 
-func (f *flow) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) error {
+func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) error {
 	var bound record.Number
 	limitsDelay := a.Bound.V.Op[0] == '<' && measure.UnitOf(a.Statistic, a.Measure.Unit) == record.Nanoseconds
 	if limitsDelay {
 		bound, _ = suite.Amount(a.Bound.V.Want, record.Nanoseconds, record.Nanoseconds) // amountFor reports a mistake
 	}
-	m, lost, err := f.measureToJudge(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
+	m, lost, err := f.measureForCheck(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
 	if err != nil {
 		return err
 	}
@@ -40,18 +40,18 @@ func (f *flow) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) err
 		m = measure.Summed(m)
 	}
 	if lost > 0 {
-		return f.decide(record.LostEvents(lost))
+		return f.applyVerdict(record.LostEvents(lost))
 	}
 	want, err := amountFor(a.Bound.V.Want, m, measure.UnitOf(a.Statistic, m.Unit), measure.UnitOf(a.Statistic, a.Measure.Unit))
 	if err != nil {
 		return err
 	}
-	v := judgeMeasure(a, m, want)
+	v := checkMeasure(a, m, want)
 	v.Warnings = m.Gaps
-	return f.decide(v)
+	return f.applyVerdict(v)
 }
 
-func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) record.Verdict {
+func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) record.Verdict {
 	wanted := "wanted  " + a.Shown.V
 	if m.Count == 0 {
 		v := expect.MissingEvent.Verdict("%s", strings.TrimSuffix("nothing was measured so far: "+m.Why, ": "))
@@ -62,7 +62,7 @@ func judgeMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
 	for _, g := range m.Gaps {
 		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {
-			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(g.Peers, gapPeers, ", "))
+			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(g.Peers, warningPeers, ", "))
 		}
 	}
 	got := measure.StatisticNamed(a.Statistic)(m)

@@ -12,22 +12,22 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// gapPeers is the number of peers that the text of a gap names.
-const gapPeers = 10
+// warningPeers is the number of peers that the text of a gap names.
+const warningPeers = 10
 
-func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
+func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	c := f.coord
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
 	defer c.measuring.begin(names...)()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
-	away, lives := c.away(c.Names()), c.runningLives()
+	away, lives := c.peersDownByFault(c.Names()), c.runningLives()
 	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
 	probes, err := c.bindProbes(g.Probe, running, f.vars)
 	if err != nil {
 		return err
 	}
 	f.begun()
-	answers := c.judge.SampleAll(ctx, c.opt.StepTimeout, running, probes)
+	answers := c.evaluator.SampleAll(ctx, c.opt.StepTimeout, running, probes)
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
@@ -47,8 +47,8 @@ func (f *flow) runGraph(ctx context.Context, g *suite.Graph) error {
 		f.trace.Detail("%s", m)
 		c.addMeasure(m)
 	}
-	if len(overlay.Views)+len(away)+len(c.away(c.Names())) == 0 {
-		return f.decide(record.InconclusiveVerdict("no peer is running"))
+	if len(overlay.Views)+len(away)+len(c.peersDownByFault(c.Names())) == 0 {
+		return f.applyVerdict(record.InconclusiveVerdict("no peer is running"))
 	}
 	return f.warnOrFail(overlay.Gaps)
 }
@@ -71,18 +71,18 @@ type viewReader struct {
 	moved     func(peer, id string) bool
 	links     int // the entries that name a peer
 	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
-	silent, unreadable, strangers findings
+	silent, unreadable, strangers peerProblems
 	// lacking has the samples of the silent and the unreadable peers.
 	lacking []expect.Sample
 }
 
-// findings are peers that have the same trouble. example describes it at the first of them.
-type findings struct {
+// peerProblems are peers that have the same trouble. example describes it at the first of them.
+type peerProblems struct {
 	peers   []string
 	example string
 }
 
-func (f *findings) add(peer, trouble string) {
+func (f *peerProblems) add(peer, trouble string) {
 	if f.peers = append(f.peers, peer); len(f.peers) == 1 {
 		f.example = peer + ": " + phrase.Clean(trouble)
 	}
@@ -123,7 +123,7 @@ func (r *viewReader) find(peer string, entries []string) []string {
 // useless returns an error if the answers of the running peers say nothing about the overlay.
 func (r *viewReader) useless(running int) error {
 	var examples []string
-	for _, f := range []findings{r.unreadable, r.silent, r.strangers} {
+	for _, f := range []peerProblems{r.unreadable, r.silent, r.strangers} {
 		if f.example != "" {
 			examples = append(examples, f.example)
 		}
@@ -139,9 +139,9 @@ func (r *viewReader) useless(running int) error {
 }
 
 func (r *viewReader) gaps() (all []record.Warning) {
-	add := func(kind record.WarningKind, f findings, format string) {
+	add := func(kind record.WarningKind, f peerProblems, format string) {
 		if len(f.peers) > 0 {
-			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, gapPeers, ", "), f.example).About("neighbours"))
+			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, warningPeers, ", "), f.example).About("neighbours"))
 		}
 	}
 	add(record.Silent, r.silent, "the graph omits the links of %s: no answer (%s); fix the command, or raise --step-timeout")

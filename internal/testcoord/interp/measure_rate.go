@@ -17,33 +17,33 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-func (f *flow) runRate(ctx context.Context, r *suite.Rate) (err error) {
+func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 	defer f.coord.measuring.begin(r.Name)()
 	if f.names, err = f.ratePeers(); err != nil {
 		return err
 	}
-	away := f.coord.away(f.names)
+	away := f.coord.peersDownByFault(f.names)
 	m, err := f.takeRate(ctx, r)
 	if err != nil {
 		return err
 	}
 	f.coord.addMeasure(m)
-	if m.Count == 0 && len(away)+len(f.coord.away(f.names)) == 0 {
-		return f.decide(record.InconclusiveVerdict(m.Why))
+	if m.Count == 0 && len(away)+len(f.coord.peersDownByFault(f.names)) == 0 {
+		return f.applyVerdict(record.InconclusiveVerdict(m.Why))
 	}
 	f.trace.Detail("%s", m)
-	return f.decide(record.Verdict{Result: record.CheckPassed, Warnings: m.Gaps})
+	return f.applyVerdict(record.Verdict{Result: record.CheckPassed, Warnings: m.Gaps})
 }
 
 // takeRate measures the rate at the peers of the flow.
-func (f *flow) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, error) {
-	counters, atRisk := make([]*counter, len(f.names)), f.tell != nil || f.coord.suite.ChangesLab()
-	err := f.each(func(_ *flow, i int) error {
+func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, error) {
+	counters, atRisk := make([]*counterSampler, len(f.names)), f.onLiveChange != nil || f.coord.suite.ChangesLab()
+	err := f.forEachPeer(func(_ *stepRunner, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
 		if err != nil {
 			return err
 		}
-		counters[i] = &counter{
+		counters[i] = &counterSampler{
 			coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V, atRisk: atRisk,
 		}
 		return counters[i].begin(ctx)
@@ -52,11 +52,11 @@ func (f *flow) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, err
 		return record.Measure{}, err
 	}
 	f.begun()
-	if err := f.each(func(_ *flow, i int) error { return counters[i].follow(ctx) }); err != nil {
+	if err := f.forEachPeer(func(_ *stepRunner, i int) error { return counters[i].follow(ctx) }); err != nil {
 		return record.Measure{}, err
 	}
-	counters = slices.DeleteFunc(counters, func(c *counter) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
-	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counter) *measure.Growth { return c.growth }))
+	counters = slices.DeleteFunc(counters, func(c *counterSampler) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
+	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counterSampler) *measure.Growth { return c.growth }))
 	m.Bytes = strings.Contains(r.Metric.V.Name, "_bytes_") // Prometheus puts the unit into the name
 	var unlisted []expect.Sample
 	for _, c := range counters {
@@ -69,15 +69,15 @@ func (f *flow) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, err
 }
 
 // ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.
-func (f *flow) ratePeers() ([]string, error) {
+func (f *stepRunner) ratePeers() ([]string, error) {
 	if which, err := f.step.Peers.Bind(f.vars); err == nil && which.All && which.Any == 0 {
 		return which.Of(f.coord.Names()), nil
 	}
 	return f.rulePeers()
 }
 
-// counter follows a metric at one peer.
-type counter struct {
+// counterSampler follows a metric at one peer.
+type counterSampler struct {
 	coord  *Coordinator
 	peer   string
 	metric expect.Metric
@@ -89,16 +89,16 @@ type counter struct {
 }
 
 // metered reports whether the peer's machine has the count, which then outlives processes.
-func (c *counter) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
+func (c *counterSampler) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
 
-func (c *counter) begin(ctx context.Context) error {
+func (c *counterSampler) begin(ctx context.Context) error {
 	first, err := c.read(ctx)
 	c.growth = measure.NewGrowth(c.peer, first)
 	return err
 }
 
 // follow reads the counter until its time is over.
-func (c *counter) follow(ctx context.Context) error {
+func (c *counterSampler) follow(ctx context.Context) error {
 	end := c.coord.Now() + c.length
 	for last := false; !last; {
 		pause, left := c.pause(), end-c.coord.Now()
@@ -119,7 +119,7 @@ func (c *counter) follow(ctx context.Context) error {
 
 // pause returns the time until the next reading. A reading just before a kill would delay the kill, so a life loses
 // what follows its last reading. Pauses grow with the life, so that a long measurement stays cheap.
-func (c *counter) pause() time.Duration {
+func (c *counterSampler) pause() time.Duration {
 	switch {
 	case c.metered():
 		return c.length
@@ -130,7 +130,7 @@ func (c *counter) pause() time.Duration {
 }
 
 // read returns an error if the value is unknown, although the peer is awake.
-func (c *counter) read(ctx context.Context) (measure.Reading, error) {
+func (c *counterSampler) read(ctx context.Context) (measure.Reading, error) {
 	if !c.metered() {
 		return c.ask(ctx)
 	}
@@ -141,7 +141,7 @@ func (c *counter) read(ctx context.Context) (measure.Reading, error) {
 	return measure.Reading{At: c.coord.Now(), Uptime: c.coord.Uptime(c.peer).Total, Known: true, Value: c.metric.In(traffic)}, nil
 }
 
-func (c *counter) ask(ctx context.Context) (measure.Reading, error) {
+func (c *counterSampler) ask(ctx context.Context) (measure.Reading, error) {
 	limit := c.coord.opt.StepTimeout
 	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", c.peer, limit))
 	defer stop()

@@ -9,9 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// rounds holds the results of measure steps, by name. The record gets the first round at once, and the others
+// measureRounds holds the results of measure steps, by name. The record gets the first round at once, and the others
 // at the end. To write all samples after each round would cost the square of their number.
-type rounds struct {
+type measureRounds struct {
 	mu    sync.Mutex
 	all   map[string][]record.Measure // guarded by mu
 	ended bool                        // guarded by mu; later rounds come from a cleanup or a prompt
@@ -33,21 +33,21 @@ func (c *Coordinator) addMeasure(m record.Measure) {
 }
 
 // joined returns all rounds of a measure so far.
-func (r *rounds) joined(name string) record.Measure {
+func (r *measureRounds) joined(name string) record.Measure {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return measure.Joined(r.all[name]...)
 }
 
 // end makes later rounds go into the record at once.
-func (r *rounds) end() {
+func (r *measureRounds) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.ended = true
 }
 
 // complete writes all rounds of a measure to the record.
-func (r *rounds) complete(m *expect.Measure, book *record.Book) {
+func (r *measureRounds) complete(m *expect.Measure, book *record.Book) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	switch all := r.all[m.Name]; {

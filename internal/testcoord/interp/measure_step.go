@@ -8,20 +8,20 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// away returns those of some peers that churn or chaos has taken for the moment. Only such peers excuse a step
+// peersDownByFault returns those of some peers that churn or chaos has taken for the moment. Only such peers excuse a step
 // that has measured nothing.
-func (c *Coordinator) away(names []string) []string {
+func (c *Coordinator) peersDownByFault(names []string) []string {
 	return c.Select(names, func(s record.PeerStatus) bool { return s.Away })
 }
 
-// measuring has the steps that are taking a measure, so that an expectation can wait for them.
-type measuring struct {
+// activeMeasures has the steps that are taking a measure, so that an expectation can wait for them.
+type activeMeasures struct {
 	mu    sync.Mutex
 	steps map[string][]chan struct{} // guarded by mu; by measure; closed when the step has ended
 }
 
 // begin notes a step that takes some measures, until end is called.
-func (m *measuring) begin(names ...string) (end func()) {
+func (m *activeMeasures) begin(names ...string) (end func()) {
 	ended := make(chan struct{})
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -35,7 +35,7 @@ func (m *measuring) begin(names ...string) (end func()) {
 }
 
 // await waits for the steps that have begun to take a measure.
-func (m *measuring) await(ctx context.Context, name string) error {
+func (m *activeMeasures) await(ctx context.Context, name string) error {
 	m.mu.Lock()
 	steps := slices.Clone(m.steps[name])
 	m.mu.Unlock()

@@ -13,11 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// spareEvents makes sure that the limits of the record take no events from some measures.
-func (c *Coordinator) spareEvents(measures []*expect.Measure) {
+// retainEvents makes sure that the limits of the record take no events from some measures.
+func (c *Coordinator) retainEvents(measures []*expect.Measure) {
 	for _, m := range measures {
 		if !m.Step && m.Whole == nil {
-			c.spared.Store(m.Name, c.RetainEvents(m.Uses, m.UsesTraced()))
+			c.retained.Store(m.Name, c.RetainEvents(m.Uses, m.UsesTraced()))
 		}
 	}
 }
@@ -33,7 +33,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
 	var more []record.Event
-	if spared, ok := c.spared.Load(m.Name); ok {
+	if spared, ok := c.retained.Load(m.Name); ok {
 		more, lost = spared.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see spareEvents
 	}
 	if m.UsesLog() {
@@ -52,13 +52,13 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 // measureNew reads only the events since the previous check, if it can. So checks in a repeat cost linear time.
 // While answers are not due yet, the result may have only its Due.
 func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Taken) {
-	stored, _ := c.closed.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
+	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
 	earlier, ok := stored.(closedMeasure)
 	if ok = ok && earlier.events <= len(run.Events); ok {
 		rest := *run
 		rest.Events = run.Events[earlier.events:]
 		if t = m.Compute(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
-			c.closed.Store(m.Name, earlier)
+			c.closedMeasures.Store(m.Name, earlier)
 			return measure.Taken{Due: t.Due}
 		}
 		t, ok = earlier.Continued(t)
@@ -67,14 +67,14 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 		t = m.Compute(run, c.began, check)
 	}
 	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Gaps) == 0 {
-		c.closed.Store(m.Name, closedMeasure{t, len(run.Events)})
+		c.closedMeasures.Store(m.Name, closedMeasure{t, len(run.Events)})
 	}
 	return t
 }
 
-// measureOwed waits until the answers that peers owe now have come or are due, and then measures the events.
+// measureAfterReplies waits until the answers that peers owe now have come or are due, and then measures the events.
 // It calls waiting before it waits.
-func (c *Coordinator) measureOwed(
+func (c *Coordinator) measureAfterReplies(
 	ctx context.Context, m *expect.Measure, bound time.Duration, waiting func(),
 ) ([]record.Measure, uint64, error) {
 	check := measure.Requests{Bound: bound, Until: c.Now()}
@@ -89,11 +89,11 @@ func (c *Coordinator) measureOwed(
 			break // later keys are not owed yet
 		}
 	}
-	return c.withGaps(t, lost), lost, nil
+	return c.withWarnings(t, lost), lost, nil
 }
 
-// withGaps returns the parts of a measure with the gaps that the lab has caused.
-func (c *Coordinator) withGaps(t measure.Taken, lost uint64) []record.Measure {
+// withWarnings returns the parts of a measure with the gaps that the lab has caused.
+func (c *Coordinator) withWarnings(t measure.Taken, lost uint64) []record.Measure {
 	parts := c.withOverload(slices.Clone(t.Parts)...)
 	if lost > 0 {
 		const text = "%d events were not recorded, so the measure may be incomplete; raise --keep-events"
@@ -102,8 +102,8 @@ func (c *Coordinator) withGaps(t measure.Taken, lost uint64) []record.Measure {
 	return parts
 }
 
-// awaitOwed waits for the answers that peers owe after the last step, if the suite has the time for that.
-func (c *Coordinator) awaitOwed(ctx context.Context) {
+// awaitPendingReplies waits for the answers that peers owe after the last step, if the suite has the time for that.
+func (c *Coordinator) awaitPendingReplies(ctx context.Context) {
 	if end, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithDeadline(ctx, end.Add(-time.Second))
@@ -111,13 +111,13 @@ func (c *Coordinator) awaitOwed(ctx context.Context) {
 	}
 	for _, m := range c.suite.Measures {
 		if m.To.Kind != "" {
-			_, _, _ = c.measureOwed(ctx, m, 0, func() {}) // the measure counts what stays open
+			_, _, _ = c.measureAfterReplies(ctx, m, 0, func() {}) // the measure counts what stays open
 		}
 	}
 }
 
-// measureToJudge returns a measure for a check. A part also has the gaps of the whole.
-func (f *flow) measureToJudge(
+// measureForCheck returns a measure for a check. A part also has the gaps of the whole.
+func (f *stepRunner) measureForCheck(
 	ctx context.Context, m *expect.Measure, bound time.Duration,
 ) (got record.Measure, lost uint64, err error) {
 	c := f.coord
@@ -125,7 +125,7 @@ func (f *flow) measureToJudge(
 		err = c.measuring.await(ctx, m.Name)
 		return c.rounds.joined(m.Name), 0, err
 	}
-	parts, lost, err := c.measureOwed(ctx, cmp.Or(m.Whole, m), bound, f.begun)
+	parts, lost, err := c.measureAfterReplies(ctx, cmp.Or(m.Whole, m), bound, f.begun)
 	if err == nil {
 		got = findMeasure(parts, m.Name)
 		got.Gaps, got.LeftOut = parts[0].Gaps, parts[0].LeftOut
@@ -150,7 +150,7 @@ func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	case m.Step:
 		c.rounds.complete(m, c.opt.Book)
 	case m.Whole == nil:
-		for _, part := range c.withGaps(c.measureEvents(m, measure.Requests{Until: -1})) {
+		for _, part := range c.withWarnings(c.measureEvents(m, measure.Requests{Until: -1})) {
 			if part.Role == record.Detail && part.Count > mostDetails {
 				part.Samples = nil
 			}

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error {
+func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error {
 	defer f.coord.measuring.begin(v.Name)()
 	f.begun()
 	m, excused, _, err := f.takeValue(ctx, v)
@@ -26,23 +26,23 @@ func (f *flow) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error
 		return nil
 	}
 	if m.Count == 0 {
-		return f.decide(record.InconclusiveVerdict(m.Why))
+		return f.applyVerdict(record.InconclusiveVerdict(m.Why))
 	}
 	verdict := record.CheckPassed.Verdict("%s", m)
 	verdict.Warnings = m.Gaps
-	return f.decide(verdict)
+	return f.applyVerdict(verdict)
 }
 
 // takeValue asks the peers of the flow. excused is set if faults have taken all of them away. silent has the running
 // peers without an answer.
-func (f *flow) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
+func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
 	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
 	if err != nil {
 		return m, false, nil, err
 	}
-	away := f.coord.away(f.names)
-	answers := f.coord.judge.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
-	away = append(away, f.coord.away(f.names)...)
+	away := f.coord.peersDownByFault(f.names)
+	answers := f.coord.evaluator.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
+	away = append(away, f.coord.peersDownByFault(f.names)...)
 	var marks []measure.Mark
 	isAway := phrase.In(away)
 	for _, s := range answers {

@@ -33,10 +33,10 @@ func (all *namedKinds) add(step *suite.Step, r network.Fault) {
 	}
 }
 
-// judgeMessageKinds makes a line inconclusive if no peer has ever sent a kind that it names. A kind that was
+// checkMessageKinds makes a line inconclusive if no peer has ever sent a kind that it names. A kind that was
 // only sent on other links or at other times is enough, because a suite may block a message as a precaution.
 // All steps must have ended.
-func (c *Coordinator) judgeMessageKinds() {
+func (c *Coordinator) checkMessageKinds() {
 	sent := c.SentKinds()
 	texts := phrase.Each(sent, func(kind network.Channel) string { return string(kind) })
 	for _, named := range c.namedKinds.names {
@@ -46,6 +46,6 @@ func (c *Coordinator) judgeMessageKinds() {
 		line := record.Invariant{Name: "fault", Place: named.step.Place, Text: named.step.Text, Start: c.Now()}
 		const why = "the fault reached nothing: no peer sent %s; the message kinds of this run: %s"
 		known := cmp.Or(phrase.JoinFirst(texts, 20, ", "), "none")
-		c.decideInvariant(line, record.Inconclusive.Verdict(why, named.kind, known), topic{}, false)
+		c.recordInvariant(line, record.Inconclusive.Verdict(why, named.kind, known), checkTopic{}, false)
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-func (f *flow) runOutage(ctx context.Context, a *suite.Outage) error {
+func (f *stepRunner) runOutage(ctx context.Context, a *suite.Outage) error {
 	split, length := a.Split.V, a.Split.V.For
 	split.For = 0
 	f.coord.namedKinds.add(f.step, split)
@@ -22,7 +22,7 @@ func (f *flow) runOutage(ctx context.Context, a *suite.Outage) error {
 		peers = phrase.Only(peers, named)
 	}
 	before := f.coord.faults.Spent(f.step.Place)
-	return f.play(ctx, suite.Span{For: words.Known(length)}, suite.Limits{}, fault.List{
+	return f.runFaultSource(ctx, suite.Span{For: words.Known(length)}, suite.Limits{}, fault.List{
 		{Kind: chaos.Partition, Rule: split, At: before, For: length},
 		{Kind: chaos.Kill, Peers: peers, At: before + length/4*3, For: time.Millisecond},
 	})

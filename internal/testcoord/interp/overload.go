@@ -14,8 +14,8 @@ import (
 // readLoadEvery is the time between two readings of RunOptions.CPUWait.
 const readLoadEvery = 100 * time.Millisecond
 
-// overload knows when the coordinator's machine lacked CPU.
-type overload struct {
+// cpuOverload knows when the coordinator's machine lacked CPU.
+type cpuOverload struct {
 	mu    sync.Mutex
 	times measure.Overload // guarded by mu
 }

@@ -13,18 +13,18 @@ import (
 )
 
 // runParallel runs all steps at the same time. Without KeepGoing, a failure interrupts the others.
-func (f *flow) runParallel(ctx context.Context, body []*suite.Step) bool {
+func (f *stepRunner) runParallel(ctx context.Context, body []*suite.Step) bool {
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	meet := &meeting{}
+	meet := &barrierGroup{}
 	for _, s := range body {
-		meet.branches = append(meet.branches, &branch{meeting: meet, line: s.Line})
+		meet.branches = append(meet.branches, &parallelBranch{barrierGroup: meet, line: s.Line})
 	}
 	good := make([]bool, len(body))
 	var running sync.WaitGroup
 	for i, s := range body {
-		in := f.inner()
-		in.branch, in.jobs = meet.branches[i], &[]*job{}
+		in := f.nested()
+		in.branch, in.jobs = meet.branches[i], &[]*backgroundStep{}
 		running.Go(func() {
 			good[i] = in.steps(ctx, []*suite.Step{s})
 			good[i] = in.endJobs(!good[i] && !f.keepGoing) == nil && good[i]
@@ -38,29 +38,29 @@ func (f *flow) runParallel(ctx context.Context, body []*suite.Step) bool {
 	return !slices.Contains(good, false)
 }
 
-const barrierLimit = 5 * time.Minute
+const barrierTimeout = 5 * time.Minute
 
 // barrier waits until all running branches have reached a barrier with the same name.
-func (f *flow) runBarrier(ctx context.Context, a *suite.Barrier) error {
+func (f *stepRunner) runBarrier(ctx context.Context, a *suite.Barrier) error {
 	select {
 	case err := <-f.branch.arrive(a.Name.V, f.step.Line):
 		return err
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-time.After(barrierLimit):
-		return fmt.Errorf("not all branches reached the barrier within %s; missing: %s", barrierLimit, strings.Join(f.branch.missing(), ", "))
+	case <-time.After(barrierTimeout):
+		return fmt.Errorf("not all branches reached the barrier within %s; missing: %s", barrierTimeout, strings.Join(f.branch.missing(), ", "))
 	}
 }
 
-// meeting manages the barriers of a parallel block.
-type meeting struct {
+// barrierGroup manages the barriers of a parallel block.
+type barrierGroup struct {
 	mu       sync.Mutex
-	branches []*branch // guarded by mu; those that have not ended
+	branches []*parallelBranch // guarded by mu; those that have not ended
 }
 
-// branch is a branch of a parallel block. The lock of the meeting guards the barrier.
-type branch struct {
-	*meeting
+// parallelBranch is a parallelBranch of a parallel block. The lock of the meeting guards the barrier.
+type parallelBranch struct {
+	*barrierGroup
 	line int
 
 	barrier string     // the name of the barrier at which the branch waits
@@ -69,7 +69,7 @@ type branch struct {
 }
 
 // arrive returns a channel with the result of the wait at a barrier.
-func (b *branch) arrive(barrier string, line int) <-chan error {
+func (b *parallelBranch) arrive(barrier string, line int) <-chan error {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	pass := make(chan error, 1)
@@ -79,15 +79,15 @@ func (b *branch) arrive(barrier string, line int) <-chan error {
 }
 
 // leave removes a branch that has ended.
-func (b *branch) leave() {
+func (b *parallelBranch) leave() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.branches = slices.DeleteFunc(b.branches, func(other *branch) bool { return other == b })
+	b.branches = slices.DeleteFunc(b.branches, func(other *parallelBranch) bool { return other == b })
 	b.release()
 }
 
 // missing describes the branches that have not arrived, by their lines.
-func (m *meeting) missing() []string {
+func (m *barrierGroup) missing() []string {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	var out []string
@@ -101,7 +101,7 @@ func (m *meeting) missing() []string {
 
 // release lets all branches continue if all have arrived. If they wait at different barriers, they
 // would wait forever, so each of them gets an error. The caller holds the lock.
-func (m *meeting) release() {
+func (m *barrierGroup) release() {
 	var err error
 	for _, b := range m.branches {
 		if b.pass == nil {

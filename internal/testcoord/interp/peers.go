@@ -19,13 +19,13 @@ const anyShown = 20
 
 // peers returns the names of the peers that a selection currently means. The caller must call release when it is
 // done with them.
-func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []string, release func(), err error) {
+func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ []string, release func(), err error) {
 	which, err := p.Bind(f.vars)
 	if err != nil {
 		return nil, nil, err
 	}
 	if which.Nobody() {
-		f.last = []string{} // not nil, so that "others" means everyone
+		f.lastPeers = []string{} // not nil, so that "others" means everyone
 		f.trace.Detail("\"any\" selected no peers")
 		return nil, func() {}, f.step.CheckNobody(0, which)
 	}
@@ -40,11 +40,11 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 		all = f.coord.suite.Routed(f.coord.Present())
 	}
 	if which.Others {
-		all = phrase.Without(all, f.last)
+		all = phrase.Without(all, f.lastPeers)
 	}
 	out, release := which.Of(all), func() {}
 	switch {
-	case which.Others && f.last == nil:
+	case which.Others && f.lastPeers == nil:
 		return nil, nil, errors.New("\"others\" needs an earlier step that names peers")
 	case len(all) == 0 && len(which.Names) == 0 && !which.Others:
 		return nil, nil, errors.New("the suite has stopped all peers")
@@ -59,14 +59,14 @@ func (f *flow) peers(ctx context.Context, p words.Value[words.Peers]) (_ []strin
 		f.trace.Detail("any is %s", phrase.JoinFirst(out, anyShown, ", "))
 	}
 	if !which.Others {
-		f.last = out
+		f.lastPeers = out
 	}
 	return out, release, nil
 }
 
 // candidates returns the peers among which a selection without names chooses, in their order. For "any" in a
 // large suite, that is a random sample if enough of it is up, so that the cost does not grow with the suite.
-func (f *flow) candidates(which words.Peers) []string {
+func (f *stepRunner) candidates(which words.Peers) []string {
 	const drawsEach = 32
 	names := f.coord.Names()
 	if which.Any == 0 || which.Fraction != nil || which.Others || len(names) <= 2*drawsEach*which.Any {
@@ -87,7 +87,7 @@ func (f *flow) candidates(which words.Peers) []string {
 
 // chooseUp returns n of the names, in their order. It prefers peers that are up. If the step uses its peers, it waits
 // until faults leave it enough, and keeps faults away from them until release is called.
-func (f *flow) chooseUp(ctx context.Context, names []string, n int) (_ []string, release func(), err error) {
+func (f *stepRunner) chooseUp(ctx context.Context, names []string, n int) (_ []string, release func(), err error) {
 	ranked := f.shuffled(names)
 	keep := func(match func(record.PeerStatus) bool) {
 		if matching := f.coord.Select(ranked, match); len(matching) >= n {
@@ -107,13 +107,13 @@ func (f *flow) chooseUp(ctx context.Context, names []string, n int) (_ []string,
 
 // shuffled returns the names in a random order. It depends only on the seed and the step, so it is the same in each
 // run with that seed, even if other lines are added or removed.
-func (f *flow) shuffled(names []string) []string {
+func (f *stepRunner) shuffled(names []string) []string {
 	order := f.random(f.step.Text, f.step.Same).Perm(len(names))
 	return phrase.Each(order, func(at int) string { return names[at] })
 }
 
 // random returns the random numbers of the current round for the step with a name and a number.
-func (f *flow) random(name string, number int) *rand.Rand {
+func (f *stepRunner) random(name string, number int) *rand.Rand {
 	h := fnv.New64a()
 	_, _ = fmt.Fprintf(h, "%s %d %s", name, number, f.round)
 	return rand.New(rand.NewPCG(f.coord.opt.Seed, h.Sum64()))

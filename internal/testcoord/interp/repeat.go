@@ -12,7 +12,7 @@ import (
 )
 
 // runRepeat runs the steps several times. Without KeepGoing, it stops after the first failure.
-func (f *flow) runRepeat(ctx context.Context, a *suite.Repeat, body []*suite.Step) bool {
+func (f *stepRunner) runRepeat(ctx context.Context, a *suite.Repeat, body []*suite.Step) bool {
 	times, err := a.Times.Bind(f.vars)
 	if err != nil {
 		return f.end(ctx, err)
@@ -31,10 +31,10 @@ func (f *flow) runRepeat(ctx context.Context, a *suite.Repeat, body []*suite.Ste
 	return good
 }
 
-func (f *flow) repeatBody(ctx context.Context, a *suite.Repeat, body []*suite.Step, times int) bool {
+func (f *stepRunner) repeatBody(ctx context.Context, a *suite.Repeat, body []*suite.Step, times int) bool {
 	good := true
-	for n := 1; n <= times && !cutOff(ctx, good) && f.coord.ran.Load() <= f.coord.maxRuns(); n++ {
-		in := f.inner()
+	for n := 1; n <= times && !skipsRemaining(ctx, good) && f.coord.stepsRun.Load() <= f.coord.maxRuns(); n++ {
+		in := f.nested()
 		round := fmt.Sprintf("%d/%d", n, times)
 		if a.As != "" {
 			round = a.As + "=" + round
@@ -42,7 +42,7 @@ func (f *flow) repeatBody(ctx context.Context, a *suite.Repeat, body []*suite.St
 		}
 		in.round = strings.TrimSpace(in.round + " " + round)
 		good = in.steps(ctx, body) && good
-		f.last = in.last
+		f.lastPeers = in.lastPeers
 		if !good && !f.keepGoing {
 			return false
 		}

@@ -16,12 +16,12 @@ import (
 
 const retryPause = 100 * time.Millisecond
 
-func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
+func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	lines, err := f.commandLines(&r.Command)
 	if err != nil {
 		return err
 	}
-	f.failure.topic = topic{members: record.NamesMembers(r.Name), awaits: true}
+	f.failure.topic = checkTopic{members: record.NamesMembers(r.Name), awaits: true}
 	want := expect.Expectation{
 		When: expect.Within, Limit: f.commandLimit(&r.Command), Text: r.Text.V,
 		Want: make([]expect.Predicate, len(f.names)),
@@ -36,7 +36,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 	first := f.coord.Send(ctx, f.names, lines)
 	f.begun()
 	answers, stacks := make([]*record.Peer, len(f.names)), make([][]string, len(f.names))
-	err = f.each(func(at *flow, i int) (err error) {
+	err = f.forEachPeer(func(at *stepRunner, i int) (err error) {
 		answers[i], stacks[i], err = at.retry(ctx, lines[i], first[i:i+1], want.Want[i])
 		if err != nil && len(f.names) > 1 {
 			at.trace.Detail("%v", err)
@@ -57,7 +57,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 		v, _ := w.State(true)
 		v = record.Verdict{Result: record.CheckPassed, Warnings: v.Warnings} // the peers may have ended since their answers
 		expect.NoteValueless(&v, w.Valueless())
-		return f.decide(v)
+		return f.applyVerdict(v)
 	}
 	f.failure.unmet = w.Causes()
 	return &record.Verdict{Summary: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
@@ -66,7 +66,7 @@ func (f *flow) runRetry(ctx context.Context, r *suite.Retry) error {
 // retry waits for the first attempt of a peer. It repeats the command until it passes and want, if
 // it is not nil, is true. It returns the last answer, and the stack of the first attempt that panicked or
 // hung, below a title.
-func (f *flow) retry(
+func (f *stepRunner) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
 	var last error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}

@@ -13,7 +13,7 @@ var errUnreachable = errors.New(`members behind a router are unreachable; to con
 
 // joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
 // router. Such a step fails, because all that follows would fail in less obvious ways.
-func (f *flow) joinsBehindRouter() bool {
+func (f *stepRunner) joinsBehindRouter() bool {
 	a, ok := f.step.Action.(suite.HasCommand)
 	if !ok || f.coord.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.coord.suite.HasRouter) {
 		return false

@@ -41,7 +41,7 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 
 // hold judges a rule that must stay true.
 func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
-	v := c.judge.Hold(ctx, r)
+	v := c.evaluator.Hold(ctx, r)
 	if len(v.Violations) > 0 { // in virtual time, a rule can break at 0, which in a verdict means no time
 		v.At = max(v.At, time.Nanosecond)
 	}

@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
+func (f *stepRunner) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 	names, err := f.rulePeers()
 	if err != nil {
 		return err
@@ -22,14 +22,14 @@ func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 		return err
 	}
 	r.Ended, r.Every = phrase.Without(names, f.names), f.step.Every
-	f.failure.topic = topic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
+	f.failure.topic = checkTopic{members: e.Probe.V.AboutMembers(), awaits: e.When != expect.Always}
 	f.begun()
 	var found []string
 	var v record.Verdict
 	if e.When == expect.Always {
 		v = f.coord.hold(ctx, r)
 	} else {
-		found, v = f.coord.judge.Await(ctx, r)
+		found, v = f.coord.evaluator.Await(ctx, r)
 	}
 	switch value := strings.Join(found, ","); {
 	case ctx.Err() != nil:
@@ -45,18 +45,18 @@ func (f *flow) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 		}
 		v.Summary = e.As + " = " + phrase.Clean(phrase.Shorten(value))
 	}
-	return f.decide(v)
+	return f.applyVerdict(v)
 }
 
 // rulePeers returns the peers of the step. Unlike in other steps, "all" and "others" include peers that
 // have ended, because they may return while the step runs.
-func (f *flow) rulePeers() ([]string, error) {
+func (f *stepRunner) rulePeers() ([]string, error) {
 	which, err := f.step.Peers.Bind(f.vars)
 	switch {
 	case which.Any > 0:
 		return f.names, err
 	case which.Others:
-		return which.Of(phrase.Without(f.coord.Present(), f.last)), err
+		return which.Of(phrase.Without(f.coord.Present(), f.lastPeers)), err
 	}
 	return which.Of(f.coord.Present()), err
 }

@@ -9,13 +9,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-func (f *flow) runScript(ctx context.Context, s *suite.Script) error {
+func (f *stepRunner) runScript(ctx context.Context, s *suite.Script) error {
 	if within := s.Within.V; within > 0 {
 		bounded, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not done within %s", within))
 		defer cancel()
 		ctx = bounded
 	}
-	return f.each(func(at *flow, i int) error {
+	return f.forEachPeer(func(at *stepRunner, i int) error {
 		at.names = f.names[i : i+1]
 		err := at.runScriptAt(ctx, s, f.names[i])
 		if err != nil {
@@ -25,7 +25,7 @@ func (f *flow) runScript(ctx context.Context, s *suite.Script) error {
 	})
 }
 
-func (f *flow) runScriptAt(ctx context.Context, s *suite.Script, name string) error {
+func (f *stepRunner) runScriptAt(ctx context.Context, s *suite.Script, name string) error {
 	file, err := s.File.Bind(f.varsAt(name))
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)

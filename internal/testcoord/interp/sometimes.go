@@ -11,9 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-func (f *flow) runSometimes(ctx context.Context, s *suite.Sometimes) error {
+func (f *stepRunner) runSometimes(ctx context.Context, s *suite.Sometimes) error {
 	verdicts := make([]record.Verdict, len(f.names))
-	err := f.each(func(at *flow, i int) error {
+	err := f.forEachPeer(func(at *stepRunner, i int) error {
 		v, _, err := at.watch(ctx, &s.Expect, f.names[i:i+1])
 		verdicts[i] = v
 		return cmp.Or(err, context.Cause(ctx))
@@ -25,7 +25,7 @@ func (f *flow) runSometimes(ctx context.Context, s *suite.Sometimes) error {
 }
 
 // noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
-func (f *flow) noteSeen(verdicts ...record.Verdict) {
+func (f *stepRunner) noteSeen(verdicts ...record.Verdict) {
 	verdicts = phrase.Each(verdicts, f.coord.applyStrict)
 	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.CheckPassed }); i >= 0 {
 		f.rec.Seen, verdicts = true, verdicts[i:i+1]

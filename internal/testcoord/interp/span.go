@@ -12,9 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// play runs a step that begins faults and ends them again.
-func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
-	surveyor := f.coord.judge.NewKeepingChecker()
+// runFaultSource runs a step that begins faults and ends them again.
+func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
+	surveyor := f.coord.evaluator.NewKeepingChecker()
 	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
 	_, span.Deliberate = f.step.Action.(*suite.Outage)
 	if s.Between {
@@ -30,15 +30,15 @@ func (f *flow) play(ctx context.Context, s suite.Span, limits suite.Limits, sour
 		return &record.Verdict{Summary: check.Message, Details: check.Details()}
 	}
 	gaps := surveyor.Warnings(ctx)
-	if err := f.conclude(played, err); err != nil {
+	if err := f.applyFaultResult(played, err); err != nil {
 		f.warn(gaps)
 		return err
 	}
 	return f.warnOrFail(gaps)
 }
 
-// idle lets the time of a span pass without faults.
-func (f *flow) idle(ctx context.Context, s suite.Span) error {
+// waitWithoutFaults lets the time of a span pass without faults.
+func (f *stepRunner) waitWithoutFaults(ctx context.Context, s suite.Span) error {
 	f.begun()
 	if s.Between {
 		return nil

@@ -27,9 +27,9 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 }
 
 // warnOrFail is like warn, but one of the gaps may fail a strict suite.
-func (f *flow) warnOrFail(gaps []record.Warning) error {
+func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: gaps}); v.Result != record.CheckPassed {
-		return f.decide(v)
+		return f.applyVerdict(v)
 	}
 	f.warn(gaps)
 	return nil
@@ -38,7 +38,7 @@ func (f *flow) warnOrFail(gaps []record.Warning) error {
 // withValueless adds to the gaps of a measure that some of the asked peers lack a value, unless faults excuse
 // them. If a gap already says so in other words, that one fails a strict suite.
 func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
-	owing := c.judge.UnexcusedMissing(lacking, asked)
+	owing := c.evaluator.UnexcusedMissing(lacking, asked)
 	for i, gap := range gaps {
 		inGap := phrase.In(gap.Peers)
 		named := func(s expect.Sample) bool { return inGap(s.Peer) }

@@ -14,7 +14,7 @@ import (
 )
 
 // The result must be the same at all peers.
-func (f *flow) runCapture(ctx context.Context, a *suite.Capture) error {
+func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 	sent, err := f.send(ctx, &a.Command)
 	if err != nil {
 		return err

@@ -9,10 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// decide makes a verdict the result of the step. It returns the verdict as an error unless it is Held.
-func (f *flow) decide(v record.Verdict) error {
-	v = f.unlessIdle(f.coord.applyStrict(v))
-	f.coord.ending.noteQuestion(v)
+// applyVerdict makes a verdict the result of the step. It returns the verdict as an error unless it is Held.
+func (f *stepRunner) applyVerdict(v record.Verdict) error {
+	v = f.inconclusiveIfNoEffect(f.coord.applyStrict(v))
+	f.coord.endChecks.noteQuestion(v)
 	if v.Result == record.CheckPassed {
 		if v.Summary != "" {
 			f.trace.Detail("%s", v.Summary)
@@ -21,23 +21,23 @@ func (f *flow) decide(v record.Verdict) error {
 		return nil
 	}
 	if v.Result == record.Inconclusive && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
-		f.coord.idle.Store(f.step)
+		f.coord.noEffectStep.Store(f.step)
 	}
 	f.verdict = record.Verdict{Result: v.Result} // all that remains if the step is interrupted
-	f.failure.brokenAt, f.failure.evidence = v.At, v.Evidence
+	f.failure.violatedAt, f.failure.evidence = v.At, v.Evidence
 	return &v
 }
 
 // warn adds gaps to the step, apart from those of its verdict.
-func (f *flow) warn(gaps []record.Warning) {
+func (f *stepRunner) warn(gaps []record.Warning) {
 	f.rec.Warnings = append(f.rec.Warnings, gaps...)
 	f.trace.Details = append(f.trace.Details, record.WarningLines(gaps)...)
 }
 
-// unlessIdle replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may
+// inconclusiveIfNoEffect replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may
 // have had no cause for these events, so there is nothing to judge.
-func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
-	idle := f.coord.idle.Load()
+func (f *stepRunner) inconclusiveIfNoEffect(v record.Verdict) record.Verdict {
+	idle := f.coord.noEffectStep.Load()
 	if idle == nil || v.Kind != expect.MissingEvent {
 		return v
 	}
@@ -46,27 +46,27 @@ func (f *flow) unlessIdle(v record.Verdict) record.Verdict {
 	return v
 }
 
-// nothingWrong reports whether nothing has failed so far, except for checks with nothing to judge.
-func (c *Coordinator) nothingWrong() bool {
+// nothingFailed reports whether nothing has failed so far, except for checks with nothing to judge.
+func (c *Coordinator) nothingFailed() bool {
 	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.OnlyInconclusive })
 }
 
-// conclude makes the outcome of faults the result of the step.
-func (f *flow) conclude(out fault.Outcome, err error) error {
+// applyFaultResult makes the outcome of faults the result of the step.
+func (f *stepRunner) applyFaultResult(out fault.Outcome, err error) error {
 	for _, detail := range out.Details {
 		f.trace.Detail("%s", detail)
 	}
 	f.warn(out.Gaps)
 	if out.Verdict != nil {
-		return f.decide(*out.Verdict)
+		return f.applyVerdict(*out.Verdict)
 	}
 	return err
 }
 
-// decideInvariant records the verdict on the line of an invariant.
-func (c *Coordinator) decideInvariant(line record.Invariant, v record.Verdict, about topic, mayBeEmpty bool) {
+// recordInvariant records the verdict on the line of an invariant.
+func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, about checkTopic, mayBeEmpty bool) {
 	v = c.applyStrict(v)
-	c.ending.noteQuestion(v)
+	c.endChecks.noteQuestion(v)
 	line.Violations = v.Violations
 	line.Basis, v.Basis = v.Basis, "" // not among the details
 	line.Set(v)

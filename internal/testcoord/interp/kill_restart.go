@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-func (f *flow) runChange(ctx context.Context, a *suite.Change) error {
+func (f *stepRunner) runChange(ctx context.Context, a *suite.Change) error {
 	switch a.Verb.V {
 	case "stop":
 		f.coord.faults.CancelRestore(f.names)
@@ -37,7 +37,7 @@ func (f *flow) runChange(ctx context.Context, a *suite.Change) error {
 	return f.runFault(ctx, &suite.Fault{Fault: words.Known(chaos.Fault{Kind: chaos.Kind(a.Verb.V)})})
 }
 
-func (f *flow) setVersion(a *suite.Change) error {
+func (f *stepRunner) setVersion(a *suite.Change) error {
 	if a.Version == "" {
 		return nil
 	}

@@ -12,19 +12,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// ending has the lines that wait for the end of the steps: first those of the suite, and then those that
+// endCheckQueue has the lines that wait for the end of the steps: first those of the suite, and then those that
 // people type.
-type ending struct {
+type endCheckQueue struct {
 	mu      sync.Mutex
-	due     due           // guarded by mu
+	due     pendingChecks // guarded by mu
 	cleanup []*suite.Step // guarded by mu
 	closed  bool          // guarded by mu; whether it takes no more lines
 	// questions are the commands of the checks that had nothing to judge. They are guarded by mu.
 	questions []string
 }
 
-// due has the lines that are not judged yet.
-type due struct {
+// pendingChecks has the lines that are not judged yet.
+type pendingChecks struct {
 	invariants []*invariant.Invariant
 	measures   []*expect.Measure
 	rules      []heldRule
@@ -43,13 +43,13 @@ type ruleVerdict struct {
 	cut error
 }
 
-// forTheEnd returns the number of invariants and cleanup blocks.
-func forTheEnd(s *suite.Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
+// countEndChecks returns the number of invariants and cleanup blocks.
+func countEndChecks(s *suite.Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
 
-// expectEnd takes the lines that a suite has gained since before. Rules watch the peers from now on. They
+// addEndChecks takes the lines that a suite has gained since before. Rules watch the peers from now on. They
 // call abort if they have a mistake that only the peers can find.
-func (c *Coordinator) expectEnd(ctx context.Context, before, now *suite.Suite, abort func()) {
-	e := &c.ending
+func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite, abort func()) {
+	e := &c.endChecks
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
@@ -57,7 +57,7 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *suite.Suite, a
 	}
 	e.due.invariants = append(e.due.invariants, now.Invariants[len(before.Invariants):]...)
 	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
-	c.spareEvents(now.Measures[len(before.Measures):])
+	c.retainEvents(now.Measures[len(before.Measures):])
 	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
 	for _, r := range now.Rules[len(before.Rules):] {
 		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
@@ -72,13 +72,13 @@ func (c *Coordinator) expectEnd(ctx context.Context, before, now *suite.Suite, a
 	}
 }
 
-// reachEnd judges the invariants so far and takes the measures, even after a failure. It returns the
+// runEndChecks judges the invariants so far and takes the measures, even after a failure. It returns the
 // cleanup blocks. After the last call, typed lines are ignored.
-func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite.Step) {
-	e := &c.ending
+func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*suite.Step) {
+	e := &c.endChecks
 	e.mu.Lock()
 	lines, cleanup := e.due, e.cleanup
-	e.due, e.closed = due{}, last
+	e.due, e.closed = pendingChecks{}, last
 	e.mu.Unlock()
 
 	for _, r := range lines.rules {
@@ -86,9 +86,9 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 	}
 	for _, i := range lines.invariants {
 		line := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}
-		v := c.judgeInvariant(ctx, i)
+		v := c.checkInvariant(ctx, i)
 		line.Duration = c.Now() - line.Start
-		c.decideInvariant(line, v, topic{members: i.AboutMembers()}, i.MayBeEmpty())
+		c.recordInvariant(line, v, checkTopic{members: i.AboutMembers()}, i.MayBeEmpty())
 	}
 	c.rounds.end()
 	for _, m := range lines.measures {
@@ -98,7 +98,7 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 		got := <-r.verdict
 		v := got.Verdict
 		unbroken := v.Result == record.CheckPassed || v.Result == record.Inconclusive
-		if unbroken && got.cut != nil && c.nothingWrong() { // the run must not pass on a part of its samples
+		if unbroken && got.cut != nil && c.nothingFailed() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
 			v.Warnings = got.Warnings
 		}
@@ -106,18 +106,18 @@ func (c *Coordinator) reachEnd(ctx context.Context, last bool) (cleanup []*suite
 		if v.Result == record.CheckViolated { // so that its consequences come after it
 			line.Start = v.At
 		}
-		c.decideInvariant(line, v, topic{members: r.Probe.V.AboutMembers()}, false)
+		c.recordInvariant(line, v, checkTopic{members: r.Probe.V.AboutMembers()}, false)
 	}
 	return cleanup
 }
 
-// judgeInvariant judges the run so far. In a strict suite, a history first gets its final reads. A run that
+// checkInvariant judges the run so far. In a strict suite, a history first gets its final reads. A run that
 // has failed or was interrupted owes none. Other suites get none, because their checks could notice.
-func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
-	complete := c.nothingWrong()
+func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
+	complete := c.nothingFailed()
 	var silent []record.Warning
 	if i.History != nil && c.suite.Strict && complete && ctx.Err() == nil {
-		silent = workload.ReadKeys(ctx, workloadLab{c, &stacks{}}, c.Present(), i.History)
+		silent = workload.ReadKeys(ctx, workloadLab{c, &stackSet{}}, c.Present(), i.History)
 	}
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
@@ -132,7 +132,7 @@ func (c *Coordinator) judgeInvariant(ctx context.Context, i *invariant.Invariant
 }
 
 // noteQuestion keeps the command of a check that had nothing to judge, for askAgain.
-func (e *ending) noteQuestion(v record.Verdict) {
+func (e *endCheckQueue) noteQuestion(v record.Verdict) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if v.Result == record.Inconclusive && v.Question != "" && !slices.Contains(e.questions, v.Question) {
@@ -140,16 +140,16 @@ func (e *ending) noteQuestion(v record.Verdict) {
 	}
 }
 
-// askAgain records a problem if a check had nothing to judge because the peers are dead. A search would pass that.
-func (c *Coordinator) askAgain(ctx context.Context) {
-	c.ending.mu.Lock()
-	questions := c.ending.questions
-	c.ending.mu.Unlock()
+// checkPeersStillAnswer records a problem if a check had nothing to judge because the peers are dead. A search would pass that.
+func (c *Coordinator) checkPeersStillAnswer(ctx context.Context) {
+	c.endChecks.mu.Lock()
+	questions := c.endChecks.questions
+	c.endChecks.mu.Unlock()
 	for _, line := range questions {
-		if !c.nothingWrong() {
+		if !c.nothingFailed() {
 			return
 		}
-		if v := workload.AskAgain(ctx, workloadLab{c, &stacks{}}, c.Present(), line); v.Result == record.CheckViolated {
+		if v := workload.AskAgain(ctx, workloadLab{c, &stackSet{}}, c.Present(), line); v.Result == record.CheckViolated {
 			c.Report(v, c.Present()...)
 		}
 	}

@@ -9,9 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// noteMisfits points out tests of events that could never hold, such as those of a misspelled field. A line with a
+// reportUnmatchedTests points out tests of events that could never hold, such as those of a misspelled field. A line with a
 // name that is likely misspelled had nothing to judge. That fails the run, unless it is incomplete or has failed.
-func (c *Coordinator) noteMisfits(complete bool) {
+func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
 		c.opt.Book.Write(record.Change{Gap: &record.Warning{Kind: record.Uncompared, Text: note}})
@@ -35,7 +35,7 @@ func (c *Coordinator) failSpelling(s *suite.Step, d expect.SuspectName) {
 	v := record.InconclusiveVerdict(d.Why)
 	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}
 	line := record.Invariant{Name: "spelling", Place: s.Place, Text: "spelling of " + d.Name, Start: c.Now()}
-	c.decideInvariant(line, v, topic{}, false)
+	c.recordInvariant(line, v, checkTopic{}, false)
 }
 
 // ranIn reports whether a run has not skipped the step.

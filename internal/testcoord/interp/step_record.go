@@ -13,8 +13,8 @@ import (
 // This file records how the steps of a flow begin and end.
 
 // begin makes s the current step. It counts as skipped until it runs.
-func (f *flow) begin(s *suite.Step) {
-	f.step, f.names, f.trace, f.verdict, f.failure = s, nil, crew.Trace{}, record.Verdict{}, failure{}
+func (f *stepRunner) begin(s *suite.Step) {
+	f.step, f.names, f.trace, f.verdict, f.failure = s, nil, crew.Trace{}, record.Verdict{}, failureInfo{}
 	f.rec = record.Step{
 		File: s.File, Line: s.Line, Text: s.Text, Kind: s.Kind, Filter: s.Filter,
 		Depth: f.depth, Round: f.round, Status: record.Skipped, Start: f.coord.Now(),
@@ -29,7 +29,7 @@ const timeLimit record.FailureKind = "time-limit"
 
 // end records the end of the current step, and reports whether the run can go on. That is also so after a step
 // with nothing to judge, because later ones may find what is wrong. A typed line must pass.
-func (f *flow) end(ctx context.Context, err error) bool {
+func (f *stepRunner) end(ctx context.Context, err error) bool {
 	s := &f.rec
 	s.Duration = f.coord.Now() - s.Start
 	s.Details, s.Outputs = f.trace.Details, f.trace.Outputs
@@ -49,8 +49,8 @@ func (f *flow) end(ctx context.Context, err error) bool {
 		s.Hint = cmp.Or(s.Hint, f.initHint(), f.programHint(s.Explanation))
 	}
 	f.write(record.Change{Step: s})
-	f.coord.judge.Wake()
-	return err == nil || s.OnlyInconclusive && f.tell == nil && !f.failure.final
+	f.coord.evaluator.Wake()
+	return err == nil || s.OnlyInconclusive && f.onLiveChange == nil && !f.failure.final
 }
 
 // statusOf returns the status of a step that has returned err, and the error to show for it. A step counts
@@ -72,7 +72,7 @@ func statusOf(ctx context.Context, err error) (record.Status, error) {
 }
 
 // skip records steps that are skipped after a failure.
-func (f *flow) skip(steps []*suite.Step) {
+func (f *stepRunner) skip(steps []*suite.Step) {
 	for _, s := range steps {
 		f.begin(s)
 		if section, ok := s.Action.(*suite.Section); ok {
@@ -84,7 +84,7 @@ func (f *flow) skip(steps []*suite.Step) {
 }
 
 // skipStep records the current step or block as skipped. why may be empty.
-func (f *flow) skipStep(why string) {
+func (f *stepRunner) skipStep(why string) {
 	f.rec.Err = why
 	if len(f.step.Body) == 0 {
 		f.write(record.Change{Step: &f.rec})
@@ -93,12 +93,12 @@ func (f *flow) skipStep(why string) {
 	if why != "" {
 		f.write(record.Change{Block: &f.rec})
 	}
-	f.inner().skip(f.step.Body)
+	f.nested().skip(f.step.Body)
 }
 
 // write adds a change to the record, or passes it to tell.
-func (f *flow) write(c record.Change) {
-	if f.tell == nil {
+func (f *stepRunner) write(c record.Change) {
+	if f.onLiveChange == nil {
 		f.coord.opt.Book.Write(c)
 		return
 	}
@@ -106,5 +106,5 @@ func (f *flow) write(c record.Change) {
 		s := *c.Step // a copy, because the flow changes it later
 		c.Step = &s
 	}
-	f.tell(c)
+	f.onLiveChange(c)
 }

@@ -14,17 +14,17 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// flow runs steps in sequence. Each parallel branch and each background step has its own flow.
-type flow struct {
-	coord     *Coordinator
-	vars      words.Vars // the variables, with those of the enclosing blocks
-	last      []string   // the peers of the latest step that named peers
-	depth     int        // the number of enclosing blocks
-	round     string     // the rounds of the enclosing repeats
-	jobs      *[]*job    // the background steps that the flow has not waited for
-	branch    *branch    // the branch of the enclosing parallel block, or nil
-	keepGoing bool
-	tell      func(record.Change) // receives the steps of Live instead of the record; nil for others
+// stepRunner runs steps in sequence. Each parallel branch and each background step has its own stepRunner.
+type stepRunner struct {
+	coord        *Coordinator
+	vars         words.Vars         // the variables, with those of the enclosing blocks
+	lastPeers    []string           // the peers of the latest step that named peers
+	depth        int                // the number of enclosing blocks
+	round        string             // the rounds of the enclosing repeats
+	jobs         *[]*backgroundStep // the background steps that the flow has not waited for
+	branch       *parallelBranch    // the branch of the enclosing parallel block, or nil
+	keepGoing    bool
+	onLiveChange func(record.Change) // receives the steps of Live instead of the record; nil for others
 
 	// These fields belong to the current step.
 	step    *suite.Step
@@ -32,17 +32,17 @@ type flow struct {
 	names   []string       // its peers, if it has any
 	trace   crew.Trace     // the details that it shows besides its result
 	verdict record.Verdict // its verdict, if it has one
-	failure failure        // what it has noted to explain a failure
+	failure failureInfo    // what it has noted to explain a failure
 	// begun lets the next steps start while this one continues in the background.
 	begun func()
 }
 
-func (c *Coordinator) newFlow(keepGoing bool) *flow {
-	return &flow{coord: c, vars: c.variable, jobs: &[]*job{}, keepGoing: keepGoing, begun: func() {}}
+func (c *Coordinator) newStepRunner(keepGoing bool) *stepRunner {
+	return &stepRunner{coord: c, vars: c.variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, begun: func() {}}
 }
 
-// inner returns a flow for the steps of a block.
-func (f *flow) inner() *flow {
+// nested returns a flow for the steps of a block.
+func (f *stepRunner) nested() *stepRunner {
 	in := *f
 	in.depth++
 	in.trace = crew.Trace{}
@@ -51,13 +51,13 @@ func (f *flow) inner() *flow {
 
 // steps runs steps, until the first failure unless KeepGoing is set. It reports whether all passed. Here and
 // in blocks, a step with nothing to judge counts as passed; see end.
-func (f *flow) steps(ctx context.Context, steps []*suite.Step) bool {
+func (f *stepRunner) steps(ctx context.Context, steps []*suite.Step) bool {
 	good := true
 	for i, s := range steps {
-		if f.coord.ran.Load() > f.coord.maxRuns() {
+		if f.coord.stepsRun.Load() > f.coord.maxRuns() {
 			return false // do not record the remaining steps
 		}
-		if cutOff(ctx, good) {
+		if skipsRemaining(ctx, good) {
 			f.skip(steps[i:])
 			return false
 		}
@@ -75,8 +75,8 @@ func (f *flow) steps(ctx context.Context, steps []*suite.Step) bool {
 // maxRuns returns how many steps the suite may run.
 func (c *Coordinator) maxRuns() int64 { return int64(suite.MaxRuns * words.Scale(len(c.suite.Peers))) }
 
-// cutOff reports whether to skip the next steps, because ctx has ended.
-func cutOff(ctx context.Context, passed bool) bool {
+// skipsRemaining reports whether to skip the next steps, because ctx has ended.
+func skipsRemaining(ctx context.Context, passed bool) bool {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return !passed // if all steps so far have passed, the next one must fail with the time limit
 	}
@@ -84,9 +84,9 @@ func cutOff(ctx context.Context, passed bool) bool {
 }
 
 // runStep runs a step, a block or the heading of a section, and reports whether it passed.
-func (f *flow) runStep(ctx context.Context, s *suite.Step) bool {
+func (f *stepRunner) runStep(ctx context.Context, s *suite.Step) bool {
 	f.begin(s)
-	if n, most := f.coord.ran.Add(1), f.coord.maxRuns(); n > most {
+	if n, most := f.coord.stepsRun.Add(1), f.coord.maxRuns(); n > most {
 		if n == most+1 { // only one of several branches reports it
 			f.end(ctx, fmt.Errorf("step limit reached (%d)", most))
 		}
@@ -111,7 +111,7 @@ func (f *flow) runStep(ctx context.Context, s *suite.Step) bool {
 	return f.runLine(ctx, s)
 }
 
-func (f *flow) runBlock(ctx context.Context, s *suite.Step) bool {
+func (f *stepRunner) runBlock(ctx context.Context, s *suite.Step) bool {
 	f.write(record.Change{Block: &f.rec})
 	switch a := s.Action.(type) {
 	case *suite.Parallel:
@@ -119,11 +119,11 @@ func (f *flow) runBlock(ctx context.Context, s *suite.Step) bool {
 	case *suite.Repeat:
 		return f.runRepeat(ctx, a, s.Body)
 	}
-	return f.inner().steps(ctx, s.Body) // a branch or a cleanup
+	return f.nested().steps(ctx, s.Body) // a branch or a cleanup
 }
 
 // runLine runs a step without a body. One in the background counts as passed until a "wait".
-func (f *flow) runLine(ctx context.Context, s *suite.Step) bool {
+func (f *stepRunner) runLine(ctx context.Context, s *suite.Step) bool {
 	if err := f.pause(ctx); err != nil {
 		return f.end(ctx, err)
 	}
@@ -138,11 +138,11 @@ func (f *flow) runLine(ctx context.Context, s *suite.Step) bool {
 	}
 	defer leave()
 	f.write(record.Change{Step: &f.rec})
-	return f.end(ctx, f.act(ctx))
+	return f.end(ctx, f.runAction(ctx))
 }
 
-// act chooses the peers of the current step, binds its variables, and runs its action.
-func (f *flow) act(ctx context.Context) (err error) {
+// runAction chooses the peers of the current step, binds its variables, and runs its action.
+func (f *stepRunner) runAction(ctx context.Context) (err error) {
 	defer f.coord.running.add(f.step)()
 	vars := f.vars
 	if peers := f.step.Peers; peers != nil {
@@ -176,8 +176,8 @@ func (f *flow) act(ctx context.Context) (err error) {
 }
 
 // pause calls Options.Before, which can wait for a person.
-func (f *flow) pause(ctx context.Context) error {
-	if f.coord.opt.Before == nil || f.tell != nil {
+func (f *stepRunner) pause(ctx context.Context) error {
+	if f.coord.opt.Before == nil || f.onLiveChange != nil {
 		return nil
 	}
 	f.coord.before.Lock()
@@ -188,13 +188,13 @@ func (f *flow) pause(ctx context.Context) error {
 	return f.coord.opt.Before(ctx, f.rec)
 }
 
-// each calls a function once for each peer of the step, all at the same time. Each call gets its
+// forEachPeer calls a function once for forEachPeer peer of the step, all at the same time. Each call gets its
 // own flow. It returns the first error.
-func (f *flow) each(run func(at *flow, i int) error) error {
-	flows, errs := make([]*flow, len(f.names)), make([]error, len(f.names))
+func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
+	flows, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
 	var running sync.WaitGroup
 	for i := range f.names {
-		flows[i] = f.inner()
+		flows[i] = f.nested()
 		running.Go(func() { errs[i] = run(flows[i], i) })
 	}
 	running.Wait()
@@ -212,6 +212,6 @@ func (f *flow) each(run func(at *flow, i int) error) error {
 }
 
 // varsAt returns the variables, with $SELF and $I for a peer.
-func (f *flow) varsAt(name string) words.Vars {
+func (f *stepRunner) varsAt(name string) words.Vars {
 	return words.AtPeer(name, f.coord.Number(name), f.vars)
 }

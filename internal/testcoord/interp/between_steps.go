@@ -13,8 +13,8 @@ type betweenSteps struct {
 	*suite.BetweenPlan
 	*fault.Gate
 	started atomic.Bool
-	start   func() // begins the step of the faults
-	flow    *flow  // runs that step
+	start   func()      // begins the step of the faults
+	runner  *stepRunner // runs that step
 }
 
 // newBetween returns the faults between the steps that run with ctx, or nil if the suite has none.
@@ -23,8 +23,8 @@ func (c *Coordinator) newBetween(ctx context.Context) *betweenSteps {
 	if plan == nil {
 		return nil
 	}
-	b := &betweenSteps{BetweenPlan: plan, Gate: c.faults.NewGate(plan.Steps, plan.Spared), flow: c.newFlow(true)}
-	b.start = func() { b.flow.runStep(ctx, plan.Step) }
+	b := &betweenSteps{BetweenPlan: plan, Gate: c.faults.NewGate(plan.Steps, plan.Spared), runner: c.newStepRunner(true)}
+	b.start = func() { b.runner.runStep(ctx, plan.Step) }
 	return b
 }
 
@@ -43,6 +43,6 @@ func (b *betweenSteps) enter(ctx context.Context, s *suite.Step) (leave func()) 
 func (b *betweenSteps) end(cut bool) {
 	if b != nil {
 		b.Close()
-		b.flow.endJobs(cut)
+		b.runner.endJobs(cut)
 	}
 }
