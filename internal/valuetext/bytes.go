@@ -54,7 +54,7 @@ func (c *converter) convertString(s string) any {
 	return s
 }
 
-func (c *converter) convertBytes(s string, at position) any {
+func (c *converter) convertBytes(s string, at textPosition) any {
 	switch {
 	case NeedsEscape(s):
 		return c.either(showBytes(s), fmt.Sprintf("bytes(hex:%x)", s))

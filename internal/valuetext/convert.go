@@ -23,18 +23,18 @@ const (
 	maxDepth  = 1000
 )
 
-// position says how Parse will meet a value. Only inJSON does it read bytes as base64.
-type position int
+// textPosition says how Parse will meet a value. Only inJSON does it read bytes as base64.
+type textPosition int
 
 const (
-	asWord position = iota
+	asWord textPosition = iota
 	inJSON
 	untyped // below an interface in JSON
 )
 
-// scope describes the path from a result to a value.
-type scope struct {
-	position position
+// valueContext describes the path from a result to a value.
+type valueContext struct {
+	position textPosition
 	inField  bool // an exported field leads to it
 	private  bool // an unexported field leads to it
 	locked   bool // the converter holds the mutex of a struct around it
@@ -46,15 +46,15 @@ type converter struct {
 	Options
 	Result
 
-	path  map[reference]bool // the pointers, maps and slices that lead to the current value
+	path  map[visitedRef]bool // the pointers, maps and slices that lead to the current value
 	count int
 	err   error
 
-	layouts layouts
-	enums   enums
+	layouts layoutCache
+	enums   enumCache
 }
 
-type reference struct {
+type visitedRef struct {
 	of     reflect.Type
 	to     uintptr
 	length int
@@ -68,9 +68,9 @@ func (c *converter) either(shown, exact string) any {
 	return Either{shown, exact}
 }
 
-func missing(v reflect.Value) Object { return Object{{notShown, v.Type().String()}} }
+func notShownObject(v reflect.Value) Object { return Object{{notShown, v.Type().String()}} }
 
-func (c *converter) convert(v reflect.Value, at scope) any {
+func (c *converter) convert(v reflect.Value, at valueContext) any {
 	if c.count++; c.count > maxValues || len(c.path) > maxDepth {
 		c.err = errors.New("the result is too large to show; return a part of it")
 	}
@@ -79,7 +79,7 @@ func (c *converter) convert(v reflect.Value, at scope) any {
 	}
 	kind := v.Kind()
 	if kind == reflect.Pointer || kind == reflect.Map || kind == reflect.Slice {
-		ref := reference{of: v.Type(), to: v.Pointer()}
+		ref := visitedRef{of: v.Type(), to: v.Pointer()}
 		if kind == reflect.Slice {
 			ref.length = v.Len()
 		}
@@ -103,7 +103,7 @@ func (c *converter) convert(v reflect.Value, at scope) any {
 }
 
 // byMethod converts a value whose type says how to show it.
-func (c *converter) byMethod(v reflect.Value, at scope) (tree any, ok bool) {
+func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok bool) {
 	pointer, l := v.Addr().Interface(), c.layouts.of(v.Type())
 	if c.Custom != nil {
 		at.position = untyped
@@ -113,7 +113,7 @@ func (c *converter) byMethod(v reflect.Value, at scope) (tree any, ok bool) {
 	}
 	_, isError := pointer.(error)
 	if at.private && l.printsItself && !isError && !mayCall(v.Type(), at) {
-		return missing(v), true
+		return notShownObject(v), true
 	}
 	switch x := pointer.(type) {
 	case *time.Duration:
@@ -146,7 +146,7 @@ func (c *converter) byMethod(v reflect.Value, at scope) (tree any, ok bool) {
 }
 
 // convertLogged converts the parts of a log value. Its String method would print their secrets.
-func (c *converter) convertLogged(v slog.Value, at scope) any {
+func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 	at.inField = true
 	if v = v.Resolve(); v.Kind() != slog.KindGroup {
 		return c.convert(reflect.ValueOf(v.Any()), at)
@@ -154,14 +154,14 @@ func (c *converter) convertLogged(v slog.Value, at scope) any {
 	return Object(phrase.Each(v.Group(), func(a slog.Attr) Field { return Field{a.Key, c.convertLogged(a.Value, at)} }))
 }
 
-func (c *converter) byKind(v reflect.Value, at scope) any {
+func (c *converter) byKind(v reflect.Value, at valueContext) any {
 	inner := at
 	inner.position = max(at.position, inJSON)
 	switch t, kind := v.Type(), v.Kind(); {
 	case kind == reflect.Struct:
 		return c.convertStruct(v, inner)
 	case kind == reflect.Map && at.racy && !v.IsNil(): // a concurrent write would end the process
-		return missing(v)
+		return notShownObject(v)
 	case kind == reflect.Map:
 		return c.convertMap(v, inner)
 	case kind == reflect.Slice && hasBytes(t):
@@ -179,7 +179,7 @@ func (c *converter) byKind(v reflect.Value, at scope) any {
 	case isIterator(t) && at.position == asWord:
 		return c.convertIterator(v)
 	case !isData(t) && c.Shared:
-		return missing(v)
+		return notShownObject(v)
 	case !isData(t):
 		return t.String()
 	case v.CanComplex(), v.CanFloat() && (math.IsNaN(v.Float()) || math.IsInf(v.Float(), 0)): // not in JSON
@@ -189,13 +189,13 @@ func (c *converter) byKind(v reflect.Value, at scope) any {
 }
 
 // convertMap sorts the entries by their keys, and by their values if the keys look alike.
-func (c *converter) convertMap(v reflect.Value, at scope) (object Object) {
+func (c *converter) convertMap(v reflect.Value, at valueContext) (object Object) {
 	byKey, asKey := map[string]Object{}, at
 	asKey.position = asWord
 	for key, value := range v.Seq2() {
 		tree := c.convert(key, asKey)
 		if _, isStruct := tree.(Object); isStruct && Incomplete(ExactJSON(tree)) {
-			return missing(v)
+			return notShownObject(v)
 		}
 		shown := c.KeyText(tree)
 		byKey[shown] = append(byKey[shown], Field{c.either(shown, ExactText(tree)), c.convert(value, at)})

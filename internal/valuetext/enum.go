@@ -11,8 +11,8 @@ import (
 // maxEnum limits the search for a name. Reflection cannot list the constants of a type.
 const maxEnum = 1024
 
-// enums caches the names of integer types that have a String method.
-type enums map[reflect.Type]*enumNames
+// enumCache caches the names of integer types that have a String method.
+type enumCache map[reflect.Type]*enumNames
 
 type enumNames struct {
 	lowest map[string]int // the first number with each name
@@ -25,7 +25,7 @@ func isInteger(v reflect.Value) bool { return v.CanInt() || v.CanUint() }
 
 // format returns the name of v. If that also means another value, the exact text adds the number:
 // unknown(7).
-func (e enums) format(v reflect.Value) (name, exact string) {
+func (e enumCache) format(v reflect.Value) (name, exact string) {
 	name, ok := nameOf(v)
 	if !ok {
 		return digitsAfter(v, 0), digitsAfter(v, 0)
@@ -44,7 +44,7 @@ func (e enums) format(v reflect.Value) (name, exact string) {
 }
 
 // set looks for the value that prints as word. It changes v even if there is none.
-func (e enums) set(v reflect.Value, word string) bool {
+func (e enumCache) set(v reflect.Value, word string) bool {
 	if e[v.Type()] == nil {
 		e[v.Type()] = &enumNames{lowest: map[string]int{}}
 	}

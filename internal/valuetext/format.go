@@ -65,8 +65,8 @@ type Result struct {
 // Convert converts a value, or several into a list. It consumes iterators, and does not recover from
 // panics in methods.
 func Convert(values []reflect.Value, options Options) (Result, error) {
-	c := &converter{Options: options, path: map[reference]bool{}, layouts: layouts{}, enums: enums{}}
-	trees := phrase.Each(values, func(v reflect.Value) any { return c.convert(v, scope{}) })
+	c := &converter{Options: options, path: map[visitedRef]bool{}, layouts: layoutCache{}, enums: enumCache{}}
+	trees := phrase.Each(values, func(v reflect.Value) any { return c.convert(v, valueContext{}) })
 	if c.Tree = trees; len(trees) == 1 {
 		c.Tree = trees[0]
 	}

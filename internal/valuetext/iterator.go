@@ -42,11 +42,11 @@ func (c *converter) convertIterator(v reflect.Value) []any {
 
 // convertYielded returns an element or a pair. A yielded error fails the conversion.
 func (c *converter) convertYielded(values []reflect.Value) any {
-	first := c.convert(values[0], scope{position: inJSON})
+	first := c.convert(values[0], valueContext{position: inJSON})
 	switch {
 	case len(values) == 1:
 	case values[1].Type() != reflect.TypeFor[error]():
-		return []any{first, c.convert(values[1], scope{position: inJSON})}
+		return []any{first, c.convert(values[1], valueContext{position: inJSON})}
 	case !values[1].IsNil():
 		c.err, _ = reflect.TypeAssert[error](values[1])
 	}

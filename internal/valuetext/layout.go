@@ -12,21 +12,21 @@ import (
 	"sync"
 )
 
-// layout sorts the fields of a struct. They have the names that they have in text.
-type layout struct {
+// structLayout sorts the fields of a struct. They have the names that they have in text.
+type structLayout struct {
 	public  []reflect.StructField
 	private []reflect.StructField
 	locks   []reflect.StructField
 
 	opaque       bool // it has no exported field at all
-	handle       bool // other goroutines may write the fields, and no single mutex stops them
+	concurrent   bool // other goroutines may write the fields, and no single mutex stops them
 	printsItself bool // it or an embedded type has a method such as String
 }
 
-// layouts is a cache.
-type layouts map[reflect.Type]*layout
+// layoutCache is a cache.
+type layoutCache map[reflect.Type]*structLayout
 
-func (cache layouts) of(t reflect.Type) *layout {
+func (cache layoutCache) of(t reflect.Type) *structLayout {
 	if cache[t] == nil {
 		cache[t] = newLayout(t)
 	}
@@ -34,8 +34,8 @@ func (cache layouts) of(t reflect.Type) *layout {
 }
 
 // newLayout sorts the fields of t. As in JSON, an embedded struct without a tag stands for its fields.
-func newLayout(t reflect.Type) *layout {
-	l := &layout{opaque: true, printsItself: printsItself(t)}
+func newLayout(t reflect.Type) *structLayout {
+	l := &structLayout{opaque: true, printsItself: printsItself(t)}
 	if t.Kind() != reflect.Struct {
 		return l
 	}
@@ -66,7 +66,7 @@ func newLayout(t reflect.Type) *layout {
 			l.private[i].Name += "_"
 		}
 	}
-	l.handle = len(l.locks) > 1 || isConcurrent(t)
+	l.concurrent = len(l.locks) > 1 || isConcurrent(t)
 	return l
 }
 

@@ -46,40 +46,40 @@ func setWord(v reflect.Value, word string) error {
 	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
 		return err
-	case !(enums{}).set(v, word):
+	case !(enumCache{}).set(v, word):
 		return fmt.Errorf("%w, nor the name of a %s", err, t)
 	}
 	return nil
 }
 
-// syntax says how people type the values of a type.
-type syntax struct {
+// typeSyntax says how people type the values of a type.
+type typeSyntax struct {
 	set     func(v reflect.Value, word string) error // nil if they cannot
 	example string
 }
 
-func syntaxOf(t reflect.Type) syntax {
+func syntaxOf(t reflect.Type) typeSyntax {
 	switch zero, kind := reflect.Zero(t), t.Kind(); {
 	case t == reflect.TypeFor[time.Duration]():
-		return syntax{setDuration, "1s"}
+		return typeSyntax{setDuration, "1s"}
 	case t == reflect.TypeFor[url.URL]():
-		return syntax{setURL, "http://localhost/"}
+		return typeSyntax{setURL, "http://localhost/"}
 	case t == reflect.TypeFor[url.Userinfo]():
-		return syntax{set: setUserinfo}
+		return typeSyntax{set: setUserinfo}
 	case implements[encoding.TextUnmarshaler](t):
-		return syntax{set: setText}
+		return typeSyntax{set: setText}
 	case kind == reflect.String || kind == reflect.Slice && hasBytes(t):
-		return syntax{set: setString}
+		return typeSyntax{set: setString}
 	case kind == reflect.Bool:
-		return syntax{setBool, "true"}
+		return typeSyntax{setBool, "true"}
 	case isInteger(zero):
-		return syntax{setInteger, "1"}
+		return typeSyntax{setInteger, "1"}
 	case zero.CanFloat():
-		return syntax{setFloat, "1"}
+		return typeSyntax{setFloat, "1"}
 	case zero.CanComplex():
-		return syntax{setComplex, "1+2i"}
+		return typeSyntax{setComplex, "1+2i"}
 	case kind == reflect.Array && hasBytes(t):
-		return syntax{setHex, strings.Repeat("00", t.Len())}
+		return typeSyntax{setHex, strings.Repeat("00", t.Len())}
 	case kind == reflect.Pointer:
 		s := syntaxOf(t.Elem())
 		if s.set != nil {
@@ -87,13 +87,13 @@ func syntaxOf(t reflect.Type) syntax {
 		}
 		return s
 	case (kind == reflect.Slice || kind == reflect.Array) && isData(t.Elem()):
-		return syntax{setJSON, "[]"}
+		return typeSyntax{setJSON, "[]"}
 	case kind == reflect.Interface && t.NumMethod() == 0:
-		return syntax{setAny, "{}"}
+		return typeSyntax{setAny, "{}"}
 	case kind == reflect.Map && isData(t.Elem()), implements[json.Unmarshaler](t), len(newLayout(t).settable()) > 0:
-		return syntax{setJSON, "{}"}
+		return typeSyntax{setJSON, "{}"}
 	}
-	return syntax{}
+	return typeSyntax{}
 }
 
 // allocate returns what a pointer points to, which is new if it was nil.

@@ -22,7 +22,7 @@ func setJSON(v reflect.Value, word string) error {
 		return fmt.Errorf("the list has %d elements, but only %d fit", len(list), v.Len())
 	}
 	raw := []byte(strings.TrimSpace(word))
-	err := decoder{layouts{}}.decode(v, raw)
+	err := decoder{layoutCache{}}.decode(v, raw)
 	if err == nil {
 		return nil
 	}
@@ -41,7 +41,7 @@ func decodeStandard(v reflect.Value, raw []byte) error {
 
 // decoder reads valid JSON. A leaf means what it means to encoding/json. A string that this rejects
 // is read as a word.
-type decoder struct{ layouts layouts }
+type decoder struct{ layouts layoutCache }
 
 func (d decoder) decode(v reflect.Value, raw []byte) error {
 	t, kind := v.Type(), v.Kind()
@@ -101,8 +101,8 @@ func numberType(number string) reflect.Type {
 }
 
 // settable returns the fields that can be typed. Nobody can type the inside of a handle.
-func (l *layout) settable() []reflect.StructField {
-	if l.handle {
+func (l *structLayout) settable() []reflect.StructField {
+	if l.concurrent {
 		return l.public
 	}
 	return slices.Concat(l.public, l.private)

@@ -16,40 +16,40 @@ import (
 // lockTimeout limits the wait for a struct's mutex, which the user at the prompt may hold.
 const lockTimeout = 100 * time.Millisecond
 
-func (c *converter) convertStruct(v reflect.Value, at scope) Object {
+func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	l := c.layouts.of(v.Type())
-	if l.handle && at.private {
-		return missing(v)
+	if l.concurrent && at.private {
+		return notShownObject(v)
 	}
 	inner := at
 	inner.inField = !at.private
-	inner.racy = at.racy || (c.Shared || at.private) && (l.handle || len(l.locks) > 0) ||
+	inner.racy = at.racy || (c.Shared || at.private) && (l.concurrent || len(l.locks) > 0) ||
 		at.private && !at.locked && len(l.public)+len(l.private) > 1
 	object := Object{}
 	for _, f := range l.public {
 		value, _ := v.FieldByIndexErr(f.Index) // invalid behind an embedded nil pointer
 		object = append(object, Field{f.Name, c.convert(value, inner)})
 	}
-	switch shows := c.Unexported || l.opaque && !at.inField && !l.handle; {
+	switch shows := c.Unexported || l.opaque && !at.inField && !l.concurrent; {
 	case len(l.private) == 0 || c.err != nil:
 		return object
 	case !shows || l.printsItself:
 		c.HidesFields, c.HidesStruct = true, c.HidesStruct || len(object) == 0
 		return object
-	case l.handle: // we cannot know what guards the fields
-		return append(object, missing(v)...)
+	case l.concurrent: // we cannot know what guards the fields
+		return append(object, notShownObject(v)...)
 	}
 	return append(object, c.convertPrivate(v, l, at)...)
 }
 
 // convertPrivate reads the unexported fields, under the struct's mutex if it has one.
 // Beside exported fields, it omits the empty ones.
-func (c *converter) convertPrivate(v reflect.Value, l *layout, at scope) (object Object) {
-	inner := scope{position: at.position, private: true, locked: at.locked}
+func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueContext) (object Object) {
+	inner := valueContext{position: at.position, private: true, locked: at.locked}
 	if len(l.locks) > 0 {
 		mutex, locked := lock(v, l.locks[0])
 		if !locked {
-			return missing(v)
+			return notShownObject(v)
 		}
 		defer mutex.Unlock()
 		inner.locked = true
@@ -63,14 +63,14 @@ func (c *converter) convertPrivate(v reflect.Value, l *layout, at scope) (object
 	}
 	if c.err != nil && !at.private { // the exported fields are still a result
 		c.err = nil
-		return missing(v)
+		return notShownObject(v)
 	}
 	return object
 }
 
 // mayCall reports whether it is safe to call a method of an unexported field. The method could read a
 // map that another goroutine writes, or wait for the mutex that the converter holds.
-func mayCall(t reflect.Type, at scope) bool {
+func mayCall(t reflect.Type, at valueContext) bool {
 	return !leadsTo(t, nil, func(t reflect.Type) bool {
 		unknown := t.Kind() == reflect.Interface || t.Kind() == reflect.Func
 		return at.racy && (unknown || t.Kind() == reflect.Map) || at.locked && (unknown || isLock(t))

@@ -88,7 +88,7 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 		line := record.Invariant{Name: i.Name, Place: i.Place, Text: i.Text, Start: c.Now()}
 		v := c.checkInvariant(ctx, i)
 		line.Duration = c.Now() - line.Start
-		c.recordInvariant(line, v, checkTopic{members: i.AboutMembers()}, i.MayBeEmpty())
+		c.recordInvariant(line, v, checkTopic{members: i.AboutMembers()}, i.MayBeInconclusive())
 	}
 	c.rounds.end()
 	for _, m := range lines.measures {
@@ -121,7 +121,7 @@ func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant
 	}
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
-	v := i.Judge(run)
+	v := i.Check(run)
 	if silent != nil { // the other gaps follow from it
 		v.Warnings = silent
 	}

@@ -50,7 +50,7 @@ func (r *run) ended(peer string, to float64, again ...float64) {
 // check returns the violations of an invariant with its default time limit.
 func (r *run) check(t *testing.T, name string) []record.Violation {
 	t.Helper()
-	return parse(t, "invariant "+name).Judge(&r.Run).Violations
+	return parse(t, "invariant "+name).Check(&r.Run).Violations
 }
 
 // member returns a member. A peer gets a new ID each time that it joins: start is 1 for its first

@@ -11,9 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// slack is the longest delay before the coordinator notices that a process has ended or left. Other
+// exitNoticeDelay is the longest delay before the coordinator notices that a process has ended or left. Other
 // peers may notice earlier.
-const slack = 2 * time.Second
+const exitNoticeDelay = 2 * time.Second
 
 // noFalseDeath checks that only peers whose process has ended are declared lost. Frozen and
 // partitioned peers are still running.
@@ -32,16 +32,16 @@ func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, j
 	for _, e := range h.Events {
 		m := e.GetLost()
 		life, running := h.LifeAt(m.GetPeer(), e.At)
-		if !running || life.Ended() && life.To-e.At < slack {
+		if !running || life.Ended() && life.To-e.At < exitNoticeDelay {
 			continue
 		}
 		if old, _ := h.LifeAt(m.GetPeer(), joined[m.GetId()]); old.Peer != "" && old.From != life.From {
 			continue // the lost member is an earlier process of the peer
 		}
-		if at, gone := left[m.GetId()]; gone && at < e.At+slack {
+		if at, gone := left[m.GetId()]; gone && at < e.At+exitNoticeDelay {
 			continue // others did not receive its goodbye
 		}
-		out = append(out, violation(e.At, append([]record.Event{e}, newest(h, m.GetPeer(), 1)...),
+		out = append(out, violation(e.At, append([]record.Event{e}, newestEvents(h, m.GetPeer(), 1)...),
 			"%s declared %s lost at %.3fs, but %[2]s was running", e.GetNode(), m.GetPeer(), e.At.Seconds()))
 	}
 	return out, judged
@@ -53,7 +53,7 @@ func viewsAgree(h *record.History, within time.Duration) (out []record.Violation
 	faults := h.Episodes()
 	times := changes(h, faults)
 	for i, next := range times[1:] {
-		if before := next - 1; next-times[i] > within && !excused(faults, before, h.Peers...) {
+		if before := next - 1; next-times[i] > within && !faultExplainsSilence(faults, before, h.Peers...) {
 			found, members := disagreement(h, before)
 			out, judged = append(out, found...), judged+min(members, 1)
 		}

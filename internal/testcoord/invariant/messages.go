@@ -10,16 +10,16 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// promises lists, for each invariant about messages, the ways of traced messages that promise it. All
+// guaranteedBy lists, for each invariant about messages, the ways of traced messages that promise it. All
 // of them judge the messages that an application logs itself.
-var promises = map[string][]string{
+var guaranteedBy = map[string][]string{
 	"per-sender-order": {event.ViaSend},
 	"no-duplicates":    {event.ViaSend, event.ViaBroadcast},
 	"no-silent-loss":   {event.ViaSend},
 }
 
-// JudgesMessages reports whether the invariant is about messages, which includes traced ones.
-func (i *Invariant) JudgesMessages() bool { return promises[i.Name] != nil }
+// ChecksMessages reports whether the invariant is about messages, which includes traced ones.
+func (i *Invariant) ChecksMessages() bool { return guaranteedBy[i.Name] != nil }
 
 // messages returns the events about messages that the invariant can judge. gaps says what it cannot judge,
 // because the trace had no room for it, or is "".
@@ -27,7 +27,7 @@ func (i *Invariant) messages(run *record.Run, events []record.Event) (out []reco
 	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {
 		m := event.MessageOf(e.Event)
-		traced := slices.Contains(promises[i.Name], m.GetVia())
+		traced := slices.Contains(guaranteedBy[i.Name], m.GetVia())
 		if traced && leftOut > 0 {
 			gaps = fmt.Sprintf("not all messages were checked, because %d %s were not recorded", leftOut, record.MessageEvents)
 			traced = i.Name != "no-silent-loss" // a gap would look like a loss
@@ -102,7 +102,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 	faults := h.Episodes()
 	ranOn := func(peer, other string, t time.Duration) bool {
 		life, running := h.LifeAt(peer, t)
-		return running && life.To-t >= within && !excused(faults, life.To, peer, other)
+		return running && life.To-t >= within && !faultExplainsSilence(faults, life.To, peer, other)
 	}
 	tracing := tracingLives(h)
 	for _, e := range h.Events {
@@ -114,7 +114,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 			if settled[delivery{to, 0, m.GetApp(), m.GetId()}] {
 				judged++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
-				proof := append([]record.Event{e}, newest(h, to, 2)...)
+				proof := append([]record.Event{e}, newestEvents(h, to, 2)...)
 				out = append(out, violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}

@@ -31,7 +31,7 @@ func TestTracedMessages(t *testing.T) {
 	for via, broken := range map[string][]string{"send": all, "broadcast": {"no-duplicates"}, "packet": nil, "node": nil} {
 		for _, name := range all {
 			r, want := tracedMess(via), slices.Contains(broken, name)
-			got := parse(t, "invariant "+name).Judge(&r.Run).Result
+			got := parse(t, "invariant "+name).Check(&r.Run).Result
 			if got != map[bool]record.Result{true: record.CheckViolated, false: record.Inconclusive}[want] {
 				t.Errorf("%s via %s: got %s, want a violation: %v", name, via, got, want)
 			}

@@ -128,7 +128,7 @@ func TestErrorKeepsBothEndsOfAnOutput(t *testing.T) {
 		start + "12345" + end: start + "\n… 5 more bytes are left out\n" + end,
 	} {
 		for _, most := range []int{maxError, maxOutput} {
-			l := &limited{most: most}
+			l := &limitedOutput{maxBytes: most}
 			_, _ = io.WriteString(l, output)
 			if got := l.shortened(); got != want {
 				t.Errorf("%d bytes of output: got %d bytes, want %d", len(output), len(got), len(want))

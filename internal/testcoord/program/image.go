@@ -26,8 +26,8 @@ func (i Image) Command(args []string) []string {
 	return slices.Concat(i.Entrypoint, args)
 }
 
-// fill gives the spec of a peer what its suite leaves to the image.
-func (s *Spec) fill(i Image) {
+// applyImageDefaults gives the spec of a peer what its suite leaves to the image.
+func (s *Spec) applyImageDefaults(i Image) {
 	if len(s.Start) == 0 {
 		s.Start = i.Command(s.ImageArgs)
 	}

@@ -21,17 +21,17 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// nodes are programs that speak Maelstrom's protocol. All their messages pass through this process, so
+// nodeProgram are programs that speak Maelstrom's protocol. All their messages pass through this process, so
 // it makes the network faults on any machine.
-type nodes struct {
-	*base
+type nodeProgram struct {
+	*baseProgram
 	wire    *maelstrom.Wire
 	network crew.Faults // of the machines; may be nil
 	echoing sync.Mutex  // guards run.Echo
 }
 
-func newNodes(b *base) *nodes {
-	n := &nodes{base: b}
+func newNodes(b *baseProgram) *nodeProgram {
+	n := &nodeProgram{baseProgram: b}
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
 		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
@@ -41,26 +41,26 @@ func newNodes(b *base) *nodes {
 	return n
 }
 
-func (*nodes) Attaches() bool          { return false }
-func (n *nodes) Wire() *maelstrom.Wire { return n.wire }
+func (*nodeProgram) Attaches() bool          { return false }
+func (n *nodeProgram) Wire() *maelstrom.Wire { return n.wire }
 
-func (n *nodes) Faults(network crew.Faults) crew.Faults {
+func (n *nodeProgram) Faults(network crew.Faults) crew.Faults {
 	n.network = network
 	return n
 }
 
 // Meter counts the messages between nodes, and nothing that the machines count.
-func (n *nodes) Meter(crew.Meter) crew.Meter {
+func (n *nodeProgram) Meter(crew.Meter) crew.Meter {
 	return func(_ context.Context, name string) (network.Traffic, error) { return n.wire.TrafficOf(name), nil }
 }
 
-func (n *nodes) Close() {
-	n.base.Close()
+func (n *nodeProgram) Close() {
+	n.baseProgram.Close()
 	n.wire.Close()
 }
 
 // Start starts a node and connects it to the others.
-func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
+func (n *nodeProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	var connection *maelstrom.Node
 	c := crew.Command{Connect: func(stdin io.WriteCloser) io.Writer {
 		connection = n.wire.Connect(name, stdin)
@@ -81,7 +81,7 @@ func (n *nodes) Start(ctx context.Context, name string, m crew.Machine) (crew.Pr
 }
 
 // echo returns a writer that shows whole lines of a node, with its name before them.
-func (n *nodes) echo(name string) *linewriter.Writer {
+func (n *nodeProgram) echo(name string) *linewriter.Writer {
 	const maxLine = 1 << 20
 	return linewriter.New(maxLine, func(line string) {
 		n.echoing.Lock()
@@ -91,17 +91,17 @@ func (n *nodes) echo(name string) *linewriter.Writer {
 }
 
 // Ready sends the request "init", and after a restart the last "topology".
-func (n *nodes) Ready(ctx context.Context, name string, _ crew.Machine) error {
+func (n *nodeProgram) Ready(ctx context.Context, name string, _ crew.Machine) error {
 	return n.wire.Init(ctx, name)
 }
 
 // Commands returns the command "call".
-func (n *nodes) Commands(name string, _ crew.Machine) *command.Table {
+func (n *nodeProgram) Commands(name string, _ crew.Machine) *command.Table {
 	return table(maelstrom.Commands(n.caller(name)))
 }
 
 // caller returns a function that sends requests to a node.
-func (n *nodes) caller(name string) func(context.Context, maelstrom.Body) (maelstrom.Answer, error) {
+func (n *nodeProgram) caller(name string) func(context.Context, maelstrom.Body) (maelstrom.Answer, error) {
 	return func(ctx context.Context, request maelstrom.Body) (maelstrom.Answer, error) {
 		c := n.wire.Client() // a new one, because requests may run at the same time
 		defer c.Close()
@@ -111,7 +111,7 @@ func (n *nodes) caller(name string) func(context.Context, maelstrom.Body) (maels
 
 // Set replaces the faults between nodes. They also reach sockets that nodes open. Few nodes have any,
 // so partitions are enough where the kernel cannot make the other faults.
-func (n *nodes) Set(ctx context.Context, rules []network.Fault) error {
+func (n *nodeProgram) Set(ctx context.Context, rules []network.Fault) error {
 	n.wire.SetRules(rules)
 	if n.network == nil || n.network.Set(ctx, rules) == nil {
 		return nil
@@ -120,7 +120,7 @@ func (n *nodes) Set(ctx context.Context, rules []network.Fault) error {
 }
 
 // carried records that a node has sent a message to another, and the fault that drops it.
-func (n *nodes) carried(m maelstrom.Message, lost string) {
+func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
 	n.print(m, lost)
 	if !n.betweenNodes(m) {
 		return
@@ -134,7 +134,7 @@ func (n *nodes) carried(m maelstrom.Message, lost string) {
 }
 
 // dropped records that a message is lost after it has waited for a bandwidth.
-func (n *nodes) dropped(m maelstrom.Message, fault string) {
+func (n *nodeProgram) dropped(m maelstrom.Message, fault string) {
 	reason := cmp.Or(fault, "too many messages wait for a link")
 	n.print(m, reason)
 	if n.betweenNodes(m) {
@@ -142,14 +142,14 @@ func (n *nodes) dropped(m maelstrom.Message, fault string) {
 	}
 }
 
-func (n *nodes) emitDropped(m maelstrom.Message, reason, fault string) {
+func (n *nodeProgram) emitDropped(m maelstrom.Message, reason, fault string) {
 	e := describe(m, string(m.Body))
 	e.Reason, e.Fault = reason, fault
 	n.run.Emit(m.Src, &eventv1.Event{What: &eventv1.Event_Dropped{Dropped: e}})
 }
 
 // print writes a message to Run.Messages. lost may be "".
-func (n *nodes) print(m maelstrom.Message, lost string) {
+func (n *nodeProgram) print(m maelstrom.Message, lost string) {
 	if n.run.Messages == nil {
 		return
 	}
@@ -161,7 +161,7 @@ func (n *nodes) print(m maelstrom.Message, lost string) {
 }
 
 // arrived records the arrival of a message between nodes. Suites can test the whole body of the first copy.
-func (n *nodes) arrived(m maelstrom.Message, taken bool) {
+func (n *nodeProgram) arrived(m maelstrom.Message, taken bool) {
 	switch {
 	case !n.betweenNodes(m):
 	case !taken:
@@ -175,7 +175,7 @@ func (n *nodes) arrived(m maelstrom.Message, taken bool) {
 	}
 }
 
-func (n *nodes) betweenNodes(m maelstrom.Message) bool {
+func (n *nodeProgram) betweenNodes(m maelstrom.Message) bool {
 	return slices.Contains(n.run.Peers, m.Src) && slices.Contains(n.run.Peers, m.Dest)
 }
 

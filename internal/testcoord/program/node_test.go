@@ -25,7 +25,7 @@ func (n *withoutDelays) Set(_ context.Context, rules []network.Fault) error {
 func TestEchoKeepsLinesWhole(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	p := New(&Spec{Kind: Node}, &Run{Peers: []string{"n0", "n1"}, Echo: &out}).(*nodes)
+	p := New(&Spec{Kind: Node}, &Run{Peers: []string{"n0", "n1"}, Echo: &out}).(*nodeProgram)
 	defer p.Close()
 	n0, n1 := p.echo("n0"), p.echo("n1")
 	for _, piece := range []string{"caf\xc3", "\xa9\r\nno ", "end"} {

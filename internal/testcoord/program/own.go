@@ -18,12 +18,12 @@ const DefaultProfile = "fast"
 // NoMembership is the profile of peers that run their applications without membership.
 const NoMembership = "none"
 
-// own is a program made with peerlab.Main. This file is the only place that spells its flags.
-type own struct{ *base }
+// ownProgram is a program made with peerlab.Main. This file is the only place that spells its flags.
+type ownProgram struct{ *baseProgram }
 
-func (own) Attaches() bool { return true }
+func (ownProgram) Attaches() bool { return true }
 
-func (o own) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
+func (o ownProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	at := m.Addresses()
 	args := slices.Concat(PeerArgs(o.spec, o.run, name), logArgs, flags(
 		"--listen", at.Listen, "--gossip", at.Gossip, "--memory", at.Memory, "--data", at.Dir, "--log-folder", at.Logs,

@@ -18,9 +18,9 @@ import (
 const (
 	// readyEvery is the usual pause after a failed probe.
 	readyEvery = 50 * time.Millisecond
-	// readyPatience is how long the first probe may take before another one starts beside it. A probe
+	// firstProbeWait is how long the first probe may take before another one starts beside it. A probe
 	// may hang because it came too early, or it may just be slow. The time doubles for each such probe.
-	readyPatience = 2 * time.Second
+	firstProbeWait = 2 * time.Second
 )
 
 // Within returns the time limit that the spec itself gives a start, or 0 if no line "ready" sets one.
@@ -35,8 +35,8 @@ func (s *Spec) Within() (sum time.Duration) {
 }
 
 // Ready waits until each line "ready" has passed. The time limit of a line begins after the line before it.
-func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
-	probes := b.of(name).Ready
+func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) error {
+	probes := b.specOf(name).Ready
 	for _, p := range probes {
 		limited, stop := ctx, func() {}
 		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) { // otherwise, ctx has this limit
@@ -52,13 +52,13 @@ func (b *base) Ready(ctx context.Context, name string, m crew.Machine) error {
 }
 
 // await repeats an action until it passes.
-func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action) error {
+func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a Action) error {
 	var probes sync.WaitGroup
 	defer probes.Wait()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	results := make(chan error)
-	next, patience := time.NewTimer(0), readyPatience
+	next, patience := time.NewTimer(0), firstProbeWait
 	defer next.Stop()
 	last, began := errors.New("it did not finish"), time.Now()
 	for {
@@ -79,7 +79,7 @@ func (b *base) await(ctx context.Context, name string, m crew.Machine, a Action)
 				return err
 			}
 			if ctx.Err() == nil {
-				last, patience = err, max(patience/2, readyPatience)
+				last, patience = err, max(patience/2, firstProbeWait)
 			}
 			next.Reset(sleep.Backoff(ctx, readyEvery, time.Since(began)))
 		case <-ctx.Done():

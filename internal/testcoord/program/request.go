@@ -20,12 +20,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// escaping returns the variables of a command. Its arguments pass through escape.
-type escaping func(escape func(string) string) words.Vars
+// escapedVars returns the variables of a command. Its arguments pass through escape.
+type escapedVars func(escape func(string) string) words.Vars
 
 // newRequest returns the request for an action. rest follows at the end of its line: in the body, or in
 // the URL if the request has no body.
-func newRequest(ctx context.Context, a Action, vars escaping, rest []string) (*http.Request, error) {
+func newRequest(ctx context.Context, a Action, vars escapedVars, rest []string) (*http.Request, error) {
 	method, inURL := a.Line[0], []string(nil)
 	if len(a.Line) == 2 && !slices.Contains(withBody, method) {
 		inURL, rest = rest, nil
@@ -51,7 +51,7 @@ func newRequest(ctx context.Context, a Action, vars escaping, rest []string) (*h
 }
 
 // bindURL returns a URL with its variables, and with further arguments at its end.
-func bindURL(text string, vars escaping, rest []string) (string, error) {
+func bindURL(text string, vars escapedVars, rest []string) (string, error) {
 	if _, after, _ := strings.Cut(text, "#"); len(rest) > 0 || words.BeforeVariables(after) != after {
 		text = strings.ReplaceAll(text, "#", "%23") // otherwise nothing after it would be sent
 	}
@@ -94,7 +94,7 @@ func isJSON(text string) bool {
 }
 
 // request sends a request from a machine, and returns the body of the answer.
-func request(ctx context.Context, m crew.Machine, a Action, vars escaping, rest []string) (any, error) {
+func request(ctx context.Context, m crew.Machine, a Action, vars escapedVars, rest []string) (any, error) {
 	r, err := newRequest(ctx, a, vars, rest)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", crew.ErrNotRun, err)
@@ -120,7 +120,7 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escaping, rest 
 		return nil, err
 	}
 	defer func() { _ = answer.Body.Close() }()
-	body := &limited{most: maxOutput}
+	body := &limitedOutput{maxBytes: maxOutput}
 	_, err = io.Copy(body, answer.Body)
 	switch text := body.String(); {
 	case answer.StatusCode >= http.StatusBadRequest:

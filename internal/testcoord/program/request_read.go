@@ -33,7 +33,7 @@ func (l Line) IsRequest() bool {
 // ReadRequest parses METHOD URL [-H "Name: value"]… [BODY]. Headers may also follow the body.
 func ReadRequest(l words.Line) (a Action, err error) {
 	method, target := l.First(), l.After(1).First()
-	if u, err := url.Parse(withOnes(target)); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if u, err := url.Parse(withSampleValues(target)); err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return a, words.ErrorAt(l.Col(1), "", "missing URL after %s; example: %[1]s http://localhost:8080/health", method)
 	}
 	var body []command.Word

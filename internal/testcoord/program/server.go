@@ -7,14 +7,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// server is a program that knows nothing of peerlab.
-type server struct{ *base }
+// serverProgram is a program that knows nothing of peerlab.
+type serverProgram struct{ *baseProgram }
 
-func (server) Attaches() bool { return false }
+func (serverProgram) Attaches() bool { return false }
 
-func (s server) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
+func (s serverProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	c := crew.Command{Role: crew.Daemon}
-	if !s.spec.MayBeNode() || s.of(name).HasImage() {
+	if !s.spec.MayBeNode() || s.specOf(name).HasImage() {
 		return s.start(ctx, name, m, c)
 	}
 	var input io.Closer // stays open, because the program may be a node, which ends with its input

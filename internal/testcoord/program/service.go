@@ -11,13 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// service is a program with package peer inside.
-type service struct{ *base }
+// serviceProgram is a program with package peer inside.
+type serviceProgram struct{ *baseProgram }
 
-func (service) Attaches() bool { return true }
+func (serviceProgram) Attaches() bool { return true }
 
 // Start tells package peer where it runs, so that a service needs no flags for that.
-func (s service) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
+func (s serviceProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	at := m.Addresses()
 	secrets, err := s.secrets(at)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s service) Start(ctx context.Context, name string, m crew.Machine) (crew.P
 }
 
 // secrets returns the files with secrets for a service, which runs in another folder than the coordinator.
-func (s service) secrets(at crew.Addresses) (daemon.SecurityConfig, error) {
+func (s serviceProgram) secrets(at crew.Addresses) (daemon.SecurityConfig, error) {
 	if at.Secrets != nil {
 		return *at.Secrets, nil
 	}

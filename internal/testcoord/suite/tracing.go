@@ -14,5 +14,5 @@ func (s *Suite) NeedsTrace() bool {
 		return ok
 	}
 	return s.Mentions.Extras().Traced || s.hasFaultsBlock || slices.ContainsFunc(s.Chaos, isChaos) ||
-		slices.ContainsFunc(s.Invariants, (*invariant.Invariant).JudgesMessages)
+		slices.ContainsFunc(s.Invariants, (*invariant.Invariant).ChecksMessages)
 }

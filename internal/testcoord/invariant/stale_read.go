@@ -13,15 +13,15 @@ func hasStaleRead(ops []Operation) bool {
 	if slices.ContainsFunc(ops, func(o Operation) bool { return o.apply != nil }) {
 		return false
 	}
-	var done []mark                // of the writes that passed: the end, and the start
-	byValue := map[string][]mark{} // of all writes: the start, and the latest time of the effect
+	var done []timeMark                // of the writes that passed: the end, and the start
+	byValue := map[string][]timeMark{} // of all writes: the start, and the latest time of the effect
 	for _, o := range ops {
 		if !o.Write {
 			continue
 		}
-		byValue[o.Value] = append(byValue[o.Value], mark{o.Start, o.end()})
+		byValue[o.Value] = append(byValue[o.Value], timeMark{o.Start, o.end()})
 		if o.Passed() {
-			done = append(done, mark{o.End, o.Start})
+			done = append(done, timeMark{o.End, o.Start})
 		}
 	}
 	accumulate(done)
@@ -29,24 +29,24 @@ func hasStaleRead(ops []Operation) bool {
 		accumulate(marks)
 	}
 	return slices.ContainsFunc(ops, func(o Operation) bool {
-		value, sees := o.sees()
+		value, sees := o.observedValue()
 		return sees && o.Passed() && latestBy(byValue[value], o.End) < latestBy(done, o.Start-1)
 	})
 }
 
-// mark is a time, with another time that belongs to it.
-type mark struct{ at, latest time.Duration }
+// timeMark is a time, with another time that belongs to it.
+type timeMark struct{ at, latest time.Duration }
 
 // accumulate sorts marks, and gives each the latest time of all marks so far.
-func accumulate(marks []mark) {
-	slices.SortFunc(marks, func(a, b mark) int { return cmp.Compare(a.at, b.at) })
+func accumulate(marks []timeMark) {
+	slices.SortFunc(marks, func(a, b timeMark) int { return cmp.Compare(a.at, b.at) })
 	for i := 1; i < len(marks); i++ {
 		marks[i].latest = max(marks[i].latest, marks[i-1].latest)
 	}
 }
 
 // latestBy returns the latest time of the accumulated marks up to a time.
-func latestBy(marks []mark, t time.Duration) time.Duration {
+func latestBy(marks []timeMark, t time.Duration) time.Duration {
 	n := sort.Search(len(marks), func(i int) bool { return marks[i].at > t })
 	if n == 0 {
 		return -never

@@ -11,9 +11,9 @@ import (
 )
 
 // bindBody returns the body of a request with its variables, and with further arguments at its end.
-func bindBody(l Line, vars escaping, rest []string) (string, error) {
+func bindBody(l Line, vars escapedVars, rest []string) (string, error) {
 	text, more := strings.Join(l, " "), strings.Join(rest, " ")
-	sample := strings.TrimSpace(withOnes(text))
+	sample := strings.TrimSpace(withSampleValues(text))
 	valid := json.Valid([]byte(sample)) && strings.ContainsAny(sample[:1], `{["`)
 	if valid && more != "" && !isJSON(more) {
 		return "", fmt.Errorf("extra argument %q after the JSON body; declare a parameter, and use it inside the JSON, "+
@@ -31,34 +31,34 @@ func bindBody(l Line, vars escaping, rest []string) (string, error) {
 	return text + more, err
 }
 
-// withOnes returns a text with 1 for each variable, which fits into URLs and JSON.
-func withOnes(text string) string {
+// withSampleValues returns a text with 1 for each variable, which fits into URLs and JSON.
+func withSampleValues(text string) string {
 	text, _ = words.Expand(text, func(string) (command.Variable, error) { return command.Variable{Text: "1"}, nil })
 	return text
 }
 
 // bindJSON returns JSON with its variables. No argument can end the string or the value in which it stands.
-func bindJSON(text string, vars escaping) (string, error) {
-	var at jsonPlace
+func bindJSON(text string, vars escapedVars) (string, error) {
+	var at jsonPosition
 	rest := text
 	return words.Expand(text, func(name string) (command.Variable, error) {
 		var before string
 		before, rest, _ = strings.Cut(rest, words.Variable(name))
-		at.pass(before)
+		at.advance(before)
 		value, err := vars(at.escape)(name)
 		at.last = 0
 		return value, err
 	})
 }
 
-// jsonPlace is a place in JSON.
-type jsonPlace struct {
+// jsonPosition is a place in JSON.
+type jsonPosition struct {
 	inString bool
 	last     byte // the character before it that is no blank, or 0
 }
 
-// pass moves the place behind a text.
-func (p *jsonPlace) pass(text string) {
+// advance moves the place behind a text.
+func (p *jsonPosition) advance(text string) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
 		case c == '\\':
@@ -71,7 +71,7 @@ func (p *jsonPlace) pass(text string) {
 
 // escape returns an argument for this place. Outside of a string, JSON stays as it is, and other text
 // becomes a string.
-func (p *jsonPlace) escape(arg string) string {
+func (p *jsonPosition) escape(arg string) string {
 	quoted := maelstrom.JSON(arg)
 	isList := json.Valid([]byte("["+arg+"]")) || json.Valid([]byte("{"+arg+"}"))
 	switch {

@@ -19,14 +19,14 @@ func (s *Spec) Of(peer string) *Spec {
 	own.Parts = nil
 	for _, part := range s.Parts {
 		if slices.Contains(part.Peers, peer) {
-			own.take(part.Spec)
+			own.applyPart(part.Spec)
 		}
 	}
 	return &own
 }
 
-// take adds the lines of a part. It changes no slice that s shares with another spec.
-func (s *Spec) take(part *Spec) {
+// applyPart adds the lines of a part. It changes no slice that s shares with another spec.
+func (s *Spec) applyPart(part *Spec) {
 	if len(part.Start)+len(part.ImageArgs) > 0 {
 		s.Start = part.Start
 	}
@@ -39,8 +39,8 @@ func (s *Spec) take(part *Spec) {
 	s.StopSignal, s.Respawn = cmp.Or(part.StopSignal, s.StopSignal), cmp.Or(part.Respawn, s.Respawn)
 	s.Env, s.After = slices.Concat(s.Env, part.Env), slices.Concat(s.After, part.After)
 	s.Copied = slices.Concat(s.Copied, part.Copied)
-	s.Commands = replace(s.Commands, part.Commands, func(c Command) string { return c.Name })
-	s.Versions = replace(s.Versions, part.Versions, func(v Version) string { return v.Name })
+	s.Commands = replaceByName(s.Commands, part.Commands, func(c Command) string { return c.Name })
+	s.Versions = replaceByName(s.Versions, part.Versions, func(v Version) string { return v.Name })
 }
 
 // Inherits reports whether a peer has its program from a part, but a version from lines before that part.
@@ -57,8 +57,8 @@ func (s *Spec) Inherits(peer, version string) bool {
 	return false
 }
 
-// replace returns the new things, after the old ones that have other names.
-func replace[T any](old, new []T, name func(T) string) []T {
+// replaceByName returns the new things, after the old ones that have other names.
+func replaceByName[T any](old, new []T, name func(T) string) []T {
 	kept := slices.DeleteFunc(slices.Clone(old), func(o T) bool {
 		return slices.ContainsFunc(new, func(n T) bool { return name(n) == name(o) })
 	})
@@ -80,7 +80,7 @@ func (s *Spec) Any(has func(*Spec) bool) bool { return slices.ContainsFunc(s.All
 // AllCommands returns one command for each name that any peer has.
 func (s *Spec) AllCommands() (all []Command) {
 	for _, one := range s.All() {
-		all = replace(all, one.Commands, func(c Command) string { return c.Name })
+		all = replaceByName(all, one.Commands, func(c Command) string { return c.Name })
 	}
 	return all
 }

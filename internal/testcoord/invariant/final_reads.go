@@ -68,9 +68,9 @@ func usersOf(run *record.Run, keys map[string][]Operation) []string {
 	return slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool { return !used[peer] })
 }
 
-// unreadGap returns a gap if some key has had no result since its last write, or since the last restart of a
+// unreadWarning returns a gap if some key has had no result since its last write, or since the last restart of a
 // peer that uses the data.
-func (h *History) unreadGap(run *record.Run) (record.Warning, bool) {
+func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()
 	peers := usersOf(run, keys)
 	var restarted time.Duration
@@ -83,7 +83,7 @@ func (h *History) unreadGap(run *record.Run) (record.Warning, bool) {
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		write, written := lastWrite(keys[key])
 		checks := func(o Operation) bool {
-			return !o.Write && o.Passed() && !o.mute && o.Start >= max(write.End, restarted)
+			return !o.Write && o.Passed() && !o.noResult && o.Start >= max(write.End, restarted)
 		}
 		if written && !slices.ContainsFunc(keys[key], checks) {
 			unread = append(unread, strings.TrimSpace(h.Reads+" "+phrase.Shorten(key)))

@@ -45,7 +45,7 @@ func TestUniqueAgreesWithTheSearch(t *testing.T) {
 			continue
 		}
 		verdicts[got]++
-		if want := (&search{left: maxSearch}).tryOrders(ops) == porcupine.Ok; got != want {
+		if want := (&orderSearch{bytesLeft: maxSearch}).tryOrders(ops) == porcupine.Ok; got != want {
 			t.Fatalf("got %t, want %t for %#v", got, want, ops)
 		}
 	}
@@ -67,7 +67,7 @@ func TestStaleReadsAgreeWithTheSearch(t *testing.T) {
 		if ops = relevant(ops); !hasStaleRead(ops) {
 			continue
 		}
-		if stale++; (&search{left: maxSearch}).tryOrders(ops) == porcupine.Ok {
+		if stale++; (&orderSearch{bytesLeft: maxSearch}).tryOrders(ops) == porcupine.Ok {
 			t.Fatalf("got a stale read, but an order explains %#v", ops)
 		}
 	}

@@ -21,12 +21,12 @@ func (o Operation) end() time.Duration {
 	return o.End
 }
 
-// sees returns the value that an operation finds if it takes effect. ok is false for a plain write.
-func (o Operation) sees() (value string, ok bool) {
+// observedValue returns the value that an operation finds if it takes effect. ok is false for a plain write.
+func (o Operation) observedValue() (value string, ok bool) {
 	if o.Write {
 		return o.Old, o.Old != ""
 	}
-	return o.Value, o.Passed() && !o.mute
+	return o.Value, o.Passed() && !o.noResult
 }
 
 // checkUnique reports whether some order explains all results. sure is false if only a search can tell.
@@ -66,11 +66,11 @@ func inOrder(ops []Operation, writes map[string]Operation) bool {
 // withoutFirstValue makes a history easier to explain. The first value of a register may be any, even one
 // that is written later. So it drops the reads that may have found it, and the conditions of such writes.
 func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
-	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.mute && !o.Write })
+	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.noResult && !o.Write })
 	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
 	gone := map[string]time.Duration{} // by value: when it was certainly no longer the first one
 	for _, o := range ops {
-		value, sees := o.sees()
+		value, sees := o.observedValue()
 		if _, known := gone[value]; sees && !known {
 			gone[value] = never
 			if i := slices.IndexFunc(ended, func(e Operation) bool { return e.Write || e.Value != value }); i >= 0 {
@@ -88,12 +88,12 @@ func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Ope
 	return rest
 }
 
-// block sums up operations that follow each other directly in any valid order: a write, its reads, the
+// opBlock sums up operations that follow each other directly in any valid order: a write, its reads, the
 // compare-and-set that replaces its value, the reads of that, and so on.
-type block struct{ firstEnd, lastStart time.Duration }
+type opBlock struct{ firstEnd, lastStart time.Duration }
 
 // extend adds operations that come after all others of the block. It reports whether their times allow that.
-func (b *block) extend(ops ...Operation) bool {
+func (b *opBlock) extend(ops ...Operation) bool {
 	before := b.lastStart
 	for _, o := range ops {
 		if o.end() < before {
@@ -104,11 +104,11 @@ func (b *block) extend(ops ...Operation) bool {
 	return true
 }
 
-// effective returns the values that the register must have had.
-func effective(ops []Operation, writes map[string]Operation) map[string]bool {
+// effectiveValues returns the values that the register must have had.
+func effectiveValues(ops []Operation, writes map[string]Operation) map[string]bool {
 	had := map[string]bool{}
 	for _, o := range ops {
-		for value, more := o.Value, o.Passed() && (o.Write || !o.mute); more && !had[value]; {
+		for value, more := o.Value, o.Passed() && (o.Write || !o.noResult); more && !had[value]; {
 			had[value] = true
 			value = writes[value].Old
 			more = value != ""
@@ -118,11 +118,11 @@ func effective(ops []Operation, writes map[string]Operation) map[string]bool {
 }
 
 // blocksOf returns the blocks of a history. ok is false if one of them has no valid order.
-func blocksOf(ops []Operation, writes map[string]Operation) (blocks []block, ok bool) {
-	had := effective(ops, writes)
+func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, ok bool) {
+	had := effectiveValues(ops, writes)
 	reads, swaps := map[string][]Operation{}, map[string]Operation{} // by the value that they find
 	for _, o := range ops {
-		if value, sees := o.sees(); sees && !o.Write {
+		if value, sees := o.observedValue(); sees && !o.Write {
 			reads[value] = append(reads[value], o)
 		} else if sees && had[o.Value] {
 			swaps[value] = o
@@ -131,10 +131,10 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []block, ok 
 	left := len(had) // a value remains if two swaps found the same value, or if swaps form a circle
 	for value := range had {
 		w, written := writes[value]
-		b := block{firstEnd: w.end(), lastStart: w.Start}
+		b := opBlock{firstEnd: w.end(), lastStart: w.Start}
 		switch {
 		case !written:
-			b = block{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
+			b = opBlock{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
 		case w.Old != "":
 			continue
 		}
@@ -151,8 +151,8 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []block, ok 
 }
 
 // interleave reports whether two blocks must each come before the other.
-func interleave(blocks []block) bool {
-	slices.SortFunc(blocks, func(a, b block) int { return cmp.Compare(a.firstEnd, b.firstEnd) })
+func interleave(blocks []opBlock) bool {
+	slices.SortFunc(blocks, func(a, b opBlock) int { return cmp.Compare(a.firstEnd, b.firstEnd) })
 	latest := []time.Duration{-never} // latest[n] is the last start in the first n blocks
 	for i, b := range blocks {
 		before := sort.Search(i, func(n int) bool { return blocks[n].firstEnd >= b.lastStart })
