@@ -21,15 +21,15 @@ const (
 	maxMargin = 500 * time.Millisecond
 )
 
-// rule returns the roster after a change, such as a join. It must be idempotent, because it may be
+// changeFunc returns the roster after a change, such as a join. It must be idempotent, because it may be
 // applied several times.
-type rule func(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster
+type changeFunc func(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster
 
-// request is a change that waits for the store.
-type request struct {
-	rule rule
-	now  time.Time
-	done chan struct{} // closed when the fields below are set
+// changeRequest is a change that waits for the store.
+type changeRequest struct {
+	change changeFunc
+	now    time.Time
+	done   chan struct{} // closed when the fields below are set
 
 	before, after *bootstrapv1.Roster
 	err           error
@@ -38,16 +38,16 @@ type request struct {
 // apply changes a group by a rule and returns the new roster. Requests that arrive while the store
 // is busy with the same group are combined into the next swap. So callers of one service never
 // conflict, and share the cost of a durable write.
-func (s *Service) apply(ctx context.Context, group string, rule rule) (*bootstrapv1.Roster, error) {
-	r := &request{rule: rule, now: time.Now(), done: make(chan struct{})}
+func (s *Service) apply(ctx context.Context, group string, rule changeFunc) (*bootstrapv1.Roster, error) {
+	r := &changeRequest{change: rule, now: time.Now(), done: make(chan struct{})}
 	s.mu.Lock()
 	waiting, busy := s.waiting[group]
 	s.waiting[group] = append(waiting, r)
 	if !busy {
-		go s.work(group)
+		go s.applyQueued(group)
 	}
 	s.mu.Unlock()
-	err := limited(ctx, changeTimeout, func(ctx context.Context) error {
+	err := callWithTimeout(ctx, changeTimeout, func(ctx context.Context) error {
 		select {
 		case <-r.done:
 			return r.err
@@ -61,8 +61,8 @@ func (s *Service) apply(ctx context.Context, group string, rule rule) (*bootstra
 	return r.after, nil
 }
 
-// work applies the changes of a group until none are waiting.
-func (s *Service) work(group string) {
+// applyQueued applies the changes of a group until none are waiting.
+func (s *Service) applyQueued(group string) {
 	for {
 		s.mu.Lock()
 		batch := s.waiting[group]
@@ -79,7 +79,7 @@ func (s *Service) work(group string) {
 }
 
 // commit stores the changes of a batch and completes its requests.
-func (s *Service) commit(group string, batch []*request) {
+func (s *Service) commit(group string, batch []*changeRequest) {
 	err := s.swap(group, batch)
 	if len(batch) > 1 && (errors.Is(err, ErrTooLarge) || errors.Is(err, ErrTooManyGroups)) {
 		for i := range batch { // some may fit without the others
@@ -91,7 +91,7 @@ func (s *Service) commit(group string, batch []*request) {
 	for _, r := range batch {
 		if r.err = err; err == nil && r.before != r.after {
 			changed = true
-			if n := ended(r.before, r.now); n > 0 {
+			if n := countExpired(r.before, r.now); n > 0 {
 				s.meter.LeasesEnded(n)
 			}
 			s.announce(r.before, r.after)
@@ -108,7 +108,7 @@ func (s *Service) commit(group string, batch []*request) {
 
 // swap applies the requests one after the other and stores the result. It starts again after a
 // conflict with another service on the same store.
-func (s *Service) swap(group string, batch []*request) error {
+func (s *Service) swap(group string, batch []*changeRequest) error {
 	ctx, cancel := context.WithTimeout(context.Background(), changeTimeout)
 	defer cancel()
 	for try := 0; ; try++ {
@@ -117,18 +117,18 @@ func (s *Service) swap(group string, batch []*request) error {
 			return err
 		}
 		next := base
-		if up := s.up.Load(); up != nil {
-			next = forgive(base, *up, time.Now())
+		if up := s.upSince.Load(); up != nil {
+			next = extendLeasesAfterOutage(base, *up, time.Now())
 		}
 		for _, r := range batch {
 			r.before = next
-			next = r.rule(next, r.now)
+			next = r.change(next, r.now)
 			r.after = next
 		}
 		if next == base {
 			return nil
 		}
-		err = s.call(ctx, "swap", func(ctx context.Context) error {
+		err = s.callStore(ctx, "swap", func(ctx context.Context) error {
 			return s.store.CompareAndSwap(ctx, group, base.GetRevision(), next)
 		})
 		if err == nil {
@@ -146,7 +146,7 @@ func (s *Service) swap(group string, batch []*request) error {
 
 // load reads a group from the store.
 func (s *Service) load(ctx context.Context, group string) (r *bootstrapv1.Roster, err error) {
-	err = s.call(ctx, "load", func(ctx context.Context) error {
+	err = s.callStore(ctx, "load", func(ctx context.Context) error {
 		r, err = s.store.Load(ctx, group)
 		return err
 	})
@@ -159,16 +159,16 @@ func (s *Service) load(ctx context.Context, group string) (r *bootstrapv1.Roster
 // loadLive reads a group and removes the peers whose leases have ended.
 func (s *Service) loadLive(ctx context.Context, group string) (*bootstrapv1.Roster, error) {
 	r, err := s.load(ctx, group)
-	if err == nil && ended(r, time.Now()) > 0 {
+	if err == nil && countExpired(r, time.Now()) > 0 {
 		return s.apply(ctx, group, Expire)
 	}
 	return r, err
 }
 
-// limited runs call with a time limit. If ctx has a deadline, call must end a little earlier, so
+// callWithTimeout runs call with a time limit. If ctx has a deadline, call must end a little earlier, so
 // that the caller gets the reason and not just a timeout. The margin is a quarter of the remaining
 // time, at most maxMargin.
-func limited(ctx context.Context, most time.Duration, call func(context.Context) error) error {
+func callWithTimeout(ctx context.Context, most time.Duration, call func(context.Context) error) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
 		most = max(0, min(most, left-min(left/4, maxMargin)))

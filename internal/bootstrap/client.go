@@ -25,17 +25,17 @@ const (
 // that fails with UNAVAILABLE. After the timeout, it returns that error. The timeout does not apply
 // to Watch: its caller restarts a Watch that breaks.
 func NewClient(conn grpc.ClientConnInterface, timeout time.Duration) bootstrapv1.BootstrapServiceClient {
-	return bootstrapv1.NewBootstrapServiceClient(&retrying{conn, timeout})
+	return bootstrapv1.NewBootstrapServiceClient(&retryingConn{conn, timeout})
 }
 
-// retrying is a connection whose unary calls have a deadline and are retried.
-type retrying struct {
+// retryingConn is a connection whose unary calls have a deadline and are retried.
+type retryingConn struct {
 	grpc.ClientConnInterface
 	timeout time.Duration
 }
 
 // Invoke implements grpc.ClientConnInterface.
-func (c *retrying) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+func (c *retryingConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
 	begun := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()

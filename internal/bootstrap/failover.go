@@ -41,7 +41,7 @@ type failover struct {
 
 // Invoke implements grpc.ClientConnInterface.
 func (f *failover) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	return f.each(ctx, func(at, left int) error {
+	return f.tryEach(ctx, func(at, left int) error {
 		ctx := ctx
 		if deadline, ok := ctx.Deadline(); ok {
 			share, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(left))
@@ -54,9 +54,9 @@ func (f *failover) Invoke(ctx context.Context, method string, args, reply any, o
 
 // NewStream implements grpc.ClientConnInterface.
 func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (out grpc.ClientStream, err error) {
-	err = f.each(ctx, func(at, _ int) error {
+	err = f.tryEach(ctx, func(at, _ int) error {
 		stream, err := f.endpoints[at].Conn.NewStream(ctx, desc, method, opts...)
-		out = watched{stream, func() { f.preferred.CompareAndSwap(int64(at), int64((at+1)%len(f.endpoints))) }}
+		out = failoverStream{stream, func() { f.preferred.CompareAndSwap(int64(at), int64((at+1)%len(f.endpoints))) }}
 		return err
 	})
 	if err != nil {
@@ -65,9 +65,9 @@ func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method 
 	return out, nil
 }
 
-// each calls try for the endpoints in turn until one answers. It passes the index of the endpoint,
+// tryEach calls try for the endpoints in turn until one answers. It passes the index of the endpoint,
 // and the number of endpoints left to try, including this one.
-func (f *failover) each(ctx context.Context, try func(at, left int) error) error {
+func (f *failover) tryEach(ctx context.Context, try func(at, left int) error) error {
 	n := len(f.endpoints)
 	first := int(f.preferred.Load())
 	var failures []string
@@ -91,17 +91,17 @@ func unanswered(err error) bool {
 	return slices.Contains([]codes.Code{codes.Unavailable, codes.DeadlineExceeded, codes.Canceled}, status.Code(err))
 }
 
-// watched is a stream that reports when its endpoint failed.
-type watched struct {
+// failoverStream is a stream that reports when its endpoint failed.
+type failoverStream struct {
 	grpc.ClientStream
-	broke func()
+	onBroken func()
 }
 
 // RecvMsg implements grpc.ClientStream.
-func (s watched) RecvMsg(m any) error {
+func (s failoverStream) RecvMsg(m any) error {
 	err := s.ClientStream.RecvMsg(m)
 	if err != nil && s.Context().Err() == nil && unanswered(err) {
-		s.broke()
+		s.onBroken()
 	}
 	return err
 }

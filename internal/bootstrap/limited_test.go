@@ -25,7 +25,7 @@ func TestLimited(t *testing.T) {
 				defer cancel()
 			}
 			begin := time.Now()
-			err := limited(ctx, tt.most, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
+			err := callWithTimeout(ctx, tt.most, func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() })
 			if got := time.Since(begin); err == nil || got != tt.want {
 				t.Errorf("with %v left and a limit of %v, the call ended after %v, want %v; its error is %v", tt.left, tt.most, got, tt.want, err)
 			}

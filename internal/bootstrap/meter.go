@@ -32,9 +32,9 @@ func (noMeter) LeasesEnded(int)                         {}
 func (noMeter) Swept(map[string]int)                    {}
 func (noMeter) LimitHit(string)                         {}
 
-// call calls the store for at most callTimeout, and measures the call.
-func (s *Service) call(ctx context.Context, operation string, do func(context.Context) error) error {
-	return limited(ctx, callTimeout, func(ctx context.Context) error {
+// callStore calls the store for at most callTimeout, and measures the callStore.
+func (s *Service) callStore(ctx context.Context, operation string, do func(context.Context) error) error {
+	return callWithTimeout(ctx, callTimeout, func(ctx context.Context) error {
 		began := time.Now()
 		err := do(ctx)
 		s.meter.StoreCall(operation, resultOf(err), time.Since(began))

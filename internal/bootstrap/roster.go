@@ -25,9 +25,9 @@ func DefaultConfig() *bootstrapv1.Config {
 // DirectProtocol marks the entries of peers without membership. They have the address of gRPC.
 const DirectProtocol = "peerlab"
 
-// directPlaces is the default of max_peers for a group that such a peer founds. Nobody reports the
+// directMaxPeers is the default of max_peers for a group that such a peer founds. Nobody reports the
 // dead entries of these peers, so under churn two places often have no live one.
-const directPlaces = 10
+const directMaxPeers = 10
 
 // Join adds p if there is room. A peer with a known ID gets a new lease, and its protocol and
 // labels are replaced. If two entries have the same address, the newer one stays. If joined_at is
@@ -36,16 +36,16 @@ const directPlaces = 10
 // If the roster is full of other addresses, Join does not add p, even if joined_at makes p the
 // oldest peer. This prevents an attacker from replacing the entries with false addresses.
 func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv1.Roster {
-	cfg, peers := configOf(r), live(r, now)
+	cfg, peers := configOf(r), unexpired(r, now)
 	if r.GetConfig() == nil && p.GetProtocol() == DirectProtocol {
-		cfg.MaxPeers = directPlaces
+		cfg.MaxPeers = directMaxPeers
 	}
 	expires := now.Add(cfg.GetLease().AsDuration())
 	if i := indexID(peers, p.GetId()); i >= 0 {
 		old := peers[i]
-		peers[i] = entry(p, old.GetJoinedAt().AsTime(), expires)
+		peers[i] = newEntry(p, old.GetJoinedAt().AsTime(), expires)
 		peers[i].Name, peers[i].Host, peers[i].Port = old.GetName(), old.GetHost(), old.GetPort()
-		return next(r, cfg, peers)
+		return nextRoster(r, cfg, peers)
 	}
 	joined := now
 	if t := p.GetJoinedAt(); t != nil && t.AsTime().Before(now) {
@@ -56,7 +56,7 @@ func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv
 			joined = last.Add(time.Nanosecond)
 		}
 	}
-	e := entry(p, joined, expires)
+	e := newEntry(p, joined, expires)
 	same := slices.IndexFunc(peers, func(p *bootstrapv1.Peer) bool {
 		return p.GetHost() == e.GetHost() && p.GetPort() == e.GetPort()
 	})
@@ -64,30 +64,30 @@ func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv
 	case same >= 0 && bySeniority(peers[same], e) < 0:
 		peers = slices.Delete(peers, same, same+1)
 	case same >= 0 || len(peers) >= int(cfg.GetMaxPeers()):
-		return next(r, cfg, peers)
+		return nextRoster(r, cfg, peers)
 	}
 	i, _ := slices.BinarySearchFunc(peers, e, bySeniority)
-	return next(r, cfg, slices.Insert(peers, i, e))
+	return nextRoster(r, cfg, slices.Insert(peers, i, e))
 }
 
 // Renew gives the entry with that ID a new lease.
 func Renew(r *bootstrapv1.Roster, id string, now time.Time) *bootstrapv1.Roster {
-	cfg, peers := configOf(r), live(r, now)
+	cfg, peers := configOf(r), unexpired(r, now)
 	if i := indexID(peers, id); i >= 0 {
-		peers[i] = entry(peers[i], peers[i].GetJoinedAt().AsTime(), now.Add(cfg.GetLease().AsDuration()))
+		peers[i] = newEntry(peers[i], peers[i].GetJoinedAt().AsTime(), now.Add(cfg.GetLease().AsDuration()))
 	}
-	return next(r, cfg, peers)
+	return nextRoster(r, cfg, peers)
 }
 
 // Leave removes the entry with that ID, if there is one.
 func Leave(r *bootstrapv1.Roster, id string, now time.Time) *bootstrapv1.Roster {
-	others := slices.DeleteFunc(live(r, now), func(p *bootstrapv1.Peer) bool { return p.GetId() == id })
-	return next(r, configOf(r), others)
+	others := slices.DeleteFunc(unexpired(r, now), func(p *bootstrapv1.Peer) bool { return p.GetId() == id })
+	return nextRoster(r, configOf(r), others)
 }
 
 // Reset removes all entries and keeps the configuration.
 func Reset(r *bootstrapv1.Roster) *bootstrapv1.Roster {
-	return next(r, configOf(r), nil)
+	return nextRoster(r, configOf(r), nil)
 }
 
 // UpdateConfig copies the fields of set that are not zero. A lower max_peers drops the newest
@@ -99,18 +99,18 @@ func UpdateConfig(r *bootstrapv1.Roster, set *bootstrapv1.Config, now time.Time)
 		MinRefillCandidates: cmp.Or(set.GetMinRefillCandidates(), old.GetMinRefillCandidates()),
 		Lease:               durationpb.New(cmp.Or(set.GetLease().AsDuration(), old.GetLease().AsDuration())),
 	}
-	peers := live(r, now)
-	return next(r, cfg, peers[:min(len(peers), int(cfg.GetMaxPeers()))])
+	peers := unexpired(r, now)
+	return nextRoster(r, cfg, peers[:min(len(peers), int(cfg.GetMaxPeers()))])
 }
 
 // Expire drops the entries whose lease has ended.
 func Expire(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster {
-	return next(r, configOf(r), live(r, now))
+	return nextRoster(r, configOf(r), unexpired(r, now))
 }
 
-// forgive extends the leases that would end within one lease after the service has come up, because peers
+// extendLeasesAfterOutage extends the leases that would end within one lease after the service has come up, because peers
 // could not renew them while it was down. A newcomer would take an empty roster for a new group.
-func forgive(r *bootstrapv1.Roster, up, now time.Time) *bootstrapv1.Roster {
+func extendLeasesAfterOutage(r *bootstrapv1.Roster, up, now time.Time) *bootstrapv1.Roster {
 	grace := up.Add(configOf(r).GetLease().AsDuration())
 	if !now.Before(grace) {
 		return r
@@ -118,17 +118,17 @@ func forgive(r *bootstrapv1.Roster, up, now time.Time) *bootstrapv1.Roster {
 	peers := slices.Clone(r.GetPeers())
 	for i, p := range peers {
 		if joined := p.GetJoinedAt().AsTime(); joined.Before(up) && !p.GetExpiresAt().AsTime().After(now) {
-			peers[i] = entry(p, joined, grace)
+			peers[i] = newEntry(p, joined, grace)
 		}
 	}
-	return next(r, configOf(r), peers)
+	return nextRoster(r, configOf(r), peers)
 }
 
 // Held reports whether the roster has an entry with that ID.
 func Held(r *bootstrapv1.Roster, id string) bool { return indexID(r.GetPeers(), id) >= 0 }
 
-// next returns the roster that follows r, or r itself if nothing changes.
-func next(r *bootstrapv1.Roster, cfg *bootstrapv1.Config, peers []*bootstrapv1.Peer) *bootstrapv1.Roster {
+// nextRoster returns the roster that follows r, or r itself if nothing changes.
+func nextRoster(r *bootstrapv1.Roster, cfg *bootstrapv1.Config, peers []*bootstrapv1.Peer) *bootstrapv1.Roster {
 	same := func(a, b *bootstrapv1.Peer) bool { return proto.Equal(a, b) }
 	if slices.EqualFunc(r.GetPeers(), peers, same) && proto.Equal(configOf(r), cfg) {
 		return r
@@ -149,18 +149,20 @@ func configOf(r *bootstrapv1.Roster) *bootstrapv1.Config {
 	return DefaultConfig()
 }
 
-// live returns the entries whose lease has not ended, in a new slice.
-func live(r *bootstrapv1.Roster, now time.Time) []*bootstrapv1.Peer {
+// unexpired returns the entries whose lease has not ended, in a new slice.
+func unexpired(r *bootstrapv1.Roster, now time.Time) []*bootstrapv1.Peer {
 	return slices.DeleteFunc(slices.Clone(r.GetPeers()), func(p *bootstrapv1.Peer) bool {
 		return !p.GetExpiresAt().AsTime().After(now)
 	})
 }
 
-// ended counts the entries whose lease has ended.
-func ended(r *bootstrapv1.Roster, now time.Time) int { return len(r.GetPeers()) - len(live(r, now)) }
+// countExpired counts the entries whose lease has countExpired.
+func countExpired(r *bootstrapv1.Roster, now time.Time) int {
+	return len(r.GetPeers()) - len(unexpired(r, now))
+}
 
-// entry copies the fields that a roster keeps, and drops unknown fields of the sender.
-func entry(p *bootstrapv1.Peer, joined, expires time.Time) *bootstrapv1.Peer {
+// newEntry copies the fields that a roster keeps, and drops unknown fields of the sender.
+func newEntry(p *bootstrapv1.Peer, joined, expires time.Time) *bootstrapv1.Peer {
 	return &bootstrapv1.Peer{
 		Id:        p.GetId(),
 		Name:      p.GetName(),

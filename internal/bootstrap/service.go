@@ -35,21 +35,21 @@ type Options struct {
 type Service struct {
 	bootstrapv1.UnimplementedBootstrapServiceServer
 
-	store Store
-	emit  func(*eventv1.Event)
-	meter Meter
-	log   zerolog.Logger
-	fails zerolog.Logger // for errors of the store; drops most, because each request may fail
+	store       Store
+	emit        func(*eventv1.Event)
+	meter       Meter
+	log         zerolog.Logger
+	storeErrLog zerolog.Logger // for errors of the store; drops most, because each request may fail
 
-	ctx    context.Context // ends with Close
-	cancel context.CancelFunc
-	tasks  sync.WaitGroup
-	up     atomic.Pointer[time.Time] // since when the service and its store work; nil without Start
+	ctx     context.Context // ends with Close
+	cancel  context.CancelFunc
+	tasks   sync.WaitGroup
+	upSince atomic.Pointer[time.Time] // since when the service and its store work; nil without Start
 
 	mu      sync.Mutex
-	waiting map[string][]*request // guarded by mu; waiting requests by group; a group has a key while its worker runs
-	idle    *sync.Cond            // on mu; signalled when a worker ends
-	changed chan struct{}         // guarded by mu; closed and replaced when this service has changed a roster
+	waiting map[string][]*changeRequest // guarded by mu; waiting requests by group; a group has a key while its worker runs
+	idle    *sync.Cond                  // on mu; signalled when a worker ends
+	changed chan struct{}               // guarded by mu; closed and replaced when this service has changed a roster
 }
 
 // NewService returns a service that uses store. The caller closes the store.
@@ -60,10 +60,10 @@ func NewService(store Store, o Options) *Service {
 		meter: cmp.Or[Meter](o.Meter, noMeter{}),
 		log:   o.Log.With().Str("component", "bootstrap").Logger(),
 
-		waiting: make(map[string][]*request),
+		waiting: make(map[string][]*changeRequest),
 		changed: make(chan struct{}),
 	}
-	s.fails = s.log.Sample(&zerolog.BurstSampler{Burst: 1, Period: 10 * time.Minute})
+	s.storeErrLog = s.log.Sample(&zerolog.BurstSampler{Burst: 1, Period: 10 * time.Minute})
 	s.idle = sync.NewCond(&s.mu)
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
@@ -78,7 +78,7 @@ func OperatorMethods() []string {
 // Start begins to drop ended leases in the background. Stored peers get one lease from now to
 // renew theirs, so call Start before the first request.
 func (s *Service) Start() {
-	s.up.Store(new(time.Now()))
+	s.upSince.Store(new(time.Now()))
 	s.tasks.Go(s.sweep)
 }
 
@@ -101,7 +101,7 @@ func (s *Service) Healthy(ctx context.Context) error {
 	if s.ctx.Err() != nil {
 		return ErrClosed
 	}
-	return s.call(ctx, "healthy", s.store.Healthy)
+	return s.callStore(ctx, "healthy", s.store.Healthy)
 }
 
 // Ping implements bootstrapv1.BootstrapServiceServer, like the methods below.
@@ -193,7 +193,7 @@ func (s *Service) current(ctx context.Context, group string) (*bootstrapv1.Roste
 }
 
 // change applies a rule to a group, unless the request has violations.
-func (s *Service) change(ctx context.Context, group string, others violations, rule rule) (*bootstrapv1.Roster, error) {
+func (s *Service) change(ctx context.Context, group string, others violations, rule changeFunc) (*bootstrapv1.Roster, error) {
 	group, v := checkGroup(group)
 	if err := append(v, others...).err(); err != nil {
 		return nil, err
@@ -240,7 +240,7 @@ func (s *Service) toStatus(err error) error {
 	case errors.Is(err, ErrTooLarge):
 		return status.Error(codes.ResourceExhausted, err.Error())
 	case !errors.Is(err, ErrClosed):
-		s.fails.Error().Err(err).Msg("store failed")
+		s.storeErrLog.Error().Err(err).Msg("store failed")
 	}
 	return status.Error(codes.Unavailable, err.Error())
 }

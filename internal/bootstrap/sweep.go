@@ -21,7 +21,7 @@ func (s *Service) sweep() {
 	for {
 		next, err := s.sweepOnce()
 		if err != nil && s.ctx.Err() == nil {
-			s.fails.Error().Err(err).Msg("store failed: cannot remove expired leases")
+			s.storeErrLog.Error().Err(err).Msg("store failed: cannot remove expired leases")
 		}
 		if sleep.For(s.ctx, max(time.Until(next), minSweep)) != nil {
 			return
@@ -34,19 +34,19 @@ func (s *Service) sweepOnce() (next time.Time, err error) {
 	now := time.Now()
 	next = now.Add(maxSweep)
 	var rosters []*bootstrapv1.Roster
-	err = s.call(s.ctx, "groups", func(ctx context.Context) error {
+	err = s.callStore(s.ctx, "groups", func(ctx context.Context) error {
 		rosters, err = s.store.All(ctx)
 		return err
 	})
 	if err != nil && len(rosters) == 0 { // the store is down, and not just damaged
-		s.up.Store(new(time.Now()))
+		s.upSince.Store(new(time.Now()))
 	}
 	sizes := make(map[string]int, len(rosters))
 	for _, r := range rosters {
-		if ended(r, now) > 0 {
+		if countExpired(r, now) > 0 {
 			after, failed := s.apply(s.ctx, r.GetGroup(), Expire)
 			if failed != nil {
-				s.up.Store(new(time.Now())) // renewals cannot be written either
+				s.upSince.Store(new(time.Now())) // renewals cannot be written either
 				err = errors.Join(err, failed)
 				continue
 			}

@@ -10,8 +10,8 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// othersEvery is how often a Watch looks for changes by other services on the same store.
-const othersEvery = time.Second
+// replicaPollInterval is how often a Watch looks for changes by other services on the same store.
+const replicaPollInterval = time.Second
 
 // Watch streams the roster: the current one at once, then the newest after each change. While the
 // store fails, the stream waits.
@@ -34,7 +34,7 @@ func (s *Service) Watch(req *bootstrapv1.WatchRequest, stream grpc.ServerStreami
 		}
 		select {
 		case <-changed:
-		case <-time.After(othersEvery):
+		case <-time.After(replicaPollInterval):
 		case <-ctx.Done():
 			return s.toStatus(ctx.Err())
 		case <-s.ctx.Done():

@@ -13,11 +13,11 @@ import (
 	"sync"
 )
 
-// prefix begins a value of --bootstrap that names members in DNS.
-const prefix = "dns:"
+// dnsPrefix begins a value of --bootstrap that names members in DNS.
+const dnsPrefix = "dns:"
 
-// records finds members in DNS.
-type records struct {
+// dnsSource finds members in DNS.
+type dnsSource struct {
 	name string
 	port string // empty for SRV records, which have ports of their own
 	dns  *net.Resolver
@@ -25,8 +25,8 @@ type records struct {
 
 // parseDNS reads dns:NAME:PORT, for all A and AAAA records of a name, or dns:_SERVICE._PROTO.NAME, for
 // SRV records. A nil resolver means the one of the system.
-func parseDNS(spec string, dns *net.Resolver) (*records, error) {
-	rest := strings.TrimPrefix(spec, prefix)
+func parseDNS(spec string, dns *net.Resolver) (*dnsSource, error) {
+	rest := strings.TrimPrefix(spec, dnsPrefix)
 	if strings.ContainsAny(rest, ", /") {
 		return nil, fmt.Errorf("%q: write dns:NAME:PORT or dns:_SERVICE._tcp.NAME, without further addresses", spec)
 	}
@@ -37,14 +37,14 @@ func parseDNS(spec string, dns *net.Resolver) (*records, error) {
 		if labels := strings.SplitN(rest, ".", 3); len(labels) < 3 || labels[2] == "" || !strings.HasPrefix(labels[1], "_") || strings.Contains(rest, ":") {
 			return nil, fmt.Errorf("%q: SRV records have names such as dns:_gossip._tcp.shop.example, without a port", spec)
 		}
-		return &records{name: rest, dns: dns}, checkName(spec, rest)
+		return &dnsSource{name: rest, dns: dns}, checkName(spec, rest)
 	}
 	name, port, err := net.SplitHostPort(rest)
 	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || name == "" || bad != nil || n == 0 {
 		return nil, fmt.Errorf("%q: name the host and the gossip port of its members, such as dns:shop.example:7946", spec)
 	}
 	// Members compare addresses as text, so the port must have no leading zeros.
-	return &records{name: name, port: strings.TrimLeft(port, "0"), dns: dns}, checkName(spec, name)
+	return &dnsSource{name: name, port: strings.TrimLeft(port, "0"), dns: dns}, checkName(spec, name)
 }
 
 var validName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]{1,63}\.?$`)
@@ -63,7 +63,7 @@ func checkName(spec, name string) error {
 // lookup calls found for each gossip address that DNS has now, as soon as it arrives. It asks all
 // questions side by side, so one without an answer does not use up the time of the others. A name
 // without records is no error, because the first peer of a group may start before DNS lists it.
-func (r *records) lookup(ctx context.Context, found func(addr string)) error {
+func (r *dnsSource) lookup(ctx context.Context, found func(addr string)) error {
 	if r.port != "" {
 		return r.lookupHost(ctx, r.name, r.port, found)
 	}
@@ -79,7 +79,7 @@ func (r *records) lookup(ctx context.Context, found func(addr string)) error {
 
 // lookupHost asks for A and AAAA records separately. Asked for both, the resolver returns neither
 // until both have arrived.
-func (r *records) lookupHost(ctx context.Context, host, port string, found func(addr string)) error {
+func (r *dnsSource) lookupHost(ctx context.Context, host, port string, found func(addr string)) error {
 	ask := func(family string) error {
 		ips, err := r.dns.LookupNetIP(ctx, family, host)
 		for _, ip := range ips {

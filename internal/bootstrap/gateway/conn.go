@@ -66,20 +66,20 @@ func (c *Conn) Invoke(ctx context.Context, method string, args, reply any, _ ...
 	}
 	resp, err := c.client.Do(req)
 	if err != nil {
-		return c.failed(ctx, err)
+		return c.transportError(ctx, err)
 	}
 	defer func() { _ = resp.Body.Close() }()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	switch {
 	case err != nil:
-		return c.failed(ctx, err)
+		return c.transportError(ctx, err)
 	case len(body) > maxAnswer:
 		return status.Errorf(codes.ResourceExhausted, "%s answered with more than %d bytes", c.base, maxAnswer)
 	case resp.StatusCode != http.StatusOK:
-		return c.refused(resp, body)
+		return c.responseError(resp, body)
 	}
 	if err := decode(body, reply); err != nil {
-		return status.Errorf(codes.Internal, "%s did not answer as a bootstrap service: %s", c.base, plain(err))
+		return status.Errorf(codes.Internal, "%s did not answer as a bootstrap service: %s", c.base, protojsonMessage(err))
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func decode(body []byte, m any) error {
 
 // NewStream implements grpc.ClientConnInterface. Watch is the only stream.
 func (c *Conn) NewStream(ctx context.Context, _ *grpc.StreamDesc, _ string, _ ...grpc.CallOption) (grpc.ClientStream, error) {
-	return &watch{conn: c, ctx: ctx}, nil
+	return &pollingWatch{conn: c, ctx: ctx}, nil
 }
 
 func (c *Conn) request(ctx context.Context, method string, m protoreflect.Message) (*http.Request, error) {
@@ -108,7 +108,7 @@ func (c *Conn) request(ctx context.Context, method string, m protoreflect.Messag
 		}
 		var err error
 		if body, err = protojson.Marshal(in.Interface()); err != nil {
-			return nil, status.Errorf(codes.InvalidArgument, "%s: %s", r.method, plain(err))
+			return nil, status.Errorf(codes.InvalidArgument, "%s: %s", r.method, protojsonMessage(err))
 		}
 	}
 	target := c.base + r.path
@@ -145,8 +145,8 @@ func query(r route, m protoreflect.Message) url.Values {
 	return q
 }
 
-// failed returns the gRPC error for a call that got no complete answer.
-func (c *Conn) failed(ctx context.Context, err error) error {
+// transportError returns the gRPC error for a call that got no complete answer.
+func (c *Conn) transportError(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return status.FromContextError(ctx.Err()).Err()
 	}

@@ -59,7 +59,7 @@ func NewHandler(conn grpc.ClientConnInterface, o Options) (http.Handler, error) 
 		runtime.WithOutgoingTrailerMatcher(drop),
 		runtime.WithDisablePathLengthFallback(),
 	)
-	client := bootstrapv1.NewBootstrapServiceClient(eager{conn})
+	client := bootstrapv1.NewBootstrapServiceClient(earlyErrorConn{conn})
 	if err := transcoder.RegisterBootstrapServiceHandlerClient(context.Background(), mux, client); err != nil {
 		return nil, err
 	}
@@ -80,7 +80,7 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	}
 	r, found, verbs := match(req)
 	if !found {
-		refuse(w, req, verbs)
+		rejectUnrouted(w, req, verbs)
 		return
 	}
 	if r.method == "Watch" && h.NoStreams {
@@ -99,8 +99,8 @@ func (h *handler) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	h.mux.ServeHTTP(w, req)
 }
 
-// refuse answers a request without a route. verbs are the methods that its path accepts.
-func refuse(w http.ResponseWriter, req *http.Request, verbs []string) {
+// rejectUnrouted answers a request without a route. verbs are the methods that its path accepts.
+func rejectUnrouted(w http.ResponseWriter, req *http.Request, verbs []string) {
 	if len(verbs) == 0 {
 		WriteError(w, status.Errorf(codes.NotFound, "unknown path %q; the paths are %s", req.URL.Path, paths()))
 		return
@@ -111,22 +111,22 @@ func refuse(w http.ResponseWriter, req *http.Request, verbs []string) {
 		status.Errorf(codes.Unimplemented, "%s accepts %s, not %s", req.URL.Path, allowed, req.Method))
 }
 
-// eager returns the error of a refused Watch before the transcoder starts a stream, so that the
+// earlyErrorConn returns the error of a refused Watch before the transcoder starts a stream, so that the
 // client gets a normal HTTP error.
-type eager struct {
+type earlyErrorConn struct {
 	grpc.ClientConnInterface
 }
 
 // NewStream implements grpc.ClientConnInterface. Watch is the only stream.
-func (c eager) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+func (c earlyErrorConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
 	s, err := c.ClientConnInterface.NewStream(ctx, desc, method, opts...)
-	return eagerStream{s}, err
+	return earlyErrorStream{s}, err
 }
 
-type eagerStream struct{ grpc.ClientStream }
+type earlyErrorStream struct{ grpc.ClientStream }
 
 // Header also returns the error of a stream that ended before it had a header.
-func (s eagerStream) Header() (metadata.MD, error) {
+func (s earlyErrorStream) Header() (metadata.MD, error) {
 	header, err := s.ClientStream.Header()
 	if header == nil && err == nil {
 		err = s.RecvMsg(&bootstrapv1.WatchResponse{})

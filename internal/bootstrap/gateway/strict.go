@@ -116,7 +116,7 @@ func checkJSON(body []byte, r route) error {
 	if err := invalidField(body, message, prefix); err != nil {
 		return err
 	}
-	return status.Errorf(codes.InvalidArgument, "body: %s", plain(err))
+	return status.Errorf(codes.InvalidArgument, "body: %s", protojsonMessage(err))
 }
 
 // invalidField finds the field that makes a JSON object invalid, by trying each one alone. It
@@ -178,9 +178,9 @@ func fieldNames(d protoreflect.MessageDescriptor) string {
 	return strings.Join(out, ", ")
 }
 
-// plain returns the text of a protojson error with normal spaces. protojson varies its spaces, so
+// protojsonMessage returns the text of a protojson error with normal spaces. protojson varies its spaces, so
 // that no program relies on the exact text.
-func plain(err error) string {
+func protojsonMessage(err error) string {
 	text := strings.ReplaceAll(err.Error(), "\u00a0", " ")
 	return strings.TrimPrefix(text, "proto: ")
 }

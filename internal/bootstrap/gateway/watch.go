@@ -11,9 +11,9 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// watch is the client's side of a Watch. It polls the roster instead of reading a stream, because
+// pollingWatch is the client's side of a Watch. It polls the roster instead of reading a stream, because
 // many proxies and hosting platforms buffer a response until it is complete.
-type watch struct {
+type pollingWatch struct {
 	grpc.ClientStream // nil; clients of a Watch need only the methods below
 
 	conn *Conn
@@ -23,19 +23,19 @@ type watch struct {
 }
 
 // SendMsg takes the request.
-func (w *watch) SendMsg(m any) error {
+func (w *pollingWatch) SendMsg(m any) error {
 	w.req = m.(*bootstrapv1.WatchRequest)
 	return nil
 }
 
 // CloseSend has no effect: the request is complete.
-func (*watch) CloseSend() error { return nil }
+func (*pollingWatch) CloseSend() error { return nil }
 
 // Context returns the context of the call.
-func (w *watch) Context() context.Context { return w.ctx }
+func (w *pollingWatch) Context() context.Context { return w.ctx }
 
 // RecvMsg waits for the next roster.
-func (w *watch) RecvMsg(m any) error {
+func (w *pollingWatch) RecvMsg(m any) error {
 	for {
 		if w.last != nil {
 			if sleep.For(w.ctx, w.conn.poll-rand.N(w.conn.poll/5+1)) != nil {

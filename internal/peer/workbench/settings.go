@@ -52,7 +52,7 @@ func identitySettings() []config.Field {
 		},
 		{Key: "group", Kind: app.Text, Default: "default", Summary: "group to join"},
 		{
-			Key: "bootstrap", Kind: app.Text, Check: dial.CheckGuide,
+			Key: "bootstrap", Kind: app.Text, Check: dial.CheckDiscovery,
 			Summary: "bootstrap service: host:port or http(s)://HOST (comma-separated for replicas), or dns:NAME:PORT",
 		},
 		{

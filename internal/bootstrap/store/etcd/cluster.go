@@ -87,7 +87,7 @@ func (c *cluster) txn(ctx context.Context, conditions []clientv3.Cmp, then ...cl
 		case expired || timedOut(err):
 			continue
 		case !c.anotherMayWork(err) || sleep.For(ctx, retryPause) != nil:
-			return nil, fmt.Errorf("etcd at %s: %w", strings.Join(c.client.Endpoints(), ","), plain(err))
+			return nil, fmt.Errorf("etcd at %s: %w", strings.Join(c.client.Endpoints(), ","), simplifyError(err))
 		}
 	}
 }
@@ -109,9 +109,9 @@ func (c *cluster) anotherMayWork(err error) bool {
 	return code == codes.Unavailable && c.client.ActiveConnection().GetState() != connectivity.TransientFailure
 }
 
-// plain removes the words that gRPC adds to an error. The error of a request that is too large
+// simplifyError removes the words that gRPC adds to an error. The error of a request that is too large
 // becomes an ErrTooLarge.
-func plain(err error) error {
+func simplifyError(err error) error {
 	if errors.Is(err, rpctypes.ErrRequestTooLarge) {
 		return fmt.Errorf("%w: %w", bootstrap.ErrTooLarge, err)
 	}

@@ -56,14 +56,14 @@ func (s *Store) readMeta(ctx context.Context) (m meta, places int, err error) {
 	return m, s.cfg.MaxGroups - int(got[1].GetResponseRange().GetCount()), err
 }
 
-// plenty is more than the number of groups that all replicas together create at the same time.
-const plenty = 1000
+// nearLimitMargin is more than the number of groups that all replicas together create at the same time.
+const nearLimitMargin = 1000
 
 // create adds a group whose roster would start at a revision. At the limit, it also removes the
 // group that has been without peers for longest.
 func (s *Store) create(ctx context.Context, group string, revision uint64, value []byte) error {
 	m, places, err := s.readMeta(ctx)
-	if err == nil && places <= plenty {
+	if err == nil && places <= nearLimitMargin {
 		// Each new group now changes the meta key, so that replicas create groups one after the
 		// other and never exceed the limit. This store creates only one group at a time, because
 		// the others would conflict.
@@ -92,7 +92,7 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 		conditions = append(conditions, changedAt(string(oldest.GetKey()), oldest.GetModRevision()))
 		changes = append(changes, clientv3.OpDelete(string(oldest.GetKey())))
 	}
-	if places <= plenty {
+	if places <= nearLimitMargin {
 		text, _ := json.Marshal(m) // cannot fail: numbers only
 		changes = append(changes, clientv3.OpPut(s.metaKey(), string(text)))
 	}

@@ -22,9 +22,9 @@ type Faults struct {
 	Other bootstrap.Store
 }
 
-// faults runs a service over a store whose backend fails. Calls must return the reason before their
+// checkBackendFaults runs a service over a store whose backend fails. Calls must return the reason before their
 // deadline, and must succeed again after the repair.
-func faults(t *testing.T, s bootstrap.Store, f Faults) {
+func checkBackendFaults(t *testing.T, s bootstrap.Store, f Faults) {
 	svc := serve(t, s)
 	other := svc
 	if f.Other != nil {
@@ -41,11 +41,11 @@ func faults(t *testing.T, s bootstrap.Store, f Faults) {
 		inject func()
 	}{{"down", f.Down}, {"slow", f.Slow}, {"down again", f.Down}} {
 		fault.inject()
-		wantReason(t, "join while the store is "+fault.name, func(ctx context.Context) error {
+		wantUnavailable(t, "join while the store is "+fault.name, func(ctx context.Context) error {
 			_, err := svc.Join(ctx, &bootstrapv1.JoinRequest{Group: "b", Peer: Peer(1)})
 			return err
 		})
-		wantReason(t, "ping while the store is "+fault.name, func(ctx context.Context) error {
+		wantUnavailable(t, "ping while the store is "+fault.name, func(ctx context.Context) error {
 			_, err := svc.Ping(ctx, &bootstrapv1.PingRequest{})
 			return err
 		})
@@ -63,9 +63,9 @@ func faults(t *testing.T, s bootstrap.Store, f Faults) {
 	}
 }
 
-// wantReason checks that a call fails with UNAVAILABLE before its deadline. A busy machine may need
+// wantUnavailable checks that a call fails with UNAVAILABLE before its deadline. A busy machine may need
 // several tries.
-func wantReason(t *testing.T, what string, call func(context.Context) error) {
+func wantUnavailable(t *testing.T, what string, call func(context.Context) error) {
 	t.Helper()
 	eventually(t, what, func() error {
 		ctx, cancel := context.WithTimeout(t.Context(), 4*time.Second)

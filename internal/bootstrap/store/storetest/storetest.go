@@ -55,13 +55,13 @@ func Run(t *testing.T, stores Stores) {
 	})
 	t.Run("ended context and close", func(t *testing.T) {
 		t.Parallel()
-		ending(t, stores.Open(t, 0))
+		checkCancelAndClose(t, stores.Open(t, 0))
 	})
 	if stores.Breakable != nil {
 		t.Run("faults", func(t *testing.T) {
 			t.Parallel()
 			s, f := stores.Breakable(t)
-			faults(t, s, f)
+			checkBackendFaults(t, s, f)
 		})
 	}
 }
@@ -101,8 +101,8 @@ func randomChanges(t *testing.T, s, model bootstrap.Store) {
 	}
 }
 
-// ending checks the errors after the end of a context, and after Close.
-func ending(t *testing.T, s bootstrap.Store) {
+// checkCancelAndClose checks the errors after the end of a context, and after Close.
+func checkCancelAndClose(t *testing.T, s bootstrap.Store) {
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	wantErrors(ended, t, s, context.Canceled)

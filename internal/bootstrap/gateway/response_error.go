@@ -14,9 +14,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// refused returns the error in an answer from the service, or from a proxy or platform in front of
+// responseError returns the error in an answer from the service, or from a proxy or platform in front of
 // it.
-func (c *Conn) refused(resp *http.Response, body []byte) error {
+func (c *Conn) responseError(resp *http.Response, body []byte) error {
 	if t, _, err := mime.ParseMediaType(resp.Header.Get("Content-Type")); err == nil && t == "application/json" {
 		if err := decodeError(body); err != nil {
 			return err
