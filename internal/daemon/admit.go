@@ -46,7 +46,7 @@ func (s *Server) admit(ctx context.Context, call *tap.Info) (context.Context, er
 		err = s.cfg.CheckHeader(call.Header)
 	}
 	if err != nil {
-		s.refused(call.FullMethodName, err)
+		s.reportRejected(call.FullMethodName, err)
 	}
 	return ctx, err
 }
@@ -78,10 +78,10 @@ func (o *openCalls) add(ctx context.Context) context.Context {
 	return ctx
 }
 
-// watcherOf returns the key by which the limit max-watches identifies a client. Peers on this
+// watchClientKey returns the key by which the limit max-watches identifies a client. Peers on this
 // machine share an address, so each of their connections counts as a client. For calls through
 // Local, the key is the address that the gateway has appended to x-forwarded-for.
-func watcherOf(ctx context.Context) string {
+func watchClientKey(ctx context.Context) string {
 	p, _ := peer.FromContext(ctx) // gRPC always adds it
 	addr := p.Addr.String()
 	switch {
@@ -127,12 +127,12 @@ func (s *Server) Local() (*grpc.ClientConn, error) {
 // isLocal reports whether a connection was made by Local.
 func isLocal(addr net.Addr) bool { return addr.Network() == "bufconn" }
 
-// exceptLocal are credentials that local connections do not need.
-type exceptLocal struct {
+// localExemptCreds are credentials that local connections do not need.
+type localExemptCreds struct {
 	credentials.TransportCredentials
 }
 
-func (c exceptLocal) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
+func (c localExemptCreds) ServerHandshake(conn net.Conn) (net.Conn, credentials.AuthInfo, error) {
 	if isLocal(conn.RemoteAddr()) {
 		return insecure.NewCredentials().ServerHandshake(conn)
 	}

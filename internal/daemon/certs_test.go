@@ -287,7 +287,7 @@ func TestExpiredCertificate(t *testing.T) {
 	}
 	// This server does not check its own certificate.
 	server := load(t, SecurityConfig{})
-	server.now.certificates.Store(&certificates{server: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*ended}}})
+	server.current.certificates.Store(&certificates{server: &tls.Config{MinVersion: tls.VersionTLS13, Certificates: []tls.Certificate{*ended}}})
 	srv, _ := startServer(t, server)
 	_, err = version(t, srv.Addr(), load(t, SecurityConfig{CAFile: filepath.Join(dir, "ca.crt")}))
 	if err == nil || !strings.Contains(err.Error(), "certificate has expired") {

@@ -31,10 +31,10 @@ import (
 // round trip each, and the gossip profile wan accepts round trips of up to 3 s.
 const connectTimeout = 10 * time.Second
 
-// redialMost is the longest wait between two attempts to connect, plus up to a fifth of jitter. It
+// maxRedialDelay is the longest wait between two attempts to connect, plus up to a fifth of jitter. It
 // is shorter than the 2 s after which a peer's call to the bootstrap service fails. So calls
 // succeed as soon as the service is back.
-const redialMost = time.Second
+const maxRedialDelay = time.Second
 
 // After keepaliveTime without traffic, gRPC tests a connection that has open calls. It closes the
 // connection if no answer comes within keepaliveTimeout. gRPC does not allow a keepaliveTime below
@@ -52,10 +52,10 @@ const (
 // every peer is connected to every other. Larger reads bypass the buffer.
 const readBuffer = 4 << 10
 
-// window is how many unread bytes a stream or connection may have in flight. With a fixed window,
+// flowWindow is how many unread bytes a stream or connection may have in flight. With a fixed flowWindow,
 // gRPC does not measure the connection with a ping after almost every message. Such a ping costs
 // more than a small message itself.
-const window = 1 << 20
+const flowWindow = 1 << 20
 
 // Buffers returns a pool of buffers for gRPC. Programs that belong to peerlab use it in the whole
 // process.
@@ -76,25 +76,25 @@ func Buffers() mem.BufferPool {
 // the connection. While a call is open, a dead connection is noticed within about 15 s. The caller
 // must close the returned connection.
 func Dial(n network.Network, s *Security, addr string) (*grpc.ClientConn, error) {
-	return dialAfter(n, s, addr, keepaliveTime)
+	return dialWithKeepalive(n, s, addr, keepaliveTime)
 }
 
 // DialMember is Dial for a connection to another member. A dead connection is noticed within about
 // 65 s. That is enough, because membership notices a dead member sooner.
 func DialMember(n network.Network, s *Security, addr string) (*grpc.ClientConn, error) {
-	return dialAfter(n, s, addr, keepaliveMembers)
+	return dialWithKeepalive(n, s, addr, keepaliveMembers)
 }
 
 // DialCoordinator is Dial for a peer that may be frozen or asleep. gRPC would close its connection
 // when it wakes up, because the time for an answer has passed before the peer can read the answer.
 // Only the system notices a dead coordinator.
 func DialCoordinator(n network.Network, s *Security, addr string) (*grpc.ClientConn, error) {
-	return dialAfter(n, s, addr, never)
+	return dialWithKeepalive(n, s, addr, never)
 }
 
-func dialAfter(n network.Network, s *Security, addr string, silence time.Duration) (*grpc.ClientConn, error) {
+func dialWithKeepalive(n network.Network, s *Security, addr string, silence time.Duration) (*grpc.ClientConn, error) {
 	opts := DialOptions(n, s, silence)
-	if s.sends() != "" {
+	if s.outgoingToken() != "" {
 		opts = append(opts, grpc.WithPerRPCCredentials(bearer{s}))
 	}
 	if err := network.CheckAddr(addr); err != nil {
@@ -119,12 +119,12 @@ func DialOptions(n network.Network, s *Security, silence time.Duration) []grpc.D
 		grpc.WithContextDialer(s.dialer(n)),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: silence, Timeout: keepaliveTimeout}),
 		grpc.WithConnectParams(grpc.ConnectParams{
-			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: redialMost},
+			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxRedialDelay},
 			MinConnectTimeout: connectTimeout,
 		}),
 		grpc.WithReadBufferSize(readBuffer),
-		grpc.WithStaticStreamWindowSize(window),
-		grpc.WithStaticConnWindowSize(window),
+		grpc.WithStaticStreamWindowSize(flowWindow),
+		grpc.WithStaticConnWindowSize(flowWindow),
 		grpc.WithNoProxy(), // only HTTPClient uses a proxy
 	}
 }
@@ -235,7 +235,7 @@ func (t *clientTransport) current() *http.Transport {
 func (t *clientTransport) CloseIdleConnections() { t.current().CloseIdleConnections() }
 
 func (t *clientTransport) RoundTrip(req *http.Request) (*http.Response, error) {
-	if token := t.security.sends(); token != "" {
+	if token := t.security.outgoingToken(); token != "" {
 		req = req.Clone(req.Context())
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
@@ -252,18 +252,18 @@ func (s *Security) dialer(n network.Network) func(ctx context.Context, addr stri
 		if s.certificates().client == nil {
 			return struct{ net.Conn }{conn}, nil // hides the socket, for which gRPC would lower TCP_USER_TIMEOUT to 5 s
 		}
-		return lastWords{conn}, nil
+		return alertReadingConn{conn}, nil
 	}
 }
 
-// lastWords is a connection below TLS that lets the client read why the server hung up. With TLS
+// alertReadingConn is a connection below TLS that lets the client read why the server hung up. With TLS
 // 1.3, the client finishes its handshake before the server checks the certificate. Its first write
 // may then fail, while the alert "certificate required" still waits to be read. So writes to a
 // closed connection do not fail, and the next read returns the alert.
-type lastWords struct{ net.Conn }
+type alertReadingConn struct{ net.Conn }
 
 // Write implements net.Conn.
-func (c lastWords) Write(b []byte) (int, error) {
+func (c alertReadingConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	if network.HungUp(err) {
 		return len(b), nil

@@ -100,14 +100,14 @@ func (w *Watchdog) check() {
 	w.tasks.Go(func() { answer <- w.cfg.Check(ctx) })
 	select {
 	case err := <-answer:
-		w.found(err)
+		w.recordResult(err)
 	case <-ctx.Done():
-		w.found(ctx.Err())
+		w.recordResult(ctx.Err())
 		_ = <-answer // too late to count
 	}
 }
 
-func (w *Watchdog) found(err error) {
+func (w *Watchdog) recordResult(err error) {
 	var now error
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):

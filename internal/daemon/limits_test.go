@@ -308,10 +308,10 @@ func TestWatcherOf(t *testing.T) {
 	local := peer.NewContext(t.Context(), &peer.Peer{Addr: bufconn.Listen(1).Addr()})
 	// The gateway appends the real address to the header of the client.
 	ctx := metadata.NewIncomingContext(local, metadata.Pairs("x-forwarded-for", "198.51.100.7, 192.0.2.1"))
-	if got := watcherOf(ctx); got != "192.0.2.1" {
+	if got := watchClientKey(ctx); got != "192.0.2.1" {
 		t.Errorf("a client behind the gateway is %q, want its address 192.0.2.1", got)
 	}
-	if got := watcherOf(from(t, "127.0.0.1:7000")); got != "127.0.0.1:7000" {
+	if got := watchClientKey(from(t, "127.0.0.1:7000")); got != "127.0.0.1:7000" {
 		t.Errorf("a client on this machine is %q, want its address and port", got)
 	}
 }

@@ -22,8 +22,8 @@ const tailLines = 512
 // Logs writes the log of a daemon to standard error (or above a live prompt) and, if set, to a file.
 // It keeps the last 512 lines. Its levels can change at any time.
 type Logs struct {
-	components []string               // sorted; components that can have their own level
-	levels     atomic.Pointer[levels] // replaced with mu held
+	components []string                 // sorted; components that can have their own level
+	levels     atomic.Pointer[levelSet] // replaced with mu held
 
 	mu   sync.Mutex
 	out  sink     // guarded by mu; formats JSON lines for people, or writes them unchanged
@@ -48,7 +48,7 @@ var LogFormats = []string{"auto", "json", "console"}
 func NewLogs(w io.Writer, format, level string, terminal, color bool, components ...string) (*Logs, error) {
 	w = textfile.NewLines(w)
 	l := &Logs{out: sink{w: w}, components: slices.Sorted(slices.Values(components))}
-	l.levels.Store(&levels{})
+	l.levels.Store(&levelSet{})
 	switch {
 	case format == "console", format == "auto" && terminal:
 		people := zerolog.ConsoleWriter{Out: w, NoColor: !color, TimeFormat: time.TimeOnly}
@@ -65,7 +65,7 @@ func NewLogs(w io.Writer, format, level string, terminal, color bool, components
 
 // Logger returns a logger that writes to l. Lines below all levels cost next to nothing.
 func (l *Logs) Logger() zerolog.Logger {
-	return zerolog.New(l).Sample(wanted{l}).With().Timestamp().Logger()
+	return zerolog.New(l).Sample(levelSampler{l}).With().Timestamp().Logger()
 }
 
 // Divert writes the lines of some components to w instead of standard error, in the format console.

@@ -13,19 +13,19 @@ import (
 // LogLevels are the levels of the log, lowest first.
 var LogLevels = []string{"trace", "debug", "info", "warn", "error", "disabled"}
 
-// levels says which lines to write. It is immutable, so readers need no lock.
-type levels struct {
+// levelSet says which lines to write. It is immutable, so readers need no lock.
+type levelSet struct {
 	base  zerolog.Level            // for components that are not in own
 	own   map[string]zerolog.Level // by component
 	least zerolog.Level            // the lowest of all levels
 }
 
-func newLevels(base zerolog.Level, own map[string]zerolog.Level) *levels {
-	return &levels{base: base, own: own, least: slices.Min(append(slices.Collect(maps.Values(own)), base))}
+func newLevels(base zerolog.Level, own map[string]zerolog.Level) *levelSet {
+	return &levelSet{base: base, own: own, least: slices.Min(append(slices.Collect(maps.Values(own)), base))}
 }
 
 // writes reports whether to write a rendered line.
-func (v *levels) writes(level zerolog.Level, line []byte) bool {
+func (v *levelSet) writes(level zerolog.Level, line []byte) bool {
 	if len(v.own) > 0 { // otherwise the component does not matter
 		if own, ok := v.own[componentOf(line)]; ok {
 			return level >= own
@@ -34,11 +34,11 @@ func (v *levels) writes(level zerolog.Level, line []byte) bool {
 	return level >= v.base
 }
 
-// wanted drops lines below all levels before they are rendered. A zerolog.Sampler does not know the
+// levelSampler drops lines below all levels before they are rendered. A zerolog.Sampler does not know the
 // component, so WriteLevel drops the lines that are below the level of their component.
-type wanted struct{ logs *Logs }
+type levelSampler struct{ logs *Logs }
 
-func (w wanted) Sample(level zerolog.Level) bool { return level >= w.logs.levels.Load().least }
+func (w levelSampler) Sample(level zerolog.Level) bool { return level >= w.logs.levels.Load().least }
 
 // componentField finds the component of a line. Loggers must add the component before all other
 // fields.

@@ -38,28 +38,30 @@ func (noObserver) StreamOpened(string)                         {}
 func (noObserver) StreamEnded(string, codes.Code)              {}
 func (noObserver) LimitHit(string)                             {}
 
-// refused reports a call that no handler gets.
-func (s *Server) refused(method string, err error) {
-	if !s.has(method) {
+// reportRejected reports a call that no handler gets.
+func (s *Server) reportRejected(method string, err error) {
+	if !s.hasMethod(method) {
 		method = UnknownMethod
 	}
 	s.observer.CallEnded(method, codeOf(err), 0)
 }
 
-// unread is a stats.Handler that reports requests which gRPC refused because of Limits.hardBytes.
-type unread struct{ *Server }
+// oversizeReporter is a stats.Handler that reports requests which gRPC refused because of Limits.hardBytes.
+type oversizeReporter struct{ *Server }
 
-func (u unread) HandleRPC(ctx context.Context, event stats.RPCStats) {
+func (u oversizeReporter) HandleRPC(ctx context.Context, event stats.RPCStats) {
 	if end, ok := event.(*stats.End); ok && strings.Contains(status.Convert(end.Error).Message(), "larger than max") {
 		method, _ := grpc.Method(ctx)
 		u.observer.LimitHit(limitRequestBytes)
-		u.refused(method, end.Error)
+		u.reportRejected(method, end.Error)
 	}
 }
 
-func (unread) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context   { return ctx }
-func (unread) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context { return ctx }
-func (unread) HandleConn(context.Context, stats.ConnStats)                       {}
+func (oversizeReporter) TagRPC(ctx context.Context, _ *stats.RPCTagInfo) context.Context { return ctx }
+func (oversizeReporter) TagConn(ctx context.Context, _ *stats.ConnTagInfo) context.Context {
+	return ctx
+}
+func (oversizeReporter) HandleConn(context.Context, stats.ConnStats) {}
 
 // codeOf returns the code that a client gets for the error of a call.
 func codeOf(err error) codes.Code {
@@ -69,8 +71,8 @@ func codeOf(err error) codes.Code {
 	return status.FromContextError(err).Code()
 }
 
-// has reports whether the server has a method with this full name.
-func (s *Server) has(method string) bool {
+// hasMethod reports whether the server hasMethod a method with this full name.
+func (s *Server) hasMethod(method string) bool {
 	service := strings.Trim(path.Dir(method), "/")
 	return slices.ContainsFunc(s.GetServiceInfo()[service].Methods, func(m grpc.MethodInfo) bool {
 		return method == "/"+service+"/"+m.Name // exactly, so that clients cannot add slashes

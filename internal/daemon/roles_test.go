@@ -97,8 +97,8 @@ func TestOperatorToken(t *testing.T) {
 	t.Parallel()
 	both := load(t, SecurityConfig{Token: labToken, OperatorTokenFile: testfile.Temp(t, "operator", operatorToken+"\n")})
 	only := load(t, SecurityConfig{Token: labToken})
-	if both.sends() != labToken || both.Operator().sends() != operatorToken || only.Operator().sends() != labToken {
-		t.Errorf("the tokens sent are %q, %q and %q, want the lab token, the operator token and the lab token", both.sends(), both.Operator().sends(), only.Operator().sends())
+	if both.outgoingToken() != labToken || both.Operator().outgoingToken() != operatorToken || only.Operator().outgoingToken() != labToken {
+		t.Errorf("the tokens sent are %q, %q and %q, want the lab token, the operator token and the lab token", both.outgoingToken(), both.Operator().outgoingToken(), only.Operator().outgoingToken())
 	}
 	if (*Security)(nil).Operator() != nil {
 		t.Error("Operator of a nil Security is not nil")

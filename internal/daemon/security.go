@@ -43,9 +43,9 @@ type SecurityConfig struct {
 
 // Security is a loaded SecurityConfig.
 type Security struct {
-	cfg      SecurityConfig
-	now      *secrets // shared with the copies that Operator returns
-	operates bool     // calls carry the token of operators, if there is one
+	cfg        SecurityConfig
+	current    *secrets // shared with the copies that Operator returns
+	asOperator bool     // calls carry the token of operators, if there is one
 }
 
 // secrets has the contents of the files. Reload replaces them.
@@ -65,9 +65,9 @@ func LoadSecurity(c SecurityConfig) (*Security, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Security{cfg: c, now: &secrets{}}
-	s.now.tokens.Store(t)
-	s.now.certificates.Store(certs)
+	s := &Security{cfg: c, current: &secrets{}}
+	s.current.tokens.Store(t)
+	s.current.certificates.Store(certs)
 	return s, nil
 }
 
@@ -75,26 +75,26 @@ func LoadSecurity(c SecurityConfig) (*Security, error) {
 // connections use the new certificates. After an error in the tokens or in the certificates, the
 // old ones of that kind stay in use.
 func (s *Security) Reload(log zerolog.Logger) error {
-	if s == nil || s.now == nil {
+	if s == nil || s.current == nil {
 		return nil
 	}
-	s.now.reloading.Lock()
-	defer s.now.reloading.Unlock()
+	s.current.reloading.Lock()
+	defer s.current.reloading.Unlock()
 	return errors.Join(s.reloadTokens(log), s.reloadCertificates(log))
 }
 
 func (s *Security) tokens() *tokens {
-	if s == nil || s.now == nil {
+	if s == nil || s.current == nil {
 		return &tokens{}
 	}
-	return s.now.tokens.Load()
+	return s.current.tokens.Load()
 }
 
-// sends returns the token that calls carry; empty for none.
-func (s *Security) sends() string {
+// outgoingToken returns the token that calls carry; empty for none.
+func (s *Security) outgoingToken() string {
 	t := s.tokens()
 	switch {
-	case s != nil && s.operates && len(t.operator) > 0:
+	case s != nil && s.asOperator && len(t.operator) > 0:
 		return t.operator[0]
 	case len(t.lab) > 0:
 		return t.lab[0]
@@ -124,7 +124,7 @@ func isLoopback(addr string) bool { return LoopbackHost(network.HostOf(addr)) }
 
 // checkToken refuses to send the token unencrypted to another machine.
 func (s *Security) checkToken(addr string) error {
-	if s.sends() == "" || s.certificates().client != nil || s.cfg.Insecure || isLoopback(addr) {
+	if s.outgoingToken() == "" || s.certificates().client != nil || s.cfg.Insecure || isLoopback(addr) {
 		return nil
 	}
 	return fmt.Errorf("the token would be sent to %s unencrypted; use TLS with --tls-ca, or allow it with --insecure", addr)
@@ -138,7 +138,7 @@ func (s *Security) Token() string { return strings.Join(s.tokens().lab, "\n") }
 type bearer struct{ *Security }
 
 func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	return map[string]string{"authorization": "Bearer " + b.sends()}, nil
+	return map[string]string{"authorization": "Bearer " + b.outgoingToken()}, nil
 }
 
 // RequireTransportSecurity returns false: on loopback and with --insecure, tokens work without TLS.

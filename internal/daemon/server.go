@@ -94,10 +94,10 @@ func NewServer(cfg ServerConfig) *Server {
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.ReadBufferSize(readBuffer),
 		grpc.MaxHeaderListSize(maxHeader), // headers arrive before the token is checked, and gRPC would accept 16 MiB
-		grpc.StaticStreamWindowSize(window),
-		grpc.StaticConnWindowSize(window),
+		grpc.StaticStreamWindowSize(flowWindow),
+		grpc.StaticConnWindowSize(flowWindow),
 		grpc.MaxRecvMsgSize(cfg.Limits.hardBytes()),
-		grpc.StatsHandler(unread{s}),
+		grpc.StatsHandler(oversizeReporter{s}),
 		grpc.UnaryInterceptor(s.serveCall),
 		grpc.StreamInterceptor(s.serveStream),
 		grpc.UnknownServiceHandler(s.unknownMethod),
@@ -205,7 +205,7 @@ func (s *Server) serveCall(ctx context.Context, req any, info *grpc.UnaryServerI
 // serveStream runs streams. When the server closes, it ends the context of the stream, because
 // GracefulStop waits for the handler. The client gets UNAVAILABLE and can use another server.
 func (s *Server) serveStream(srv any, ss grpc.ServerStream, info *grpc.StreamServerInfo, handler grpc.StreamHandler) (err error) {
-	if s.has(info.FullMethod) {
+	if s.hasMethod(info.FullMethod) {
 		s.observer.StreamOpened(info.FullMethod)
 		defer func() { s.observer.StreamEnded(info.FullMethod, codeOf(err)) }()
 	}
@@ -215,13 +215,13 @@ func (s *Server) serveStream(srv any, ss grpc.ServerStream, info *grpc.StreamSer
 	defer context.AfterFunc(s.closing, cancel)()
 	s.before(ctx, info.FullMethod)
 	if !isHealth(info.FullMethod) {
-		done, err := s.limits.watch(watcherOf(ctx))
+		done, err := s.limits.watch(watchClientKey(ctx))
 		if err != nil {
 			return err
 		}
 		defer done()
 	}
-	err = handler(srv, stream{ServerStream: ss, ctx: ctx, limits: s.limits})
+	err = handler(srv, limitedStream{ServerStream: ss, ctx: ctx, limits: s.limits})
 	if s.closing.Err() != nil && ss.Context().Err() == nil && (errors.Is(err, context.Canceled) || status.Code(err) == codes.Canceled) {
 		return status.Error(codes.Unavailable, "the "+s.cfg.Role+" is shutting down")
 	}
@@ -246,16 +246,16 @@ func (s *Server) recovered(err *error) {
 	}
 }
 
-// stream is a grpc.ServerStream with its own context. It limits the size of messages.
-type stream struct {
+// limitedStream is a grpc.ServerStream with its own context. It limits the size of messages.
+type limitedStream struct {
 	grpc.ServerStream
 	ctx    context.Context
 	limits *limiter
 }
 
-func (s stream) Context() context.Context { return s.ctx }
+func (s limitedStream) Context() context.Context { return s.ctx }
 
-func (s stream) RecvMsg(m any) error {
+func (s limitedStream) RecvMsg(m any) error {
 	if err := s.ServerStream.RecvMsg(m); err != nil {
 		return err
 	}
@@ -266,6 +266,6 @@ func (s stream) RecvMsg(m any) error {
 func (s *Server) unknownMethod(_ any, ss grpc.ServerStream) error {
 	method, _ := grpc.MethodFromServerStream(ss)
 	err := status.Errorf(codes.Unimplemented, "unknown method %q", method)
-	s.refused(method, err)
+	s.reportRejected(method, err)
 	return err
 }

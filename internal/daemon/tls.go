@@ -27,10 +27,10 @@ type certificates struct {
 var noCertificates = &certificates{}
 
 func (s *Security) certificates() *certificates {
-	if s == nil || s.now == nil {
+	if s == nil || s.current == nil {
 		return noCertificates
 	}
-	return s.now.certificates.Load()
+	return s.current.certificates.Load()
 }
 
 func (s *Security) reloadCertificates(log zerolog.Logger) error {
@@ -41,7 +41,7 @@ func (s *Security) reloadCertificates(log zerolog.Logger) error {
 	if err != nil {
 		return fmt.Errorf("cannot reload the certificates; the old ones stay in use: %w", err)
 	}
-	s.now.certificates.Store(certs)
+	s.current.certificates.Store(certs)
 	log.Info().Msg("certificates reloaded")
 	return nil
 }
@@ -97,7 +97,7 @@ func readCertificates(c SecurityConfig) (*certificates, error) {
 		if ca, err = parseCA(SettingCA.with(c.CAFile), c.CA, SettingCAKey.with(c.CAKeyFile), c.CAKey); err != nil {
 			return nil, Blame(err, SettingCA, SettingCAKey)
 		}
-		cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), ownDays)
+		cert, err = sign(ca, "peerlab", hostsOf(c.Hosts), selfIssuedDays)
 	}
 	if err != nil {
 		return nil, err
@@ -110,8 +110,8 @@ func readCertificates(c SecurityConfig) (*certificates, error) {
 	return out, nil
 }
 
-// ownDays is the validity of the certificate that a daemon makes for itself when it starts.
-const ownDays = 365
+// selfIssuedDays is the validity of the certificate that a daemon makes for itself when it starts.
+const selfIssuedDays = 365
 
 // hostsOf returns the hosts for the certificate of this daemon.
 func hostsOf(hosts []string) []string {
@@ -141,7 +141,7 @@ func (s *Security) serverCredentials() credentials.TransportCredentials {
 	if !s.ServesTLS() {
 		return insecure.NewCredentials()
 	}
-	return exceptLocal{currentTLS{credentials.NewTLS(nil), s}}
+	return localExemptCreds{currentTLS{credentials.NewTLS(nil), s}}
 }
 
 func (s *Security) clientCredentials() credentials.TransportCredentials {

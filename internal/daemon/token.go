@@ -103,7 +103,7 @@ func (s *Security) reloadTokens(log zerolog.Logger) error {
 		t.gossipKeys(group.(string)) // now, because gossip must not wait for it
 		return true
 	})
-	s.now.tokens.Store(t)
+	s.current.tokens.Store(t)
 	log.Info().Int("tokens", len(t.lab)).Int("operator_tokens", len(t.operator)).Msg("tokens reloaded")
 	return nil
 }
@@ -156,7 +156,7 @@ func (s *Security) Operator() *Security {
 		return s
 	}
 	view := *s
-	view.operates = true
+	view.asOperator = true
 	return &view
 }
 
@@ -173,7 +173,7 @@ func (s *Security) Guard(h http.Handler) http.Handler {
 			token = bearerOf(req.Header.Get("Authorization"))
 		}
 		token = strings.TrimSpace(token)
-		if known := s.tokens(); !is(token, known.lab) && !is(token, known.operator) {
+		if known := s.tokens(); !matchesAny(token, known.lab) && !matchesAny(token, known.operator) {
 			w.Header().Set("WWW-Authenticate", `Basic realm="the token of this lab is the password", charset="UTF-8"`)
 			http.Error(w, "send the token of this lab as the password, with any name, or as Authorization: Bearer TOKEN", http.StatusUnauthorized)
 			return
@@ -191,8 +191,8 @@ func bearerOf(header string) string {
 	return strings.TrimSpace(token)
 }
 
-// is reports whether the token is one of the secrets, in constant time.
-func is(token string, secrets []string) bool {
+// matchesAny reports whether the token matchesAny one of the secrets, in constant time.
+func matchesAny(token string, secrets []string) bool {
 	found := 0
 	for _, s := range secrets {
 		found |= subtle.ConstantTimeCompare([]byte(token), []byte(s))
@@ -207,9 +207,9 @@ func (s *Server) authorize(header, method string) error {
 		return nil
 	}
 	token := bearerOf(header)
-	member := len(known.lab) == 0 || is(token, known.lab)
+	member := len(known.lab) == 0 || matchesAny(token, known.lab)
 	switch {
-	case is(token, known.operator), member && !slices.Contains(s.cfg.OperatorMethods, method):
+	case matchesAny(token, known.operator), member && !slices.Contains(s.cfg.OperatorMethods, method):
 		return nil
 	case !member && token == "":
 		return status.Error(codes.Unauthenticated, "this lab requires a token: send it as authorization: Bearer TOKEN (--token-file)")
