@@ -56,7 +56,7 @@ func (s *Session) expandWith(aliases map[string]string, line string) (string, er
 	return "", fmt.Errorf("the alias leads to itself, or through more than %d others", maxAliases)
 }
 
-func runAlias(_ context.Context, f *frame, args app.Args) (any, error) {
+func runAlias(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	s, name := f.session, args.String("name")
 	line := strings.TrimSpace(strings.TrimPrefix(strings.TrimSpace(args.String("line")), "="))
 	s.mu.Lock()
@@ -94,7 +94,7 @@ func (s *Session) alias(name string) (string, error) {
 	return "", fmt.Errorf("there is no alias %q%s", name, phrase.DidYouMean(name, slices.Sorted(maps.Keys(s.aliases))))
 }
 
-func runUnalias(_ context.Context, f *frame, args app.Args) (any, error) {
+func runUnalias(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	s, name := f.session, args.String("name")
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -39,28 +39,28 @@ func (b *Builtins) Bind(table *command.Table) {
 
 // Specs returns all commands of the console.
 func (b *Builtins) Specs() []app.Spec {
-	return slices.Concat(session(), b.helping(), scripting(), []app.Spec{b.shell()})
+	return slices.Concat(sessionCommands(), b.helpCommands(), scriptCommands(), []app.Spec{b.shell()})
 }
 
-// session returns the commands that run in the user's own process, even if the peer is remote.
-func session() []app.Spec {
-	return slices.Concat(settings(), repeated(), prompting())
+// sessionCommands returns the commands that run in the user's own process, even if the peer is remote.
+func sessionCommands() []app.Spec {
+	return slices.Concat(settingCommands(), wrapperCommands(), promptCommands())
 }
 
-// everything is the topic that lists all commands.
-const everything = "all"
+// helpAllTopic is the topic that lists all commands.
+const helpAllTopic = "all"
 
-func (b *Builtins) helping() []app.Spec {
+func (b *Builtins) helpCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "help", Aliases: []string{"?"}, Group: "cli", Everyday: true,
 			Summary: "explain a command or a group of commands",
-			Detail: "Without a name, lists the basic commands; help " + everything + " lists every command.\n" +
+			Detail: "Without a name, lists the basic commands; help " + helpAllTopic + " lists every command.\n" +
 				"--help or -h after a command also shows its help.",
 			Example: "help member list",
 			Params: []app.Param{{
 				Name: "command", Kind: app.CommandName, Optional: true, Repeated: true,
-				Complete: func() []app.Suggestion { return suggestions(append(b.table.Groups(), everything)) },
+				Complete: func() []app.Suggestion { return suggestions(append(b.table.Groups(), helpAllTopic)) },
 			}},
 			Run: func(_ context.Context, _ *app.Env, args app.Args) (any, error) {
 				name := strings.Join(args.All("command"), " ")
@@ -90,9 +90,9 @@ func (b *Builtins) helpText(name string) (string, error) {
 	switch name = strings.TrimPrefix(name, "/"); name {
 	case "":
 		return "Start with these commands:\n" + command.Summaries(b.table.Everyday()) +
-			"\nhelp COMMAND explains a command, help GROUP lists a group, help " + everything + " lists all.\n" +
+			"\nhelp COMMAND explains a command, help GROUP lists a group, help " + helpAllTopic + " lists all.\n" +
 			"Groups: " + strings.Join(b.table.Groups(), ", ") + ".\nTab completes what you type.\n", nil
-	case everything:
+	case helpAllTopic:
 		return strings.Join(phrase.Each(b.table.Groups(), b.groupText), "\n"), nil
 	}
 	var parts []string
@@ -111,7 +111,7 @@ func (b *Builtins) helpText(name string) (string, error) {
 		return strings.Join(parts, "\n"), nil
 	}
 	known := append(b.table.Groups(), b.table.Names()...)
-	hint := cmp.Or(phrase.DidYouMean(name, known), "; help "+everything+" lists them")
+	hint := cmp.Or(phrase.DidYouMean(name, known), "; help "+helpAllTopic+" lists them")
 	return "", fmt.Errorf("there is no command or group %q%s", name, hint)
 }
 
@@ -119,8 +119,8 @@ func (b *Builtins) groupText(group string) string {
 	return group + "\n" + command.Summaries(b.table.InGroup(group))
 }
 
-// prompting returns the commands for people at a prompt.
-func prompting() []app.Spec {
+// promptCommands returns the commands for people at a prompt.
+func promptCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "history", Group: "cli", Local: true,
@@ -128,17 +128,17 @@ func prompting() []app.Spec {
 			Detail:  "!NUMBER reruns that line, !PREFIX the latest line with that prefix, and !! the last line.",
 			Example: "history member",
 			Params:  []app.Param{{Name: "text", Kind: app.Text, Optional: true, Repeated: true}},
-			Run: inSession(func(_ context.Context, f *frame, args app.Args) (any, error) {
+			Run: inSession(func(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 				if f.session.History == nil {
 					return nil, errors.New("only a prompt has a history")
 				}
 				return f.session.History.table(strings.Join(args.All("text"), " ")), nil
 			}),
 		},
-		execute(), play(),
+		executeCommand(), playCommand(),
 		{
 			Name: "clear", Group: "cli", Local: true, Summary: "clear the screen", Example: "clear",
-			Run: inSession(func(_ context.Context, f *frame, _ app.Args) (any, error) {
+			Run: inSession(func(_ context.Context, f *commandFrame, _ app.Args) (any, error) {
 				if t := f.session.Output.Terminal(); t != nil {
 					t.Clear()
 				}
@@ -153,7 +153,7 @@ func prompting() []app.Spec {
 	}
 }
 
-func scripting() []app.Spec {
+func scriptCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "echo", Group: "script", Summary: "print a text", Example: "echo the left side is ready",

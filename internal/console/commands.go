@@ -51,13 +51,13 @@ func (s *Session) Execute(ctx context.Context, text string, out io.Writer) comma
 			return s.executeCode(ctx, to, text, out)
 		}
 		if to := s.talkingTo(); to != "" {
-			return s.converse(ctx, to, text, out)
+			return s.executeChatLine(ctx, to, text, out)
 		}
 	}
-	return s.perform(ctx, text, out)
+	return s.executeCommands(ctx, text, out)
 }
 
-func (s *Session) perform(ctx context.Context, text string, out io.Writer) (o command.Outcome) {
+func (s *Session) executeCommands(ctx context.Context, text string, out io.Writer) (o command.Outcome) {
 	for isComment(text) {
 		_, text, _ = strings.Cut(text, "\n")
 	}
@@ -70,8 +70,8 @@ func (s *Session) perform(ctx context.Context, text string, out io.Writer) (o co
 	return o
 }
 
-// part is one command of a line, and the byte where it begins.
-type part struct {
+// commandSpan is one command of a line, and the byte where it begins.
+type commandSpan struct {
 	text string
 	at   int
 }
@@ -80,14 +80,14 @@ type part struct {
 // there are two exceptions. In the free text of a command such as msg, a ; separates only at the
 // end or before another command, so "msg see you ;)" is one message. Text for a shell is never
 // split.
-func (s *Session) split(line string, always bool) []part {
-	var out []part
+func (s *Session) split(line string, always bool) []commandSpan {
+	var out []commandSpan
 	at := 0
 	for _, text := range s.syntax().SplitCommands(line) {
 		if n := len(out); n > 0 && line[at-1] == ';' && !always && !s.separates(out[n-1].text, text) {
 			out[n-1].text += ";" + text
 		} else {
-			out = append(out, part{text, at})
+			out = append(out, commandSpan{text, at})
 		}
 		at += len(text) + 1
 	}
@@ -97,7 +97,7 @@ func (s *Session) split(line string, always bool) []part {
 // separates reports whether a ; between two texts separates commands.
 func (s *Session) separates(before, after string) bool {
 	switch p := s.partsOf(before); {
-	case p.text == app.Raw, len(p.to) > 0 && p.to[0].Raw == "|":
+	case p.text == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
 		return false // the text is for a shell
 	case p.text == app.Code: // after an alias, which the lexer does not know
 		return s.partsOf(after).text == app.Code
@@ -115,16 +115,16 @@ func (s *Session) isCommandLine(line string) bool {
 
 // partsOf expands the alias in a line and splits the line into words. It returns no words if the
 // line has a mistake.
-func (s *Session) partsOf(line string) parts {
+func (s *Session) partsOf(line string) statementParts {
 	line, err := s.expandAlias(line)
 	if err != nil {
-		return parts{}
+		return statementParts{}
 	}
 	words, err := s.syntax().Split(line)
 	if err != nil {
-		return parts{}
+		return statementParts{}
 	}
-	return s.parts(words)
+	return s.splitStatement(words)
 }
 
 // Talking reports whether the prompt is in a conversation. Typed lines are then messages, unless
@@ -142,7 +142,7 @@ func (s *Session) talkingTo() string {
 }
 
 // talk implements app.Env.Talk.
-func (f *frame) talk(command string) {
+func (f *commandFrame) talk(command string) {
 	f.session.talk.Store(command)
 	if f.session.takesCode(command) {
 		if f.session.Interactive {
@@ -153,8 +153,8 @@ func (f *frame) talk(command string) {
 	fmt.Fprintln(f.out, "Each line is now sent as a message. Commands begin with /, such as /help.\n/quit or Ctrl-D ends the conversation.")
 }
 
-// converse runs a line of a conversation. quit ends only the conversation, not the console.
-func (s *Session) converse(ctx context.Context, to, line string, out io.Writer) command.Outcome {
+// executeChatLine runs a line of a conversation. quit ends only the conversation, not the console.
+func (s *Session) executeChatLine(ctx context.Context, to, line string, out io.Writer) command.Outcome {
 	text := strings.TrimSpace(line)
 	switch {
 	case !s.isMessage(line):
@@ -165,7 +165,7 @@ func (s *Session) converse(ctx context.Context, to, line string, out io.Writer) 
 			line += to + " " + command.Quote(message) + "\n"
 		}
 	}
-	o := s.perform(ctx, line, out)
+	o := s.executeCommands(ctx, line, out)
 	if text == "quit" || text == "exit" {
 		fmt.Fprintf(out, "That was sent as a message. To end the conversation, type /%s.\n", text)
 	}

@@ -53,12 +53,12 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 		offers, start = s.complete(ctx, aliased+line[start:], cursor+grown)
 		return offers, max(0, start-grown)
 	}
-	if len(s.parts(words).to) > 0 && strings.Trim(words[len(words)-1].Raw, ">") == "" { // > or >>
+	if len(s.splitStatement(words).redirect) > 0 && strings.Trim(words[len(words)-1].Raw, ">") == "" { // > or >>
 		offers = CompleteFiles(head[start:])
 		for i := range offers {
 			offers[i].Text = command.Quote(offers[i].Text)
 		}
-		return beginning("", offers), start
+		return withPrefix("", offers), start
 	}
 	own := s.offerNames(words, head[start:])
 	offers, at := s.Engine.Complete(ctx, line, cursor)
@@ -78,22 +78,22 @@ func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion
 	defer s.mu.Unlock()
 	if at := strings.LastIndexByte(last, '$') + 1; at > 0 && !strings.ContainsAny(last, `'"`) && phrase.Clean(last) == last {
 		if strings.HasPrefix(last[at:], "{") {
-			return beginning(last, withValues(last[:at]+"{", s.vars, "}"))
+			return withPrefix(last, withValues(last[:at]+"{", s.vars, "}"))
 		}
-		return beginning(last, withValues(last[:at], s.vars, ""))
+		return withPrefix(last, withValues(last[:at], s.vars, ""))
 	}
 	switch before := command.Join(words); {
 	case before == "", before == "unalias":
-		return beginning(last, withValues("", s.aliases, ""))
+		return withPrefix(last, withValues("", s.aliases, ""))
 	case before == "unset":
-		return beginning(last, withValues("", s.vars, ""))
+		return withPrefix(last, withValues("", s.vars, ""))
 	case strings.HasPrefix(before, "events on") && strings.Contains(last, ","):
 		at := strings.LastIndexByte(last, ',') + 1
 		kinds := event.Kinds()
 		for kind := range strings.SplitSeq(strings.TrimPrefix(last[:at], "kind="), ",") {
 			delete(kinds, kind)
 		}
-		return beginning(last, described(last[:at], kinds))
+		return withPrefix(last, suggestWithDetails(last[:at], kinds))
 	}
 	return nil
 }
@@ -107,8 +107,8 @@ func withValues[V any](before string, names map[string]V, after string) []app.Su
 	return out
 }
 
-// beginning returns the offers that begin with text, sorted.
-func beginning(text string, offers []app.Suggestion) []app.Suggestion {
+// withPrefix returns the offers that begin with text, sorted.
+func withPrefix(text string, offers []app.Suggestion) []app.Suggestion {
 	offers = slices.DeleteFunc(offers, func(o app.Suggestion) bool { return !strings.HasPrefix(o.Text, text) })
 	slices.SortFunc(offers, func(a, b app.Suggestion) int { return strings.Compare(a.Text, b.Text) })
 	return offers
@@ -121,7 +121,7 @@ func (s *Session) innerCommand(head string, start int, words []command.Word) int
 	if parts := s.split(head, false); len(parts) > 1 {
 		return parts[len(parts)-1].at
 	}
-	if p := s.parts(words); p.variable != "" {
+	if p := s.splitStatement(words); p.variable != "" {
 		if len(p.words) > 0 {
 			return p.words[0].Col - 1
 		}

@@ -73,7 +73,7 @@ func TestCompleteKindsOfEvents(t *testing.T) {
 		var got []string
 		for _, o := range offers {
 			got = append(got, o.Text)
-			if note := doubtKinds(strings.Split(strings.TrimPrefix(o.Text, "kind="), ",")); note != "" {
+			if note := misspelledKindNote(strings.Split(strings.TrimPrefix(o.Text, "kind="), ",")); note != "" {
 				t.Errorf("%q: the offer %q is not valid: %s", line, o.Text, note)
 			}
 		}

@@ -62,8 +62,8 @@ func ClientEvents(client eventv1.EventServiceClient) EventSource {
 	}
 }
 
-// feed reads events in the background.
-type feed struct {
+// eventFeed reads events in the background.
+type eventFeed struct {
 	mu     sync.Mutex
 	kinds  []string           // guarded by mu, like all below; empty for all kinds
 	cancel context.CancelFunc // nil before the first start
@@ -71,7 +71,7 @@ type feed struct {
 }
 
 // showing returns whether the feed runs, and for which kinds.
-func (f *feed) showing() (on bool, kinds []string) {
+func (f *eventFeed) showing() (on bool, kinds []string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	select {
@@ -84,7 +84,7 @@ func (f *feed) showing() (on bool, kinds []string) {
 
 // start replaces the running feed. parent limits only the time to subscribe. The new feed runs
 // until stop.
-func (f *feed) start(parent context.Context, events EventSource, kinds []string, run func(ctx context.Context, next EventStream)) error {
+func (f *eventFeed) start(parent context.Context, events EventSource, kinds []string, run func(ctx context.Context, next EventStream)) error {
 	ctx, cancel := context.WithCancel(context.Background())
 	detach := context.AfterFunc(parent, cancel)
 	next, err := events(ctx, kinds)
@@ -107,14 +107,14 @@ func (f *feed) start(parent context.Context, events EventSource, kinds []string,
 	return nil
 }
 
-func (f *feed) stop() {
+func (f *eventFeed) stop() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.end()
 }
 
 // end stops the feed. The caller holds mu.
-func (f *feed) end() {
+func (f *eventFeed) end() {
 	if f.cancel != nil {
 		f.cancel()
 		<-f.done
@@ -147,8 +147,8 @@ func (s *Session) showAll(next EventStream, show func(*eventv1.Event)) error {
 	}
 }
 
-// followAgain is how long FollowShown waits before it reconnects.
-const followAgain = 2 * time.Second
+// reconnectDelay is how long FollowShown waits before it reconnects.
+const reconnectDelay = 2 * time.Second
 
 // FollowShown shows the lines that a remote peer shows its own user, such as messages, until Close.
 // ctx limits only the first connection. If the connection is lost, FollowShown reconnects.
@@ -159,7 +159,7 @@ func (s *Session) FollowShown(ctx context.Context) error {
 			if next != nil {
 				_ = s.showAll(next, func(e *eventv1.Event) { s.Output.Show(e.GetShown().GetText()) })
 			}
-			if sleep.For(ctx, followAgain) == nil {
+			if sleep.For(ctx, reconnectDelay) == nil {
 				next, _ = s.Events(ctx, kinds)
 			}
 		}

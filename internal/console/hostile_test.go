@@ -97,7 +97,7 @@ func TestHostilePeerIsBounded(t *testing.T) {
 	need.Unix(t, "shell")
 	s := newTestSession(t, remoteOf(t, &strange{output: strings.Repeat("x", 1<<20), times: 1000}))
 	var out bytes.Buffer
-	if o := s.Execute(context.Background(), "msg", &out); !errors.Is(o.Err, errTalkative) || out.Len() > maxReceived+1<<20 {
+	if o := s.Execute(context.Background(), "msg", &out); !errors.Is(o.Err, errTooMuchOutput) || out.Len() > maxReceived+1<<20 {
 		t.Errorf("%v, %d bytes", o.Err, out.Len())
 	}
 	s = newTestSession(t, remoteOf(t, &strange{output: "\x1b]0;owned\a", times: 1}))

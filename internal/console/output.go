@@ -41,10 +41,10 @@ type Output struct {
 	outTerminal bool      // whether a person reads standard output
 	errTerminal bool
 
-	bare   atomic.Bool // whether standard output has only results, because a program reads it
-	times  atomic.Bool // whether Show puts the time before each line
-	muted  atomic.Bool
-	unseen atomic.Int64 // lines dropped since Mute
+	resultsOnly atomic.Bool // whether standard output has only results, because a program reads it
+	times       atomic.Bool // whether Show puts the time before each line
+	muted       atomic.Bool
+	unseen      atomic.Int64 // lines dropped since Mute
 
 	mu       sync.Mutex
 	terminal Terminal // guarded by mu; nil when there is no live prompt
@@ -110,7 +110,7 @@ func (o *Output) Println(line string) {
 	switch line = phrase.Clean(line); {
 	case o.muted.Load():
 		o.unseen.Add(1)
-	case o.Terminal() == nil && (o.bare.Load() || !o.outTerminal):
+	case o.Terminal() == nil && (o.resultsOnly.Load() || !o.outTerminal):
 		o.note(line, false)
 	default:
 		o.result(line, false)
@@ -150,7 +150,7 @@ func (o *Output) ask(prompt string) {
 }
 
 func (o *Output) result(line string, wait bool) {
-	if !o.bare.Load() {
+	if !o.resultsOnly.Load() {
 		line = Wrap(line, terminalWidth(o.out))
 	}
 	o.print(o.out, true, line, wait)

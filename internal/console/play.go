@@ -28,14 +28,14 @@ msg hello from the tour
 groups
 `
 
-func play() app.Spec {
+func playCommand() app.Spec {
 	return app.Spec{
 		Name: "play", Group: "development", Local: true,
 		Summary: "run a script slowly and show each line; without a file, give a tour",
 		Example: "play --pause 2s",
 		Params:  []app.Param{{Name: "file", Kind: app.File, Optional: true}},
 		Flags:   []app.Flag{{Name: "pause", Kind: app.Duration, Default: "1s", Summary: "delay before each line"}},
-		Run: inSession(func(ctx context.Context, f *frame, args app.Args) (any, error) {
+		Run: inSession(func(ctx context.Context, f *commandFrame, args app.Args) (any, error) {
 			p := f.session.script(args.String("file"), f.results)
 			p.before = func(ctx context.Context, line string) error {
 				text := strings.TrimSpace(line)
@@ -59,7 +59,7 @@ func play() app.Spec {
 			if ctx.Err() == nil {
 				err = nil // a failed command does not fail the tour
 			}
-			return nil, ended(quit, err)
+			return nil, nestedResult(quit, err)
 		}),
 	}
 }

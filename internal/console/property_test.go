@@ -82,7 +82,7 @@ func TestAnySessionLine(t *testing.T) {
 	}))
 	property.Check(t, func(t *rapid.T) {
 		line := strings.Join(rapid.SliceOfN(part, 0, 4).Draw(t, "parts"), "")
-		_, _ = s.read(line)
+		_, _ = s.parseAliased(line)
 		cursor := rapid.IntRange(-1, len(line)+1).Draw(t, "cursor")
 		if strings.Contains(line, "trap") {
 			return

@@ -32,10 +32,10 @@ const (
 // Remote is the Engine of a remote peer. The console's own commands (quit, history, set, execute …)
 // run in this process, so quit works when the peer is gone, and execute reads local files.
 type Remote struct {
-	client consolev1.ConsoleServiceClient
-	here   *command.Executor
-	table  *command.Table // the local commands and those of the peer
-	silent atomic.Int64   // when the peer last failed to answer a completion, in Unix nanoseconds
+	client      consolev1.ConsoleServiceClient
+	local       *command.Executor
+	table       *command.Table // the local commands and those of the peer
+	lastFailure atomic.Int64   // when the peer last failed to answer a completion, in Unix nanoseconds
 }
 
 // NewRemote fetches the commands of a peer, and returns an Engine for them. The caller closes the
@@ -47,15 +47,15 @@ func NewRemote(ctx context.Context, client consolev1.ConsoleServiceClient) (*Rem
 	if err != nil {
 		return nil, callError(ctx, err)
 	}
-	specs := session()
-	own, _ := command.New(session()...) // they are valid, because each peer has them too
+	specs := sessionCommands()
+	own, _ := command.New(sessionCommands()...) // they are valid, because each peer has them too
 	for _, c := range answer.GetCommands() {
 		if own.Lookup(c.GetName()) == nil {
 			specs = append(specs, specOf(c))
 		}
 	}
 	table, _ := command.New(specs...) // leaves out invalid commands, which a peer of another version may have
-	return &Remote{client: client, here: &command.Executor{Table: own, Live: command.Live{Files: CompleteFiles}}, table: table}, nil
+	return &Remote{client: client, local: &command.Executor{Table: own, Live: command.Live{Files: CompleteFiles}}, table: table}, nil
 }
 
 // specOf converts a command of the peer to a spec for the parser.
@@ -95,21 +95,21 @@ func specOf(c *consolev1.Command) app.Spec {
 // Commands returns the commands of the console and of the peer.
 func (r *Remote) Commands() *command.Table { return r.table }
 
-// isHere reports whether the command of a line runs in this process. Help runs at the peer, which
+// runsLocally reports whether the command of a line runs in this process. Help runs at the peer, which
 // can describe all commands.
-func (r *Remote) isHere(line string) bool {
+func (r *Remote) runsLocally(line string) bool {
 	words, err := r.table.Syntax().Split(line)
 	if err != nil {
 		return false
 	}
-	spec, _ := r.here.Table.Find(words)
-	return spec != nil && r.here.Table.HelpTopic(words) == nil
+	spec, _ := r.local.Table.Find(words)
+	return spec != nil && r.local.Table.HelpTopic(words) == nil
 }
 
 // ExecuteAs runs one command at the peer, and cancels it when ctx ends.
 func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as command.Rendering) command.Outcome {
-	if r.isHere(line) {
-		return r.here.ExecuteAs(ctx, line, env, as)
+	if r.runsLocally(line) {
+		return r.local.ExecuteAs(ctx, line, env, as)
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -128,7 +128,7 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 		switch part := m.GetPart().(type) {
 		case *consolev1.ExecResponse_End:
 			// Only accept a command of the peer here. A hostile peer could name a local command.
-			if to := part.End.GetTalk(); to != "" && env.Talk != nil && r.table.Lookup(to) != nil && !r.isHere(to) {
+			if to := part.End.GetTalk(); to != "" && env.Talk != nil && r.table.Lookup(to) != nil && !r.runsLocally(to) {
 				env.Talk(to)
 			}
 			return outcome(part.End)
@@ -138,7 +138,7 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 			_, err = io.WriteString(env.Out, cleanLines(part.Note, 0))
 		}
 		if got += len(m.GetOutput()) + len(m.GetNote()); err == nil && got > maxReceived {
-			err = errTalkative
+			err = errTooMuchOutput
 		}
 		if err != nil {
 			return command.Outcome{Err: fmt.Errorf("write the output: %w", err)}
@@ -149,7 +149,7 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 // maxReceived limits the bytes received for one command. A correct peer sends at most half as much.
 const maxReceived = 4 * maxRemoteOutput
 
-var errTalkative = errors.New("the peer sent too much output")
+var errTooMuchOutput = errors.New("the peer sent too much output")
 
 func outcome(end *consolev1.ExecEnd) command.Outcome {
 	o := command.Outcome{JSON: end.GetResultJson(), Unshown: command.Unshown{Exact: end.GetExactJson()}, Quit: end.GetQuit()}
@@ -182,13 +182,13 @@ func callError(ctx context.Context, err error) error {
 // Complete asks the peer, and waits at most 300 ms. If the peer does not answer, Complete offers
 // only the console's own commands for the next 2 s.
 func (r *Remote) Complete(ctx context.Context, line string, cursor int) ([]app.Suggestion, int) {
-	offers, start := r.here.Complete(ctx, line, cursor)
-	if r.isHere(line) || time.Since(time.Unix(0, r.silent.Load())) < completePause {
+	offers, start := r.local.Complete(ctx, line, cursor)
+	if r.runsLocally(line) || time.Since(time.Unix(0, r.lastFailure.Load())) < completePause {
 		return offers, start
 	}
 	theirs, at, err := AskOffers(ctx, r.client, line, cursor)
 	if err != nil {
-		r.silent.Store(time.Now().UnixNano())
+		r.lastFailure.Store(time.Now().UnixNano())
 	}
 	switch {
 	case len(theirs) == 0:

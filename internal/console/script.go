@@ -47,28 +47,28 @@ func (s *Session) RunScript(ctx context.Context, name string, r io.Reader, out i
 // commands, even in the text of a message.
 func (s *Session) RunLines(ctx context.Context, name, commands string, out io.Writer) error {
 	p := s.script(name, out)
-	p.everywhere = true
+	p.alwaysSplit = true
 	_, err := p.run(ctx, strings.NewReader(commands))
 	return err
 }
 
-type script struct {
-	session    *Session
-	name       string
-	out        io.Writer
-	everywhere bool // whether a ; separates commands even in free text
-	keepGoing  bool // whether to continue after a failed line
-	failed     int
+type scriptRunner struct {
+	session     *Session
+	name        string
+	out         io.Writer
+	alwaysSplit bool // whether a ; separates commands even in free text
+	keepGoing   bool // whether to continue after a failed line
+	failed      int
 	// before is called before each line, if it is not nil.
 	before func(ctx context.Context, line string) error
 }
 
-func (s *Session) script(name string, out io.Writer) *script {
-	return &script{session: s, name: name, out: out, keepGoing: s.KeepGoing}
+func (s *Session) script(name string, out io.Writer) *scriptRunner {
+	return &scriptRunner{session: s, name: name, out: out, keepGoing: s.KeepGoing}
 }
 
 // run runs the lines of r, until quit or an error.
-func (p *script) run(ctx context.Context, r io.Reader) (quit bool, err error) {
+func (p *scriptRunner) run(ctx context.Context, r io.Reader) (quit bool, err error) {
 	done := make(chan struct{})
 	defer close(done)
 	defer p.session.ownCodeMode()()
@@ -82,7 +82,7 @@ func (p *script) run(ctx context.Context, r io.Reader) (quit bool, err error) {
 				return false, p.failures()
 			}
 			if next.err != nil {
-				return false, p.wrong(n, 1, next.err)
+				return false, p.errorAt(n, 1, next.err)
 			}
 			if quit, err := p.line(ctx, n, next.line); quit || err != nil {
 				return quit, errors.Join(err, p.failures())
@@ -91,15 +91,15 @@ func (p *script) run(ctx context.Context, r io.Reader) (quit bool, err error) {
 	}
 }
 
-func (p *script) line(ctx context.Context, n int, line string) (quit bool, err error) {
+func (p *scriptRunner) line(ctx context.Context, n int, line string) (quit bool, err error) {
 	if p.before != nil {
 		if err := p.before(ctx, line); err != nil {
 			return false, err
 		}
 	}
-	parts := []part{{text: line}}
+	parts := []commandSpan{{text: line}}
 	if p.session.CodeMode() == "" {
-		parts = p.session.split(p.session.syntax().CutComment(line), p.everywhere)
+		parts = p.session.split(p.session.syntax().CutComment(line), p.alwaysSplit)
 	}
 	for _, c := range parts {
 		if strings.TrimSpace(c.text) == "" {
@@ -114,7 +114,7 @@ func (p *script) line(ctx context.Context, n int, line string) (quit bool, err e
 		o := p.execute(ctx, c.text)
 		flush(p.out)
 		if o.Err != nil {
-			err := p.wrong(n, c.at+column(c.text, o.Err), o.Err)
+			err := p.errorAt(n, c.at+column(c.text, o.Err), o.Err)
 			if !p.keepGoing || ctx.Err() != nil {
 				return o.Quit, err
 			}
@@ -128,19 +128,19 @@ func (p *script) line(ctx context.Context, n int, line string) (quit bool, err e
 	return false, nil
 }
 
-func (p *script) execute(ctx context.Context, text string) command.Outcome {
+func (p *scriptRunner) execute(ctx context.Context, text string) command.Outcome {
 	if to := p.session.CodeMode(); to != "" {
 		return p.session.executeCode(ctx, to, text, p.out)
 	}
 	return p.session.executeOne(ctx, text, p.out)
 }
 
-func (p *script) wrong(line, col int, err error) error {
+func (p *scriptRunner) errorAt(line, col int, err error) error {
 	return fmt.Errorf("%s:%d:%d: %w", p.name, line, col, err)
 }
 
 // failures returns an error if any line of the script failed.
-func (p *script) failures() error {
+func (p *scriptRunner) failures() error {
 	if p.failed == 0 {
 		return nil
 	}
@@ -163,7 +163,7 @@ func OpenScript(path string) (*os.File, error) {
 	return file, nil
 }
 
-func execute() app.Spec {
+func executeCommand() app.Spec {
 	return app.Spec{
 		Name: "execute", Group: "script", Local: true,
 		Summary: "run the commands in a file until one fails",
@@ -171,13 +171,13 @@ func execute() app.Spec {
 			"The file shares the variables of the console. \"quit\" in the file exits the console.",
 		Example: "execute chat.txt",
 		Params:  []app.Param{{Name: "file", Kind: app.File}},
-		Run: inSession(func(ctx context.Context, f *frame, args app.Args) (any, error) {
+		Run: inSession(func(ctx context.Context, f *commandFrame, args app.Args) (any, error) {
 			return nil, f.session.script(args.String("file"), f.results).runFile(ctx)
 		}),
 	}
 }
 
-func (p *script) runFile(ctx context.Context) error {
+func (p *scriptRunner) runFile(ctx context.Context) error {
 	if frameOf(ctx).scripts > maxDepth {
 		return fmt.Errorf("scripts can execute scripts only %d levels deep", maxDepth)
 	}
@@ -186,7 +186,7 @@ func (p *script) runFile(ctx context.Context) error {
 		return err
 	}
 	defer file.Close()
-	return ended(p.run(ctx, file))
+	return nestedResult(p.run(ctx, file))
 }
 
 // column returns the column of the wrong word in a line, or of the first word if err does not say
@@ -198,18 +198,18 @@ func column(line string, err error) int {
 	return len(line) - len(strings.TrimLeft(line, " \t")) + 1
 }
 
-type scanned struct {
+type scannedLine struct {
 	line string
 	err  error
 }
 
 // readLines reads in a goroutine, because standard input may block forever. The goroutine ends
 // after the last line, after an error, or at the next line after done is closed.
-func readLines(r io.Reader, done <-chan struct{}) <-chan scanned {
-	lines := make(chan scanned)
+func readLines(r io.Reader, done <-chan struct{}) <-chan scannedLine {
+	lines := make(chan scannedLine)
 	send := func(line []byte, err error) (ok bool) {
 		select {
-		case lines <- scanned{string(line), err}:
+		case lines <- scannedLine{string(line), err}:
 			return err == nil
 		case <-done:
 			return false

@@ -42,11 +42,11 @@ type Service struct {
 func NewService(exec *command.Executor) *Service {
 	live := exec.Live
 	live.Files = nil // remote callers must not see local files
-	return &Service{exec: exec, live: live, table: sync.OnceValue(func() *command.Table { return offered(exec.Table) })}
+	return &Service{exec: exec, live: live, table: sync.OnceValue(func() *command.Table { return remoteCommands(exec.Table) })}
 }
 
-// offered returns the commands that remote callers can use.
-func offered(t *command.Table) *command.Table {
+// remoteCommands returns the commands that remote callers can use.
+func remoteCommands(t *command.Table) *command.Table {
 	var specs []app.Spec
 	for _, s := range t.Specs() {
 		if !s.Local {

@@ -67,8 +67,8 @@ type Session struct {
 	// History has the lines typed at the prompt. It is nil without a prompt.
 	History *History
 
-	feed  feed         // started by "events on"
-	shown feed         // started by FollowShown
+	feed  eventFeed    // started by "events on"
+	shown eventFeed    // started by FollowShown
 	talk  atomic.Value // a string; see talkingTo
 
 	mu      sync.Mutex
@@ -92,21 +92,21 @@ func (s *Session) Close() {
 }
 
 func (s *Session) executeOne(ctx context.Context, line string, out io.Writer) command.Outcome {
-	st, err := s.read(line)
+	st, err := s.parseAliased(line)
 	if err != nil || st == nil {
 		return command.Outcome{Err: err}
 	}
 	start := time.Now()
 	o := s.run(ctx, st, out)
 	if s.Option("timing") == "on" {
-		s.remark(out, "took "+phrase.Duration(time.Since(start)))
+		s.printNote(out, "took "+phrase.Duration(time.Since(start)))
 	}
 	return o
 }
 
-// remark prints a message of the console itself. It writes to standard error if a program reads the
+// printNote prints a message of the console itself. It writes to standard error if a program reads the
 // results, and otherwise to out.
-func (s *Session) remark(out io.Writer, text string) {
+func (s *Session) printNote(out io.Writer, text string) {
 	w := s.notes(out)
 	if !s.Output.outTerminal {
 		w = s.Output.Notes()
@@ -131,9 +131,9 @@ func (s *Session) prompt(out io.Writer) Terminal {
 	return nil
 }
 
-// frame has the session of a running command, and says where the output of the command goes. It is
+// commandFrame has the session of a running command, and says where the output of the command goes. It is
 // stored in the context of the command.
-type frame struct {
+type commandFrame struct {
 	session    *Session
 	scripts    int               // how many scripts run this command, one inside the other
 	redirected bool              // whether the results go somewhere else than to the screen
@@ -143,7 +143,7 @@ type frame struct {
 }
 
 // execute runs a command in this frame.
-func (f *frame) execute(ctx context.Context, line string) command.Outcome {
+func (f *commandFrame) execute(ctx context.Context, line string) command.Outcome {
 	env := &app.Env{Out: f.out}
 	if f.session.Interactive || f.session.takesCode(strings.TrimSpace(line)) {
 		env.Talk = f.talk
@@ -154,8 +154,8 @@ func (f *frame) execute(ctx context.Context, line string) command.Outcome {
 type frameKey struct{}
 
 // frameOf returns the frame of a command, or nil if it runs without a console.
-func frameOf(ctx context.Context) *frame {
-	f, _ := ctx.Value(frameKey{}).(*frame)
+func frameOf(ctx context.Context) *commandFrame {
+	f, _ := ctx.Value(frameKey{}).(*commandFrame)
 	return f
 }
 
@@ -163,14 +163,14 @@ func frameOf(ctx context.Context) *frame {
 func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command.Outcome {
 	if st.line == "" {
 		if st.near != "" {
-			s.remark(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.near))
+			s.printNote(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.near))
 		}
 		return command.Outcome{Err: s.setVariable(st.target.what, st.value)}
 	}
 	notes := s.notes(out)
 	defer flush(notes)
-	var result, progress results
-	f := &frame{session: s, out: notes, results: out, as: command.Rendering{Format: s.Format(), To: &result}}
+	var result, progress resultBuffer
+	f := &commandFrame{session: s, out: notes, results: out, as: command.Rendering{Format: s.Format(), To: &result}}
 	if outer := frameOf(ctx); outer != nil { // a line of a script
 		f.scripts, f.redirected = outer.scripts+1, outer.redirected
 		if f.redirected {
@@ -235,7 +235,7 @@ func (s *Session) SetOption(name, value string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.options[name] = value
-	s.Output.bare.Store(s.options["output"] != string(command.FormatTable))
+	s.Output.resultsOnly.Store(s.options["output"] != string(command.FormatTable))
 	s.Output.times.Store(s.options["timestamps"] == "on")
 	return nil
 }

@@ -18,7 +18,7 @@ import (
 var errNoSession = errors.New("this works only at a console")
 
 // inSession adapts run to the field Run of an app.Spec. It takes the frame from the context.
-func inSession(run func(ctx context.Context, f *frame, args app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {
+func inSession(run func(ctx context.Context, f *commandFrame, args app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {
 	return func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
 		f := frameOf(ctx)
 		if f == nil {
@@ -28,7 +28,7 @@ func inSession(run func(ctx context.Context, f *frame, args app.Args) (any, erro
 	}
 }
 
-func settings() []app.Spec {
+func settingCommands() []app.Spec {
 	return []app.Spec{
 		{
 			Name: "events", Group: "cli", Local: true, Everyday: true,
@@ -38,7 +38,7 @@ func settings() []app.Spec {
 			Example: "events on kind=joined,left,lost",
 			Params: []app.Param{
 				{Name: "switch", Kind: app.Enum, Values: onOff, Optional: true},
-				{Name: "kinds", Kind: app.Word, Optional: true, Repeated: true, Complete: func() []app.Suggestion { return described("kind=", event.Kinds()) }},
+				{Name: "kinds", Kind: app.Word, Optional: true, Repeated: true, Complete: func() []app.Suggestion { return suggestWithDetails("kind=", event.Kinds()) }},
 			},
 			Run: inSession(runEvents),
 		},
@@ -54,7 +54,7 @@ func settings() []app.Spec {
 				"NAME = COMMAND stores the result of a command.",
 			Example: "set output json",
 			Params: []app.Param{
-				{Name: "name", Kind: app.Text, Optional: true, Complete: func() []app.Suggestion { return described("", optionValues) }},
+				{Name: "name", Kind: app.Text, Optional: true, Complete: func() []app.Suggestion { return suggestWithDetails("", optionValues) }},
 				{Name: "value", Kind: app.Text, Optional: true, Repeated: true, CompleteAfter: func(before []string) []app.Suggestion { return suggestions(optionValues[before[0]]) }},
 			},
 			Run: inSession(runSet),
@@ -86,9 +86,9 @@ func settings() []app.Spec {
 	}
 }
 
-// described returns a suggestion for each name. The name's list, such as the fields of an event, is
+// suggestWithDetails returns a suggestion for each name. The name's list, such as the fields of an event, is
 // the description.
-func described(before string, names map[string][]string) []app.Suggestion {
+func suggestWithDetails(before string, names map[string][]string) []app.Suggestion {
 	var out []app.Suggestion
 	for name, list := range names {
 		out = append(out, app.Suggestion{Text: before + name, Description: strings.Join(list, ", ")})
@@ -100,7 +100,7 @@ func suggestions(texts []string) []app.Suggestion {
 	return phrase.Each(texts, func(text string) app.Suggestion { return app.Suggestion{Text: text} })
 }
 
-func runSet(_ context.Context, f *frame, args app.Args) (any, error) {
+func runSet(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	s, name := f.session, args.String("name")
 	_, option := optionValues[name]
 	words := args.All("value")
@@ -134,9 +134,9 @@ func (s *Session) settings() app.Table {
 	return t
 }
 
-// doubtKinds returns a note if a kind resembles one of peerlab's events, or "". It may still be right,
+// misspelledKindNote returns a note if a kind resembles one of peerlab's events, or "". It may still be right,
 // because applications define their own.
-func doubtKinds(kinds []string) string {
+func misspelledKindNote(kinds []string) string {
 	known := slices.Sorted(maps.Keys(event.Kinds()))
 	for _, kind := range kinds {
 		if near := phrase.Nearest(kind, known); near != "" && near != kind {
@@ -146,7 +146,7 @@ func doubtKinds(kinds []string) string {
 	return ""
 }
 
-func runUnset(_ context.Context, f *frame, args app.Args) (any, error) {
+func runUnset(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	s, name := f.session, args.String("name")
 	if _, err := s.variable(name); err != nil {
 		return nil, err
@@ -157,7 +157,7 @@ func runUnset(_ context.Context, f *frame, args app.Args) (any, error) {
 	return nil, nil
 }
 
-func runMute(_ context.Context, f *frame, args app.Args) (any, error) {
+func runMute(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	out := f.session.Output
 	if !args.Has("switch") {
 		on, unseen := out.Muted()
@@ -170,7 +170,7 @@ func runMute(_ context.Context, f *frame, args app.Args) (any, error) {
 	return nil, nil
 }
 
-func runEvents(ctx context.Context, f *frame, args app.Args) (any, error) {
+func runEvents(ctx context.Context, f *commandFrame, args app.Args) (any, error) {
 	if !args.Has("switch") {
 		on, kinds := f.session.feed.showing()
 		return app.Record{{Name: "events", Value: onOrOff(on)}, {Name: "kinds", Value: kinds}}, nil
@@ -183,7 +183,7 @@ func runEvents(ctx context.Context, f *frame, args app.Args) (any, error) {
 	for _, word := range args.All("kinds") {
 		kinds = append(kinds, strings.FieldsFunc(strings.TrimPrefix(word, "kind="), func(r rune) bool { return r == ',' })...)
 	}
-	if note := doubtKinds(kinds); note != "" {
+	if note := misspelledKindNote(kinds); note != "" {
 		fmt.Fprintln(f.out, note)
 	}
 	return nil, f.session.showEvents(ctx, kinds)

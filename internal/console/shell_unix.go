@@ -27,14 +27,14 @@ func runGroup(ctx context.Context, cmd *exec.Cmd) error {
 	_ = guard.Wait()
 	if ctx.Err() == nil && syscall.Kill(-group, 0) == nil { // programs run in the background
 		if rest, err := startGuard(fmt.Sprintf("-%d", group)); err == nil {
-			go endWith(group, rest)
+			go stopGuardAfterGroup(group, rest)
 		}
 	}
 	return err
 }
 
-// endWith ends a guard when its group has ended.
-func endWith(group int, guard *exec.Cmd) {
+// stopGuardAfterGroup ends a guard when its group has ended.
+func stopGuardAfterGroup(group int, guard *exec.Cmd) {
 	for syscall.Kill(-group, 0) == nil {
 		time.Sleep(100 * time.Millisecond)
 		_, _ = syscall.Wait4(-group, nil, syscall.WNOHANG, nil) // the first process of a container inherits them

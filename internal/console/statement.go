@@ -14,18 +14,18 @@ import (
 
 type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
-	target target
+	target resultTarget
 	value  command.Variable // what to set the variable to
 	near   string           // the command that the user may have meant, or ""
-	// moved maps the columns of line to columns of the typed line. It is empty if they are equal.
-	moved []moved
+	// columns maps the columns of line to columns of the typed line. It is empty if they are equal.
+	columns []columnMapping
 }
 
-type moved struct{ now, typed int }
+type columnMapping struct{ now, typed int }
 
 // column converts a column of line to a column of the typed line.
 func (st *statement) column(now int) int {
-	for _, m := range slices.Backward(st.moved) {
+	for _, m := range slices.Backward(st.columns) {
 		if now >= m.now {
 			return m.typed
 		}
@@ -33,15 +33,15 @@ func (st *statement) column(now int) int {
 	return now
 }
 
-// read parses a line. It returns nil for an empty line.
-func (s *Session) read(line string) (*statement, error) {
+// parseAliased parses a line. It returns nil for an empty line.
+func (s *Session) parseAliased(line string) (*statement, error) {
 	aliased, err := s.expandAlias(line)
 	if err != nil {
 		return nil, err
 	}
 	st, err := s.parse(aliased)
 	if aliased != line && st != nil {
-		st.moved = []moved{{}} // column 0 stands for the whole line
+		st.columns = []columnMapping{{}} // column 0 stands for the whole line
 	}
 	return st, err
 }
@@ -51,13 +51,13 @@ func (s *Session) parse(line string) (*statement, error) {
 	if err != nil || len(words) == 0 {
 		return nil, err
 	}
-	st, p := &statement{}, s.parts(words)
+	st, p := &statement{}, s.splitStatement(words)
 	if p.variable != "" {
-		st.target = target{kind: toVariable, what: p.variable}
+		st.target = resultTarget{kind: toVariable, what: p.variable}
 		if len(p.words) == 0 {
 			return nil, &command.UsageError{Col: len(line) + 1, Msg: "a command or a value is missing after " + p.variable + " ="}
 		}
-		if len(p.words) == 1 && len(p.to) == 0 && (!p.known || p.words[0].Quoted) {
+		if len(p.words) == 1 && len(p.redirect) == 0 && (!p.known || p.words[0].Quoted) {
 			words, err = s.splitVars(line)
 			if err != nil {
 				return nil, err
@@ -69,28 +69,28 @@ func (s *Session) parse(line string) (*statement, error) {
 			return st, nil
 		}
 	}
-	if len(p.to) > 0 {
-		if err := s.redirect(st, line, p.to); err != nil {
+	if len(p.redirect) > 0 {
+		if err := s.redirect(st, line, p.redirect); err != nil {
 			return nil, err
 		}
 	}
 	return st, s.expand(st, line, p)
 }
 
-// parts has the parts of a statement: [NAME =] COMMAND [> FILE].
-type parts struct {
+// statementParts has the statementParts of a statement: [NAME =] COMMAND [> FILE].
+type statementParts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
-	to       []command.Word // the |, > or >> after the command, and the words after it
+	redirect []command.Word // the |, > or >> after the command, and the words after it
 	// free, text and known are the results of command.Table.Free.
 	free  int
 	text  app.Kind
 	known bool
 }
 
-func (s *Session) parts(words []command.Word) parts {
+func (s *Session) splitStatement(words []command.Word) statementParts {
 	table := s.Engine.Commands()
-	p := parts{words: words}
+	p := statementParts{words: words}
 	p.free, p.text, p.known = table.Free(words)
 	textAfterName := p.known && p.free == 1 // in "say = x", the = is part of the text
 	if len(words) > 1 && words[1].Raw == "=" && command.IsName(words[0].Raw) && !textAfterName {
@@ -99,7 +99,7 @@ func (s *Session) parts(words []command.Word) parts {
 	}
 	for i := 1; i < p.free; i++ {
 		if slices.Contains([]string{"|", ">", ">>"}, p.words[i].Raw) {
-			p.words, p.to, p.free, p.text = p.words[:i], p.words[i:], i, ""
+			p.words, p.redirect, p.free, p.text = p.words[:i], p.words[i:], i, ""
 		}
 	}
 	return p
@@ -116,7 +116,7 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 	case len(after) == 0:
 		return &command.UsageError{Col: len(line) + 1, Msg: "a file name is missing after " + sign}
 	case sign == "|":
-		st.target = target{kind: toPipe, what: strings.TrimSpace(line[at:])}
+		st.target = resultTarget{kind: toPipe, what: strings.TrimSpace(line[at:])}
 		return nil
 	case len(after) > 1:
 		return &command.UsageError{Col: after[1].Col, Msg: "unexpected " + after[1].Raw + " after the file name; put names with spaces in quotes"}
@@ -125,12 +125,12 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 	if err != nil {
 		return err
 	}
-	st.target = target{kind: toFile, what: file[0].Text, add: sign == ">>"}
+	st.target = resultTarget{kind: toFile, what: file[0].Text, add: sign == ">>"}
 	return nil
 }
 
 // expand sets the line for the engine. It replaces the variables in all words except raw text.
-func (s *Session) expand(st *statement, line string, p parts) error {
+func (s *Session) expand(st *statement, line string, p statementParts) error {
 	first, last := p.words[0], p.words[len(p.words)-1]
 	end := last.Col - 1 + len(last.Raw)
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
@@ -155,10 +155,10 @@ func (s *Session) expand(st *statement, line string, p parts) error {
 	}
 	st.line = ""
 	for _, w := range s.Engine.Commands().WithExactArguments(words) {
-		st.moved = append(st.moved, moved{now: len(st.line) + 1, typed: w.Col})
+		st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: w.Col})
 		st.line += command.Join([]command.Word{w}) + " "
 	}
-	st.moved = append(st.moved, moved{now: len(st.line) + 1, typed: raw + 1})
+	st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: raw + 1})
 	st.line = strings.TrimSpace(st.line + rest)
 	if _, _, found := s.syntax().CodeAtEnd(st.line); found && !last.Code {
 		return command.IndirectCode(first.Col)
@@ -209,8 +209,8 @@ func (s *Session) setVariable(name string, value command.Variable) error {
 	return nil
 }
 
-// plain turns a result into the value of a variable: text without quotes, or else JSON.
-func plain(result string) string {
+// variableText turns a result into the value of a variable: text without quotes, or else JSON.
+func variableText(result string) string {
 	var text string
 	if json.Unmarshal([]byte(result), &text) == nil {
 		return text

@@ -31,9 +31,9 @@ func FuzzStatement(f *testing.F) {
 			t.Skip("Quote removes such characters")
 		}
 		s.vars["x"] = command.Variable{Text: "plain"}
-		usual, usualErr := s.read(line)
+		usual, usualErr := s.parseAliased(line)
 		s.vars["x"] = command.Variable{Text: value}
-		st, err := s.read(line)
+		st, err := s.parseAliased(line)
 		if (err == nil) != (usualErr == nil) {
 			t.Fatalf("got error %v, but %v with another value", err, usualErr)
 		}
@@ -63,7 +63,7 @@ func checkWords(t *testing.T, s *Session, typed, line string) {
 		t.Fatalf("the engine cannot read %q: %v", line, err)
 	}
 	words, _ := command.Split(typed) // the session has accepted it
-	p := s.parts(words)
+	p := s.splitStatement(words)
 	want := p.words
 	for i, w := range want {
 		if p.text == app.Raw && i >= p.free {

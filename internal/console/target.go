@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// target is the destination of the result of a statement.
-type target struct {
+// resultTarget is the destination of the result of a statement.
+type resultTarget struct {
 	kind targetKind
 	what string // a variable, a path or a shell command
 	add  bool   // append to the file
@@ -32,7 +32,7 @@ const (
 )
 
 // format returns the format that a target needs. usual is the format that the user has chosen.
-func (t target) format(usual command.Format) command.Format {
+func (t resultTarget) format(usual command.Format) command.Format {
 	if t.kind == toVariable {
 		return command.FormatJSON
 	}
@@ -47,16 +47,16 @@ func (t target) format(usual command.Format) command.Format {
 	return usual
 }
 
-// results collects the results of a line, which may run many commands. Several goroutines may
+// resultBuffer collects the resultBuffer of a line, which may run many commands. Several goroutines may
 // write, even after close, because abandoned commands may still run.
-type results struct {
+type resultBuffer struct {
 	mu     sync.Mutex
 	buf    bytes.Buffer // guarded by mu
 	closed bool         // guarded by mu
 }
 
 // close returns the results, and ignores later ones.
-func (r *results) close() []byte {
+func (r *resultBuffer) close() []byte {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.closed = true
@@ -67,7 +67,7 @@ func (r *results) close() []byte {
 const maxResults = 4 * command.MaxOutput
 
 // Write fails when there are too many results.
-func (r *results) Write(p []byte) (int, error) {
+func (r *resultBuffer) Write(p []byte) (int, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.closed {
@@ -81,10 +81,10 @@ func (r *results) Write(p []byte) (int, error) {
 
 // deliver takes the result of a statement to its target. exact is as in command.Unshown, and out is
 // the usual output.
-func (s *Session) deliver(ctx context.Context, to target, result []byte, exact string, out io.Writer) error {
+func (s *Session) deliver(ctx context.Context, to resultTarget, result []byte, exact string, out io.Writer) error {
 	switch to.kind {
 	case toVariable:
-		return s.setVariable(to.what, command.Variable{Text: plain(string(bytes.TrimRight(result, "\n"))), Exact: plain(exact)})
+		return s.setVariable(to.what, command.Variable{Text: variableText(string(bytes.TrimRight(result, "\n"))), Exact: variableText(exact)})
 	case toFile:
 		mode := os.O_TRUNC
 		if to.add {

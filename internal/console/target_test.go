@@ -18,7 +18,7 @@ func TestPipeFormat(t *testing.T) {
 		{"yq .", command.FormatTable, command.FormatYAML},
 		{"less", command.FormatYAML, command.FormatYAML},
 	} {
-		if got := (target{kind: toPipe, what: tt.shell}).format(tt.usual); got != tt.want {
+		if got := (resultTarget{kind: toPipe, what: tt.shell}).format(tt.usual); got != tt.want {
 			t.Errorf("%s after %s: got %s, want %s", tt.shell, tt.usual, got, tt.want)
 		}
 	}

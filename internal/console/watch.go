@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// repeated returns the commands that run another command.
-func repeated() []app.Spec {
+// wrapperCommands returns the commands that run another command.
+func wrapperCommands() []app.Spec {
 	line := app.Param{Name: "command", Kind: app.Line}
 	return []app.Spec{
 		{
@@ -33,22 +33,22 @@ func repeated() []app.Spec {
 			Summary: "run a command and show how long it took",
 			Example: "time chat ping",
 			Params:  []app.Param{line},
-			Run: inSession(func(ctx context.Context, f *frame, args app.Args) (any, error) {
+			Run: inSession(func(ctx context.Context, f *commandFrame, args app.Args) (any, error) {
 				start := time.Now()
 				o := f.execute(ctx, args.String("command"))
 				to := f.out
 				if !f.redirected {
 					to = f.as.To // so that the time appears below the result
 				}
-				f.session.remark(to, "took "+phrase.Duration(time.Since(start)))
-				return nil, ended(o.Quit, o.Err)
+				f.session.printNote(to, "took "+phrase.Duration(time.Since(start)))
+				return nil, nestedResult(o.Quit, o.Err)
 			}),
 		},
 	}
 }
 
-// ended returns the error of an outer command, such as watch, after its inner command has ended.
-func ended(quit bool, err error) error {
+// nestedResult returns the error of an outer command, such as watch, after its inner command has nestedResult.
+func nestedResult(quit bool, err error) error {
 	switch {
 	case err != nil:
 		return nestedError{err, quit}
@@ -61,7 +61,7 @@ func ended(quit bool, err error) error {
 // shortestWatch is the shortest interval of watch. Shorter ones would load the peer.
 const shortestWatch = 100 * time.Millisecond
 
-func runWatch(ctx context.Context, f *frame, args app.Args) (any, error) {
+func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) {
 	every := args.Duration("every")
 	if every < shortestWatch {
 		return nil, fmt.Errorf("watch: --every %v is too short; the minimum is %v", every, shortestWatch)
@@ -102,8 +102,8 @@ func runWatch(ctx context.Context, f *frame, args app.Args) (any, error) {
 
 // collect runs a command and returns its result or its error as text. If all is set, the text also
 // has the progress. An error ends the watch, because the next run would end the same way.
-func (f *frame) collect(ctx context.Context, line string, all bool) (string, error) {
-	var text results
+func (f *commandFrame) collect(ctx context.Context, line string, all bool) (string, error) {
+	var text resultBuffer
 	inner := *f
 	inner.results, inner.as.To = &text, &text
 	if all {
@@ -111,7 +111,7 @@ func (f *frame) collect(ctx context.Context, line string, all bool) (string, err
 	}
 	o := inner.execute(ctx, line)
 	if o.Usage() || o.Quit {
-		return "", ended(o.Quit, o.Err)
+		return "", nestedResult(o.Quit, o.Err)
 	}
 	if o.Err != nil && ctx.Err() == nil {
 		fmt.Fprintln(inner.out, "error: "+o.Err.Error())

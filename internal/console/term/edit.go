@@ -57,13 +57,13 @@ func (e *editor) undo() {
 	}
 }
 
-// part returns a part of the text that begins or ends at the cursor.
-type part func(*prompt.Document) string
+// textSelector returns a textSelector of the text that begins or ends at the cursor.
+type textSelector func(*prompt.Document) string
 
-func cutLeft(p part) func(*editor)  { return func(e *editor) { e.kill(p(e.Document()), "") } }
-func cutRight(p part) func(*editor) { return func(e *editor) { e.kill("", p(e.Document())) } }
+func cutLeft(p textSelector) func(*editor)  { return func(e *editor) { e.kill(p(e.Document()), "") } }
+func cutRight(p textSelector) func(*editor) { return func(e *editor) { e.kill("", p(e.Document())) } }
 
-func goLeft(over part) func(*editor) {
+func goLeft(over textSelector) func(*editor) {
 	return func(e *editor) {
 		before := e.Document().TextBeforeCursor()
 		text := over(e.Document())
@@ -71,7 +71,7 @@ func goLeft(over part) func(*editor) {
 	}
 }
 
-func goRight(over part) func(*editor) {
+func goRight(over textSelector) func(*editor) {
 	return func(e *editor) {
 		text := over(e.Document())
 		e.set(e.Document().TextBeforeCursor()+text, strings.TrimPrefix(e.Document().TextAfterCursor(), text))
@@ -120,13 +120,13 @@ func argumentLeft(d *prompt.Document) string {
 	return d.GetWordBeforeCursorUntilSeparatorIgnoreNextToCursor(blanks)
 }
 
-// joins reports whether a character, such as an accent, combines with the character before it.
-func joins(r rune) bool { return r != '\n' && runewidth.RuneWidth(r) == 0 }
+// isCombining reports whether a character, such as an accent, combines with the character before it.
+func isCombining(r rune) bool { return r != '\n' && runewidth.RuneWidth(r) == 0 }
 
 // charLeft returns the character before the cursor, with its accents.
 func charLeft(d *prompt.Document) string {
 	text := d.TextBeforeCursor()
-	base := strings.TrimRightFunc(text, joins)
+	base := strings.TrimRightFunc(text, isCombining)
 	_, n := utf8.DecodeLastRuneInString(base)
 	return text[len(base)-n:]
 }
@@ -135,7 +135,7 @@ func charLeft(d *prompt.Document) string {
 func charRight(d *prompt.Document) string {
 	text := d.TextAfterCursor()
 	_, n := utf8.DecodeRuneInString(text)
-	return text[:len(text)-len(strings.TrimLeftFunc(text[n:], joins))]
+	return text[:len(text)-len(strings.TrimLeftFunc(text[n:], isCombining))]
 }
 
 // kill cuts text on one side of the cursor. Ctrl-Y inserts it again.

@@ -11,16 +11,16 @@ import (
 	prompt "github.com/c-bata/go-prompt"
 )
 
-// recall goes through the lines of the history that begin with the typed text.
-type recall struct {
+// historyCursor goes through the lines of the history that begin with the typed text.
+type historyCursor struct {
 	lines []string // oldest first; the last one is the typed text
 	at    int      // the index of the line that is shown
 }
 
 // move shows the previous line (step -1) or the next one (step 1).
-func (r *recall) move(e *editor, history func() []string, step int) {
+func (r *historyCursor) move(e *editor, history func() []string, step int) {
 	if len(r.lines) == 0 || r.lines[r.at] != e.Text() {
-		r.lines = append(beginning(history(), e.Text()), e.Text())
+		r.lines = append(linesWithPrefix(history(), e.Text()), e.Text())
 		r.at = len(r.lines) - 1
 	}
 	r.at = max(0, min(r.at+step, len(r.lines)-1))
@@ -29,8 +29,8 @@ func (r *recall) move(e *editor, history func() []string, step int) {
 	}
 }
 
-// beginning returns the lines that begin with text, or all lines if none does.
-func beginning(lines []string, text string) []string {
+// linesWithPrefix returns the lines that begin with text, or all lines if none does.
+func linesWithPrefix(lines []string, text string) []string {
 	out := matching(lines, func(l string) bool { return strings.HasPrefix(l, text) && l != text })
 	if len(out) == 0 {
 		out = matching(lines, func(string) bool { return true })
@@ -43,8 +43,8 @@ func matching(lines []string, match func(line string) bool) []string {
 	return slices.Compact(slices.DeleteFunc(slices.Clone(lines), func(l string) bool { return !match(l) }))
 }
 
-// search implements Ctrl-R. It looks for lines of the history that contain the typed text.
-type search struct {
+// historySearch implements Ctrl-R. It looks for lines of the history that contain the typed text.
+type historySearch struct {
 	lines  []string         // the history, oldest first
 	text   string           // what to look for
 	older  int              // how many newer lines with the text to skip
@@ -52,15 +52,15 @@ type search struct {
 	typed  *prompt.Document // the text to restore when the user cancels
 }
 
-func (s *search) prompt() string {
+func (s *historySearch) prompt() string {
 	if s.failed {
 		return fmt.Sprintf("(failed reverse-i-search)`%s': ", s.text)
 	}
 	return fmt.Sprintf("(reverse-i-search)`%s': ", s.text)
 }
 
-// look shows a line that contains the text. older is the number of newer matches that it skips.
-func (s *search) look(e *editor, older int) {
+// showMatch shows a line that contains the text. older is the number of newer matches that it skips.
+func (s *historySearch) showMatch(e *editor, older int) {
 	found := matching(s.lines, func(l string) bool { return strings.Contains(l, s.text) })
 	s.older, s.failed = older, older >= len(found)
 	if !s.failed {
@@ -72,18 +72,18 @@ func (s *search) look(e *editor, older int) {
 
 // press handles a key, and reports whether the search continues. If taken is false, the key ended
 // the search and must also be handled as usual.
-func (s *search) press(e *editor, key string) (goesOn, taken bool) {
+func (s *historySearch) press(e *editor, key string) (goesOn, taken bool) {
 	if isText(key) {
 		for _, r := range key {
 			s.text += string(r)
-			s.look(e, 0)
+			s.showMatch(e, 0)
 		}
 		return true, true
 	}
 	switch keyOf(key) {
 	case prompt.ControlR:
 		if s.text != "" {
-			s.look(e, s.older+1)
+			s.showMatch(e, s.older+1)
 		}
 	case prompt.Backspace, prompt.ControlH:
 		_, size := utf8.DecodeLastRuneInString(s.text)
@@ -92,7 +92,7 @@ func (s *search) press(e *editor, key string) (goesOn, taken bool) {
 			e.restore(s.typed)
 			s.failed = false
 		} else {
-			s.look(e, 0)
+			s.showMatch(e, 0)
 		}
 	case prompt.Escape, prompt.ControlG:
 		e.restore(s.typed)

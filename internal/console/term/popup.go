@@ -29,8 +29,8 @@ type popup struct {
 	first    int              // the index of the offer in the first row
 }
 
-// offer fetches the offers, unless the popup already has them.
-func (f *front) offer() {
+// fetchOffers fetches the offers, unless the popup already has them.
+func (f *promptLoop) fetchOffers() {
 	p := &f.popup
 	if p.offers != nil {
 		return
@@ -48,7 +48,7 @@ func (f *front) offer() {
 
 // choose selects the next or the previous offer, and inserts it. After the last offer, it restores
 // the typed text.
-func (f *front) choose(step int) {
+func (f *promptLoop) choose(step int) {
 	p, e := &f.popup, &f.editor
 	n := len(p.offers) + 1
 	next := (p.selected + step + n) % n
@@ -60,7 +60,7 @@ func (f *front) choose(step int) {
 	}
 }
 
-func (f *front) dismiss() {
+func (f *promptLoop) dismiss() {
 	if f.popup.selected > 0 {
 		f.editor.undo()
 		f.popup.selected = 0

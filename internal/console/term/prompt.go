@@ -24,29 +24,29 @@ const (
 	pollWait = 50 * time.Millisecond
 	// refreshEvery is how often the prompt is updated while the user does not type.
 	refreshEvery = 250 * time.Millisecond
-	// settle is how long to wait for more resizes. tmux reports them up to 250 ms late.
-	settle = 300 * time.Millisecond
+	// resizeDebounce is how long to wait for more resizes. tmux reports them up to 250 ms late.
+	resizeDebounce = 300 * time.Millisecond
 )
 
 // read lets the user edit one line. It returns io.EOF if the user wants to quit.
-func (f *front) read(ctx context.Context) (string, error) {
+func (f *promptLoop) read(ctx context.Context) (string, error) {
 	f.screen.flush() // first show the output of the last command
 	f.editor = editor{Buffer: prompt.NewBuffer(), cut: f.editor.cut}
-	f.popup, f.recall, f.search, f.first = popup{}, recall{}, nil, 0
-	err := f.begin(ctx)
+	f.popup, f.recall, f.search, f.first = popup{}, historyCursor{}, nil, 0
+	err := f.enterEditMode(ctx)
 	for err == nil && ctx.Err() == nil {
-		if !time.Now().Before(f.next) && len(f.tty.keys) == 0 && !f.tty.ready(0) {
+		if !time.Now().Before(f.nextDraw) && len(f.tty.keys) == 0 && !f.tty.ready(0) {
 			f.draw()
-			f.next = time.Now().Add(refreshEvery)
+			f.nextDraw = time.Now().Add(refreshEvery)
 		}
 		key, readErr := f.tty.next(pollWait)
 		switch {
 		case errors.Is(readErr, errBackground):
-			err = f.begin(ctx)
+			err = f.enterEditMode(ctx)
 		case readErr != nil: // the terminal is gone
 			return "", io.EOF
 		case key != "":
-			f.next = time.Now()
+			f.nextDraw = time.Now()
 			if done, end := f.press(key); done {
 				f.accept()
 				return f.editor.Text(), end
@@ -61,27 +61,27 @@ func (f *front) read(ctx context.Context) (string, error) {
 	return "", err
 }
 
-func (f *front) signal(ctx context.Context) error {
+func (f *promptLoop) signal(ctx context.Context) error {
 	select {
 	case s := <-f.signals:
 		switch s {
 		case os.Interrupt:
 			f.clear()
-			f.next = time.Now()
+			f.nextDraw = time.Now()
 		case syscall.SIGWINCH:
 			f.screen.pause(false)
-			f.next = time.Now().Add(settle)
+			f.nextDraw = time.Now().Add(resizeDebounce)
 		case syscall.SIGCONT: // the shell may have changed the terminal's settings, and written to it
 			f.screen.pause(true)
-			return f.begin(ctx)
+			return f.enterEditMode(ctx)
 		}
 	default:
 	}
 	return nil
 }
 
-// begin waits until this process is in the foreground, and prepares the terminal for editing.
-func (f *front) begin(ctx context.Context) error {
+// enterEditMode waits until this process is in the foreground, and prepares the terminal for editing.
+func (f *promptLoop) enterEditMode(ctx context.Context) error {
 	if !f.tty.foreground() {
 		f.screen.forget()
 	}
@@ -90,19 +90,19 @@ func (f *front) begin(ctx context.Context) error {
 			return nil
 		}
 	}
-	f.next = time.Now()
+	f.nextDraw = time.Now()
 	return f.tty.edit()
 }
 
 // press handles a key, and reports whether the line is complete. It returns io.EOF if the user
 // wants to quit.
-func (f *front) press(key string) (done bool, err error) {
+func (f *promptLoop) press(key string) (done bool, err error) {
 	e := &f.editor
-	if f.search != nil && f.searches(key) {
+	if f.search != nil && f.handleSearchKey(key) {
 		return false, nil
 	}
 	name := keyOf(key)
-	if f.selects(name) {
+	if f.handlePopupKey(name) {
 		return false, nil
 	}
 	f.popup = popup{}
@@ -130,7 +130,7 @@ func (f *front) press(key string) (done bool, err error) {
 	case prompt.ControlL:
 		f.screen.Clear()
 	case prompt.ControlR:
-		f.search = &search{lines: f.history().Lines(), typed: e.Document()}
+		f.search = &historySearch{lines: f.history().Lines(), typed: e.Document()}
 	case prompt.Up, prompt.ControlP:
 		f.recall.move(e, f.history().Lines, -1)
 	case prompt.Down, prompt.ControlN:
@@ -144,8 +144,8 @@ func (f *front) press(key string) (done bool, err error) {
 	return false, nil
 }
 
-// searches passes a key to the running search, and reports whether the search handled it.
-func (f *front) searches(key string) bool {
+// handleSearchKey passes a key to the running search, and reports whether the search handled it.
+func (f *promptLoop) handleSearchKey(key string) bool {
 	typed := f.search.typed
 	goesOn, taken := f.search.press(&f.editor, key)
 	if !goesOn {
@@ -157,17 +157,17 @@ func (f *front) searches(key string) bool {
 	return taken
 }
 
-// selects handles keys that choose from the popup, and reports whether it handled this key.
-func (f *front) selects(key prompt.Key) bool {
+// handlePopupKey handles keys that choose from the popup, and reports whether it handled this key.
+func (f *promptLoop) handlePopupKey(key prompt.Key) bool {
 	chosen := f.popup.selected > 0
 	switch {
 	case key == prompt.Tab && !f.popup.open:
 		f.popup.open = true
 	case key == prompt.Tab, key == prompt.Down && chosen:
-		f.offer()
+		f.fetchOffers()
 		f.choose(1)
 	case key == prompt.BackTab && f.popup.open, key == prompt.Up && chosen:
-		f.offer()
+		f.fetchOffers()
 		f.choose(-1)
 	case key == prompt.Enter && chosen && f.Lacks(f.editor.Text()): // take the offer, and go on typing
 		f.editor.insert(" ")
@@ -181,7 +181,7 @@ func (f *front) selects(key prompt.Key) bool {
 }
 
 // clear handles Ctrl-C. It clears the line. If the line is empty, it explains how to quit.
-func (f *front) clear() {
+func (f *promptLoop) clear() {
 	f.search = nil
 	if f.editor.Text() == "" {
 		quit := "quit"
@@ -196,8 +196,8 @@ func (f *front) clear() {
 	f.popup = popup{}
 }
 
-// lead returns the prompt before the typed text, and its colour.
-func (f *front) lead() (text, color string) {
+// promptText returns the prompt before the typed text, and its colour.
+func (f *promptLoop) promptText() (text, color string) {
 	if f.search != nil {
 		return f.search.prompt(), ""
 	}
@@ -212,9 +212,9 @@ func (f *front) lead() (text, color string) {
 	return text, blue
 }
 
-func (f *front) draw() {
+func (f *promptLoop) draw() {
 	rows, cols := f.tty.size()
-	lead, color := f.lead()
+	lead, color := f.promptText()
 	before := f.editor.Document().TextBeforeCursor()
 	l := arrange([]rune(lead+f.editor.Text()), utf8.RuneCountInString(lead+before), cols)
 	if strings.HasPrefix(l.rows[0], lead) {
@@ -224,7 +224,7 @@ func (f *front) draw() {
 	shown, f.first = scroll(l.rows, l.y, max(rows-1, 1), f.first)
 	y := l.y - f.first
 	if f.popup.open && f.search == nil {
-		f.offer()
+		f.fetchOffers()
 		word := runewidth.StringWidth(before[f.popup.start:])
 		shown = append(shown, f.popup.draw(rows-1-len(shown), cols, l.x-word, f.color)...)
 	}
@@ -233,7 +233,7 @@ func (f *front) draw() {
 
 // accept leaves the complete line on the screen, above later output. The terminal wraps the line,
 // so that users can copy it as one line.
-func (f *front) accept() {
-	lead, color := f.lead()
+func (f *promptLoop) accept() {
+	lead, color := f.promptText()
 	f.screen.leave(paint(color, lead) + strings.ReplaceAll(f.editor.Text(), "\n", "\r\n"+continued))
 }

@@ -62,7 +62,7 @@ func TestSearch(t *testing.T) {
 		{ctrlR, "typed|", "(reverse-i-search)`': "},
 	} {
 		e := at("typed|")
-		s := &search{lines: lines, typed: e.Document()}
+		s := &historySearch{lines: lines, typed: e.Document()}
 		keys, _ := splitKeys([]byte(tc.keys), true)
 		for _, key := range keys {
 			if goesOn, taken := s.press(e, key); !goesOn || !taken {

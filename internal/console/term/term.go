@@ -61,7 +61,7 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 	if stop, err := tty.restoreOnCrash(); err == nil { // the prompt also works without sh and stty
 		defer stop()
 	}
-	f := &front{Session: s, prompt: prompt, color: color, talk: console.NewHistory(""), tty: tty, signals: make(chan os.Signal, 8)}
+	f := &promptLoop{Session: s, prompt: prompt, color: color, talk: console.NewHistory(""), tty: tty, signals: make(chan os.Signal, 8)}
 	signal.Notify(f.signals, os.Interrupt, syscall.SIGWINCH, syscall.SIGCONT)
 	defer signal.Stop(f.signals)
 	defer func() { _ = tty.restore() }() // fails only if the terminal is gone
@@ -75,34 +75,34 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 	return f.loop(ctx)
 }
 
-// front is a running prompt. The goroutine of Run uses it. While a command runs, cancelOnInterrupt
+// promptLoop is a running prompt. The goroutine of Run uses it. While a command runs, cancelOnInterrupt
 // uses it too.
-type front struct {
+type promptLoop struct {
 	*console.Session
-	prompt  Prompt
-	color   bool
-	talk    *console.History // the history of conversations; it is not saved
-	tty     *tty
-	screen  *screen
-	signals chan os.Signal
-	editor  editor
-	popup   popup
-	recall  recall
-	search  *search   // nil unless the user searches the history
-	first   int       // the first visible row, if the line is longer than the window
-	next    time.Time // when to draw again
+	prompt   Prompt
+	color    bool
+	talk     *console.History // the history of conversations; it is not saved
+	tty      *tty
+	screen   *screen
+	signals  chan os.Signal
+	editor   editor
+	popup    popup
+	recall   historyCursor
+	search   *historySearch // nil unless the user searches the history
+	first    int            // the first visible row, if the line is longer than the window
+	nextDraw time.Time      // when to draw again
 }
 
 // history returns the history for typed lines. Commands and messages have separate histories, so
 // that neither is mistaken for the other.
-func (f *front) history() *console.History {
+func (f *promptLoop) history() *console.History {
 	if f.Talking() {
 		return f.talk
 	}
 	return f.History
 }
 
-func (f *front) loop(ctx context.Context) error {
+func (f *promptLoop) loop(ctx context.Context) error {
 	for {
 		line, err := f.read(ctx)
 		switch {
@@ -123,7 +123,7 @@ func (f *front) loop(ctx context.Context) error {
 	}
 }
 
-func (f *front) run(ctx context.Context, text string) (quit bool, err error) {
+func (f *promptLoop) run(ctx context.Context, text string) (quit bool, err error) {
 	if err := f.tty.run(); err != nil {
 		return false, err
 	}
@@ -167,7 +167,7 @@ func (f *front) run(ctx context.Context, text string) (quit bool, err error) {
 
 // cancelOnInterrupt cancels the command on Ctrl-C, until stop is called. It ignores Ctrl-C while
 // another program, such as a pager, uses the terminal.
-func (f *front) cancelOnInterrupt(cancel context.CancelFunc) (stop func()) {
+func (f *promptLoop) cancelOnInterrupt(cancel context.CancelFunc) (stop func()) {
 	done := make(chan struct{})
 	var watching sync.WaitGroup
 	watching.Go(func() {

@@ -23,8 +23,8 @@ var errBackground = errors.New("this job is in the background")
 // tty is the terminal: its modes, its size and its keys.
 type tty struct {
 	*os.File
-	fd    int
-	found unix.Termios // the original modes, to restore at the end
+	fd       int
+	original unix.Termios // the original modes, to restore at the end
 
 	keys    []string // read but not handled yet
 	partial []byte   // an incomplete key
@@ -42,7 +42,7 @@ func openTTY() (*tty, error) {
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	t.found = *found
+	t.original = *found
 	return t, nil
 }
 
@@ -69,20 +69,20 @@ func (t *tty) set(modes unix.Termios) error {
 	return nil
 }
 
-// quiet returns the modes for a running command. Typed text is not echoed, and only Ctrl-C sends a
+// commandModes returns the modes for a running command. Typed text is not echoed, and only Ctrl-C sends a
 // signal.
-func (t *tty) quiet() unix.Termios {
-	m := t.lent()
+func (t *tty) commandModes() unix.Termios {
+	m := t.pagerModes()
 	termios.Cfmakeraw(&m)
 	m.Oflag |= unix.OPOST | unix.ONLCR
 	m.Lflag |= unix.ISIG
 	return m
 }
 
-// lent returns the modes for another program, such as a pager. They are the original modes, but no
+// pagerModes returns the modes for another program, such as a pager. They are the original modes, but no
 // key can stop or kill this process.
-func (t *tty) lent() unix.Termios {
-	m := t.found
+func (t *tty) pagerModes() unix.Termios {
+	m := t.original
 	off := byte(0xff) // turns a control character off
 	if runtime.GOOS == "linux" {
 		off = 0
@@ -93,7 +93,7 @@ func (t *tty) lent() unix.Termios {
 
 // edit switches to the modes for editing, in which each key can be read at once.
 func (t *tty) edit() error {
-	m := t.quiet()
+	m := t.commandModes()
 	m.Lflag &^= unix.ISIG
 	if err := t.set(m); err != nil {
 		return err
@@ -105,13 +105,13 @@ func (t *tty) edit() error {
 // run switches to the modes for a running command.
 func (t *tty) run() error {
 	_, _ = t.WriteString(pasteOff)
-	return t.set(t.quiet())
+	return t.set(t.commandModes())
 }
 
 // lend gives the terminal to another program, until takeBack is called.
 func (t *tty) lend() (takeBack func()) {
-	_ = t.set(t.lent()) // fails only if the terminal is gone
-	return func() { _ = t.set(t.quiet()) }
+	_ = t.set(t.pagerModes()) // fails only if the terminal is gone
+	return func() { _ = t.set(t.commandModes()) }
 }
 
 func (t *tty) restore() error {
@@ -119,7 +119,7 @@ func (t *tty) restore() error {
 		return nil // another job is in the foreground, and the shell has set its modes
 	}
 	_, _ = t.WriteString(pasteOff)
-	return t.set(t.found)
+	return t.set(t.original)
 }
 
 // next returns the next key, or "" if no key arrives within wait.
