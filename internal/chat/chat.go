@@ -68,7 +68,7 @@ func (c *Chat) Start(_ context.Context, peer app.Peer) error {
 	c.joined, c.counts = map[string]bool{}, map[string]*counts{}
 	for _, m := range peer.Members() {
 		if m.Live() && m.Runs(name) {
-			c.welcome(m)
+			c.showJoined(m)
 		}
 	}
 	return nil
@@ -89,26 +89,26 @@ func (c *Chat) Observe(e app.MemberEvent) {
 	switch {
 	case c.peer == nil:
 	case e.Change == app.WasLost:
-		c.goodbye(e.Member, "was lost")
+		c.showLeft(e.Member, "was lost")
 	case e.Change == app.HasLeft, e.Change == app.Updated && !e.Member.Runs(name):
-		c.goodbye(e.Member, "has left")
+		c.showLeft(e.Member, "has left")
 	case e.Member.Runs(name):
-		c.welcome(e.Member)
+		c.showJoined(e.Member)
 	}
 }
 
-// welcome shows that a member has joined, unless it was shown before. The caller holds the lock.
-func (c *Chat) welcome(m app.Member) {
+// showJoined shows that a member has joined, unless it was shown before. The caller holds the lock.
+func (c *Chat) showJoined(m app.Member) {
 	if m.Self || c.joined[m.ID] {
 		return
 	}
 	c.joined[m.ID] = true
-	c.with(m) // adds the member to the statistics
+	c.countsFor(m) // adds the member to the statistics
 	c.peer.Show("presence", "* "+m.Name+" joined")
 }
 
-// goodbye shows that a member is gone, if its joining was shown. The caller holds the lock.
-func (c *Chat) goodbye(m app.Member, how string) {
+// showLeft shows that a member is gone, if its joining was shown. The caller holds the lock.
+func (c *Chat) showLeft(m app.Member, how string) {
 	if c.joined[m.ID] {
 		delete(c.joined, m.ID)
 		c.peer.Show("presence", "* "+m.Name+" "+how)
@@ -152,7 +152,7 @@ func (c *Chat) send(text, to string, receivers []app.Member) error {
 
 // post queues a message for one member, and counts its result. The caller holds the lock.
 func (c *Chat) post(self, to app.Member, m message, payload []byte) {
-	peer, counts := c.peer, c.with(to) // copied, because the chat may stop before the result is known
+	peer, counts := c.peer, c.countsFor(to) // copied, because the chat may stop before the result is known
 	result := func(err error) {
 		if err == nil {
 			counts[delivered]++
@@ -194,8 +194,8 @@ func (c *Chat) Receive(from app.Member, payload []byte) {
 		return
 	}
 	m.Text = clean(m.Text)
-	c.welcome(from) // the message may arrive before Observe reports its sender
-	c.with(from)[received]++
+	c.showJoined(from) // the message may arrive before Observe reports its sender
+	c.countsFor(from)[received]++
 	self := c.peer.Self().Name
 	e := event(from, self, m)
 	e.Hop = 1

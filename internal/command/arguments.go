@@ -18,17 +18,17 @@ type argument struct {
 	value *Word
 }
 
-// place describes what can follow the arguments of a command.
-type place struct {
+// nextArgument describes what can follow the arguments of a command.
+type nextArgument struct {
 	param  *app.Param // describes the next value; nil if only flags are possible
 	before []string   // the values of the earlier parameters
 	begun  []Word     // the words that param already has
 	flags  bool       // whether a flag is possible
 }
 
-// arguments assigns the words after the name of a command to its flags and parameters. It also
+// assignArguments assigns the words after the name of a command to its flags and parameters. It also
 // returns the place after them.
-func arguments(spec *app.Spec, words []Word) (out []argument, at place) {
+func assignArguments(spec *app.Spec, words []Word) (out []argument, at nextArgument) {
 	for {
 		at.param, at.flags = nil, true
 		if n := len(at.before); n < len(spec.Params) {
@@ -43,7 +43,7 @@ func arguments(spec *app.Spec, words []Word) (out []argument, at place) {
 		case at.flags && isFlag(spec, words[0]):
 			a = flagArgument(spec, words)
 			if a.param != nil && a.value == nil {
-				return append(out, a), place{param: a.param}
+				return append(out, a), nextArgument{param: a.param}
 			}
 		case a.param == nil:
 		case takesLine(*a.param):
@@ -120,20 +120,20 @@ func FreeText(s *app.Spec) app.Kind {
 	return ""
 }
 
-// Free finds the free text of a command, in which | and > have no special meaning. It returns the
+// FindFreeText finds the free text of a command, in which | and > have no special meaning. It returns the
 // index of the first word of the text, and the kind of the text. If there is no free text, it
 // returns len(words) and "". known is false if the table does not have the command.
-func (t *Table) Free(words []Word) (from int, text app.Kind, known bool) {
+func (t *Table) FindFreeText(words []Word) (from int, text app.Kind, known bool) {
 	spec, from := t.Find(words)
 	if spec == nil {
 		return len(words), "", false
 	}
-	args, _ := arguments(spec, words[from:])
+	args, _ := assignArguments(spec, words[from:])
 	for _, a := range args {
 		switch {
 		case a.param == nil:
 		case a.param.Kind == app.Line:
-			inner, text, _ := t.Free(a.words)
+			inner, text, _ := t.FindFreeText(a.words)
 			return from + inner, text, true
 		case isRest(*a.param):
 			return from, a.param.Kind, true

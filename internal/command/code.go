@@ -47,7 +47,7 @@ func (t *Table) CodeFollows(words []Word) bool {
 	if last := len(spec.Params) - 1; last < 0 || spec.Params[last].Kind != app.Line {
 		return false
 	}
-	_, at := arguments(spec, words[n:])
+	_, at := assignArguments(spec, words[n:])
 	return t.CodeFollows(at.begun)
 }
 
@@ -243,7 +243,7 @@ func (t *Table) completeCode(spec *app.Spec, line string, from int) ([]app.Sugge
 		return nil, len(line)
 	}
 	var start int // valid only if there are offers, because ask may give up
-	offers := t.ask(spec.Name, func() (offers []app.Suggestion) {
+	offers := t.runCompleter(spec.Name, func() (offers []app.Suggestion) {
 		offers, start = spec.Params[0].CompleteCode(line[from:])
 		return offers
 	})

@@ -11,9 +11,9 @@ import (
 const (
 	// columnGap is the number of blanks between two columns.
 	columnGap = 2
-	// leastColumn is the width below which columns are not shortened. Times, numbers and durations
+	// minColumnWidth is the width below which columns are not shortened. Times, numbers and durations
 	// fit into it.
-	leastColumn = 12
+	minColumnWidth = 12
 	// shortID is the length of a shortened UUID. It is enough to distinguish a thousand members.
 	shortID = 8
 )
@@ -30,7 +30,7 @@ func alignColumns(rows [][]string, width int) string {
 		}
 		line, used := "", 0
 		for i, text := range row {
-			if i > 0 && width > 0 && used+min(widths[i], leastColumn) > width {
+			if i > 0 && width > 0 && used+min(widths[i], minColumnWidth) > width {
 				line, used = strings.TrimRight(line, " ")+"\n  ", columnGap
 			}
 			line += runewidth.FillRight(text, widths[i]+columnGap)
@@ -59,7 +59,7 @@ func shortenColumns(rows [][]string, width int) {
 	end := len(rows[0]) // after the last column that can be shortened
 	if slices.ContainsFunc(rows[1:], func(row []string) bool { return strings.Contains(row[end-1], " ") }) {
 		end--
-		width -= leastColumn + columnGap
+		width -= minColumnWidth + columnGap
 	}
 	excess := func(widths []int) int {
 		all := -columnGap - width
@@ -81,7 +81,7 @@ func shortenColumns(rows [][]string, width int) {
 	widths := columnWidths(rows)
 	for over := excess(widths); over > 0 && end > 1; over-- {
 		widest := 1 + slices.Index(widths[1:end], slices.Max(widths[1:end]))
-		if widths[widest] <= leastColumn {
+		if widths[widest] <= minColumnWidth {
 			break
 		}
 		widths[widest]--

@@ -34,12 +34,12 @@ func (t *Table) Complete(line string, cursor int, live Live) (offers []app.Sugge
 		return nil, start
 	}
 	switch spec, taken := t.Find(words); {
-	case spec != nil && !(taken == 1 && len(words) == 1 && t.continues(words[0].Text)):
-		offers = t.argument(spec, words[taken:], prefix, live)
+	case spec != nil && !(taken == 1 && len(words) == 1 && t.isGroupWord(words[0].Text)):
+		offers = t.completeArgument(spec, words[taken:], prefix, live)
 	case spec != nil: // a command whose name is also the first word of other commands
-		offers = append(t.command(words, prefix), t.argument(spec, nil, prefix, live)...)
+		offers = append(t.completeCommand(words, prefix), t.completeArgument(spec, nil, prefix, live)...)
 	default:
-		offers = t.command(words, prefix)
+		offers = t.completeCommand(words, prefix)
 	}
 	return offers, start
 }
@@ -60,7 +60,7 @@ func (t *Table) Inner(line string, cursor int) int {
 	if err != nil || spec == nil {
 		return 0
 	}
-	switch _, at := arguments(spec, words[taken:]); {
+	switch _, at := assignArguments(spec, words[taken:]); {
 	case at.param == nil || at.param.Kind != app.Line:
 		return 0
 	case len(at.begun) > 0:
@@ -71,15 +71,15 @@ func (t *Table) Inner(line string, cursor int) int {
 	return start
 }
 
-// continues reports whether a two-word command begins with first.
-func (t *Table) continues(first string) bool {
+// isGroupWord reports whether a two-word command begins with first.
+func (t *Table) isGroupWord(first string) bool {
 	return len(t.inGroup(strings.TrimPrefix(first, "/"))) > 0
 }
 
-// command offers the next word of commands that begin with words and prefix. Everyday commands come
+// completeCommand offers the next word of commands that begin with words and prefix. Everyday commands come
 // first. Other first words are sorted by name. Second words keep the order of registration. Aliases
 // are offered only if no name matches.
-func (t *Table) command(words []Word, prefix string) []app.Suggestion {
+func (t *Table) completeCommand(words []Word, prefix string) []app.Suggestion {
 	if len(words) > 1 {
 		return nil
 	}
@@ -124,17 +124,17 @@ func (t *Table) command(words []Word, prefix string) []app.Suggestion {
 	return offers
 }
 
-func (t *Table) argument(spec *app.Spec, words []Word, prefix string, live Live) []app.Suggestion {
-	_, at := arguments(spec, words)
+func (t *Table) completeArgument(spec *app.Spec, words []Word, prefix string, live Live) []app.Suggestion {
+	_, at := assignArguments(spec, words)
 	lead := "" // the part of prefix before the value, such as "--state="
 	if name, value, ok := strings.Cut(prefix, "="); ok && at.flags {
 		if f := findFlag(spec, name); f != nil {
-			at = place{param: flagParam(f)}
+			at = nextArgument{param: flagParam(f)}
 			lead, prefix = name+"=", value
 		}
 	}
 	var offers []app.Suggestion
-	for _, s := range t.values(spec, at, prefix, live) {
+	for _, s := range t.completeValue(spec, at, prefix, live) {
 		if q := Quote(s.Text); strings.HasPrefix(q, prefix) || strings.HasPrefix(s.Text, prefix) {
 			offers = append(offers, app.Suggestion{Text: lead + q, Description: s.Description})
 		}
@@ -162,7 +162,7 @@ func Distinct(offers []app.Suggestion) []app.Suggestion {
 	})
 }
 
-func (t *Table) values(spec *app.Spec, at place, prefix string, live Live) []app.Suggestion {
+func (t *Table) completeValue(spec *app.Spec, at nextArgument, prefix string, live Live) []app.Suggestion {
 	p := at.param
 	if p == nil {
 		return nil
@@ -182,7 +182,7 @@ func (t *Table) values(spec *app.Spec, at place, prefix string, live Live) []app
 			out = live.Files(prefix)
 		}
 	case app.CommandName:
-		out = t.command(at.begun, prefix)
+		out = t.completeCommand(at.begun, prefix)
 		if len(at.begun) > 0 {
 			return out
 		}
@@ -192,7 +192,7 @@ func (t *Table) values(spec *app.Spec, at place, prefix string, live Live) []app
 		complete = func() []app.Suggestion { return p.CompleteAfter(at.before) }
 	}
 	if complete != nil {
-		out = append(out, t.ask(spec.Name+" "+p.Name, complete)...)
+		out = append(out, t.runCompleter(spec.Name+" "+p.Name, complete)...)
 	}
 	return out
 }

@@ -53,8 +53,8 @@ func TestCompletersThatMisbehave(t *testing.T) {
 			t.Fatal(err)
 		}
 		start := time.Now()
-		if offers, _ := table.Complete("paint ", 6, Live{}); len(offers) != 1 || time.Since(start) != askFor {
-			t.Errorf("with a completer that hangs: got %v after %v, want only --coats after %v", offers, time.Since(start), askFor)
+		if offers, _ := table.Complete("paint ", 6, Live{}); len(offers) != 1 || time.Since(start) != completerTimeout {
+			t.Errorf("with a completer that hangs: got %v after %v, want only --coats after %v", offers, time.Since(start), completerTimeout)
 		}
 		start = time.Now()
 		if offers, _ := table.Complete("paint ", 6, Live{}); len(offers) != 1 || time.Since(start) != 0 {

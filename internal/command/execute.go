@@ -177,7 +177,7 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 	inner := *env
 	inner.Out = out
 	report := func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) }
-	done := start(func() (rendered, error) {
+	done := runAsync(func() (rendered, error) {
 		out, err := runAndRender(ctx, call, &inner, r)
 		if p := panicIn(err); p != nil {
 			report(p)
@@ -185,7 +185,7 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 		}
 		return out, err
 	}, report)
-	var v returned[rendered]
+	var v asyncResult[rendered]
 	select {
 	case v = <-done:
 	case <-ctx.Done():
@@ -221,7 +221,7 @@ type rendered struct {
 }
 
 func runAndRender(ctx context.Context, call *Call, env *app.Env, r Rendering) (rendered, error) {
-	var converted conversion
+	var converted resultRecorder
 	result, err := call.Spec.Run(converted.listen(ctx), env, call.Args)
 	if err != nil {
 		return rendered{}, err
@@ -252,17 +252,17 @@ func render(result any, r Rendering) (out rendered, err error) {
 	return out, err
 }
 
-type returned[T any] struct {
+type asyncResult[T any] struct {
 	value T
 	err   error
 }
 
-// start runs f in the background and sends its result to a buffered channel. A panic of f becomes an
+// runAsync runs f in the background and sends its result to a buffered channel. A panic of f becomes an
 // error, which panicked gets first.
-func start[T any](f func() (T, error), panicked func(*PanicError)) <-chan returned[T] {
-	done := make(chan returned[T], 1)
+func runAsync[T any](f func() (T, error), panicked func(*PanicError)) <-chan asyncResult[T] {
+	done := make(chan asyncResult[T], 1)
 	go func() {
-		var v returned[T]
+		var v asyncResult[T]
 		defer func() {
 			if p := recover(); p != nil {
 				err := &PanicError{Value: p, Stack: debug.Stack()}
@@ -276,24 +276,24 @@ func start[T any](f func() (T, error), panicked func(*PanicError)) <-chan return
 	return done
 }
 
-// askFor is how long a key press waits for a completer. People hardly notice this delay.
-const askFor = 100 * time.Millisecond
+// completerTimeout is how long a key press waits for a completer. People hardly notice this delay.
+const completerTimeout = 100 * time.Millisecond
 
-// ask returns the offers of an application's completer. It returns nothing if the completer panics
+// runCompleter returns the offers of an application's completer. It returns nothing if the completer panics
 // or takes longer than askFor. It does not call a completer that is still running, so that slow
 // completers do not accumulate goroutines.
-func (t *Table) ask(argument string, complete func() []app.Suggestion) []app.Suggestion {
+func (t *Table) runCompleter(argument string, complete func() []app.Suggestion) []app.Suggestion {
 	if _, running := t.completing.LoadOrStore(argument, true); running {
 		return nil
 	}
-	answer := start(func() ([]app.Suggestion, error) {
+	answer := runAsync(func() ([]app.Suggestion, error) {
 		defer t.completing.Delete(argument)
 		return complete(), nil
 	}, func(*PanicError) {})
 	select {
 	case offers := <-answer:
 		return offers.value
-	case <-time.After(askFor):
+	case <-time.After(completerTimeout):
 		return nil
 	}
 }

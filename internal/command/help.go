@@ -19,7 +19,7 @@ func (t *Table) HelpTopic(words []Word) []Word {
 	switch {
 	case spec != nil:
 		text = slices.ContainsFunc(spec.Params, isRest)
-	case len(words) == 2 && t.continues(words[0].Text):
+	case len(words) == 2 && t.isGroupWord(words[0].Text):
 		taken = 1
 	default:
 		return nil
@@ -62,12 +62,12 @@ func Synopsis(s *app.Spec) string {
 	return b.String()
 }
 
-// mostValues is the maximum number of values in a synopsis. Completion offers longer lists.
-const mostValues = 8
+// maxSynopsisValues is the maximum number of values in a synopsis. Completion offers longer lists.
+const maxSynopsisValues = 8
 
 // fewValues lists the values of an Enum, unless there are too many for a synopsis.
 func fewValues(kind app.Kind, values []string) string {
-	if kind != app.Enum || len(values) > mostValues {
+	if kind != app.Enum || len(values) > maxSynopsisValues {
 		return ""
 	}
 	return strings.Join(values, "|")
@@ -106,14 +106,14 @@ func (t *Table) filter(match func(*app.Spec) bool) []*app.Spec {
 	return slices.DeleteFunc(slices.Clone(t.specs), func(s *app.Spec) bool { return !match(s) })
 }
 
-// widest is the maximum width of a synopsis that shares a line with its summary.
-const widest = 30
+// maxSynopsisWidth is the maximum width of a synopsis that shares a line with its summary.
+const maxSynopsisWidth = 30
 
 // Summaries lists commands, one on each line.
 func Summaries(specs []*app.Spec) string {
 	width := 0
 	for _, s := range specs {
-		if n := utf8.RuneCountInString(short(s)); n <= widest {
+		if n := utf8.RuneCountInString(short(s)); n <= maxSynopsisWidth {
 			width = max(width, n)
 		}
 	}

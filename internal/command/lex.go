@@ -102,7 +102,7 @@ type lexer struct {
 func (l *lexer) split() (words []Word, err error) {
 	for i, r := range l.line {
 		if r == utf8.RuneError && !strings.HasPrefix(l.line[i:], string(r)) {
-			return nil, wrongAt(i, "this is not valid UTF-8 text")
+			return nil, usageErrorAt(i, "this is not valid UTF-8 text")
 		}
 	}
 	first := 0 // the first word of the current command
@@ -163,7 +163,7 @@ func (l *lexer) word() (Word, error) {
 			w.Quoted = w.Quoted || at == start
 			open = false
 		case unicode.IsControl(r):
-			err = wrongAt(at, "control character %U in the line", r)
+			err = usageErrorAt(at, "control character %U in the line", r)
 		case r == '$' && l.lookup != nil:
 			err = l.variable()
 			w.Quoted = w.Quoted || at == start && l.pos > at+1
@@ -212,13 +212,13 @@ func (l *lexer) quoted() error {
 				l.text.WriteRune(c)
 			}
 		case c < ' ' && c != '\t' && c != '\n' || c == 0x7f:
-			return wrongAt(l.pos-1, "control character %U in the line", c)
+			return usageErrorAt(l.pos-1, "control character %U in the line", c)
 		default:
 			l.text.WriteRune(c)
 		}
 	}
 	l.open = true
-	return wrongAt(start, "this %c is never closed", quote)
+	return usageErrorAt(start, "this %c is never closed", quote)
 }
 
 // variable reads $NAME or ${NAME} and appends its value. A $ without a name stays as it is.
@@ -229,10 +229,10 @@ func (l *lexer) variable() error {
 	l.pos += len("$") + len(name)
 	if braced, ok := strings.CutPrefix(rest, "{"); ok {
 		if name, _, ok = strings.Cut(braced, "}"); !ok {
-			return wrongAt(start, "this ${ is never closed")
+			return usageErrorAt(start, "this ${ is never closed")
 		}
 		if !IsName(name) {
-			return wrongAt(start, "%q is not the name of a variable: letters, digits and _", name)
+			return usageErrorAt(start, "%q is not the name of a variable: letters, digits and _", name)
 		}
 		l.pos += len("{}") + len(name)
 	}
@@ -248,7 +248,7 @@ func (l *lexer) variable() error {
 	return nil
 }
 
-func wrongAt(at int, format string, args ...any) error {
+func usageErrorAt(at int, format string, args ...any) error {
 	return &UsageError{Col: at + 1, Msg: fmt.Sprintf(format, args...)}
 }
 

@@ -50,8 +50,8 @@ func sameSyntax(a *app.Spec, b app.Spec) bool {
 		slices.EqualFunc(a.Params, b.Params, sameParam) && slices.EqualFunc(a.Flags, b.Flags, sameFlag)
 }
 
-// own returns a command of the table with the function that runs it at this peer.
-func (t *Table) own(spec *app.Spec) *app.Spec {
+// withOwnRun returns a command of the table with the function that runs it at this peer.
+func (t *Table) withOwnRun(spec *app.Spec) *app.Spec {
 	if t.runs == nil {
 		return spec
 	}

@@ -23,15 +23,15 @@ const (
 	waitsShown  = 6  // different stacks
 )
 
-// frame is a call in a stack trace. place is FILE:LINE.
-type frame struct{ function, place string }
+// stackFrame is a call in a stack trace. place is FILE:LINE.
+type stackFrame struct{ function, fileLine string }
 
-func (f frame) String() string {
-	return f.place + "  " + f.function[strings.LastIndex(f.function, "/")+1:]
+func (f stackFrame) String() string {
+	return f.fileLine + "  " + f.function[strings.LastIndex(f.function, "/")+1:]
 }
 
 // ownModule is the path of peerlab's module.
-var ownModule = strings.TrimSuffix(reflect.TypeFor[frame]().PkgPath(), "/internal/command")
+var ownModule = strings.TrimSuffix(reflect.TypeFor[stackFrame]().PkgPath(), "/internal/command")
 
 var mainModule = sync.OnceValue(func() string {
 	if info, ok := debug.ReadBuildInfo(); ok {
@@ -41,22 +41,22 @@ var mainModule = sync.OnceValue(func() string {
 })
 
 // in reports whether the function belongs to one of these packages, or to a package below them.
-func (f frame) in(paths ...string) bool {
+func (f stackFrame) in(paths ...string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool {
 		return strings.HasPrefix(f.function, path+".") || strings.HasPrefix(f.function, path+"/")
 	})
 }
 
-// users reports whether the frame is neither of Go, nor of peerlab, nor of a library.
-func (f frame) users() bool { return f.usersIn(mainModule()) }
+// isUserCode reports whether the frame is neither of Go, nor of peerlab, nor of a library.
+func (f stackFrame) isUserCode() bool { return f.isUserCodeIn(mainModule()) }
 
-// usersIn is users for a program with this main module.
-func (f frame) usersIn(module string) bool {
+// isUserCodeIn is users for a program with this main module.
+func (f stackFrame) isUserCodeIn(module string) bool {
 	if f.in(ownModule) {
 		return f.in(ownModule+"/examples", ownModule+"/cmd", ownModule+"/integration")
 	}
 	host, _, nested := strings.Cut(f.function, "/")
-	return f.in("main", module) || nested && strings.Contains(host, ".") && !strings.Contains(f.place, "@v")
+	return f.in("main", module) || nested && strings.Contains(host, ".") && !strings.Contains(f.fileLine, "@v")
 }
 
 // UsersCall returns the innermost call of the user's code in a result of runtime.Callers, or false if it has none.
@@ -65,7 +65,7 @@ func UsersCall(calls []uintptr) (function, place string, found bool) {
 	for frames, more := runtime.CallersFrames(calls), true; more; {
 		var next runtime.Frame
 		next, more = frames.Next()
-		if f := (frame{next.Function, next.File}); next.Function != "" && f.users() {
+		if f := (stackFrame{next.Function, next.File}); next.Function != "" && f.isUserCode() {
 			return path.Base(next.Function), fmt.Sprintf("%s:%d", next.File, next.Line), true
 		}
 	}
@@ -79,7 +79,7 @@ func UsersLine(calls, module string) (function, place string, found bool) {
 		if from, to := strings.Index(function, "["), strings.LastIndex(function, "]"); 0 <= from && from < to {
 			function = function[:from+1] + "..." + function[to:] // as Go prints type arguments
 		}
-		if (frame{function, place}).usersIn(module) {
+		if (stackFrame{function, place}).isUserCodeIn(module) {
 			return path.Base(function), place, true
 		}
 	}
@@ -87,29 +87,29 @@ func UsersLine(calls, module string) (function, place string, found bool) {
 }
 
 // framesOf parses the stack of one goroutine.
-func framesOf(stack string) (frames []frame) {
+func framesOf(stack string) (frames []stackFrame) {
 	lines := strings.Split(stack, "\n")
 	for i, line := range lines[1:] {
 		args := strings.LastIndex(lines[i], "(")
 		if place, ok := strings.CutPrefix(line, "\t"); ok && args > 0 && !strings.HasPrefix(lines[i], "created by ") {
 			place, _, _ = strings.Cut(place, " +0x")
-			frames = append(frames, frame{lines[i][:args], place})
+			frames = append(frames, stackFrame{lines[i][:args], place})
 		}
 	}
 	return frames
 }
 
-// usersPart returns the frames from the first to the last one of the user, or of these packages.
-func usersPart(frames []frame, packages ...string) []frame {
-	users := func(f frame) bool { return f.users() || f.in(packages...) }
+// userFrames returns the frames from the first to the last one of the user, or of these packages.
+func userFrames(frames []stackFrame, packages ...string) []stackFrame {
+	users := func(f stackFrame) bool { return f.isUserCode() || f.in(packages...) }
 	for len(frames) > 0 && !users(frames[len(frames)-1]) {
 		frames = frames[:len(frames)-1]
 	}
 	return frames[max(0, slices.IndexFunc(frames, users)):]
 }
 
-func showFrames(frames []frame) []string {
-	lines := phrase.Each(frames[:min(len(frames), framesShown)], frame.String)
+func showFrames(frames []stackFrame) []string {
+	lines := phrase.Each(frames[:min(len(frames), framesShown)], stackFrame.String)
 	if more := len(frames) - len(lines); more > 0 {
 		lines = append(lines, "… and "+phrase.Counted(more, "more call"))
 	}
@@ -120,15 +120,15 @@ func showFrames(frames []frame) []string {
 // user's code, or at the panic if the stack has no such code.
 func PanicLines(stack string) []string {
 	frames := framesOf(stack)
-	frames = frames[slices.IndexFunc(frames, func(f frame) bool { return f.function == "panic" })+1:]
-	if users := usersPart(frames); len(users) > 0 {
+	frames = frames[slices.IndexFunc(frames, func(f stackFrame) bool { return f.function == "panic" })+1:]
+	if users := userFrames(frames); len(users) > 0 {
 		frames = users
 	}
 	return showFrames(frames)
 }
 
 // CallLines returns a line for each call in a stack. Unlike the stack, they have no IDs and addresses.
-func CallLines(stack string) []string { return phrase.Each(framesOf(stack), frame.String) }
+func CallLines(stack string) []string { return phrase.Each(framesOf(stack), stackFrame.String) }
 
 // WaitLines says where the user's goroutines are in these stacks. Commands come first, and equal
 // stacks appear once. The given packages count as the user's, too.
@@ -140,7 +140,7 @@ func WaitLines(stacks string, packages ...string) (lines []string) {
 	for _, stack := range all {
 		frames := framesOf(stack)
 		state, bubble := stateOf(stack)
-		users := usersPart(frames, packages...)
+		users := userFrames(frames, packages...)
 		if len(users) == 0 || users[0].function == "main.main" || bubble != ownBubble {
 			continue
 		}
@@ -168,10 +168,10 @@ func WaitLines(stacks string, packages ...string) (lines []string) {
 func StackLines(stacks []string) []string {
 	var users, others []string
 	for _, stack := range stacks {
-		frames := slices.DeleteFunc(framesOf(stack), func(f frame) bool { return f.in("runtime", "internal") })
+		frames := slices.DeleteFunc(framesOf(stack), func(f stackFrame) bool { return f.in("runtime", "internal") })
 		list := &others
-		if first := slices.IndexFunc(frames, frame.users); first >= 0 {
-			list, frames = &users, frames[max(0, first-framesShown/2):first+len(usersPart(frames))]
+		if first := slices.IndexFunc(frames, stackFrame.isUserCode); first >= 0 {
+			list, frames = &users, frames[max(0, first-framesShown/2):first+len(userFrames(frames))]
 		}
 		state, _ := stateOf(stack)
 		text := fmt.Sprintf("goroutine [%s] at\n  %s", state, strings.Join(showFrames(frames), "\n  "))

@@ -300,7 +300,7 @@ func contains(offers []app.Suggestion, text string) bool {
 // few.
 func TestSynopsisOfValues(t *testing.T) {
 	t.Parallel()
-	many := make([]string, mostValues+1)
+	many := make([]string, maxSynopsisValues+1)
 	for i := range many {
 		many[i] = fmt.Sprint("v", i)
 	}

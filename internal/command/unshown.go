@@ -15,15 +15,15 @@ type Unshown struct {
 	Fields, Struct bool
 }
 
-// conversion is the latest result that app.Func has converted during a command.
-type conversion struct {
+// resultRecorder is the latest result that app.Func has converted during a command.
+type resultRecorder struct {
 	mu     sync.Mutex
 	shown  any
 	result valuetext.Result
 }
 
 // listen returns the context for the command.
-func (c *conversion) listen(ctx context.Context) context.Context {
+func (c *resultRecorder) listen(ctx context.Context) context.Context {
 	return context.WithValue(ctx, valuetext.ListenerKey{}, func(shown any, result valuetext.Result) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
@@ -33,7 +33,7 @@ func (c *conversion) listen(ctx context.Context) context.Context {
 
 // unshown describes the result of the command, which is given as JSON. It returns nothing if the
 // command has replaced the converted result by another.
-func (c *conversion) unshown(result string) (u Unshown) {
+func (c *resultRecorder) unshown(result string) (u Unshown) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.result.Ambiguous && !c.result.HidesFields {

@@ -54,7 +54,7 @@ func (t *Table) WithExactArguments(words []Word) []Word {
 	if spec == nil {
 		return words
 	}
-	args, _ := arguments(spec, words[n:])
+	args, _ := assignArguments(spec, words[n:])
 	for _, a := range args { // their words are parts of words
 		switch w := &a.words[0]; {
 		case a.param == nil || a.flag:

@@ -13,7 +13,7 @@ import (
 
 // Commands returns "config show", "config set", "config save" and "config load".
 func (r *Runtime) Commands() []app.Spec {
-	c := commands{runtime: r, table: r.table, group: "config", of: "the configuration"}
+	c := commands{runtime: r, table: r.table, group: "config", subject: "the configuration"}
 	return []app.Spec{c.show(), c.set(), c.save(), c.load()}
 }
 
@@ -21,16 +21,16 @@ func (r *Runtime) Commands() []app.Spec {
 // parameter "of" describes the fields in help texts, such as "the timings of membership". alias is
 // a second name of the group.
 func (r *Runtime) CommandsFor(group, alias, of string, keys []string) []app.Spec {
-	c := commands{runtime: r, table: r.table.part(keys), group: group, alias: alias, of: of}
+	c := commands{runtime: r, table: r.table.subset(keys), group: group, alias: alias, subject: of}
 	return []app.Spec{c.show(), c.save(), c.load()}
 }
 
 // commands makes the commands for a part of the table.
 type commands struct {
-	runtime   *Runtime
-	table     *Table
-	group, of string
-	alias     string // the old name of the group, or ""
+	runtime        *Runtime
+	table          *Table
+	group, subject string
+	alias          string // the old name of the group, or ""
 }
 
 // spec gives a command its names, such as "config show" and "showconfig".
@@ -84,7 +84,7 @@ func (c commands) offers(before []string) []app.Suggestion {
 
 func (c commands) show() app.Spec {
 	return c.spec("show", app.Spec{
-		Summary: "show " + c.of + ", or one field",
+		Summary: "show " + c.subject + ", or one field",
 		Detail:  "Secrets stay hidden: only the names of their files are shown.",
 		Example: c.group + " show --origin",
 		Params:  []app.Param{{Name: "field", Kind: app.Word, Optional: true, Complete: c.fields}},
@@ -125,7 +125,7 @@ func (c commands) showField(values Values, key string) (any, error) {
 
 func (c commands) set() app.Spec {
 	return c.spec("set", app.Spec{
-		Summary: "change one field of " + c.of,
+		Summary: "change one field of " + c.subject,
 		Detail:  "The column LIVE of " + c.group + " show shows which fields can change while the peer runs.",
 		Example: c.group + " set log-level debug",
 		Params: []app.Param{
@@ -156,7 +156,7 @@ func (c commands) set() app.Spec {
 func (c commands) save() app.Spec {
 	return c.spec("save", app.Spec{
 		Local:   true,
-		Summary: "save " + c.of + " to a file that only you can read",
+		Summary: "save " + c.subject + " to a file that only you can read",
 		Detail: "Without a file name, it writes " + c.group + ".yaml. The file has only the fields that differ from their defaults.\n" +
 			"An existing file is overwritten only if it is a configuration, or with --force.",
 		Example: c.group + " save peer.yaml",

@@ -31,10 +31,10 @@ func Single(key string, get func() string, set func(value string) error) Target 
 
 // Runtime has the values of a running role. Its methods may be called from any goroutine.
 type Runtime struct {
-	table   *Table
-	started func() bool
-	targets []Target
-	of      map[string]*Target // by key
+	table       *Table
+	started     func() bool
+	targets     []Target
+	targetByKey map[string]*Target // by key
 
 	mu     sync.Mutex             // held while values change
 	values atomic.Pointer[Values] // without the changes by other commands
@@ -43,10 +43,10 @@ type Runtime struct {
 // NewRuntime returns a Runtime for a role that already uses the values v. started reports whether
 // membership runs, so that fields with WhileStopped cannot change.
 func NewRuntime(v Values, started func() bool, targets ...Target) *Runtime {
-	r := &Runtime{table: v.table, started: started, targets: targets, of: map[string]*Target{}}
+	r := &Runtime{table: v.table, started: started, targets: targets, targetByKey: map[string]*Target{}}
 	for i, t := range targets {
 		for _, key := range t.Keys {
-			r.of[key] = &targets[i]
+			r.targetByKey[key] = &targets[i]
 		}
 	}
 	r.values.Store(&v)
@@ -57,7 +57,7 @@ func NewRuntime(v Values, started func() bool, targets ...Target) *Runtime {
 func (r *Runtime) Values() Values {
 	values := *r.values.Load()
 	for _, f := range r.table.fields { // a field comes before the fields that inherit from it
-		t, last := r.of[f.Key], values.Get(f.Key)
+		t, last := r.targetByKey[f.Key], values.Get(f.Key)
 		if t == nil {
 			continue
 		}
@@ -98,7 +98,7 @@ func (r *Runtime) Apply(settings Settings, strict bool) ([]Change, error) {
 			continue
 		}
 		if was := before.Get(f.Key); value.Text != was {
-			later := r.later(f, value.Text)
+			later := r.restartHint(f, value.Text)
 			if strict && later != "" {
 				return nil, fmt.Errorf("%s: needs restart: %s", f.Key, later)
 			}
@@ -120,10 +120,10 @@ func (r *Runtime) Apply(settings Settings, strict bool) ([]Change, error) {
 	return changes, nil
 }
 
-// later says how to change a field that cannot change now. It returns "" for other fields.
-func (r *Runtime) later(f Field, value string) string {
+// restartHint says how to change a field that cannot change now. It returns "" for other fields.
+func (r *Runtime) restartHint(f Field, value string) string {
 	switch {
-	case r.of[f.Key] == nil:
+	case r.targetByKey[f.Key] == nil:
 		return fmt.Sprintf("use --%s=%s, or set it in the configuration file", f.Key, command.Quote(value))
 	case f.Live == WhileStopped && r.started():
 		return "member leave, then this again, then init"

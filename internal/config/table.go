@@ -17,8 +17,8 @@ type Table struct {
 	fields []Field
 	// check finds values that do not fit together. It joins the errors. Each error begins
 	// with a key.
-	check func(get func(key string) string) error
-	parts sync.Map // see part
+	check   func(get func(key string) string) error
+	subsets sync.Map // see part
 }
 
 // New makes a table of fields. check finds valid values that do not fit together; it may be nil.
@@ -43,13 +43,13 @@ func (t *Table) Keys() []string {
 	return phrase.Each(t.fields, func(f Field) string { return f.Key })
 }
 
-// part returns a table of some fields. Thousands of simulated peers may share a table, and then share its parts.
-func (t *Table) part(keys []string) *Table {
+// subset returns a table of some fields. Thousands of simulated peers may share a table, and then share its parts.
+func (t *Table) subset(keys []string) *Table {
 	name := strings.Join(keys, " ")
-	part, ok := t.parts.Load(name)
+	part, ok := t.subsets.Load(name)
 	if !ok {
 		others := func(f Field) bool { return !slices.Contains(keys, f.Key) }
-		part, _ = t.parts.LoadOrStore(name, &Table{role: t.role, fields: slices.DeleteFunc(slices.Clone(t.fields), others)})
+		part, _ = t.subsets.LoadOrStore(name, &Table{role: t.role, fields: slices.DeleteFunc(slices.Clone(t.fields), others)})
 	}
 	return part.(*Table) //nolint:forcetypeassert // parts has nothing else
 }

@@ -59,9 +59,9 @@ func (s Settings) set(f Field, text string, layer Layer, from string) error {
 	return err
 }
 
-// leastTypo is the length of the shortest name that can be a misspelt variable. Shorter names, such
+// minTypoLength is the length of the shortest name that can be a misspelt variable. Shorter names, such
 // as PEERLAB_HOME and PEERLAB_NAME, are similar by chance.
-const leastTypo = len(EnvPrefix) + 6
+const minTypoLength = len(EnvPrefix) + 6
 
 // FromEnvironment reads the variables of the fields. environ has the form of os.Environ. Empty
 // variables are ignored. Unknown ones are only an error if they look like a misspelt field, because
@@ -80,7 +80,7 @@ func (t *Table) FromEnvironment(environ []string) (Settings, error) {
 		case text == "" || name == ConfigEnv || !strings.HasPrefix(name, EnvPrefix):
 		case known:
 			texts[key] = text
-		case len(name) >= leastTypo:
+		case len(name) >= minTypoLength:
 			if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(keys))); near != "" {
 				errs = append(errs, fmt.Errorf("%s: unknown setting%s", name, near))
 			}

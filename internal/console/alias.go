@@ -47,7 +47,7 @@ func (s *Session) expandWith(aliases map[string]string, line string) (string, er
 		if !ok || len(words) > 1 && words[1].Raw == "=" {
 			return line, nil
 		}
-		if _, _, known := table.Free(words); known { // "member list" stays a command even if "member" is an alias
+		if _, _, known := table.FindFreeText(words); known { // "member list" stays a command even if "member" is an alias
 			return line, nil
 		}
 		end := from + words[0].Col - 1 + len(words[0].Raw)

@@ -91,11 +91,11 @@ type statementParts struct {
 func (s *Session) splitStatement(words []command.Word) statementParts {
 	table := s.Engine.Commands()
 	p := statementParts{words: words}
-	p.free, p.text, p.known = table.Free(words)
+	p.free, p.text, p.known = table.FindFreeText(words)
 	textAfterName := p.known && p.free == 1 // in "say = x", the = is part of the text
 	if len(words) > 1 && words[1].Raw == "=" && command.IsName(words[0].Raw) && !textAfterName {
 		p.variable, p.words = words[0].Raw, words[2:]
-		p.free, p.text, p.known = table.Free(p.words)
+		p.free, p.text, p.known = table.FindFreeText(p.words)
 	}
 	for i := 1; i < p.free; i++ {
 		if slices.Contains([]string{"|", ">", ">>"}, p.words[i].Raw) {

@@ -28,8 +28,8 @@ const (
 var (
 	// ownStart matches the time and the level with which peerlab's own program begins a line.
 	ownStart = regexp.MustCompile(`^\d\d:\d\d:\d\d ([A-Z]{3}) `)
-	// levelPlaces match the name of the level in the usual formats of other programs.
-	levelPlaces = sync.OnceValue(func() []*regexp.Regexp {
+	// levelPatterns match the name of the level in the usual formats of other programs.
+	levelPatterns = sync.OnceValue(func() []*regexp.Regexp {
 		return []*regexp.Regexp{
 			regexp.MustCompile(lineHead + levelName + `\b`),
 			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + ` *[\]\t]`),
@@ -67,7 +67,7 @@ func LevelOf(line string) (level, text string) {
 			return level, line
 		}
 	}
-	for _, place := range levelPlaces() {
+	for _, place := range levelPatterns() {
 		if m := place.FindStringSubmatch(line); m != nil {
 			return LevelNamed(m[1]), line
 		}

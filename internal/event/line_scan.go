@@ -14,14 +14,14 @@ import (
 // prefix, a NaN or a missing end, and take every word of prose for a key.
 
 const (
-	// deepest is the number of nested objects whose fields get names. A deeper object is one value.
-	deepest = 8
+	// maxNesting is the number of nested objects whose fields get names. A deeper object is one value.
+	maxNesting = 8
 	// longestPrefix limits the name of such an object, which each of its fields repeats.
 	longestPrefix = 200
 )
 
-// scanner reads a line from left to right.
-type scanner struct {
+// lineScanner reads a line from left to right.
+type lineScanner struct {
 	rest   string
 	fields map[string]string
 }
@@ -33,7 +33,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil
 	}
-	s := scanner{rest: line, fields: map[string]string{}}
+	s := lineScanner{rest: line, fields: map[string]string{}}
 	var (
 		afterWord, endsInPair, triedJSON bool
 		inMessage                        bool // whether a plain word comes before the first pair
@@ -46,7 +46,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 		word, _, _ := strings.Cut(s.rest, " ")
 		if at := strings.IndexByte(word, '{'); at >= 0 && !triedJSON && beginsObject(s.rest[at:]) {
 			triedJSON = true
-			inner := scanner{rest: s.rest[at:], fields: map[string]string{}}
+			inner := lineScanner{rest: s.rest[at:], fields: map[string]string{}}
 			if inner.object("", 1); first && at == 0 || !inner.more() {
 				maps.Copy(s.fields, inner.fields)
 				return s.fields
@@ -73,16 +73,16 @@ func isPlain(word string) bool {
 func beginsObject(text string) bool { return strings.HasPrefix(strings.TrimLeft(text[1:], " "), `"`) }
 
 // more skips blanks, and reports whether anything is left.
-func (s *scanner) more() bool {
+func (s *lineScanner) more() bool {
 	s.rest = strings.TrimLeft(s.rest, " ")
 	return s.rest != ""
 }
 
 // next reports whether a sign follows.
-func (s *scanner) next(sign byte) bool { return s.more() && s.rest[0] == sign }
+func (s *lineScanner) next(sign byte) bool { return s.more() && s.rest[0] == sign }
 
 // skip skips a sign, and reports whether it was there.
-func (s *scanner) skip(sign byte) bool {
+func (s *lineScanner) skip(sign byte) bool {
 	found := s.next(sign)
 	if found {
 		s.rest = s.rest[1:]
@@ -91,7 +91,7 @@ func (s *scanner) skip(sign byte) bool {
 }
 
 // pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the first key.
-func (s *scanner) pair() bool {
+func (s *lineScanner) pair() bool {
 	end := strings.IndexAny(s.rest, `= "{`)
 	if end < 0 || s.rest[end] != '=' {
 		return false
@@ -116,7 +116,7 @@ var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 
 // pairValue reads a value of logfmt. Some loggers write [a b] without quotes, and others [10,20). So brackets
 // hold words together only if they are closed, and the first word is no such interval.
-func (s *scanner) pairValue() (value string) {
+func (s *lineScanner) pairValue() (value string) {
 	if strings.HasPrefix(s.rest, "'") {
 		if m := pythonText.FindStringSubmatch(s.rest); m != nil {
 			s.rest = s.rest[len(m[0]):]
@@ -124,8 +124,8 @@ func (s *scanner) pairValue() (value string) {
 		}
 	}
 	word, after, _ := strings.Cut(s.rest, " ")
-	if n := enclosed(s.rest); n > len(word) && word[0] != '"' {
-		closed := enclosed(s.rest[:n]+" ") == n
+	if n := enclosedLength(s.rest); n > len(word) && word[0] != '"' {
+		closed := enclosedLength(s.rest[:n]+" ") == n
 		if !closed || strings.Count(word, ")") > strings.Count(word, "(") {
 			s.rest = after
 			return word
@@ -136,7 +136,7 @@ func (s *scanner) pairValue() (value string) {
 }
 
 // object reads an object of JSON. If it is broken, object keeps the fields before that, and returns false.
-func (s *scanner) object(prefix string, depth int) bool {
+func (s *lineScanner) object(prefix string, depth int) bool {
 	s.skip('{')
 	for !s.skip('}') {
 		if !s.next('"') {
@@ -147,7 +147,7 @@ func (s *scanner) object(prefix string, depth int) bool {
 			return false
 		}
 		name := prefix + key
-		if s.next('{') && depth < deepest && len(name) < longestPrefix {
+		if s.next('{') && depth < maxNesting && len(name) < longestPrefix {
 			if !s.object(name+".", depth+1) {
 				return false
 			}
@@ -160,7 +160,7 @@ func (s *scanner) object(prefix string, depth int) bool {
 }
 
 // member reads the value of a field in JSON, unless the line breaks off in it.
-func (s *scanner) member(name string) bool {
+func (s *lineScanner) member(name string) bool {
 	value, quoted := s.value(" ,}")
 	if s.rest == "" {
 		return false
@@ -174,8 +174,8 @@ func (s *scanner) member(name string) bool {
 
 // value reads a text in quotes, a value in brackets, or else up to one of the signs in ends. Only quotes are
 // removed, so that 007 and 1e3 stay as they are.
-func (s *scanner) value(ends string) (value string, quoted bool) {
-	n := enclosed(s.rest)
+func (s *lineScanner) value(ends string) (value string, quoted bool) {
+	n := enclosedLength(s.rest)
 	if quoted = strings.HasPrefix(s.rest, `"`); !quoted {
 		if more := strings.IndexAny(s.rest[n:], ends); more >= 0 {
 			n += more
@@ -189,9 +189,9 @@ func (s *scanner) value(ends string) (value string, quoted bool) {
 	return value, quoted
 }
 
-// enclosed returns the length of the quotes or brackets with which a text begins, or 0. If they are not
+// enclosedLength returns the length of the quotes or brackets with which a text begins, or 0. If they are not
 // closed, it returns the length of the text.
-func enclosed(text string) int {
+func enclosedLength(text string) int {
 	depth, inQuotes := 0, false
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {

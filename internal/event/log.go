@@ -37,7 +37,7 @@ type Log struct {
 	last   uint64           // guarded by mu; seq of the newest event
 	bytes  int              // guarded by mu; the size of events
 	more   chan struct{}    // guarded by mu; closed and replaced at each event
-	trace  trace            // guarded by mu
+	trace  traceBuffer      // guarded by mu
 }
 
 // New returns an empty log for the named node. It keeps the newest events, up to keep.

@@ -22,13 +22,13 @@ const (
 const TraceHeader = "peerlab-trace-messages"
 
 const (
-	// mostTraced is how many events about messages a log traces. It only counts further ones.
-	mostTraced = 100_000
+	// maxTraced is how many events about messages a log traces. It only counts further ones.
+	maxTraced = 100_000
 	// batchWait is how long events about packets wait for others, so that they travel together.
 	batchWait = 100 * time.Millisecond
-	// aftermath is the time after a logged event in which packets do not wait. A fault that follows
+	// flushWindow is the time after a logged event in which packets do not wait. A fault that follows
 	// the event may kill the peer.
-	aftermath = time.Millisecond
+	flushWindow = time.Millisecond
 	// viewBytes limits the view of a message's content.
 	viewBytes = 160
 )
@@ -73,17 +73,17 @@ func View(content []byte) string {
 	return view
 }
 
-// trace has the events about messages until a coordinator gets them. They are not part of the log.
-type trace struct {
+// traceBuffer has the events about messages until a coordinator gets them. They are not part of the log.
+type traceBuffer struct {
 	take     func(*eventv1.Event) // see TraceTo; may be nil
 	discards bool
-	waiting  []traced
+	waiting  []tracedEvent
 	count    int
 	leftOut  uint64
 	timer    *time.Timer // ends batchWait; nil if it does not run
 }
 
-type traced struct {
+type tracedEvent struct {
 	event *eventv1.Event
 	after uint64 // the seq of the log's newest event at that time
 }
@@ -129,13 +129,13 @@ func (l *Log) Trace(e *eventv1.Event) {
 		return
 	}
 	t, urgent := &l.trace, false
-	if t.count++; t.count > mostTraced {
+	if t.count++; t.count > maxTraced {
 		t.leftOut++
 	} else {
 		l.stamp(e)
-		t.waiting = append(t.waiting, traced{e, l.last})
+		t.waiting = append(t.waiting, tracedEvent{e, l.last})
 		urgent = TracedVia(e) != ViaPacket ||
-			len(l.events) > 0 && e.GetMonoNs()-l.events[len(l.events)-1].GetMonoNs() < int64(aftermath)
+			len(l.events) > 0 && e.GetMonoNs()-l.events[len(l.events)-1].GetMonoNs() < int64(flushWindow)
 	}
 	if urgent {
 		l.wake()
@@ -169,7 +169,7 @@ func (r *Reader) Take(most int) (b Batch) {
 	for len(b.Events) < most {
 		if len(t.waiting) > 0 && t.waiting[0].after < r.next {
 			b.Events = append(b.Events, t.waiting[0].event)
-			t.waiting[0], t.waiting = traced{}, t.waiting[1:]
+			t.waiting[0], t.waiting = tracedEvent{}, t.waiting[1:]
 			continue
 		}
 		e, missed := r.advance()

@@ -50,10 +50,10 @@ func TestTrace(t *testing.T) {
 		if want := []string{ViaPacket, "", ViaSend}; !slices.Equal(got, want) || l.Last() != 1 {
 			t.Errorf("got %q and %d logged events, want %q and 1", got, l.Last(), want)
 		}
-		for e, n := sentVia(ViaPacket), 0; n < mostTraced; n++ {
+		for e, n := sentVia(ViaPacket), 0; n < maxTraced; n++ {
 			l.Trace(e)
 		}
-		if b := r.Take(mostTraced); len(b.Events) != mostTraced-2 || b.LeftOut != 2 || b.Missed != 0 {
+		if b := r.Take(maxTraced); len(b.Events) != maxTraced-2 || b.LeftOut != 2 || b.Missed != 0 {
 			t.Errorf("got %d events, %d left out and %d missed, want only 2 left out", len(b.Events), b.LeftOut, b.Missed)
 		}
 	})

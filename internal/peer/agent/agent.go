@@ -24,10 +24,10 @@ import (
 )
 
 const (
-	// batch is the maximum number of events in one message.
-	batch = 256
-	// farewell limits how long the agent waits for the coordinator to receive its last messages.
-	farewell = 2 * time.Second
+	// maxBatch is the maximum number of events in one message.
+	maxBatch = 256
+	// drainTimeout limits how long the agent waits for the coordinator to receive its last messages.
+	drainTimeout = 2 * time.Second
 )
 
 // An Option changes what Attach does.
@@ -53,7 +53,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	}
 	a := &agent{
 		stream: stream, exec: exec, log: log, waitLines: WaitLines,
-		sending: make(chan struct{}, 1), cancels: map[uint64]func(){}, looks: map[string]int{},
+		sending: make(chan struct{}, 1), cancels: map[uint64]func(){}, stackDumps: map[string]int{},
 	}
 	for _, set := range options {
 		set(a)
@@ -61,7 +61,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	a.work, a.stop = context.WithCancelCause(ctx)
 	defer a.stop(nil)
 	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Hello{Hello: hello}})
-	if err := a.admitted(ctx); err != nil {
+	if err := a.awaitAdmission(ctx); err != nil {
 		return false, err
 	}
 	if a.attached != nil {
@@ -71,7 +71,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	exec.Panics.Forward(func(p command.Panic) bool { return streamCtx.Err() == nil && a.sendPanic(p) })
 	var sending sync.WaitGroup
 	sending.Go(a.sendEvents)
-	context.AfterFunc(a.work, func() { time.AfterFunc(farewell, giveUp) })
+	context.AfterFunc(a.work, func() { time.AfterFunc(drainTimeout, giveUp) })
 	a.receive()
 	giveUp()
 	sending.Wait()
@@ -102,18 +102,18 @@ type agent struct {
 
 	onlyIfStuck func(step uint64) bool // may be nil; see StackOnlyIfStuck
 
-	sending chan struct{} // full during each Send; waiting for a mutex would stop virtual time
-	closed  bool          // guarded by sending; set by CloseSend
-	running sync.WaitGroup
-	looks   map[string]int // only for receive; see looksPerCommand
+	sending    chan struct{} // full during each Send; waiting for a mutex would stop virtual time
+	closed     bool          // guarded by sending; set by CloseSend
+	running    sync.WaitGroup
+	stackDumps map[string]int // only for receive; see looksPerCommand
 
 	mu       sync.Mutex
 	stopping bool              // guarded by mu; whether to reject new commands
 	cancels  map[uint64]func() // guarded by mu; the running commands
 }
 
-// admitted waits for the header of the stream, which means that the coordinator accepts the peer.
-func (a *agent) admitted(ctx context.Context) error {
+// awaitAdmission waits for the header of the stream, which means that the coordinator accepts the peer.
+func (a *agent) awaitAdmission(ctx context.Context) error {
 	md, err := a.stream.Header()
 	if md != nil && err == nil {
 		if len(md.Get(event.TraceHeader)) > 0 {
@@ -174,7 +174,7 @@ func (a *agent) run(r *testcoordv1.Run) {
 		if a.work.Err() != nil && o.Err != nil {
 			return // the peer is ending, so this is not a failure of the command
 		}
-		a.tellPanic(r, &o)
+		a.reportCommandPanic(r, &o)
 		done := doneOf(o)
 		done.Step, done.EventSeq = step, a.log.Last()
 		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Done{Done: done}})
@@ -185,7 +185,7 @@ func (a *agent) run(r *testcoordv1.Run) {
 }
 
 // maxResult limits the result of a command. A message above gRPC's limit of 4 MiB would end the stream.
-const maxResult = 4<<20 - 2*chunk
+const maxResult = 4<<20 - 2*maxChunk
 
 // doneOf returns the message for an outcome. Its texts are valid UTF-8 and small enough for gRPC.
 func doneOf(o command.Outcome) *testcoordv1.Done {
@@ -202,8 +202,8 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 	}
 	if o.Err != nil {
 		text := cmp.Or(o.Err.Error(), "the command failed")
-		if len(text) > chunk {
-			text = text[:chunk] + "…"
+		if len(text) > maxChunk {
+			text = text[:maxChunk] + "…"
 		}
 		done.Error = strings.ToValidUTF8(text, "\ufffd")
 	}
@@ -232,7 +232,7 @@ func (a *agent) sendEvents() {
 		a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Events{Events: m}})
 	}
 	for ended := false; ; {
-		b := r.Take(batch)
+		b := r.Take(maxBatch)
 		if len(b.Events) > 0 || b.LeftOut > 0 {
 			send(&testcoordv1.Events{Missed: b.Missed, LeftOut: b.LeftOut, Events: b.Events})
 			continue
@@ -269,12 +269,12 @@ type output struct {
 	step  uint64
 }
 
-// chunk is the maximum size of the output in one message. It is far below gRPC's limit of 4 MiB.
-const chunk = 256 << 10
+// maxChunk is the maximum size of the output in one message. It is far below gRPC's limit of 4 MiB.
+const maxChunk = 256 << 10
 
 func (o output) Write(b []byte) (int, error) {
 	for text := strings.ToValidUTF8(string(b), "\ufffd"); text != ""; {
-		n := min(len(text), chunk)
+		n := min(len(text), maxChunk)
 		for n < len(text) && !utf8.RuneStart(text[n]) {
 			n--
 		}

@@ -28,7 +28,7 @@ func (s *sentText) Send(m *testcoordv1.AttachRequest) error {
 // TestLongOutput checks that no character is lost where a long output is split.
 func TestLongOutput(t *testing.T) {
 	t.Parallel()
-	s, want := &sentText{}, strings.Repeat("€", chunk)
+	s, want := &sentText{}, strings.Repeat("€", maxChunk)
 	if n, err := (output{agent: &agent{stream: s, sending: make(chan struct{}, 1)}}).Write([]byte(want)); n != len(want) || err != nil {
 		t.Errorf("Write returned %d and %v, want %d", n, err, len(want))
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// looksPerCommand limits how often the agent reads all stacks before it cancels a command of one
+	// dumpsPerCommand limits how often the agent reads all stacks before it cancels a command of one
 	// name. That is slow, and a workload may cancel thousands.
-	looksPerCommand = 3
+	dumpsPerCommand = 3
 	// stuckAfter is how long a cancelled command may run before the agent reads all stacks in any
 	// case. The coordinator waits twice as long.
 	stuckAfter = time.Second
@@ -42,7 +42,7 @@ func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <
 	dumpStacks := func() { a.sendStack(r, a.waitLines()) }
 	return func() {
 		defer cancel()
-		if a.takeEarlyLook(r) {
+		if a.claimEarlyDump(r) {
 			dumpStacks()
 			return
 		}
@@ -56,23 +56,23 @@ func (a *agent) canceller(r *testcoordv1.Run, cancel context.CancelFunc, ended <
 	}
 }
 
-// takeEarlyLook reports whether to read the stacks before a command is cancelled, and counts that
+// claimEarlyDump reports whether to read the stacks before a command is cancelled, and counts that
 // dump.
-func (a *agent) takeEarlyLook(r *testcoordv1.Run) bool {
+func (a *agent) claimEarlyDump(r *testcoordv1.Run) bool {
 	if a.onlyIfStuck != nil && a.onlyIfStuck(r.GetStep()) {
 		return false
 	}
 	call, _ := a.exec.Table.Parse(r.GetLine())
-	if call == nil || a.looks[call.Spec.Name] >= looksPerCommand {
+	if call == nil || a.stackDumps[call.Spec.Name] >= dumpsPerCommand {
 		return false
 	}
-	a.looks[call.Spec.Name]++
+	a.stackDumps[call.Spec.Name]++
 	return true
 }
 
-// tellPanic sends the stack of a command that panicked. A quiet command has no step that could show
+// reportCommandPanic sends the stack of a command that panicked. A quiet command has no step that could show
 // the stack, so its error gets the first line.
-func (a *agent) tellPanic(r *testcoordv1.Run, o *command.Outcome) {
+func (a *agent) reportCommandPanic(r *testcoordv1.Run, o *command.Outcome) {
 	p, ok := errors.AsType[*command.PanicError](o.Err)
 	if !ok {
 		return
@@ -93,7 +93,7 @@ func (a *agent) sendStack(r *testcoordv1.Run, lines []string) {
 func (a *agent) sendPanic(p command.Panic) bool {
 	return a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Panic{Panic: &testcoordv1.Panic{
 		Step: p.Step, Callback: p.Callback,
-		Value: strings.ToValidUTF8(p.Value[:min(len(p.Value), chunk)], "\ufffd"),
+		Value: strings.ToValidUTF8(p.Value[:min(len(p.Value), maxChunk)], "\ufffd"),
 		Stack: strings.ToValidUTF8(strings.Join(command.PanicLines(string(p.Stack)), "\n"), "\ufffd"),
 	}}})
 }

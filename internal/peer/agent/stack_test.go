@@ -22,7 +22,7 @@ func TestStackOnlyIfStuck(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			looked, ended := false, make(chan struct{})
 			a := &agent{
-				stream: &sentText{}, exec: &command.Executor{Table: table}, sending: make(chan struct{}, 1), looks: map[string]int{},
+				stream: &sentText{}, exec: &command.Executor{Table: table}, sending: make(chan struct{}, 1), stackDumps: map[string]int{},
 				waitLines:   func() []string { looked = true; return nil },
 				onlyIfStuck: func(uint64) bool { return tt.applies },
 			}

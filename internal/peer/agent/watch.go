@@ -29,14 +29,14 @@ func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 		if early { // the command itself may cause the events
 			time.Sleep(pause / 4)
 		}
-		early = awaitNews(ctx, events, pause)
+		early = awaitActivity(ctx, events, pause)
 		start = time.Now()
 		return ctx.Err() == nil
 	})
 }
 
-// awaitNews reports whether a command ends or an application logs an event within a time.
-func awaitNews(ctx context.Context, events *event.Reader, limit time.Duration) bool {
+// awaitActivity reports whether a command ends or an application logs an event within a time.
+func awaitActivity(ctx context.Context, events *event.Reader, limit time.Duration) bool {
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	for ctx.Err() == nil {

@@ -87,7 +87,7 @@ func (s *Suite) TakesPipe(line string) bool {
 	if _, l = words.CutPeers(l); l.Is(0, "within") {
 		l = l.After(2)
 	}
-	free, _, known := s.parser.Table.Free(l.Words)
+	free, _, known := s.parser.Table.FindFreeText(l.Words)
 	return known && free == len(l.Words)
 }
 
