@@ -45,9 +45,9 @@ func (f Fault) Weakened(to Class, powerCuts bool) (weaker Fault, ok bool) {
 	switch {
 	case f.Kind != Kill || f.Class(powerCuts) <= to:
 	case to == ProcessKill:
-		f.Death = Death{Process: true, Writing: f.Writing}
+		f.KillOptions = KillOptions{Process: true, Writing: f.Writing}
 	default:
-		f.Kind, f.Death, f.Interruption = Stop, Death{}, Interruption{}
+		f.Kind, f.KillOptions, f.Interruption = Stop, KillOptions{}, Interruption{}
 	}
 	return f, f.Class(powerCuts) <= to
 }

@@ -43,20 +43,20 @@ func (g *Generator) diskFault(f Fault, peers []string) Fault {
 		if g.Length == 0 { // between steps, which allow for Longest: the last sync outlasts the fault
 			f.For = rounded(f.For / 2)
 		}
-		f.Delay = rounded(g.between(f.For/50, f.For))
+		f.Delay = rounded(g.logUniform(f.For/50, f.For))
 	case Corrupt:
 		f.For = 0
 	}
 	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(0.4) {
 		return f
 	}
-	at := f.At + f.For + g.between(time.Millisecond, 500*time.Millisecond)
+	at := f.At + f.For + g.logUniform(time.Millisecond, 500*time.Millisecond)
 	if f.Kind == Slow { // the peer may have answered before its sync has ended
 		at = f.At + g.upTo(f.For)
 	}
 	victims := f.Peers
 	if f.Kind != Corrupt { // the other peers may hold the only copies of the data
-		victims = g.victims(peers)
+		victims = g.pickVictims(peers)
 	}
 	g.planned = []plannedKill{{at, victims}}
 	return f

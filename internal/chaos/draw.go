@@ -10,14 +10,14 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// mostNamed is the largest number of peers that a fault names. Their names must fit into a line.
-const mostNamed = 50
+// maxNamedPeers is the largest number of peers that a fault names. Their names must fit into a line.
+const maxNamedPeers = 50
 
-// tornShare is the share of kills that are torn. The others lose more, which shows a missing sync best.
-const tornShare = 1.0 / 3
+// tornFraction is the share of kills that are torn. The others lose more, which shows a missing sync best.
+const tornFraction = 1.0 / 3
 
-// silentShare is the share of kills that are silent. The others are noticed at once, which leaves time for more faults.
-const silentShare = 1.0 / 4
+// silentFraction is the share of kills that are silent. The others are noticed at once, which leaves time for more faults.
+const silentFraction = 1.0 / 4
 
 // Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
 // If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
@@ -34,14 +34,14 @@ func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, a
 		faults, peers = g.choose(at, aim, free)
 	}
 	if len(faults) > 0 && !allowed(faults...) {
-		faults = g.smaller(faults[0], peers, allowed)
+		faults = g.smallerAllowed(faults[0], peers, allowed)
 	}
 	if len(faults) > 0 {
-		g.until = max(g.until, at+faults[0].For)
+		g.faultsEndAt = max(g.faultsEndAt, at+faults[0].For)
 	} else if !wasPlanned {
 		g.planned = nil // they belong to a fault that was refused
 	}
-	if len(faults) > 0 && g.brisk() {
+	if len(faults) > 0 && g.isRapid() {
 		g.planRestart(faults[0], aim != "", peers)
 		faults = append(faults, g.renewDelays(at, free[Latency])...)
 	}
@@ -60,7 +60,7 @@ func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault
 	if len(peers) == 0 {
 		return nil, nil
 	}
-	return []Fault{{Kind: Kill, Peers: peers, Death: g.death(), At: at, For: g.clipped(at, g.length(Kill))}}, peers
+	return []Fault{{Kind: Kill, Peers: peers, KillOptions: g.killOptions(), At: at, For: g.clipLength(at, g.pickLength(Kill))}}, peers
 }
 
 // choose returns faults of a random kind, and all peers that this kind can hit.
@@ -71,19 +71,19 @@ func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string)
 			return nil
 		}
 		return slices.DeleteFunc(phrase.Only(names, free[first]), func(name string) bool {
-			return k == Interrupt && len(g.phases(name)) == 0
+			return k == Interrupt && len(g.interruptiblePhases(name)) == 0
 		})
 	}
-	peers = g.shuffled(aim)
+	peers = g.shuffledPeers(aim)
 	candidates := peers
 	if aim != "" {
 		candidates = peers[:1]
 	}
-	kind, ok := g.kind(func(k Kind) bool { return len(possible(k, candidates)) > 0 })
+	kind, ok := g.pickKind(func(k Kind) bool { return len(possible(k, candidates)) > 0 })
 	if !ok {
 		return nil, nil
 	}
-	f := Fault{Kind: kind, At: at, For: g.clipped(at, g.length(kind))}
+	f := Fault{Kind: kind, At: at, For: g.clipLength(at, g.pickLength(kind))}
 	switch peers = possible(kind, peers); {
 	case kind == Interrupt:
 		return []Fault{g.interrupt(f, peers)}, peers
@@ -92,24 +92,24 @@ func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string)
 	case kind == Move:
 		return g.moves(f, peers), peers
 	case kind.OfNetwork():
-		return g.rules(f, peers), peers
+		return g.networkFaults(f, peers), peers
 	}
-	return []Fault{g.ofMachines(f, peers)}, peers
+	return []Fault{g.machineFault(f, peers)}, peers
 }
 
-// smaller returns an allowed fault like f, or none. It hits the first peers that it can: one for a
+// smallerAllowed returns an allowed fault like f, or none. It hits the first peers that it can: one for a
 // partition, and otherwise at most as many as f.
-func (g *Generator) smaller(f Fault, peers []string, allowed func(...Fault) bool) (found []Fault) {
+func (g *Generator) smallerAllowed(f Fault, peers []string, allowed func(...Fault) bool) (found []Fault) {
 	if g.Aimed {
 		peers = peers[:1]
 	}
 	var hit []string
-	for _, name := range peers[:min(len(peers), mostNamed)] {
+	for _, name := range peers[:min(len(peers), maxNamedPeers)] {
 		other := f
 		if f.Kind.splits() {
 			other.Rule.Groups = [][]string{{name}, {network.Others}}
 		} else {
-			other.Peers = g.sorted(append(hit, name))
+			other.Peers = g.inSuiteOrder(append(hit, name))
 		}
 		if !allowed(other) {
 			continue
@@ -121,8 +121,8 @@ func (g *Generator) smaller(f Fault, peers []string, allowed func(...Fault) bool
 	return found
 }
 
-// clipped returns the length of a fault that must be over when the chaos is, or when a rest begins.
-func (g *Generator) clipped(at, length time.Duration) time.Duration {
+// clipLength returns the length of a fault that must be over when the chaos is, or when a rest begins.
+func (g *Generator) clipLength(at, length time.Duration) time.Duration {
 	if from, _ := g.rest(); at >= g.restDue {
 		length = min(length, from-at)
 	}
@@ -132,12 +132,12 @@ func (g *Generator) clipped(at, length time.Duration) time.Duration {
 	return rounded(length)
 }
 
-// shuffled returns the peers in random order. A fault hits the first.
-func (g *Generator) shuffled(first string) []string {
+// shuffledPeers returns the peers in random order. A fault hits the first.
+func (g *Generator) shuffledPeers(first string) []string {
 	peers := slices.Clone(g.Peers)
 	g.random.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	if first == "" && (g.chance(0.4) || g.brisk() && g.chance(0.6)) {
-		first = g.actor
+	if first == "" && (g.chance(0.4) || g.isRapid() && g.chance(0.6)) {
+		first = g.lastActor
 	}
 	if i := slices.Index(peers, first); i > 0 {
 		peers[0], peers[i] = peers[i], peers[0]
@@ -145,16 +145,16 @@ func (g *Generator) shuffled(first string) []string {
 	return peers
 }
 
-// kind returns one of the possible kinds, by their weights. If there are few faults, kinds that have not
+// pickKind returns one of the possible kinds, by their weights. If there are few faults, kinds that have not
 // had their turn come first.
-func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
+func (g *Generator) pickKind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	total := 0.0
 	for _, k := range g.kinds {
 		if !possible(k) {
 			continue
 		}
 		weight := g.weights[k]
-		if g.sparing() || g.slow {
+		if g.fewFaults() || g.slow {
 			weight /= math.Pow(1+g.count[k], 2)
 		}
 		if total += weight; g.chance(weight / total) {
@@ -165,13 +165,13 @@ func (g *Generator) kind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	return chosen, total > 0
 }
 
-// ofMachines completes a fault that is not of the network.
-func (g *Generator) ofMachines(f Fault, peers []string) Fault {
+// machineFault completes a fault that is not of the network.
+func (g *Generator) machineFault(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
 	case Kill, Stop, Freeze:
-		if f.Peers = g.victims(peers); f.Kind == Kill {
-			f.Death = g.death()
+		if f.Peers = g.pickVictims(peers); f.Kind == Kill {
+			f.KillOptions = g.killOptions()
 		}
 	case Stall:
 		return g.stall(f, peers)
@@ -191,38 +191,38 @@ func (g *Generator) ofMachines(f Fault, peers []string) Fault {
 	return f
 }
 
-// victims returns the first of some peers, or several, and often all.
-func (g *Generator) victims(peers []string) []string {
-	if g.Aimed || !g.seldom(0.35) {
+// pickVictims returns the first of some peers, or several, and often all.
+func (g *Generator) pickVictims(peers []string) []string {
+	if g.Aimed || !g.lowYieldChance(0.35) {
 		return peers[:1]
 	}
 	n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
-	return g.sorted(peers[:min(n, mostNamed)])
+	return g.inSuiteOrder(peers[:min(n, maxNamedPeers)])
 }
 
-// death returns the words of a kill.
-func (g *Generator) death() Death {
+// killOptions returns the words of a kill.
+func (g *Generator) killOptions() KillOptions {
 	if g.Process {
-		return Death{Process: true}
+		return KillOptions{Process: true}
 	}
-	return Death{Torn: g.Tears && g.chance(tornShare), Silent: g.Silences && g.chance(silentShare)}
+	return KillOptions{Torn: g.Tears && g.chance(tornFraction), Silent: g.Silences && g.chance(silentFraction)}
 }
 
-// rules completes a fault of the network.
-func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
+// networkFaults completes a fault of the network.
+func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 	r, everywhere := network.Fault{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
-		r.Delay, everywhere = g.length(Latency), 0.1
+		r.Delay, everywhere = g.pickLength(Latency), 0.1
 		switch {
-		case g.brisk(): // renewDelays injects the next two forms
-		case !g.Real && g.seldom(0.25): // some messages come long after their time-outs, and the others overtake them
+		case g.isRapid(): // renewDelays injects the next two forms
+		case !g.Real && g.lowYieldChance(0.25): // some messages come long after their time-outs, and the others overtake them
 			// A real run may have peers of older releases, which do not know this form.
-			f.For = g.clipped(f.At, g.between(min(time.Second, g.longest()), g.longest()))
+			f.For = g.clipLength(f.At, g.logUniform(min(time.Second, g.longest()), g.longest()))
 			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), 0.5
 		case g.chance(0.35): // a time in which messages race
-			r.Delay, everywhere = rounded(g.between(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), 0.8
-			r.Jitter, f.For = r.Delay, max(f.For, g.clipped(f.At, g.upTo(g.longest())))
+			r.Delay, everywhere = rounded(g.logUniform(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), 0.8
+			r.Jitter, f.For = r.Delay, max(f.For, g.clipLength(f.At, g.upTo(g.longest())))
 		}
 		if g.Length == 0 { // between steps, which allow for Longest and no more
 			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/4)
@@ -238,8 +238,8 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
 	default:
-		if len(peers) > 3 && len(peers) <= mostNamed && !g.Aimed && g.chance(0.1) {
-			for _, r.Groups = range ring(peers) {
+		if len(peers) > 3 && len(peers) <= maxNamedPeers && !g.Aimed && g.chance(0.1) {
+			for _, r.Groups = range majorityRing(peers) {
 				f.Rule = r
 				out = append(out, f)
 			}
@@ -248,32 +248,32 @@ func (g *Generator) rules(f Fault, peers []string) (out []Fault) {
 	}
 	spares := len(peers) < len(g.Peers) // the links between the other peers must stay intact
 	if len(g.Peers) > 1 && (g.Aimed || spares || !g.chance(everywhere)) {
-		r.Groups, r.OneWay = g.links(peers)
+		r.Groups, r.OneWay = g.pickSides(peers)
 	}
 	f.Rule = r
 	return []Fault{f}
 }
 
-// links returns the sides of a fault of the network.
-func (g *Generator) links(peers []string) (sides [][]string, oneWay bool) {
+// pickSides returns the sides of a fault of the network.
+func (g *Generator) pickSides(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
-	case g.brisk() && g.chance(0.75):
+	case g.isRapid() && g.chance(0.75):
 		return sides, false
 	case len(peers) == 1:
-	case g.seldom(0.5):
+	case g.lowYieldChance(0.5):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(0.5):
-		sides[0] = g.sorted(peers[:1+g.random.IntN(min(len(peers)/2, mostNamed))])
+		sides[0] = g.inSuiteOrder(peers[:1+g.random.IntN(min(len(peers)/2, maxNamedPeers))])
 	}
-	if oneWay = g.seldom(0.45); oneWay && g.chance(0.5) {
+	if oneWay = g.lowYieldChance(0.45); oneWay && g.chance(0.5) {
 		slices.Reverse(sides)
 	}
 	return sides, oneWay
 }
 
-// ring returns partitions after which each peer sees a majority, but no two peers see the same one.
-func ring(peers []string) (partitions [][][]string) {
+// majorityRing returns partitions after which each peer sees a majority, but no two peers see the same one.
+func majorityRing(peers []string) (partitions [][][]string) {
 	near := (len(peers)/2 + 1) / 2 // neighbours at each side
 	for i := range peers {
 		var far []string
@@ -289,7 +289,7 @@ func ring(peers []string) (partitions [][][]string) {
 	return partitions
 }
 
-// sorted returns some peers in the order of the suite.
-func (g *Generator) sorted(some []string) []string { return phrase.Only(g.Peers, some) }
+// inSuiteOrder returns some peers in the order of the suite.
+func (g *Generator) inSuiteOrder(some []string) []string { return phrase.Only(g.Peers, some) }
 
 func pick[T any](g *Generator, choices ...T) T { return choices[g.random.IntN(len(choices))] }

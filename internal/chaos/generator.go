@@ -32,8 +32,8 @@ type Settings struct {
 	Took func(peer string, of Phase) time.Duration
 }
 
-// sparing reports whether there will be few faults in all, so that each must count.
-func (s *Settings) sparing() bool { return s.Real || s.Every > 0 }
+// fewFaults reports whether there will be few faults in all, so that each must count.
+func (s *Settings) fewFaults() bool { return s.Real || s.Every > 0 }
 
 // Generator draws the faults of one run. They come in bursts, with quiet spells in which the program can
 // recover. Each burst has its own time scale, because the time-outs of the program are not known.
@@ -42,23 +42,23 @@ func (s *Settings) sparing() bool { return s.Real || s.Every > 0 }
 // After a change of its numbers, run the benchmark in examples/bugs with --count.
 type Generator struct {
 	Settings
-	briskStyle
+	rapidStyle
 	random *rand.Rand
 	kinds  []Kind // those of the settings, and those that are composed of them
 	// These three stay the same during a run, and differ between seeds.
-	weights map[Kind]float64
-	slow    bool          // whether the faults are few and long, follow no events, and need no rests
-	rare    time.Duration // an event is rare if it has not happened for this long
+	weights   map[Kind]float64
+	slow      bool          // whether the faults are few and long, follow no events, and need no rests
+	rareAfter time.Duration // an event is rare if it has not happened for this long
 
 	burst, drawn int           // how many faults the burst gets, and how many it has
 	scale        time.Duration // of the burst
-	until        time.Duration // when all faults so far are over
+	faultsEndAt  time.Duration // when all faults so far are over
 	restDue      time.Duration // from when no fault may delay the next rest; see rest.go
 
-	count map[Kind]float64        // the faults so far
-	seen  map[Event]time.Duration // when each event has last happened
-	moved string                  // the peer that has last left an address
-	actor string                  // the peer that has last done something rare, such as winning an election
+	count     map[Kind]float64        // the faults so far
+	seen      map[Event]time.Duration // when each event has last happened
+	lastMoved string                  // the peer that has last left an address
+	lastActor string                  // the peer that has last done something rare, such as winning an election
 
 	planned []plannedKill // the earliest first
 }
@@ -66,20 +66,20 @@ type Generator struct {
 // New returns a generator.
 func New(random *rand.Rand, s Settings) *Generator {
 	g := &Generator{Settings: s, random: random, seen: map[Event]time.Duration{}, count: map[Kind]float64{}}
-	g.slow = !s.sparing() && !s.Aimed && g.longest() >= slowFrom && g.chance(slowShare)
-	g.weigh()
-	g.rare = g.between(500*time.Millisecond, 8*time.Second)
-	if !g.slow && g.mayBeBrisk() && g.chance(briskFraction) {
-		g.becomeBrisk()
+	g.slow = !s.fewFaults() && !s.Aimed && g.longest() >= slowFrom && g.chance(slowFraction)
+	g.setWeights()
+	g.rareAfter = g.logUniform(500*time.Millisecond, 8*time.Second)
+	if !g.slow && g.mayBeRapid() && g.chance(rapidFraction) {
+		g.becomeRapid()
 	}
 	g.Worked(0)
 	return g
 }
 
-// If faults may last for slowFrom, slowShare of the seeds have only a few long ones.
+// If faults may last for slowFrom, slowFraction of the seeds have only a few long ones.
 const (
-	slowFrom  = time.Minute
-	slowShare = 0.5
+	slowFrom     = time.Minute
+	slowFraction = 0.5
 )
 
 // DefaultLongest is the least limit for the length of faults. Long chaos has longer ones.
@@ -107,12 +107,12 @@ func (g *Generator) Pause(now time.Duration) time.Duration {
 
 // gap is like Pause, but ignores rests.
 func (g *Generator) gap(now time.Duration) time.Duration {
-	if g.brisk() {
-		g.due = now + g.briskGap(now)
-		return g.due - now
+	if g.isRapid() {
+		g.nextFaultAt = now + g.rapidGap(now)
+		return g.nextFaultAt - now
 	}
 	if g.Every == 0 && !g.Quiet() {
-		return g.between(g.scale/100, g.scale)
+		return g.logUniform(g.scale/100, g.scale)
 	}
 	first := g.scale == 0
 	g.burst, g.drawn, g.scale = 1+g.random.IntN(8), 0, g.longest()
@@ -122,10 +122,10 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 	quiet := 2 * time.Second
 	switch {
 	case g.slow:
-		g.scale = g.between(g.scale/8, g.scale)
+		g.scale = g.logUniform(g.scale/8, g.scale)
 		quiet = g.scale / 4
 	case g.Longest == 0:
-		g.scale = g.between(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
+		g.scale = g.logUniform(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
 	}
 	if first && g.AtOnce {
 		return 0
@@ -137,7 +137,7 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 	if g.Every > 0 {
 		return pause/10 + g.upTo(pause*8/10)
 	}
-	return max(0, g.until-now) + g.upTo(pause)
+	return max(0, g.faultsEndAt-now) + g.upTo(pause)
 }
 
 // Event is something that a program has done.
@@ -153,15 +153,15 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	last, known := g.seen[e]
 	g.seen[e] = now
 	if e.Own && (!known || now-last > time.Second) {
-		g.actor = e.Peer
+		g.lastActor = e.Peer
 	}
 	if g.Every > 0 || g.slow || len(g.planned) > 0 || g.resting(now) {
 		return "", false
 	}
-	if g.brisk() {
-		return g.briskFollows(now, e, !known || now-last > g.rare)
+	if g.isRapid() {
+		return g.rapidFollows(now, e, !known || now-last > g.rareAfter)
 	}
-	if known && now-last <= g.upTo(g.rare) || g.chance(0.5) {
+	if known && now-last <= g.upTo(g.rareAfter) || g.chance(0.5) {
 		return "", false
 	}
 	if g.chance(0.8) {
@@ -170,28 +170,28 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	return aim, true
 }
 
-// length returns the length of a fault, or the delay of a latency.
-func (g *Generator) length(k Kind) time.Duration {
+// pickLength returns the pickLength of a fault, or the delay of a latency.
+func (g *Generator) pickLength(k Kind) time.Duration {
 	scale, brief := g.scale, 0.15
 	switch {
 	case k.Kills() || k == Stop: // mostly back before the others notice
 		brief = 0.75
-	case g.brisk():
+	case g.isRapid():
 		brief = 0
 	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
 	}
-	if g.seldom(brief) {
-		return rounded(g.between(time.Millisecond, scale/12))
+	if g.lowYieldChance(brief) {
+		return rounded(g.logUniform(time.Millisecond, scale/12))
 	}
 	return rounded(scale/4 + g.upTo(scale*3/4))
 }
 
 func (g *Generator) chance(p float64) bool { return g.random.Float64() < p }
 
-// seldom is like chance, but for forms of faults that seldom show a bug. They are rarer if there are few.
-func (g *Generator) seldom(p float64) bool {
-	if g.sparing() {
+// lowYieldChance is like chance, but for forms of faults that lowYieldChance show a bug. They are rarer if there are few.
+func (g *Generator) lowYieldChance(p float64) bool {
+	if g.fewFaults() {
 		p /= 3
 	}
 	return g.chance(p)
@@ -201,8 +201,8 @@ func (g *Generator) upTo(d time.Duration) time.Duration {
 	return time.Duration(g.random.Float64() * float64(d))
 }
 
-// between returns a time for which each order of magnitude is equally likely.
-func (g *Generator) between(least, most time.Duration) time.Duration {
+// logUniform returns a time for which each order of magnitude is equally likely.
+func (g *Generator) logUniform(least, most time.Duration) time.Duration {
 	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), g.random.Float64()))
 }
 

@@ -60,7 +60,7 @@ func TestLimits(t *testing.T) {
 			if f.Moves {
 				kind = Move
 			}
-			if !slices.Contains(s.Kinds, kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > mostNamed {
+			if !slices.Contains(s.Kinds, kind) || slices.Contains(f.Peers, "p1") || len(f.Peers) > maxNamedPeers {
 				t.Fatalf("%s is not allowed", f)
 			}
 			if (f.For > 0) == (f.Kind == Router || f.Kind == Reset) || f.At+f.For > s.Length || s.Longest > 0 && max(f.For, f.Rule.Delay) > s.Longest {
@@ -110,7 +110,7 @@ func TestNamedKindIsNotRare(t *testing.T) {
 	t.Parallel()
 	seedsWithStops := func(named ...Kind) (n int) {
 		for seed := range uint64(1000) {
-			if g := New(rand.New(rand.NewPCG(seed, 0)), Settings{Kinds: Usual, Named: named}); g.weights[Stop] == weights[Stop] {
+			if g := New(rand.New(rand.NewPCG(seed, 0)), Settings{Kinds: Usual, Named: named}); g.weights[Stop] == kindWeights[Stop] {
 				n++
 			}
 		}
@@ -129,7 +129,7 @@ func TestNamedKindsGetEqualShares(t *testing.T) {
 	for seed := range uint64(500) {
 		g := New(rand.New(rand.NewPCG(seed, 0)), s)
 		for range 10 {
-			kind, _ := g.kind(func(k Kind) bool { return slices.Contains(s.Kinds, k) })
+			kind, _ := g.pickKind(func(k Kind) bool { return slices.Contains(s.Kinds, k) })
 			count[kind]++
 			total++
 		}
@@ -207,7 +207,7 @@ func TestRing(t *testing.T) {
 		seen := map[string]bool{}
 		for _, from := range peers {
 			near := slices.DeleteFunc(slices.Clone(peers), func(to string) bool {
-				return slices.ContainsFunc(ring(peers), func(sides [][]string) bool { return (&network.Fault{Groups: sides}).Crosses(from, to) })
+				return slices.ContainsFunc(majorityRing(peers), func(sides [][]string) bool { return (&network.Fault{Groups: sides}).Crosses(from, to) })
 			})
 			if key := fmt.Sprint(near); len(near) <= len(peers)/2 || seen[key] {
 				t.Errorf("of %d peers, %s sees %v", len(peers), from, near)

@@ -26,19 +26,19 @@ type Interruption struct {
 
 func (i Interruption) words() string { return i.After.String() + " " + Into + " " + string(i.Into) }
 
-// soonest is the least time of an interruption. A simulated sync takes at least this long.
-const soonest = 100 * time.Microsecond
+// minInterruptDelay is the least time of an interruption. A simulated sync takes at least this long.
+const minInterruptDelay = 100 * time.Microsecond
 
-// phases returns those that chaos may interrupt at a peer.
-func (g *Generator) phases(peer string) (found []Phase) {
+// interruptiblePhases returns those that chaos may interrupt at a peer.
+func (g *Generator) interruptiblePhases(peer string) (found []Phase) {
 	if g.Took == nil {
 		return nil
 	}
-	if g.Writes || g.Took(peer, Starting) > soonest {
+	if g.Writes || g.Took(peer, Starting) > minInterruptDelay {
 		found = append(found, Starting)
 	}
 	stops := slices.Contains(g.Kinds, Stop) || slices.Contains(g.Kinds, Interrupt)
-	if stops && (g.Writes || g.Took(peer, Stopping) > soonest) {
+	if stops && (g.Writes || g.Took(peer, Stopping) > minInterruptDelay) {
 		found = append(found, Stopping)
 	}
 	return found
@@ -46,20 +46,20 @@ func (g *Generator) phases(peer string) (found []Phase) {
 
 // interrupt completes a kill during a phase. The first peer decides the time.
 func (g *Generator) interrupt(f Fault, peers []string) Fault {
-	f.Kind, f.Peers, f.Death = Kill, g.victims(peers), g.death()
-	phases := g.phases(peers[0])
+	f.Kind, f.Peers, f.KillOptions = Kill, g.pickVictims(peers), g.killOptions()
+	phases := g.interruptiblePhases(peers[0])
 	if f.Into = phases[0]; g.chance(0.35) {
 		f.Into = phases[len(phases)-1]
 	}
 	// The work on files mostly comes first, and is short. The rest of the time goes into waiting for others.
 	took := g.Took(peers[0], f.Into)
-	instant := took <= soonest // only a change of a file can be interrupted then
+	instant := took <= minInterruptDelay // only a change of a file can be interrupted then
 	if instant {
-		took = 100 * soonest
+		took = 100 * minInterruptDelay
 	}
-	after := g.between(soonest, took)
+	after := g.logUniform(minInterruptDelay, took)
 	if g.Real || g.chance(0.3) {
-		after = max(soonest, g.upTo(took))
+		after = max(minInterruptDelay, g.upTo(took))
 	}
 	f.Writing = g.Writes && (instant || after%2 == 0)
 	f.After = twoDigits(after, 10*time.Microsecond)

@@ -20,10 +20,10 @@ func (f Fault) moveString() string {
 func (g *Generator) moves(f Fault, peers []string) []Fault {
 	f.Kind, f.Moves, f.Peers = Stop, true, peers[:1]
 	if g.chance(2.0 / 3) {
-		f.Kind, f.Death = Kill, g.death()
+		f.Kind, f.KillOptions = Kill, g.killOptions()
 	}
-	earlier := g.moved
-	g.moved = peers[0]
+	earlier := g.lastMoved
+	g.lastMoved = peers[0]
 	if len(peers) > 1 && !g.Aimed && g.chance(0.4) {
 		heir := f
 		heir.Peers, heir.To = peers[1:2], peers[0]

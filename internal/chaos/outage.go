@@ -14,7 +14,7 @@ import (
 // fitsOutage reports whether an outage can begin at a time. With Every, the suite must name the kind, since an
 // outage holds other faults back.
 func (g *Generator) fitsOutage(at time.Duration) bool {
-	if (g.Every > 0 || g.brisk()) && !slices.Contains(g.Kinds, Outage) {
+	if (g.Every > 0 || g.isRapid()) && !slices.Contains(g.Kinds, Outage) {
 		return false
 	}
 	return !g.Aimed && g.Length > 0 && at < g.restDue && g.Length-at >= min(g.longest(), g.Length)/2
@@ -24,17 +24,17 @@ func (g *Generator) fitsOutage(at time.Duration) bool {
 func (g *Generator) outage(f Fault, peers []string) Fault {
 	f.Kind, f.For = Partition, rounded(min(g.longest()/2+g.upTo(g.longest()/2), g.Length-f.At))
 	f.OfOutage = true
-	n := 1 + g.random.IntN(min(max(1, len(peers)/2), mostNamed))
-	f.Rule = network.Fault{Kind: network.Partition, Groups: [][]string{g.sorted(peers[:n]), {network.Others}}}
+	n := 1 + g.random.IntN(min(max(1, len(peers)/2), maxNamedPeers))
+	f.Rule = network.Fault{Kind: network.Partition, Groups: [][]string{g.inSuiteOrder(peers[:n]), {network.Others}}}
 
-	restarts := [][]string{peers[:n], peers[n:min(len(peers), n+mostNamed)]}
+	restarts := [][]string{peers[:n], peers[n:min(len(peers), n+maxNamedPeers)]}
 	if g.chance(0.5) { // some peers go on running
 		for i, side := range restarts {
 			restarts[i] = side[:min(len(side), 1+g.random.IntN(max(1, len(side))))]
 		}
 	}
 	for _, side := range restarts {
-		g.planned = append(g.planned, plannedKill{f.At + f.For/2 + g.upTo(f.For/2), g.sorted(side)})
+		g.planned = append(g.planned, plannedKill{f.At + f.For/2 + g.upTo(f.For/2), g.inSuiteOrder(side)})
 	}
 	slices.SortFunc(g.planned, func(a, b plannedKill) int { return cmp.Compare(a.at, b.at) })
 	return f

@@ -43,7 +43,7 @@ func (g *Generator) planRest(now time.Duration) {
 
 // rest returns the times of the current or next rest.
 func (g *Generator) rest() (from, to time.Duration) {
-	from = max(g.restDue, g.until)
+	from = max(g.restDue, g.faultsEndAt)
 	return from, from + restLength
 }
 

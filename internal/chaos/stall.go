@@ -12,14 +12,14 @@ import (
 // stall completes a stall, and plans its kill.
 func (g *Generator) stall(f Fault, peers []string) Fault {
 	const least, most = 200 * time.Millisecond, time.Second // long enough for timers, and short for time-outs
-	f.For = g.clipped(f.At, min(g.between(least, most), g.longest()))
+	f.For = g.clipLength(f.At, min(g.logUniform(least, most), g.longest()))
 	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(0.2) {
 		return f
 	}
 	at := f.At + f.For - g.upTo(f.For/4)
 	if g.chance(0.5) { // the goroutine has gone on, and may have answered
-		at = f.At + f.For + g.between(time.Millisecond, 50*time.Millisecond)
+		at = f.At + f.For + g.logUniform(time.Millisecond, 50*time.Millisecond)
 	}
-	g.planned = []plannedKill{{at, g.victims(peers)}}
+	g.planned = []plannedKill{{at, g.pickVictims(peers)}}
 	return f
 }

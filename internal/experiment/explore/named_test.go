@@ -28,7 +28,7 @@ func TestNamedKinds(t *testing.T) {
 		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 			run := passed()
 			if seed == 3 {
-				run.TimedFaults = timed(kill("alice", chaos.Death{}))
+				run.TimedFaults = timed(kill("alice", chaos.KillOptions{}))
 				run.TimedFaults[0].Line = 1 + strings.Count(src, "\n")
 			}
 			return run, nil

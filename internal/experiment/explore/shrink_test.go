@@ -87,8 +87,8 @@ func timed(faults ...chaos.Fault) []record.TimedFault {
 	return phrase.Each(faults, record.TimedFault{Line: 4}.With) // the chaos of the suite "small"
 }
 
-func kill(peers string, how chaos.Death) chaos.Fault {
-	return chaos.Fault{Kind: chaos.Kill, Peers: strings.Split(peers, ","), Death: how}
+func kill(peers string, how chaos.KillOptions) chaos.Fault {
+	return chaos.Fault{Kind: chaos.Kill, Peers: strings.Split(peers, ","), KillOptions: how}
 }
 
 func wantFaults(t *testing.T, faults []record.TimedFault, want ...string) {
@@ -101,7 +101,7 @@ func wantFaults(t *testing.T, faults []record.TimedFault, want ...string) {
 // TestPlainer checks that only the kills that must be torn or silent stay so.
 func TestPlainer(t *testing.T) {
 	t.Parallel()
-	both := chaos.Death{Torn: true, Silent: true}
+	both := chaos.KillOptions{Torn: true, Silent: true}
 	faults := timed(kill("alice,bob", both), kill("carol", both), kill("dan", both))
 	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return f[1].Fault.Torn && f[2].Fault.Silent
@@ -113,7 +113,7 @@ func TestPlainer(t *testing.T) {
 func TestPlainerInterruptions(t *testing.T) {
 	t.Parallel()
 	into := func(peer string, phase chaos.Phase) chaos.Fault {
-		f := kill(peer, chaos.Death{Writing: true})
+		f := kill(peer, chaos.KillOptions{Writing: true})
 		f.Into, f.After = phase, time.Second
 		return f
 	}
@@ -140,7 +140,7 @@ func TestPlainerMoves(t *testing.T) {
 // TestSpare checks that only the peers that matter remain in kills and freezes.
 func TestSpare(t *testing.T) {
 	t.Parallel()
-	faults := timed(kill("alice,bob,carol,dan", chaos.Death{Torn: true}), chaos.Fault{Kind: chaos.Freeze, Peers: []string{"alice", "bob"}})
+	faults := timed(kill("alice,bob,carol,dan", chaos.KillOptions{Torn: true}), chaos.Fault{Kind: chaos.Freeze, Peers: []string{"alice", "bob"}})
 	got := spare(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return strings.Contains(f[0].What, "alice") && strings.Contains(f[0].What, "carol") && strings.Contains(f[1].What, "bob")
 	})
@@ -150,7 +150,7 @@ func TestSpare(t *testing.T) {
 // TestShardKeepsTypedFaults checks that a merge can simplify the faults that a shard has found.
 func TestShardKeepsTypedFaults(t *testing.T) {
 	t.Parallel()
-	text, err := json.Marshal(drawn{Faults: timed(kill("alice,bob", chaos.Death{Torn: true}))})
+	text, err := json.Marshal(drawn{Faults: timed(kill("alice,bob", chaos.KillOptions{Torn: true}))})
 	var got drawn
 	if err := errors.Join(err, json.Unmarshal(text, &got)); err != nil {
 		t.Fatal(err)
@@ -226,7 +226,7 @@ func chaotic(t testing.TB, fails func(src []byte) bool) Config {
 		drawn := bytes.Contains(src, []byte("lab chaos"))
 		for i, name := range []string{"alice", "bob", "carol"} {
 			at := time.Duration(i+1) * 1001 * time.Millisecond
-			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, At: at, For: 40 * time.Millisecond}.With(kill(name, chaos.Death{})))
+			run.TimedFaults = append(run.TimedFaults, record.TimedFault{Line: 4, At: at, For: 40 * time.Millisecond}.With(kill(name, chaos.KillOptions{})))
 		}
 		if lines := bytes.Count(src, []byte("\n")); drawn || fails(src) {
 			run.Steps = []record.Step{{Line: lines, Text: "alice msg hello", Start: 3500 * time.Millisecond, Status: record.Failed, CheckResult: record.CheckResult{Err: fmt.Sprint(lines, " lines")}}}

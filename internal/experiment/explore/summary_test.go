@@ -31,7 +31,7 @@ func measuring(t *testing.T) Config {
 		if seed > 4 {
 			delay.Gaps = nothing.Gaps
 		}
-		kills := timed(kill("alice", chaos.Death{}))
+		kills := timed(kill("alice", chaos.KillOptions{}))
 		return &record.Run{Over: true, TimedFaults: kills, Measures: []record.Measure{delay, reached, nothing}}, nil
 	})
 }

@@ -22,7 +22,7 @@ func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	run := passed()
 	run.Peers, run.Duration = []string{"alice", "bob"}, time.Minute
 	run.Lives = []record.Life{{Peer: "alice", To: time.Second, End: "kill"}, {Peer: "bob", To: time.Second, End: "died"}}
-	run.TimedFaults = timed(kill("alice", chaos.Death{}))
+	run.TimedFaults = timed(kill("alice", chaos.KillOptions{}))
 	run.Operations = []record.Operation{
 		{Outcome: record.OutcomeOK, Start: 2 * time.Second, End: 3 * time.Second}, // not of a workload
 		{Outcome: record.OutcomeOK, Workload: 5, End: time.Millisecond},           // before the kill

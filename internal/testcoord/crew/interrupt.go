@@ -13,7 +13,7 @@ import (
 
 // InterruptStart starts a peer that has ended, and kills it after a time. The start includes init, as in Revive.
 // If it is over before that time, the peer goes on running, and hit is false.
-func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error) {
+func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.KillOptions) (hit bool, err error) {
 	init := c.initOf(name)
 	i, err := c.powerOn(ctx, name)
 	if err != nil {
@@ -32,7 +32,7 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 
 // InterruptStop asks a peer to leave and end, and kills it after a time.
 // If the stop is over by then, hit is false.
-func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error) {
+func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.KillOptions) (hit bool, err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) (err error) {
 		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.stopForFault(i) })
 		return err
@@ -41,7 +41,7 @@ func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.Death) 
 }
 
 // interrupt calls run, which lasts for a phase of an instance. It kills the instance if that takes longer than a time.
-func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.Death, run func() error) (hit bool, err error) {
+func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.KillOptions, run func() error) (hit bool, err error) {
 	var failure error
 	var paused atomic.Bool
 	if how.Writing { // the goroutine stays where it is until the kill

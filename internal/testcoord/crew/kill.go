@@ -11,7 +11,7 @@ import (
 )
 
 // Kill ends peers without warning. It cuts their power if the machines allow that, unless how spares it.
-func (c *Crew) Kill(_ context.Context, names []string, how chaos.Death) error {
+func (c *Crew) Kill(_ context.Context, names []string, how chaos.KillOptions) error {
 	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot kill a peer it did not start")
 	}
@@ -26,7 +26,7 @@ func (c *Crew) Kill(_ context.Context, names []string, how chaos.Death) error {
 	})
 }
 
-func (c *Crew) signalFor(how chaos.Death) Signal {
+func (c *Crew) signalFor(how chaos.KillOptions) Signal {
 	switch {
 	case how.Torn:
 		return Tear

@@ -41,7 +41,7 @@ func TestKillMeetsTheEndOfAStop(t *testing.T) {
 		if err := c.Start(t.Context(), names); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := c.InterruptStop("a", time.Millisecond, chaos.Death{}); err != nil || c.Runs("a") {
+		if _, err := c.InterruptStop("a", time.Millisecond, chaos.KillOptions{}); err != nil || c.Runs("a") {
 			t.Errorf("got the error %v, and the peer runs: %t; want neither", err, c.Runs("a"))
 		}
 	})

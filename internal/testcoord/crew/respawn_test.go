@@ -128,7 +128,7 @@ func TestFaultsHideNoCrashLoop(t *testing.T) {
 		first time.Duration // the life of the first start; later ones last 2 s
 		steps func(context.Context, *Crew) error
 	}{
-		"a kill": {2 * time.Second, func(ctx context.Context, c *Crew) error { return c.Kill(ctx, a, chaos.Death{}) }},
+		"a kill": {2 * time.Second, func(ctx context.Context, c *Crew) error { return c.Kill(ctx, a, chaos.KillOptions{}) }},
 		"a freeze": {2 * time.Second, func(ctx context.Context, c *Crew) error {
 			return errors.Join(c.Freeze(ctx, a), sleep.For(ctx, time.Minute))
 		}},
@@ -137,7 +137,7 @@ func TestFaultsHideNoCrashLoop(t *testing.T) {
 		}},
 		"a steady version before it": {time.Hour, func(ctx context.Context, c *Crew) error {
 			c.NoteVersion(a, "v2")
-			return errors.Join(c.Restart(ctx, a), sleep.For(ctx, time.Minute), c.Kill(ctx, a, chaos.Death{}))
+			return errors.Join(c.Restart(ctx, a), sleep.For(ctx, time.Minute), c.Kill(ctx, a, chaos.KillOptions{}))
 		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {

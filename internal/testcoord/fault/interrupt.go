@@ -21,7 +21,7 @@ func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, 
 	for i, name := range f.Peers {
 		all.Go(func() (err error) {
 			if f.Into == chaos.Starting && t.crew.Runs(name) {
-				err = t.crew.Kill(ctx, []string{name}, f.Death)
+				err = t.crew.Kill(ctx, []string{name}, f.KillOptions)
 			}
 			if err == nil {
 				misses[i], err = t.interrupt(ctx, f, name)
@@ -39,9 +39,9 @@ func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, 
 func (t *Table) interrupt(ctx context.Context, f chaos.Fault, name string) (miss string, err error) {
 	var hit bool
 	if f.Into == chaos.Starting {
-		hit, err = t.crew.InterruptStart(ctx, name, f.After, f.Death)
+		hit, err = t.crew.InterruptStart(ctx, name, f.After, f.KillOptions)
 	} else {
-		hit, err = t.crew.InterruptStop(name, f.After, f.Death)
+		hit, err = t.crew.InterruptStop(name, f.After, f.KillOptions)
 	}
 	if hit || err != nil {
 		return "", err

@@ -186,7 +186,7 @@ func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err
 	case f.Into == chaos.Stopping:
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
 	case f.Kind == chaos.Stop && p.churn == nil:
-		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.Length-p.elapsed(), f.For), chaos.Death{Process: true})
+		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.Length-p.elapsed(), f.For), chaos.KillOptions{Process: true})
 	default:
 		end, err = p.begin(ctx, f, true)
 	}

@@ -31,10 +31,10 @@ type Crew interface {
 	Runs(name string) bool
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
-	Kill(ctx context.Context, names []string, how chaos.Death) error
+	Kill(ctx context.Context, names []string, how chaos.KillOptions) error
 	Dismiss(names []string) error
-	InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.Death) (hit bool, err error)
-	InterruptStop(name string, after time.Duration, how chaos.Death) (hit bool, err error)
+	InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.KillOptions) (hit bool, err error)
+	InterruptStop(name string, after time.Duration, how chaos.KillOptions) (hit bool, err error)
 	Wipe(name string) error
 	Relocate(name, to string) (found bool, err error)
 	Freeze(ctx context.Context, names []string) error
@@ -215,7 +215,7 @@ func (t *Table) EndLater(length time.Duration, end func() error) {
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
-		return nil, t.crew.Kill(ctx, f.Peers, f.Death)
+		return nil, t.crew.Kill(ctx, f.Peers, f.KillOptions)
 	case chaos.Stop:
 		return nil, t.crew.Dismiss(f.Peers)
 	case chaos.Freeze:

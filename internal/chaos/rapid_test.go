@@ -11,7 +11,7 @@ import (
 func briskSeeds(s Settings) map[uint64]*Generator {
 	found := map[uint64]*Generator{}
 	for seed := range uint64(200) {
-		if g := New(rand.New(rand.NewPCG(seed, 0)), s); g.brisk() {
+		if g := New(rand.New(rand.NewPCG(seed, 0)), s); g.isRapid() {
 			found[seed] = g
 		}
 	}
