@@ -43,7 +43,7 @@ func (c *call) runInTest(t *testing.T, s simulation) {
 	book := s.newBook(s.spec.Seed)
 	err := runAlone(t.Context(), s.spec, c.apps, book)
 	c.connected = c.connected || errors.Is(err, fast.ErrOpenConnection)
-	stall, stalled := errors.AsType[*sim.BrokenError](err)
+	stall, stalled := errors.AsType[*sim.AbortError](err)
 	if !stalled || !book.Run().OK() {
 		report(t, book.Run(), inTest, err)
 		return

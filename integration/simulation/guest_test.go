@@ -157,7 +157,7 @@ func TestPeerEnds(t *testing.T) {
 func TestEndlessLoop(t *testing.T) {
 	t.Parallel()
 	r, err := run(t, specOf(7, "peers alice bob\nbob init\nbob bad compute\n"))
-	if broke, ok := errors.AsType[*sim.BrokenError](err); !ok || broke.Seed != 7 || !strings.Contains(broke.Why, "bob is in an endless loop") ||
+	if broke, ok := errors.AsType[*sim.AbortError](err); !ok || broke.Seed != 7 || !strings.Contains(broke.Why, "bob is in an endless loop") ||
 		!strings.Contains(broke.Stacks, "lab/main.go:") {
 		t.Error("want an error that names bob and a place; got:", err)
 	}

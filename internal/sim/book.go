@@ -16,14 +16,14 @@ func AddTo(book *record.Book) func(record.Change) {
 			head.Start = c.Begin.Start
 			c.Begin = head
 		}
-		c.Step, c.Block, c.Repeated = inFolder(folder, c.Step), inFolder(folder, c.Block), inFolder(folder, c.Repeated)
+		c.Step, c.Block, c.Repeated = withSuiteDir(folder, c.Step), withSuiteDir(folder, c.Block), withSuiteDir(folder, c.Repeated)
 		book.Write(c)
 	}
 }
 
-// inFolder adds the suite's folder to the path of an included step, because a simulation does not
+// withSuiteDir adds the suite's folder to the path of an included step, because a simulation does not
 // know that folder. It does not change s, which may be nil.
-func inFolder(folder string, s *record.Step) *record.Step {
+func withSuiteDir(folder string, s *record.Step) *record.Step {
 	if s == nil || s.File == "" || filepath.IsAbs(s.File) {
 		return s
 	}

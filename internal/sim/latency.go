@@ -25,8 +25,8 @@ var oneWay = [regions][regions]float64{
 // jitter is the fraction by which a latency varies.
 const jitter = 0.1
 
-// Ways returns the properties of the links between machines, by address.
-func Ways(latency string) func(from, to netip.Addr) transit.Conditions {
+// LinkConditions returns the properties of the links between machines, by address.
+func LinkConditions(latency string) func(from, to netip.Addr) transit.Conditions {
 	outside := netip.MustParseAddr(CoordinatorIP)
 	return func(from, to netip.Addr) transit.Conditions {
 		switch {

@@ -13,19 +13,19 @@ type Receiver struct {
 	seed   uint64 // for errors
 	book   *record.Book
 	add    func(record.Change)
-	result *result // nil until the last line
+	result *runResult // nil until the last line
 
-	at    position
-	known position // see rewind; zero once the run is past it
+	at    outputPosition
+	known outputPosition // see rewind; zero once the run is past it
 }
 
-// position identifies a point in a run by its number of lines, and a checksum of their times.
-type position struct {
+// outputPosition identifies a point in a run by its number of lines, and a checksum of their times.
+type outputPosition struct {
 	lines int
 	sum   time.Duration
 }
 
-func (p *position) advance(l line) {
+func (p *outputPosition) advance(l outputLine) {
 	const factor = 31
 	p.lines++
 	switch c := l.Change; {
@@ -39,10 +39,10 @@ func (p *position) advance(l line) {
 
 // rewind prepares for the same run from its start. The book gets only what follows the lines that it has.
 // It gets nothing from a run that differs, because a mix of two runs could hide a failure.
-func (r *Receiver) rewind() { r.at, r.known = position{}, r.at }
+func (r *Receiver) rewind() { r.at, r.known = outputPosition{}, r.at }
 
 // behind reports whether a repeated run has not reached the end of the first one.
-func (r *Receiver) behind() bool { return r.known != position{} }
+func (r *Receiver) behind() bool { return r.known != outputPosition{} }
 
 // NewReceiver returns a Receiver for the simulation of a seed.
 func NewReceiver(seed uint64, book *record.Book) *Receiver {
@@ -59,7 +59,7 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 		r.at.advance(l)
 		switch {
 		case r.at == r.known:
-			r.known = position{}
+			r.known = outputPosition{}
 		case l.Change != nil && !r.behind():
 			r.add(*l.Change)
 		}
@@ -70,31 +70,31 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 
 // Result returns the logs of the peers and the error of the run, after the simulation has ended.
 // The error is a BrokenError if it ended before its run was complete.
-func (r *Receiver) Result(end *Ended) (logs map[string]string, err error) {
+func (r *Receiver) Result(end *TaskResult) (logs map[string]string, err error) {
 	logs, err = r.outcome(end)
 	r.complete(end, err)
 	return logs, err
 }
 
 // complete adds what the host has noticed to the record of a run that has ended with err.
-func (r *Receiver) complete(end *Ended, err error) {
+func (r *Receiver) complete(end *TaskResult, err error) {
 	if len(end.RealFiles) > 0 {
 		r.book.Write(record.Change{RealFiles: end.RealFiles})
 	}
 	if len(end.Lacked)+len(end.Hidden) > 0 && (err != nil || !r.book.Run().OK()) {
-		addHidden(r.book, end.Hidden)
-		addLacked(r.book, end.Lacked)
+		warnOfHiddenFiles(r.book, end.Hidden)
+		warnOfUnsupportedCalls(r.book, end.Lacked)
 	}
 }
 
-func (r *Receiver) outcome(end *Ended) (logs map[string]string, err error) {
+func (r *Receiver) outcome(end *TaskResult) (logs map[string]string, err error) {
 	switch {
 	case end.Err != "":
 		return nil, errors.New(end.Err)
 	case end.Stalled:
-		return nil, NoProgress(r.seed, Stall{Why: end.Stderr})
+		return nil, NoProgress(r.seed, Hang{Why: end.Stderr})
 	case end.Failed || r.result == nil:
-		return nil, broken(r.seed, end.Failed, end.Stderr)
+		return nil, abortErrorOf(r.seed, end.Failed, end.Stderr)
 	case r.result.Err != "":
 		return r.result.Logs, errors.New(r.result.Err)
 	}

@@ -25,7 +25,7 @@ func TestReceiver(t *testing.T) {
 	if run := book.Run(); len(run.Steps) != 1 || run.Duration != time.Second {
 		t.Errorf("%+v", run)
 	}
-	if _, err := receiver.Result(&Ended{}); err == nil {
+	if _, err := receiver.Result(&TaskResult{}); err == nil {
 		t.Error("the guest did not end, and there is no error")
 	}
 	for _, wrong := range []string{"x\n", "{\n", `{"Change":{"Event":{"seq":"x"}}}` + "\n", "E", "E123456781234\x00\x00\x00\x01"} {

@@ -14,9 +14,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Look is a Task for a worker that has kept a run. The worker has one open moment, which stays from
-// one Look to the next.
-type Look struct {
+// ReplayRequest is a Task for a worker that has kept a run. The worker has one open moment, which stays from
+// one ReplayRequest to the next.
+type ReplayRequest struct {
 	// At opens its first moment. With a Line, the worker instead runs the line at each of the moments,
 	// and the open moment stays as it is.
 	At    []time.Time
@@ -26,8 +26,8 @@ type Look struct {
 	Scan  *Scan         // is done on the way to Until
 }
 
-// Seen is the result of a Look.
-type Seen struct {
+// ReplayResult is the result of a Look.
+type ReplayResult struct {
 	Now, End time.Time   // End is when the steps of the run ended; zero if they did not
 	Answers  [][]byte    // an Answered for each run of the line, as JSON, or nil if it has not ended
 	Changes  []time.Time // when a Scan got another result than ScanEvery before
@@ -48,7 +48,7 @@ type Replay struct {
 
 	pool   *Pool
 	spec   *Spec
-	worker *process
+	worker *workerProcess
 	head   record.Run
 	here   *record.Run // the record until Now
 }
@@ -69,7 +69,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 			return nil, err
 		}
 		p.put(r.worker) // so that Close ends it
-		if seen, err = r.look(&Look{At: []time.Time{r.Run.Start}}); err != nil {
+		if seen, err = r.request(&ReplayRequest{At: []time.Time{r.Run.Start}}); err != nil {
 			return nil, err
 		}
 	}
@@ -81,7 +81,7 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 }
 
 // task returns the task for a Look. If the worker cannot go to its moment, task lets it run the seed again.
-func (r *Replay) task(l *Look) (*Task, error) {
+func (r *Replay) task(l *ReplayRequest) (*Task, error) {
 	if !r.reruns || len(l.At) == 0 {
 		return &Task{Look: l}, nil
 	}
@@ -97,15 +97,15 @@ func (r *Replay) task(l *Look) (*Task, error) {
 	return &Task{Spec: r.spec, Peers: r.Run.Peers, Look: l}, nil
 }
 
-// look sends a Look to the worker. The error is a BrokenError if a peer is in an endless loop.
+// request sends a Look to the worker. The error is a BrokenError if a peer is in an endless loop.
 // After that, the Replay cannot be used.
-func (r *Replay) look(l *Look) (*Seen, error) {
+func (r *Replay) request(l *ReplayRequest) (*ReplayResult, error) {
 	task, err := r.task(l)
 	if err != nil {
 		return nil, err
 	}
 	var text bytes.Buffer
-	var end *Ended
+	var end *TaskResult
 	over := make(chan struct{})
 	go func() { // ends with the look or with the worker
 		defer close(over)
@@ -113,15 +113,15 @@ func (r *Replay) look(l *Look) (*Seen, error) {
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	checks, loop := lookPatience, r.pool.loopAfter(r.spec)
+	checks, loop := maxReplayIdleChecks, r.pool.loopAfter(r.spec)
 	if r.reruns { // the look runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
-		checks, loop = patience*scale, loop*time.Duration(scale)
+		checks, loop = maxIdleChecks*scale, loop*time.Duration(scale)
 	}
-	if r.worker.hangs(ticks.C, over, checks, loop) {
-		_ = r.worker.end()
+	if r.worker.waitOrDetectHang(ticks.C, over, checks, loop) {
+		_ = r.worker.kill()
 		<-over
-		return nil, r.worker.hung(r.spec.Seed)
+		return nil, r.worker.hangError(r.spec.Seed)
 	}
 	if end.Failed || end.Err != "" {
 		return nil, errors.New(cmp.Or(end.Err, end.Stderr))
@@ -145,13 +145,13 @@ func (r *Replay) At(t time.Duration) error {
 	if r.reruns {
 		t = max(t, r.Run.Ready)
 	}
-	_, err := r.look(&Look{At: []time.Time{r.Run.Start.Add(min(t, r.End))}})
+	_, err := r.request(&ReplayRequest{At: []time.Time{r.Run.Start.Add(min(t, r.End))}})
 	return err
 }
 
 // Go lets the time go on. After the steps, the peers stay up.
 func (r *Replay) Go(until time.Duration) error {
-	_, err := r.look(&Look{Until: r.Run.Start.Add(until)})
+	_, err := r.request(&ReplayRequest{Until: r.Run.Start.Add(until)})
 	return err
 }
 
@@ -169,21 +169,21 @@ var ErrNeedsTime = errors.New("the command needs more virtual time")
 func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a Answered, err error) {
 	const most = time.Second // of virtual time between two checks of ctx
 	for began := r.Now; ; line = "" {
-		seen, err := r.look(&Look{Line: line, Wait: min(limit, most)})
+		seen, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, most)})
 		switch {
 		case err != nil:
 			return a, err
 		case ctx.Err() != nil:
 			return a, context.Cause(ctx)
 		case seen.Answers[0] != nil:
-			return answered(seen.Answers[0])
+			return decodeAnswer(seen.Answers[0])
 		case r.Now >= began+limit:
 			return a, ErrNeedsTime
 		}
 	}
 }
 
-func answered(text []byte) (a Answered, err error) {
+func decodeAnswer(text []byte) (a Answered, err error) {
 	if len(text) == 0 {
 		return a, ErrNeedsTime
 	}

@@ -26,7 +26,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	defer cancel()
 	own := p.clone()
 	defer own.Close()
-	spec.ReadsEvents, spec.Farewell = true, time.Millisecond
+	spec.ReadsEvents, spec.ShutdownTimeout = true, time.Millisecond
 	r, err := own.Replay(ctx, &spec, record.New(record.Run{Peers: run.Peers}))
 	same := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
 	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, same) ||
@@ -38,7 +38,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 		return nil
 	}
 	if w := r.worker; w != nil { // it reads all moments in one look, which ignores ctx
-		defer context.AfterFunc(ctx, func() { _ = w.end() })()
+		defer context.AfterFunc(ctx, func() { _ = w.kill() })()
 	}
 	answers, err := r.Watch(ctx, snapshotPrefix+subject, moments, time.Second)
 	if err != nil {

@@ -47,14 +47,14 @@ func (v *Visitor) Ask(ctx context.Context, line string) []byte {
 	a := Answered{Passed: passed, Steps: v.steps}
 	v.steps = nil
 	if err != nil {
-		a.Err = reason(err)
+		a.Err = errorText(err)
 	}
 	text, _ := json.Marshal(a) // cannot fail
 	return text
 }
 
-// reason returns the mistakes of a line without its place in a file.
-func reason(err error) string {
+// errorText returns the mistakes of a line without its place in a file.
+func errorText(err error) string {
 	if mistakes, ok := errors.AsType[suite.Errors](err); ok {
 		return strings.Join(phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() }), "; ")
 	}

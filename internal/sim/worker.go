@@ -19,11 +19,11 @@ const (
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names
-	Look  *Look
+	Look  *ReplayRequest
 }
 
-// Ended says how the run of a task ended.
-type Ended struct {
+// TaskResult says how the run of a task ended.
+type TaskResult struct {
 	Memory  int    // the largest memory of all machines together, in bytes
 	Failed  bool   // whether the exit code was not 0
 	Stderr  string // with the reason if the run failed
@@ -35,36 +35,36 @@ type Ended struct {
 	Hidden         []HiddenFile // likewise
 	// RealFiles is record.Run.RealFiles.
 	RealFiles map[string]string
-	Seen      *Seen // the result of a Look; after a run, it has only End
+	Seen      *ReplayResult // the result of a Look; after a run, it has only End
 }
 
-// ready is the line with which a worker begins. Messages follow it.
-const ready = "peerlab: the worker is ready\n"
+// readyLine is the line with which a worker begins. Messages follow it.
+const readyLine = "peerlab: the worker is ready\n"
 
-// message is sent by a worker. For each task, it sends the record, messages about its progress, and
+// workerMessage is sent by a worker. For each task, it sends the record, messages about its progress, and
 // finally how the run ended.
-type message struct {
+type workerMessage struct {
 	Output []byte
-	Stuck  Stall         // why there is no progress since the last message
+	Stuck  Hang          // why there is no progress since the last message
 	Now    time.Duration // the simulated time, or 0
-	Ended  *Ended
+	Ended  *TaskResult
 }
 
 // NumberGobTypes gives the types of a worker's messages their IDs in package gob, which has one counter
 // for the whole process. The IDs of an application's types then do not depend on when a worker first sends.
-func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(message{}) }
+func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(workerMessage{}) }
 
 // Work runs the tasks of a Pool with run, which writes the record to its Output. At the end of the
 // input, Work cancels what still runs, and waits a while for the end. Then this process must end.
-func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) *Ended) {
+func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) *TaskResult) {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := Output{gob.NewEncoder(out), &atomic.Int64{}}
-	_, _ = io.WriteString(out, ready) // as in send
+	_, _ = io.WriteString(out, readyLine) // as in send
 	tasks, ended := make(chan *Task), make(chan struct{})
 	go func() { // until the process ends; all tasks share it, so that one can lock its thread for the later ones
 		defer close(ended)
 		for t := range tasks {
-			o.send(message{Ended: run(ctx, t, o)})
+			o.send(workerMessage{Ended: run(ctx, t, o)})
 		}
 	}()
 	for input := gob.NewDecoder(in); ; {
@@ -76,7 +76,7 @@ func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) 
 	}
 	cancel()
 	close(tasks)
-	waitFor(ended, farewell)
+	waitFor(ended, shutdownTimeout)
 }
 
 // Output sends the record of a run to the pool.
@@ -90,18 +90,18 @@ func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
 // GiveUp ends a run that stands still forever. why is like Stall.Why. The pool then kills this process.
 func (o Output) GiveUp(why string) {
-	o.send(message{Ended: &Ended{Failed: true, Stalled: true, Stderr: why}})
+	o.send(workerMessage{Ended: &TaskResult{Failed: true, Stalled: true, Stderr: why}})
 }
 
 // LookEvery is how often Watch looks for progress.
 const LookEvery = checkEvery / 2
 
 // send ignores errors, because this process ends soon if the pool is gone.
-func (o Output) send(m message) { _ = o.messages.Encode(m) }
+func (o Output) send(m workerMessage) { _ = o.messages.Encode(m) }
 
 // Write sends a part of the record.
 func (o Output) Write(b []byte) (int, error) {
-	o.send(message{Output: b})
+	o.send(workerMessage{Output: b})
 	return len(b), nil
 }
 
@@ -109,7 +109,7 @@ func (o Output) Write(b []byte) (int, error) {
 // grow while the run makes progress. why says what is wrong if it does not grow, or is empty if
 // that is normal. The pool must decide when to give up, because garbage collection stops this whole
 // process while a machine is in an endless loop.
-func (o Output) Watch(progress func() (steps uint64, why Stall)) (stop func()) {
+func (o Output) Watch(progress func() (steps uint64, why Hang)) (stop func()) {
 	done, ticks := make(chan struct{}), time.NewTicker(LookEvery)
 	go func() {
 		defer ticks.Stop()
@@ -121,10 +121,10 @@ func (o Output) Watch(progress func() (steps uint64, why Stall)) (stop func()) {
 			}
 			steps, why := progress()
 			if steps != last {
-				why = Stall{}
+				why = Hang{}
 			}
 			last = steps
-			o.send(message{Stuck: why, Now: time.Duration(o.now.Load())})
+			o.send(workerMessage{Stuck: why, Now: time.Duration(o.now.Load())})
 		}
 	}()
 	return func() { close(done) }

@@ -17,11 +17,11 @@ func WriteRun(out io.Writer, run func(follow func(record.Change)) (map[string]st
 		defer writing.Unlock()
 		WriteChange(out, c)
 	})
-	end := &result{Logs: logs}
+	end := &runResult{Logs: logs}
 	if err != nil {
 		end.Err = err.Error()
 	}
-	return json.NewEncoder(out).Encode(line{End: end})
+	return json.NewEncoder(out).Encode(outputLine{End: end})
 }
 
 // WriteChange writes one change of the record. Call it before WriteRun has written the result.
@@ -33,5 +33,5 @@ func WriteChange(out io.Writer, c record.Change) {
 			return
 		}
 	}
-	_ = json.NewEncoder(out).Encode(line{Change: &c})
+	_ = json.NewEncoder(out).Encode(outputLine{Change: &c})
 }

@@ -140,7 +140,7 @@ func (s *simSession) simRunFunc(of *suite.Suite) func(context.Context, *sim.Spec
 // simulation broke.
 func simulationResult(book *record.Book, err error) (*record.Run, error) {
 	run := book.Run()
-	if _, broke := errors.AsType[*sim.BrokenError](err); !run.Over && !broke {
+	if _, broke := errors.AsType[*sim.AbortError](err); !run.Over && !broke {
 		return nil, err
 	}
 	return run, err

@@ -120,7 +120,7 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
 			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
-		spec.Farewell = time.Millisecond // a study ignores the records of interrupted runs
+		spec.ShutdownTimeout = time.Millisecond // a study ignores the records of interrupted runs
 		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
 	}
 	search := g.Search(runners)

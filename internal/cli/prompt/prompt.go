@@ -244,7 +244,7 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	if !passed {
 		p.anyFailed.Store(true)
 	}
-	_, broke := errors.AsType[*sim.BrokenError](err) // nothing is left of the place
+	_, broke := errors.AsType[*sim.AbortError](err) // nothing is left of the place
 	return command.Outcome{Err: ctx.Err(), Quit: broke}
 }
 

@@ -13,7 +13,7 @@ const simulationBroke = "the simulation aborted"
 
 // aborted returns the group of a run that did not reach its end. The abort does not replace an earlier
 // failure, because peers often hang or crash during the teardown after one. run may be nil.
-func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
+func (e *explorer) aborted(run *record.Run, broke *sim.AbortError) *Group {
 	if run != nil {
 		if g := firstFailure(run, e.cfg.Suite.File); g != nil && g.Result == record.CheckViolated {
 			g.Details = slices.Concat([]string{"later, " + simulationBroke + ": " + broke.Why}, g.Details, abortStacks(broke))
@@ -28,7 +28,7 @@ func (e *explorer) aborted(run *record.Run, broke *sim.BrokenError) *Group {
 }
 
 // abortStacks returns the stacks of an abort with a label, without the output before them.
-func abortStacks(broke *sim.BrokenError) (lines []string) {
+func abortStacks(broke *sim.AbortError) (lines []string) {
 	stacks := broke.Stacks
 	if _, after, found := strings.Cut(stacks, broke.Why+"\n"); found {
 		stacks = after

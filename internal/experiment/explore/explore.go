@@ -343,7 +343,7 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v variant) (run *
 	if run != nil {
 		v.restoreLines(run)
 	}
-	if broke, ok := errors.AsType[*sim.BrokenError](err); ok {
+	if broke, ok := errors.AsType[*sim.AbortError](err); ok {
 		return run, e.aborted(run, broke), nil
 	}
 	if run == nil || !run.Over {

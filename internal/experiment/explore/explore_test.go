@@ -65,7 +65,7 @@ func TestBroken(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		if seed%2 == 0 {
-			return nil, &sim.BrokenError{Seed: seed, Why: fmt.Sprint("panic: no entry ", seed), Stacks: "goroutine 1"}
+			return nil, &sim.AbortError{Seed: seed, Why: fmt.Sprint("panic: no entry ", seed), Stacks: "goroutine 1"}
 		}
 		return passed(), nil
 	}))

@@ -81,7 +81,7 @@ func TestOnePanicAtSeveralPeersIsOneGroup(t *testing.T) {
 	t.Parallel()
 	peers := []string{"alice", "bob"}
 	cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		return nil, &sim.BrokenError{Seed: seed, Why: "panic: no log at " + peers[seed%2]}
+		return nil, &sim.AbortError{Seed: seed, Why: "panic: no log at " + peers[seed%2]}
 	})
 	cfg.Suite.Peers = peers
 	g := gather(t, cfg, 1)
@@ -97,7 +97,7 @@ func TestAbortDoesNotReplaceAFailure(t *testing.T) {
 		cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
 			step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
 			step.Set(record.Verdict{Result: result, Kind: "lost-values"})
-			return &record.Run{Steps: []record.Step{step}}, &sim.BrokenError{Why: "panic: no"}
+			return &record.Run{Steps: []record.Step{step}}, &sim.AbortError{Why: "panic: no"}
 		})
 		cfg.First, cfg.Last = 1, 1
 		found, err := Run(t.Context(), cfg)
@@ -112,7 +112,7 @@ func TestAbortAfterAFailureKeepsItsStacks(t *testing.T) {
 	cfg := config(t, func(context.Context, uint64) (*record.Run, error) {
 		step := record.Step{Line: 5, Text: "workload", Status: record.Failed}
 		step.Set(record.Verdict{Result: record.CheckViolated, Details: []string{"proof"}})
-		broke := &sim.BrokenError{Why: "panic: no", Stacks: "noise\npanic: no\n\ngoroutine 1\nmain.stop()\n"}
+		broke := &sim.AbortError{Why: "panic: no", Stacks: "noise\npanic: no\n\ngoroutine 1\nmain.stop()\n"}
 		return &record.Run{Steps: []record.Step{step}}, broke
 	})
 	found, err := Run(t.Context(), cfg)
@@ -131,7 +131,7 @@ func failsOnce(t *testing.T, failing uint64) Config {
 	return config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		time.Sleep(time.Minute) //nolint:forbidigo // virtual time
 		if seed == failing {
-			return nil, &sim.BrokenError{Seed: seed, Why: "panic: no"}
+			return nil, &sim.AbortError{Seed: seed, Why: "panic: no"}
 		}
 		return passed(), nil
 	})
@@ -192,7 +192,7 @@ func TestTaskRefusesOtherRuns(t *testing.T) {
 func TestTaskRefusesToPassASeedThatBroke(t *testing.T) {
 	t.Parallel()
 	g := gather(t, config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-		return nil, &sim.BrokenError{Seed: seed, Why: "panic: no"}
+		return nil, &sim.AbortError{Seed: seed, Why: "panic: no"}
 	}), 1)
 	_, err := doTask(t, g, 0, func(context.Context, *sim.Spec) (*record.Run, error) { return passed(), nil })
 	if !errors.Is(err, errOtherRuns) {

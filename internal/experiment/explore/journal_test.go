@@ -55,9 +55,9 @@ func TestJournalOfRunsThatDoNotEnd(t *testing.T) {
 		kept    int
 	}{
 		{errors.New("the port is taken"), false, 0},
-		{&sim.BrokenError{Cause: sim.OutOfMemory, Why: "fatal error: out of memory"}, true, 0},
-		{&sim.BrokenError{Why: "panic: write log: " + syscall.ENOSPC.Error()}, true, 0},
-		{&sim.BrokenError{Why: "panic: boom"}, true, 1},
+		{&sim.AbortError{Cause: sim.OutOfMemory, Why: "fatal error: out of memory"}, true, 0},
+		{&sim.AbortError{Why: "panic: write log: " + syscall.ENOSPC.Error()}, true, 0},
+		{&sim.AbortError{Why: "panic: boom"}, true, 1},
 	} {
 		path, cfg := filepath.Join(t.TempDir(), "journal"), mixed(t)
 		cleared, kept := false, 0

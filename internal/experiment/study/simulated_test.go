@@ -48,7 +48,7 @@ func TestTheoryAndSimulation(t *testing.T) {
 	s, err := results(t.Context(), g, 1, func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 		book := record.New(record.Run{})
 		_, _, err := pool.Run(ctx, spec, book)
-		if broke := (*sim.BrokenError)(nil); errors.As(err, &broke) {
+		if broke := (*sim.AbortError)(nil); errors.As(err, &broke) {
 			t.Log(broke.Stacks)
 		}
 		return book.Run(), err

@@ -176,7 +176,7 @@ func TestFailedRuns(t *testing.T) {
 			r.Steps[0].Status, r.Steps[0].Err = record.Failed, "no"
 			r.Measures[0].Gaps = []record.Warning{record.Unmeasured.At(nil, "p2 has no value")}
 		case n == 7 && seed == 1:
-			return &sim.BrokenError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
+			return &sim.AbortError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
 		}
 		return nil
 	}))

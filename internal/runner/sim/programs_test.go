@@ -62,7 +62,7 @@ func TestSumOfFiles(t *testing.T) {
 		if err := os.Chmod(file, mode); err != nil {
 			t.Fatal(err)
 		}
-		spec := sim.Spec{Engine: sim.OneProcess, Named: []sim.Named{{Path: "/data/run", From: file, Peer: peer}}}
+		spec := sim.Spec{Engine: sim.OneProcess, Named: []sim.NamedFile{{Path: "/data/run", From: file, Peer: peer}}}
 		sum, err := s.Sum(t.Context(), &lab.Setup{Say: t.Logf}, spec)
 		if err != nil {
 			t.Fatal(err)

@@ -28,7 +28,7 @@ type view struct {
 }
 
 // standardPath is the rest of PATH. That of the user would make runs differ.
-const standardPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" + sim.ProgramsFolder
+const standardPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" + sim.ProgramsDir
 
 var systemMounts = sync.OnceValue(machine.SystemMounts)
 
@@ -96,7 +96,7 @@ func isInCheckout(of *suite.Suite, program string) bool {
 func (v *view) inSuite(file string) string {
 	for _, root := range []string{v.Root, withoutLinks(v.Root)} {
 		if name, err := filepath.Rel(root, file); err == nil && filepath.IsLocal(name) {
-			return path.Join(sim.SuiteFolder, name)
+			return path.Join(sim.SuiteDir, name)
 		}
 	}
 	return ""
@@ -143,7 +143,7 @@ func (v *view) addCommand(of *suite.Suite, key string, e *executable) {
 func (v *view) addProgram(e *executable) string {
 	at := cmp.Or(v.pathOf(e.file), e.file)
 	if e.inPath {
-		at = cmp.Or(v.pathOf(e.file), path.Join(sim.ProgramsFolder, filepath.Base(e.file)))
+		at = cmp.Or(v.pathOf(e.file), path.Join(sim.ProgramsDir, filepath.Base(e.file)))
 		v.search(path.Dir(at))
 	}
 	v.addFile(at, e.file)
@@ -155,7 +155,7 @@ func (v *view) addProgram(e *executable) string {
 
 // search adds a directory to PATH.
 func (v *view) search(dir string) {
-	isStandard := dir != sim.ProgramsFolder && slices.Contains(strings.Split(standardPath, ":"), dir)
+	isStandard := dir != sim.ProgramsDir && slices.Contains(strings.Split(standardPath, ":"), dir)
 	if !isStandard && !slices.Contains(v.searched, dir) {
 		v.searched = append(v.searched, dir)
 	}

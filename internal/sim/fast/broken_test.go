@@ -87,7 +87,7 @@ func TestBroken(t *testing.T) {
 			// During the sleep, virtual time advances, so the goroutine of crash has certainly run.
 			_, _, err := p.Run(t.Context(), spec("peers alice\nalice echo before\nalice "+tt.command+"\nlab sleep 1s\n"), book)
 			r := book.Run()
-			var broke *sim.BrokenError
+			var broke *sim.AbortError
 			if r.Over || len(r.Steps) == 0 || !errors.As(err, &broke) {
 				t.Fatalf("got the error %v, want a BrokenError; the run is %+v, want it incomplete, with steps", err, r)
 			}
@@ -140,7 +140,7 @@ func TestInterruptHangingRun(t *testing.T) {
 		return cmd, err
 	})
 	s := spec("peers alice\nalice tell-and-stick\n")
-	s.Farewell = time.Millisecond
+	s.ShutdownTimeout = time.Millisecond
 	_, _, err = p.Run(ctx, s, record.New(record.Run{}))
 	if !errors.Is(err, enough) {
 		t.Errorf("got %v, want %v", err, enough)

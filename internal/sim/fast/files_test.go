@@ -34,7 +34,7 @@ func throughGuest(t *testing.T, spec *sim.Spec, head record.Run) *record.Run {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		if logs, err := receiver.Result(&sim.Ended{}); err != nil || len(logs) != 1 {
+		if logs, err := receiver.Result(&sim.TaskResult{}); err != nil || len(logs) != 1 {
 			t.Errorf("%v, logs of %d peers", err, len(logs))
 		}
 	})

@@ -56,7 +56,7 @@ func (p *progress) begin() {
 func (p *progress) beat() { p.now.Store(int64(seeded.Now().Sub(p.start))) }
 
 // look is the function for sim.Output.Watch.
-func (p *progress) look() (steps uint64, why sim.Stall) {
+func (p *progress) look() (steps uint64, why sim.Hang) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
@@ -65,7 +65,7 @@ func (p *progress) look() (steps uint64, why sim.Stall) {
 	if p.still++; p.still%p.patience == 0 {
 		p.sample(command.AllStacks())
 	}
-	return steps, sim.Stall{Why: cmp.Or(p.why, sim.TimeStandsStill)}
+	return steps, sim.Hang{Why: cmp.Or(p.why, sim.TimeStandsStill)}
 }
 
 const (

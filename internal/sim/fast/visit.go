@@ -16,10 +16,10 @@ import (
 type visit struct {
 	progress *progress
 	closed   <-chan struct{} // closed when no more looks come
-	looks    chan *sim.Look
-	seen     chan *sim.Seen
-	over     chan struct{} // closed when the run has ended
-	end      *sim.Ended    // valid when over is closed
+	looks    chan *sim.ReplayRequest
+	seen     chan *sim.ReplayResult
+	over     chan struct{}   // closed when the run has ended
+	end      *sim.TaskResult // valid when over is closed
 
 	mu     sync.Mutex
 	record []byte // guarded by mu
@@ -29,7 +29,7 @@ type visit struct {
 func startVisit(ctx context.Context, w *worker) *visit {
 	v := &visit{
 		progress: &w.progress, closed: ctx.Done(),
-		looks: make(chan *sim.Look, 1), seen: make(chan *sim.Seen, 1), over: make(chan struct{}),
+		looks: make(chan *sim.ReplayRequest, 1), seen: make(chan *sim.ReplayResult, 1), over: make(chan struct{}),
 	}
 	w.visit = v
 	go func() {
@@ -56,7 +56,7 @@ func (v *visit) wait() {
 }
 
 // look handles a sim.Look, and writes the record up to the open moment.
-func (v *visit) look(l *sim.Look, o sim.Output) *sim.Ended {
+func (v *visit) look(l *sim.ReplayRequest, o sim.Output) *sim.TaskResult {
 	defer o.Watch(v.progress.look)()
 	select {
 	case v.looks <- l:
@@ -67,14 +67,14 @@ func (v *visit) look(l *sim.Look, o sim.Output) *sim.Ended {
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		_, _ = o.Write(v.record)
-		return &sim.Ended{Seen: seen}
+		return &sim.TaskResult{Seen: seen}
 	case <-v.over:
-		return &sim.Ended{Err: cmp.Or(v.end.Stderr, "the run has ended")}
+		return &sim.TaskResult{Err: cmp.Or(v.end.Stderr, "the run has ended")}
 	}
 }
 
 // next returns the next look, or nil after the last. The run stands still meanwhile.
-func (v *visit) next() (l *sim.Look) {
+func (v *visit) next() (l *sim.ReplayRequest) {
 	seeded.Outside(func() {
 		select {
 		case l = <-v.looks:
@@ -94,7 +94,7 @@ func (v *visit) serve(ctx context.Context, s *simulation, c *interp.Coordinator)
 		if len(l.At) > 0 {
 			until = l.At[0]
 		}
-		seen := &sim.Seen{Answers: [][]byte{nil}}
+		seen := &sim.ReplayResult{Answers: [][]byte{nil}}
 		if l.Scan != nil {
 			seen.Changes = scan.run(ctx, l.Scan, until)
 		}

@@ -20,7 +20,7 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
 	w.progress.endsSocketWaits = true
 	var stalled error
-	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, sim.Stall{Why: why}) }
+	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, sim.Hang{Why: why}) }
 	s, add := newSimulation(spec, apps), sim.AddTo(book)
 	s.sent = w.progress.beat
 	s.follow = func(c record.Change) {

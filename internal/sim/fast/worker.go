@@ -51,10 +51,10 @@ func newWorker(t *sim.Task, apps []func() app.App, showTime func(time.Duration))
 }
 
 // run runs the task, and writes its record to out.
-func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.Ended) {
+func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 	defer func() {
 		if p := recover(); p != nil { // a deadlock
-			end = &sim.Ended{Failed: true, Stderr: fmt.Sprintf("fatal error: %v\n\n%s", p, command.AllStacks())}
+			end = &sim.TaskResult{Failed: true, Stderr: fmt.Sprintf("fatal error: %v\n\n%s", p, command.AllStacks())}
 		}
 	}()
 	sim.NumberGobTypes()
@@ -78,9 +78,9 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.Ended) {
 		return w.simulate(ctx, s)
 	})
 	if err != nil {
-		return &sim.Ended{Failed: true, Stderr: err.Error()}
+		return &sim.TaskResult{Failed: true, Stderr: err.Error()}
 	}
-	return &sim.Ended{Seen: &sim.Seen{End: w.stepsEnd}}
+	return &sim.TaskResult{Seen: &sim.ReplayResult{End: w.stepsEnd}}
 }
 
 // sends reports whether the pool needs a change. The worker has its own record, from which it checks,

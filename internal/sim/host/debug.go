@@ -23,7 +23,7 @@ func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *re
 }
 
 // debugged returns the program of a peer, which a debugger may follow.
-func (l *lab) debugged(p machine.Program) machine.Program {
+func (l *simulatedLab) debugged(p machine.Program) machine.Program {
 	if plain, ok := p.(*rebuilt.Program); ok && l.debugger != nil {
 		return &rebuilt.Program{File: plain.File, Debugger: l.debugger}
 	}

@@ -39,7 +39,7 @@ func matchesGlob(pattern, file string) bool {
 	case !strings.Contains(pattern, "/"):
 		file = path.Base(file)
 	case !path.IsAbs(pattern):
-		pattern = path.Join(sim.DataFolder, pattern)
+		pattern = path.Join(sim.DataDir, pattern)
 	}
 	matches, _ := path.Match(pattern, file) // the parser has checked the pattern
 	return matches

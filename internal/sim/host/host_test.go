@@ -79,7 +79,7 @@ func TestEndlessGuest(t *testing.T) {
 	p := poolOf(t, write(t, module(endless)))
 	p.CheckEvery, p.LoopAfter = 100*time.Millisecond, 2*time.Second // the worker says after a second who does not pause
 	_, _, err := p.Run(t.Context(), spec(), record.New(record.Run{}))
-	broke, ok := errors.AsType[*sim.BrokenError](err)
+	broke, ok := errors.AsType[*sim.AbortError](err)
 	if !ok || broke.Seed != 7 || !strings.HasPrefix(broke.Why, "peerlab is in an endless loop") {
 		t.Errorf("got error %v, want a BrokenError with seed 7 that names the machine", err)
 	}

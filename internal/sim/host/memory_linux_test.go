@@ -31,7 +31,7 @@ func TestLittleAddressSpace(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, _, err = p.Run(t.Context(), spec(), record.New(record.Run{}))
-	if _, broke := errors.AsType[*sim.BrokenError](err); broke || !strings.Contains(fmt.Sprint(err), "ulimit -v") {
+	if _, broke := errors.AsType[*sim.AbortError](err); broke || !strings.Contains(fmt.Sprint(err), "ulimit -v") {
 		t.Errorf("got error %v, want advice about ulimit -v", err)
 	}
 }

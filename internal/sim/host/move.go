@@ -11,7 +11,7 @@ import (
 const hostsFile = "/etc/hosts"
 
 // listHosts sets the content of hostsFile for new disks.
-func (l *lab) listHosts(address func(peer string) netip.Addr) {
+func (l *simulatedLab) listHosts(address func(peer string) netip.Addr) {
 	l.hosts = fmt.Appendf(nil, "127.0.0.1 localhost\n%s coordinator\n%s bootstrap\n", coordinatorIP, bootstrapIP)
 	for _, name := range l.peers {
 		l.hosts = fmt.Appendf(l.hosts, "%s %s\n", address(name), name)
@@ -19,7 +19,7 @@ func (l *lab) listHosts(address func(peer string) netip.Addr) {
 }
 
 // move handles sim.Move.
-func (l *lab) move(w *machine.World, name string, to netip.Addr) {
+func (l *simulatedLab) move(w *machine.World, name string, to netip.Addr) {
 	l.machine(w, name).Move(to)
 	l.listHosts(func(peer string) netip.Addr { return w.Address(l.ip(peer)) })
 	w.Publish(hostsFile, l.hosts)

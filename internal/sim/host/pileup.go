@@ -12,7 +12,7 @@ import (
 
 type goroutineLister interface{ Goroutines() []sim.Goroutine }
 
-func (l *lab) census(w *machine.World) sim.Census {
+func (l *simulatedLab) census(w *machine.World) sim.Census {
 	c := sim.Census{}
 	for _, name := range l.peers {
 		c[name] = nil
@@ -27,14 +27,14 @@ func (l *lab) census(w *machine.World) sim.Census {
 }
 
 // countBeforeFaults is called at each fault, and counts at the first.
-func (l *lab) countBeforeFaults(w *machine.World) {
+func (l *simulatedLab) countBeforeFaults(w *machine.World) {
 	if l.baseline == nil && l.abrupt && l.mayCopy() {
 		l.baseline = sim.NewBaseline(l.census(w))
 	}
 }
 
 // pileUps handles sim.PileUps. The peers get their extra time in a copy of the world, which reports to nobody.
-func (l *lab) pileUps(w *machine.World) []record.Warning {
+func (l *simulatedLab) pileUps(w *machine.World) []record.Warning {
 	if l.baseline == nil {
 		return nil
 	}

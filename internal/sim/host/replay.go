@@ -18,22 +18,22 @@ import (
 // so nothing that happens there changes the run. A run with unmodified programs has no copies, and so only
 // the one moment that Host.rerun has opened.
 type replay struct {
-	text   bytes.Buffer  // the record, as the coordinator wrote it
-	every  time.Duration // the virtual time between copies
-	copies []*moment     // in order; the last one is from the end of the steps
-	here   *moment       // the open moment, or nil
+	text    bytes.Buffer  // the record, as the coordinator wrote it
+	every   time.Duration // the virtual time between copies
+	copies  []*runCopy    // in order; the last one is from the end of the steps
+	current *runCopy      // the open moment, or nil
 }
 
-// mostMachines limits the machines in the copies of a replay, because each needs about 30 MB.
-const mostMachines = 72
+// maxReplayMachines limits the machines in the copies of a replay, because each needs about 30 MB.
+const maxReplayMachines = 72
 
 // keep copies a world if the latest copy is old enough, or if the steps are over.
-func (r *replay) keep(l *lab, w *machine.World) {
+func (r *replay) keep(l *simulatedLab, w *machine.World) {
 	n := len(r.copies)
 	if !l.over && n > 0 && w.Now() < r.copies[n-1].world.Now()+r.every {
 		return
 	}
-	if n > 1 && (n+1)*(len(l.peers)+1) > mostMachines { // keep every second one
+	if n > 1 && (n+1)*(len(l.peers)+1) > maxReplayMachines { // keep every second one
 		r.every *= 2
 		for i := 1; i < n; i += 2 {
 			r.copies[i].world.Close()
@@ -44,7 +44,7 @@ func (r *replay) keep(l *lab, w *machine.World) {
 		clear(r.copies[(n+1)/2:])
 		r.copies = r.copies[:(n+1)/2]
 	}
-	c := (&moment{lab: l, world: w, before: r.text.Len()}).copy()
+	c := (&runCopy{lab: l, world: w, recordOffset: r.text.Len()}).copy()
 	c.over = l.over
 	r.copies = append(r.copies, c)
 }
@@ -54,59 +54,59 @@ func (r *replay) close() {
 	if r == nil {
 		return
 	}
-	for _, m := range append(r.copies, r.here) {
+	for _, m := range append(r.copies, r.current) {
 		if m != nil {
 			m.world.Close()
 		}
 	}
 }
 
-// look handles a task with a sim.Look.
-func (h *Host) look(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended {
+// handleReplayRequest handles a task with a sim.Look.
+func (h *Host) handleReplayRequest(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
 	if j.Spec != nil {
 		return h.rerun(ctx, j, out)
 	}
-	some := h.kept.here // all worlds of a replay share their progress
+	some := h.kept.current // all worlds of a replay share their progress
 	if len(h.kept.copies) > 0 {
 		some = h.kept.copies[0]
 	}
 	if some == nil {
-		return &sim.Ended{Err: notStarted}
+		return &sim.TaskResult{Err: notStarted}
 	}
-	defer watch(out, some.world.Progress)()
+	defer reportProgress(out, some.world.Progress)()
 	defer watchMemory(ctx, some.world)()
-	return h.kept.look(j.Look, out)
+	return h.kept.handleRequest(j.Look, out)
 }
 
 const notStarted = "the peers did not start"
 
 // rerun opens the moment of a sim.Look by running its spec from the start.
-func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.Ended {
+func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
 	l, err := h.newLab(ctx, j, out)
 	if err != nil {
-		return &sim.Ended{Err: err.Error()}
+		return &sim.TaskResult{Err: err.Error()}
 	}
 	h.kept.close()
 	runtime.LockOSThread() // for all later looks; see package traced
-	m := &moment{lab: l}
+	m := &runCopy{lab: l}
 	l.record = &m.text
 	m.world = h.begin(ctx, l, j.Spec)
-	h.kept = &replay{here: m}
-	defer watch(out, m.world.Progress)()
+	h.kept = &replay{current: m}
+	defer reportProgress(out, m.world.Progress)()
 	defer watchMemory(ctx, m.world)()
 	for w := m.world; !l.begun; {
 		if w.Process(coordinatorID) == nil || !w.Run(w.Now()+runStep) {
-			return &sim.Ended{Err: cmp.Or(w.Err(), errors.New(notStarted)).Error()}
+			return &sim.TaskResult{Err: cmp.Or(w.Err(), errors.New(notStarted)).Error()}
 		}
 	}
-	h.goOn(m.world, l, j.Spec)
+	h.continueWithSuite(m.world, l, j.Spec)
 	l.record = &m.text
-	return h.kept.look(&sim.Look{Until: j.Look.At[0]}, out)
+	return h.kept.handleRequest(&sim.ReplayRequest{Until: j.Look.At[0]}, out)
 }
 
-// look handles a sim.Look, and writes the record up to the open moment.
-func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
-	seen := &sim.Seen{}
+// handleRequest handles a sim.Look, and writes the record up to the open moment.
+func (r *replay) handleRequest(l *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
+	seen := &sim.ReplayResult{}
 	if n := len(r.copies); n > 0 && r.copies[n-1].over {
 		last := r.copies[n-1].world
 		seen.End = last.Epoch.Add(last.Now())
@@ -115,38 +115,38 @@ func (r *replay) look(l *sim.Look, out io.Writer) *sim.Ended {
 		walk := r.copies[0].copy()
 		defer walk.world.Close()
 		for _, t := range l.At {
-			walk.goOn(t)
+			walk.runUntil(t)
 			m := walk.copy()
 			seen.Answers = append(seen.Answers, m.ask(l.Line, l.Wait))
 			m.world.Close()
 			if err := m.world.Err(); err != nil {
-				return &sim.Ended{Err: err.Error()}
+				return &sim.TaskResult{Err: err.Error()}
 			}
 		}
-		return &sim.Ended{Seen: seen}
+		return &sim.TaskResult{Seen: seen}
 	}
 	if len(l.At) > 0 {
-		if r.here != nil {
-			r.here.world.Close()
+		if r.current != nil {
+			r.current.world.Close()
 		}
-		r.here = r.at(l.At[0])
+		r.current = r.at(l.At[0])
 	}
-	r.here.goOn(l.Until)
+	r.current.runUntil(l.Until)
 	if l.Wait > 0 {
-		seen.Answers = [][]byte{r.here.ask(l.Line, l.Wait)}
+		seen.Answers = [][]byte{r.current.ask(l.Line, l.Wait)}
 	}
-	if err := r.here.world.Err(); err != nil {
-		return &sim.Ended{Err: err.Error()}
+	if err := r.current.world.Err(); err != nil {
+		return &sim.TaskResult{Err: err.Error()}
 	}
-	seen.Now = r.here.world.Epoch.Add(r.here.world.Now())
-	_, _ = out.Write(r.text.Bytes()[:r.here.before])
-	_, _ = out.Write(r.here.text.Bytes())
-	return &sim.Ended{Seen: seen}
+	seen.Now = r.current.world.Epoch.Add(r.current.world.Now())
+	_, _ = out.Write(r.text.Bytes()[:r.current.recordOffset])
+	_, _ = out.Write(r.current.text.Bytes())
+	return &sim.TaskResult{Seen: seen}
 }
 
 // at returns a new moment at a time of the run. It runs there from the latest copy before that
 // time.
-func (r *replay) at(t time.Time) *moment {
+func (r *replay) at(t time.Time) *runCopy {
 	from := r.copies[0]
 	for _, c := range r.copies {
 		if !c.world.Epoch.Add(c.world.Now()).After(t) {
@@ -154,39 +154,39 @@ func (r *replay) at(t time.Time) *moment {
 		}
 	}
 	m := from.copy()
-	m.goOn(t)
+	m.runUntil(t)
 	return m
 }
 
-// moment is a copy of all machines at some time of a run. It can go on. A change there makes it
+// runCopy is a copy of all machines at some time of a run. It can go on. A change there makes it
 // another run.
-type moment struct {
-	lab    *lab
-	world  *machine.World
-	over   bool         // whether it is from the end of the steps
-	before int          // the length of replay.text when the copy was made
-	text   bytes.Buffer // the record since then
+type runCopy struct {
+	lab          *simulatedLab
+	world        *machine.World
+	over         bool         // whether it is from the end of the steps
+	recordOffset int          // the length of replay.text when the copy was made
+	text         bytes.Buffer // the record since then
 }
 
 // copy returns an independent copy of a moment.
-func (m *moment) copy() *moment {
-	n, l := &moment{before: m.before}, *m.lab
+func (m *runCopy) copy() *runCopy {
+	n, l := &runCopy{recordOffset: m.recordOffset}, *m.lab
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
-	l.trace, l.processes = m.lab.trace.clone(), m.lab.processes.clone()
+	l.trace, l.processTable = m.lab.trace.clone(), m.lab.processTable.clone()
 	n.lab, n.world = &l, l.fork(m.world)
 	n.text.Write(m.text.Bytes())
 	return n
 }
 
-// goOn lets the machines run until a time. At the end of the steps, the coordinator waits forever.
-func (m *moment) goOn(t time.Time) {
+// runUntil lets the machines run until a time. At the end of the steps, the coordinator waits forever.
+func (m *runCopy) runUntil(t time.Time) {
 	for until := t.Sub(m.world.Epoch); m.world.Now() < until && m.world.Run(until); {
 	}
 }
 
 // ask runs a line of a suite, or goes on with the latest one if it is empty. limit is how far the
 // time may go on. ask returns nil if the line has not ended.
-func (m *moment) ask(line string, limit time.Duration) []byte {
+func (m *runCopy) ask(line string, limit time.Duration) []byte {
 	c, end := m.world.Process(coordinatorID), m.world.Now()+limit
 	if c == nil {
 		text, _ := json.Marshal(sim.Answered{Err: "the run has ended"}) // cannot fail

@@ -10,7 +10,7 @@ import (
 )
 
 // reset handles sim.Reset.
-func (l *lab) reset(w *machine.World, name, text string) (other string) {
+func (l *simulatedLab) reset(w *machine.World, name, text string) (other string) {
 	var r sim.Resetting
 	_ = json.Unmarshal([]byte(text), &r)                                 // comes from package inside
 	other, _ = r.Rule.ResetOne(name, w.Connections()[l.ip(name)], r.Key) // cannot fail
@@ -18,7 +18,7 @@ func (l *lab) reset(w *machine.World, name, text string) (other string) {
 }
 
 // connected handles sim.Connected.
-func (l *lab) connected(w *machine.World) (names []string) {
+func (l *simulatedLab) connected(w *machine.World) (names []string) {
 	open := w.Connections()
 	for _, name := range l.peers {
 		if slices.ContainsFunc(open[l.ip(name)], network.Connection.ToPeer) {

@@ -22,19 +22,19 @@ import (
 // host adds it to the record, so no machine notices it, unless the coordinator asks with
 // sim.Reveal. The events that log lines name always go to the coordinator.
 type trace struct {
-	zero    time.Duration // the time of the world at which the run began
-	members bool          // whether the peers have gossip and gRPC of peerlab
-	peers   []peerTrace   // by the index of the peer; nil outside of the run
+	runStart time.Duration // the time of the world at which the run began
+	members  bool          // whether the peers have gossip and gRPC of peerlab
+	peers    []peerTrace   // by the index of the peer; nil outside of the run
 
 	udp bool // whether any machine has sent a packet
 
-	repeats map[flow]uint32 // how often each flow has happened again in its window
-	windows []window        // the earliest end first
+	repeats map[flowKey]uint32 // how often each flow has happened again in its window
+	windows []countingWindow   // the earliest end first
 
-	ledger nat.DropLog // what has happened at routers
+	drops nat.DropLog // what has happened at routers
 
-	asked   bool           // after sim.Reveal, the coordinator records all events
-	waiting []record.Event // the events that it has not fetched yet
+	revealed bool           // after sim.Reveal, the coordinator records all events
+	waiting  []record.Event // the events that it has not fetched yet
 }
 
 type peerTrace struct {
@@ -47,26 +47,26 @@ type peerTrace struct {
 // errorsKept limits peerTrace.errors.
 const errorsKept = 32
 
-// flow has what the packets or connections of one event have in common.
-type flow struct {
+// flowKey has what the packets or connections of one event have in common.
+type flowKey struct {
 	what, protocol, fault string
 	from, to              int // indexes of peers
 	port                  uint16
 }
 
-// window is a time in which repeats of a flow are only counted.
-type window struct {
-	flow
+// countingWindow is a time in which repeats of a flow are only counted.
+type countingWindow struct {
+	flowKey
 	end time.Duration
 }
 
-const windowLasts = time.Second
+const windowLength = time.Second
 
 func (t *trace) clone() trace {
 	c := *t
 	c.peers, c.repeats = slices.Clone(t.peers), maps.Clone(t.repeats)
 	c.windows, c.waiting = slices.Clone(t.windows), slices.Clone(t.waiting)
-	c.ledger = t.ledger.Clone()
+	c.drops = t.drops.Clone()
 	for i := range c.peers {
 		c.peers[i].log, c.peers[i].net = t.peers[i].log.Clone(), t.peers[i].net.Clone()
 		c.peers[i].lines = t.peers[i].lines.Clone()
@@ -75,16 +75,16 @@ func (t *trace) clone() trace {
 }
 
 // beginTrace handles sim.Trace.
-func (l *lab) beginTrace(w *machine.World, text string) {
+func (l *simulatedLab) beginTrace(w *machine.World, text string) {
 	var t sim.Tracing
 	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
 	l.trace = trace{
-		zero: w.Now() - t.Now, members: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flow]uint32{},
+		runStart: w.Now() - t.Now, members: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flowKey]uint32{},
 	}
 }
 
-// traced returns the index of the peer at an address, and whether the trace has such a peer.
-func (l *lab) traced(ip netip.Addr) (int, bool) {
+// tracedPeer returns the index of the peer at an address, and whether the trace has such a peer.
+func (l *simulatedLab) tracedPeer(ip netip.Addr) (int, bool) {
 	if !ip.Is4() {
 		return 0, false
 	}
@@ -93,40 +93,40 @@ func (l *lab) traced(ip netip.Addr) (int, bool) {
 }
 
 // traceOutput records the output of a peer's program.
-func (l *lab) traceOutput(w *machine.World, m *machine.Machine, b []byte) {
-	if i, ok := l.traced(m.IP); ok {
+func (l *simulatedLab) traceOutput(w *machine.World, m *machine.Machine, b []byte) {
+	if i, ok := l.tracedPeer(m.IP); ok {
 		l.addLines(w, i, l.trace.peers[i].lines.Add(b))
 	}
 }
 
 // traceEnd records the last line of a peer's program.
-func (l *lab) traceEnd(w *machine.World, m *machine.Machine) {
-	if i, ok := l.traced(m.IP); ok {
+func (l *simulatedLab) traceEnd(w *machine.World, m *machine.Machine) {
+	if i, ok := l.tracedPeer(m.IP); ok {
 		l.addLines(w, i, l.trace.peers[i].lines.End())
 	}
 }
 
-func (l *lab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
-	l.passWindows(w)
+func (l *simulatedLab) addLines(w *machine.World, peer int, lines []*eventv1.Event) {
+	l.endExpiredWindows(w)
 	for _, e := range lines {
-		l.add(w, peer, w.Now(), e, &l.trace.peers[peer].log)
+		l.addEvent(w, peer, w.Now(), e, &l.trace.peers[peer].log)
 	}
 	if gap := l.trace.peers[peer].lines.TruncationWarning(l.peers[peer]); gap != nil {
 		l.write(record.Change{Gap: gap})
 	}
 }
 
-// carried records the fate of a connection or a packet between two peers.
-func (l *lab) carried(w *machine.World, f machine.Delivery) {
+// traceDelivery records the fate of a connection or a packet between two peers.
+func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 	t := &l.trace
 	t.udp = t.udp || f.Packet
-	from, fromPeer := l.traced(f.From.Addr())
-	to, toPeer := l.traced(f.To.Addr())
+	from, fromPeer := l.tracedPeer(f.From.Addr())
+	to, toPeer := l.tracedPeer(f.To.Addr())
 	if !fromPeer || !toPeer || from == to || t.members && f.Unnamed() {
 		return
 	}
-	l.passWindows(w)
-	k := flow{what: f.What, protocol: "tcp", fault: f.Fault, from: from, to: to, port: f.To.Port()}
+	l.endExpiredWindows(w)
+	k := flowKey{what: f.What, protocol: "tcp", fault: f.Fault, from: from, to: to, port: f.To.Port()}
 	if f.Packet {
 		k.protocol = "udp"
 	}
@@ -134,51 +134,51 @@ func (l *lab) carried(w *machine.World, f machine.Delivery) {
 		t.repeats[k]++
 		return
 	}
-	t.repeats[k], t.windows = 0, append(t.windows, window{k, w.Now() + windowLasts})
+	t.repeats[k], t.windows = 0, append(t.windows, countingWindow{k, w.Now() + windowLength})
 	l.addFlow(w, k, w.Now(), 1)
 }
 
-// routed notes a packet at a router, and records it if it was dropped.
-func (l *lab) routed(w *machine.World, r machine.Routed) {
+// traceRouted notes a packet at a router, and records it if it was dropped.
+func (l *simulatedLab) traceRouted(w *machine.World, r machine.Routed) {
 	r.From, r.To = l.name(r.Sender), l.name(r.Receiver)
-	l.trace.ledger.Add(w.Now()-l.trace.zero, r.Packet)
-	if from, ok := l.traced(r.Sender); ok && r.Why != "" {
-		l.passWindows(w)
-		l.add(w, from, w.Now(), event.RouterDrop(r.Packet), &l.trace.peers[from].net)
+	l.trace.drops.Add(w.Now()-l.trace.runStart, r.Packet)
+	if from, ok := l.tracedPeer(r.Sender); ok && r.Why != "" {
+		l.endExpiredWindows(w)
+		l.addEvent(w, from, w.Now(), event.RouterDrop(r.Packet), &l.trace.peers[from].net)
 	}
 }
 
-// passWindows records the repeats in the windows that are over.
-func (l *lab) passWindows(w *machine.World) { l.endWindows(w, w.Now()) }
+// endExpiredWindows records the repeats in the windows that are over.
+func (l *simulatedLab) endExpiredWindows(w *machine.World) { l.endWindows(w, w.Now()) }
 
 // endWindows records the repeats in the windows that end by a time, which may be in the future.
-func (l *lab) endWindows(w *machine.World, until time.Duration) {
+func (l *simulatedLab) endWindows(w *machine.World, until time.Duration) {
 	for t := &l.trace; len(t.windows) > 0 && t.windows[0].end <= until; t.windows = t.windows[1:] {
 		first := t.windows[0]
-		if n := t.repeats[first.flow]; n > 0 {
-			l.addFlow(w, first.flow, min(first.end, w.Now()), n)
+		if n := t.repeats[first.flowKey]; n > 0 {
+			l.addFlow(w, first.flowKey, min(first.end, w.Now()), n)
 		}
-		delete(t.repeats, first.flow)
+		delete(t.repeats, first.flowKey)
 	}
 }
 
-func (l *lab) addFlow(w *machine.World, k flow, at time.Duration, count uint32) {
-	l.add(w, k.from, at, &eventv1.Event{What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
+func (l *simulatedLab) addFlow(w *machine.World, k flowKey, at time.Duration, count uint32) {
+	l.addEvent(w, k.from, at, &eventv1.Event{What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
 		What: k.what, Protocol: k.protocol, From: l.peers[k.from], To: l.peers[k.to], Port: uint32(k.port),
 		Fault: k.fault, Count: count,
 	}}}, &l.trace.peers[k.from].net)
 }
 
-// add records an event of a peer at a time of the world.
-func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event, x *record.Excerpt) {
+// addEvent records an event of a peer at a time of the world.
+func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e *eventv1.Event, x *record.Excerpt) {
 	t := &l.trace
 	e.Node, e.Time = l.peers[peer], timestamppb.New(w.Epoch.Add(at))
-	taken := record.Event{At: at - t.zero, Life: max(0, t.peers[peer].starts-1), Event: e}
+	taken := record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
 	if taken.IsError() {
 		kept := t.peers[peer].errors
 		t.peers[peer].errors = append(slices.Clip(kept[max(0, len(kept)+1-errorsKept):]), taken)
 	}
-	if t.asked || event.FromLine(e) {
+	if t.revealed || event.FromLine(e) {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
 			signalCoordinator(w, sim.MoreOverheard)
 		}
@@ -187,10 +187,10 @@ func (l *lab) add(w *machine.World, peer int, at time.Duration, e *eventv1.Event
 	}
 }
 
-func (l *lab) write(c record.Change) { sim.WriteChange(l.record, c) }
+func (l *simulatedLab) write(c record.Change) { sim.WriteChange(l.record, c) }
 
 // endExcerpts completes the trace in the record, and returns its events.
-func (l *lab) endExcerpts() (events []record.Event) {
+func (l *simulatedLab) endExcerpts() (events []record.Event) {
 	for i := range l.trace.peers {
 		p := &l.trace.peers[i]
 		events = append(events, p.log.End(crew.LeftOutLines, l.write)...)
@@ -199,14 +199,14 @@ func (l *lab) endExcerpts() (events []record.Event) {
 	return events
 }
 
-// handOver handles sim.Overheard.
-func (l *lab) handOver(w *machine.World) {
+// sendPendingEvents handles sim.Overheard.
+func (l *simulatedLab) sendPendingEvents(w *machine.World) {
 	writeAnswer(w, sim.OverheardFile, l.trace.waiting)
 	l.trace.waiting = nil
 }
 
-// handErrors handles sim.Errors.
-func (l *lab) handErrors(w *machine.World) {
+// sendErrors handles sim.Errors.
+func (l *simulatedLab) sendErrors(w *machine.World) {
 	var all []record.Event
 	for _, p := range l.trace.peers {
 		all = append(all, p.errors...)
@@ -215,14 +215,14 @@ func (l *lab) handErrors(w *machine.World) {
 }
 
 // reveal handles sim.Reveal.
-func (l *lab) reveal(w *machine.World) {
+func (l *simulatedLab) reveal(w *machine.World) {
 	writeAnswer(w, sim.RevealedFile, l.endExcerpts())
-	l.trace.asked = true
+	l.trace.revealed = true
 }
 
 // endTrace handles sim.EndTrace.
-func (l *lab) endTrace(w *machine.World) {
-	l.endWindows(w, w.Now()+windowLasts)
+func (l *simulatedLab) endTrace(w *machine.World) {
+	l.endWindows(w, w.Now()+windowLength)
 	l.endExcerpts()
 	for _, e := range l.trace.waiting {
 		l.write(record.Change{Event: &e})

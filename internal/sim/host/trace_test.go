@@ -13,11 +13,11 @@ import (
 )
 
 // tracing returns a lab of alice and bob without programs, whose run began after one second.
-func tracing(t *testing.T) (*lab, *machine.World, *record.Book) {
+func tracing(t *testing.T) (*simulatedLab, *machine.World, *record.Book) {
 	t.Helper()
 	book := record.New(record.Run{})
 	receiver := sim.NewReceiver(spec().Seed, book)
-	l, w := &lab{peers: []string{"alice", "bob"}, record: receiver}, machine.NewWorld(t.Context(), 1)
+	l, w := &simulatedLab{peers: []string{"alice", "bob"}, record: receiver}, machine.NewWorld(t.Context(), 1)
 	w.Run(time.Second)
 	l.beginTrace(w, `{"Members": true}`)
 	return l, w, book
@@ -28,7 +28,7 @@ func TestTraceCountsRepeats(t *testing.T) {
 	l, w, book := tracing(t)
 	drop := func(to string) {
 		from := netip.MustParseAddrPort("10.0.0.1:50000")
-		l.carried(w, machine.Delivery{What: machine.Dropped, Packet: true, From: from, To: netip.MustParseAddrPort(to), Fault: "loss"})
+		l.traceDelivery(w, machine.Delivery{What: machine.Dropped, Packet: true, From: from, To: netip.MustParseAddrPort(to), Fault: "loss"})
 	}
 	for range 10 {
 		for _, to := range []string{"10.0.0.2:53", "10.0.0.2:50001", "10.0.0.2:7946", sim.CoordinatorIP + ":7701", "[::1]:53"} {

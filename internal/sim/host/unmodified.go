@@ -54,13 +54,13 @@ func (u *unmodified) adapt(c *machine.Command) {
 type missedFile struct{ peer, path string }
 
 // noteMissed numbers the files that programs have not found, by their latest use.
-func (l *lab) noteMissed(_ *machine.World, from *machine.Process, path string) {
+func (l *simulatedLab) noteMissed(_ *machine.World, from *machine.Process, path string) {
 	l.misses++
 	l.missed[missedFile{from.Machine.Name, path}] = l.misses
 }
 
 // hiddenFiles returns those of the missed files that this computer has, the latest last.
-func (l *lab) hiddenFiles() (hidden []sim.HiddenFile) {
+func (l *simulatedLab) hiddenFiles() (hidden []sim.HiddenFile) {
 	byUse := func(a, b missedFile) int { return l.missed[a] - l.missed[b] }
 	for _, f := range slices.SortedFunc(maps.Keys(l.missed), byUse) {
 		if name := l.unmodified.HiddenName(f.path); name != "" {

@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
-// answer runs each line that arrives as a sim.Question, and sends the result to the host.
-func answer(c *interp.Coordinator) {
+// answerQuestions runs each line that arrives as a sim.Question, and sends the result to the host.
+func answerQuestions(c *interp.Coordinator) {
 	asked := make(chan os.Signal, 1)
 	notify(asked, sim.Question)
 	var visitor *sim.Visitor

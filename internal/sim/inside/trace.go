@@ -10,9 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// trace lets the host record the output and the sockets of the peers. These events pass through the
+// startTrace lets the host record the output and the sockets of the peers. These events pass through the
 // coordinator only if the suite asks for them, or if a log line names them.
-func trace(c *interp.Coordinator, kind program.Kind) {
+func startTrace(c *interp.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
 	more := make(chan os.Signal, 1)
 	notify(more, sim.MoreOverheard)

@@ -15,7 +15,7 @@ import (
 
 // runScript does what the parameter "slots" or "processes" says. A digit is a step at that time, and
 // "!" is a crash of the worker. With "?", a guest gives up its slot.
-func runScript(_ context.Context, t *Task, out Output) *Ended {
+func runScript(_ context.Context, t *Task, out Output) *TaskResult {
 	form := "slots"
 	if t.Spec.Processes {
 		form = "processes"
@@ -24,7 +24,7 @@ func runScript(_ context.Context, t *Task, out Output) *Ended {
 		for _, c := range steps {
 			WriteChange(out, stepAt(c))
 		}
-		return &Ended{Err: "it needs a process", NeedsProcesses: true}
+		return &TaskResult{Err: "it needs a process", NeedsProcesses: true}
 	}
 	_ = WriteRun(out, func(follow func(record.Change)) (map[string]string, error) {
 		for _, c := range t.Spec.Params[form] {
@@ -36,7 +36,7 @@ func runScript(_ context.Context, t *Task, out Output) *Ended {
 		follow(record.Change{End: &record.End{}})
 		return map[string]string{}, nil
 	})
-	return &Ended{}
+	return &TaskResult{}
 }
 
 func stepAt(digit rune) record.Change {
@@ -71,7 +71,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 		for _, g := range book.Run().Warnings {
 			got.WriteString(" warning: " + g.Topic)
 		}
-		if broke, ok := errors.AsType[*BrokenError](err); ok {
+		if broke, ok := errors.AsType[*AbortError](err); ok {
 			got.WriteString(" " + broke.Why)
 		} else if err != nil {
 			got.WriteString(" " + err.Error())
@@ -89,7 +89,7 @@ func TestUnmodifiedLoopIsJudgedOnce(t *testing.T) {
 	if got := pool.loopAfter(&Spec{Engine: NativeMachines, Unmodified: &Unmodified{}}); got != loopAfter {
 		t.Errorf("it may compute for %v", got)
 	}
-	if NoProgress(1, Stall{Why: "a loop", Machine: "alice", Program: "java"}).mayBeInSlot() {
+	if NoProgress(1, Hang{Why: "a loop", Machine: "alice", Program: "java"}).mayBeInSlot() {
 		t.Error("its loop is repeated")
 	}
 }

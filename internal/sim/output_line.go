@@ -13,14 +13,14 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// line is one item in the output of a simulation. Only one field is set. WriteRun writes these
+// outputLine is one item in the output of a simulation. Only one field is set. WriteRun writes these
 // lines, and a Receiver parses them.
 //
-// Most are JSON with a line break. A run has many events, and their JSON is slow, so an event is
+// Most are JSON with a outputLine break. A run has many events, and their JSON is slow, so an event is
 // binary: eventMark, At (8 bytes), Life (4 bytes), a size (4 bytes), and so many bytes of protobuf.
-type line struct {
+type outputLine struct {
 	Change *record.Change `json:",omitempty"`
-	End    *result        `json:",omitempty"` // the last line
+	End    *runResult     `json:",omitempty"` // the last line
 }
 
 const (
@@ -28,8 +28,8 @@ const (
 	eventHeader = 1 + 8 + 4 + 4
 )
 
-// result has the error of a run, and the logs of its peers.
-type result struct {
+// runResult has the error of a run, and the logs of its peers.
+type runResult struct {
 	Err  string
 	Logs map[string]string
 }
@@ -51,7 +51,7 @@ func encodeEvent(e *record.Event) ([]byte, error) {
 var errCutOff = errors.New("truncated event")
 
 // cutLine parses the first line of b, which is not empty.
-func cutLine(b []byte) (l line, rest []byte, err error) {
+func cutLine(b []byte) (l outputLine, rest []byte, err error) {
 	if b[0] != eventMark {
 		text, rest, _ := bytes.Cut(b, []byte("\n"))
 		err := json.Unmarshal(text, &l)
@@ -65,5 +65,5 @@ func cutLine(b []byte) (l line, rest []byte, err error) {
 		return l, nil, errCutOff
 	}
 	e := &record.Event{At: time.Duration(at), Life: int(life), Event: &eventv1.Event{}} //nolint:gosec // see encodeEvent
-	return line{Change: &record.Change{Event: e}}, b[size:], proto.Unmarshal(b[:size], e.Event)
+	return outputLine{Change: &record.Change{Event: e}}, b[size:], proto.Unmarshal(b[:size], e.Event)
 }

@@ -10,21 +10,21 @@ import (
 // TestHangs checks that a run is stopped only after many checks without progress.
 func TestHangs(t *testing.T) {
 	t.Parallel()
-	w := &process{cpuTime: func() time.Duration { return 0 }}
+	w := &workerProcess{cpuTime: func() time.Duration { return 0 }}
 	ticks, over, result := make(chan time.Time), make(chan struct{}), make(chan bool, 1)
 	look := func(n int) {
 		for range n {
 			ticks <- time.Time{}
 		}
 	}
-	watch := func() { result <- w.hangs(ticks, over, patience, loopAfter) }
+	watch := func() { result <- w.waitOrDetectHang(ticks, over, maxIdleChecks, loopAfter) }
 
 	go watch()
-	look(patience - 1)
+	look(maxIdleChecks - 1)
 	w.progress.Store(true)
-	look(patience - 1)
+	look(maxIdleChecks - 1)
 	w.writing.Store(true)
-	look(3 * patience) // only the reader of the record is slow
+	look(3 * maxIdleChecks) // only the reader of the record is slow
 	w.writing.Store(false)
 	close(over)
 	if <-result {
@@ -33,7 +33,7 @@ func TestHangs(t *testing.T) {
 
 	over = make(chan struct{})
 	go watch()
-	look(patience)
+	look(maxIdleChecks)
 	if !<-result {
 		t.Error("a run without progress is not stopped")
 	}
@@ -47,11 +47,11 @@ func TestHangsByCPU(t *testing.T) {
 	for _, tt := range []struct{ perTick, loop, want time.Duration }{
 		{time.Second, loopAfter, loopAfter},
 		{10 * time.Millisecond, loopAfter, loopAfter},
-		{time.Second, 0, patience * time.Second},
+		{time.Second, 0, maxIdleChecks * time.Second},
 	} {
 		used := -tt.perTick
-		w := &process{cpuTime: func() time.Duration { used += tt.perTick; return used }}
-		if !w.hangs(ticks, nil, patience, tt.loop) || used != tt.want {
+		w := &workerProcess{cpuTime: func() time.Duration { used += tt.perTick; return used }}
+		if !w.waitOrDetectHang(ticks, nil, maxIdleChecks, tt.loop) || used != tt.want {
 			t.Errorf("%s per tick, limit %s: stopped after %s, want %s", tt.perTick, tt.loop, used, tt.want)
 		}
 	}

@@ -13,17 +13,17 @@ func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, 
 	if r.reruns {
 		return r.watchByReruns(ctx, line, times, limit)
 	}
-	l := &Look{Line: line, Wait: limit}
+	l := &ReplayRequest{Line: line, Wait: limit}
 	for _, t := range times {
 		l.At = append(l.At, r.Run.Start.Add(t))
 	}
-	seen, err := r.look(l)
+	seen, err := r.request(l)
 	if err != nil {
 		return nil, err
 	}
 	all := make([]Answered, len(times))
 	for i, text := range seen.Answers {
-		if all[i], err = answered(text); err != nil && !errors.Is(err, ErrNeedsTime) {
+		if all[i], err = decodeAnswer(text); err != nil && !errors.Is(err, ErrNeedsTime) {
 			return nil, err
 		}
 	}
@@ -74,7 +74,7 @@ func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (tim
 	}
 	const most = 20 * time.Second // of virtual time between two checks of ctx
 	for other.Now < r.End {
-		seen, err := other.look(&Look{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(min(other.Now+most, r.End))})
+		seen, err := other.request(&ReplayRequest{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(min(other.Now+most, r.End))})
 		if err := errors.Join(err, context.Cause(ctx)); err != nil {
 			return nil, false, err
 		}

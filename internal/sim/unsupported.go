@@ -20,9 +20,9 @@ type HiddenFile struct {
 
 const peersShown = 5
 
-// addLacked adds a gap for each call. The latest comes first, because a program often gives up right after
+// warnOfUnsupportedCalls adds a gap for each call. The latest comes first, because a program often gives up right after
 // the one that it needs. Call it only for a failed run, because many programs try a call and can do without it.
-func addLacked(book *record.Book, lacked []LackedCall) {
+func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 	const text = "%s called %s, which %s on simulated machines; if the program needs it, use --runner process or netns"
 	calls, peers := latestFirst(lacked, func(l LackedCall) (string, string) { return l.Call, l.Peer })
 	for _, l := range calls {
@@ -36,9 +36,9 @@ func addLacked(book *record.Book, lacked []LackedCall) {
 	}
 }
 
-// addHidden is like addLacked, but only for the latest files. Runtimes look for many system files that they can
+// warnOfHiddenFiles is like addLacked, but only for the latest files. Runtimes look for many system files that they can
 // do without, so those count only at a peer where a program has failed.
-func addHidden(book *record.Book, hidden []HiddenFile) {
+func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
 	failed := withFailedProgram(book.Run())
 	hidden = slices.DeleteFunc(slices.Clone(hidden), func(f HiddenFile) bool {

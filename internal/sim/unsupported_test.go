@@ -20,7 +20,7 @@ func TestSystemFilesAreNamedOnlyIfAProgramFailed(t *testing.T) {
 	} {
 		life.Peer = "b"
 		book := record.New(record.Run{Lives: []record.Life{life}})
-		addHidden(book, hidden)
+		warnOfHiddenFiles(book, hidden)
 		got := phrase.Each(book.Run().Warnings, func(g record.Warning) string { return g.Topic })
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Errorf("%+v: %s", life, diff)

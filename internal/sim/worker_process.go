@@ -16,16 +16,16 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// process is a worker of a Pool.
-type process struct {
+// workerProcess is a worker of a Pool.
+type workerProcess struct {
 	cmd      *exec.Cmd
 	stdin    io.Closer
 	tasks    *gob.Encoder
 	stdout   *bufio.Reader
 	messages *gob.Decoder
 	stderr   Stderr
-	stuck    Stall        // the latest message.Stuck
-	end      func() error // kills it, waits, and returns how it ended
+	hang     Hang         // the latest message.Stuck
+	kill     func() error // kills it, waits, and returns how it ended
 	cpuTime  func() time.Duration
 	slow     func(why string) // see Pool.Slow; may be nil
 
@@ -35,7 +35,7 @@ type process struct {
 	writing  atomic.Bool  // whether run is writing to a record, which may be slow
 }
 
-func start(begin func() (*exec.Cmd, error), env ...string) (*process, error) {
+func startWorker(begin func() (*exec.Cmd, error), env ...string) (*workerProcess, error) {
 	cmd, err := begin()
 	if err != nil {
 		return nil, err
@@ -50,11 +50,11 @@ func start(begin func() (*exec.Cmd, error), env ...string) (*process, error) {
 		return nil, err
 	}
 	defer func() { _ = workerEnd.Close() }()
-	w := &process{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), stdout: bufio.NewReader(stdout)}
+	w := &workerProcess{cmd: cmd, stdin: stdin, tasks: gob.NewEncoder(stdin), stdout: bufio.NewReader(stdout)}
 	w.messages = gob.NewDecoder(w.stdout)
 	cmd.Stdout, cmd.Stderr = workerEnd, &w.stderr
 	w.cpuTime = func() time.Duration { return cpuTime(cmd.Process.Pid) }
-	w.end = sync.OnceValue(func() error {
+	w.kill = sync.OnceValue(func() error {
 		defer func() { _ = stdout.Close() }()
 		_ = cmd.Process.Kill() // fails if it has ended
 		return cmd.Wait()
@@ -67,16 +67,16 @@ func start(begin func() (*exec.Cmd, error), env ...string) (*process, error) {
 }
 
 // awaitReady skips what a program or a test prints before it becomes a worker.
-func (w *process) awaitReady() error {
+func (w *workerProcess) awaitReady() error {
 	for {
-		if line, err := w.stdout.ReadString('\n'); err != nil || strings.HasSuffix(line, ready) {
+		if line, err := w.stdout.ReadString('\n'); err != nil || strings.HasSuffix(line, readyLine) {
 			return err
 		}
 	}
 }
 
 // addOutput adds the standard error of a worker that has exited to the logs, which may be nil.
-func (w *process) addOutput(logs map[string]string) map[string]string {
+func (w *workerProcess) addOutput(logs map[string]string) map[string]string {
 	if w.stderr.String() == "" {
 		return logs
 	}
@@ -86,18 +86,18 @@ func (w *process) addOutput(logs map[string]string) map[string]string {
 }
 
 // run sends a task to the worker, and copies the record of the run until the run has ended.
-func (w *process) run(t *Task, record io.Writer) *Ended {
+func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 	w.now.Store(0)
 	err := w.tasks.Encode(t)
 	for err == nil {
-		var m message
+		var m workerMessage
 		if err = w.messages.Decode(&m); err != nil {
 			break
 		}
 		if m.Now > 0 {
 			w.now.Store(int64(m.Now))
 		}
-		if w.noteStuck(m.Stuck); w.stuck.Why != "" {
+		if w.noteHang(m.Stuck); w.hang.Why != "" {
 			continue
 		}
 		w.progress.Store(true)
@@ -106,28 +106,28 @@ func (w *process) run(t *Task, record io.Writer) *Ended {
 		w.writing.Store(false)
 		if m.Ended != nil {
 			if m.Ended.Stalled {
-				_ = w.end()
+				_ = w.kill()
 			}
 			return m.Ended
 		}
 	}
-	how := w.end()
-	return &Ended{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
+	how := w.kill()
+	return &TaskResult{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
 }
 
-func (w *process) noteStuck(s Stall) {
-	w.stuck = s
+func (w *workerProcess) noteHang(s Hang) {
+	w.hang = s
 	explained := strings.Contains(s.Why, "\n")
 	if w.stalled.Store(explained); explained && w.slow != nil {
 		w.slow(s.Why)
 	}
 }
 
-// hangs waits until over is closed, and then returns false. It returns true earlier if the worker
+// waitOrDetectHang waits until over is closed, and then returns false. It returns true earlier if the worker
 // makes no progress while it uses the CPU time loop, or during patience ticks in which it uses no
 // CPU. So a busy computer raises no false alarm. If loop is 0, every tick without progress counts
 // for patience.
-func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
+func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
 	used := w.cpuTime()
 	for still, since := 0, used; still < patience; {
 		select {
@@ -149,10 +149,10 @@ func (w *process) hangs(ticks <-chan time.Time, over <-chan struct{}, patience i
 	return true
 }
 
-// hung returns the error for a worker that was ended because it hangs.
-func (w *process) hung(seed uint64) *BrokenError {
+// hangError returns the error for a worker that was ended because it hangs.
+func (w *workerProcess) hangError(seed uint64) *AbortError {
 	const outputLines = 10
-	e := NoProgress(seed, w.stuck)
+	e := NoProgress(seed, w.hang)
 	output := strings.Split(w.stderr.String(), "\n")
 	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(output[max(0, len(output)-outputLines):], "\n"))
 	return e

@@ -8,21 +8,21 @@ import (
 )
 
 // mayBeInSlot is false if the race detector or an unmodified program has caused an abort. Both run only in processes.
-func (e *BrokenError) mayBeInSlot() bool { return e.Cause != DataRace && e.stall.Program == "" }
+func (e *AbortError) mayBeInSlot() bool { return e.Cause != DataRace && e.hang.Program == "" }
 
-// repeat runs a spec with processes, after it has ended with the error first with slots. A guest in a slot may
+// rerunWithProcesses runs a spec with processes, after it has ended with the error first with slots. A guest in a slot may
 // have given it up, has no stacks of its own to show, and may have taken the worker down with the end of the record.
-func (p *Pool) repeat(ctx context.Context, spec Spec, receiver *Receiver, first error) (map[string]string, *Ended, error) {
+func (p *Pool) rerunWithProcesses(ctx context.Context, spec Spec, receiver *Receiver, first error) (map[string]string, *TaskResult, error) {
 	spec.Processes = true
 	receiver.rewind()
 	logs, end, err := p.attempt(ctx, &spec, receiver)
-	_, aborted := errors.AsType[*BrokenError](err)
-	broke, _ := errors.AsType[*BrokenError](first)
+	_, aborted := errors.AsType[*AbortError](err)
+	broke, _ := errors.AsType[*AbortError](first)
 	crashed := broke != nil && broke.Cause != EndlessLoop && broke.Cause != Unresponsive // see loopAfter
 	switch {
 	case aborted || ctx.Err() != nil:
 	case receiver.behind(): // the runs differ, so only the first one fits the record
-		return nil, &Ended{}, first
+		return nil, &TaskResult{}, first
 	case err == nil && crashed && receiver.book.Run().OK():
 		const text = "the simulation aborted (%s), but its repetition passed; " +
 			"unless this computer ran out of memory, that is a bug in peerlab, so please report it"

@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// BrokenError is returned for a simulation that panicked, exited or stopped making progress.
-type BrokenError struct {
+// AbortError is returned for a simulation that panicked, exited or stopped making progress.
+type AbortError struct {
 	Seed  uint64
 	Cause Cause
 	// Why describes the failure.
@@ -20,10 +20,10 @@ type BrokenError struct {
 	// Stacks has the stacks of the simulation's goroutines, if they are known.
 	Stacks string
 
-	stall Stall
+	hang Hang
 }
 
-func (e *BrokenError) Error() string {
+func (e *AbortError) Error() string {
 	return strings.TrimSuffix(fmt.Sprintf("the simulation aborted with seed %d: %s\n%s", e.Seed, e.Why, e.Stacks), "\n")
 }
 
@@ -43,11 +43,11 @@ const (
 )
 
 // Crashed reports whether the program has caused the failure, and not perhaps the machine.
-func (e *BrokenError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
+func (e *AbortError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
 
 // Kind returns the kind of the failure, in a run with these peers. Programs rely on these spellings,
 // so they do not follow the messages.
-func (e *BrokenError) Kind(peers []string) record.FailureKind {
+func (e *AbortError) Kind(peers []string) record.FailureKind {
 	switch e.Cause {
 	case DataRace:
 		return "data-race"
@@ -61,7 +61,7 @@ func (e *BrokenError) Kind(peers []string) record.FailureKind {
 		return "no-progress-a-program-may-be-in-an-endless-loop"
 	case EndlessLoop:
 		const words = "%s is in an endless loop %s neither waits for anything nor ends"
-		return crew.Symptom(fmt.Sprintf(words, e.stall.Machine, cmp.Or(e.stall.Program, "it")), peers)
+		return crew.Symptom(fmt.Sprintf(words, e.hang.Machine, cmp.Or(e.hang.Program, "it")), peers)
 	default: // Why is the program's own message, and is followed by its stack
 		_, stacks, _ := strings.Cut(e.Stacks, e.Why)
 		return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
@@ -115,8 +115,8 @@ func RaceIn(process, report string) string {
 // TimeStandsStill begins the explanation of a run that hangs with --fast.
 const TimeStandsStill = "no progress: virtual time stands still"
 
-// Stall says why a run makes no progress.
-type Stall struct {
+// Hang says why a run makes no progress.
+type Hang struct {
 	// Why may have stacks after its first line. It is empty if nothing is wrong, or nothing is known.
 	Why string
 	// Machine is set if a program on it is in an endless loop. Program names that program if its stack is unknown.
@@ -124,8 +124,8 @@ type Stall struct {
 }
 
 // NoProgress returns the error for a run without progress.
-func NoProgress(seed uint64, s Stall) *BrokenError {
-	e := &BrokenError{Seed: seed, Cause: Standstill, stall: s}
+func NoProgress(seed uint64, s Hang) *AbortError {
+	e := &AbortError{Seed: seed, Cause: Standstill, hang: s}
 	e.Why, e.Stacks, _ = strings.Cut(s.Why, "\n")
 	switch {
 	case s.Why == "":
@@ -136,9 +136,9 @@ func NoProgress(seed uint64, s Stall) *BrokenError {
 	return e
 }
 
-// broken returns the error for a guest that ended before its run was complete.
-func broken(seed uint64, failed bool, stderr string) *BrokenError {
-	e := &BrokenError{Seed: seed, Cause: Panic, Why: strings.TrimSpace(panicLine.FindString(stderr)), Stacks: stderr}
+// abortErrorOf returns the error for a guest that ended before its run was complete.
+func abortErrorOf(seed uint64, failed bool, stderr string) *AbortError {
+	e := &AbortError{Seed: seed, Cause: Panic, Why: strings.TrimSpace(panicLine.FindString(stderr)), Stacks: stderr}
 	switch {
 	case !failed:
 		e.Cause, e.Why = ExitedCleanly, "it ended with exit code 0 before the run was complete"

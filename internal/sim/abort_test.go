@@ -24,7 +24,7 @@ func TestStderr(t *testing.T) {
 		}
 		_, _ = s.Write(bytes.Repeat([]byte("x"), 2*maxStacks))
 		got := s.String()
-		if e := broken(1, true, got); e.Why != "panic: it was meant" || !strings.Contains(got, "line 19999 of") || !strings.Contains(got, dump) {
+		if e := abortErrorOf(1, true, got); e.Why != "panic: it was meant" || !strings.Contains(got, "line 19999 of") || !strings.Contains(got, dump) {
 			t.Errorf("in pieces of %d bytes: the panic or the output before it is lost; the error is %q", pieces, e.Why)
 		}
 		if len(got) > maxStacks+keptBefore {
@@ -36,15 +36,15 @@ func TestStderr(t *testing.T) {
 func TestAbortsKeepTheirReleasedKinds(t *testing.T) {
 	t.Parallel()
 	const reworded = "any other words"
-	for want, e := range map[string]*BrokenError{
-		"no-progress-a-peer-or-a-rule-is-in-an-endless-loop":              NoProgress(1, Stall{Why: reworded}),
-		"no-progress-a-program-may-be-in-an-endless-loop":                 NoProgress(1, Stall{}),
-		"is-in-an-endless-loop-it-neither-waits-for-anything-nor-ends":    NoProgress(1, Stall{Why: reworded, Machine: "alice"}),
-		"is-in-an-endless-loop-nginx-neither-waits-for-anything-nor-ends": NoProgress(1, Stall{reworded, "alice", "nginx"}),
-		"it-ended-before-the-run-was-complete":                            broken(1, true, ""),
-		"it-ended-with-exit-code-before-the-run-was-complete":             broken(1, false, ""),
-		"data-race":                 broken(1, true, raceLine),
-		"fatal-error-out-of-memory": broken(1, true, "fatal error: out of memory"),
+	for want, e := range map[string]*AbortError{
+		"no-progress-a-peer-or-a-rule-is-in-an-endless-loop":              NoProgress(1, Hang{Why: reworded}),
+		"no-progress-a-program-may-be-in-an-endless-loop":                 NoProgress(1, Hang{}),
+		"is-in-an-endless-loop-it-neither-waits-for-anything-nor-ends":    NoProgress(1, Hang{Why: reworded, Machine: "alice"}),
+		"is-in-an-endless-loop-nginx-neither-waits-for-anything-nor-ends": NoProgress(1, Hang{reworded, "alice", "nginx"}),
+		"it-ended-before-the-run-was-complete":                            abortErrorOf(1, true, ""),
+		"it-ended-with-exit-code-before-the-run-was-complete":             abortErrorOf(1, false, ""),
+		"data-race":                 abortErrorOf(1, true, raceLine),
+		"fatal-error-out-of-memory": abortErrorOf(1, true, "fatal error: out of memory"),
 	} {
 		if got := e.Kind([]string{"alice"}); string(got) != want || e.Crashed() != (want == "data-race") {
 			t.Errorf("%s: got %s and crashed %t, want %s", e.Why, got, e.Crashed(), want)
