@@ -8,7 +8,7 @@ import (
 )
 
 // fileFunctions has the functions of WASI preview 1 for open files that Go uses.
-var fileFunctions = map[string]function{
+var fileFunctions = map[string]hostFunction{
 	"fd_read":              {"iiii", transfer((*machine.Process).Read, false)},
 	"fd_write":             {"iiii", transfer((*machine.Process).Write, false)},
 	"fd_pread":             {"iiiIi", transfer((*machine.Process).Read, true)},
@@ -72,7 +72,7 @@ type readOrWrite func(*machine.Process, *machine.File, []byte, *int64) (int, mac
 // transfer returns a host function that reads or writes the first buffer of a list. Go passes only one.
 func transfer(do readOrWrite, hasOffset bool) func(*instance, []uint64) uint64 {
 	return onFile(func(p *instance, f *machine.File, arg []uint64) uint64 {
-		list, out := view(p.bytes(arg[1], 8)), arg[3]
+		list, out := memoryView(p.bytes(arg[1], 8)), arg[3]
 		var offset *int64
 		if hasOffset {
 			offset, out = new(int64(arg[3])), arg[4]

@@ -19,7 +19,7 @@ import (
 // instance implements machine.Instance.
 type instance struct {
 	*machine.Process
-	state
+	forkedState
 	from    *snapshot          // where to continue, or nil
 	module  api.Module         // nil until it runs
 	watched atomic.Value       // has the module for Stack
@@ -27,17 +27,17 @@ type instance struct {
 	parts   map[int]api.Module // see load
 }
 
-// state is the part of an instance that Fork copies.
-type state struct {
-	program *Program
-	poll    [4]uint64        // the parameters of the current call of poll_oneoff
-	until   int64            // when that call ends; see wait
-	claimed map[uint64]int64 // by the address of a mapping, the size that the program has asked for
-	sites   *sites           // nil until the first stall
+// forkedState is the part of an instance that Fork copies.
+type forkedState struct {
+	program        *Program
+	poll           [4]uint64        // the parameters of the current call of poll_oneoff
+	until          int64            // when that call ends; see wait
+	requestedSizes map[uint64]int64 // by the address of a mapping, the size that the program has asked for
+	sites          *siteCache       // nil until the first stall
 
 	// Where the program keeps the variables that it shares with the host, or 0. See runtimeFunctions.
 	paceAt, clockAt, usageAt uint64
-	numbers                  []region
+	randomRegions            []region
 }
 
 // region is a part of a program's memory.
@@ -45,7 +45,7 @@ type region struct{ at, size uint64 }
 
 // Instance implements machine.Program.
 func (p *Program) Instance(of *machine.Process) machine.Instance {
-	return &instance{Process: of, state: state{program: p, claimed: map[uint64]int64{}}}
+	return &instance{Process: of, forkedState: forkedState{program: p, requestedSizes: map[uint64]int64{}}}
 }
 
 func (p *instance) Run() error {
@@ -65,8 +65,8 @@ func (p *instance) Run() error {
 	defer memory.release()
 	p.parts = map[int]api.Module{}
 	defer p.unload()
-	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return limited{memory, p} })
-	ctx := p.learning(experimental.WithMemoryAllocator(context.WithValue(p.Context(), instanceKey{}, p), allocate))
+	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return limitedMemory{memory, p} })
+	ctx := p.withUsageRecording(experimental.WithMemoryAllocator(context.WithValue(p.Context(), instanceKey{}, p), allocate))
 	code := p.program.compiled()
 	module, err := p.program.runtime.InstantiateModule(ctx, code.module, c)
 	if err != nil {
@@ -74,26 +74,26 @@ func (p *instance) Run() error {
 	}
 	defer func() { _ = module.Close(p.Context()) }()
 	if code.rest != nil {
-		if err := p.add(restKey, code.rest, module); err != nil {
+		if err := p.instantiatePart(restKey, code.rest, module); err != nil {
 			return err
 		}
 	}
 	p.module = module
 	p.watched.Store(module)
 	if p.from != nil {
-		return exitOf(p.proceed(ctx))
+		return exitOf(p.resumeFromSnapshot(ctx))
 	}
 	_, err = module.ExportedFunction("_start").Call(ctx)
 	return exitOf(err)
 }
 
-// limited is a memory that grows only within the limit of its machine.
-type limited struct {
+// limitedMemory is a memory that grows only within the limit of its machine.
+type limitedMemory struct {
 	experimental.LinearMemory
 	instance *instance
 }
 
-func (l limited) Reallocate(size uint64) []byte {
+func (l limitedMemory) Reallocate(size uint64) []byte {
 	if p := l.instance; !p.UseMemory(int64(size)) && p.module != nil && p.from == nil { // wazero needs the first memory
 		return nil
 	}
@@ -162,7 +162,7 @@ func (p *instance) wait() bool {
 		}
 	}
 	p.renewRandom()
-	p.tellOrder()
+	p.writeSchedulingState()
 	p.put32(foundAt, found, 0)
 	return true
 }

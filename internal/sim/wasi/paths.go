@@ -3,7 +3,7 @@ package wasi
 import "peerlab.example/peerlab/internal/sim/machine"
 
 // pathFunctions has the functions of WASI preview 1 for paths.
-var pathFunctions = map[string]function{
+var pathFunctions = map[string]hostFunction{
 	"path_open":               {"iiiiiIIii", (*instance).pathOpen},
 	"path_symlink":            {"iiiii", (*instance).pathSymlink},
 	"path_link":               {"iiiiiii", onPath((*instance).pathLink)},

@@ -21,14 +21,14 @@ type Program struct {
 	image   image
 
 	mu    sync.Mutex
-	code  code                          // guarded by mu
+	code  compiledModules               // guarded by mu
 	parts map[int]wazero.CompiledModule // guarded by mu; the functions that stubs have asked for
 	cache *wasm.Cache                   // guarded by mu; may be nil
 	since time.Time                     // guarded by mu; when coreTime began
 }
 
-// code is the compiled result of wasm.Cache.Module. rest may be nil.
-type code struct{ module, rest wazero.CompiledModule }
+// compiledModules is the compiled result of wasm.Cache.Module. rest may be nil.
+type compiledModules struct{ module, rest wazero.CompiledModule }
 
 // coreTime is how long a program uses a core. By then, the slower code has cost about as much as compiling.
 const coreTime = time.Minute
@@ -76,7 +76,7 @@ func newProgram(ctx context.Context, r wazero.Runtime, source *wasm.Module, modu
 	return p, err
 }
 
-func (p *Program) compile(ctx context.Context, module, rest []byte) (c code, err error) {
+func (p *Program) compile(ctx context.Context, module, rest []byte) (c compiledModules, err error) {
 	const mostWorkers = 8 // each needs memory for the largest function
 	ctx = experimental.WithCompilationWorkers(ctx, min(goruntime.GOMAXPROCS(0), mostWorkers))
 	c.module, err = p.runtime.CompileModule(ctx, module)
@@ -107,7 +107,7 @@ func (p *Program) Refresh(ctx context.Context) {
 	}
 }
 
-func (p *Program) compiled() code {
+func (p *Program) compiled() compiledModules {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.code
@@ -138,9 +138,9 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 	return part, nil
 }
 
-// learning returns a context for an instance. When the instance closes, the cache learns which
+// withUsageRecording returns a context for an instance. When the instance closes, the cache learns which
 // functions have run.
-func (p *instance) learning(ctx context.Context) context.Context {
+func (p *instance) withUsageRecording(ctx context.Context) context.Context {
 	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
 		p.program.mu.Lock()
 		defer p.program.mu.Unlock()
@@ -158,7 +158,7 @@ func (p *instance) load(n int) {
 	p.Unwatched(func() {
 		part, err := p.program.part(p.Context(), n)
 		if err == nil {
-			err = p.add(n, part, p.module)
+			err = p.instantiatePart(n, part, p.module)
 		}
 		if err != nil {
 			panic(err) // ends the process
@@ -169,8 +169,8 @@ func (p *instance) load(n int) {
 // restKey stands for the rest of a core in instance.parts.
 const restKey = -1
 
-// add instantiates a part for an instance.
-func (p *instance) add(key int, part wazero.CompiledModule, to api.Module) (err error) {
+// instantiatePart instantiates a part for an instance.
+func (p *instance) instantiatePart(key int, part wazero.CompiledModule, to api.Module) (err error) {
 	ctx := experimental.WithImportResolver(p.Context(), func(string) api.Module { return to })
 	config := wazero.NewModuleConfig().WithName("").WithStartFunctions()
 	p.parts[key], err = p.program.runtime.InstantiateModule(ctx, part, config)

@@ -23,7 +23,7 @@ func NewRuntime(ctx context.Context, cache string) (wazero.Runtime, error) {
 	wasi_snapshot_preview1.NewFunctionExporter().ExportFunctions(wasi) // arguments, environment, exit
 	export(wasi, timed(fileFunctions))
 	export(wasi, timed(pathFunctions))
-	export(wasi, map[string]function{
+	export(wasi, map[string]hostFunction{
 		"clock_time_get": {"iIi", (*instance).clockTimeGet},
 		"random_get":     {"ii", (*instance).randomGet},
 		"poll_oneoff":    {"iiii", (*instance).pollOneoff},
@@ -42,17 +42,17 @@ func NewRuntime(ctx context.Context, cache string) (wazero.Runtime, error) {
 
 type instanceKey struct{}
 
-// function is a host function. It gets its parameters as a slice, and names them in its first line.
+// hostFunction is a host hostFunction. It gets its parameters as a slice, and names them in its first line.
 // A pointer is an offset in the guest's memory, and a string is a pointer and a size. The result
 // has 32 bits, and is usually 0 or the number of an error. Further results go to a pointer named
 // out.
-type function struct {
+type hostFunction struct {
 	params string // a letter for each: i for 32 bits, I for 64
 	do     func(*instance, []uint64) uint64
 }
 
 // export adds host functions to a module of wazero.
-func export(b wazero.HostModuleBuilder, functions map[string]function) {
+func export(b wazero.HostModuleBuilder, functions map[string]hostFunction) {
 	for name, f := range functions {
 		params := make([]api.ValueType, len(f.params))
 		for i, c := range f.params {
@@ -72,7 +72,7 @@ func export(b wazero.HostModuleBuilder, functions map[string]function) {
 				p.takeClock()
 			}
 			stack[0] = f.do(p, stack)
-			if err := p.showFiles(); err != nil {
+			if err := p.refreshMappings(); err != nil {
 				panic(err) // wazero ends the program with it
 			}
 		}), params, []api.ValueType{api.ValueTypeI32}).Export(name)
@@ -80,8 +80,8 @@ func export(b wazero.HostModuleBuilder, functions map[string]function) {
 }
 
 // timed returns host functions that take virtual time. Output to the terminal takes none.
-func timed(functions map[string]function) map[string]function {
-	slower := map[string]function{}
+func timed(functions map[string]hostFunction) map[string]hostFunction {
+	slower := map[string]hostFunction{}
 	for name, f := range functions {
 		writes, do := name == "fd_write", f.do
 		f.do = func(p *instance, arg []uint64) uint64 {

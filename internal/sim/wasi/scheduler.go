@@ -12,12 +12,12 @@ import (
 
 // runtimeFunctions has the host functions of overlay/runtime, and that of package inside. With the first
 // four, the guest says where it keeps variables that the host reads or writes.
-var runtimeFunctions = map[string]function{
-	"random":  {"ii", (*instance).keepRandom},
-	"order":   {"i", (*instance).keepOrder},
-	"clock":   {"i", (*instance).keepClock},
-	"usage":   {"i", (*instance).keepUsage},
-	"weighed": {"I", (*instance).weighed},
+var runtimeFunctions = map[string]hostFunction{
+	"random":  {"ii", (*instance).registerRandom},
+	"order":   {"i", (*instance).registerPace},
+	"clock":   {"i", (*instance).registerClock},
+	"usage":   {"i", (*instance).registerUsage},
+	"weighed": {"I", (*instance).reportLiveHeap},
 	"stall":   {"IIiiii", (*instance).stall},
 	"control": {"iiiii", (*instance).control},
 
@@ -43,7 +43,7 @@ func (p *instance) clockTimeGet(arg []uint64) uint64 {
 	return p.put(out, uint64(p.Now()))
 }
 
-func (p *instance) keepClock(arg []uint64) uint64 {
+func (p *instance) registerClock(arg []uint64) uint64 {
 	if !p.Controls { // its reads take no time
 		p.clockAt = arg[0]
 	}
@@ -76,28 +76,28 @@ func (p *instance) randomGet(arg []uint64) uint64 {
 	return 0
 }
 
-func (p *instance) keepRandom(arg []uint64) uint64 {
-	p.numbers = append(p.numbers, region{at: arg[0], size: arg[1]})
+func (p *instance) registerRandom(arg []uint64) uint64 {
+	p.randomRegions = append(p.randomRegions, region{at: arg[0], size: arg[1]})
 	return 0
 }
 
 // renewRandom replaces the random numbers that Go's runtime has in memory, in each period.
 func (p *instance) renewRandom() {
 	if p.Renew() {
-		for _, r := range p.numbers {
+		for _, r := range p.randomRegions {
 			p.Random(p.bytes(r.at, r.size))
 		}
 	}
 }
 
-func (p *instance) keepOrder(arg []uint64) uint64 {
+func (p *instance) registerPace(arg []uint64) uint64 {
 	p.paceAt = arg[0]
-	p.tellOrder()
+	p.writeSchedulingState()
 	return 0
 }
 
-// tellOrder gives the guest its pace, the number of stalls that wait for a goroutine, and the delay of its disk.
-func (p *instance) tellOrder() {
+// writeSchedulingState gives the guest its pace, the number of stalls that wait for a goroutine, and the delay of its disk.
+func (p *instance) writeSchedulingState() {
 	if p.paceAt != 0 {
 		p.put(p.paceAt, p.Pace(), p.Stalls().Count, uint64(p.Machine.Disk.Delay))
 	}
@@ -107,7 +107,7 @@ func (p *instance) stall(arg []uint64) uint64 {
 	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
 	pause := p.Visit(goroutine, p.siteOf(p.bytes(stack, 8*count)), visits, call)
 	if pause > 0 {
-		p.tellOrder()
+		p.writeSchedulingState()
 	}
 	return p.put(out, uint64(pause))
 }
@@ -117,16 +117,16 @@ func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
 	return p.put(out, uint64(p.SyncDelay(f)))
 }
 
-// sites has the sites of a program that are known so far. Copies of a process share it.
-type sites struct {
+// siteCache has the siteCache of a program that are known so far. Copies of a process share it.
+type siteCache struct {
 	table   int // see findFunctions
 	byCalls map[string]machine.StallSite
 }
 
 // siteOf returns the site for the return addresses of a goroutine.
-func (p *instance) siteOf(calls view) machine.StallSite {
+func (p *instance) siteOf(calls memoryView) machine.StallSite {
 	if p.sites == nil {
-		p.sites = &sites{findFunctions(p.memory()), map[string]machine.StallSite{}}
+		p.sites = &siteCache{findFunctions(p.memory()), map[string]machine.StallSite{}}
 	}
 	at, ok := p.sites.byCalls[string(calls)]
 	if !ok {
@@ -141,20 +141,20 @@ func (p *instance) siteOf(calls view) machine.StallSite {
 	return at
 }
 
-func (p *instance) keepUsage(arg []uint64) uint64 {
+func (p *instance) registerUsage(arg []uint64) uint64 {
 	p.usageAt = arg[0]
 	return 0
 }
 
-// beginWeighing ends the wait of a copy, and tells it to collect its garbage.
-func (p *instance) beginWeighing() {
+// beginHeapMeasurement ends the wait of a copy, and tells it to collect its garbage.
+func (p *instance) beginHeapMeasurement() {
 	foundAt := p.poll[3]
 	p.put32(foundAt, 0, 0)
 	p.put(p.usageAt+8, 1)
 }
 
-// weighed ends that copy.
-func (p *instance) weighed(arg []uint64) uint64 {
+// reportLiveHeap ends that copy.
+func (p *instance) reportLiveHeap(arg []uint64) uint64 {
 	p.Usage.Heap = arg[0]
 	panic(sys.NewExitError(0))
 }

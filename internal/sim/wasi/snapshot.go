@@ -24,8 +24,8 @@ type snapshot struct {
 }
 
 func (p *instance) Fork(of *machine.Process) machine.Instance {
-	c := &instance{Process: of, state: p.state, from: p.from}
-	c.claimed = maps.Clone(p.claimed)
+	c := &instance{Process: of, forkedState: p.forkedState, from: p.from}
+	c.requestedSizes = maps.Clone(p.requestedSizes)
 	if c.from == nil {
 		c.from = p.snapshot()
 	}
@@ -55,9 +55,9 @@ func (p *instance) snapshot() *snapshot {
 	return s
 }
 
-// proceed continues from a snapshot in a new instance that has its memory, and whose function _start has
+// resumeFromSnapshot continues from a snapshot in a new instance that has its memory, and whose function _start has
 // not run.
-func (p *instance) proceed(ctx context.Context) error {
+func (p *instance) resumeFromSnapshot(ctx context.Context) error {
 	s, module, memory := p.from, p.module, p.module.Memory()
 	memory.Grow((s.size - memory.Size()) >> 16)
 	for i, value := range s.globals {
@@ -65,11 +65,11 @@ func (p *instance) proceed(ctx context.Context) error {
 	}
 	p.Close()
 	if p.Usage.Weighs {
-		p.beginWeighing()
+		p.beginHeapMeasurement()
 	} else if !p.wait() {
 		return nil
 	}
-	if err := p.showFiles(); err != nil {
+	if err := p.refreshMappings(); err != nil {
 		return err
 	}
 	// Finish the compiler's wrapper of poll_oneoff: store the result behind the four parameters, and

@@ -8,7 +8,7 @@ import (
 )
 
 // socketFunctions has the host functions of overlay/net and overlay/syscall/machine_socket.go.
-var socketFunctions = map[string]function{
+var socketFunctions = map[string]hostFunction{
 	"address":    {"i", (*instance).address},
 	"socket":     {"i", (*instance).socket},
 	"bind":       {"iii", onSocket((*instance).bind, errnos[machine.EBADF])},
@@ -17,9 +17,9 @@ var socketFunctions = map[string]function{
 	"get_option": {"iiii", onSocket((*instance).getOption, errnos[machine.ENOTSOCK])},
 	"join":       {"iii", onSocket((*instance).join, errnos[machine.ENOTSOCK])},
 	"dropped_by": {"iii", (*instance).droppedBy},
-	"accept":     {"ii", onSocket((*instance).accept, sized(0, machine.EBADF))},
-	"receive":    {"iiii", onSocket((*instance).receive, sized(0, machine.EBADF))},
-	"send":       {"iiii", onSocket((*instance).send, sized(0, machine.EBADF))},
+	"accept":     {"ii", onSocket((*instance).accept, sizeOrErrno(0, machine.EBADF))},
+	"receive":    {"iiii", onSocket((*instance).receive, sizeOrErrno(0, machine.EBADF))},
+	"send":       {"iiii", onSocket((*instance).send, sizeOrErrno(0, machine.EBADF))},
 }
 
 // onSocket is like onFile. If there is no such socket, the host function returns missing.
@@ -89,7 +89,7 @@ func (p *instance) accept(s *machine.Socket, arg []uint64) uint64 {
 	if c := p.Socket(fd); c != nil {
 		p.writeAddrs(out, c.Local(), c.Remote())
 	}
-	return sized(int(fd), errno)
+	return sizeOrErrno(int(fd), errno)
 }
 
 func (p *instance) receive(s *machine.Socket, arg []uint64) uint64 {
@@ -98,12 +98,12 @@ func (p *instance) receive(s *machine.Socket, arg []uint64) uint64 {
 	if from.IsValid() && senderAt != 0 {
 		p.writeAddrs(senderAt, from)
 	}
-	return sized(n, errno)
+	return sizeOrErrno(n, errno)
 }
 
 func (p *instance) send(s *machine.Socket, arg []uint64) uint64 {
 	data, to := p.bytes(arg[1], arg[2]), p.readAddr(arg[3])
-	return sized(s.Send(data, to))
+	return sizeOrErrno(s.Send(data, to))
 }
 
 func (*instance) sockShutdown(s *machine.Socket, arg []uint64) uint64 {

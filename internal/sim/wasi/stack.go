@@ -18,7 +18,7 @@ import (
 // return address on the goroutine's stack in linear memory, and the runtime's table of functions is in
 // that memory, too. An address is the number of a function, followed by the place in that function.
 
-const placeMask = 1<<goabi.PlaceBits - 1
+const resumePointMask = 1<<goabi.PlaceBits - 1
 
 // Stack returns the calls of the goroutine that runs, the innermost first, or "" if it finds none.
 // The innermost function is missing if it has not called another one yet.
@@ -36,7 +36,7 @@ func (p *instance) Stack() (stack string) {
 		frameMost = 4096 // bytes in which to look for the first return address
 	)
 	all, _ := module.Memory().Read(0, module.Memory().Size())
-	mem, table := view(all), functionsAt(all, findFunctions(all))
+	mem, table := memoryView(all), functionsAt(all, findFunctions(all))
 	for range attempts {
 		sp := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalSP)).Get()))
 		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
@@ -45,7 +45,7 @@ func (p *instance) Stack() (stack string) {
 		for at := sp - goabi.ReturnAddress; at < min(end, sp+frameMost); at += 8 {
 			calls, ok := table.unwind(mem, at, end)
 			if ok && len(calls) == 0 { // the goroutine is still in its first function
-				return table.place(mem.u64(g + goabi.SavedPC))
+				return table.describePC(mem.u64(g + goabi.SavedPC))
 			}
 			if ok {
 				return strings.Join(calls, "\n")
@@ -55,39 +55,39 @@ func (p *instance) Stack() (stack string) {
 	return ""
 }
 
-// view reads a part of a program's memory.
-type view []byte
+// memoryView reads a part of a program's memory.
+type memoryView []byte
 
-func (v view) u32(at int) int { return int(binary.LittleEndian.Uint32(v[at:])) }
-func (v view) u64(at int) int { return int(binary.LittleEndian.Uint64(v[at:])) }
+func (v memoryView) u32(at int) int { return int(binary.LittleEndian.Uint32(v[at:])) }
+func (v memoryView) u64(at int) int { return int(binary.LittleEndian.Uint64(v[at:])) }
 
-func (v view) text(at int) string { return string(v[at : at+bytes.IndexByte(v[at:], 0)]) }
+func (v memoryView) text(at int) string { return string(v[at : at+bytes.IndexByte(v[at:], 0)]) }
 
 // number reads a varint, and moves v behind it.
-func (v *view) number() int {
+func (v *memoryView) number() int {
 	x, n := binary.Uvarint(*v)
 	*v = (*v)[n:]
 	return int(x)
 }
 
-// functions has the parts of the table that runtime.pcHeader describes.
-type functions struct {
+// funcTable has the parts of the table that runtime.pcHeader describes.
+type funcTable struct {
 	count                             int
-	names, units, files, values, list view
+	names, units, files, values, list memoryView
 }
 
 // findFunctions returns the address of the table, or -1 if the memory has none in the format of Go 1.20
 // and later.
-func findFunctions(mem view) int { return bytes.Index(mem, []byte(goabi.TableMagic)) }
+func findFunctions(mem memoryView) int { return bytes.Index(mem, []byte(goabi.TableMagic)) }
 
-func functionsAt(mem view, at int) functions {
+func functionsAt(mem memoryView, at int) funcTable {
 	header := mem[at:]
-	part := func(i int) view { return header[header.u64(goabi.TableParts+8*i):] }
-	return functions{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
+	part := func(i int) memoryView { return header[header.u64(goabi.TableParts+8*i):] }
+	return funcTable{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
 }
 
 // find returns the runtime._func for an address, or nil.
-func (t functions) find(pc int) view {
+func (t funcTable) find(pc int) memoryView {
 	i, ok := sort.Find(t.count, func(i int) int { return pc>>goabi.PlaceBits - t.list.u32(8*i) })
 	if !ok {
 		return nil
@@ -97,7 +97,7 @@ func (t functions) find(pc int) view {
 
 // value looks an address up in a table of its function, as runtime.pcvalue does. It returns -1 if the
 // address is not in the table.
-func (t functions) value(pc, field int) int {
+func (t funcTable) value(pc, field int) int {
 	offset := t.find(pc).u32(field)
 	steps, value := t.values[offset:], -1
 	for end := 0; offset != 0; {
@@ -106,38 +106,38 @@ func (t functions) value(pc, field int) int {
 			break
 		}
 		value += change>>1 ^ -(change & 1)
-		if end += steps.number(); pc&placeMask < end {
+		if end += steps.number(); pc&resumePointMask < end {
 			return value
 		}
 	}
 	return -1
 }
 
-// place returns the function, file and line of an address.
-func (t functions) place(pc int) string {
+// describePC returns the function, file and line of an address.
+func (t funcTable) describePC(pc int) string {
 	return t.names.text(t.find(pc).u32(goabi.FuncName)) + " at " + t.line(pc)
 }
 
 // line returns the file and line of an address, such as "net/dial.go:12".
-func (t functions) line(pc int) string {
+func (t funcTable) line(pc int) string {
 	file := t.files.text(t.units.u32(4 * (t.find(pc).u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
 	return fmt.Sprintf("%s:%d", file, t.value(pc, goabi.FuncLine))
 }
 
 // unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It
 // returns false if they do not lead there, which means that at has no return address.
-func (t functions) unwind(mem view, at, end int) (calls []string, ok bool) {
+func (t funcTable) unwind(mem memoryView, at, end int) (calls []string, ok bool) {
 	const most, margin = 40, 64 // the stack begins a few words before its end
 	var returns []int
 	for at < end {
 		pc := mem.u64(at)
 		f := t.find(pc)
-		if f == nil || pc&placeMask == 0 {
+		if f == nil || pc&resumePointMask == 0 {
 			break
 		}
 		if t.names.text(f.u32(goabi.FuncName)) == goabi.Goexit && end-at <= margin {
 			for _, pc := range returns[:min(len(returns), most)] {
-				calls = append(calls, t.place(pc-1))
+				calls = append(calls, t.describePC(pc-1))
 			}
 			return calls, true
 		}

@@ -7,7 +7,7 @@ import (
 )
 
 // unixFunctions has the host functions of overlay/syscall and overlay/os/signal, for what WASI lacks.
-var unixFunctions = map[string]function{
+var unixFunctions = map[string]hostFunction{
 	"mkdir":       {"iiii", (*instance).mkdir},
 	"make_socket": {"iiii", (*instance).makeSocket},
 	"allocate":    {"iiII", onFile((*instance).allocate)},
@@ -98,7 +98,7 @@ func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
 	at, size, claimed, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
 	errno := f.CheckMap()
 	if errno == 0 {
-		p.claimed[at] = claimed
+		p.requestedSizes[at] = claimed
 		p.Map(machine.Mapping{File: f, At: at, Offset: offset, Size: size})
 	}
 	return errnos[errno]
@@ -106,15 +106,15 @@ func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
 
 func (p *instance) munmap(arg []uint64) uint64 {
 	at := arg[0]
-	delete(p.claimed, at)
+	delete(p.requestedSizes, at)
 	p.Unmap(at)
 	return 0
 }
 
-// showFiles copies the changes of files to their mappings. It fails if a file has outgrown its memory.
-func (p *instance) showFiles() error {
+// refreshMappings copies the changes of files to their mappings. It fails if a file has outgrown its memory.
+func (p *instance) refreshMappings() error {
 	for _, m := range p.Mappings() {
-		if size := m.File.Stat().Size; size-m.Offset > m.Size && p.claimed[m.At] > m.Size {
+		if size := m.File.Stat().Size; size-m.Offset > m.Size && p.requestedSizes[m.At] > m.Size {
 			return fmt.Errorf("a mapped file has grown to %d MiB, for which the simulation has no room; "+
 				"let the program map less at a time, or use --fast on Linux", size>>20)
 		}

@@ -35,7 +35,7 @@ func (c *Cache) fromCore() (module, rest []byte) {
 	module, rest = c.coreIn(own, writable)
 	if previous, err := os.ReadFile(latest); err == nil && rest == nil && writable {
 		if module, rest = c.coreIn(string(previous), writable); rest != nil {
-			adopt(string(previous), own)
+			linkCore(string(previous), own)
 		}
 	}
 	if rest == nil && writable {
@@ -52,7 +52,7 @@ func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-",
 // coreIn returns the core in a folder, and the rest for this version. rest is nil if the core is
 // missing or does not fit, or if it is stale and replaceable.
 func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
-	var k core
+	var k sharedCore
 	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&k) != nil || c.Stale() && replaceable {
 		return nil, nil
 	}
@@ -74,10 +74,10 @@ func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	return k.Module, rest
 }
 
-// adopt links a core and its compiled code into another folder. wazero does not tell the name of
-// that code, so adopt takes the oldest file that is newer and larger than the core. A wrong guess
+// linkCore links a core and its compiled code into another folder. wazero does not tell the name of
+// that code, so linkCore takes the oldest file that is newer and larger than the core. A wrong guess
 // only costs time, because wazero names its files after a checksum of the module.
-func adopt(from, to string) {
+func linkCore(from, to string) {
 	core, err := os.Stat(coreFile(from))
 	if err != nil {
 		return

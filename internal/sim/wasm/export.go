@@ -55,8 +55,8 @@ func (m *Module) moreExports(section []byte) (w writer) {
 	return append(w, exports...)
 }
 
-// data is a part of the initial memory.
-type data struct {
+// dataSegment is a part of the initial memory.
+type dataSegment struct {
 	at    int
 	bytes []byte
 }
@@ -68,7 +68,7 @@ func (m *Module) readData(r *reader) {
 		if memory != 0 || op != opConst || end != opEnd {
 			r.fail()
 		}
-		m.data = append(m.data, data{at, r.sized()})
+		m.data = append(m.data, dataSegment{at, r.sized()})
 	}
 }
 

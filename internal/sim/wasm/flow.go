@@ -4,7 +4,7 @@ import "slices"
 
 // findLoops sets the fields from and last of all segments. It extends loops that overlap, until one
 // contains the other.
-func (f *function) findLoops() {
+func (f *funcRewriter) findLoops() {
 	all := f.segments
 	for s := range all {
 		all[s].from, all[s].last = s, -1
@@ -31,39 +31,39 @@ func (f *function) findLoops() {
 }
 
 // open begins a block, and returns its depth.
-func (f *function) open(op byte) int {
+func (f *funcRewriter) open(op byte) int {
 	f.op(op, void)
 	f.depth++
 	return f.depth
 }
 
-func (f *function) close() {
+func (f *funcRewriter) close() {
 	f.op(opEnd)
 	f.depth--
-	f.join()
+	f.reassignBase()
 }
 
-// span is a segment, or the segments of a loop.
-type span struct{ first, last int }
+// segmentRange is a segment, or the segments of a loop.
+type segmentRange struct{ first, last int }
 
 // enteredBefore reports whether a goroutine resumes in a span, or a segment with an index below before
 // jumps into it.
-func (f *function) enteredBefore(p span, before int) bool {
+func (f *funcRewriter) enteredBefore(p segmentRange, before int) bool {
 	return slices.ContainsFunc(f.segments[p.first:p.last+1], func(s segment) bool { return s.from < before })
 }
 
-// region writes the whole function or the inside of a loop. To get into the middle of a region, code
+// writeRegion writes the whole function or the inside of a loop. To get into the middle of a writeRegion, code
 // sets localPC and goes to its beginning.
-func (f *function) region(first, last int) {
-	var spans []span
+func (f *funcRewriter) writeRegion(first, last int) {
+	var spans []segmentRange
 	for s := first; s <= last; s++ {
-		p := span{s, s}
+		p := segmentRange{s, s}
 		if f.segments[s].loop == 0 {
 			p.last = max(s, f.segments[s].last)
 		}
 		spans, s = append(spans, p), p.last
 	}
-	f.enter(spans)
+	f.writeRegionEntry(spans)
 	for n, p := range spans {
 		s := &f.segments[p.first]
 		loops := s.last >= 0 && s.loop == 0
@@ -76,17 +76,17 @@ func (f *function) region(first, last int) {
 		}
 		if loops {
 			s.loop = f.open(opLoop)
-			f.region(p.first, p.last)
+			f.writeRegion(p.first, p.last)
 			f.close()
 		} else {
-			f.segment(p.first)
+			f.writeSegment(p.first)
 		}
 	}
 }
 
-// enter writes the beginning of a region: a block for each span that a jump leads to, and the
+// writeRegionEntry writes the beginning of a region: a block for each span that a jump leads to, and the
 // branches that follow localPC.
-func (f *function) enter(spans []span) {
+func (f *funcRewriter) writeRegionEntry(spans []segmentRange) {
 	var entries []*segment
 	for _, p := range slices.Backward(spans[1:]) {
 		if f.enteredBefore(p, p.first) {
@@ -110,10 +110,10 @@ func (f *function) enter(spans []span) {
 	f.close()
 }
 
-// segment writes the code of a segment.
-func (f *function) segment(s int) {
+// writeSegment writes the code of a writeSegment.
+func (f *funcRewriter) writeSegment(s int) {
 	if slices.ContainsFunc(f.segments[s].code, func(i instruction) bool { return i.op == opBase }) {
-		f.touch()
+		f.checkFrameBounds()
 	}
 	for _, i := range f.segments[s].code {
 		switch i.op {
@@ -137,7 +137,7 @@ func (f *function) segment(s int) {
 }
 
 // jump writes a branch from one segment to another. op is opBr or opBrIf.
-func (f *function) jump(op byte, from, to int) {
+func (f *funcRewriter) jump(op byte, from, to int) {
 	all, via := f.segments, to
 	for to > from && all[via].label == 0 {
 		via-- // a jump into a loop must enter at its head

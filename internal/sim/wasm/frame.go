@@ -7,17 +7,17 @@ import "slices"
 // lowest address of the frame once, in the variable base, and reads the highest one. Then wazero knows
 // that all addresses between them are valid. base includes room for one return address below the frame.
 
-// frame rewrites all segments to use the variable base, and writes the code that sets it. It changes
+// rebaseFrame rewrites all segments to use the variable base, and writes the code that sets it. It changes
 // nothing and returns false if the function uses the stack pointer in an unusual way.
-func (f *function) frame(base int) bool {
-	first := rebaser{Module: f.Module, base: base} // the first segment makes room for the frame
+func (f *funcRewriter) rebaseFrame(base int) bool {
+	first := frameRebaser{Module: f.Module, base: base} // the first segment makes room for the frame
 	if !first.run(f.segments[0].code) {
 		return false
 	}
 	size := -first.end()
 	all, highest := slices.Clone(f.segments), 0
 	for s := range all {
-		r := rebaser{Module: f.Module, base: base, sp: returnAddress}
+		r := frameRebaser{Module: f.Module, base: base, sp: returnAddress}
 		if s == 0 {
 			r.sp += size
 		}
@@ -34,12 +34,12 @@ func (f *function) frame(base int) bool {
 	f.constant(all[1].pc)
 	f.op(opLess, opSelect, opSub)
 	f.with(opSet, base)
-	f.touch()
+	f.checkFrameBounds()
 	return true
 }
 
-// touch checks the bounds of the whole frame. It costs nothing where wazero knows them.
-func (f *function) touch() {
+// checkFrameBounds checks the bounds of the whole frame. It costs nothing where wazero knows them.
+func (f *funcRewriter) checkFrameBounds() {
 	const widest = 8 // bytes of a load or store
 	f.with(opGet, f.base)
 	f.op(opLoadByte, 0)
@@ -47,16 +47,16 @@ func (f *function) touch() {
 	f.op(opDrop)
 }
 
-// join assigns base to itself. Without that, wazero forgets the bounds of base at the end of a block.
-func (f *function) join() {
+// reassignBase assigns base to itself. Without that, wazero forgets the bounds of base at the end of a block.
+func (f *funcRewriter) reassignBase() {
 	if f.base > 0 {
 		f.with(opGet, f.base)
 		f.with(opSet, f.base)
 	}
 }
 
-// rebaser rewrites a segment, so that it uses base instead of localSP.
-type rebaser struct {
+// frameRebaser rewrites a segment, so that it uses base instead of localSP.
+type frameRebaser struct {
 	*Module
 	base     int
 	sp       int  // how far the stack pointer is above base
@@ -79,7 +79,7 @@ type operand struct {
 
 // run rewrites a segment into r.out. It returns false if the segment uses the stack pointer in an
 // unusual way.
-func (r *rebaser) run(code []instruction) bool {
+func (r *frameRebaser) run(code []instruction) bool {
 	r.out, r.moved = make([]instruction, 0, len(code)), -1
 	for len(code) > 0 {
 		n := r.move(code)
@@ -98,7 +98,7 @@ func (r *rebaser) run(code []instruction) bool {
 }
 
 // end returns the value of sp at the segment's last exit. It returns 0 if the segment has no exit.
-func (r *rebaser) end() int {
+func (r *frameRebaser) end() int {
 	if len(r.exits) == 0 {
 		return 0
 	}
@@ -106,7 +106,7 @@ func (r *rebaser) end() int {
 }
 
 // written takes the bytes out of r.w, and returns them as one instruction.
-func (r *rebaser) written(op byte) instruction {
+func (r *frameRebaser) written(op byte) instruction {
 	i := instruction{op: op, raw: r.w}
 	r.w = r.w[len(r.w):]
 	if cap(r.w) < 16 {
@@ -116,7 +116,7 @@ func (r *rebaser) written(op byte) instruction {
 }
 
 // writeAddress writes the address at a distance from base.
-func (r *rebaser) writeAddress(distance int) {
+func (r *frameRebaser) writeAddress(distance int) {
 	r.w.with(opGet, r.base)
 	if distance != 0 {
 		r.w.constant(distance)
@@ -140,7 +140,7 @@ func variableOffset(code []instruction) (offset, n int) {
 
 // move rewrites a change of the stack pointer by a constant, if code begins with one. It returns the
 // number of instructions that it has used.
-func (r *rebaser) move(code []instruction) int {
+func (r *frameRebaser) move(code []instruction) int {
 	if len(code) < 5 || !code[0].is(opGet, localSP) || code[1].op != opConst ||
 		!code[3].is(opTee, localSP) || !code[4].is(opGlobalSet, globalSP) {
 		return 0
@@ -165,8 +165,8 @@ func (r *rebaser) move(code []instruction) int {
 
 // step rewrites an instruction. It returns the number of instructions that it has used, or 0 if the
 // instruction is unusual.
-func (r *rebaser) step(i instruction, next []instruction) int {
-	takes, leaves := r.effect(i)
+func (r *frameRebaser) step(i instruction, next []instruction) int {
+	takes, leaves := r.stackEffect(i)
 	if takes > len(r.operands) {
 		return 0
 	}
@@ -203,7 +203,7 @@ func (r *rebaser) step(i instruction, next []instruction) int {
 }
 
 // follow tracks blocks and jumps. It returns false if it loses track of the stack pointer.
-func (r *rebaser) follow(i instruction) bool {
+func (r *frameRebaser) follow(i instruction) bool {
 	switch i.op {
 	case opElse, opLoop, opBr, opBrIf:
 		return false

@@ -18,7 +18,7 @@ var nilCheck = []instruction{
 const nilCheckAddress, nilCheckCall = 7, 10
 
 // isNilCheck reports whether code begins with nilCheck.
-func (f *function) isNilCheck(code []instruction) bool {
+func (f *funcRewriter) isNilCheck(code []instruction) bool {
 	if len(code) < len(nilCheck) || !code[nilCheckCall].is(opCall, f.sigpanic) {
 		return false
 	}
@@ -28,7 +28,7 @@ func (f *function) isNilCheck(code []instruction) bool {
 }
 
 // shareNilChecks replaces each nilCheck with opPanicIf. It overwrites code.
-func (f *function) shareNilChecks(code []instruction) []instruction {
+func (f *funcRewriter) shareNilChecks(code []instruction) []instruction {
 	out := code[:0]
 	for len(code) > 0 {
 		i, n := code[0], 1
@@ -44,14 +44,14 @@ func (f *function) shareNilChecks(code []instruction) []instruction {
 }
 
 // panicIf writes an opPanicIf.
-func (f *function) panicIf(i instruction) {
+func (f *funcRewriter) panicIf(i instruction) {
 	f.op(i.raw...)
 	f.with(opSet, f.panicsAt)
 	f.with(opBrIf, f.depth-panicDepth)
 }
 
 // sharedPanic writes the call of sigpanic.
-func (f *function) sharedPanic() {
+func (f *funcRewriter) sharedPanic() {
 	f.op(opGlobalGet, globalSP, opConst, returnAddress, opSub, opTee, localSP, opGlobalSet, globalSP, opGet, localSP)
 	f.with(opGet, f.panicsAt)
 	f.op(opStore64, 3, 0, opConst, 0)

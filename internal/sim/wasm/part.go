@@ -10,7 +10,7 @@ import (
 // Part returns the name of function n, and a module that puts it into the table of a process. The
 // module imports that table, the memory, and the global variables from the result of With.
 func (m *Module) Part(n int) (name string, module []byte, err error) {
-	if !m.known || n >= len(m.bodies) || !m.standsAlone(m.bodies[n]) {
+	if !m.known || n >= len(m.bodies) || !m.canBePart(m.bodies[n]) {
 		return "", nil, fmt.Errorf("the program has no function %d that can be compiled alone", n)
 	}
 	return m.names[n], m.part([]int{n}, nil, nil), nil
@@ -31,7 +31,7 @@ func (m *Module) part(functions []int, start, pool []byte) []byte {
 	needed := []int{ordinary}
 	for i, n := range functions {
 		declared.op(ordinary)
-		code.sized(m.indirect(m.tidy(m.bodies[n]), &needed))
+		code.sized(m.withIndirectCalls(m.optimize(m.bodies[n]), &needed))
 		elements.segment(goabi.FirstEntry + n)
 		elements.with(1, i) // one function
 		names.number(i)
@@ -93,9 +93,9 @@ func partImports() (w writer) {
 	return w
 }
 
-// indirect rewrites a function to make all its calls through the table. It adds the types of these calls
+// withIndirectCalls rewrites a function to make all its calls through the table. It adds the types of these calls
 // to needed, and names them by their place there.
-func (m *Module) indirect(body []byte, needed *[]int) writer {
+func (m *Module) withIndirectCalls(body []byte, needed *[]int) writer {
 	r := &reader{rest: body}
 	r.locals()
 	w := writer(slices.Clone(r.since(body)))

@@ -15,11 +15,11 @@ type pointer struct {
 var widths = [...]int{4, 8, 4, 8, 1, 1, 2, 2, 1, 1, 2, 2, 4, 4, 4, 8, 4, 8, 1, 2, 1, 2, 4}
 
 // findPointers returns the pointer that each instruction reads, or nil if it reads none.
-func (f *function) findPointers(code []instruction) []*pointer {
+func (f *funcRewriter) findPointers(code []instruction) []*pointer {
 	found, current := make([]*pointer, len(code)), map[int]*pointer{}
 	var operands []*pointer
 	for n, i := range code {
-		takes, leaves := f.effect(i)
+		takes, leaves := f.stackEffect(i)
 		if takes > len(operands) {
 			return nil
 		}
@@ -50,7 +50,7 @@ func (f *function) findPointers(code []instruction) []*pointer {
 }
 
 // sharePointers rewrites a segment, so that it cuts each pointer only once.
-func (f *function) sharePointers(code []instruction) []instruction {
+func (f *funcRewriter) sharePointers(code []instruction) []instruction {
 	found := f.findPointers(code)
 	if found == nil {
 		return code
@@ -80,7 +80,7 @@ func (f *function) sharePointers(code []instruction) []instruction {
 }
 
 // shortOf returns the variable that keeps the low 32 bits of the variable long.
-func (f *function) shortOf(long int) int {
+func (f *funcRewriter) shortOf(long int) int {
 	if f.shorts[long] == 0 {
 		f.shorts[long] = f.variable(i32)
 	}

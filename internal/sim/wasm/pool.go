@@ -24,34 +24,36 @@ func (m *Module) Gap() int {
 	return max(endOfMarks, gap)
 }
 
-// placeMask selects the bits of a code address that name a place in its function.
-const placeMask = 1<<goabi.PlaceBits - 1
+// resumePointMask selects the bits of a code address that name a place in its function.
+const resumePointMask = 1<<goabi.PlaceBits - 1
 
 // entry returns the address of function n, as Go's runtime knows it.
 func entry(n int) int { return (goabi.FirstEntry + n) << goabi.PlaceBits }
 
 // returnsTo reports whether an instruction is an address in function n.
-func returnsTo(n int, i instruction) bool { return i.op == opConst64 && i.arg&^placeMask == entry(n) }
+func returnsTo(n int, i instruction) bool {
+	return i.op == opConst64 && i.arg&^resumePointMask == entry(n)
+}
 
 // mayMove reports whether an instruction of function n looks like the address of data or of a
 // function. A mistake only costs time, because each version fills the pool with its own values.
 // A constant after opExtend stays in the code: it is an offset, and tidy needs its value.
 func (m *Module) mayMove(n int, before byte, i instruction) bool {
 	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
-	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&placeMask == 0
+	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&resumePointMask == 0
 	lowest := min(1<<16, goabi.UnusedPerFunction*len(m.bodies)) // a small program has its first data below 64 KiB
 	return constant && i.arg >= lowest && (isData || isEntry)
 }
 
-// outline separates a function from its place in one version of a program.
-type outline struct {
+// funcFingerprint separates a function from its place in one version of a program.
+type funcFingerprint struct {
 	form      [sha256.Size]byte // a checksum of all but the addresses
 	addresses []int
 	calls     []int // the functions that it calls directly
 }
 
-// outline returns the outline of function n. place has the number in the core of each function, or -1.
-func (m *Module) outline(n int, place []int) (o outline) {
+// fingerprint returns the fingerprint of function n. place has the number in the core of each function, or -1.
+func (m *Module) fingerprint(n int, place []int) (o funcFingerprint) {
 	r := &reader{rest: m.bodies[n]}
 	r.locals()
 	w := append(make(writer, 0, len(m.bodies[n])), r.since(m.bodies[n])...)
@@ -64,7 +66,7 @@ func (m *Module) outline(n int, place []int) (o outline) {
 		i.arg = r.argument(i.op)
 		switch callee := i.arg - len(m.imports); {
 		case returnsTo(n, i):
-			w.with(opJump, i.arg&placeMask)
+			w.with(opJump, i.arg&resumePointMask)
 		case m.mayMove(n, before, i):
 			if !slices.Contains(o.addresses, i.arg) {
 				o.addresses = append(o.addresses, i.arg)
@@ -86,7 +88,7 @@ func (m *Module) outline(n int, place []int) (o outline) {
 // pooled returns function n, which reads its addresses from the slots at pool. It returns nil if the
 // function has an unknown instruction.
 func (m *Module) pooled(n int, addresses []int, pool int) []byte {
-	r := &reader{rest: m.tidy(m.bodies[n])}
+	r := &reader{rest: m.optimize(m.bodies[n])}
 	locals, groups, variables := r.locals()
 	code := m.instructions(r)
 	if r.failed {
@@ -112,7 +114,7 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 		switch {
 		case returnsTo(n, i):
 			w.with(opGet, self)
-			w.signed(opConst64, i.arg&placeMask)
+			w.signed(opConst64, i.arg&resumePointMask)
 			w.op(opAdd64)
 		case m.mayMove(n, code[max(k-1, 0)].op, i):
 			at := slices.Index(addresses, i.arg)

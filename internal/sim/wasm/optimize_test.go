@@ -26,7 +26,7 @@ func TestPassesApply(t *testing.T) {
 	}
 	var size, tidied, framed, panicsBefore, panicsAfter int
 	for _, body := range m.bodies {
-		better := m.tidy(body)
+		better := m.optimize(body)
 		size += len(body)
 		if !bytes.Equal(better, body) {
 			tidied += len(body)

@@ -19,8 +19,8 @@ type segment struct {
 	loop  int // the depth of the loop that begins here, or 0 until it is written
 }
 
-// function is a function that tidy works on.
-type function struct {
+// funcRewriter is a funcRewriter that tidy works on.
+type funcRewriter struct {
 	*Module
 	writer
 	segments []segment
@@ -38,12 +38,12 @@ type function struct {
 // The depths of the outermost blocks, which opUnwindIf and opPanicIf leave.
 const unwindDepth, panicDepth = 1, 2
 
-// tidy returns a better body for a function, or the same one if it has an unusual form.
-func (m *Module) tidy(body []byte) []byte {
+// optimize returns a better body for a function, or the same one if it has an unusual form.
+func (m *Module) optimize(body []byte) []byte {
 	r := &reader{rest: body}
 	locals, groups, variables := r.locals()
 	code := m.instructions(r)
-	f := function{Module: m, variables: 1 + variables, shorts: map[int]int{}}
+	f := funcRewriter{Module: m, variables: 1 + variables, shorts: map[int]int{}}
 	if r.failed || !f.split(code) {
 		return body
 	}
@@ -58,13 +58,13 @@ func (m *Module) tidy(body []byte) []byte {
 	for _, t := range f.added {
 		f.op(1, t)
 	}
-	if !f.frame(base) {
+	if !f.rebaseFrame(base) {
 		f.op(opGlobalGet, globalSP, opSet, localSP)
 	}
 	f.findLoops()
 	f.open(opBlock)
 	f.open(opBlock)
-	f.region(0, len(f.segments)-1)
+	f.writeRegion(0, len(f.segments)-1)
 	f.op(opUnreachable)
 	f.close()
 	if f.panicsAt > 0 {
@@ -76,7 +76,7 @@ func (m *Module) tidy(body []byte) []byte {
 }
 
 // variable adds a variable of a type, and returns its index.
-func (f *function) variable(t byte) int {
+func (f *funcRewriter) variable(t byte) int {
 	f.added = append(f.added, t)
 	f.variables++
 	return f.variables - 1
@@ -128,7 +128,7 @@ func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 }
 
 // split finds the segments. It returns false if the function has an unusual form.
-func (f *function) split(code []instruction) bool {
+func (f *funcRewriter) split(code []instruction) bool {
 	d, code := readDispatch(code)
 	if code == nil {
 		return false
