@@ -126,24 +126,24 @@ func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {
 		if file := b.mainFile(); file != "" {
-			places = above(filepath.Dir(file))
+			places = withParents(filepath.Dir(file))
 		}
 	}
-	around := above(near...)
+	around := withParents(near...)
 	if b.info != nil && (b.info.Main.Sum != "" || b.info.Main.Replace != nil) {
 		// The program is a dependency of the module that has built it, or comes from "go install".
-		if root := first(around, b.usedBy); root != "" {
+		if root := firstMatch(around, b.isRequiredBy); root != "" {
 			return root
 		}
 		if b.info.Main.Replace == nil { // a checkout may have another version
-			return first([]string{b.downloaded(ctx)}, b.partOf)
+			return firstMatch([]string{b.downloaded(ctx)}, b.isInModule)
 		}
 	}
 	places = append(places, around...)
-	if root := first(places, b.partOf); root != "" {
+	if root := firstMatch(places, b.isInModule); root != "" {
 		return root
 	}
-	return first(places, b.usedBy)
+	return firstMatch(places, b.isRequiredBy)
 }
 
 // notFound returns the error for a program without a module. where says where its source must be.
@@ -155,15 +155,15 @@ func (b *Binary) notFound(where string) error {
 	return fmt.Errorf("no module provides package %s; %s", b.Program, where)
 }
 
-func first(folders []string, fits func(string) bool) string {
+func firstMatch(folders []string, fits func(string) bool) string {
 	if i := slices.IndexFunc(folders, fits); i >= 0 {
 		return folders[i]
 	}
 	return ""
 }
 
-// above returns the whole paths of folders, each followed by those that contain it.
-func above(folders ...string) (all []string) {
+// withParents returns the whole paths of folders, each followed by those that contain it.
+func withParents(folders ...string) (all []string) {
 	for _, folder := range folders {
 		for dir, err := filepath.Abs(folder); err == nil && !slices.Contains(all, dir); dir = filepath.Dir(dir) {
 			all = append(all, dir)
@@ -177,8 +177,8 @@ var (
 	capital    = regexp.MustCompile(`[A-Z]`)
 )
 
-// partOf reports whether the program is a package of the module at root.
-func (b *Binary) partOf(root string) bool {
+// isInModule reports whether the program is a package of the module at root.
+func (b *Binary) isInModule(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most folders have none
 	found := moduleLine.FindSubmatch(mod)
 	if root == "" || found == nil {
@@ -186,16 +186,16 @@ func (b *Binary) partOf(root string) bool {
 	}
 	rest, ok := strings.CutPrefix(b.Program+"/", string(found[1])+"/")
 	dir := filepath.Join(root, filepath.FromSlash(rest))
-	return ok && len(goFiles(dir)) > 0 && first(above(dir), hasModule) == root
+	return ok && len(goFiles(dir)) > 0 && firstMatch(withParents(dir), hasModule) == root
 }
 
 func hasModule(dir string) bool { return exists(filepath.Join(dir, "go.mod")) }
 
-func inModule(dir string) bool { return first(above(dir), hasModule) != "" }
+func inModule(dir string) bool { return firstMatch(withParents(dir), hasModule) != "" }
 
-// usedBy reports whether the module at root requires the program's module, and knows all modules in
+// isRequiredBy reports whether the module at root requires the program's module, and knows all modules in
 // the binary with the same checksums.
-func (b *Binary) usedBy(root string) bool {
+func (b *Binary) isRequiredBy(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod"))
 	if b.info == nil || !slices.Contains(strings.Fields(moduleLine.ReplaceAllString(string(mod), "")), b.info.Main.Path) {
 		return false
@@ -225,17 +225,17 @@ func (b *Binary) moduleBelow(folders ...string) string {
 	var roots []string
 	for _, folder := range folders {
 		dir, _ := filepath.Abs(folder)
-		children := subfolders(dir)
-		roots = slices.Concat(roots, children, subfolders(children...), subfolders(filepath.Dir(dir)))
+		children := subdirs(dir)
+		roots = slices.Concat(roots, children, subdirs(children...), subdirs(filepath.Dir(dir)))
 	}
 	slices.Sort(roots)
-	if roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.partOf(root) }); len(roots) != 1 {
+	if roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.isInModule(root) }); len(roots) != 1 {
 		return ""
 	}
 	return roots[0]
 }
 
-func subfolders(folders ...string) (all []string) {
+func subdirs(folders ...string) (all []string) {
 	for _, dir := range folders {
 		entries, _ := os.ReadDir(dir)
 		for _, e := range entries {

@@ -18,16 +18,16 @@ import (
 )
 
 // The cache has a folder for each program. The folder's name is a prefix and a checksum of the program.
-type kind struct{ prefix, file string }
+type programKind struct{ prefix, file string }
 
 var (
-	module = kind{"wasm-", "guest.wasm"} // package sim/host knows this prefix, and compiledFolder
-	native = kind{"host-", "host.exe"}   // Windows needs this ending
+	module = programKind{"wasm-", "guest.wasm"} // package sim/host knows this prefix, and compiledFolder
+	native = programKind{"host-", "host.exe"}   // Windows needs this ending
 )
 
-const compiledFolder = "compiled" // next to a module
+const compiledDir = "compiled" // next to a module
 
-func (t Target) kind() kind {
+func (t Target) kind() programKind {
 	if t.Arch == "wasm" {
 		return module
 	}
@@ -36,9 +36,9 @@ func (t Target) kind() kind {
 
 // These files are only there to be locked.
 const (
-	usedLock   = "used" // in a folder; shared by all processes that need the folder
-	folderLock = "lock" // held while a folder is created or deleted
-	lockEvery  = 20 * time.Millisecond
+	usedLock  = "used" // in a folder; shared by all processes that need the folder
+	dirLock   = "lock" // held while a folder is created or deleted
+	lockEvery = 20 * time.Millisecond
 )
 
 // UserBuilder returns a Builder with the user's cache. For say, see Builder.Say.
@@ -68,8 +68,8 @@ var buildID = regexp.MustCompile(`[\w-]{20}(/[\w-]{20}){3}`)
 
 const idWithin = 32 << 10
 
-// identity returns a checksum of a program from the go command, usually without reading all of it.
-func identity(program string) (string, error) {
+// programID returns a checksum of a program from the go command, usually without reading all of it.
+func programID(program string) (string, error) {
 	file, err := os.Open(program)
 	if err != nil {
 		return "", err
@@ -119,7 +119,7 @@ func (p *Built) Close() {
 
 // hold keeps the folder of a file in the cache, and creates the folder if necessary.
 func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
-	defer b.lock(ctx, folderLock)()
+	defer b.lock(ctx, dirLock)()
 	p := &Built{File: file, builder: b, used: flock.New(filepath.Join(filepath.Dir(file), usedLock))}
 	if err := os.MkdirAll(p.dir(), 0o700); err != nil {
 		return nil, unwritable(err)
@@ -164,7 +164,7 @@ func (b Builder) label(p *Built, key, text string) {
 func labelFile(dir, key string) string { return filepath.Join(dir, "label-"+Sum([]byte(key))) }
 
 // labeled returns the file of the program with a label, or "".
-func (b Builder) labeled(key string, k kind) string {
+func (b Builder) labeled(key string, k programKind) string {
 	for _, e := range b.entries() {
 		if file := filepath.Join(e.dir, k.file); exists(labelFile(e.dir, key)) && exists(file) {
 			return file
@@ -181,7 +181,7 @@ func exists(path string) bool {
 // Compiled returns the folder for the compiled code of a WebAssembly module. If the code is not there
 // yet, Compiled makes room for it, and says the note, because compiling takes time.
 func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
-	dir := filepath.Join(p.dir(), compiledFolder)
+	dir := filepath.Join(p.dir(), compiledDir)
 	if compiled(dir) {
 		return dir, nil
 	}

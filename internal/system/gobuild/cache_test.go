@@ -59,11 +59,11 @@ func TestCompilingIsAnnounced(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "half.1.tmp"), "")
+	testfile.Write(t, filepath.Join(g.dir(), compiledDir, "wazero", "half.1.tmp"), "")
 	if !announced() {
 		t.Error("after a failed compilation, the next one is not announced")
 	}
-	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "whole"), "")
+	testfile.Write(t, filepath.Join(g.dir(), compiledDir, "wazero", "whole"), "")
 	if announced() {
 		t.Error("a compilation is announced for a compiled guest")
 	}
@@ -81,9 +81,9 @@ func TestReadOnlyCache(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	testfile.Write(t, filepath.Join(g.dir(), compiledFolder, "wazero", "whole"), "")
+	testfile.Write(t, filepath.Join(g.dir(), compiledDir, "wazero", "whole"), "")
 	protect := func(mode fs.FileMode) {
-		for _, dir := range []string{filepath.Join(g.dir(), compiledFolder), g.dir(), c.Cache} {
+		for _, dir := range []string{filepath.Join(g.dir(), compiledDir), g.dir(), c.Cache} {
 			if err := os.Chmod(dir, mode); err != nil {
 				t.Fatal(err)
 			}
@@ -95,7 +95,7 @@ func TestReadOnlyCache(t *testing.T) {
 		t.Error(err)
 	}
 	protect(0o700)
-	if err := os.Remove(filepath.Join(g.dir(), compiledFolder, "wazero", "whole")); err != nil {
+	if err := os.Remove(filepath.Join(g.dir(), compiledDir, "wazero", "whole")); err != nil {
 		t.Fatal(err)
 	}
 	protect(0o500)
@@ -138,13 +138,13 @@ func TestPrune(t *testing.T) {
 		"wasm-new": 0, "host-recent": time.Minute, "wasm-older": 2 * time.Minute, "program-running": time.Hour,
 		"program-old": 3 * time.Hour, "guest-old": 4 * time.Hour, "wasm-held": 5 * time.Hour, "another": 6 * time.Hour,
 	} {
-		testfile.Write(t, filepath.Join(c.Cache, name, compiledFolder, "wazero", "code"), strings.Repeat("x", 100))
+		testfile.Write(t, filepath.Join(c.Cache, name, compiledDir, "wazero", "code"), strings.Repeat("x", 100))
 		setAge(t, filepath.Join(c.Cache, name), age)
 	}
 	check := func(limit int64, want string) {
 		t.Helper()
 		c.prune(t.Context(), limit)
-		got := phrase.Each(subfolders(c.Cache), filepath.Base)
+		got := phrase.Each(subdirs(c.Cache), filepath.Base)
 		if strings.Join(got, " ") != want {
 			t.Errorf("with %d bytes: got %v, want %v", limit, got, want)
 		}
@@ -162,7 +162,7 @@ func TestPrune(t *testing.T) {
 func TestRoomForCompiledCode(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())
-	old := testfile.Write(t, filepath.Join(c.Cache, "wasm-old", compiledFolder, "wazero", "code"), "")
+	old := testfile.Write(t, filepath.Join(c.Cache, "wasm-old", compiledDir, "wazero", "code"), "")
 	if err := os.Truncate(old, defaultLimit-2*int64(len(wasm))); err != nil { // takes no room on the disk
 		t.Fatal(err)
 	}

@@ -16,7 +16,7 @@ var hostFirst = regexp.MustCompile(`^([a-z0-9-]+\.)+[a-z]+/`)
 // as go.etcd.io/etcd/server/v3. It returns "" for both unless the rest begins with the name of a host.
 func splitImport(path string) (dir, importPath string) {
 	whole, _ := filepath.Abs(path) // without a working folder, nothing exists
-	dir = first(above(whole), exists)
+	dir = firstMatch(withParents(whole), exists)
 	rest, _ := filepath.Rel(dir, whole)
 	importPath = filepath.ToSlash(rest)
 	if !hostFirst.MatchString(importPath) {

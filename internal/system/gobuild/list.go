@@ -12,10 +12,10 @@ import (
 	"time"
 )
 
-// listing has the part of a source that people can edit.
-type listing struct {
-	files   []string
-	folders map[string]string // by import path
+// sourceListing has the part of a source that people can edit.
+type sourceListing struct {
+	files []string
+	dirs  map[string]string // by import path
 }
 
 // listFiles makes "go list" print a line for each package outside the standard library. It has these
@@ -26,8 +26,8 @@ const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
 	`{{template "files" .SFiles}}{{template "files" .EmbedFiles}}{{end}}`
 
 // list lists a source for this system and for a target.
-func (s Source) list(ctx context.Context, t Target) (listing, error) {
-	l := listing{folders: map[string]string{}}
+func (s Source) list(ctx context.Context, t Target) (sourceListing, error) {
+	l := sourceListing{dirs: map[string]string{}}
 	err := s.withJob(ctx, Target{Tags: t.Tags}, func(j *Job) error {
 		list := []string{"list", "-e", "-deps", fmt.Sprint("-test=", s.Tests), listFiles}
 		args := slices.Concat(list, j.Flags, j.Package)
@@ -49,9 +49,9 @@ func (s Source) list(ctx context.Context, t Target) (listing, error) {
 }
 
 // add adds a package, and the go.mod file of its module.
-func (l *listing) add(importPath, dir, moduleDir string, names []string, tests bool) {
+func (l *sourceListing) add(importPath, dir, moduleDir string, names []string, tests bool) {
 	importPath, _, _ = strings.Cut(importPath, " ") // a package that is built for tests has a second word
-	l.folders[importPath] = dir
+	l.dirs[importPath] = dir
 	if moduleDir != "" { // a vendored module has none, nor has a list of files
 		l.files = append(l.files, filepath.Join(moduleDir, "go.mod"))
 	}
@@ -64,7 +64,7 @@ func (l *listing) add(importPath, dir, moduleDir string, names []string, tests b
 }
 
 // paths returns the files and their folders. A folder changes when it gains or loses a file.
-func (l listing) paths() []string {
+func (l sourceListing) paths() []string {
 	paths := slices.Clone(l.files)
 	for _, file := range l.files {
 		paths = append(paths, filepath.Dir(file))
@@ -75,7 +75,7 @@ func (l listing) paths() []string {
 
 // editAfter describes a change of the source since a binary was built, or returns "". It ignores the
 // times of folders, because the binary itself or the output of a run may be in one of them.
-func (l listing) editAfter(b *Binary, built time.Time) string {
+func (l sourceListing) editAfter(b *Binary, built time.Time) string {
 	if file := newerThan(built, l.files); file != "" {
 		return file + " is newer than this program"
 	}
@@ -93,12 +93,12 @@ var moduleVersion = regexp.MustCompile(`@[^/]*`)
 
 // locate returns the path of a file that a binary names, or "" if its package is not listed. After
 // -trimpath, the name begins with an import path, which may have a version.
-func (l listing) locate(name string) string {
-	dir := l.folders[moduleVersion.ReplaceAllString(path.Dir(name), "")]
+func (l sourceListing) locate(name string) string {
+	dir := l.dirs[moduleVersion.ReplaceAllString(path.Dir(name), "")]
 	if filepath.IsAbs(name) {
 		dir, _ = filepath.EvalSymlinks(filepath.Dir(name)) // as in findGo; "" if the source has moved
 	}
-	for _, listed := range l.folders {
+	for _, listed := range l.dirs {
 		if dir == listed && dir != "" {
 			return filepath.Join(dir, path.Base(name))
 		}

@@ -72,9 +72,9 @@ func (b *Binary) findSource(ctx context.Context, program string) (Source, error)
 	return Source{Dir: root, Package: program, binary: own}, nil
 }
 
-// imitate makes a job use the modules and settings that a binary was built with. These can differ from
+// matchBinary makes a job use the modules and settings that a binary was built with. These can differ from
 // the go.mod file and from GOFLAGS, for example after "go build -modfile".
-func (j *Job) imitate(ctx context.Context, b *Binary) error {
+func (j *Job) matchBinary(ctx context.Context, b *Binary) error {
 	replace, vendored, err := j.modulesOf(ctx, b)
 	if err != nil {
 		return err
@@ -118,7 +118,7 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 		case dep.Path == sockaddr.Module:
 			continue
 		case by.Version == "(devel)":
-			if with, err = g.folderOf(ctx, by); err != nil {
+			if with, err = g.moduleDir(ctx, by); err != nil {
 				return nil, false, err
 			}
 		case by.Sum == "":
@@ -129,9 +129,9 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 	return replace, vendored, nil
 }
 
-// folderOf returns the folder of a module without a version. It is a replacement with a path, or a
+// moduleDir returns the folder of a module without a version. It is a replacement with a path, or a
 // module of a workspace. Paths begin at the workspace if there is one.
-func (g *Go) folderOf(ctx context.Context, m *debug.Module) (string, error) {
+func (g *Go) moduleDir(ctx context.Context, m *debug.Module) (string, error) {
 	switch relative := strings.HasPrefix(m.Path, "."); {
 	case filepath.IsAbs(m.Path):
 		return m.Path, nil

@@ -43,29 +43,29 @@ func parseLimit(text string) (int64, error) {
 // oldPrefixes begin the names of the folders of older releases.
 var oldPrefixes = []string{"program-", "guest-"}
 
-// entry is a folder with a program.
-type entry struct {
+// cacheEntry is a folder with a program.
+type cacheEntry struct {
 	dir  string
 	used time.Time
 	old  bool // of an older release
 }
 
 // entries returns the folders of the cache, the most recently used first.
-func (b Builder) entries() (all []entry) {
+func (b Builder) entries() (all []cacheEntry) {
 	names, _ := os.ReadDir(b.Cache)
 	for _, e := range names {
 		begins := func(prefix string) bool { return strings.HasPrefix(e.Name(), prefix) }
 		old := slices.ContainsFunc(oldPrefixes, begins)
 		if info, err := e.Info(); err == nil && e.IsDir() && (old || begins(module.prefix) || begins(native.prefix)) {
-			all = append(all, entry{filepath.Join(b.Cache, e.Name()), info.ModTime(), old})
+			all = append(all, cacheEntry{filepath.Join(b.Cache, e.Name()), info.ModTime(), old})
 		}
 	}
-	slices.SortStableFunc(all, func(a, b entry) int { return b.used.Compare(a.used) })
+	slices.SortStableFunc(all, func(a, b cacheEntry) int { return b.used.Compare(a.used) })
 	return all
 }
 
 // size returns the bytes in a folder. It includes those of compiled code that is yet to come.
-func (e entry) size() (size int64) {
+func (e cacheEntry) size() (size int64) {
 	_ = filepath.WalkDir(e.dir, func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			if info, err := d.Info(); err == nil {
@@ -74,14 +74,14 @@ func (e entry) size() (size int64) {
 		}
 		return nil
 	})
-	if info, err := os.Stat(filepath.Join(e.dir, module.file)); err == nil && !compiled(filepath.Join(e.dir, compiledFolder)) {
+	if info, err := os.Stat(filepath.Join(e.dir, module.file)); err == nil && !compiled(filepath.Join(e.dir, compiledDir)) {
 		size += growth * info.Size()
 	}
 	return size
 }
 
 // idle reports whether no process needs a folder. The caller must hold folderLock.
-func (e entry) idle() bool {
+func (e cacheEntry) idle() bool {
 	if e.old {
 		return time.Since(e.used) > unlockedFor
 	}
@@ -94,7 +94,7 @@ func (e entry) idle() bool {
 // prune keeps the most recently used folders that fit into limit, and deletes all others that no process
 // needs. An older folder that cannot go yet does not push out a newer one, which the next run would build again.
 func (b Builder) prune(ctx context.Context, limit int64) {
-	defer b.lock(ctx, folderLock)()
+	defer b.lock(ctx, dirLock)()
 	if ctx.Err() != nil { // the lock may be missing
 		return
 	}

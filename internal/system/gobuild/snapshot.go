@@ -16,7 +16,7 @@ type Snapshot map[string]string
 func (shot Snapshot) Add(ctx context.Context, s Source) {
 	l, _ := s.list(ctx, Target{}) // a build reports the error; its fix is in go.mod or go.sum
 	paths := l.paths()
-	if root := first(above(s.Dir), hasModule); root != "" {
+	if root := firstMatch(withParents(s.Dir), hasModule); root != "" {
 		paths = append(paths, filepath.Join(root, "go.mod"), filepath.Join(root, "go.sum"))
 	}
 	for _, path := range paths {

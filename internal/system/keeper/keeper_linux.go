@@ -59,7 +59,7 @@ func run() error {
 			return nil
 		case o := <-k.orders:
 			late := o.Path == "" // a signal for the previous tree
-			if !late && !k.keep(o) {
+			if !late && !k.runTree(o) {
 				return nil
 			}
 		}
@@ -78,8 +78,8 @@ func (k *keeper) listen() {
 	}
 }
 
-// keep runs a tree. It reports whether the keeper can run another.
-func (k *keeper) keep(o Order) bool {
+// runTree runs a tree. It reports whether the keeper can run another.
+func (k *keeper) runTree(o Order) bool {
 	pid, err := o.start()
 	errno, _ := errors.AsType[syscall.Errno](err)
 	k.report(Report{Errno: errno})

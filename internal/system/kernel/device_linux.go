@@ -24,13 +24,13 @@ const (
 // installed is what a Device has given to the kernel.
 type installed struct {
 	link          netlink.Link // nil until it can hold filters
-	in, out, late tree         // on the two ifb devices, and on link
-	filters       map[filter][]entry
-	detours       map[detour]bool
+	in, out, late htbTree      // on the two ifb devices, and on link
+	filters       map[filter][]hostEntry
+	diverted      map[divertedTraffic]bool
 	segmented     bool // whether link sends each segment alone
 }
 
-func (s *installed) trees() []*tree { return []*tree{&s.in, &s.out, &s.late} }
+func (s *installed) trees() []*htbTree { return []*htbTree{&s.in, &s.out, &s.late} }
 
 // Prepare makes the interface with an address ready for filters. That can lose a few packets, so
 // call it before there is traffic. If it fails, Set tries again, and reports the error.
@@ -98,7 +98,7 @@ func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network
 		return err
 	}
 	if d.filters == nil {
-		d.filters, d.detours = map[filter][]entry{}, map[detour]bool{}
+		d.filters, d.diverted = map[filter][]hostEntry{}, map[divertedTraffic]bool{}
 	}
 	return errors.Join(d.apply(d.plan(self, peers, links, rules)), refused)
 }
@@ -159,7 +159,7 @@ func (d *Device) setClasses(c *conn, used bool) error {
 
 // setFilters replaces the filters of some jobs that have changed. A filter that is not needed any
 // more stays, and matches nothing.
-func (d *Device) setFilters(c *conn, p *plan, jobs ...job) error {
+func (d *Device) setFilters(c *conn, p *plan, jobs ...filterJob) error {
 	all := maps.Clone(d.filters)
 	maps.Copy(all, p.filters)
 	for _, j := range jobs {
@@ -177,7 +177,7 @@ func (d *Device) setFilters(c *conn, p *plan, jobs ...job) error {
 	return nil
 }
 
-func (d *Device) treeOf(f filter) *tree {
+func (d *Device) treeOf(f filter) *htbTree {
 	switch {
 	case f.job == postpone:
 		return &d.late
@@ -192,7 +192,7 @@ func (d *Device) treeOf(f filter) *tree {
 func (d *Device) addTrees(c *conn, p *plan) error {
 	for f := range p.filters {
 		if t := d.treeOf(f); f.job != drop && f.job != postpone && t.dev == 0 {
-			if err := d.addDetour(c, t, f.sent); err != nil {
+			if err := d.addIFB(c, t, f.sent); err != nil {
 				return err
 			}
 		}
@@ -213,10 +213,10 @@ func (d *Device) addTrees(c *conn, p *plan) error {
 
 var errForeignQueue = errors.New("the peer's network interface already has an egress qdisc; remove it with tc")
 
-// addDetour adds the ifb device for a direction, with an empty tree.
-func (d *Device) addDetour(c *conn, t *tree, sent bool) error {
+// addIFB adds the ifb device for a direction, with an empty tree.
+func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
 	name := fmt.Sprint(map[bool]string{false: "lab-in", true: "lab-out"}[sent], d.link.Attrs().Index)
-	link := &netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Name: name, TxQLen: tcpRoom}}
+	link := &netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Name: name, TxQLen: tcpQueueLimit}}
 	if err := netlink.LinkAdd(link); err != nil {
 		return err
 	}

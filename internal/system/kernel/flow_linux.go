@@ -7,42 +7,42 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// lane is a class of packets that filters tell apart.
-type lane uint32
+// trafficClass is a class of packets that filters tell apart.
+type trafficClass uint32
 
 const (
-	packets    lane = iota // UDP to one receiver
-	broadcasts             // UDP to many, including multicast
-	streams                // TCP from or to GossipPort
-	rpc                    // all other TCP
-	others                 // such as ICMP
-	lanes                  // the number of lanes
+	packets           trafficClass = iota // UDP to one receiver
+	broadcasts                            // UDP to many, including multicast
+	streams                               // TCP from or to GossipPort
+	rpc                                   // all other TCP
+	others                                // such as ICMP
+	numTrafficClasses                     // the number of lanes
 )
 
-func (l lane) tcp() bool { return l == streams || l == rpc }
+func (l trafficClass) tcp() bool { return l == streams || l == rpc }
 
 // channel returns the channel whose queues the lane shares.
-func (l lane) channel() network.Channel {
-	return [lanes]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
+func (l trafficClass) channel() network.Channel {
+	return [numTrafficClasses]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
 }
 
 // obeys reports whether a rule affects the lane. Only rules for all channels affect others.
-func (l lane) obeys(r *network.Fault) bool {
+func (l trafficClass) obeys(r *network.Fault) bool {
 	return r.On(l.channel()) && (l != others || r.On(network.Streams) && r.On(network.RPC))
 }
 
 // heldBack is the delay of packets that others overtake, if no fault adds latency.
 const heldBack = 10 * time.Millisecond
 
-// delay is what a netem queue does.
-type delay struct{ latency, jitter time.Duration }
+// netemDelay is what a netem queue does.
+type netemDelay struct{ latency, jitter time.Duration }
 
 // flow has the faults for one lane from one peer to another, except for limits. Its shares are from
 // 0 to 1.
 type flow struct {
-	delay
-	// spared is the share of the packets that have no latency. It is 0 if several latencies add up.
-	spared                   float64
+	netemDelay
+	// undelayed is the share of the packets that have no latency. It is 0 if several latencies add up.
+	undelayed                float64
 	loss, duplicate, reorder float64
 }
 
@@ -52,7 +52,7 @@ func crossing(rules []network.Fault, from, to string) []network.Fault {
 }
 
 // flowOf combines the rules for a lane.
-func flowOf(rules []network.Fault, l lane) (f flow) {
+func flowOf(rules []network.Fault, l trafficClass) (f flow) {
 	for i := range rules {
 		if l.obeys(&rules[i]) {
 			f.add(&rules[i])
@@ -67,9 +67,9 @@ func (f *flow) add(r *network.Fault) {
 	case network.Partition, network.Unreachable:
 		f.loss = 1
 	case network.Latency:
-		f.spared = 0
+		f.undelayed = 0
 		if share > 0 && f.latency == 0 {
-			f.spared = 1 - share
+			f.undelayed = 1 - share
 		}
 		f.latency, f.jitter = f.latency+r.Delay, f.jitter+r.Jitter
 	case network.Loss:
@@ -84,9 +84,9 @@ func (f *flow) add(r *network.Fault) {
 
 // delayed returns the delay of the flow, and the share of the packets that skip it, and so overtake
 // the others.
-func (f *flow) delayed() (d delay, skip float64) {
-	if f.reorder > 0 && f.delay == (delay{}) {
-		return delay{latency: heldBack}, 1 - f.reorder
+func (f *flow) delayed() (d netemDelay, skip float64) {
+	if f.reorder > 0 && f.netemDelay == (netemDelay{}) {
+		return netemDelay{latency: heldBack}, 1 - f.reorder
 	}
-	return f.delay, max(f.reorder, f.spared)
+	return f.netemDelay, max(f.reorder, f.undelayed)
 }

@@ -186,7 +186,7 @@ func TestLinksHoldLittle(t *testing.T) {
 	in, out := &l.hosts["alice"].device.in, &l.hosts["alice"].device.out
 	for _, c := range slices.Concat(in.classes, out.classes) {
 		if c.parent != root && c.have.room != 64<<10 {
-			t.Errorf("%+v has room for %d bytes, want 64 KiB", c.place, c.have.room)
+			t.Errorf("%+v has room for %d bytes, want 64 KiB", c.classKey, c.have.room)
 		}
 	}
 }

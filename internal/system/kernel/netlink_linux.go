@@ -69,7 +69,7 @@ func encode(value any) []byte {
 func (c *conn) addTree(dev int) {
 	options := nl.NewRtAttr(nl.TCA_OPTIONS, nil)
 	options.AddRtAttr(nl.TCA_HTB_INIT, (&nl.TcHtbGlob{Version: 3, Rate2Quantum: 10}).Serialize())
-	options.AddRtAttr(nl.TCA_HTB_DIRECT_QLEN, nl.Uint32Attr(netemRoom))
+	options.AddRtAttr(nl.TCA_HTB_DIRECT_QLEN, nl.Uint32Attr(netemQueueLimit))
 	const ethernetHeader, sizeSpec = 14, 1 // that header does not count; TCA_STAB_BASE
 	sizes := nl.NewRtAttr(nl.TCA_STAB, nil)
 	sizes.AddRtAttr(sizeSpec, encode([6]int32{1: -ethernetHeader}))
@@ -78,10 +78,10 @@ func (c *conn) addTree(dev int) {
 
 const (
 	mtu = 1500
-	// tcpRoom is the number of packets that may wait in a leaf without a room.
-	tcpRoom = 1000
-	// netemRoom is the same for a leaf that delays. It is enough for one second at 100 MB/s.
-	netemRoom = 66_000
+	// tcpQueueLimit is the number of packets that may wait in a leaf without a room.
+	tcpQueueLimit = 1000
+	// netemQueueLimit is the same for a leaf that delays. It is enough for one second at 100 MB/s.
+	netemQueueLimit = 66_000
 	// unlimited is a rate in bytes per second that no peer reaches.
 	unlimited = 100e9 / 8
 	// burst is for how long an idle class saves up its rate. That makes up for late timers. The kernel
@@ -93,7 +93,7 @@ func (c *conn) deleteClass(dev int, id uint32) { c.request(unix.RTM_DELTCLASS, 0
 
 // setClass adds or changes a class. Only a class at the top has a rate of its own. The others borrow
 // from their parents, up to their ceiling.
-func (c *conn) setClass(dev int, class *class) {
+func (c *conn) setClass(dev int, class *htbClass) {
 	ceiling, own := class.want.rate, int64(1)
 	if ceiling == 0 {
 		ceiling = unlimited
@@ -120,11 +120,11 @@ func (c *conn) setClass(dev int, class *class) {
 }
 
 // leafQueue returns the queue of a class, or nil if the kernel's default of tcpRoom packets is right.
-func leafQueue(class *class) []*nl.RtAttr {
+func leafQueue(class *htbClass) []*nl.RtAttr {
 	switch {
-	case class.delay != delay{}:
+	case class.delay != netemDelay{}:
 		const latency64, jitter64 = 10, 11 // TCA_NETEM_…
-		options := nl.NewRtAttr(nl.TCA_OPTIONS, (&nl.TcNetemQopt{Limit: netemRoom}).Serialize())
+		options := nl.NewRtAttr(nl.TCA_OPTIONS, (&nl.TcNetemQopt{Limit: netemQueueLimit}).Serialize())
 		options.AddRtAttr(latency64, encode(class.delay.latency))
 		options.AddRtAttr(jitter64, encode(class.delay.jitter))
 		return []*nl.RtAttr{kind("netem"), options}
@@ -137,9 +137,9 @@ func leafQueue(class *class) []*nl.RtAttr {
 
 // The verdicts of filters and actions.
 const (
-	goOn    uint32 = math.MaxUint32 // TC_ACT_UNSPEC
-	stolen         = uint32(netlink.TC_ACT_STOLEN)
-	discard        = 2<<28 | discardChain // TC_ACT_GOTO_CHAIN
+	verdictContinue uint32 = math.MaxUint32 // TC_ACT_UNSPEC
+	stolen                 = uint32(netlink.TC_ACT_STOLEN)
+	discard                = 2<<28 | discardChain // TC_ACT_GOTO_CHAIN
 )
 
 // discardChain is a chain of filters that drops all packets. An action that leads there makes the
@@ -170,17 +170,17 @@ func programOptions(instructions any, length int, direct bool) *nl.RtAttr {
 
 // setFilter adds or replaces a filter at once. dev is the peer's interface, and tree the device with the
 // tree for the filter.
-func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []entry) error {
-	p := program{v6: f.v6, sent: f.sent, ignored: ignored}
+func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []hostEntry) error {
+	p := bpfProgram{v6: f.v6, sent: f.sent, ignored: ignored}
 	if f.job == drop {
-		p.miss = goOn
+		p.miss = verdictContinue
 	}
 	instructions, err := p.assemble(entries)
 	if err != nil {
 		return err
 	}
 	options := programOptions(instructions, len(instructions), f.job == drop)
-	if verdict, redirects := map[job]uint32{duplicate: goOn, divert: stolen, divertCopy: discard}[f.job]; redirects {
+	if verdict, redirects := map[filterJob]uint32{duplicate: verdictContinue, divert: stolen, divertCopy: discard}[f.job]; redirects {
 		action := netlink.NewMirredAction(tree)
 		action.Action = netlink.TcAct(verdict) //nolint:gosec // goOn is -1
 		if err := netlink.EncodeActions(options.AddRtAttr(nl.TCA_BPF_ACT, nil), []netlink.Action{action}); err != nil {

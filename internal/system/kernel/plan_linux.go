@@ -12,21 +12,21 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// job is the purpose of a filter. Packets meet the filters of a device in this order.
-type job int
+// filterJob is the purpose of a filter. Packets meet the filters of a device in this order.
+type filterJob int
 
 const (
-	drop       job = iota
-	duplicate      // sends a further packet to the ifb device
-	divert         // sends the packet there
-	divertCopy     // sends a copy there, and drops the packet
-	classify       // chooses a leaf in the tree of the ifb device
-	postpone       // chooses a leaf in the tree for the latency behind an uplink
+	drop       filterJob = iota
+	duplicate            // sends a further packet to the ifb device
+	divert               // sends the packet there
+	divertCopy           // sends a copy there, and drops the packet
+	classify             // chooses a leaf in the tree of the ifb device
+	postpone             // chooses a leaf in the tree for the latency behind an uplink
 )
 
 // filter identifies a filter.
 type filter struct {
-	job      job
+	job      filterJob
 	sent, v6 bool
 	group    int // of hostsPerFilter hosts
 }
@@ -34,80 +34,80 @@ type filter struct {
 // plan says what the kernel of one peer must do. It adds the classes to the trees of the device.
 type plan struct {
 	*installed
-	self    string
-	links   network.Links
-	rules   []network.Fault
-	crowded bool
-	filters map[filter][]entry
+	self         string
+	links        network.Links
+	rules        []network.Fault
+	fewerClasses bool
+	filters      map[filter][]hostEntry
 	// offload is false if a fault or a link must see each segment of TCP.
 	offload bool
 }
 
-// remote is an address of another peer.
-type remote struct {
+// remoteHost is an address of another peer.
+type remoteHost struct {
 	name  string
 	addr  netip.AddrPort
 	group int
 }
 
 // service reports whether the host is a bootstrap service that makes no faults.
-func (h remote) service() bool { return h.addr.Port() != 0 }
+func (h remoteHost) service() bool { return h.addr.Port() != 0 }
 
-// choices has what each job does to the packets of each lane.
-type choices [postpone + 1][lanes]choice
+// jobChoices has what each job does to the packets of each lane.
+type jobChoices [postpone + 1][numTrafficClasses]randomChoice
 
-var match = result{value: 1}
+var match = filterResult{value: 1}
 
 func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) *plan {
 	p := &plan{
 		installed: &d.installed, self: self, links: links, rules: rules,
-		crowded: crowded(self, peers, rules), filters: map[filter][]entry{}, offload: true,
+		fewerClasses: needsFewerClasses(self, peers, rules), filters: map[filter][]hostEntry{}, offload: true,
 	}
 	for _, t := range p.trees() {
 		t.begin(len(peers))
 	}
-	var hosts []remote
+	var hosts []remoteHost
 	for i, key := range slices.Sorted(maps.Keys(peers)) {
 		name, _, _ := strings.Cut(key, "/") // see Alias
 		if at := peers[key]; name != self && at.IsValid() {
-			h := remote{name, netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), i / hostsPerFilter}
+			h := remoteHost{name, netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), i / hostsPerFilter}
 			p.add(h, false, p.received(h))
 			p.add(h, true, p.sent(h))
 			hosts = append(hosts, h)
 		}
 	}
-	p.add(remote{}, true, p.sentToMany(hosts))
+	p.add(remoteHost{}, true, p.sentToMany(hosts))
 	return p
 }
 
-// crowded reports whether the trees of all peers together would be too large, if each peer had as many
+// needsFewerClasses reports whether the trees of all peers together would be too large, if each peer had as many
 // limited senders as self.
-func crowded(self string, peers map[string]netip.AddrPort, rules []network.Fault) bool {
+func needsFewerClasses(self string, peers map[string]netip.AddrPort, rules []network.Fault) bool {
 	limited := 0
 	for name := range peers {
 		if slices.ContainsFunc(rules, func(r network.Fault) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
 			limited++
 		}
 	}
-	return limited*len(peers) >= crowd*crowd
+	return limited*len(peers) >= manyPeers*manyPeers
 }
 
 // add adds the entries for one direction of a host to the filters.
-func (p *plan) add(h remote, sent bool, all choices) {
+func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 	for j, c := range all {
 		for _, v6 := range []bool{false, true} {
-			if c != [lanes]choice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
-				f := filter{job(j), sent, v6, h.group}
-				p.filters[f] = append(p.filters[f], entry{h.addr, c})
+			if c != [numTrafficClasses]randomChoice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
+				f := filter{filterJob(j), sent, v6, h.group}
+				p.filters[f] = append(p.filters[f], hostEntry{h.addr, c})
 			}
 		}
 	}
 }
 
-// way returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
-func (p *plan) way(rules []network.Fault, from, to string, l lane, link transit.Kind) way {
+// leafSpecFor returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
+func (p *plan) leafSpecFor(rules []network.Fault, from, to string, l trafficClass, link transit.Kind) leafSpec {
 	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
-	w := way{lane: l, oneLeaf: p.crowded && !slices.ContainsFunc(rules, onChannel)}
+	w := leafSpec{lane: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(rules, onChannel)}
 	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
 		if q.Kind == transit.Limit {
 			w.limits = append(w.limits, q)
@@ -120,25 +120,25 @@ func (p *plan) way(rules []network.Fault, from, to string, l lane, link transit.
 }
 
 // delayed returns the leaves for a way that also has the latency of its links, and the delay of a flow.
-func (p *plan) delayed(t *tree, w way, f flow) (c choice) {
+func (p *plan) delayed(t *htbTree, w leafSpec, f flow) (c randomChoice) {
 	w.delay.latency = p.links.Latency(p.self, w.peer)
 	more, skip := f.delayed()
 	if skip > 0 {
 		c.share, c.some = skip, t.leaf(w)
 	}
-	w.delay = delay{w.delay.latency + more.latency, more.jitter}
+	w.delay = netemDelay{w.delay.latency + more.latency, more.jitter}
 	c.rest = t.leaf(w)
 	return c
 }
 
 // received returns what happens to the packets from a host.
-func (p *plan) received(h remote) (c choices) {
+func (p *plan) received(h remoteHost) (c jobChoices) {
 	rules := crossing(p.rules, h.name, p.self)
-	for l := range lanes {
+	for l := range numTrafficClasses {
 		if h.service() && l != rpc {
 			continue
 		}
-		f, w := flowOf(rules, l), p.way(rules, h.name, p.self, l, transit.Downlink)
+		f, w := flowOf(rules, l), p.leafSpecFor(rules, h.name, p.self, l, transit.Downlink)
 		w.peer, w.cut = h.name, f.loss == 1
 		c[drop][l], c[duplicate][l] = chance(f.loss, stolen), chance(f.duplicate, match.value)
 		if h.service() || l == broadcasts {
@@ -146,7 +146,7 @@ func (p *plan) received(h remote) (c choices) {
 		} else {
 			c[classify][l].rest = p.in.leaf(w)
 		}
-		if c[classify][l] == (choice{}) {
+		if c[classify][l] == (randomChoice{}) {
 			continue
 		}
 		if l.tcp() && !h.service() { // TCP sends less while its packets wait, which keeps the queue short
@@ -159,13 +159,13 @@ func (p *plan) received(h remote) (c choices) {
 }
 
 // sent returns what happens to the packets to a host.
-func (p *plan) sent(h remote) (c choices) {
+func (p *plan) sent(h remoteHost) (c jobChoices) {
 	rules := crossing(p.rules, p.self, h.name)
-	for l := range lanes {
+	for l := range numTrafficClasses {
 		if l == broadcasts || h.service() && l != rpc {
 			continue
 		}
-		f, w := flowOf(rules, l), p.way(rules, p.self, h.name, l, transit.Uplink)
+		f, w := flowOf(rules, l), p.leafSpecFor(rules, p.self, h.name, l, transit.Uplink)
 		w.peer = h.name
 		if f != (flow{}) && f.loss < 1 {
 			p.offload = false
@@ -177,7 +177,7 @@ func (p *plan) sent(h remote) (c choices) {
 		}
 		if w.link.BytesPerSecond > 0 {
 			c[classify][l].rest = p.out.leaf(w)
-			c[postpone][l] = p.delayed(&p.late, way{peer: h.name}, f)
+			c[postpone][l] = p.delayed(&p.late, leafSpec{peer: h.name}, f)
 		} else {
 			c[classify][l] = p.delayed(&p.out, w, f)
 		}
@@ -192,14 +192,14 @@ func (p *plan) sent(h remote) (c choices) {
 
 // sentToMany returns what happens to outgoing broadcasts. They pass the uplink once. If all receivers
 // have a limit, broadcasts do not leave faster than the highest one.
-func (p *plan) sentToMany(hosts []remote) (c choices) {
-	w := p.way(nil, p.self, "", broadcasts, transit.Uplink)
+func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
+	w := p.leafSpecFor(nil, p.self, "", broadcasts, transit.Uplink)
 	w.peer = network.Others
 	for _, h := range hosts {
 		if h.name == network.Bootstrap {
 			continue
 		}
-		limits := p.way(p.rules, p.self, h.name, broadcasts, transit.Uplink).limits
+		limits := p.leafSpecFor(p.rules, p.self, h.name, broadcasts, transit.Uplink).limits
 		if len(limits) == 0 {
 			w.limits = nil
 			break
@@ -209,7 +209,7 @@ func (p *plan) sentToMany(hosts []remote) (c choices) {
 		}
 	}
 	c[classify][broadcasts].rest = p.out.leaf(w)
-	if p.diverts(remote{}, broadcasts, c[classify][broadcasts]) {
+	if p.diverts(remoteHost{}, broadcasts, c[classify][broadcasts]) {
 		c[divert][broadcasts].rest = match
 	}
 	return c
@@ -218,23 +218,23 @@ func (p *plan) sentToMany(hosts []remote) (c choices) {
 // diverts reports whether outgoing packets take the detour through the ifb device. If they have taken it
 // once, they always do. That device marks a packet, so that it skips the next action of a filter. If our
 // filter were gone by then, the packet would skip those of its receiver.
-func (p *plan) diverts(h remote, l lane, leaves choice) bool {
-	key := detour{h.addr, l}
-	p.detours[key] = p.detours[key] || leaves != choice{}
-	return p.detours[key]
+func (p *plan) diverts(h remoteHost, l trafficClass, leaves randomChoice) bool {
+	key := divertedTraffic{h.addr, l}
+	p.diverted[key] = p.diverted[key] || leaves != randomChoice{}
+	return p.diverted[key]
 }
 
-type detour struct {
+type divertedTraffic struct {
 	to   netip.AddrPort
-	lane lane
+	lane trafficClass
 }
 
 // chance returns a value for a percentage of the packets. The others do not match.
-func chance(share float64, value uint32) choice {
+func chance(share float64, value uint32) randomChoice {
 	if share == 0 {
-		return choice{}
+		return randomChoice{}
 	}
-	return choice{share: share, some: result{value: value}}
+	return randomChoice{share: share, some: filterResult{value: value}}
 }
 
 // checkAddresses returns an error if the kernel cannot tell the packets of an affected link from

@@ -14,8 +14,8 @@ import (
 // hostsPerFilter keeps a program below the kernel's limit of 4096 instructions, and its jumps below 256.
 const hostsPerFilter = 64
 
-// result is what a program returns for a packet. The zero value means that the packet does not match.
-type result struct {
+// filterResult is what a program returns for a packet. The zero value means that the packet does not match.
+type filterResult struct {
 	value uint32
 	// buckets is 0 or a power of two. A hash of the packet, below that number, adds to value.
 	buckets uint32
@@ -24,17 +24,17 @@ type result struct {
 	tcp bool
 }
 
-// choice gives a random share of the packets the result some, and the others the result rest.
-type choice struct {
+// randomChoice gives a random share of the packets the result some, and the others the result rest.
+type randomChoice struct {
 	share      float64
-	some, rest result
+	some, rest filterResult
 }
 
-// entry has the choices for the packets to a host, or from it. If addr has a port, only TCP with
+// hostEntry has the choices for the packets to a host, or from it. If addr has a port, only TCP with
 // that port matches. If addr is invalid, every host matches.
-type entry struct {
+type hostEntry struct {
 	addr    netip.AddrPort
-	choices [lanes]choice
+	choices [numTrafficClasses]randomChoice
 }
 
 // code is a part of a program.
@@ -47,17 +47,17 @@ const ipHeader, linkHeader = 1<<32 - 0x100000, 1<<32 - 0x200000
 // golden is the factor of Fibonacci hashing.
 const golden = 0x9e3779b1
 
-// program writes the program of a filter. Like the command tc, it expects IP headers without options.
-type program struct {
+// bpfProgram writes the bpfProgram of a filter. Like the command tc, it expects IP headers without options.
+type bpfProgram struct {
 	v6, sent bool
 	ignored  uint32 // see Device
 	miss     uint32 // the return value for packets that do not match
 }
 
 // assemble returns the program for some entries.
-func (p program) assemble(entries []entry) ([]bpf.RawInstruction, error) {
-	var kinds []entry // without hosts, so that those with equal choices share their code
-	keys := map[entry][]uint32{}
+func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) {
+	var kinds []hostEntry // without hosts, so that those with equal choices share their code
+	keys := map[hostEntry][]uint32{}
 	all := slices.Concat(p.loadHost(), p.loadLane())
 	for _, e := range entries {
 		if !e.addr.IsValid() {
@@ -65,7 +65,7 @@ func (p program) assemble(entries []entry) ([]bpf.RawInstruction, error) {
 			all = append(all, when(bpf.JumpEqual, uint32(broadcasts), p.choose(e.choices[broadcasts])...)...)
 			continue
 		}
-		kind := entry{netip.AddrPortFrom(netip.Addr{}, e.addr.Port()), e.choices}
+		kind := hostEntry{netip.AddrPortFrom(netip.Addr{}, e.addr.Port()), e.choices}
 		if keys[kind] == nil {
 			kinds = append(kinds, kind)
 		}
@@ -79,7 +79,7 @@ func (p program) assemble(entries []entry) ([]bpf.RawInstruction, error) {
 		body := p.chooseByLane(kind)
 		all = append(append(all, bpf.Jump{Skip: uint32(len(body))}), body...) //nolint:gosec // a length
 	}
-	return bpf.Assemble(append(all, p.ret(result{})...))
+	return bpf.Assemble(append(all, p.ret(filterResult{})...))
 }
 
 // when runs some code only if the register A passes a test.
@@ -92,7 +92,7 @@ func load(offset uint32, size int) bpf.Instruction {
 }
 
 // offsets returns where the IP header has the protocol, and where it ends.
-func (p program) offsets() (protocol, ports uint32) {
+func (p bpfProgram) offsets() (protocol, ports uint32) {
 	if p.v6 {
 		return 6, 40
 	}
@@ -100,7 +100,7 @@ func (p program) offsets() (protocol, ports uint32) {
 }
 
 // key returns the number by which the program knows a host. For IPv6, it is a hash.
-func (p program) key(host netip.Addr) (key uint32) {
+func (p bpfProgram) key(host netip.Addr) (key uint32) {
 	for word := range slices.Chunk(host.AsSlice(), 4) {
 		key = key*golden + binary.BigEndian.Uint32(word)
 	}
@@ -108,7 +108,7 @@ func (p program) key(host netip.Addr) (key uint32) {
 }
 
 // loadHost stores the key of the other host in the first word of memory.
-func (p program) loadHost() code {
+func (p bpfProgram) loadHost() code {
 	at, size := uint32(12), uint32(4)
 	if p.v6 {
 		at, size = 8, 16
@@ -124,14 +124,14 @@ func (p program) loadHost() code {
 }
 
 // loadLane stores the lane of the packet in the register X.
-func (p program) loadLane() code {
-	is := func(l lane) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
+func (p bpfProgram) loadLane() code {
+	is := func(l trafficClass) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
 	protocol, ports := p.offsets()
 	c := code{is(others), load(protocol, 1)}
 	if p.v6 {
 		// Like ARP, the discovery of neighbors always passes. Otherwise senders would get "no route to host".
 		const solicitation, advertisement = 135, 136
-		pass := p.ret(result{})
+		pass := p.ret(filterResult{})
 		icmp := slices.Concat(code{load(ports, 1)}, when(bpf.JumpEqual, solicitation, pass...),
 			when(bpf.JumpEqual, advertisement, pass...), code{load(protocol, 1)})
 		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_ICMPV6, icmp...)...)
@@ -145,13 +145,13 @@ func (p program) loadLane() code {
 }
 
 // chooseByLane returns the result for a packet of the entry's host.
-func (p program) chooseByLane(e entry) code {
+func (p bpfProgram) chooseByLane(e hostEntry) code {
 	if port := e.addr.Port(); port != 0 {
 		protocol, at := p.offsets()
 		if p.sent {
 			at += 2
 		}
-		pass := p.ret(result{})
+		pass := p.ret(filterResult{})
 		return slices.Concat(code{load(protocol, 1)}, when(bpf.JumpNotEqual, unix.IPPROTO_TCP, pass...),
 			code{load(at, 2)}, when(bpf.JumpNotEqual, uint32(port), pass...), p.choose(e.choices[rpc]))
 	}
@@ -164,7 +164,7 @@ func (p program) chooseByLane(e entry) code {
 	return append(c, p.choose(e.choices[others])...)
 }
 
-func (p program) choose(c choice) code {
+func (p bpfProgram) choose(c randomChoice) code {
 	switch {
 	case c.share <= 0:
 		return p.ret(c.rest)
@@ -175,7 +175,7 @@ func (p program) choose(c choice) code {
 	return slices.Concat(code{bpf.LoadExtension{Num: bpf.ExtRand}}, some, p.ret(c.rest))
 }
 
-func (p program) ret(r result) code {
+func (p bpfProgram) ret(r filterResult) code {
 	op := func(op bpf.ALUOp, value uint32) bpf.Instruction { return bpf.ALUOpConstant{Op: op, Val: value} }
 	_, ports := p.offsets()
 	switch {

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// deadEnd is the number of a routing table that has only the route "unreachable default".
-	deadEnd = 7946
+	// unreachableTable is the number of a routing table that has only the route "unreachable default".
+	unreachableTable = 7946
 	// rulePriority puts the rules before the main table.
 	rulePriority = 100
 )
@@ -107,7 +107,7 @@ func (n noRoute) add() error {
 // rule returns the rule for netlink. Each selector has its own priority, so that RuleDel tells them apart.
 func (n noRoute) rule() *netlink.Rule {
 	s, r := selectors[n.traffic], netlink.NewRule()
-	r.Priority, r.Table, r.Dst = rulePriority+n.traffic, deadEnd, netlink.NewIPNet(n.to.Addr().AsSlice())
+	r.Priority, r.Table, r.Dst = rulePriority+n.traffic, unreachableTable, netlink.NewIPNet(n.to.Addr().AsSlice())
 	r.IPProto, r.Sport, r.Dport = s.protocol, s.from, s.to
 	if port := n.to.Port(); port != 0 {
 		r.IPProto, r.Dport = unix.IPPROTO_TCP, netlink.NewRulePortRange(port, port)
@@ -119,7 +119,7 @@ func (n noRoute) rule() *netlink.Rule {
 func (n noRoute) route() *netlink.Route {
 	bits := n.to.Addr().BitLen()
 	everywhere := &net.IPNet{IP: make(net.IP, bits/8), Mask: net.CIDRMask(0, bits)}
-	return &netlink.Route{Table: deadEnd, Type: unix.RTN_UNREACHABLE, Dst: everywhere}
+	return &netlink.Route{Table: unreachableTable, Type: unix.RTN_UNREACHABLE, Dst: everywhere}
 }
 
 // checkRoutes takes away the route from the peer "a" to the others, and restores it.

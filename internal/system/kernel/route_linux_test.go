@@ -56,7 +56,7 @@ func TestNoRouteWithoutItsRule(t *testing.T) {
 	if n.add() == nil {
 		t.Fatal("the kernel has taken the rule twice")
 	}
-	routes, err := netlink.RouteListFiltered(netlink.FAMILY_V4, &netlink.Route{Table: deadEnd}, netlink.RT_FILTER_TABLE)
+	routes, err := netlink.RouteListFiltered(netlink.FAMILY_V4, &netlink.Route{Table: unreachableTable}, netlink.RT_FILTER_TABLE)
 	if err != nil || len(routes) > 0 {
 		t.Errorf("got the routes %v and the error %v, want neither", routes, err)
 	}

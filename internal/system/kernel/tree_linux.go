@@ -11,15 +11,15 @@ import (
 // root is the handle of a tree. Its classes have the next numbers, up to lastClass.
 const root, lastClass uint32 = 1 << 16, 1<<17 - 1
 
-// crowd is the number of peers from which trees have fewer classes. For each new class, Linux searches
+// manyPeers is the number of peers from which trees have fewer classes. For each new class, Linux searches
 // a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
-const crowd = 26
+const manyPeers = 26
 
-// mostBuckets is the number of buckets for TCP on a link. Each doubling of a crowd halves it. UDP has
+// maxBuckets is the number of buckets for TCP on a link. Each doubling of a crowd halves it. UDP has
 // a quarter as many.
-const mostBuckets = 128
+const maxBuckets = 128
 
-// tree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
+// htbTree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
 //
 //	link ─┬─ buckets for TCP and for UDP
 //	      ├─ a leaf for each delay
@@ -27,59 +27,59 @@ const mostBuckets = 128
 //
 // A level without a limit is left out, except that each limited peer has a class. So a channel keeps
 // its leaf when its limits change.
-type tree struct {
+type htbTree struct {
 	dev     int // the index of its device, or 0 until that has the queue
-	classes []*class
-	byPlace map[place]*class
-	idle    map[uint32][]*class // by parent, the netem leaves that the last plan did not use
-	next    uint32              // the number of IDs that are taken
-	buckets uint32              // for TCP
+	classes []*htbClass
+	byKey   map[classKey]*htbClass
+	idle    map[uint32][]*htbClass // by parent, the netem leaves that the last plan did not use
+	next    uint32                 // the number of IDs that are taken
+	buckets uint32                 // for TCP
 }
 
-// place identifies a class.
-type place struct {
+// classKey identifies a class.
+type classKey struct {
 	parent   uint32
 	peer     string
 	channels uint8
-	lane     lane // of a leaf
+	lane     trafficClass // of a leaf
 	buckets  uint32
-	delay    delay
+	delay    netemDelay
 }
 
-// class is a class of htb. A class for buckets stands for that many, with consecutive IDs.
-type class struct {
-	place
+// htbClass is a htbClass of htb. A htbClass for buckets stands for that many, with consecutive IDs.
+type htbClass struct {
+	classKey
 	id         uint32
-	want, have settings
+	want, have classSettings
 	exists     bool // whether the kernel has the class, with the settings have
 	used       bool // by the current plan
 }
 
-// settings are the properties of a class that can change.
-type settings struct {
+// classSettings are the properties of a class that can change.
+type classSettings struct {
 	rate int64 // in bytes per second; 0 means no limit
 	room int64 // the bytes that may wait in a leaf; 0 means as many packets as the kernel likes
 	cut  bool  // whether a partition stops the packets of a leaf
 }
 
-// way describes the packets for which a tree needs a leaf.
-type way struct {
+// leafSpec describes the packets for which a tree needs a leaf.
+type leafSpec struct {
 	peer   string
-	lane   lane
+	lane   trafficClass
 	link   transit.Queue // the zero value if there is none
 	limits []transit.Queue
-	delay  delay
+	delay  netemDelay
 	cut    bool
 	// oneLeaf is set if all lanes of the peer have the same limit, and wait in one leaf; see crowded.
 	oneLeaf bool
 }
 
 // begin starts a new plan. The classes that it does not use lose their limit, and so release their packets.
-func (t *tree) begin(peers int) {
-	t.buckets = max(4, uint32(mostBuckets)>>bits.Len(uint(peers/crowd)))
-	t.idle = map[uint32][]*class{}
+func (t *htbTree) begin(peers int) {
+	t.buckets = max(4, uint32(maxBuckets)>>bits.Len(uint(peers/manyPeers)))
+	t.idle = map[uint32][]*htbClass{}
 	for _, c := range t.classes {
-		if !c.used && c.delay != (delay{}) {
+		if !c.used && c.delay != (netemDelay{}) {
 			t.idle[c.parent] = append(t.idle[c.parent], c)
 		}
 		c.used, c.want.rate, c.want.cut = false, 0, false
@@ -87,8 +87,8 @@ func (t *tree) begin(peers int) {
 }
 
 // use adds a class to the plan, and returns its ID.
-func (t *tree) use(at place, s settings) uint32 {
-	c := t.byPlace[at]
+func (t *htbTree) use(at classKey, s classSettings) uint32 {
+	c := t.byKey[at]
 	if c == nil {
 		c = t.add(at)
 	}
@@ -98,53 +98,53 @@ func (t *tree) use(at place, s settings) uint32 {
 }
 
 // add adds a class. Chaos draws ever new delays, so they take over the leaves of old ones.
-func (t *tree) add(at place) (c *class) {
-	if t.byPlace == nil {
-		t.byPlace = map[place]*class{}
+func (t *htbTree) add(at classKey) (c *htbClass) {
+	if t.byKey == nil {
+		t.byKey = map[classKey]*htbClass{}
 	}
 	idle := t.idle[at.parent]
-	if i := slices.IndexFunc(idle, func(c *class) bool { return !c.used }); i >= 0 && at.delay != (delay{}) {
+	if i := slices.IndexFunc(idle, func(c *htbClass) bool { return !c.used }); i >= 0 && at.delay != (netemDelay{}) {
 		c = idle[i]
-		delete(t.byPlace, c.place)
-		c.place, c.exists = at, false
+		delete(t.byKey, c.classKey)
+		c.classKey, c.exists = at, false
 	} else {
-		c = &class{place: at, id: root + t.next + 1}
+		c = &htbClass{classKey: at, id: root + t.next + 1}
 		t.classes, t.next = append(t.classes, c), t.next+max(at.buckets, 1)
 	}
-	t.byPlace[at] = c
+	t.byKey[at] = c
 	return c
 }
 
 // leaf adds the classes for a way to the plan. The result is the zero value if its packets need not wait.
-func (t *tree) leaf(w way) result {
-	at, s := place{parent: root, delay: w.delay}, settings{}
+func (t *htbTree) leaf(w leafSpec) filterResult {
+	at, s := classKey{parent: root, delay: w.delay}, classSettings{}
 	if w.link.BytesPerSecond > 0 {
-		at.parent = t.use(place{parent: root}, settings{rate: w.link.BytesPerSecond})
+		at.parent = t.use(classKey{parent: root}, classSettings{rate: w.link.BytesPerSecond})
 	}
 	switch {
 	case len(w.limits) > 0 && w.oneLeaf:
-		at.peer, at.lane = w.peer, lanes
-		s = settings{rate: w.limits[0].BytesPerSecond, room: w.limits[0].Room(), cut: w.cut}
+		at.peer, at.lane = w.peer, numTrafficClasses
+		s = classSettings{rate: w.limits[0].BytesPerSecond, room: w.limits[0].Room(), cut: w.cut}
 	case len(w.limits) > 0:
 		at.parent, s = t.limit(at.parent, w)
 		at.lane = w.lane
-		if w.delay == (delay{}) && !w.lane.tcp() {
+		if w.delay == (netemDelay{}) && !w.lane.tcp() {
 			at.lane = packets
 		}
-	case w.delay != delay{}:
+	case w.delay != netemDelay{}:
 	case w.link.BytesPerSecond == 0:
-		return result{}
+		return filterResult{}
 	case w.lane.tcp(): // it fills any room, and what waits still arrives after a partition or a kill
 		at.buckets, s.room = t.buckets, w.link.Room()
 	default:
 		at.buckets, s.room = t.buckets/4, w.link.Room()
 	}
-	return result{t.use(at, s), at.buckets, at.buckets > 0 && w.lane.tcp()}
+	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && w.lane.tcp()}
 }
 
 // limit adds the classes above the leaf of a way with limits. It returns the leaf's parent and settings.
 // If two limits share only one of their two channels, that channel counts only for the smaller one.
-func (t *tree) limit(parent uint32, w way) (uint32, settings) {
+func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
 	var byChannels [4]transit.Queue // by their number
 	for _, q := range w.limits {
 		least := &byChannels[bits.OnesCount8(q.Channels)]
@@ -152,11 +152,11 @@ func (t *tree) limit(parent uint32, w way) (uint32, settings) {
 			*least = q
 		}
 	}
-	parent = t.use(place{parent: parent, peer: w.peer}, settings{rate: byChannels[3].BytesPerSecond})
+	parent = t.use(classKey{parent: parent, peer: w.peer}, classSettings{rate: byChannels[3].BytesPerSecond})
 	if two := byChannels[2]; two.BytesPerSecond > 0 {
-		parent = t.use(place{parent: parent, channels: two.Channels}, settings{rate: two.BytesPerSecond})
+		parent = t.use(classKey{parent: parent, channels: two.Channels}, classSettings{rate: two.BytesPerSecond})
 	}
-	s := settings{rate: byChannels[1].BytesPerSecond, cut: w.cut}
+	s := classSettings{rate: byChannels[1].BytesPerSecond, cut: w.cut}
 	if !w.lane.tcp() {
 		s.room = w.limits[0].Room()
 	}
@@ -164,11 +164,11 @@ func (t *tree) limit(parent uint32, w way) (uint32, settings) {
 }
 
 // flush gives the kernel the classes that the plan uses, or else those that it does not.
-func (t *tree) flush(c *conn, used bool) error {
+func (t *htbTree) flush(c *conn, used bool) error {
 	if root+t.next > lastClass {
 		return errors.New("limit reached: 65535 queues per network interface; shape fewer links")
 	}
-	var changed []*class
+	var changed []*htbClass
 	for _, class := range t.classes {
 		if class.used != used || class.exists && class.want == class.have {
 			continue

@@ -52,7 +52,7 @@ func Free() (bytes int64, known bool) { return freeIn(os.DirFS("/")) }
 func freeIn(root fs.FS) (int64, bool) {
 	kilobytes := table(root, "proc/meminfo")
 	available, known := kilobytes["MemAvailable:"]
-	free := room{ram: available << 10, swap: kilobytes["SwapFree:"] << 10, both: math.MaxInt64}
+	free := freeBytes{ram: available << 10, swap: kilobytes["SwapFree:"] << 10, both: math.MaxInt64}
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without the file, there are no cgroups
 	for line := range strings.Lines(string(groups)) {
 		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
@@ -66,8 +66,8 @@ func freeIn(root fs.FS) (int64, bool) {
 	return min(free.ram+free.swap, free.both), known
 }
 
-// room has free bytes. Version 2 of cgroups limits swap, and version 1 the sum of both.
-type room struct{ ram, swap, both int64 }
+// freeBytes has free bytes. Version 2 of cgroups limits swap, and version 1 the sum of both.
+type freeBytes struct{ ram, swap, both int64 }
 
 // cgroups describes the files of one version of cgroups.
 type cgroups struct {
@@ -88,7 +88,7 @@ var (
 )
 
 // limit returns free, or less if a cgroup or one above it has less. A container may see only the topmost.
-func (c cgroups) limit(root fs.FS, group string, free room) room {
+func (c cgroups) limit(root fs.FS, group string, free freeBytes) freeBytes {
 	dir := path.Join(c.mount, group)
 	left := func(limit, usage string) int64 {
 		most, limited := number(root, path.Join(dir, limit))

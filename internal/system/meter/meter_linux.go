@@ -118,7 +118,7 @@ type counters map[string]nftables.CounterObj
 // sum returns the traffic of a direction. Each cut of a large packet adds a packet and its headers.
 func (all counters) sum(d direction) (packets, bytes uint64) {
 	packets, bytes = all[d.name].Packets, all[d.name].Bytes
-	for _, c := range cuts {
+	for _, c := range segmentations {
 		n := all[c.name(d)].Packets
 		packets, bytes = packets+n, bytes+n*uint64(c.headers)
 	}

@@ -29,14 +29,14 @@ var (
 	received = direction{"received", nftables.ChainHookPrerouting, expr.MetaKeyIIFTYPE, 0}
 )
 
-// cut describes how a packet above the MTU is divided: TCP into segments with time stamps, and UDP into
+// segmentation describes how a packet above the MTU is divided: TCP into segments with time stamps, and UDP into
 // fragments. That is also close to UDP with segmentation offload, whose sizes nftables cannot see.
-type cut struct {
+type segmentation struct {
 	family, protocol byte
 	headers          uint32 // of each part
 }
 
-var cuts = []cut{
+var segmentations = []segmentation{
 	{unix.NFPROTO_IPV4, unix.IPPROTO_TCP, 52},
 	{unix.NFPROTO_IPV4, unix.IPPROTO_UDP, 20},
 	{unix.NFPROTO_IPV6, unix.IPPROTO_TCP, 72},
@@ -44,7 +44,7 @@ var cuts = []cut{
 }
 
 // name returns the name of the chain and of the counter for these cuts.
-func (c cut) name(d direction) string {
+func (c segmentation) name(d direction) string {
 	return fmt.Sprintf("%s-cuts-%d-%d", d.name, c.family, c.protocol)
 }
 
@@ -61,7 +61,7 @@ type ruleset struct {
 func (r ruleset) load() error {
 	r.conn.AddTable(r.table)
 	for _, d := range []direction{sent, received} {
-		for _, c := range cuts {
+		for _, c := range segmentations {
 			if err := r.addChain(&nftables.Chain{Name: c.name(d)}, r.countCuts(d, c)); err != nil {
 				return err
 			}
@@ -101,7 +101,7 @@ func (r ruleset) countPackets(d direction) (rules []rule) {
 		rules = append(rules, append(match, &expr.Verdict{Kind: expr.VerdictAccept}))
 	}
 	rules = append(rules, count(d.name))
-	for _, c := range cuts {
+	for _, c := range segmentations {
 		jump := rule{&expr.Verdict{Kind: expr.VerdictJump, Chain: c.name(d)}}
 		rules = append(rules, slices.Concat(longerThan(r.mtu), family(c.family), protocol(c.protocol), jump))
 	}
@@ -125,7 +125,7 @@ func (r ruleset) ignored(d direction) []rule {
 }
 
 // countCuts returns rules that count a large packet once for each part after its first.
-func (r ruleset) countCuts(d direction, c cut) (rules []rule) {
+func (r ruleset) countCuts(d direction, c segmentation) (rules []rule) {
 	for length := r.mtu; length < math.MaxUint16; length += r.mtu - c.headers {
 		rules = append(rules, slices.Concat(longerThan(length), count(c.name(d))))
 	}

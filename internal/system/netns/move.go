@@ -26,7 +26,7 @@ func (l *Namespaces) Move(ctx context.Context, name, first string, round int) er
 	p := l.peers[name]
 	old := p.addr()
 	p.moved.Store(int32(l.peers[first].index + round*roundSize - p.index)) //nolint:gosec // within the subnet
-	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(p.addr(), hardware(p.index), "br0")}
+	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(p.addr(), macAddr(p.index), "br0")}
 	if l.vacant[p.addr()] {
 		hub = append(hub, fmt.Sprint("route delete blackhole ", p.addr()))
 	}
@@ -70,7 +70,7 @@ func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) er
 	}
 	err := batch(ctx, "ip", l.routerNamespace(p), []string{
 		fmt.Sprintf("route delete %s dev lan", old), fmt.Sprintf("route add %s dev lan", p.addr()),
-		neighbour(p.addr(), hardware(p.index), "lan"),
+		neighbour(p.addr(), macAddr(p.index), "lan"),
 	})
 	if err != nil {
 		return err
@@ -81,9 +81,9 @@ func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) er
 // announce tells a peer that one has moved, which may be itself.
 func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Addr) error {
 	ns, dev := l.edge(p)
-	err := batch(ctx, "ip", ns, []string{neighbour(old, hardware(-1), dev), neighbour(moved.addr(), hardware(moved.index), dev)})
+	err := batch(ctx, "ip", ns, []string{neighbour(old, macAddr(-1), dev), neighbour(moved.addr(), macAddr(moved.index), dev)})
 	if err == nil && p.router != nil {
-		err = batch(ctx, "ip", l.Namespace(p.name), []string{neighbour(moved.addr(), lanHardware, "eth0")})
+		err = batch(ctx, "ip", l.Namespace(p.name), []string{neighbour(moved.addr(), lanMAC, "eth0")})
 	}
 	if err == nil && p.silent {
 		err = l.silence(p.name)

@@ -77,8 +77,8 @@ func addr(index int) netip.Addr {
 	return netip.MustParseAddr(fmt.Sprintf("10.213.%d.%d", host/256, host%256))
 }
 
-// hardware returns the MAC address that belongs to addr(index).
-func hardware(index int) string {
+// macAddr returns the MAC address that belongs to addr(index).
+func macAddr(index int) string {
 	ip := addr(index).As4()
 	return net.HardwareAddr(append([]byte{2, 0}, ip[:]...)).String()
 }
@@ -197,7 +197,7 @@ func (l *Namespaces) build(ctx context.Context) error {
 	}
 	hub := []string{
 		"link set lo up",
-		fmt.Sprintf("link add br0 address %s type bridge stp_state 0 forward_delay 0 mcast_snooping 0", hardware(-1)),
+		fmt.Sprintf("link add br0 address %s type bridge stp_state 0 forward_delay 0 mcast_snooping 0", macAddr(-1)),
 		fmt.Sprintf("address add %s/16 broadcast + dev br0", l.HubAddr()),
 		"link set br0 up",
 	}
@@ -206,7 +206,7 @@ func (l *Namespaces) build(ctx context.Context) error {
 		hub = append(hub, fmt.Sprintf("link add %s type veth peer name %s netns %s", p.port(), dev, ns),
 			fmt.Sprintf("link set %s master br0 group %s up", p.port(), linkGroup))
 	}
-	hub = append(hub, l.neighbours("br0", -1, hardware)...)
+	hub = append(hub, l.neighbours("br0", -1, macAddr)...)
 	if err := batch(ctx, "ip", l.hub, hub); err != nil {
 		return err
 	}
@@ -223,9 +223,9 @@ func (l *Namespaces) build(ctx context.Context) error {
 
 // setUp returns the ip commands that set up the network inside the peer's namespace.
 func (l *Namespaces) setUp(p *peer) []string {
-	mac := hardware
+	mac := macAddr
 	if p.router != nil { // it finds all its neighbours at the router
-		mac = func(int) string { return lanHardware }
+		mac = func(int) string { return lanMAC }
 	}
 	lines := append(p.link(), l.neighbours("eth0", p.index, mac)...)
 	if len(l.routed) > 0 {
@@ -238,7 +238,7 @@ func (l *Namespaces) setUp(p *peer) []string {
 func (p *peer) link() []string {
 	lines := []string{
 		"link set lo up",
-		fmt.Sprintf("link set eth0 address %s", hardware(p.index)),
+		fmt.Sprintf("link set eth0 address %s", macAddr(p.index)),
 		fmt.Sprintf("address add %s/16 broadcast + dev eth0", p.addr()),
 		// Send each packet separately, so that faults can affect it alone.
 		"link set eth0 gso_max_segs 1",

@@ -76,20 +76,20 @@ func (l *Namespaces) buildRouter(ctx context.Context, p *peer) error {
 	}
 	var err error
 	p.router.log, err = readLog(ns, l.log, func(prefix string, packet []byte) {
-		if passage, ok := l.passage(p, prefix, packet); ok {
+		if passage, ok := l.parseLoggedPacket(p, prefix, packet); ok {
 			p.router.report(passage)
 		}
 	})
 	return err
 }
 
-// lanHardware is the MAC address of each router's link to its peer.
-const lanHardware = "02:00:00:00:00:01"
+// lanMAC is the MAC address of each router's link to its peer.
+const lanMAC = "02:00:00:00:00:01"
 
 // routerLinks returns the ip commands that set up the network inside the namespace of a peer's router.
 func (l *Namespaces) routerLinks(p *peer) []string {
-	own, mac := p.addr(), hardware(p.index)
-	add := fmt.Sprintf("link add lan address %s type veth peer name eth0 netns %s", lanHardware, l.Namespace(p.name))
+	own, mac := p.addr(), macAddr(p.index)
+	add := fmt.Sprintf("link add lan address %s type veth peer name eth0 netns %s", lanMAC, l.Namespace(p.name))
 	return slices.Concat([]string{add}, withoutIPv6("lan"), withoutIPv6("wan"), []string{
 		"link set lo up", // without any address, the kernel refuses all gateways
 		"link set lan up",
@@ -98,7 +98,7 @@ func (l *Namespaces) routerLinks(p *peer) []string {
 		fmt.Sprintf("link set wan address %s up", mac),
 		fmt.Sprintf("route add %s dev wan", netip.PrefixFrom(own, 16).Masked()),
 		publicGateway("wan"),
-	}, l.neighbours("wan", p.index, hardware))
+	}, l.neighbours("wan", p.index, macAddr))
 }
 
 // closeRouters ends the reports of all routers, and waits for the last one.

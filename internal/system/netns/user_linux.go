@@ -30,7 +30,7 @@ func Enter(prompt bool) (code int, done bool, err error) {
 	case os.Geteuid() == 0:
 		return 0, false, nil
 	case os.Getenv(enteredBy) == strconv.Itoa(os.Getppid()):
-		if err := errors.Join(os.Unsetenv(enteredBy), ownRunFolder()); err != nil {
+		if err := errors.Join(os.Unsetenv(enteredBy), mountPrivateRunDir()); err != nil {
 			return 0, false, forbidden(err)
 		}
 		return 0, false, nil
@@ -50,7 +50,7 @@ func Enter(prompt bool) (code int, done bool, err error) {
 			Pdeathsig:   syscall.SIGKILL,
 		},
 	}
-	code, err = standIn(cmd, prompt)
+	code, err = runInPlace(cmd, prompt)
 	return code, err == nil, err
 }
 
@@ -64,8 +64,8 @@ func forbidden(err error) error {
 	}
 }
 
-// standIn runs a command in place of this process: it passes signals on, and ends the same way.
-func standIn(cmd *exec.Cmd, prompt bool) (code int, err error) {
+// runInPlace runs a command in place of this process: it passes signals on, and ends the same way.
+func runInPlace(cmd *exec.Cmd, prompt bool) (code int, err error) {
 	runtime.LockOSThread() // Pdeathsig is sent when this thread ends
 	defer runtime.UnlockOSThread()
 	signals := make(chan os.Signal, 8)
@@ -126,9 +126,9 @@ func privileged() bool {
 	return os.Geteuid() == 0 || err == nil && has == 1
 }
 
-// ownRunFolder covers /var/run with a folder in which this user may store the names of namespaces.
+// mountPrivateRunDir covers /var/run with a folder in which this user may store the names of namespaces.
 // The other entries stay visible, because DNS and the user's session may need them.
-func ownRunFolder() error {
+func mountPrivateRunDir() error {
 	dir := filepath.Dir(namesDir)
 	old, err := os.Open(dir)
 	if err != nil {
@@ -145,14 +145,14 @@ func ownRunFolder() error {
 	for _, e := range entries {
 		if to := filepath.Join(dir, e.Name()); to != namesDir {
 			// An entry may be gone by now, and a lab needs none of them.
-			_ = show(fmt.Sprintf("/proc/self/fd/%d/%s", old.Fd(), e.Name()), to, e.Type())
+			_ = bindMount(fmt.Sprintf("/proc/self/fd/%d/%s", old.Fd(), e.Name()), to, e.Type())
 		}
 	}
 	return nil
 }
 
-// show makes a file, folder or link appear at a second path.
-func show(from, to string, kind fs.FileMode) (err error) {
+// bindMount makes a file, folder or link appear at a second path.
+func bindMount(from, to string, kind fs.FileMode) (err error) {
 	switch kind {
 	case fs.ModeSymlink:
 		target, err := os.Readlink(from)

@@ -45,8 +45,8 @@ func hasProc() bool {
 	return err == nil && self == strconv.Itoa(os.Getpid())
 }
 
-// kept is a tree below a keeper.
-type kept struct {
+// keptTree is a tree below a keeper.
+type keptTree struct {
 	keeper  *link
 	answers chan string // for each signal, the text of its error; closed when the tree is gone
 	outputs []*os.File
@@ -58,7 +58,7 @@ type kept struct {
 
 // startKept lets a keeper start the program.
 func (t *Tree) startKept(cmd *exec.Cmd, opt Options) error {
-	k := &kept{answers: make(chan string, 1)}
+	k := &keptTree{answers: make(chan string, 1)}
 	if err := k.connect(cmd, opt); err != nil {
 		k.closeOutputs()
 		return fmt.Errorf("start a keeper for %s: %v", cmd.Path, err) //nolint:errorlint // not an error of the program
@@ -94,7 +94,7 @@ func (o Options) order(cmd *exec.Cmd) keeper.Order {
 }
 
 // connect finds a keeper, and gives it the standard input and output of the program.
-func (k *kept) connect(program *exec.Cmd, opt Options) (err error) {
+func (k *keptTree) connect(program *exec.Cmd, opt Options) (err error) {
 	stdin, ok := program.Stdin.(*os.File)
 	if !ok {
 		if stdin, err = os.Open(os.DevNull); err != nil {
@@ -120,7 +120,7 @@ func (k *kept) connect(program *exec.Cmd, opt Options) (err error) {
 
 // output returns a pipe that leads to w. Package exec would copy until the keeper has ended, which
 // is too long for a Client.
-func (k *kept) output(w io.Writer) (*os.File, error) {
+func (k *keptTree) output(w io.Writer) (*os.File, error) {
 	r, pipe, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (k *kept) output(w io.Writer) (*os.File, error) {
 }
 
 // closeOutputs waits until the rest of the output has been copied.
-func (k *kept) closeOutputs() {
+func (k *keptTree) closeOutputs() {
 	for _, r := range k.outputs {
 		_ = r.SetReadDeadline(time.Now().Add(outputDelay)) // fails if all has been read
 	}
@@ -142,7 +142,7 @@ func (k *kept) closeOutputs() {
 }
 
 // watch reads the reports of the keeper until the tree is gone.
-func (k *kept) watch(t *Tree, spare *Spare) {
+func (k *keptTree) watch(t *Tree, spare *Spare) {
 	var finishing sync.WaitGroup // signals are answered meanwhile
 	var once sync.Once
 	finish := func(status string) {
@@ -177,7 +177,7 @@ func (k *kept) watch(t *Tree, spare *Spare) {
 	close(t.gone)
 }
 
-func (k *kept) send(s Signal) error {
+func (k *keptTree) send(s Signal) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if k.gone || (keeper.Order{Signal: signals[s]}).Send(k.keeper.conn) != nil {

@@ -54,7 +54,7 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	if err != nil {
 		return err
 	}
-	out := &responses{stream: stream}
+	out := &execResponses{stream: stream}
 	m.plugOutput(cmd, s, out.send)
 	if s.GetInput() {
 		unplug, err := plugInput(cmd, stream)
@@ -76,15 +76,15 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	return out.send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
 }
 
-// responses are those of Exec. It holds output back until the process has its ID.
-type responses struct {
+// execResponses are those of Exec. It holds output back until the process has its ID.
+type execResponses struct {
 	mu     sync.Mutex // guards all fields
 	stream supervisorv1.MachineService_ExecServer
 	begun  bool
 	early  []*supervisorv1.ExecResponse
 }
 
-func (r *responses) begin(id uint64) {
+func (r *execResponses) begin(id uint64) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	first := &supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Id{Id: id}}
@@ -94,7 +94,7 @@ func (r *responses) begin(id uint64) {
 	r.begun, r.early = true, nil
 }
 
-func (r *responses) send(response *supervisorv1.ExecResponse) error {
+func (r *execResponses) send(response *supervisorv1.ExecResponse) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if !r.begun {
@@ -132,7 +132,7 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	}
 	folder := m.Hello.GetFolder()
 	if i := m.settings(); i != nil {
-		folder = i.folder
+		folder = i.workDir
 	}
 	file, err := proctree.Locate(line[0])
 	if err != nil {
@@ -140,14 +140,14 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	}
 	cmd := proctree.Command(file, line[1:]...)
 	cmd.Dir, cmd.Env = folder, proctree.Unbuffered(env)
-	return cmd, m.makeFolder()
+	return cmd, m.makePeerDir()
 }
 
 // environment returns the variables of a process. A restricted supervisor takes only the gossip profile
 // of a service from the coordinator, and fills in its own addresses, folder and secrets.
 func (m *machine) environment(asked []string) ([]string, error) {
 	m.mu.Lock()
-	env := append(os.Environ(), m.direct...)
+	env := append(os.Environ(), m.noProxyEnv...)
 	m.mu.Unlock()
 	if i := m.settings(); i != nil {
 		env = append(env, "HOME="+i.Home)

@@ -18,20 +18,20 @@ func (c *Config) files() string { return filepath.Join(c.State, "suite") }
 // Memory returns the folder in which peerlab's own program remembers members.
 func (c *Config) Memory() string { return filepath.Join(c.State, "memory") }
 
-// makeFolder makes the peer's folder if it is missing. In a container, a server may write to it as another user.
-func (m *machine) makeFolder() error {
+// makePeerDir makes the peer's folder if it is missing. In a container, a server may write to it as another user.
+func (m *machine) makePeerDir() error {
 	folder := m.Hello.GetFolder()
 	if _, err := os.Stat(folder); err == nil {
 		return nil // the server may have chosen another mode
 	}
-	if err := os.MkdirAll(folder, forAll); err != nil || !m.Container {
+	if err := os.MkdirAll(folder, defaultMode); err != nil || !m.Container {
 		return err
 	}
-	return errors.Join(os.Chmod(folder, 0o777), m.settings().give(folder)) //nolint:gosec // the container has only this peer
+	return errors.Join(os.Chmod(folder, 0o777), m.settings().chown(folder)) //nolint:gosec // the container has only this peer
 }
 
-// forAll is the default mode of files. They may be programs, and a server may change its user.
-const forAll = 0o755
+// defaultMode is the default mode of files. They may be programs, and a server may change its user.
+const defaultMode = 0o755
 
 // PutFile implements MachineService.
 func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*supervisorv1.PutFileResponse, error) {
@@ -45,19 +45,19 @@ func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*s
 	top := m.files()
 	if r.GetForPeer() {
 		top = m.Hello.GetFolder()
-		if err := m.makeFolder(); err != nil {
+		if err := m.makePeerDir(); err != nil {
 			return nil, err
 		}
 	}
 	path := filepath.Join(top, name)
-	err := os.MkdirAll(filepath.Dir(path), forAll)
+	err := os.MkdirAll(filepath.Dir(path), defaultMode)
 	if err == nil && r.GetFolder() {
-		err = os.MkdirAll(path, forAll)
+		err = os.MkdirAll(path, defaultMode)
 	} else if err == nil {
 		err = appendTo(path, r.GetData())
 	}
 	for ; err == nil && name != "."; name = filepath.Dir(name) {
-		err = m.settings().give(filepath.Join(top, name))
+		err = m.settings().chown(filepath.Join(top, name))
 	}
 	if err == nil && r.GetMode() != 0 {
 		err = os.Chmod(path, os.FileMode(r.GetMode()).Perm())
@@ -66,7 +66,7 @@ func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*s
 }
 
 func appendTo(path string, data []byte) error {
-	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, forAll)
+	file, err := os.OpenFile(path, os.O_CREATE|os.O_APPEND|os.O_WRONLY, defaultMode)
 	if err != nil {
 		return err
 	}

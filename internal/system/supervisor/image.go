@@ -13,11 +13,11 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// image has the settings with which programs run as they would in a container of their own.
-type image struct {
+// imageSettings has the settings with which programs run as they would in a container of their own.
+type imageSettings struct {
 	account
-	folder string // the WORKDIR
-	stop   int    // the number of the STOPSIGNAL
+	workDir string // the WORKDIR
+	stop    int    // the number of the STOPSIGNAL
 }
 
 // account is the USER of an image.
@@ -27,9 +27,9 @@ type account struct {
 }
 
 // newImage looks up the settings of an image in its container.
-func newImage(asked *supervisorv1.Image) (i *image, err error) {
-	i = &image{}
-	if i.folder, err = os.Getwd(); err != nil {
+func newImage(asked *supervisorv1.Image) (i *imageSettings, err error) {
+	i = &imageSettings{}
+	if i.workDir, err = os.Getwd(); err != nil {
 		return nil, err
 	}
 	if i.stop, err = proctree.SignalNumber(cmp.Or(asked.GetStopSignal(), "SIGTERM")); err != nil {
@@ -112,8 +112,8 @@ func readAccount(file string) (a account, err error) {
 	return a, err
 }
 
-// give makes the user of the image the owner of a file. Without an image, it does nothing.
-func (i *image) give(path string) error {
+// chown makes the user of the image the owner of a file. Without an image, it does nothing.
+func (i *imageSettings) chown(path string) error {
 	if i == nil {
 		return nil
 	}

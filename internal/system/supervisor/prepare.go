@@ -87,25 +87,25 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 	for _, at := range m.peers {
 		hosts = append(hosts, at.Addr().String())
 	}
-	m.direct = withoutProxy(hosts)
+	m.noProxyEnv = withoutProxy(hosts)
 	if r.GetKernel() || r.GetImage() != nil {
 		err = m.keepHosts(names)
 	}
 	if err == nil && r.GetImage() != nil {
 		m.image, err = newImage(r.GetImage())
 	} else if err == nil && r.GetKernel() {
-		makeDataFolder()
+		makeDataDir()
 	}
 	if err == nil && r.GetWillWipe() {
-		m.first, err = m.takeSnapshots()
+		m.snapshots, err = m.takeSnapshots()
 	}
 	return err
 }
 
-// makeDataFolder gives a server the folder /data, unless its image has one. Suites for pods rely on it.
-func makeDataFolder() {
+// makeDataDir gives a server the folder /data, unless its image has one. Suites for pods rely on it.
+func makeDataDir() {
 	const folder = "/data"
-	if err := os.Mkdir(folder, forAll); !errors.Is(err, fs.ErrExist) {
+	if err := os.Mkdir(folder, defaultMode); !errors.Is(err, fs.ErrExist) {
 		_ = os.Chmod(folder, 0o777) //nolint:gosec // for any user; fails if the image is read-only
 	}
 }

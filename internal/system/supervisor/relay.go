@@ -34,29 +34,29 @@ type sender struct{ send func([]byte) error }
 
 func (s *sender) Write(b []byte) (int, error) { return len(b), s.send(b) }
 
-// listener accepts a single connection.
-type listener struct {
+// singleConnListener accepts a single connection.
+type singleConnListener struct {
 	conns chan net.Conn
 	addr  net.Addr
 	close sync.Once
 }
 
-func newListener(conn net.Conn) *listener {
-	l := &listener{conns: make(chan net.Conn, 1), addr: conn.LocalAddr()}
+func newListener(conn net.Conn) *singleConnListener {
+	l := &singleConnListener{conns: make(chan net.Conn, 1), addr: conn.LocalAddr()}
 	l.conns <- conn
 	return l
 }
 
-func (l *listener) Accept() (net.Conn, error) {
+func (l *singleConnListener) Accept() (net.Conn, error) {
 	if conn, ok := <-l.conns; ok {
 		return conn, nil
 	}
 	return nil, net.ErrClosed
 }
 
-func (l *listener) Close() error {
+func (l *singleConnListener) Close() error {
 	l.close.Do(func() { close(l.conns) })
 	return nil
 }
 
-func (l *listener) Addr() net.Addr { return l.addr }
+func (l *singleConnListener) Addr() net.Addr { return l.addr }

@@ -70,13 +70,13 @@ type machine struct {
 	routes kernel.Routes             // guarded by mu
 
 	// SetPeers may set these fields. They are guarded by mu.
-	image  *image
-	first  *snapshots
-	direct []string // variables that keep requests to peers away from proxies
+	image      *imageSettings
+	snapshots  *snapshots
+	noProxyEnv []string // variables that keep requests to peers away from proxies
 }
 
 // settings returns the settings of the image, or nil if programs run without them.
-func (m *machine) settings() *image {
+func (m *machine) settings() *imageSettings {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.image
@@ -103,7 +103,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 	}
 	c.Attached()
 	near, far := net.Pipe()
-	defer serve(c, far, farEnd(stream.Context()))()
+	defer serve(c, far, serverAddr(stream.Context()))()
 	received := Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
 	_ = stream.CloseSend() // never fails
 	if err := <-received; !errors.Is(err, io.EOF) {

@@ -12,8 +12,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// farEnd returns the address of the server of a stream. It is not valid without TCP.
-func farEnd(stream context.Context) (addr netip.AddrPort) {
+// serverAddr returns the address of the server of a stream. It is not valid without TCP.
+func serverAddr(stream context.Context) (addr netip.AddrPort) {
 	if p, ok := peer.FromContext(stream); ok {
 		addr, _ = netip.ParseAddrPort(p.Addr.String())
 	}

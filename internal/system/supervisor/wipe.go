@@ -27,7 +27,7 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 	if !m.Container || !ownsContainer() {
 		return nil, nil
 	}
-	if err := os.MkdirAll(m.State, forAll); err != nil {
+	if err := os.MkdirAll(m.State, defaultMode); err != nil {
 		return nil, err
 	}
 	s, err := snapshot.Take(filepath.Join(m.State, "snapshot"), m.State)
@@ -42,7 +42,7 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 // noteSentFiles completes the snapshots, if there are any. Call it before a program can change those files.
 func (m *machine) noteSentFiles() error {
 	m.mu.Lock()
-	first := m.first
+	first := m.snapshots
 	m.mu.Unlock()
 	if first == nil {
 		return nil
@@ -64,7 +64,7 @@ func (s *snapshots) restore() error {
 // Wipe implements MachineService.
 func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv1.WipeResponse, error) {
 	m.mu.Lock()
-	first, left := m.first, slices.Collect(maps.Values(m.trees))
+	first, left := m.snapshots, slices.Collect(maps.Values(m.trees))
 	m.mu.Unlock()
 	if first != nil {
 		for _, tree := range left { // what commands have started
@@ -86,7 +86,7 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 		errs = append(errs, first.restore())
 	}
 	if i := m.settings(); i != nil { // programs are looked up from this folder, which may be a new one now
-		errs = append(errs, os.Chdir(i.folder))
+		errs = append(errs, os.Chdir(i.workDir))
 	}
 	return &supervisorv1.WipeResponse{Whole: first != nil}, errors.Join(errs...)
 }

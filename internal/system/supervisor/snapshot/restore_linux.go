@@ -28,7 +28,7 @@ func (s *Snapshot) checkWatched() error {
 		if err != nil {
 			return err
 		}
-		if !maps.EqualFunc(s.watched[point], now, (*file).sameContent) {
+		if !maps.EqualFunc(s.watched[point], now, (*fileState).sameContent) {
 			return fmt.Errorf("cannot restore the volume %s: Docker runs this pod, so the volume may belong to the node; "+
 				"let the program keep its data in $DIR, or use a cluster with containerd", point)
 		}
@@ -39,11 +39,11 @@ func (s *Snapshot) checkWatched() error {
 // restore is Restore with the present mount points.
 func (s *Snapshot) restore(mounts map[string]bool) error {
 	for point := range mounts {
-		if _, listed := s.enters[point]; !listed && s.covers(point) { // its files would look like new ones
+		if _, listed := s.included[point]; !listed && s.covers(point) { // its files would look like new ones
 			return fmt.Errorf("cannot restore the files, because the peer has moved or added the mount %s", point)
 		}
 	}
-	err := s.walk(func(path string, now *file) error {
+	err := s.walk(func(path string, now *fileState) error {
 		if old := s.files[path]; old != nil && old.sameContent(now) {
 			return nil
 		}
@@ -53,7 +53,7 @@ func (s *Snapshot) restore(mounts map[string]bool) error {
 		return fs.SkipDir
 	})
 	for i := 0; i < len(s.order) && err == nil; i++ {
-		err = s.bringBack(s.order[i])
+		err = s.restoreFile(s.order[i])
 	}
 	return err
 }
@@ -61,7 +61,7 @@ func (s *Snapshot) restore(mounts map[string]bool) error {
 // covers reports whether a walk would reach an absolute path.
 func (s *Snapshot) covers(path string) bool {
 	for {
-		if enters, listed := s.enters[path]; listed || path == "/" {
+		if enters, listed := s.included[path]; listed || path == "/" {
 			return enters
 		}
 		path = filepath.Dir(path)
@@ -69,13 +69,13 @@ func (s *Snapshot) covers(path string) bool {
 }
 
 // sameContent compares files as make and rsync do. A change of the owner alone is no reason to need a copy.
-func (f *file) sameContent(o *file) bool {
+func (f *fileState) sameContent(o *fileState) bool {
 	return f.mode.Type() == o.mode.Type() && f.size == o.size && f.changed.Equal(o.changed) && f.target == o.target
 }
 
 // remove deletes a file or a folder, unless a mount is inside.
 func (s *Snapshot) remove(path string) error {
-	for other := range s.enters {
+	for other := range s.included {
 		if strings.HasPrefix(other, path+"/") {
 			return fmt.Errorf("cannot delete %s, because it contains %s", path, other)
 		}
@@ -108,8 +108,8 @@ func removeAround(path string, mounts map[string]bool) error {
 	return os.RemoveAll(path)
 }
 
-// bringBack makes a file if it is missing, and gives it its first owner and mode.
-func (s *Snapshot) bringBack(path string) error {
+// restoreFile makes a file if it is missing, and gives it its first owner and mode.
+func (s *Snapshot) restoreFile(path string) error {
 	old := s.files[path]
 	now, err := describe(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -131,7 +131,7 @@ func (s *Snapshot) bringBack(path string) error {
 	return err
 }
 
-func (s *Snapshot) create(path string, f *file) error {
+func (s *Snapshot) create(path string, f *fileState) error {
 	switch {
 	case f.mode.IsDir():
 		return os.Mkdir(path, 0o700)
@@ -139,7 +139,7 @@ func (s *Snapshot) create(path string, f *file) error {
 		return os.Symlink(f.target, path)
 	case !f.mode.IsRegular():
 		return nil // nobody listens at an old socket or pipe
-	case f.at < 0:
+	case f.copyOffset < 0:
 		return fmt.Errorf("cannot restore the modified image file %s, which has no backup: "+
 			"peerlab backs up only the smallest files, up to %d MiB", path, maxCopies>>20)
 	}
@@ -152,6 +152,6 @@ func (s *Snapshot) create(path string, f *file) error {
 	if err != nil {
 		return err
 	}
-	_, err = io.CopyN(out, io.NewSectionReader(in, f.at, f.size), f.size)
+	_, err = io.CopyN(out, io.NewSectionReader(in, f.copyOffset, f.size), f.size)
 	return errors.Join(err, out.Close(), os.Chtimes(path, f.changed, f.changed))
 }

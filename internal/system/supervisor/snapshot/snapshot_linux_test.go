@@ -28,7 +28,7 @@ func shell(t *testing.T, folder, script string) string {
 func takeOf(t *testing.T, budget int64) (s *Snapshot, root string) {
 	t.Helper()
 	s, root = &Snapshot{copies: filepath.Join(t.TempDir(), "copies")}, t.TempDir()
-	s.enters = map[string]bool{root: true, root + "/mount": false, root + "/mount/own": true}
+	s.included = map[string]bool{root: true, root + "/mount": false, root + "/mount/own": true}
 	shell(t, root, "mkdir -p data/empty mount/own; echo 1 >data/small; echo 0123456789 >large; ln -s large link; chmod 700 data")
 	if err := s.take(budget); err != nil {
 		t.Fatal(err)

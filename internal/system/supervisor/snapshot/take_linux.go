@@ -21,23 +21,23 @@ const maxCopies = 256 << 20
 
 // Snapshot is the state of the files below some folders.
 type Snapshot struct {
-	enters map[string]bool // true for those folders, and false for the paths that the snapshot skips
-	files  map[string]*file
-	order  []string // the keys of files, each folder before what it has
-	copies string   // a file with the contents, one after the other
+	included map[string]bool // true for those folders, and false for the paths that the snapshot skips
+	files    map[string]*fileState
+	order    []string // the keys of files, each folder before what it has
+	copies   string   // a file with the contents, one after the other
 
 	// watched has the files of each mount that may belong to the user or to the image; see parseMounts.
-	watched map[string]map[string]*file
+	watched map[string]map[string]*fileState
 }
 
-// file is the state of a file, a folder or a link.
-type file struct {
+// fileState is the state of a fileState, a folder or a link.
+type fileState struct {
 	mode         fs.FileMode
 	owner, group int
 	size         int64
 	changed      time.Time
 	target       string // of a link
-	at           int64  // its place in the copies, or -1
+	copyOffset   int64  // its place in the copies, or -1
 }
 
 // Take notes the files of this container, except for some paths. It saves their contents in the file copies,
@@ -47,16 +47,16 @@ func Take(copies string, skip ...string) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{enters: mounts, copies: copies}
+	s := &Snapshot{included: mounts, copies: copies}
 	for _, path := range skip {
-		s.enters[path] = false
+		s.included[path] = false
 	}
 	return s, errors.Join(s.watch(unclear), s.take(maxCopies))
 }
 
 // watch notes the files of folders that Restore must not touch. Restore fails if they have changed.
 func (s *Snapshot) watch(folders []string) (err error) {
-	s.watched = map[string]map[string]*file{}
+	s.watched = map[string]map[string]*fileState{}
 	for _, folder := range folders {
 		if s.watched[folder], err = s.list(folder); err != nil {
 			return err
@@ -66,9 +66,9 @@ func (s *Snapshot) watch(folders []string) (err error) {
 }
 
 // list returns the present files of a mount.
-func (s *Snapshot) list(point string) (map[string]*file, error) {
-	files := map[string]*file{}
-	return files, s.walkFolder(point, func(path string, f *file) error {
+func (s *Snapshot) list(point string) (map[string]*fileState, error) {
+	files := map[string]*fileState{}
+	return files, s.walkDir(point, func(path string, f *fileState) error {
 		files[path] = f
 		return nil
 	})
@@ -76,13 +76,13 @@ func (s *Snapshot) list(point string) (map[string]*file, error) {
 
 // TakeFolder is like Take for one folder, which must not have the file copies.
 func TakeFolder(copies, folder string) (*Snapshot, error) {
-	s := &Snapshot{enters: map[string]bool{folder: true}, copies: copies}
+	s := &Snapshot{included: map[string]bool{folder: true}, copies: copies}
 	return s, s.take(maxCopies)
 }
 
 func (s *Snapshot) take(budget int64) error {
-	s.files = map[string]*file{}
-	err := s.walk(func(path string, f *file) error {
+	s.files = map[string]*fileState{}
+	err := s.walk(func(path string, f *fileState) error {
 		s.files[path], s.order = f, append(s.order, path)
 		return nil
 	})
@@ -93,25 +93,25 @@ func (s *Snapshot) take(budget int64) error {
 }
 
 // walk visits all files that are part of the snapshot. It leaves out what this process may not read.
-func (s *Snapshot) walk(visit func(path string, f *file) error) error {
-	for _, root := range slices.Sorted(maps.Keys(s.enters)) {
-		if !s.enters[root] {
+func (s *Snapshot) walk(visit func(path string, f *fileState) error) error {
+	for _, root := range slices.Sorted(maps.Keys(s.included)) {
+		if !s.included[root] {
 			continue
 		}
-		if err := s.walkFolder(root, visit); err != nil {
+		if err := s.walkDir(root, visit); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// walkFolder is like walk for one key of enters. It does not enter the others.
-func (s *Snapshot) walkFolder(root string, visit func(path string, f *file) error) error {
+// walkDir is like walk for one key of enters. It does not enter the others.
+func (s *Snapshot) walkDir(root string, visit func(path string, f *fileState) error) error {
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
-		if _, listed := s.enters[path]; listed && path != root {
+		if _, listed := s.included[path]; listed && path != root {
 			return skip(entry)
 		}
-		var f *file
+		var f *fileState
 		if err == nil {
 			f, err = describe(path)
 		}
@@ -133,13 +133,13 @@ func skip(entry fs.DirEntry) error {
 	return nil
 }
 
-func describe(path string) (*file, error) {
+func describe(path string) (*fileState, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return nil, err
 	}
 	stat := info.Sys().(*syscall.Stat_t) //nolint:forcetypeassert // on Linux
-	f := &file{mode: info.Mode(), owner: int(stat.Uid), group: int(stat.Gid), at: -1}
+	f := &fileState{mode: info.Mode(), owner: int(stat.Uid), group: int(stat.Gid), copyOffset: -1}
 	switch f.mode.Type() {
 	case 0:
 		f.size, f.changed = info.Size(), info.ModTime()
@@ -169,7 +169,7 @@ func (s *Snapshot) copyFiles(budget int64) error {
 			continue
 		}
 		if appendFile(out, used, path, f.size) == nil { // otherwise, Restore tells if it matters
-			f.at, used = used, used+f.size
+			f.copyOffset, used = used, used+f.size
 		}
 	}
 	return out.Close()

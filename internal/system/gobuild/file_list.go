@@ -21,7 +21,7 @@ func (b *Binary) looseSource() (Source, error) {
 	if dir == "" {
 		return Source{}, errors.New("cannot find the source directory of this program" + advice)
 	}
-	root := first(above(dir), hasModule)
+	root := firstMatch(withParents(dir), hasModule)
 	if root == "" {
 		return Source{}, errors.New("the files of this program are not in a Go module" + advice)
 	}
@@ -58,7 +58,7 @@ func (b *Binary) filesWithCode() (dir string, names []string) {
 		lines := strings.Split(string(text), "\n")
 		return line > 0 && line <= len(lines) && funcMain.MatchString(lines[line-1])
 	}
-	return first(above(filepath.Dir(b.file), "."), fits), names
+	return firstMatch(withParents(filepath.Dir(b.file), "."), fits), names
 }
 
 // mainPosition returns where the function main begins.
@@ -70,7 +70,7 @@ func mainPosition(table *gosym.Table) (file string, line int) {
 // uncertainFile returns a file that may be part of the program although the line table lacks it, or "".
 // A blank import, for example, changes a program and leaves no trace of its file.
 func uncertainFile(dir string, withCode []string) string {
-	return first(goFiles(dir), func(file string) bool {
+	return firstMatch(goFiles(dir), func(file string) bool {
 		f := readGo(file) // with a function main of its own, it is another program
 		return f.inMain && !f.main && !f.ignored && !slices.Contains(withCode, filepath.Base(file)) && declares(file)
 	})

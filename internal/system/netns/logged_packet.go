@@ -7,9 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// passage describes a packet of UDP or TCP that the router of p has logged with a prefix. It returns
+// parseLoggedPacket describes a packet of UDP or TCP that the router of p has logged with a prefix. It returns
 // false if the packet is not between two peers.
-func (l *Namespaces) passage(p *peer, prefix string, packet []byte) (nat.Packet, bool) {
+func (l *Namespaces) parseLoggedPacket(p *peer, prefix string, packet []byte) (nat.Packet, bool) {
 	const shortestHeader, protocolTCP = 20, 6 // RFC 791
 	if len(packet) < shortestHeader {
 		return nat.Packet{}, false

@@ -26,7 +26,7 @@ type Own struct {
 // Again builds a running program for another target, into the cache. If the source is the binary's, the
 // ID of the binary becomes a shortcut to the result. Later calls then need neither Go nor the source.
 func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
-	id, err := identity(o.file)
+	id, err := programID(o.file)
 	if err != nil {
 		return nil, fmt.Errorf("read this program: %w", err)
 	}
@@ -55,7 +55,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	if earlier == "" || o.Helper == "" {
 		defer b.announce(ctx, s, o.Note)()
 	}
-	p, err := b.keep(ctx, s, t, earlier)
+	p, err := b.buildIntoCache(ctx, s, t, earlier)
 	if err != nil {
 		return nil, err
 	}
@@ -123,5 +123,5 @@ func modified(path string) time.Time {
 
 // newerThan returns one of the paths that has changed after a time, or "".
 func newerThan(t time.Time, paths []string) string {
-	return first(paths, func(path string) bool { return modified(path).After(t) })
+	return firstMatch(paths, func(path string) bool { return modified(path).After(t) })
 }
