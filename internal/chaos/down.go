@@ -25,7 +25,7 @@ func Down(all []string, faults ...Fault) []string {
 
 // Cuts reports whether a rule can cut peers off. Only a partition, a missing route or a loss of 100% does
 // that, also in one direction or on one channel.
-func Cuts(r network.Fault) bool { return r.Way().Lost >= 1 }
+func Cuts(r network.Fault) bool { return r.Conditions().Lost >= 1 }
 
 // CutOff returns those of all peers that a rule cuts off: all its sides but the largest, so the remaining peers
 // can all reach each other. Of equal sides, "*" remains, or else the last. A rule without sides cuts off all.

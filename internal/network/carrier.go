@@ -25,8 +25,8 @@ type Carrier struct {
 // Cargo is what a Carrier carries.
 type Cargo interface {
 	transit.Load
-	// Happened may send more cargo. It must not block.
-	Happened(transit.Event)
+	// HandleEvent may send more cargo. It must not block.
+	HandleEvent(transit.Event)
 }
 
 // NewCarrier returns a carrier whose random choices depend on the seed.
@@ -97,7 +97,7 @@ func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 	}
 	c.delivering = true
 	for o, ok := c.model.Next(now); ok; o, ok = c.model.Next(now) {
-		o.Load.(Cargo).Happened(o) //nolint:forcetypeassert // the model has no other loads
+		o.Load.(Cargo).HandleEvent(o) //nolint:forcetypeassert // the model has no other loads
 	}
 	c.delivering = false
 	for len(c.timers) > 0 && c.timers[len(c.timers)-1] <= now {
@@ -138,7 +138,7 @@ type datagram struct {
 	lostBy  string
 }
 
-func (d *datagram) Happened(o transit.Event) {
+func (d *datagram) HandleEvent(o transit.Event) {
 	if o.What == transit.Arrived {
 		d.deliver()
 	} else {

@@ -85,15 +85,15 @@ func affecting(rules []Fault, from, to string, ch Channel) (some []*Fault) {
 
 // path is Path for the rules that affect the way.
 func (l Links) path(way transit.Conditions, rules []*Fault, from, to string) transit.Path {
-	p := transit.Path{From: from, To: to, Way: way, Local: from == Outside || to == Outside}
+	p := transit.Path{From: from, To: to, Base: way, Local: from == Outside || to == Outside}
 	if p.Local {
 		return p
 	}
-	p.Way.Delay += l.Latency(from, to)
+	p.Base.Delay += l.Latency(from, to)
 	p.Queues = l.queues(rules, from, to)
 	for _, r := range rules {
 		if r.Kind != Bandwidth {
-			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Conditions: r.Way()})
+			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Conditions: r.Conditions()})
 		}
 	}
 	return p

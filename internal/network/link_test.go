@@ -183,7 +183,7 @@ func TestKillSilentlyWhileClosing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				m := NewMemory()
-				m.SetWays(1, func(_, _ string) transit.Conditions { return transit.Conditions{Delay: time.Millisecond} })
+				m.SetConditions(1, func(_, _ string) transit.Conditions { return transit.Conditions{Delay: time.Millisecond} })
 				near, far := pair(t, m)
 				_, _ = far.Write([]byte("under way"))
 				kill(m, far)

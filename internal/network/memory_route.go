@@ -7,9 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// SetWays sets the ways between hosts, by their IP addresses. Random choices depend on the seed. Call
-// SetWays before the network is used. Without it, the ways take no time.
-func (m *Memory) SetWays(seed uint64, between func(from, to string) transit.Conditions) {
+// SetConditions sets the ways between hosts, by their IP addresses. Random choices depend on the seed. Call
+// SetConditions before the network is used. Without it, the ways take no time.
+func (m *Memory) SetConditions(seed uint64, between func(from, to string) transit.Conditions) {
 	m.conditions = between
 	m.carrier.SetSeed(seed)
 }

@@ -18,7 +18,7 @@ func TestWays(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		m := NewMemory()
-		m.SetWays(1, func(from, to string) transit.Conditions {
+		m.SetConditions(1, func(from, to string) transit.Conditions {
 			if from == "10.0.0.1" {
 				return transit.Conditions{Delay: 100 * time.Millisecond, Jitter: 90 * time.Millisecond}
 			}
@@ -78,7 +78,7 @@ func TestWaysOfPackets(t *testing.T) {
 	scene := func(seed uint64) (got []int) {
 		synctest.Test(t, func(t *testing.T) {
 			m := NewMemory()
-			m.SetWays(seed, func(string, string) transit.Conditions {
+			m.SetConditions(seed, func(string, string) transit.Conditions {
 				return transit.Conditions{Delay: time.Millisecond, Lost: 0.1, Twice: 0.1, Overtaken: 0.1}
 			})
 			pa, err := m.Host("10.0.0.1").ListenPacket(t.Context(), "10.0.0.1:1")
@@ -133,7 +133,7 @@ func TestWaysOfPackets(t *testing.T) {
 // If the packets arrived at one moment, the socket would have no room for them.
 func TestBurstOfPacketsArrives(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
-		l.memory.SetWays(1, func(_, _ string) transit.Conditions {
+		l.memory.SetConditions(1, func(_, _ string) transit.Conditions {
 			return transit.Conditions{Delay: time.Second, Jitter: time.Millisecond}
 		})
 		const count = 3 * maxUnread

@@ -151,8 +151,8 @@ type memoryPacket struct {
 	lostBy string
 }
 
-// Happened implements Cargo.
-func (p *memoryPacket) Happened(o transit.Event) {
+// HandleEvent implements Cargo.
+func (p *memoryPacket) HandleEvent(o transit.Event) {
 	if o.What != transit.Arrived {
 		p.lostBy = o.Fault
 		return

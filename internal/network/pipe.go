@@ -218,7 +218,7 @@ func (c *Carrier) handshake(ctx context.Context, route transit.Load) error {
 	for _, p := range []*pipe{there, back} {
 		c.mu.Lock()
 		p.endErr = io.EOF
-		c.updateModel(func(now time.Duration) { p.stream = c.model.Knock(now, p) })
+		c.updateModel(func(now time.Duration) { p.stream = c.model.OpenHandshake(now, p) })
 		c.registerPipe(p)
 		c.mu.Unlock()
 		stop := context.AfterFunc(ctx, func() { p.abort(ctx.Err(), nil) })

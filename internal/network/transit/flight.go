@@ -86,7 +86,7 @@ func (m *Model) startFlight(p *transmission) {
 		m.lose(p, by)
 		return
 	}
-	plain := m.sampleEffect(p, Fault{Conditions: p.path.Way})
+	plain := m.sampleEffect(p, Fault{Conditions: p.path.Base})
 	if plain.lost {
 		m.lose(p, Fault{})
 		return
@@ -128,7 +128,7 @@ func (m *Model) inOrder(p *transmission) time.Duration {
 }
 
 func (m *Model) startPacketFlight(p *transmission, copies int) {
-	if p.path.Way.Jitter > 0 {
+	if p.path.Base.Jitter > 0 {
 		w := m.linkStateOf(linkKey{hostPair: p.pair()})
 		p.due = max(p.due, w.last+1) // not at the same moment, so that the receiver can read in between
 		w.last = p.due

@@ -97,7 +97,7 @@ func near(t *testing.T, what string, got, want time.Duration, share float64) {
 // Eight times 100 kB at 1 Mbit/s take 6.4 s. The headers add 52 bytes to 1448.
 func TestTransfersShareALink(t *testing.T) {
 	for _, kind := range []Kind{Uplink, Downlink} {
-		l := newLab(1, Path{Way: Conditions{Delay: 10 * ms}, Queues: queues(kind, 125_000)})
+		l := newLab(1, Path{Base: Conditions{Delay: 10 * ms}, Queues: queues(kind, 125_000)})
 		var all []*load
 		for i := range 8 {
 			from, to := "hub", fmt.Sprint(i)
@@ -145,7 +145,7 @@ func TestFullQueueLosesPackets(t *testing.T) {
 func TestOrderOfPackets(t *testing.T) {
 	lan := Conditions{Delay: 300 * time.Microsecond, Jitter: 200 * time.Microsecond}
 	overtaken := func(gap time.Duration, faults ...Fault) (count, farthest int) {
-		l, newest := newLab(1, Path{Way: lan, Faults: faults}), 0
+		l, newest := newLab(1, Path{Base: lan, Faults: faults}), 0
 		var got []*load
 		for i := range 1000 {
 			l.packet("a", "b", i, 100)
@@ -236,7 +236,7 @@ func anyPath(r *rapid.T) (p Path) {
 			p.Queues = append(p.Queues, q)
 		}
 	}
-	p.Way, p.Releases = Conditions{Delay: 2 * ms, Jitter: ms, Lost: 0.01}, rapid.Bool().Draw(r, "releases")
+	p.Base, p.Releases = Conditions{Delay: 2 * ms, Jitter: ms, Lost: 0.01}, rapid.Bool().Draw(r, "releases")
 	return p
 }
 
@@ -265,7 +265,7 @@ func TestEverythingArrives(t *testing.T) {
 		})
 		for _, one := range []*lab{l, twin} {
 			one.run(time.Second)
-			one.change(Path{Way: Conditions{Delay: ms}})
+			one.change(Path{Base: Conditions{Delay: ms}})
 			one.run(10 * time.Minute)
 		}
 		for of, size := range sizes {

@@ -16,8 +16,8 @@ type Load interface {
 type Path struct {
 	// From and To identify the hosts.
 	From, To string
-	// Way is the path without faults. Its jitter does not change the order of packets.
-	Way    Conditions
+	// Base is the path without faults. Its jitter does not change the order of packets.
+	Base   Conditions
 	Faults []Fault
 	// Queues are in the order of their kinds, and of Queue.Channels.
 	Queues []Queue
@@ -57,7 +57,7 @@ func (p *Path) isCut() bool {
 
 // delay returns the latency of most data.
 func (p *Path) delay() time.Duration {
-	sum := p.Way.Delay
+	sum := p.Base.Delay
 	for _, f := range p.Faults {
 		if f.Delayed == 0 {
 			sum += f.Delay

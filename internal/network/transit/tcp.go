@@ -65,9 +65,9 @@ func (m *Model) Open(l Load) Stream {
 	return m.lastStream
 }
 
-// Knock sends one of the first two segments of a connection. It is a stream that only ends, and that
+// OpenHandshake sends one of the first two segments of a connection. It is a stream that only ends, and that
 // waits longer before it tries again.
-func (m *Model) Knock(now time.Duration, l Load) Stream {
+func (m *Model) OpenHandshake(now time.Duration, l Load) Stream {
 	id := m.Open(l)
 	m.streams[id].opening = true
 	m.End(now, id)
@@ -174,7 +174,7 @@ func (s *stream) nextSpan(n int) byteRange {
 // segmentSize returns how many bytes travel together. As with Linux's segmentation offload, they take
 // about a millisecond of the slowest queue.
 func segmentSize(p *Path) int {
-	if p.Way.Lost > 0 || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Lost > 0 }) {
+	if p.Base.Lost > 0 || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Lost > 0 }) {
 		return MSS
 	}
 	size := int64(burst)

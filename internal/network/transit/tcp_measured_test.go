@@ -25,7 +25,7 @@ func TestTimesOfLinux(t *testing.T) {
 		{0.1, 1, ms, 1, 10e6, 131 * time.Second},
 		{0.1, 50, 100 * ms, 1, 10e6, 526 * time.Second},
 	} {
-		l := newLab(1, Path{Way: Conditions{Delay: c.latency, Lost: c.loss}, Queues: queues(Uplink, c.mbit*125_000)})
+		l := newLab(1, Path{Base: Conditions{Delay: c.latency, Lost: c.loss}, Queues: queues(Uplink, c.mbit*125_000)})
 		for range c.count {
 			l.transfer("a", "b", c.size)
 		}
@@ -41,7 +41,7 @@ func TestTimesOfLinux(t *testing.T) {
 // At a loss of 10 % without latency, Linux carries about 250 of 20,000 kB/s, because it mostly waits
 // for timeouts.
 func TestSmallWindowsStallUnderLoss(t *testing.T) {
-	p := Path{Way: Conditions{Delay: ms / 4, Lost: 0.1}, Queues: queues(Limit, 20e6)}
+	p := Path{Base: Conditions{Delay: ms / 4, Lost: 0.1}, Queues: queues(Limit, 20e6)}
 	if got := rate(1, p, time.Minute); got < 125e3 || got > 500e3 {
 		t.Errorf("the rate is %.0f B/s, want 250,000 within a factor of two", got)
 	}
@@ -49,7 +49,7 @@ func TestSmallWindowsStallUnderLoss(t *testing.T) {
 
 func TestEachSecondSegmentIsAnswered(t *testing.T) {
 	const segments = 1000
-	l := newLab(1, Path{Way: Conditions{Delay: ms}, Queues: queues(Uplink, 125_000)})
+	l := newLab(1, Path{Base: Conditions{Delay: ms}, Queues: queues(Uplink, 125_000)})
 	l.transfer("a", "b", segments*MSS)
 	l.run(time.Minute)
 	if got, want := l.Traffic("b").SentPackets, uint64(quickAcks+(segments-quickAcks)/2); got != want {

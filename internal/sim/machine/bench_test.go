@@ -53,7 +53,7 @@ func BenchmarkMessage(b *testing.B) {
 			l.start(bob, "echo", protocol, addr)
 			l.Run(2 * time.Second)
 			sends := 0
-			l.SetWays(func(netip.Addr, netip.Addr) transit.Conditions {
+			l.SetConditions(func(netip.Addr, netip.Addr) transit.Conditions {
 				sends++
 				return transit.Conditions{Delay: 300 * time.Microsecond}
 			})

@@ -23,7 +23,7 @@ func fault(t *testing.T, w *World, lines ...string) {
 		}
 		rules = append(rules, r)
 	}
-	w.SetRules(rules)
+	w.SetFaults(rules)
 }
 
 // TestPackets shows which of 100 packets are answered.
@@ -101,7 +101,7 @@ func TestPartition(t *testing.T) {
 		fault(t, l.World, rule)
 		l.start(carol, "stream", "10.0.0.1")
 		l.Run(l.Now() + 10*time.Second)
-		l.SetRules(nil)
+		l.SetFaults(nil)
 		l.Run(time.Minute)
 		if got, want := l.took("bob")+", "+l.took("carol"), "0s: 0s 0s 0s 9.5s 0s, 10s: 0s 0s 0s 0s 0s"; got != want {
 			t.Errorf("%s: got %s, want %s", rule, got, want)
@@ -113,7 +113,7 @@ func TestPartition(t *testing.T) {
 func TestWays(t *testing.T) {
 	run := func(rules ...string) string {
 		l := newLab(t, 1)
-		l.SetWays(func(from, to netip.Addr) transit.Conditions {
+		l.SetConditions(func(from, to netip.Addr) transit.Conditions {
 			return transit.Conditions{Delay: 100 * time.Millisecond, Jitter: 50 * time.Millisecond, Lost: 0.1}
 		})
 		fault(t, l.World, rules...)
@@ -139,7 +139,7 @@ func TestWays(t *testing.T) {
 // TestForkWithFaults copies a world with rules, and with data that waits for them to change.
 func TestForkWithFaults(t *testing.T) {
 	l := newLab(t, 1)
-	l.SetWays(func(from, to netip.Addr) transit.Conditions {
+	l.SetConditions(func(from, to netip.Addr) transit.Conditions {
 		return transit.Conditions{Delay: 20 * time.Millisecond, Jitter: 10 * time.Millisecond}
 	})
 	l.start(alice, "serve")

@@ -59,7 +59,7 @@ func (s *Socket) state() StreamState {
 
 func (s *Socket) latency(from, to netip.AddrPort) time.Duration {
 	path := s.machine.world.path(from.Addr(), to.Addr(), s.channel())
-	sum := path.Way.Delay
+	sum := path.Base.Delay
 	for _, f := range path.Faults {
 		sum += f.Delay
 	}

@@ -37,7 +37,7 @@ func (l *lab) bare(p Protocol, local netip.AddrPort) *Socket {
 func arrivals(t *testing.T, way transit.Conditions, steps []step) (tcpAt, udpAt []string) {
 	t.Helper()
 	l := newLab(t, 1)
-	l.SetWays(func(_, _ netip.Addr) transit.Conditions { return way })
+	l.SetConditions(func(_, _ netip.Addr) transit.Conditions { return way })
 	from, to := netip.AddrPortFrom(alice, 1), netip.AddrPortFrom(bob, 1)
 	client, listener, sender, receiver := l.bare(TCP, from), l.bare(TCP, to), l.bare(UDP, from), l.bare(UDP, to)
 	listener.listens = true

@@ -24,7 +24,7 @@ type flight struct {
 func (f *flight) Path(bool) transit.Path {
 	way := transit.Conditions{Delay: f.latency}
 	if !f.betweenNodes {
-		return transit.Path{From: f.Src, To: f.Dest, Way: way, Local: true}
+		return transit.Path{From: f.Src, To: f.Dest, Base: way, Local: true}
 	}
 	links := f.wire.Links
 	if f.Src == f.Dest {
@@ -35,8 +35,8 @@ func (f *flight) Path(bool) transit.Path {
 	return path
 }
 
-// Happened implements network.Cargo.
-func (f *flight) Happened(o transit.Event) {
+// HandleEvent implements network.Cargo.
+func (f *flight) HandleEvent(o transit.Event) {
 	switch {
 	case f.wire.closed:
 	case o.What == transit.Arrived:
