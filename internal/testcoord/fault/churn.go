@@ -23,12 +23,12 @@ type Churn struct {
 	Departure chaos.Fault
 }
 
-// churning is a Churn during Play. Its schedule depends only on the random numbers. If a peer is back too late, it
+// churnRun is a Churn during Play. Its schedule depends only on the random numbers. If a peer is back too late, it
 // leaves late and returns on time, so that delays do not add up.
-type churning struct {
+type churnRun struct {
 	Churn
-	play    *play
-	next    absences
+	play    *faultStep
+	next    absenceHeap
 	planned float64 // the seconds of all absences so far
 	// These count the departures that did not happen.
 	overdue int // the peer had not come back, or still waited for an earlier departure
@@ -42,40 +42,40 @@ type absence struct {
 	later    *chaos.Absences
 }
 
-// absences is a heap with the earliest absence first.
-type absences []*absence
+// absenceHeap is a heap with the earliest absence first.
+type absenceHeap []*absence
 
-func (h absences) Len() int           { return len(h) }
-func (h absences) Less(i, j int) bool { return h[i].from < h[j].from }
-func (h absences) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
-func (h *absences) Push(a any)        { *h = append(*h, a.(*absence)) } //nolint:forcetypeassert // it gets no others
+func (h absenceHeap) Len() int           { return len(h) }
+func (h absenceHeap) Less(i, j int) bool { return h[i].from < h[j].from }
+func (h absenceHeap) Swap(i, j int)      { h[i], h[j] = h[j], h[i] }
+func (h *absenceHeap) Push(a any)        { *h = append(*h, a.(*absence)) } //nolint:forcetypeassert // it gets no others
 
-func (h *absences) Pop() any {
+func (h *absenceHeap) Pop() any {
 	last := (*h)[len(*h)-1]
 	*h = (*h)[:len(*h)-1]
 	return last
 }
 
-// lookAgain is how often a departure that is due looks whether its peer is back.
-const lookAgain = 10 * time.Millisecond
+// departureRetryInterval is how often a departure that is due looks whether its peer is back.
+const departureRetryInterval = 10 * time.Millisecond
 
-func (c Churn) supply(ctx context.Context, p *play) {
-	run := &churning{Churn: c, play: p}
-	p.wanted, p.churn = true, run
+func (c Churn) supply(ctx context.Context, p *faultStep) {
+	run := &churnRun{Churn: c, play: p}
+	p.mustInject, p.churn = true, run
 	for _, name := range c.Targets {
 		own := rand.New(rand.NewPCG(c.Rand.Uint64(), c.Rand.Uint64()))
 		a := &absence{peer: name, later: c.Absences(own, p.Length)}
 		run.advance(a)
 		heap.Push(&run.next, a)
 	}
-	for len(run.next) > 0 && run.next[0].from < p.Length && p.until(ctx, run.next[0].from) == nil {
+	for len(run.next) > 0 && run.next[0].from < p.Length && p.sleepUntil(ctx, run.next[0].from) == nil {
 		run.begin(run.next[0])
 		heap.Fix(&run.next, 0)
 	}
 }
 
 // advance draws the next absence of a peer. It skips those that are shorter than the precision of faults.
-func (c *churning) advance(a *absence) {
+func (c *churnRun) advance(a *absence) {
 	for a.from = a.to; a.from == a.to && a.from < c.play.Length; {
 		if a.from, a.to = a.later.Next(); a.from < c.play.Length {
 			a.from, a.to = a.from.Truncate(Tick), a.to.Truncate(Tick)
@@ -85,10 +85,10 @@ func (c *churning) advance(a *absence) {
 }
 
 // begin begins an absence that is due, puts it off, or leaves it out.
-func (c *churning) begin(a *absence) {
+func (c *churnRun) begin(a *absence) {
 	switch free := c.play.claims.free(a.peer); {
-	case !free && a.from+lookAgain < a.to:
-		a.from += lookAgain
+	case !free && a.from+departureRetryInterval < a.to:
+		a.from += departureRetryInterval
 		return
 	case !free:
 		c.overdue++
@@ -103,27 +103,27 @@ func (c *churning) begin(a *absence) {
 }
 
 // depart begins a departure, if the limits of other lines allow it.
-func (c *churning) depart(f chaos.Fault) {
-	d := c.play.decide()
+func (c *churnRun) depart(f chaos.Fault) {
+	d := c.play.newDecision()
 	defer d.close()
 	if d.allows(f.Peers) {
-		c.play.causeOne(f)
+		c.play.injectAndSchedule(f)
 	} else {
 		c.play.noteRefusal(d)
 	}
 }
 
-// tolerance is the largest difference between the planned and the real share of time that gets no warning.
-const tolerance = 0.01
+// downtimeTolerance is the largest difference between the planned and the real share of time that gets no warning.
+const downtimeTolerance = 0.01
 
-// judge compares the run with the schedule. The play must be over.
-func (c *churning) judge(out *Outcome) {
+// compareWithSchedule compares the run with the schedule. The play must be over.
+func (c *churnRun) compareWithSchedule(out *StepResult) {
 	p := c.play
 	whole := p.Length.Seconds() * float64(len(c.Targets))
-	got, planned := p.away/whole, c.planned/whole
+	got, planned := p.downSeconds/whole, c.planned/whole
 	shares := fmt.Sprintf("downtime was %.1f%% (target: %.1f%%)", 100*got, 100*planned)
-	causes := c.leftOut()
-	if p.refused == 0 && c.ended == 0 && math.Abs(got-planned) <= tolerance {
+	causes := c.skippedDepartures()
+	if p.refused == 0 && c.ended == 0 && math.Abs(got-planned) <= downtimeTolerance {
 		out.Details = append([]string{shares}, causes...)
 		return
 	}
@@ -131,15 +131,15 @@ func (c *churning) judge(out *Outcome) {
 		causes = append(causes, phrase.Counted(p.waited, "departure")+" waited for commands")
 	}
 	if got > planned {
-		each := time.Duration(p.overtime / float64(len(p.faults)) * float64(time.Second))
+		each := time.Duration(p.overtimeSeconds / float64(len(p.faults)) * float64(time.Second))
 		causes = append(causes, "leaving and restarting kept a peer down for "+phrase.Duration(each)+" longer on average")
 	}
 	text := strings.Join(append([]string{shares}, causes...), "; ")
-	out.Gaps = append(out.Gaps, record.Unapplied.At(nil, "churn deviated from its schedule: %s", text).About("churn"))
+	out.Warnings = append(out.Warnings, record.Unapplied.At(nil, "churn deviated from its schedule: %s", text).About("churn"))
 }
 
-// leftOut says which departures did not happen.
-func (c *churning) leftOut() (lines []string) {
+// skippedDepartures says which departures did not happen.
+func (c *churnRun) skippedDepartures() (lines []string) {
 	add := func(n int, why string) {
 		if n > 0 {
 			lines = append(lines, phrase.Counted(n, "departure")+" did not happen, because "+why)
@@ -154,12 +154,12 @@ func (c *churning) leftOut() (lines []string) {
 // MildChurn is the kind of failure of a churn whose schedule has no departure.
 const MildChurn record.FailureKind = "mild-churn"
 
-// missed returns the verdict on a churn that has reached no peer.
-func (c *churning) missed() *record.Verdict {
+// noDepartureVerdict returns the verdict on a churn that has reached no peer.
+func (c *churnRun) noDepartureVerdict() *record.Verdict {
 	if c.planned == 0 {
-		v := empty(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.play.Length)
+		v := inconclusive(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.play.Length)
 		v.Kind = MildChurn
 		return v
 	}
-	return empty("no peer left: the scheduled peers were down or running commands")
+	return inconclusive("no peer left: the scheduled peers were down or running commands")
 }

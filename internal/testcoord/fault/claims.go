@@ -12,13 +12,13 @@ type monitor struct {
 	changed chan struct{} // guarded by mu; nil if nobody waits
 }
 
-// do calls change with the lock, and wakes the waiting goroutines.
-func (m *monitor) do(change func()) {
-	_ = m.when(context.Background(), func() bool { change(); return true })
+// update calls change with the lock, and wakes the waiting goroutines.
+func (m *monitor) update(change func()) {
+	_ = m.updateWhen(context.Background(), func() bool { change(); return true })
 }
 
-// when calls try with the lock, until it returns true or ctx ends. Only then may try change the state.
-func (m *monitor) when(ctx context.Context, try func() bool) error {
+// updateWhen calls try with the lock, until it returns true or ctx ends. Only then may try change the state.
+func (m *monitor) updateWhen(ctx context.Context, try func() bool) error {
 	for {
 		m.mu.Lock()
 		if try() {
@@ -42,34 +42,34 @@ func (m *monitor) when(ctx context.Context, try func() bool) error {
 	}
 }
 
-// claims lets steps and timed faults take turns at a peer: a kill or a freeze waits for the commands that
+// peerClaims lets steps and timed faults take turns at a peer: a kill or a freeze waits for the commands that
 // run there, and a command waits until its peer is back.
-type claims struct {
+type peerClaims struct {
 	monitor
-	steps  map[string]int  // how many steps use a peer
-	wanted map[string]int  // how many faults wait for it
-	away   map[string]bool // whether a fault has it
+	stepUsers     map[string]int  // how many steps use a peer
+	waitingFaults map[string]int  // how many faults wait for it
+	heldByFault   map[string]bool // whether a fault has it
 	// awaited counts the faults that allBack waits for.
 	awaited map[string]int
 }
 
-// theBootstrap stands for the bootstrap service in claims. No peer has this name.
-const theBootstrap = "the bootstrap service"
+// bootstrapClaim stands for the bootstrap service in claims. No peer has this name.
+const bootstrapClaim = "the bootstrap service"
 
-func newClaims() *claims {
-	return &claims{steps: map[string]int{}, wanted: map[string]int{}, away: map[string]bool{}, awaited: map[string]int{}}
+func newClaims() *peerClaims {
+	return &peerClaims{stepUsers: map[string]int{}, waitingFaults: map[string]int{}, heldByFault: map[string]bool{}, awaited: map[string]int{}}
 }
 
 // use waits until a step can use some peers.
-func (c *claims) use(ctx context.Context, names []string) (release func(), err error) {
+func (c *peerClaims) use(ctx context.Context, names []string) (release func(), err error) {
 	var taken []string
 	release = func() { c.release(taken) }
 	for _, name := range names {
-		err := c.when(ctx, func() bool {
+		err := c.updateWhen(ctx, func() bool {
 			if !c.usable(name) {
 				return false
 			}
-			c.steps[name]++
+			c.stepUsers[name]++
 			return true
 		})
 		if err != nil {
@@ -82,8 +82,8 @@ func (c *claims) use(ctx context.Context, names []string) (release func(), err e
 }
 
 // useAny waits until a step can use n of some peers, and takes the first of these.
-func (c *claims) useAny(ctx context.Context, names []string, n int) (taken []string, release func(), err error) {
-	err = c.when(ctx, func() bool {
+func (c *peerClaims) useAny(ctx context.Context, names []string, n int) (taken []string, release func(), err error) {
+	err = c.updateWhen(ctx, func() bool {
 		var found []string
 		for i := 0; i < len(names) && len(found) < n; i++ {
 			if c.usable(names[i]) {
@@ -94,7 +94,7 @@ func (c *claims) useAny(ctx context.Context, names []string, n int) (taken []str
 			return false
 		}
 		for _, name := range found {
-			c.steps[name]++
+			c.stepUsers[name]++
 		}
 		taken = found
 		return true
@@ -103,71 +103,71 @@ func (c *claims) useAny(ctx context.Context, names []string, n int) (taken []str
 }
 
 // usable reports whether no fault has a peer, or is about to take it. The caller holds the lock.
-func (c *claims) usable(name string) bool {
-	return !c.away[name] && (c.wanted[name] == 0 || c.steps[name] > 0)
+func (c *peerClaims) usable(name string) bool {
+	return !c.heldByFault[name] && (c.waitingFaults[name] == 0 || c.stepUsers[name] > 0)
 }
 
 // release ends the use of some peers by a step.
-func (c *claims) release(names []string) {
-	c.do(func() {
+func (c *peerClaims) release(names []string) {
+	c.update(func() {
 		for _, name := range names {
-			c.steps[name]--
+			c.stepUsers[name]--
 		}
 	})
 }
 
 // want announces a fault at a peer. The caller must then call take, which waits for its turn. waits is
 // set if that has not come yet.
-func (c *claims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
-	c.do(func() {
-		c.wanted[name]++
-		waits = c.steps[name] > 0 || c.away[name] || c.wanted[name] > 1
+func (c *peerClaims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
+	c.update(func() {
+		c.waitingFaults[name]++
+		waits = c.stepUsers[name] > 0 || c.heldByFault[name] || c.waitingFaults[name] > 1
 	})
 	return func(ctx context.Context) (func(), error) {
-		defer c.do(func() { c.wanted[name]-- })
-		err := c.when(ctx, func() bool {
-			if c.steps[name] > 0 || c.away[name] {
+		defer c.update(func() { c.waitingFaults[name]-- })
+		err := c.updateWhen(ctx, func() bool {
+			if c.stepUsers[name] > 0 || c.heldByFault[name] {
 				return false
 			}
-			c.away[name] = true
+			c.heldByFault[name] = true
 			return true
 		})
-		return func() { c.do(func() { delete(c.away, name) }) }, err
+		return func() { c.update(func() { delete(c.heldByFault, name) }) }, err
 	}, waits
 }
 
 // reserve makes further steps wait for a peer. It does not wait for those that use it, because they may be
 // waiting for that peer.
-func (c *claims) reserve(name string) (release func()) {
-	c.do(func() { c.wanted[name]++ })
-	return func() { c.do(func() { c.wanted[name]-- }) }
+func (c *peerClaims) reserve(name string) (release func()) {
+	c.update(func() { c.waitingFaults[name]++ })
+	return func() { c.update(func() { c.waitingFaults[name]-- }) }
 }
 
 // free reports whether no fault has a peer, or waits for it.
-func (c *claims) free(name string) bool {
+func (c *peerClaims) free(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return !c.away[name] && c.wanted[name] == 0
+	return !c.heldByFault[name] && c.waitingFaults[name] == 0
 }
 
 // anyAway reports whether a fault has one of some peers, or the bootstrap service.
-func (c *claims) anyAway(names []string) bool {
+func (c *peerClaims) anyAway(names []string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.away[theBootstrap] || slices.ContainsFunc(names, func(name string) bool { return c.away[name] })
+	return c.heldByFault[bootstrapClaim] || slices.ContainsFunc(names, func(name string) bool { return c.heldByFault[name] })
 }
 
 // await makes allBack wait for a fault that wants a peer, until over is called.
-func (c *claims) await(name string) (over func()) {
-	c.do(func() { c.awaited[name]++ })
-	return func() { c.do(func() { c.awaited[name]-- }) }
+func (c *peerClaims) await(name string) (over func()) {
+	c.update(func() { c.awaited[name]++ })
+	return func() { c.update(func() { c.awaited[name]-- }) }
 }
 
 // allBack waits until no awaited fault has a peer, or is about to take one.
-func (c *claims) allBack(ctx context.Context) error {
-	return c.when(ctx, func() bool {
+func (c *peerClaims) allBack(ctx context.Context) error {
+	return c.updateWhen(ctx, func() bool {
 		for name, n := range c.awaited {
-			if n > 0 && c.steps[name] == 0 {
+			if n > 0 && c.stepUsers[name] == 0 {
 				return false
 			}
 		}

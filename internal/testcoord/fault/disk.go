@@ -23,29 +23,29 @@ const (
 )
 
 // beginSyncFault is Begin for a failing or slow disk.
-func (t *Table) beginSyncFault(ctx context.Context, f chaos.Fault) (Outcome, error) {
-	l := &layer{Fault: f}
+func (t *Table) beginSyncFault(ctx context.Context, f chaos.Fault) (StepResult, error) {
+	l := &stackedFault{Fault: f}
 	end, err := t.push(ctx, l)
 	if f.For > 0 {
 		t.EndLater(f.For, end)
 	}
-	return Outcome{Reached: func() []string { return t.reachedBy(l) }}, err
+	return StepResult{Reached: func() []string { return t.reachedBy(l) }}, err
 }
 
 // playSyncFault makes disks fail or slow for the length of a fault.
-func (p *play) playSyncFault(ctx context.Context, f chaos.Fault) {
-	p.list(f)
+func (p *faultStep) playSyncFault(ctx context.Context, f chaos.Fault) {
+	p.recordFault(f)
 	p.awaitedSync = true
-	l := &layer{Fault: f, played: true}
+	l := &stackedFault{Fault: f, played: true}
 	end, err := p.push(ctx, l)
-	p.check(f, err)
+	p.failOnError(f, err)
 	p.endAfter(f.For, func() error {
 		reached := p.reachedBy(l)
 		if len(reached) > 0 {
 			p.reached.Store(true)
 		}
 		if idle := phrase.Without(f.Peers, reached); len(idle) > 0 {
-			p.leaveOut(&p.skipped, f, "reached no sync of "+phrase.List(idle))
+			p.skip(&p.skipped, f, "reached no sync of "+phrase.List(idle))
 		}
 		return end()
 	})
@@ -53,7 +53,7 @@ func (p *play) playSyncFault(ctx context.Context, f chaos.Fault) {
 
 // applySyncFault is apply for the stacks of failing and slow. Other disks than simulated ones only ever get a
 // repair, which changes nothing.
-func (t *Table) applySyncFault(of thing, was, l *layer) error {
+func (t *Table) applySyncFault(of faultTarget, was, l *stackedFault) error {
 	switch {
 	case was.Kind != of.kind && l.Kind != of.kind:
 		return nil
@@ -64,9 +64,9 @@ func (t *Table) applySyncFault(of thing, was, l *layer) error {
 }
 
 // reachedBy returns the peers at which a fault has hit a sync so far.
-func (t *Table) reachedBy(l *layer) []string {
+func (t *Table) reachedBy(l *stackedFault) []string {
 	return slices.DeleteFunc(slices.Clone(l.Peers), func(name string) bool {
-		s := t.lock(thing{l.Kind, name})
+		s := t.lock(faultTarget{l.Kind, name})
 		defer func() { <-s.turn }()
 		_, hit := l.hit.Load(name)
 		return !hit
@@ -74,7 +74,7 @@ func (t *Table) reachedBy(l *layer) []string {
 }
 
 // creditSyncs notes in the faults of a stack whether syncs were hit since its last turn. The caller has its turn.
-func (t *Table) creditSyncs(of thing, s *stack) {
+func (t *Table) creditSyncs(of faultTarget, s *faultStack) {
 	if of.kind != chaos.Failing && of.kind != chaos.Slow {
 		return
 	}
@@ -92,24 +92,24 @@ func (t *Table) creditSyncs(of thing, s *stack) {
 }
 
 // beginCorruption is Begin for a corruption.
-func (t *Table) beginCorruption(f chaos.Fault) (Outcome, error) {
+func (t *Table) beginCorruption(f chaos.Fault) (StepResult, error) {
 	details, intact, err := t.corrupt(f, t.nextID(f))
-	out := Outcome{Details: details}
+	out := StepResult{Details: details}
 	if err == nil && len(intact) > 0 {
-		out.Verdict = empty("%s; %s", nothingToCorrupt(f, intact), corruptNeeds)
+		out.Verdict = inconclusive("%s; %s", nothingToCorrupt(f, intact), corruptNeeds)
 	}
 	return out, err
 }
 
 // playCorruption damages data, and lists the fault only if it has found some.
-func (p *play) playCorruption(f chaos.Fault) {
+func (p *faultStep) playCorruption(f chaos.Fault) {
 	_, intact, err := p.corrupt(f, idOf(p.timed(f)))
-	if p.check(f, err); len(intact) > 0 {
+	if p.failOnError(f, err); len(intact) > 0 {
 		p.foundNoData = true
-		p.leaveOut(&p.skipped, f, "found "+nothingToCorrupt(f, intact))
+		p.skip(&p.skipped, f, "found "+nothingToCorrupt(f, intact))
 	}
 	if len(intact) < len(f.Peers) {
-		p.list(f)
+		p.recordFault(f)
 		p.reached.Store(true)
 	}
 }
@@ -140,7 +140,7 @@ func nothingToCorrupt(f chaos.Fault, peers []string) string {
 
 // limitCorruption lets corruption hit only so many of the targets during the whole run. Damage is permanent,
 // and no program survives it in most of its copies.
-func (d *drawing) limitCorruption(free map[chaos.Kind][]string) {
+func (d *randomRun) limitCorruption(free map[chaos.Kind][]string) {
 	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
 		_, is := d.play.corrupted.Load(name)
 		return !is

@@ -11,9 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// downtime knows which peers are down, and when the others came back. A peer is down if it does not run,
+// downTracker knows which peers are down, and when the others came back. A peer is down if it does not run,
 // is frozen, or is cut off.
-type downtime struct {
+type downTracker struct {
 	crew Crew
 
 	mu   sync.Mutex
@@ -33,12 +33,12 @@ type outage struct {
 
 const never = time.Duration(math.MaxInt64)
 
-func newDowntime(crew Crew) *downtime {
-	return &downtime{crew: crew, held: map[string]int{}, until: map[string]time.Duration{}, last: map[string]time.Duration{}}
+func newDowntime(crew Crew) *downTracker {
+	return &downTracker{crew: crew, held: map[string]int{}, until: map[string]time.Duration{}, last: map[string]time.Duration{}}
 }
 
 // observe returns those of some peers that are down, and when they come back.
-func (d *downtime) observe(names []string) map[string]time.Duration {
+func (d *downTracker) observe(names []string) map[string]time.Duration {
 	cut, until := d.cutOff(), map[string]time.Duration{}
 	for _, name := range names {
 		if !d.crew.Awake(name) {
@@ -51,7 +51,7 @@ func (d *downtime) observe(names []string) map[string]time.Duration {
 }
 
 // cutOff returns the peers that the network cuts off, and until when.
-func (d *downtime) cutOff() map[string]time.Duration {
+func (d *downTracker) cutOff() map[string]time.Duration {
 	now, until := d.crew.Now(), map[string]time.Duration{}
 	for _, active := range d.crew.NetworkFaults() {
 		if !chaos.Cuts(active.Rule) { // saves the list of all peers
@@ -68,9 +68,9 @@ func (d *downtime) cutOff() map[string]time.Duration {
 	return until
 }
 
-// look brings until and last up to date for some peers. It must follow each change, because a peer counts as down
-// up to the first look that finds it back. The caller holds the lock.
-func (d *downtime) look(names []string) {
+// refresh brings until and last up to date for some peers. It must follow each change, because a peer counts as down
+// up to the first refresh that finds it back. The caller holds the lock.
+func (d *downTracker) refresh(names []string) {
 	seen := d.observe(names)
 	for _, name := range names {
 		if end, was := d.until[name]; was {
@@ -88,32 +88,32 @@ func (d *downtime) look(names []string) {
 
 // hold counts some peers as down, until release is called. It looks only at these, so that its cost does not grow
 // with the run.
-func (d *downtime) hold(names []string) (release func()) {
+func (d *downTracker) hold(names []string) (release func()) {
 	add := func(n int) {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		for _, name := range names {
 			d.held[name] += n
 		}
-		d.look(names)
+		d.refresh(names)
 	}
 	add(1)
 	return func() { add(-1) }
 }
 
-// lookAtAll must follow a change that may affect any peer.
-func (d *downtime) lookAtAll() {
+// refreshAll must follow a change that may affect any peer.
+func (d *downTracker) refreshAll() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.look(d.crew.Present())
+	d.refresh(d.crew.Present())
 }
 
-// peers returns the peers that are down, or have been back for less than recovery.
-func (d *downtime) peers(recovery time.Duration) []string {
+// downOrRecovering returns the downOrRecovering that are down, or have been back for less than recovery.
+func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.crew.Present()
-	d.look(all)
+	d.refresh(all)
 	return slices.DeleteFunc(all, func(name string) bool {
 		_, is := d.until[name]
 		last, was := d.last[name]
@@ -122,7 +122,7 @@ func (d *downtime) peers(recovery time.Duration) []string {
 }
 
 // noteOutage remembers if most peers are down, by a fault that began at some time.
-func (d *downtime) noteOutage(at time.Duration) {
+func (d *downTracker) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.crew.Present()
@@ -142,10 +142,10 @@ func (d *downtime) noteOutage(at time.Duration) {
 // until done is called.
 func (t *Table) Changing(names []string) (done func()) {
 	release := t.down.hold(names)
-	t.down.lookAtAll()
+	t.down.refreshAll()
 	return func() {
 		release()
-		t.down.lookAtAll()
+		t.down.refreshAll()
 	}
 }
 

@@ -14,15 +14,15 @@ import (
 type Gate struct {
 	steps  int
 	spared []string
-	claims *claims
+	claims *peerClaims
 	over   context.Context
 	close  context.CancelFunc
 
 	monitor
-	urgent, lingering, guarded int  // how many such steps are running
-	beginning                  bool // whether a fault is beginning
-	countdown                  int  // the number of steps until due is called
-	due                        func()
+	urgent, waitOnly, guarded int  // how many such steps are running
+	beginning                 bool // whether a fault is beginning
+	countdown                 int  // the number of steps until due is called
+	due                       func()
 }
 
 // NewGate returns a gate for about this many steps. Random faults leave the machines of spared peers alone.
@@ -45,9 +45,9 @@ func (g *Gate) Enter(ctx context.Context, lingers, guarded bool) (leave func()) 
 	if guarded {
 		guard = 1
 	}
-	g.do(func() { g.guarded += guard })
+	g.update(func() { g.guarded += guard })
 	_ = sleep.For(ctx, Tick) // so that chaos can choose its step
-	g.do(func() {
+	g.update(func() {
 		if g.countdown--; g.countdown == 0 {
 			g.due()
 		}
@@ -56,42 +56,42 @@ func (g *Gate) Enter(ctx context.Context, lingers, guarded bool) (leave func()) 
 	g.Calm(ctx)
 	running := &g.urgent
 	if lingers {
-		running = &g.lingering
-		g.do(func() { g.urgent, g.lingering = g.urgent-1, g.lingering+1 })
+		running = &g.waitOnly
+		g.update(func() { g.urgent, g.waitOnly = g.urgent-1, g.waitOnly+1 })
 	}
-	return func() { g.do(func() { *running, g.guarded = *running-1, g.guarded-guard }) }
+	return func() { g.update(func() { *running, g.guarded = *running-1, g.guarded-guard }) }
 }
 
 // Calm waits until all peers are back. No fault begins until release is called.
 func (g *Gate) Calm(ctx context.Context) (release func()) {
-	_ = g.when(context.WithoutCancel(ctx), func() bool {
+	_ = g.updateWhen(context.WithoutCancel(ctx), func() bool {
 		if !g.beginning {
 			g.urgent++
 		}
 		return !g.beginning
 	})
 	_ = g.claims.allBack(ctx) // if ctx has ended, the step says so
-	return func() { g.do(func() { g.urgent-- }) }
+	return func() { g.update(func() { g.urgent-- }) }
 }
 
-// open returns a context that ends when the faults must.
-func (g *Gate) open(ctx context.Context) (context.Context, context.CancelFunc) {
+// faultContext returns a context that ends when the faults must.
+func (g *Gate) faultContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	context.AfterFunc(g.over, stop)
 	return ctx, stop
 }
 
-// gap waits until a fault may begin. The steps wait until done is called.
-func (g *Gate) gap(ctx context.Context) (done func(), err error) {
-	err = g.when(ctx, func() bool {
+// awaitGap waits until a fault may begin. The steps wait until done is called.
+func (g *Gate) awaitGap(ctx context.Context) (done func(), err error) {
+	err = g.updateWhen(ctx, func() bool {
 		g.beginning = g.urgent == 0
 		return g.beginning
 	})
-	return func() { g.do(func() { g.beginning = false }) }, err
+	return func() { g.update(func() { g.beginning = false }) }, err
 }
 
-// spare removes from the result of Table.Free what the steps cannot bear.
-func (g *Gate) spare(free map[chaos.Kind][]string) {
+// dropUnsafe removes from the result of Table.Free what the steps cannot bear.
+func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	ofMachines := []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Move, chaos.Freeze, chaos.Disk, chaos.Clock}
 	for _, k := range append(ofMachines, chaos.DiskKinds...) {
 		free[k] = phrase.Without(free[k], g.spared)
@@ -109,9 +109,9 @@ func (g *Gate) spare(free map[chaos.Kind][]string) {
 // takes no time gets several faults. done waits for that step, or for one that lingers.
 func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, done func()) {
 	ctx, stop := context.WithCancel(ctx)
-	g.do(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })
+	g.update(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })
 	return ctx, func() {
 		defer stop()
-		_ = g.when(ctx, func() bool { return g.lingering > 0 && g.urgent == 0 })
+		_ = g.updateWhen(ctx, func() bool { return g.waitOnly > 0 && g.urgent == 0 })
 	}
 }

@@ -13,7 +13,7 @@ import (
 // This file has the kills that cut a start or a stop short.
 
 // beginInterruption is Begin for such a kill. A peer that runs is killed before its start.
-func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, error) {
+func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (StepResult, error) {
 	defer t.Changing(f.Peers)()
 	t.Forget(chaos.Clock, f.Peers)
 	misses := make([]string, len(f.Peers))
@@ -30,9 +30,9 @@ func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (Outcome, 
 		})
 	}
 	if err := all.Wait(); err != nil || cmp.Or(misses...) == "" {
-		return Outcome{}, err
+		return StepResult{}, err
 	}
-	return Outcome{Verdict: empty("the kill came too late: %s; use a shorter delay", cmp.Or(misses...))}, nil
+	return StepResult{Verdict: inconclusive("the kill came too late: %s; use a shorter delay", cmp.Or(misses...))}, nil
 }
 
 // interrupt starts or stops a peer, and kills it meanwhile. If the kill comes too late, miss says so.
@@ -50,10 +50,10 @@ func (t *Table) interrupt(ctx context.Context, f chaos.Fault, name string) (miss
 }
 
 // interruptTimed is like interrupt for a timed fault. It reports whether the kill came in time.
-func (p *play) interruptTimed(ctx context.Context, f chaos.Fault, name string) (hit bool, err error) {
+func (p *faultStep) interruptTimed(ctx context.Context, f chaos.Fault, name string) (hit bool, err error) {
 	miss, err := p.interrupt(ctx, f, name)
 	if miss != "" {
-		p.leaveOut(&p.skipped, f, "interrupted nothing: "+miss)
+		p.skip(&p.skipped, f, "interrupted nothing: "+miss)
 	}
 	return miss == "", err
 }

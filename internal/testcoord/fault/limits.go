@@ -34,8 +34,8 @@ const AnyNumber = -1
 // hold, or "".
 type Survey = func(without []string) (objection string, err error)
 
-// impose applies limits until lift is called. l may be nil.
-func (t *Table) impose(l *Limits) (lift func()) {
+// addLimits applies limits until lift is called. l may be nil.
+func (t *Table) addLimits(l *Limits) (lift func()) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if l != nil {
@@ -48,7 +48,7 @@ func (t *Table) impose(l *Limits) (lift func()) {
 	}
 }
 
-func (t *Table) imposed() []*Limits {
+func (t *Table) activeLimits() []*Limits {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return slices.Clone(t.limits)
@@ -64,19 +64,21 @@ func (t *Table) neverKept(l *Limits) string {
 	return l.objection
 }
 
-// decision decides which peers may go down at one moment. From its first question until close, no other
-// decision is made, so two lines cannot both take the last peer that a limit allows.
-type decision struct {
-	*play
+// limitDecision decides which peers may go down at one moment. From its first question until close, no other
+// limitDecision is made, so two lines cannot both take the last peer that a limit allows.
+type limitDecision struct {
+	*faultStep
 	hasTurn bool
 	surveys map[*Limits]Survey // so that each decision asks the peers only once
 	// refusal says why the latest answer was no.
 	refusal string
 }
 
-func (p *play) decide() *decision { return &decision{play: p, surveys: map[*Limits]Survey{}} }
+func (p *faultStep) newDecision() *limitDecision {
+	return &limitDecision{faultStep: p, surveys: map[*Limits]Survey{}}
+}
 
-func (d *decision) close() {
+func (d *limitDecision) close() {
 	if d.hasTurn {
 		d.hasTurn = false
 		<-d.turn
@@ -84,40 +86,40 @@ func (d *decision) close() {
 }
 
 // limits waits for the turn of the decision, and returns the limits that apply.
-func (d *decision) limits() []*Limits {
+func (d *limitDecision) limits() []*Limits {
 	if !d.hasTurn {
 		d.turn <- struct{}{}
 		d.hasTurn = true
 	}
-	return d.imposed()
+	return d.activeLimits()
 }
 
 // allows reports whether all limits hold if some peers go down. If a rule cannot be judged, the step fails.
-func (d *decision) allows(victims []string) bool {
+func (d *limitDecision) allows(victims []string) bool {
 	if len(victims) == 0 {
 		return true
 	}
 	limits := d.limits()
-	if !d.fewEnough(limits, victims) {
+	if !d.withinMaxDown(limits, victims) {
 		return false
 	}
 	for _, l := range limits {
-		if l.Keeping != nil && !d.keeps(l, victims) {
+		if l.Keeping != nil && !d.ruleHoldsWithout(l, victims) {
 			return false
 		}
 	}
-	return d.fewEnough(limits, victims) // a step may have taken a peer down while the others answered
+	return d.withinMaxDown(limits, victims) // a step may have taken a peer down while the others answered
 }
 
 // allowsRandom is like allows. Under limits, it also refuses peers that are down already. Otherwise, a
 // single peer would get all faults, and never recover.
-func (d *decision) allowsRandom(faults ...chaos.Fault) bool {
+func (d *limitDecision) allowsRandom(faults ...chaos.Fault) bool {
 	victims := chaos.Down(d.crew.Present(), faults...)
 	if len(victims) == 0 {
 		return true
 	}
 	for _, l := range d.limits() {
-		if down := d.down.peers(l.Recovery); len(phrase.Without(victims, down)) < len(victims) {
+		if down := d.down.downOrRecovering(l.Recovery); len(phrase.Without(victims, down)) < len(victims) {
 			if d.refusal == "" {
 				d.refuse(l, "already down: %s", down)
 			}
@@ -127,9 +129,9 @@ func (d *decision) allowsRandom(faults ...chaos.Fault) bool {
 	return d.allows(victims)
 }
 
-// insist returns the faults if the limits allow them. Otherwise, it notes that, and returns only those that
+// applyLimits returns the faults if the limits allow them. Otherwise, it notes that, and returns only those that
 // take nobody down.
-func (d *decision) insist(faults []chaos.Fault) []chaos.Fault {
+func (d *limitDecision) applyLimits(faults []chaos.Fault) []chaos.Fault {
 	all := d.crew.Present()
 	if d.allows(chaos.Down(all, faults...)) {
 		return faults
@@ -139,16 +141,16 @@ func (d *decision) insist(faults []chaos.Fault) []chaos.Fault {
 		if len(chaos.Down(all, f)) == 0 {
 			harmless = append(harmless, f)
 		} else {
-			d.leaveOut(&d.beyond, f, "would break "+d.refusal)
+			d.skip(&d.overLimit, f, "would break "+d.refusal)
 		}
 	}
 	return harmless
 }
 
-// spare removes from the result of Table.Free the kinds for which a limit has no room.
-func (d *decision) spare(free map[chaos.Kind][]string, kinds []chaos.Kind) {
-	for _, l := range d.imposed() {
-		down := d.down.peers(l.Recovery)
+// dropOverLimit removes from the result of Table.Free the kinds for which a limit has no room.
+func (d *limitDecision) dropOverLimit(free map[chaos.Kind][]string, kinds []chaos.Kind) {
+	for _, l := range d.activeLimits() {
+		down := d.down.downOrRecovering(l.Recovery)
 		for _, k := range kinds {
 			if k.TakesDown() && l.Most != AnyNumber && len(down) >= l.Most {
 				delete(free, k)
@@ -158,7 +160,7 @@ func (d *decision) spare(free map[chaos.Kind][]string, kinds []chaos.Kind) {
 	}
 }
 
-func (d *decision) fewEnough(limits []*Limits, victims []string) bool {
+func (d *limitDecision) withinMaxDown(limits []*Limits, victims []string) bool {
 	for _, l := range limits {
 		if down := d.downWith(l, victims); l.Most != AnyNumber && len(down) > l.Most {
 			d.refuse(l, "%s would be down", down)
@@ -168,8 +170,8 @@ func (d *decision) fewEnough(limits []*Limits, victims []string) bool {
 	return true
 }
 
-// keeps reports whether the rule of some limits holds if the victims go down.
-func (d *decision) keeps(l *Limits, victims []string) bool {
+// ruleHoldsWithout reports whether the rule of some limits holds if the victims go down.
+func (d *limitDecision) ruleHoldsWithout(l *Limits, victims []string) bool {
 	survey, err := d.survey(l)
 	if err != nil {
 		d.fail(err)
@@ -194,20 +196,20 @@ func (d *decision) keeps(l *Limits, victims []string) bool {
 }
 
 // survey asks the peers that are up for the rule of some limits, unless this decision has done so.
-func (d *decision) survey(l *Limits) (_ Survey, err error) {
+func (d *limitDecision) survey(l *Limits) (_ Survey, err error) {
 	if d.surveys[l] == nil {
-		d.surveys[l], err = l.Keeping(d.lasts, phrase.Without(d.crew.Present(), d.down.peers(l.Recovery)))
+		d.surveys[l], err = l.Keeping(d.stepCtx, phrase.Without(d.crew.Present(), d.down.downOrRecovering(l.Recovery)))
 	}
-	return d.surveys[l], cmp.Or(err, context.Cause(d.lasts))
+	return d.surveys[l], cmp.Or(err, context.Cause(d.stepCtx))
 }
 
 // downWith returns the peers that a limit would count as down, together with some victims.
-func (d *decision) downWith(l *Limits, victims []string) []string {
-	down := d.down.peers(l.Recovery)
+func (d *limitDecision) downWith(l *Limits, victims []string) []string {
+	down := d.down.downOrRecovering(l.Recovery)
 	return append(down, phrase.Without(victims, down)...)
 }
 
-func (d *decision) refuse(l *Limits, format string, peers []string) {
+func (d *limitDecision) refuse(l *Limits, format string, peers []string) {
 	const shown = 8
 	if d.refusal = l.Text; len(peers) > 0 {
 		d.refusal += ": " + fmt.Sprintf(format, phrase.JoinFirst(peers, shown, ", "))

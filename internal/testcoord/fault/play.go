@@ -33,60 +33,60 @@ type Span struct {
 // same way, so that a list can repeat random faults.
 type Source interface {
 	// supply begins faults until it has no more, or until ctx ends.
-	supply(ctx context.Context, p *play)
+	supply(ctx context.Context, p *faultStep)
 }
 
-// play is a call of Play.
-type play struct {
+// faultStep is a call of Play.
+type faultStep struct {
 	*Table
 	Span
 	start time.Duration // the time of the run at which the step began
-	// before is how long earlier rounds of the step have lasted. The times of faults include it.
-	before time.Duration
-	lasts  context.Context // ends if faults must be repaired early
-	fail   context.CancelCauseFunc
-	active sync.WaitGroup
+	// earlierRounds is how long earlier rounds of the step have lasted. The times of faults include it.
+	earlierRounds time.Duration
+	stepCtx       context.Context // ends if faults must be repaired early
+	fail          context.CancelCauseFunc
+	active        sync.WaitGroup
 
-	due     int         // how many faults were due and allowed
-	waited  int         // how many faults had to wait for their peers
-	fixed   bool        // whether the source is a List, which promises each of its faults
-	wanted  bool        // whether the step promises a fault
-	named   bool        // as in Random
-	stalled bool        // whether one of the faults is a stall
-	churn   *churning   // nil unless the source is a Churn
-	reached atomic.Bool // whether a fault has reached anything
+	due        int         // how many faults were due and allowed
+	waited     int         // how many faults had to wait for their peers
+	scripted   bool        // whether the source is a List, which promises each of its faults
+	mustInject bool        // whether the step promises a fault
+	named      bool        // as in Random
+	stalled    bool        // whether one of the faults is a stall
+	churn      *churnRun   // nil unless the source is a Churn
+	reached    atomic.Bool // whether a fault has reached anything
 
 	unconnected bool // whether a reset has found no connection
 	awaitedSync bool // whether a disk was failing or slow
 	foundNoData bool // whether a corruption has found nothing to damage
 
 	// The lock of the table guards these fields.
-	faults  []record.TimedFault // those that have begun
-	refused int                 // how many faults limits have prevented
-	refusal string              // why they prevented the latest one
-	beyond  []string            // the faults of a List that would have broken a limit
-	late    []string            // the faults of a List that still waited for their peers when the step ended
-	skipped []string            // the other faults of a List that did not happen
-	// away is the sum of the seconds for which faults had peers before the end of the span. overtime is the sum of
+	faults    []record.TimedFault // those that have begun
+	refused   int                 // how many faults limits have prevented
+	refusal   string              // why they prevented the latest one
+	overLimit []string            // the faults of a List that would have broken a limit
+	late      []string            // the faults of a List that still waited for their peers when the step ended
+	skipped   []string            // the other faults of a List that did not happen
+	// downSeconds is the sum of the seconds for which faults had peers before the end of the span. overtimeSeconds is the sum of
 	// the seconds by which peers came back later than the lengths of their faults say.
-	away, overtime float64
+	downSeconds, overtimeSeconds float64
 }
 
 // Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
 // repairs them at once.
-func (t *Table) Play(ctx context.Context, span Span, source Source) (Outcome, error) {
-	p := &play{Table: t, Span: span, start: t.crew.Now(), before: t.spend(span)}
-	p.lasts, p.fail = context.WithCancelCause(ctx)
+func (t *Table) Play(ctx context.Context, span Span, source Source) (StepResult, error) {
+	p := &faultStep{Table: t, Span: span, start: t.crew.Now(), earlierRounds: t.spend(span)}
+	p.stepCtx, p.fail = context.WithCancelCause(ctx)
 	defer p.fail(nil)
-	defer t.impose(span.Limits)()
-	open, stop := p.beginning()
+	defer t.addLimits(span.Limits)()
+	open, stop := p.injectionContext()
 	defer stop()
 	span.Begun()
 	source.supply(open, p)
 	<-open.Done()
 	p.active.Wait()
-	err := context.Cause(p.lasts)
-	return p.outcome(err, ctx.Err() != nil), err
+	err := context.Cause(p.stepCtx)
+	return p.result(err, ctx.Err() != nil), err
 }
 
 // Spent returns how long the earlier rounds of a step have lasted. The times of a List include that.
@@ -104,32 +104,32 @@ func (t *Table) spend(s Span) time.Duration {
 	return t.spent[s.Place] - s.Length
 }
 
-// beginning returns a context that ends when no more faults may begin.
-func (p *play) beginning() (context.Context, context.CancelFunc) {
+// injectionContext returns a context that ends when no more faults may begin.
+func (p *faultStep) injectionContext() (context.Context, context.CancelFunc) {
 	if p.Gate != nil {
-		return p.Gate.open(p.lasts)
+		return p.Gate.faultContext(p.stepCtx)
 	}
-	return context.WithTimeout(p.lasts, p.Length)
+	return context.WithTimeout(p.stepCtx, p.Length)
 }
 
-func (p *play) elapsed() time.Duration { return p.crew.Now() - p.start }
+func (p *faultStep) elapsed() time.Duration { return p.crew.Now() - p.start }
 
-// until waits until the step has lasted for a time.
-func (p *play) until(ctx context.Context, at time.Duration) error {
+// sleepUntil waits sleepUntil the step has lasted for a time.
+func (p *faultStep) sleepUntil(ctx context.Context, at time.Duration) error {
 	return cmp.Or(ctx.Err(), sleep.For(ctx, at-p.elapsed()))
 }
 
-// cause begins faults, and ends them in the background. It asks for them only when they can begin, and reports
+// injectAllowed begins faults, and ends them in the background. It asks for them only when they can begin, and reports
 // whether it has asked.
-func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) (asked bool) {
+func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecision) []chaos.Fault) (asked bool) {
 	if p.Gate != nil {
-		done, err := p.Gate.gap(ctx)
+		done, err := p.Gate.awaitGap(ctx)
 		if err != nil {
 			return false
 		}
 		defer done()
 	}
-	d := p.decide()
+	d := p.newDecision()
 	allowed := faults(d)
 	if len(allowed) == 0 {
 		p.noteRefusal(d)
@@ -138,14 +138,14 @@ func (p *play) cause(ctx context.Context, faults func(*decision) []chaos.Fault) 
 	defer release()
 	d.close()
 	for _, f := range allowed {
-		p.due, p.wanted = p.due+1, p.wanted || f.Kind != chaos.Sync // a sync is no fault
-		p.causeOne(f)
+		p.due, p.mustInject = p.due+1, p.mustInject || f.Kind != chaos.Sync // a sync is no fault
+		p.injectAndSchedule(f)
 	}
 	return true
 }
 
-// list records a fault that begins.
-func (p *play) list(f chaos.Fault) {
+// recordFault records a fault that begins.
+func (p *faultStep) recordFault(f chaos.Fault) {
 	timed := p.timed(f)
 	p.mu.Lock()
 	p.faults = append(p.faults, timed)
@@ -153,21 +153,21 @@ func (p *play) list(f chaos.Fault) {
 	p.config.Book.Write(record.Change{TimedFaults: record.TypedFaults{timed}})
 }
 
-// leaveOut notes why a fault of a List has not happened, unless the step was cut short.
-func (p *play) leaveOut(reasons *[]string, f chaos.Fault, why string) {
+// skip notes why a fault of a List has not happened, unless the step was cut short.
+func (p *faultStep) skip(reasons *[]string, f chaos.Fault, why string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.fixed && p.lasts.Err() == nil {
+	if p.scripted && p.stepCtx.Err() == nil {
 		*reasons = append(*reasons, fmt.Sprintf("%q %s", p.timed(f), why))
 	}
 }
 
-func (p *play) timed(f chaos.Fault) record.TimedFault {
-	return record.TimedFault{File: p.File, Line: p.Line, At: p.before + f.At, For: f.For}.With(f)
+func (p *faultStep) timed(f chaos.Fault) record.TimedFault {
+	return record.TimedFault{File: p.File, Line: p.Line, At: p.earlierRounds + f.At, For: f.For}.With(f)
 }
 
 // noteRefusal counts a decision that has ended without a fault, if a limit was the reason.
-func (p *play) noteRefusal(d *decision) {
+func (p *faultStep) noteRefusal(d *limitDecision) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if d.refusal != "" {
@@ -178,9 +178,9 @@ func (p *play) noteRefusal(d *decision) {
 // stopGrace is the least time for a stop. A member needs some seconds to leave while it is cut off.
 const stopGrace = 5 * time.Second
 
-// strike begins a fault, and notes if most peers are down then. Churn needs no such note, because its
+// inject begins a fault, and notes if most peers are down then. Churn needs no such note, because its
 // line says how many are.
-func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err error) {
+func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
 	switch {
 	case f.Into == chaos.Stopping:
@@ -190,24 +190,24 @@ func (p *play) strike(ctx context.Context, f chaos.Fault) (end func() error, err
 	default:
 		end, err = p.begin(ctx, f, true)
 	}
-	if p.churn == nil && !p.Deliberate && len(p.imposed()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
+	if p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}
 	return end, err
 }
 
-// check fails the step if a fault has returned an error.
-func (p *play) check(f chaos.Fault, err error) {
+// failOnError fails the step if a fault has returned an error.
+func (p *faultStep) failOnError(f chaos.Fault, err error) {
 	if err != nil {
 		p.fail(fmt.Errorf("%s: %w", p.timed(f), err))
 	}
 }
 
-func (p *play) causeOne(f chaos.Fault) {
-	ctx := context.WithoutCancel(p.lasts) // a fault that has half begun could not be repaired
+func (p *faultStep) injectAndSchedule(f chaos.Fault) {
+	ctx := context.WithoutCancel(p.stepCtx) // a fault that has half begun could not be repaired
 	switch f.Kind {
 	case chaos.Kill, chaos.Stop, chaos.Freeze:
-		p.takeInTurns(ctx, f)
+		p.takeDownWhenIdle(ctx, f)
 	case chaos.Bootstrap:
 		p.stopBootstrap(ctx, f)
 	case chaos.Reset:
@@ -217,23 +217,23 @@ func (p *play) causeOne(f chaos.Fault) {
 	case chaos.Corrupt:
 		p.playCorruption(f)
 	case chaos.Sync:
-		p.list(f)
-		p.check(f, each(f.Peers, p.crew.SyncDisk))
+		p.recordFault(f)
+		p.failOnError(f, each(f.Peers, p.crew.SyncDisk))
 	case chaos.Stall:
-		p.list(f)
+		p.recordFault(f)
 		f.Rule.ID, p.stalled = idOf(p.timed(f)), true
 		end, _ := p.stall(f, func(_, _ string) { p.reached.Store(true) }) // other faults may have killed a peer
 		p.endAfter(f.For, end)
 	default:
-		p.list(f)
+		p.recordFault(f)
 		withID := f
 		withID.Rule.ID = idOf(p.timed(f))
 		if f.Kind.OfNetwork() || len(f.Peers) > 0 {
 			p.reached.Store(true)
 		}
 		release := p.down.hold(chaos.Down(p.crew.Present(), f))
-		end, err := p.strike(ctx, withID)
-		if p.check(f, err); end == nil {
+		end, err := p.inject(ctx, withID)
+		if p.failOnError(f, err); end == nil {
 			release()
 			return
 		}
@@ -253,11 +253,11 @@ func idOf(f record.TimedFault) string {
 }
 
 // endAfter ends a fault in the background, after its length or with the step.
-func (p *play) endAfter(length time.Duration, end func() error) {
+func (p *faultStep) endAfter(length time.Duration, end func() error) {
 	p.played.Add(1)
 	p.active.Go(func() {
 		defer p.played.Add(-1)
-		_ = sleep.For(p.lasts, length)
+		_ = sleep.For(p.stepCtx, length)
 		_ = end() // the peer may have ended
 	})
 }
@@ -265,12 +265,12 @@ func (p *play) endAfter(length time.Duration, end func() error) {
 // List has faults with fixed times. These go on through the rounds of a step.
 type List []chaos.Fault
 
-func (l List) supply(ctx context.Context, p *play) {
-	p.fixed = true
+func (l List) supply(ctx context.Context, p *faultStep) {
+	p.scripted = true
 	byTime := func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) }
 	var moments [][]chaos.Fault // faults with the same time are one decision, as in chaos
 	for _, f := range slices.SortedStableFunc(slices.Values(l), byTime) {
-		switch f.At -= p.before; {
+		switch f.At -= p.earlierRounds; {
 		case f.At < 0 || p.Gate == nil && f.At >= p.Length: // it belongs to another round
 		case len(moments) > 0 && moments[len(moments)-1][0].At == f.At:
 			moments[len(moments)-1] = append(moments[len(moments)-1], f)
@@ -279,10 +279,10 @@ func (l List) supply(ctx context.Context, p *play) {
 		}
 	}
 	for _, faults := range moments {
-		over := p.until(ctx, faults[0].At) != nil && (p.Gate != nil || p.lasts.Err() != nil)
-		if over || !p.cause(ctx, func(d *decision) []chaos.Fault { return d.insist(faults) }) {
+		over := p.sleepUntil(ctx, faults[0].At) != nil && (p.Gate != nil || p.stepCtx.Err() != nil)
+		if over || !p.injectAllowed(ctx, func(d *limitDecision) []chaos.Fault { return d.applyLimits(faults) }) {
 			for _, f := range faults {
-				p.leaveOut(&p.skipped, f, "did not happen: the steps ended before its start time")
+				p.skip(&p.skipped, f, "did not happen: the steps ended before its start time")
 			}
 		}
 	}

@@ -29,8 +29,8 @@ func TestIsWork(t *testing.T) {
 		"an election after a refused request": {events{served, refused, elected}, false, false},
 		"an election after a served request":  {events{refused, served, elected}, false, true},
 	} {
-		var d drawing
-		d.Judged = append(d.Judged, func(e *eventv1.Event) bool { return e == elected })
+		var d randomRun
+		d.CheckedEvents = append(d.CheckedEvents, func(e *eventv1.Event) bool { return e == elected })
 		d.WorkloadRuns = func() bool { return c.workload }
 		var got bool
 		for _, e := range c.events {
@@ -46,10 +46,10 @@ func TestIsWork(t *testing.T) {
 func TestBlindResetIsNotFirst(t *testing.T) {
 	t.Parallel()
 	mayReset := func(reached bool, kinds ...chaos.Kind) bool {
-		d, free := drawing{play: &play{}}, map[chaos.Kind][]string{chaos.Reset: {"alice"}}
+		d, free := randomRun{play: &faultStep{}}, map[chaos.Kind][]string{chaos.Reset: {"alice"}}
 		d.Kinds = kinds
 		d.play.reached.Store(reached)
-		d.spareUnconnected(free)
+		d.dropUnconnectedResets(free)
 		return len(free[chaos.Reset]) > 0
 	}
 	if mayReset(false, chaos.Usual...) {

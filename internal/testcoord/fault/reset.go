@@ -14,26 +14,26 @@ import (
 const resetNeeds = "the peers must have a TCP connection open at that moment"
 
 // beginReset is Begin for a reset.
-func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (Outcome, error) {
+func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (StepResult, error) {
 	ends, err := t.reset(ctx, f, t.nextID(f))
 	switch {
 	case err != nil:
-		return Outcome{}, err
+		return StepResult{}, err
 	case ends == nil:
-		return Outcome{Verdict: empty("no connection to reset; %s", resetNeeds)}, nil
+		return StepResult{Verdict: inconclusive("no connection to reset; %s", resetNeeds)}, nil
 	}
-	return Outcome{Details: []string{fmt.Sprintf("reset a connection between %s and %s", ends[0], ends[1])}}, nil
+	return StepResult{Details: []string{fmt.Sprintf("reset a connection between %s and %s", ends[0], ends[1])}}, nil
 }
 
 // playReset resets a connection, and lists the fault only if it has found one.
-func (p *play) playReset(ctx context.Context, f chaos.Fault) {
+func (p *faultStep) playReset(ctx context.Context, f chaos.Fault) {
 	ends, err := p.reset(ctx, f, idOf(p.timed(f)))
-	if p.check(f, err); ends == nil {
+	if p.failOnError(f, err); ends == nil {
 		p.unconnected = true
-		p.leaveOut(&p.skipped, f, "did not happen: no connection to reset")
+		p.skip(&p.skipped, f, "did not happen: no connection to reset")
 		return
 	}
-	p.list(f)
+	p.recordFault(f)
 	p.reached.Store(true)
 }
 
@@ -42,9 +42,9 @@ func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []str
 	return t.crew.ResetConnection(ctx, f.Rule, network.KeyedRandom(t.config.Seed, id))
 }
 
-// spareUnconnected keeps resets away from the peers that are known to have no connection. If that is unknown,
+// dropUnconnectedResets keeps resets away from the peers that are known to have no connection. If that is unknown,
 // another kind comes first, because a step fails if its only fault finds nothing.
-func (d *drawing) spareUnconnected(free map[chaos.Kind][]string) {
+func (d *randomRun) dropUnconnectedResets(free map[chaos.Kind][]string) {
 	switch {
 	case !slices.Contains(d.Kinds, chaos.Reset):
 	case d.Connected != nil:

@@ -14,59 +14,59 @@ import (
 // This file has the faults of disks, clocks and the bootstrap service. Each of these things is in one state
 // at a time, so its faults form a stack. When the top one ends, the one below applies again.
 
-// thing is the clock of a peer, one of the diskStacks of its disk, or the bootstrap service.
-type thing struct {
+// faultTarget is the clock of a peer, one of the diskStacks of its disk, or the bootstrap service.
+type faultTarget struct {
 	kind chaos.Kind
 	peer string
 }
 
-// stack has the active faults of a thing. The last one applies.
-type stack struct {
+// faultStack has the active faults of a thing. The last one applies.
+type faultStack struct {
 	// turn is held during a change, which may take time. Waiting for a mutex would stop virtual time.
 	turn   chan struct{}
-	layers []*layer // changed with turn and with the lock of the table
-	syncs  int      // changed with turn; see creditSyncs
+	layers []*stackedFault // changed with turn and with the lock of the table
+	syncs  int             // changed with turn; see creditSyncs
 }
 
-// layer is a fault in a stack.
-type layer struct {
+// stackedFault is a fault in a stack.
+type stackedFault struct {
 	chaos.Fault
 	played bool
 	hit    sync.Map // the peers at which it has hit a sync
 }
 
 // intact is the state of a thing without faults.
-var intact = &layer{Fault: chaos.Fault{State: chaos.Intact}}
+var intact = &stackedFault{Fault: chaos.Fault{State: chaos.Intact}}
 
-func top(layers []*layer) *layer {
+func top(layers []*stackedFault) *stackedFault {
 	if len(layers) == 0 {
 		return intact
 	}
 	return layers[len(layers)-1]
 }
 
-// things returns what a fault hits. The repair of a disk covers all its stacks.
-func (l *layer) things() (all []thing) {
+// targets returns what a fault hits. The repair of a disk covers all its stacks.
+func (l *stackedFault) targets() (all []faultTarget) {
 	kinds := []chaos.Kind{l.Kind}
 	switch {
 	case l.Kind == chaos.Bootstrap:
-		return []thing{{kind: l.Kind}}
+		return []faultTarget{{kind: l.Kind}}
 	case l.Kind == chaos.Disk && l.State == chaos.Intact:
 		kinds = diskStacks
 	}
 	for _, name := range l.Peers {
 		for _, kind := range kinds {
-			all = append(all, thing{kind, name})
+			all = append(all, faultTarget{kind, name})
 		}
 	}
 	return all
 }
 
 // push puts a fault on the stack of each thing that it hits. A fault without a length replaces the stack.
-func (t *Table) push(ctx context.Context, l *layer) (end func() error, err error) {
-	things := l.things()
-	err = each(things, func(of thing) error {
-		return t.change(ctx, of, func(layers []*layer) []*layer {
+func (t *Table) push(ctx context.Context, l *stackedFault) (end func() error, err error) {
+	things := l.targets()
+	err = each(things, func(of faultTarget) error {
+		return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault {
 			if l.For == 0 {
 				layers = nil
 			}
@@ -74,19 +74,19 @@ func (t *Table) push(ctx context.Context, l *layer) (end func() error, err error
 		})
 	})
 	return func() error {
-		return each(things, func(of thing) error {
-			return t.remove(context.WithoutCancel(ctx), of, func(other *layer) bool { return other == l })
+		return each(things, func(of faultTarget) error {
+			return t.remove(context.WithoutCancel(ctx), of, func(other *stackedFault) bool { return other == l })
 		})
 	}, err
 }
 
 // remove ends some faults of a thing.
-func (t *Table) remove(ctx context.Context, of thing, match func(*layer) bool) error {
-	return t.change(ctx, of, func(layers []*layer) []*layer { return slices.DeleteFunc(layers, match) })
+func (t *Table) remove(ctx context.Context, of faultTarget, match func(*stackedFault) bool) error {
+	return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault { return slices.DeleteFunc(layers, match) })
 }
 
 // change edits a stack, and applies its new top. If that fails, the stack gains nothing.
-func (t *Table) change(ctx context.Context, of thing, edit func([]*layer) []*layer) (err error) {
+func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stackedFault) []*stackedFault) (err error) {
 	s := t.lock(of)
 	defer func() { <-s.turn }()
 	layers := edit(slices.Clone(s.layers))
@@ -102,7 +102,7 @@ func (t *Table) change(ctx context.Context, of thing, edit func([]*layer) []*lay
 	return err
 }
 
-func (t *Table) apply(ctx context.Context, of thing, was, l *layer) error {
+func (t *Table) apply(ctx context.Context, of faultTarget, was, l *stackedFault) error {
 	switch of.kind {
 	case chaos.Failing, chaos.Slow:
 		return t.applySyncFault(of, was, l)
@@ -116,11 +116,11 @@ func (t *Table) apply(ctx context.Context, of thing, was, l *layer) error {
 }
 
 // lock returns the stack of a thing. The caller has its turn, and must free it.
-func (t *Table) lock(of thing) *stack {
+func (t *Table) lock(of faultTarget) *faultStack {
 	t.mu.Lock()
 	s := t.stacks[of]
 	if s == nil {
-		s = &stack{turn: make(chan struct{}, 1)}
+		s = &faultStack{turn: make(chan struct{}, 1)}
 		t.stacks[of] = s
 	}
 	t.mu.Unlock()
@@ -129,7 +129,7 @@ func (t *Table) lock(of thing) *stack {
 	return s
 }
 
-func (t *Table) set(s *stack, layers []*layer) {
+func (t *Table) set(s *faultStack, layers []*stackedFault) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	s.layers = layers
@@ -137,8 +137,8 @@ func (t *Table) set(s *stack, layers []*layer) {
 
 // Forget empties the stacks of some peers, because a step has repaired their disks or clocks in passing.
 func (t *Table) Forget(kind chaos.Kind, names []string) {
-	repair := &layer{Fault: chaos.Fault{Kind: kind, Peers: names, State: chaos.Intact}}
-	for _, of := range repair.things() {
+	repair := &stackedFault{Fault: chaos.Fault{Kind: kind, Peers: names, State: chaos.Intact}}
+	for _, of := range repair.targets() {
 		s := t.lock(of)
 		t.set(s, nil)
 		<-s.turn
@@ -147,7 +147,7 @@ func (t *Table) Forget(kind chaos.Kind, names []string) {
 
 // restoreClock gives the new process of a peer the wrong clock of its old one.
 func (t *Table) restoreClock(ctx context.Context, name string) error {
-	of := thing{chaos.Clock, name}
+	of := faultTarget{chaos.Clock, name}
 	s := t.lock(of)
 	defer func() { <-s.turn }()
 	if len(s.layers) == 0 || !t.crew.Runs(name) { // a corrupted peer may stay down
@@ -156,12 +156,12 @@ func (t *Table) restoreClock(ctx context.Context, name string) error {
 	return t.apply(ctx, of, intact, top(s.layers))
 }
 
-func (s *stack) timed() bool {
-	return s != nil && slices.ContainsFunc(s.layers, func(l *layer) bool { return l.For > 0 })
+func (s *faultStack) timed() bool {
+	return s != nil && slices.ContainsFunc(s.layers, func(l *stackedFault) bool { return l.For > 0 })
 }
 
-// timed reports whether a thing has a fault that will end by itself.
-func (t *Table) timed(of thing) bool {
+// hasTimedFault reports whether a thing has a fault that will end by itself.
+func (t *Table) hasTimedFault(of faultTarget) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.stacks[of].timed()
@@ -172,7 +172,7 @@ func (t *Table) timed(of thing) bool {
 func (t *Table) Pending() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*stack).timed)
+	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*faultStack).timed)
 }
 
 // each calls a function for each peer or thing, and returns all errors.

@@ -9,13 +9,13 @@ import (
 )
 
 // beginStall is Begin for a stall.
-func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
+func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (StepResult, error) {
 	type pause struct{ peer, site string }
 	pauses := make(chan pause, len(f.Peers))
 	f.At = t.crew.Now()
 	end, err := t.stall(f, func(peer, site string) { pauses <- pause{peer, site} })
 	if t.EndLater(f.For, end); err != nil {
-		return Outcome{}, err
+		return StepResult{}, err
 	}
 	begun()
 	lasts, stop := context.WithTimeout(ctx, f.For)
@@ -27,12 +27,12 @@ func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (Ou
 			sites[p.peer] = p.site
 		case <-lasts.Done():
 			if ctx.Err() != nil {
-				return Outcome{}, context.Cause(ctx)
+				return StepResult{}, context.Cause(ctx)
 			}
-			return stallOutcome(f.Peers, sites), nil
+			return stallResult(f.Peers, sites), nil
 		}
 	}
-	return stallOutcome(f.Peers, sites), nil
+	return stallResult(f.Peers, sites), nil
 }
 
 // stall begins a stall at each peer of a fault, and returns an error for those that do not run. The key

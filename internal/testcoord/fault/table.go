@@ -70,24 +70,24 @@ type Config struct {
 
 // Table has the active faults of a run. It is safe for concurrent use.
 type Table struct {
-	crew   Crew
-	config Config
-	claims *claims
-	down   *downtime
-	turn   chan struct{}   // held by a decision, which may take time
-	timers sync.WaitGroup  // of the suite's faults
-	open   context.Context // ends with Close
-	close  context.CancelFunc
-	played atomic.Int64 // the active faults of Play that take no peer away
-	stalls atomic.Int64 // the active stalls
-	ending atomic.Int64 // the peers that restore has yet to bring back
-	latest sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
-	zeros  sync.Map     // the IDs of faults of size 0, which the network does not know
+	crew           Crew
+	config         Config
+	claims         *peerClaims
+	down           *downTracker
+	turn           chan struct{}   // held by a decision, which may take time
+	timers         sync.WaitGroup  // of the suite's faults
+	open           context.Context // ends with Close
+	close          context.CancelFunc
+	played         atomic.Int64 // the active faults of Play that take no peer away
+	stalls         atomic.Int64 // the active stalls
+	ending         atomic.Int64 // the peers that restore has yet to bring back
+	latestTakedown sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
+	zeroSizeIDs    sync.Map     // the IDs of faults of size 0, which the network does not know
 
 	corrupted sync.Map // the peers at which a fault has damaged data
 
 	mu     sync.Mutex
-	stacks map[thing]*stack               // guarded by mu
+	stacks map[faultTarget]*faultStack    // guarded by mu
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
 	rounds map[string]int                 // guarded by mu; see nextID
 	limits []*Limits                      // guarded by mu; of the running calls of Play
@@ -98,7 +98,7 @@ func New(crew Crew, config Config) *Table {
 	t := &Table{
 		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
 		down:   newDowntime(crew),
-		stacks: map[thing]*stack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
+		stacks: map[faultTarget]*faultStack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())
 	return t
@@ -112,7 +112,7 @@ func (t *Table) Close() {
 
 // Begin begins a fault of the suite. If it has a length, it ends by itself. A stall takes effect later, so
 // Begin calls begun, and then waits until each peer has paused a goroutine, or until the stall is over.
-func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome, error) {
+func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (StepResult, error) {
 	switch f.Kind {
 	case chaos.Stall:
 		return t.beginStall(ctx, f, begun)
@@ -123,16 +123,16 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (Outcome
 	case chaos.Corrupt:
 		return t.beginCorruption(f)
 	case chaos.Sync:
-		return Outcome{}, each(f.Peers, t.crew.SyncDisk)
+		return StepResult{}, each(f.Peers, t.crew.SyncDisk)
 	case "": // its size is 0
-		t.zeros.Store(f.Rule.ID, true)
-		return Outcome{}, nil
+		t.zeroSizeIDs.Store(f.Rule.ID, true)
+		return StepResult{}, nil
 	case chaos.Kill, chaos.Stop, chaos.Freeze:
 		for _, name := range f.Peers {
-			t.latest.Store(name, &f)
+			t.latestTakedown.Store(name, &f)
 		}
 	}
-	var out Outcome
+	var out StepResult
 	var end func() error
 	var err error
 	if f.Into != "" {
@@ -167,7 +167,7 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	defer t.ending.Add(-1)
 	defer t.Changing(nil)()
 	switch runs := t.crew.Runs(name); {
-	case !t.latest.CompareAndDelete(name, after):
+	case !t.latestTakedown.CompareAndDelete(name, after):
 	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
 		err = t.crew.Resume(t.open, name, 0)
 	case after.Kind != chaos.Freeze && !runs:
@@ -184,7 +184,7 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 // CancelRestore cancels the return of peers from earlier faults of the suite.
 func (t *Table) CancelRestore(names []string) {
 	for _, name := range names {
-		t.latest.Delete(name)
+		t.latestTakedown.Delete(name)
 	}
 }
 
@@ -195,7 +195,7 @@ func (t *Table) Heal(ctx context.Context, links [][2]string) error { return t.cr
 // HealFault ends the fault of the network with an ID.
 func (t *Table) HealFault(ctx context.Context, id string) error {
 	err := t.crew.HealFault(ctx, id)
-	if _, zero := t.zeros.LoadAndDelete(id); zero {
+	if _, zero := t.zeroSizeIDs.LoadAndDelete(id); zero {
 		return nil
 	}
 	return err
@@ -223,7 +223,7 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	case chaos.Router:
 		return nil, each(f.Peers, func(name string) error { return t.crew.ResetRouter(ctx, name, f.Action) })
 	case chaos.Disk, chaos.Clock, chaos.Bootstrap:
-		return t.push(ctx, &layer{Fault: f, played: played})
+		return t.push(ctx, &stackedFault{Fault: f, played: played})
 	}
 	due := time.Now().Add(f.For)
 	f.Rule.For = f.For // the network ends the rule by itself, also at a peer that is frozen by then
@@ -248,8 +248,8 @@ func (t *Table) UseAny(ctx context.Context, names []string, n int) (taken []stri
 	return t.claims.useAny(ctx, names, n)
 }
 
-// mostPlayed limits the faults of Play that are active at once. A peer takes only 256.
-const mostPlayed = 50
+// maxActiveFaults limits the faults of Play that are active at once. A peer takes only 256.
+const maxActiveFaults = 50
 
 // Free returns, for each kind, the peers that a random fault can hit now.
 func (t *Table) Free() map[chaos.Kind][]string {
@@ -261,7 +261,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 	free := map[chaos.Kind][]string{}
 	for _, k := range slices.Concat(chaos.All, chaos.DiskKinds) {
 		switch {
-		case k.OfNetwork() && t.played.Load() < mostPlayed, k == chaos.Bootstrap && t.claims.free(theBootstrap):
+		case k.OfNetwork() && t.played.Load() < maxActiveFaults, k == chaos.Bootstrap && t.claims.free(bootstrapClaim):
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed
@@ -269,7 +269,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 			k == chaos.Corrupt:
 			free[k] = awake
 		case k == chaos.Disk, k == chaos.Failing, k == chaos.Slow, k == chaos.Clock:
-			free[k] = only(awake, func(name string) bool { return !t.timed(thing{k, name}) })
+			free[k] = only(awake, func(name string) bool { return !t.hasTimedFault(faultTarget{k, name}) })
 		}
 	}
 	return free

@@ -52,11 +52,11 @@ func (c *Coordinator) nothingFailed() bool {
 }
 
 // applyFaultResult makes the outcome of faults the result of the step.
-func (f *stepRunner) applyFaultResult(out fault.Outcome, err error) error {
+func (f *stepRunner) applyFaultResult(out fault.StepResult, err error) error {
 	for _, detail := range out.Details {
 		f.trace.Detail("%s", detail)
 	}
-	f.warn(out.Gaps)
+	f.warn(out.Warnings)
 	if out.Verdict != nil {
 		return f.applyVerdict(*out.Verdict)
 	}

@@ -1,0 +1,103 @@
+package fault
+
+import (
+	"fmt"
+
+	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/record"
+)
+
+// StepResult is what the faults of a step have achieved.
+type StepResult struct {
+	// Faults are those that Play has begun.
+	Faults []record.TimedFault
+	// Details are lines for the report of the step.
+	Details []string
+	// Warnings are the faults of a List that did not happen, unless Verdict names them.
+	Warnings []record.Warning
+	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
+	// over an error.
+	Verdict *record.Verdict
+	// Reached is set for a fault of the suite that only later steps can put to the test. It returns the peers at
+	// which the fault has hit a sync so far.
+	Reached func() []string
+}
+
+// stallNeeds explains why a stall may pause nothing.
+const stallNeeds = "a stall takes effect only at a lock or file write, so run a workload during the stall"
+
+// inconclusive returns the verdict on faults that have put nothing to the test.
+func inconclusive(format string, args ...any) *record.Verdict {
+	return new(record.Inconclusive.Verdict(format, args...))
+}
+
+// skippedVerdict returns the verdict on a List that has left out faults for some reasons.
+func skippedVerdict(result record.Result, reasons []string) *record.Verdict {
+	const shown = 8
+	return &record.Verdict{Result: result, Summary: reasons[0], Details: phrase.FirstLines(reasons[1:], shown)}
+}
+
+// result judges a play that is over. interrupted is set if the step was ended from outside.
+func (p *faultStep) result(err error, interrupted bool) StepResult {
+	out, neverKept := StepResult{Faults: p.faults}, p.neverKept(p.Limits)
+	for _, why := range p.skipped {
+		out.Warnings = append(out.Warnings, record.Warning{Kind: record.Unapplied, Text: why})
+	}
+	switch {
+	case len(p.overLimit) > 0 && (err == nil || interrupted):
+		out.Verdict = skippedVerdict(record.Undecided, p.overLimit)
+	case err != nil:
+	case len(p.late) > 0:
+		out.Verdict = skippedVerdict(record.Inconclusive, p.late)
+	case (p.mustInject || p.refused > 0) && !p.reached.Load():
+		out.Verdict = p.noFaultVerdict()
+	case len(p.skipped) > 0 && !p.reached.Load():
+		out.Warnings, out.Verdict = nil, skippedVerdict(record.Inconclusive, p.skipped)
+	case neverKept != "":
+		out.Verdict = inconclusive("no peer could be taken down because of %s", neverKept)
+	case p.churn != nil:
+		p.churn.compareWithSchedule(&out)
+	case p.refused > 0:
+		prevented := phrase.Counted(p.refused, "fault")
+		out.Details = []string{fmt.Sprintf("limits prevented %s, most recently because of %s", prevented, p.refusal)}
+	}
+	return out
+}
+
+// noFaultVerdict returns the verdict on a play in which no fault has reached anything.
+func (p *faultStep) noFaultVerdict() *record.Verdict {
+	peers := "its peers"
+	switch {
+	case p.refused > 0:
+		return inconclusive("no fault was injected, because of %s", p.refusal)
+	case p.churn != nil:
+		return p.churn.noDepartureVerdict()
+	case p.stalled:
+		return inconclusive("no fault was injected: stalls paused no goroutine; %s", stallNeeds)
+	case p.unconnected:
+		return inconclusive("no fault was injected: resets found no connection; %s", resetNeeds)
+	case p.awaitedSync:
+		return inconclusive("no fault was injected: failing or slow disks got no sync; %s", SyncNeeds)
+	case p.foundNoData:
+		return inconclusive("no fault was injected: there was no data to corrupt; %s", corruptNeeds)
+	case p.named:
+		peers = `the peers after "at"`
+	}
+	return inconclusive(`no fault was injected: %s were down or running commands, or the "when" trigger never fired`, peers)
+}
+
+// stallResult judges a stall of the suite. sites says where its peers have paused.
+func stallResult(peers []string, sites map[string]string) (out StepResult) {
+	var idle []string
+	for _, name := range peers {
+		if site, ok := sites[name]; ok {
+			out.Details = append(out.Details, name+" pauses in "+site)
+		} else {
+			idle = append(idle, name)
+		}
+	}
+	if len(idle) > 0 {
+		out.Verdict = inconclusive("the stall paused no goroutine of %s; %s", phrase.List(idle), stallNeeds)
+	}
+	return out
+}

@@ -1,0 +1,151 @@
+package fault
+
+import (
+	"context"
+	"time"
+
+	"peerlab.example/peerlab/internal/chaos"
+	"peerlab.example/peerlab/internal/lib/sleep"
+)
+
+// This file has the timed faults that take a peer away. They wait until no step uses it.
+
+// takeDownWhenIdle ends or freezes each peer of a fault in its turn. The peers that need not wait are listed together.
+func (p *faultStep) takeDownWhenIdle(ctx context.Context, f chaos.Fault) {
+	together := f
+	together.Peers = nil
+	for _, name := range f.Peers {
+		one := f
+		one.Peers = []string{name}
+		if p.whenPeerIdle(one, name, func() { p.failOnError(one, p.takeDownAndRestore(ctx, one, name)) }) {
+			together.Peers = append(together.Peers, name)
+		}
+	}
+	if len(together.Peers) > 0 {
+		p.recordFault(together)
+	}
+}
+
+// stopBootstrap stops the bootstrap service for the length of a fault.
+func (p *faultStep) stopBootstrap(ctx context.Context, f chaos.Fault) {
+	atOnce := p.whenPeerIdle(f, bootstrapClaim, func() {
+		end, err := p.begin(ctx, f, true)
+		p.failOnError(f, err)
+		_ = sleep.For(p.stepCtx, f.For) // start it in any case
+		p.failOnError(f, end())
+	})
+	if atOnce {
+		p.recordFault(f)
+	}
+}
+
+// whenPeerIdle calls do in the background, when no step uses a peer. The peer is not hit if a step keeps it to the
+// end, or has ended or frozen it, or if the limits no longer allow it after the wait. It counts as down
+// from now on. If the fault begins at once, the caller lists it.
+func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce bool) {
+	awake := func() bool { return name == bootstrapClaim || p.crew.Awake(name) }
+	take, waits := p.claims.want(name)
+	atOnce = !waits && awake()
+	if waits {
+		p.waited++
+	}
+	back, over := func() {}, func() {}
+	if name != bootstrapClaim {
+		back = p.down.hold([]string{name})
+	}
+	if p.churn == nil { // under churn, there may be no moment at which all peers are back
+		over = p.claims.await(name)
+	}
+	p.active.Go(func() {
+		defer over()
+		defer back()
+		open, stop := p.stepCtx, func() {}
+		if p.Gate == nil {
+			open, stop = context.WithTimeout(p.stepCtx, max(p.Length-p.elapsed(), Tick))
+		}
+		defer stop()
+		release, err := take(open)
+		if err != nil {
+			p.skip(&p.late, f, "did not happen: a command or another fault kept "+name+" busy until the block ended")
+			return
+		}
+		defer release()
+		if !awake() {
+			p.skip(&p.skipped, f, "did not happen: "+name+" was down or frozen")
+			return
+		}
+		if waits && name != bootstrapClaim && !p.stillAllows(f) {
+			return
+		}
+		if !atOnce {
+			p.recordFault(f)
+		}
+		p.reached.Store(true)
+		do()
+	})
+	return atOnce
+}
+
+// stillAllows decides again about a fault that has waited for its peer.
+func (p *faultStep) stillAllows(f chaos.Fault) bool {
+	d := p.newDecision()
+	defer d.close()
+	defer p.noteRefusal(d)
+	return len(d.applyLimits([]chaos.Fault{f})) > 0
+}
+
+// takeDownAndRestore ends or freezes a peer for the length of a fault, and brings it back.
+func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name string) error {
+	began := p.elapsed()
+	extra := max(0, p.Length-began) // other faults may keep it from becoming ready
+	if f.Kind != chaos.Freeze {
+		for _, kind := range append([]chaos.Kind{chaos.Clock}, diskStacks...) { // many programs do not start without their disk
+			_ = p.remove(ctx, faultTarget{kind, name}, func(l *stackedFault) bool { return l.played })
+		}
+	}
+	defer p.crew.Away(name)()
+	if _, err := p.inject(ctx, f); err != nil {
+		return err
+	}
+	if f.Kind == chaos.Freeze {
+		return p.crew.Resume(p.stepCtx, name, f.For)
+	}
+	pause := f.For
+	if f.Kind == chaos.Stop || f.Into == chaos.Stopping { // its goodbye is part of the length
+		pause -= p.elapsed() - began
+	}
+	_ = sleep.For(p.stepCtx, pause) // bring it back in any case
+	defer p.countDowntime(began, f.For)
+	if f.AsNew {
+		p.Forget(chaos.Disk, f.Peers)
+		if err := p.crew.Wipe(name); err != nil {
+			return err
+		}
+	}
+	if err := p.relocate(f, name); err != nil {
+		return err
+	}
+	if err := p.restart(ctx, f, name, extra); err != nil {
+		return err
+	}
+	return p.restoreClock(ctx, name)
+}
+
+// restart starts a peer that a fault has ended. If the fault interrupts that start, a second one follows at once.
+func (p *faultStep) restart(ctx context.Context, f chaos.Fault, name string, extra time.Duration) error {
+	if f.Into == chaos.Starting && p.stepCtx.Err() == nil {
+		if hit, err := p.interruptTimed(ctx, f, name); err != nil || !hit {
+			return err
+		}
+	}
+	return p.crew.Revive(p.stepCtx, name, extra)
+}
+
+// countDowntime counts a peer that has just come back. Its fault began at a time, and had a length.
+func (p *faultStep) countDowntime(began, length time.Duration) {
+	now := p.elapsed()
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.downSeconds += max(0, min(now, p.Length)-began).Seconds()
+	p.overtimeSeconds += (now - began - length).Seconds()
+}
