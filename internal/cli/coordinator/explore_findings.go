@@ -86,8 +86,8 @@ func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *sea
 		f.print([]string{fmt.Sprintf("true in %d of %s: %s:%d: %s", s.Runs, phrase.Counted(found.Runs, "seed"), s.File, s.Line, s.Text)})
 	}
 	f.showTotals(found)
-	if found.Starved() {
-		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Empty/found.Runs, f.inconclusiveAdvice(found))
+	if found.OftenInconclusive() {
+		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Inconclusive/found.Runs, f.inconclusiveAdvice(found))
 	}
 	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards leave gaps
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
@@ -111,8 +111,8 @@ func describeCounts(found *explore.Findings) string {
 	if found.Failed > 0 {
 		line += fmt.Sprintf(", %d failed in %s", found.Failed, phrase.Counted(len(found.Groups), "way"))
 	}
-	if found.Empty > 0 {
-		line += fmt.Sprintf(", %d with nothing to judge", found.Empty)
+	if found.Inconclusive > 0 {
+		line += fmt.Sprintf(", %d with nothing to judge", found.Inconclusive)
 	}
 	if found.Undecided > 0 {
 		line += fmt.Sprintf(", %d undecided", found.Undecided)
@@ -125,7 +125,7 @@ func describeCounts(found *explore.Findings) string {
 
 // inconclusiveAdvice says how more seeds can get a verdict.
 func (f *exploreCommand) inconclusiveAdvice(found *explore.Findings) string {
-	if len(f.explore.Suite.Chaos) == 0 || !found.Hindered() {
+	if len(f.explore.Suite.Chaos) == 0 || !found.InconclusiveFailedRun() {
 		return "coverage is lower than the seed count suggests"
 	}
 	return `if the faults prevent progress, run chaos for longer, or limit it with "longest" or "at most 1 down"`

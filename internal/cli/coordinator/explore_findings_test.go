@@ -27,7 +27,7 @@ func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
 	t.Parallel()
 	var f exploreCommand
 	f.explore.Suite = &suite.Suite{Chaos: []*suite.Step{{}}}
-	if got := f.inconclusiveAdvice(&explore.Findings{Runs: 4, Empty: 3}); strings.Contains(got, "chaos") {
+	if got := f.inconclusiveAdvice(&explore.Findings{Runs: 4, Inconclusive: 3}); strings.Contains(got, "chaos") {
 		t.Errorf("got the advice %q, want none about chaos", got)
 	}
 }

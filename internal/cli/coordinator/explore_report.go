@@ -82,7 +82,7 @@ func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *search
 	return &searchResult{
 		Format: searchFormat, Verdict: verdict(!found.OK(), cut), Suite: of.Name, File: of.File, Version: daemon.VersionLine(),
 		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
-		Runs: found.Runs, Failed: found.Failed, Empty: found.Empty, Undecided: found.Undecided,
+		Runs: found.Runs, Failed: found.Failed, Empty: found.Inconclusive, Undecided: found.Undecided,
 		Failures: []*searchFailure{}, Sometimes: append([]*explore.Sometimes{}, found.Sometimes...), // never null
 		Totals: found.Totals,
 	}
@@ -143,7 +143,7 @@ func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 			add(s.Place, s.Text, "", fmt.Sprintf("true in %d of %s", s.Runs, runs))
 		}
 	}
-	for _, g := range r.Gaps {
+	for _, g := range r.Warnings {
 		add(g.Place, warningTitle(g), "", howOften(g, r.Runs), exampleOf(g))
 	}
 	why := r.Error
@@ -158,7 +158,7 @@ func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 func (f *exploreCommand) writeReports(r *searchResult) error {
 	run := r.asRun(f.real.runnerName, f.began)
 	f.github.addRun(run)
-	for _, g := range r.Gaps {
+	for _, g := range r.Warnings {
 		f.github.warn(cmp.Or(g.File, r.File), g.Line, warningTitle(g), howOften(g, r.Runs), exampleOf(g))
 	}
 	return errors.Join(f.writeVerdicts(r, run), f.writePages(r, run))

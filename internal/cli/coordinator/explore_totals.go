@@ -17,7 +17,7 @@ import (
 // showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
 func (f *exploreCommand) showTotals(found *explore.Findings) {
 	shown := map[string]bool{} // all parts of a graph have its gaps
-	for _, g := range found.Totals.Gaps {
+	for _, g := range found.Totals.Warnings {
 		if whole, ok := graphOf(g.Measure); ok {
 			if shown[whole+" "+g.Example] {
 				continue
@@ -46,7 +46,7 @@ func graphOf(name string) (graph string, ok bool) {
 }
 
 // howOften returns, for example, "3 of 10 seeds, 15 times".
-func howOften(g explore.GapSum, runs int) string {
+func howOften(g explore.WarningSum, runs int) string {
 	text := fmt.Sprintf("%d of %s", g.Runs, phrase.Counted(runs, "seed"))
 	if g.Count > g.Runs {
 		text += fmt.Sprintf(", %d times", g.Count)
@@ -54,10 +54,10 @@ func howOften(g explore.GapSum, runs int) string {
 	return text
 }
 
-func exampleOf(g explore.GapSum) string { return fmt.Sprintf("seed %d: %s", g.Seed, g.Example) }
+func exampleOf(g explore.WarningSum) string { return fmt.Sprintf("seed %d: %s", g.Seed, g.Example) }
 
 // warningTitle names a sum of gaps in reports. It has no numbers, so that CI tools can compare searches.
-func warningTitle(g explore.GapSum) string {
+func warningTitle(g explore.WarningSum) string {
 	return fmt.Sprintf("warning (%s): %s", g.Kind, cmp.Or(g.Text, "the run"))
 }
 

@@ -39,10 +39,10 @@ func (e *explorer) weakened(faults []record.TimedFault, to chaos.Class) (weaker 
 }
 
 // classify weakens the shrunk faults as far as the failure remains, and sets the class that it needs.
-func (s *shrinking) classify(ctx context.Context) {
+func (s *shrinker) classify(ctx context.Context) {
 	for _, to := range []chaos.Class{chaos.GracefulStop, chaos.PowerLoss} {
 		if s.classOf(s.Faults) > to && s.fails(ctx, s.weakened(s.Faults, to)) {
-			fewer(ctx, s.Faults, s.fails)
+			dropFaults(ctx, s.Faults, s.fails)
 		}
 	}
 	class := s.classOf(s.Faults)
@@ -85,7 +85,7 @@ func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Cl
 		g := new(*known[0])
 		s := e.newShrinking(g, run, known)
 		s.passed = passed
-		run.Faults = e.weakened(e.unexplained(run.Faults, known, class), class)
+		run.Faults = e.weakened(e.withoutKnownCauses(run.Faults, known, class), class)
 		if e.classOf(run.Faults) != class || !s.needsClass(ctx, run.Faults, class) {
 			continue
 		}
@@ -102,28 +102,28 @@ func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Cl
 }
 
 // needsClass reports whether the suite fails with some faults of a class, but not with weaker ones.
-func (s *shrinking) needsClass(ctx context.Context, faults []record.TimedFault, class chaos.Class) bool {
+func (s *shrinker) needsClass(ctx context.Context, faults []record.TimedFault, class chaos.Class) bool {
 	if !s.fails(ctx, faults) {
 		return false
 	}
 	return class == chaos.NoFault || !s.fails(ctx, s.weakened(faults, class-1)) && ctx.Err() == nil
 }
 
-// unexplained leaves out the faults that resemble those of a known failure below a class. If a stop
+// withoutKnownCauses leaves out the faults that resemble those of a known failure below a class. If a stop
 // of alice is enough, her kills would show that failure again, and hide what a kill of bob does.
-func (e *explorer) unexplained(faults []record.TimedFault, known []*Group, class chaos.Class) []record.TimedFault {
+func (e *explorer) withoutKnownCauses(faults []record.TimedFault, known []*Group, class chaos.Class) []record.TimedFault {
 	for _, g := range known {
 		for _, cause := range g.Shrunk.Faults {
 			if g.Shrunk.Needs < class {
-				faults = without(faults, cause.Fault)
+				faults = withoutSimilar(faults, cause.Fault)
 			}
 		}
 	}
 	return faults
 }
 
-// without removes the faults of the same kind as cause from its peers. Kills and stops count as one kind.
-func without(faults []record.TimedFault, cause chaos.Fault) (rest []record.TimedFault) {
+// withoutSimilar removes the faults of the same kind as cause from its peers. Kills and stops count as one kind.
+func withoutSimilar(faults []record.TimedFault, cause chaos.Fault) (rest []record.TimedFault) {
 	ends := func(k chaos.Kind) bool { return k == chaos.Kill || k == chaos.Stop }
 	for _, timed := range faults {
 		f := timed.Fault

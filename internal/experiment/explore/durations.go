@@ -19,8 +19,8 @@ type Duration struct {
 // ShortestWait is the least time that an expectation must have waited in some run to be worth showing.
 const ShortestWait = record.Number(time.Millisecond)
 
-// pooled has the values of a measure or a waiting time from all runs.
-type pooled struct {
+// pooledValues has the values of a measure or a waiting time from all runs.
+type pooledValues struct {
 	Name string `json:"name"`
 	record.Display
 	// Unit is empty for waiting times. Older shards have only Rate.
@@ -31,7 +31,7 @@ type pooled struct {
 }
 
 // duration returns the summary. ok is false for a waiting time that is too short to show.
-func (p *pooled) duration() (d Duration, ok bool) {
+func (p *pooledValues) duration() (d Duration, ok bool) {
 	d = Duration{record.Measure{Name: p.Name, Unit: cmp.Or(p.Unit, record.Nanoseconds), Summary: p.Counts.Summary()}, p.Without}
 	d.Display = p.Display
 	return d, p.Unit != "" || d.Max >= ShortestWait
@@ -40,7 +40,7 @@ func (p *pooled) duration() (d Duration, ok bool) {
 // measure adds the measures and the waiting times of a run. The lock is held.
 func (e *explorer) measure(r *record.Run) {
 	for _, m := range r.Measures {
-		one := &pooled{Name: "measure " + m.Name, Display: m.Display, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
+		one := &pooledValues{Name: "measure " + m.Name, Display: m.Display, Unit: cmp.Or(m.Unit, record.Unitless), Counts: measure.TallyOf(m)}
 		if m.Count == 0 {
 			one.Without = 1
 		}
@@ -48,16 +48,16 @@ func (e *explorer) measure(r *record.Run) {
 	}
 	whole := measure.New("the whole run", record.Nanoseconds, []record.Sample{record.DurationSample("", 0, lastStep(r))})
 	for _, m := range append(waitsByLine(r), whole) {
-		e.addPooled(&pooled{Name: m.Name, Counts: measure.TallyOf(m)})
+		e.addPooled(&pooledValues{Name: m.Name, Counts: measure.TallyOf(m)})
 	}
 }
 
 // addPooled adds the values of a run or a shard. The lock is held.
-func (e *explorer) addPooled(p *pooled) {
-	i := slices.IndexFunc(e.durations, func(known *pooled) bool { return known.Name == p.Name })
+func (e *explorer) addPooled(p *pooledValues) {
+	i := slices.IndexFunc(e.durations, func(known *pooledValues) bool { return known.Name == p.Name })
 	if i < 0 {
 		i = len(e.durations)
-		e.durations = append(e.durations, &pooled{Name: p.Name, Counts: measure.Tally{}})
+		e.durations = append(e.durations, &pooledValues{Name: p.Name, Counts: measure.Tally{}})
 	}
 	all := e.durations[i]
 	if len(all.Counts) == 0 { // some measures take their unit from their values

@@ -31,7 +31,7 @@ type Config struct {
 	// First and Last are the first and the last seed.
 	First, Last uint64
 	// Share selects a part of these seeds. Run then leaves the shrinking, and the checks over all runs, to Merge.
-	Share Share
+	Share Shard
 	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to their end,
 	// because stopping a slow run could hide a hang.
 	For time.Duration
@@ -73,14 +73,14 @@ type Runner func(context.Context, *sim.Spec) (*record.Run, error)
 
 type explorer struct {
 	cfg   Config
-	text  *text
+	text  *suiteText
 	began time.Time
 	jobs  chan struct{} // has an element for each run that is under way
 
 	mu        sync.Mutex
-	begun     uint64    // guarded by mu; the number of seeds that have begun
-	found     Findings  // guarded by mu
-	durations []*pooled // guarded by mu; from the runs that passed
+	begun     uint64          // guarded by mu; the number of seeds that have begun
+	found     Findings        // guarded by mu
+	durations []*pooledValues // guarded by mu; from the runs that passed
 	// realFiles is guarded by mu. It has the first checksum of each file in record.Run.RealFiles.
 	realFiles map[string]string
 }
@@ -102,7 +102,7 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 	case cfg.Share.Of > 0:
 		e.sort()
 		e.found.shard = e.shard()
-		e.found.Sometimes, e.found.void = nil, 0
+		e.found.Sometimes, e.found.failedInconclusive = nil, 0
 	case resumed:
 		e.end(ctx, err == nil)
 	default:
@@ -150,7 +150,7 @@ func (e *explorer) search(ctx context.Context) error {
 				if !ok {
 					break
 				}
-				err = e.try(searching, seed)
+				err = e.runSeed(searching, seed)
 			}
 			return err
 		})
@@ -161,7 +161,7 @@ func (e *explorer) search(ctx context.Context) error {
 	if !e.found.Complete {
 		e.found.Sometimes = nil
 	}
-	e.found.First, e.found.Last = e.seed(0), e.reached()
+	e.found.First, e.found.Last = e.seed(0), e.lastSeedBegun()
 	if errors.Is(err, errFound) {
 		return nil
 	}
@@ -175,7 +175,7 @@ func (e *explorer) nextSeed() (seed uint64, ok bool) {
 	for e.cfg.Journal.has(e.seed(e.begun)) {
 		e.begun++
 	}
-	late := e.cfg.For > 0 && e.begun > 0 && e.reached() >= e.cfg.AtLeast && time.Since(e.began) >= e.cfg.For
+	late := e.cfg.For > 0 && e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast && time.Since(e.began) >= e.cfg.For
 	if late || e.hasEnough() || e.begun == e.seeds() {
 		return 0, false
 	}
@@ -189,15 +189,15 @@ func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFa
 // seed returns the nth seed of the search, counted from 0.
 func (e *explorer) seed(n uint64) uint64 { return e.cfg.Share.seed(e.cfg.First, n) }
 
-// reached returns the last seed that has begun, or else the first.
-func (e *explorer) reached() uint64 { return e.seed(max(e.begun, 1) - 1) }
+// lastSeedBegun returns the last seed that has begun, or else the first.
+func (e *explorer) lastSeedBegun() uint64 { return e.seed(max(e.begun, 1) - 1) }
 
 // seeds returns the number of seeds in the search.
 func (e *explorer) seeds() uint64 { return e.cfg.Share.Count(e.cfg.First, e.cfg.Last) }
 
 // sort puts the findings in order, and computes the percentiles of the durations.
 func (e *explorer) sort() {
-	for _, g := range slices.Concat(e.found.Groups, e.found.Unjudged) {
+	for _, g := range slices.Concat(e.found.Groups, e.found.WithoutVerdict) {
 		slices.Sort(g.Seeds)
 	}
 	slices.SortFunc(e.found.Groups, func(a, b *Group) int {
@@ -214,7 +214,7 @@ func (e *explorer) sort() {
 // progress describes the search so far. The lock is held.
 func (e *explorer) progress() string {
 	if e.cfg.Study { // as for a single run, a check without a verdict is a failure
-		failed := e.found.Failed + e.found.Undecided + e.found.void
+		failed := e.found.Failed + e.found.Undecided + e.found.failedInconclusive
 		return fmt.Sprintf("%d of %d runs finished, %d failed", e.found.Runs, e.seeds(), failed)
 	}
 	if e.cfg.For > 0 {
@@ -224,17 +224,17 @@ func (e *explorer) progress() string {
 	return fmt.Sprintf("%d of %d seeds, %d failed", e.found.Runs, e.seeds(), e.found.Failed)
 }
 
-// searched returns the text that the search runs.
-func (e *explorer) searched() variant {
+// searchedVariant returns the text that the search runs.
+func (e *explorer) searchedVariant() suiteVariant {
 	if e.cfg.Chaos != "" {
-		return e.text.drawn()
+		return e.text.withChaosLines()
 	}
-	return variant{src: e.cfg.Spec.Sources[0]}
+	return suiteVariant{src: e.cfg.Spec.Sources[0]}
 }
 
-// try runs one seed. An error ends the search.
-func (e *explorer) try(ctx context.Context, seed uint64) error {
-	v := e.searched()
+// runSeed runs one seed. An error ends the search.
+func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
+	v := e.searchedVariant()
 	nth := seed - e.cfg.First
 	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
 		nth /= max(e.cfg.Share.Of, 1)
@@ -249,9 +249,9 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	if err != nil {
 		return err
 	}
-	o := outcome{seed: seed, run: run, failure: failure, totals: totalsOf(run, seed, e.cfg.Suite.File)}
+	o := seedResult{seed: seed, run: run, failure: failure, totals: totalsOf(run, seed, e.cfg.Suite.File)}
 	if e.cfg.Study {
-		o.summaries = []Summary{summaryOf(seed, run, failure, o.totals.Gaps)}
+		o.summaries = []Summary{summaryOf(seed, run, failure, o.totals.Warnings)}
 		if o.summaries[0].Mild != "" {
 			o.failure = nil
 		}
@@ -270,8 +270,8 @@ func (e *explorer) try(ctx context.Context, seed uint64) error {
 	return err
 }
 
-// outcome is a seed that has run.
-type outcome struct {
+// seedResult is a seed that has run.
+type seedResult struct {
 	seed      uint64
 	run       *record.Run // may be nil if the simulation broke
 	failure   *Group      // nil if the run has passed
@@ -280,7 +280,7 @@ type outcome struct {
 }
 
 // count adds a run to the findings. The lock is held.
-func (e *explorer) count(o outcome) {
+func (e *explorer) count(o seedResult) {
 	seed, run, failure := o.seed, o.run, o.failure
 	if failure != nil {
 		failure = new(*failure) // it may become a group of the findings
@@ -295,13 +295,13 @@ func (e *explorer) count(o outcome) {
 		if run.OK() {
 			e.measure(run)
 		} else {
-			e.found.void++
+			e.found.failedInconclusive++
 		}
-		e.found.Empty++
-		join(&e.found.Unjudged, seed, failure)
+		e.found.Inconclusive++
+		addToGroup(&e.found.WithoutVerdict, seed, failure)
 	case failure.Result == record.Undecided:
 		e.found.Undecided++
-		e.addFailure(&e.found.Unjudged, seed, failure, run)
+		e.addFailure(&e.found.WithoutVerdict, seed, failure, run)
 	default:
 		e.found.Failed++
 		e.addFailure(&e.found.Groups, seed, failure, run)
@@ -325,7 +325,7 @@ func (e *explorer) addRealFiles(sums map[string]string) {
 
 // run simulates a variant of the suite. If something has not held, failure is a new group for it. The
 // error says why the run could not start.
-func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool) (run *record.Run, failure *Group, err error) {
+func (e *explorer) run(ctx context.Context, seed uint64, v suiteVariant, abrupt bool) (run *record.Run, failure *Group, err error) {
 	spec := e.cfg.Spec
 	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
 	spec.Seed, spec.Sources = seed, slices.Concat([][]byte{v.src}, spec.Sources[1:]) // included files stay the same
@@ -333,7 +333,7 @@ func (e *explorer) run(ctx context.Context, seed uint64, v variant, abrupt bool)
 }
 
 // runSpec is like run, with the complete spec of the variant.
-func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v variant) (run *record.Run, failure *Group, err error) {
+func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v suiteVariant) (run *record.Run, failure *Group, err error) {
 	e.jobs <- struct{}{}
 	defer func() { <-e.jobs }()
 	if ctx.Err() != nil {
@@ -358,7 +358,7 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v variant) (run *
 }
 
 // restoreLines gives the steps and invariants of a run the numbers of their lines in the original suite.
-func (v variant) restoreLines(run *record.Run) {
+func (v suiteVariant) restoreLines(run *record.Run) {
 	for i := range run.Steps {
 		if s := &run.Steps[i]; s.File == "" {
 			s.Line = v.origin(s.Line)
@@ -373,11 +373,11 @@ func (v variant) restoreLines(run *record.Run) {
 
 // addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.
 func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *record.Run) {
-	g := join(groups, seed, f)
+	g := addToGroup(groups, seed, f)
 	if g == f {
 		e.cfg.Found(g)
 	}
 	if run != nil {
-		g.keep(drawn{seed, e.text.random(run, e.searched()), f.at, run.FailureTime()})
+		g.keep(failedRun{seed, e.text.randomFaults(run, e.searchedVariant()), f.at, run.FailureTime()})
 	}
 }

@@ -101,7 +101,7 @@ func TestResults(t *testing.T) {
 		})
 		cfg.Last, cfg.UntilFailure = uint64(len(runs)), true
 		f, err := Run(t.Context(), cfg)
-		if got := fmt.Sprint(f.Runs, f.Failed, f.Empty, f.Undecided, f.OK()); err != nil || got != want {
+		if got := fmt.Sprint(f.Runs, f.Failed, f.Inconclusive, f.Undecided, f.OK()); err != nil || got != want {
 			t.Errorf("%s: got %s and the error %v, want %s", seeds, got, err, want)
 		}
 	}
@@ -124,7 +124,7 @@ func TestGroups(t *testing.T) {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, g := range slices.Concat(found.Groups, found.Unjudged) {
+	for _, g := range slices.Concat(found.Groups, found.WithoutVerdict) {
 		got = append(got, fmt.Sprint(g.Seeds, " ", g.What, ": ", g.Why))
 	}
 	want := []string{

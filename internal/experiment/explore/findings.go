@@ -23,10 +23,10 @@ type Findings struct {
 	Runs, Failed int
 	// Groups are the failures, the most frequent first.
 	Groups []*Group
-	// Empty and Undecided are the numbers of runs in which nothing was broken, but a check had that
+	// Inconclusive and Undecided are the numbers of runs in which nothing was broken, but a check had that
 	// result. Unjudged groups them by that check.
-	Empty, Undecided int
-	Unjudged         []*Group
+	Inconclusive, Undecided int
+	WithoutVerdict          []*Group
 	// Sometimes has the lines "sometimes …" of the suite. It is empty if the search ended early.
 	Sometimes []*Sometimes
 	// Durations are the measured values and the waiting times of all runs that passed.
@@ -38,30 +38,32 @@ type Findings struct {
 	// Totals are those of all seeds. The runs of shrinking do not count.
 	Totals Totals
 
-	shard    *shardFile   // nil unless the search had a Share
-	injected []chaos.Kind // the kinds of faults that chaos has injected, sorted
-	void     int          // the number of Empty runs that have failed for that reason; some invariants may be Empty
+	shard              *shardFile   // nil unless the search had a Share
+	injected           []chaos.Kind // the kinds of faults that chaos has injected, sorted
+	failedInconclusive int          // the number of Empty runs that have failed for that reason; some invariants may be Empty
 }
 
 // OK reports whether the exploration has passed. Some runs may have had nothing to judge, but not all.
 // An undecided run may hide a failure, so it does not pass.
 func (f *Findings) OK() bool {
-	return f.Failed == 0 && f.Undecided == 0 && f.Never() == 0 && (f.void == 0 || f.void < f.Runs)
+	return f.Failed == 0 && f.Undecided == 0 && f.Never() == 0 && (f.failedInconclusive == 0 || f.failedInconclusive < f.Runs)
 }
 
 // Failures returns the groups that keep the exploration from passing.
 func (f *Findings) Failures() []*Group {
-	allVoid := f.void > 0 && f.void == f.Runs
-	return slices.DeleteFunc(slices.Concat(f.Groups, f.Unjudged), func(g *Group) bool { return g.Result == record.Inconclusive && !allVoid })
+	allVoid := f.failedInconclusive > 0 && f.failedInconclusive == f.Runs
+	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool { return g.Result == record.Inconclusive && !allVoid })
 }
 
-// Starved reports whether a fifth of the runs or more had nothing to judge. If all had, the likely reason is a
+// OftenInconclusive reports whether a fifth of the runs or more had nothing to judge. If all had, the likely reason is a
 // check that does not fit the suite, and not the faults of a seed.
-func (f *Findings) Starved() bool { return f.Empty < f.Runs && 5*f.Empty >= f.Runs }
+func (f *Findings) OftenInconclusive() bool {
+	return f.Inconclusive < f.Runs && 5*f.Inconclusive >= f.Runs
+}
 
-// Hindered reports whether a check with nothing to judge has failed its run. A named invariant never does. It
+// InconclusiveFailedRun reports whether a check with nothing to judge has failed its run. A named invariant never does. It
 // waits for a calm time or a certain event, so advice about faults does not fit it.
-func (f *Findings) Hindered() bool { return f.void > 0 }
+func (f *Findings) InconclusiveFailedRun() bool { return f.failedInconclusive > 0 }
 
 // Never returns how many lines "sometimes …" were true in no run.
 func (f *Findings) Never() (n int) {
@@ -124,10 +126,10 @@ type Group struct {
 	Harsher     []*Group
 	ClassesLeft bool
 
-	least uint64        // the smallest seed
-	key   string        // tells failures apart, also in variants of the suite
-	at    time.Duration // when the first run failed
-	runs  []drawn       // those with which shrinking may begin, the best first
+	smallestSeed uint64        // the smallest seed
+	key          string        // tells failures apart, also in variants of the suite
+	at           time.Duration // when the first run failed
+	runs         []failedRun   // those with which shrinking may begin, the best first
 	// transient is set if the machine may be the cause, so that a resumed search runs the seed again.
 	transient bool
 }
@@ -141,8 +143,8 @@ type Sample struct {
 	// Merge, it may be nil.
 	Run *record.Run
 
-	spec    *sim.Spec // of Run, if it is from this process and complete
-	variant variant   // of that spec
+	spec    *sim.Spec    // of Run, if it is from this process and complete
+	variant suiteVariant // of that spec
 }
 
 // SampleSeed returns the seed of the Sample. If Shrunk.Repeats is set, that is a run of Shrunk.File.
@@ -153,9 +155,9 @@ func (g *Group) SampleSeed() uint64 {
 	return g.Seeds[0]
 }
 
-// join adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.
-func join(groups *[]*Group, seed uint64, f *Group) *Group {
-	f.Seeds, f.least = []uint64{seed}, seed
+// addToGroup adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.
+func addToGroup(groups *[]*Group, seed uint64, f *Group) *Group {
+	f.Seeds, f.smallestSeed = []uint64{seed}, seed
 	return joinGroup(groups, f)
 }
 
@@ -167,9 +169,9 @@ func joinGroup(groups *[]*Group, f *Group) *Group {
 		return f
 	}
 	g := (*groups)[i]
-	if f.least < g.least {
+	if f.smallestSeed < g.smallestSeed {
 		g.takeSample(f)
-		g.least = f.least
+		g.smallestSeed = f.smallestSeed
 	}
 	g.Seeds = append(g.Seeds, f.Seeds...)
 	return g
@@ -222,8 +224,8 @@ func resultOf(s record.Step) record.Result {
 	return record.CheckViolated
 }
 
-// withMissing puts what a run has missed before the details of its failure, which summaries cut. r may be nil.
-func withMissing(r *record.Run, details []string) []string {
+// withUnsupportedCalls puts what a run has missed before the details of its failure, which summaries cut. r may be nil.
+func withUnsupportedCalls(r *record.Run, details []string) []string {
 	if r == nil || len(r.Unsupported()) == 0 {
 		return details
 	}
@@ -234,7 +236,7 @@ func withMissing(r *record.Run, details []string) []string {
 func newGroup(r *record.Run, s record.Step, file string) *Group {
 	result := resultOf(s)
 	g := &Group{Text: s.Text, What: s.Text, Kind: s.FailureKind, Result: result, at: s.Start + s.Duration}
-	g.Sample = Sample{Details: withMissing(r, s.Explained()), Run: r}
+	g.Sample = Sample{Details: withUnsupportedCalls(r, s.Explained()), Run: r}
 	if s.Err != s.Text { // problems have no further reason
 		g.Why = s.Err
 	}

@@ -45,7 +45,7 @@ func TestSometimes(t *testing.T) {
 func TestStarved(t *testing.T) {
 	t.Parallel()
 	for empty, want := range map[int]bool{0: false, 19: false, 20: true, 99: true, 100: false} {
-		if got := (&Findings{Runs: 100, Empty: empty}).Starved(); got != want {
+		if got := (&Findings{Runs: 100, Inconclusive: empty}).OftenInconclusive(); got != want {
 			t.Errorf("%d of 100 runs with nothing to judge: got %t, want %t", empty, got, want)
 		}
 	}

@@ -23,19 +23,19 @@ type Gathering struct {
 	mu      sync.Mutex
 	e       *explorer         // guarded by mu; its findings only count the runs, for the progress
 	started bool              // guarded by mu; whether a shard has begun
-	shards  []gathered        // guarded by mu
+	shards  []shardProgress   // guarded by mu
 	known   map[string]uint64 // guarded by mu; by key, a seed of each failure that Config.Found has received
 }
 
-// gathered is what all attempts at one shard have reported.
-type gathered struct {
+// shardProgress is what all attempts at one shard have reported.
+type shardProgress struct {
 	best    shardFile
 	reached uint64 // a new attempt must get this far, or it could miss a failure that was already found
 }
 
 // Gather splits a search into shards. It runs the first seed, which each machine must repeat exactly.
 func Gather(ctx context.Context, cfg Config, shards int) (*Gathering, error) {
-	g := &Gathering{e: newExplorer(cfg), shards: make([]gathered, shards), known: map[string]uint64{}}
+	g := &Gathering{e: newExplorer(cfg), shards: make([]shardProgress, shards), known: map[string]uint64{}}
 	var err error
 	g.probe, err = g.e.probe(ctx)
 	return g, err
@@ -51,15 +51,15 @@ func (g *Gathering) Task(index int) *Task {
 	}
 	t := &Task{
 		Spec: c.Spec, ChaosLines: slices.Sorted(maps.Keys(e.text.chaos)), File: c.Suite.File, Peers: c.Suite.Peers,
-		First: c.First, Last: c.Last, Share: g.share(index), For: c.For, Spent: time.Since(e.began),
+		First: c.First, Last: c.Last, Share: g.shardAt(index), For: c.For, Spent: time.Since(e.began),
 		AtLeast: g.shards[index].reached, Study: c.Study, Probe: g.probe,
 	}
-	t.Spec.Sources = slices.Concat([][]byte{e.searched().src}, c.Spec.Sources[1:])
+	t.Spec.Sources = slices.Concat([][]byte{e.searchedVariant().src}, c.Spec.Sources[1:])
 	return t
 }
 
-func (g *Gathering) share(index int) Share {
-	return Share{Number: uint64(index) + 1, Of: uint64(len(g.shards))} //nolint:gosec // not negative
+func (g *Gathering) shardAt(index int) Shard {
+	return Shard{Number: uint64(index) + 1, Of: uint64(len(g.shards))} //nolint:gosec // not negative
 }
 
 // Follow reads what Task.Do writes. It returns nil when the shard is complete. After an error of the reader,
@@ -70,7 +70,7 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 		if err := decoder.Decode(&s); err != nil {
 			return err
 		}
-		if s.Format != shardFormat || s.Share != g.share(index) || !s.consistent() {
+		if s.Format != shardFormat || s.Share != g.shardAt(index) || !s.consistent() {
 			return errors.New("the remote peerlab sent an incompatible result")
 		}
 		if err := g.add(&g.shards[index], &s); err != nil || s.Complete {
@@ -80,7 +80,7 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 }
 
 // add notes a result of a shard. While a repeated shard catches up, the result of the lost attempt stays.
-func (g *Gathering) add(to *gathered, s *shardFile) error {
+func (g *Gathering) add(to *shardProgress, s *shardFile) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	found, cfg := &g.e.found, &g.e.cfg
@@ -139,7 +139,7 @@ func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) 
 
 // checkKnown returns an error if only a lost attempt has seen a failure. The search must not pass then.
 func (g *Gathering) checkKnown(found *Findings) error {
-	groups := slices.Concat(found.Groups, found.Unjudged)
+	groups := slices.Concat(found.Groups, found.WithoutVerdict)
 	for _, key := range slices.Sorted(maps.Keys(g.known)) {
 		switch {
 		case slices.ContainsFunc(groups, func(group *Group) bool { return group.key == key }):

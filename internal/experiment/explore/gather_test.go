@@ -184,8 +184,8 @@ func TestTaskRefusesOtherRuns(t *testing.T) {
 	_, err := doTask(t, g, 1, func(context.Context, *sim.Spec) (*record.Run, error) {
 		return &record.Run{Over: true, Duration: 1}, nil
 	})
-	if !errors.Is(err, errOtherRuns) {
-		t.Errorf("got error %v, want %v", err, errOtherRuns)
+	if !errors.Is(err, errRemoteRunDiffers) {
+		t.Errorf("got error %v, want %v", err, errRemoteRunDiffers)
 	}
 }
 
@@ -195,8 +195,8 @@ func TestTaskRefusesToPassASeedThatBroke(t *testing.T) {
 		return nil, &sim.AbortError{Seed: seed, Why: "panic: no"}
 	}), 1)
 	_, err := doTask(t, g, 0, func(context.Context, *sim.Spec) (*record.Run, error) { return passed(), nil })
-	if !errors.Is(err, errOtherRuns) {
-		t.Errorf("a machine where it passes: got error %v, want %v", err, errOtherRuns)
+	if !errors.Is(err, errRemoteRunDiffers) {
+		t.Errorf("a machine where it passes: got error %v, want %v", err, errRemoteRunDiffers)
 	}
 	if _, err := doTask(t, g, 0, g.e.cfg.Run); err != nil {
 		t.Errorf("a machine where it also breaks: %v", err)

@@ -72,7 +72,7 @@ func OpenJournal(path string, cfg Config, want Origin) (*Journal, error) {
 }
 
 // read merges the complete lines, and returns their size.
-func (j *Journal) read(m *merging) (size int64, err error) {
+func (j *Journal) read(m *shardMerger) (size int64, err error) {
 	lines := bufio.NewReader(j.file)
 	for n := 1; ; n++ {
 		line, err := lines.ReadBytes('\n')
@@ -106,7 +106,7 @@ func (j *Journal) isRun(s *shardFile, cfg Config) bool {
 }
 
 // checkHead returns an error if the first line of a journal belongs to another search.
-func (m *merging) checkHead(s *shardFile) error {
+func (m *shardMerger) checkHead(s *shardFile) error {
 	if err := m.checkOrigin(s); err != nil {
 		return err
 	}
@@ -133,7 +133,7 @@ func (j *Journal) Close() error {
 func (j *Journal) has(seed uint64) bool { return j != nil && j.done[seed] }
 
 // save appends a run to the journal, if there is one. The lock is held.
-func (e *explorer) save(o outcome) error {
+func (e *explorer) save(o seedResult) error {
 	j := e.cfg.Journal
 	if j == nil || o.failure != nil && o.failure.transient {
 		return nil

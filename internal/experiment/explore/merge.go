@@ -22,7 +22,7 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 	}
-	if err := m.checkWhole(); err != nil {
+	if err := m.checkAllShards(); err != nil {
 		return nil, err
 	}
 	m.found.Complete = true
@@ -30,26 +30,26 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 	return &m.found, context.Cause(ctx)
 }
 
-type merging struct {
+type shardMerger struct {
 	*explorer
 	want  Origin
 	first *shardFile        // the others must fit it
 	files map[uint64]string // by the number of their share
 }
 
-func newMerging(cfg Config, want Origin) *merging {
-	return &merging{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
+func newMerging(cfg Config, want Origin) *shardMerger {
+	return &shardMerger{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
 }
 
 // end completes the findings after the last shard.
-func (m *merging) end(ctx context.Context, shrink bool) {
+func (m *shardMerger) end(ctx context.Context, shrink bool) {
 	m.finish(ctx, shrink)
 	for _, g := range m.found.Failures() {
 		m.addRun(ctx, g)
 	}
 }
 
-func (m *merging) read(file string) error {
+func (m *shardMerger) read(file string) error {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (m *merging) read(file string) error {
 }
 
 // take adds a whole shard, which comes from a file with this name.
-func (m *merging) take(file string, s *shardFile) error {
+func (m *shardMerger) take(file string, s *shardFile) error {
 	if m.first == nil {
 		m.first, m.found.First = s, s.First
 	}
@@ -75,7 +75,7 @@ func (m *merging) take(file string, s *shardFile) error {
 }
 
 // check returns an error if a shard does not belong to the search, or is not whole.
-func (m *merging) check(s *shardFile) error {
+func (m *shardMerger) check(s *shardFile) error {
 	share, first := s.Share, m.first
 	if s.Format <= shardFormat && (s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent()) {
 		return errors.New("not a shard result file")
@@ -97,7 +97,7 @@ func (m *merging) check(s *shardFile) error {
 }
 
 // checkOrigin returns an error if a shard or a journal has another suite, build or set of params.
-func (m *merging) checkOrigin(s *shardFile) error {
+func (m *shardMerger) checkOrigin(s *shardFile) error {
 	switch {
 	case s.Format > shardFormat:
 		return fmt.Errorf("unsupported format %d (expected %d); use the peerlab version that wrote the file", s.Format, shardFormat)
@@ -114,7 +114,7 @@ func (m *merging) checkOrigin(s *shardFile) error {
 }
 
 // checkRealFiles returns an error if unmodified programs have read files that are different now.
-func (m *merging) checkRealFiles(s *shardFile) error {
+func (m *shardMerger) checkRealFiles(s *shardFile) error {
 	const shown = 3
 	if m.want.ChangedFiles == nil || len(s.RealFiles) == 0 {
 		return nil
@@ -146,7 +146,7 @@ func (s *shardFile) summarizes(last uint64) bool {
 	return len(s.Summaries) == s.Runs && !slices.ContainsFunc(s.Summaries, func(r Summary) bool { return r.Seed < 1 || r.Seed > last })
 }
 
-func (m *merging) checkWhole() error {
+func (m *shardMerger) checkAllShards() error {
 	if m.first == nil {
 		return errors.New("no shard results found")
 	}
@@ -162,9 +162,9 @@ func (m *merging) checkWhole() error {
 	return nil
 }
 
-func (m *merging) add(s *shardFile) {
+func (m *shardMerger) add(s *shardFile) {
 	f := &m.found
-	f.Runs, f.void, f.Virtual = f.Runs+s.Runs, f.void+s.Void, f.Virtual+s.Virtual
+	f.Runs, f.failedInconclusive, f.Virtual = f.Runs+s.Runs, f.failedInconclusive+s.Void, f.Virtual+s.Virtual
 	f.Totals.add(s.Totals)
 	f.addInjected(s.Injected)
 	m.addRealFiles(s.RealFiles)
@@ -183,13 +183,13 @@ func (m *merging) add(s *shardFile) {
 	f.Summaries = append(f.Summaries, s.Summaries...)
 }
 
-func (m *merging) addGroup(s shardGroup) {
+func (m *shardMerger) addGroup(s shardGroup) {
 	groups, count := &m.found.Groups, &m.found.Failed
 	switch s.Result {
 	case record.Inconclusive:
-		groups, count = &m.found.Unjudged, &m.found.Empty
+		groups, count = &m.found.WithoutVerdict, &m.found.Inconclusive
 	case record.Undecided:
-		groups, count = &m.found.Unjudged, &m.found.Undecided
+		groups, count = &m.found.WithoutVerdict, &m.found.Undecided
 	default:
 	}
 	*count += len(s.Seeds)
@@ -200,11 +200,11 @@ func (m *merging) addGroup(s shardGroup) {
 }
 
 // addRun repeats the first seed of a failure, unless shrinking has left a run. Files of shards have none.
-func (m *merging) addRun(ctx context.Context, g *Group) {
+func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return
 	}
-	if run, failure, _ := m.run(ctx, g.least, m.searched(), false); ctx.Err() == nil && g.shownBy(run, failure) {
+	if run, failure, _ := m.run(ctx, g.smallestSeed, m.searchedVariant(), false); ctx.Err() == nil && g.reproducedBy(run, failure) {
 		g.takeSample(failure)
 		m.repeat(ctx, g)
 	}

@@ -12,25 +12,25 @@ import (
 
 // This file has the ways to make a list of faults smaller.
 
-// test reports whether the suite still fails with some faults.
-type test func(context.Context, []record.TimedFault) bool
+// failureTest reports whether the suite still fails with some faults.
+type failureTest func(context.Context, []record.TimedFault) bool
 
-// fewer returns fewer faults with which the suite still fails.
-func fewer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+// dropFaults returns dropFaults faults with which the suite still fails.
+func dropFaults(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	var longest time.Duration
 	for _, f := range faults {
 		longest = max(longest, f.For)
 	}
-	return merge(ctx, removeMildest(ctx, faults, fails), longest, fails)
+	return mergeNeighbors(ctx, removeMildest(ctx, faults, fails), longest, fails)
 }
 
-// milder returns shorter and simpler faults with which the suite still fails.
-func milder(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	return simplify(ctx, plainer(ctx, spare(ctx, faults, fails), fails), fails)
+// weakenFaults returns shorter and simpler faults with which the suite still fails.
+func weakenFaults(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
+	return shortenAndRound(ctx, dropKillOptions(ctx, dropPeers(ctx, faults, fails), fails), fails)
 }
 
 // removeMildest is like remove, but begins with the faults that are least likely to matter. That saves runs.
-func removeMildest(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+func removeMildest(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	order := make([]int, len(faults))
 	for i := range order {
 		order[i] = i
@@ -80,13 +80,13 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 	return items
 }
 
-// mostSimplified is the largest number of faults that are worth the runs of merge, spare and simplify.
-const mostSimplified = 10
+// maxSimplifiedFaults is the largest number of faults that are worth the runs of merge, spare and simplify.
+const maxSimplifiedFaults = 10
 
-// merge lets one fault last for the time of itself and its neighbour, and removes that one, while the suite still
+// mergeNeighbors lets one fault last for the time of itself and its neighbour, and removes that one, while the suite still
 // fails. No fault gets longer than longest, because the program may not have to survive that.
-func merge(ctx context.Context, faults []record.TimedFault, longest time.Duration, fails test) []record.TimedFault {
-	for i := 0; i+1 < len(faults) && len(faults) <= mostSimplified; i++ {
+func mergeNeighbors(ctx context.Context, faults []record.TimedFault, longest time.Duration, fails failureTest) []record.TimedFault {
+	for i := 0; i+1 < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		a, b := faults[i], faults[i+1]
 		length := max(a.For, b.At+b.For-a.At)
 		if a.Line != b.Line || length > longest {
@@ -98,16 +98,16 @@ func merge(ctx context.Context, faults []record.TimedFault, longest time.Duratio
 			}
 			f.At, f.For = a.At, length
 			if fewer := slices.Replace(slices.Clone(faults), i, i+2, f); fails(ctx, fewer) {
-				return merge(ctx, fewer, longest, fails)
+				return mergeNeighbors(ctx, fewer, longest, fails)
 			}
 		}
 	}
 	return faults
 }
 
-// spare removes peers from kills, stops, moves and freezes, while the suite still fails.
-func spare(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
-	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
+// dropPeers removes peers from kills, stops, moves and freezes, while the suite still fails.
+func dropPeers(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
+	for i := 0; i < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		f := faults[i].Fault
 		if f.Kind != chaos.Kill && f.Kind != chaos.Stop && f.Kind != chaos.Freeze {
 			continue
@@ -146,8 +146,8 @@ var simplifications = []func(*chaos.Fault){
 	func(f *chaos.Fault) { f.To = "" },
 }
 
-// plainer applies the simplifications with which the suite still fails.
-func plainer(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+// dropKillOptions applies the simplifications with which the suite still fails.
+func dropKillOptions(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	for i := range faults {
 		for _, change := range simplifications {
 			f := faults[i].Fault
@@ -160,8 +160,8 @@ func plainer(ctx context.Context, faults []record.TimedFault, fails test) []reco
 	return faults
 }
 
-// simplify shortens faults and rounds their times, while the suite still fails.
-func simplify(ctx context.Context, faults []record.TimedFault, fails test) []record.TimedFault {
+// shortenAndRound shortens faults and rounds their times, while the suite still fails.
+func shortenAndRound(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	try := func(i int, at, length time.Duration) bool {
 		other := slices.Clone(faults)
 		if other[i].At, other[i].For = at, length; !other[i].Equal(faults[i]) && !fails(ctx, other) {
@@ -170,7 +170,7 @@ func simplify(ctx context.Context, faults []record.TimedFault, fails test) []rec
 		faults = other
 		return true
 	}
-	for i := 0; i < len(faults) && len(faults) <= mostSimplified; i++ {
+	for i := 0; i < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		for half := faults[i].For / 2; half >= 10*time.Millisecond; half = faults[i].For / 2 {
 			if !try(i, faults[i].At, half.Truncate(10*time.Millisecond)) {
 				break

@@ -40,7 +40,7 @@ func (e *explorer) repeat(ctx context.Context, g *Group) {
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.found.Totals.addGap(GapSum{
+	e.found.Totals.addWarning(WarningSum{
 		Place: g.Place, Text: g.Text, Kind: gap.Kind, Topic: gap.Topic, Count: 1, Runs: 1, Seed: g.spec.Seed, Example: gap.Text,
 	})
 }

@@ -44,7 +44,7 @@ func TestRepeatWithProcesses(t *testing.T) {
 				t.Fatalf("got error %v and findings %+v, want a failure", err, found)
 			}
 			topic := ""
-			for _, g := range found.Totals.Gaps {
+			for _, g := range found.Totals.Warnings {
 				topic += g.Topic
 			}
 			if why := found.Groups[0].Why; why != tt.wantWhy || topic != tt.wantTopic {

@@ -10,21 +10,21 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Share is one of several parts of a search, counted from 1. It has the seeds that leave the same remainder as
+// Shard is one of several parts of a search, counted from 1. It has the seeds that leave the same remainder as
 // Number when they are divided by Of. The zero value has all seeds.
-type Share struct {
+type Shard struct {
 	Number uint64 `json:"number"`
 	Of     uint64 `json:"of"`
 }
 
 // seed returns the nth seed of the share from first on, counted from 0.
-func (s Share) seed(first, n uint64) uint64 {
+func (s Shard) seed(first, n uint64) uint64 {
 	of := max(s.Of, 1)
 	return first + (s.Number+of-first%of)%of + n*of
 }
 
 // Count returns the number of its seeds from first to last.
-func (s Share) Count(first, last uint64) uint64 {
+func (s Shard) Count(first, last uint64) uint64 {
 	if s.seed(first, 0) > last {
 		return 0
 	}
@@ -46,7 +46,7 @@ const shardFormat = 1
 type shardFile struct {
 	Format int    `json:"shard_format"`
 	Origin Origin `json:"origin"`
-	Share  Share  `json:"share"`
+	Share  Shard  `json:"share"`
 	// First and Last are the seeds of the whole search. If it had a time, some of them have not run.
 	First    uint64        `json:"first_seed"`
 	Last     uint64        `json:"last_seed"`
@@ -54,15 +54,15 @@ type shardFile struct {
 	Reached  uint64        `json:"reached_seed"`
 	Complete bool          `json:"complete"`
 
-	Runs      int           `json:"runs"`
-	Void      int           `json:"void"`
-	Virtual   time.Duration `json:"virtual_ns"`
-	Groups    []shardGroup  `json:"groups"`
-	Sometimes []*Sometimes  `json:"sometimes"`
-	Durations []*pooled     `json:"durations"`
-	Totals    Totals        `json:"totals"`
-	Injected  []chaos.Kind  `json:"injected,omitempty"`
-	Summaries []Summary     `json:"summaries,omitempty"`
+	Runs      int             `json:"runs"`
+	Void      int             `json:"void"`
+	Virtual   time.Duration   `json:"virtual_ns"`
+	Groups    []shardGroup    `json:"groups"`
+	Sometimes []*Sometimes    `json:"sometimes"`
+	Durations []*pooledValues `json:"durations"`
+	Totals    Totals          `json:"totals"`
+	Injected  []chaos.Kind    `json:"injected,omitempty"`
+	Summaries []Summary       `json:"summaries,omitempty"`
 	// RealFiles has record.Run.RealFiles of all runs. A line of a journal has only those that are new.
 	RealFiles map[string]string `json:"real_files,omitempty"`
 }
@@ -78,13 +78,13 @@ type shardGroup struct {
 	Why     string             `json:"why"`
 	Details []string           `json:"details"`
 	Seeds   []uint64           `json:"seeds"`
-	Runs    []drawn            `json:"runs"`
+	Runs    []failedRun        `json:"runs"`
 }
 
 func (s *shardGroup) group() *Group {
 	return &Group{
 		Place: s.Place, Text: s.Text, What: s.What, Kind: s.Kind, Sample: Sample{Why: s.Why, Details: s.Details},
-		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, least: slices.Min(s.Seeds),
+		Seeds: slices.Sorted(slices.Values(s.Seeds)), Result: s.Result, key: s.Key, smallestSeed: slices.Min(s.Seeds),
 	}
 }
 
@@ -102,11 +102,11 @@ func (s *shardFile) failed() (n int) {
 func (e *explorer) shard() *shardFile {
 	f := &e.found
 	s := &shardFile{
-		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.reached(),
-		Complete: f.Complete, Runs: f.Runs, Void: f.void, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
+		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.lastSeedBegun(),
+		Complete: f.Complete, Runs: f.Runs, Void: f.failedInconclusive, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
 		Totals: f.Totals, Injected: f.injected, Summaries: f.Summaries, RealFiles: e.realFiles,
 	}
-	for _, g := range slices.Concat(f.Groups, f.Unjudged) {
+	for _, g := range slices.Concat(f.Groups, f.WithoutVerdict) {
 		s.Groups = append(s.Groups, shardGroup{g.Place, g.key, g.Text, g.What, g.Kind, g.Result, g.Why, g.Details, g.Seeds, g.runs})
 	}
 	return s

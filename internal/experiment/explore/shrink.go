@@ -43,7 +43,7 @@ type Shrunk struct {
 
 // candidate is a suite with some of the faults.
 type candidate struct {
-	variant
+	suiteVariant
 	faults []record.TimedFault
 }
 
@@ -51,8 +51,8 @@ type candidate struct {
 // seedsKept is how many are tried for each other class of faults.
 const seedsTried, seedsKept = 3, 8
 
-// drawn is what shrinking needs to know about a run that failed.
-type drawn struct {
+// failedRun is what shrinking needs to know about a run that failed.
+type failedRun struct {
 	Seed   uint64             `json:"seed"`
 	Faults record.TypedFaults `json:"faults"`
 	Failed time.Duration      `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
@@ -60,22 +60,24 @@ type drawn struct {
 }
 
 // keep remembers a run if it is among those with the fewest faults.
-func (g *Group) keep(run drawn) {
+func (g *Group) keep(run failedRun) {
 	g.runs = append(g.runs, run)
-	slices.SortFunc(g.runs, func(a, b drawn) int { return cmp.Or(a.early()-b.early(), cmp.Compare(a.Seed, b.Seed)) })
+	slices.SortFunc(g.runs, func(a, b failedRun) int {
+		return cmp.Or(a.faultsBeforeFailure()-b.faultsBeforeFailure(), cmp.Compare(a.Seed, b.Seed))
+	})
 	g.runs = g.runs[:min(len(g.runs), seedsKept)]
 }
 
 // FailedAt returns the FailureTime of a seed's run in the search, or 0 if that is unknown.
 func (g *Group) FailedAt(seed uint64) time.Duration {
-	if i := slices.IndexFunc(g.runs, func(d drawn) bool { return d.Seed == seed }); i >= 0 {
+	if i := slices.IndexFunc(g.runs, func(d failedRun) bool { return d.Seed == seed }); i >= 0 {
 		return g.runs[i].LookAt
 	}
 	return 0
 }
 
-// early returns the number of faults that began before the failure.
-func (d drawn) early() (n int) {
+// faultsBeforeFailure returns the number of faults that began before the failure.
+func (d failedRun) faultsBeforeFailure() (n int) {
 	for _, f := range d.Faults {
 		if f.At < d.Failed || d.Failed == 0 {
 			n++
@@ -88,7 +90,7 @@ func (d drawn) early() (n int) {
 func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 	ctx, stop := context.WithTimeout(ctx, limit)
 	defer stop()
-	groups := slices.DeleteFunc(slices.Concat(e.found.Groups, e.found.Unjudged), func(g *Group) bool {
+	groups := slices.DeleteFunc(slices.Concat(e.found.Groups, e.found.WithoutVerdict), func(g *Group) bool {
 		return len(g.runs) == 0 || len(g.runs[0].Faults) == 0
 	})
 	if len(groups) > 0 && ctx.Err() == nil {
@@ -123,8 +125,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 }
 
 // newShrinking begins the work on a run of a group. earlier has the results that the group already has.
-func (e *explorer) newShrinking(g *Group, run drawn, earlier []*Group) *shrinking {
-	s := &shrinking{explorer: e, group: g, passed: map[string]bool{}}
+func (e *explorer) newShrinking(g *Group, run failedRun, earlier []*Group) *shrinker {
+	s := &shrinker{explorer: e, group: g, passed: map[string]bool{}}
 	s.Shrunk = Shrunk{Seed: run.Seed, Origin: run.Seed, From: len(run.Faults), Faults: run.Faults}
 	for _, other := range earlier {
 		if other.Shrunk.Origin == run.Seed {
@@ -137,20 +139,20 @@ func (e *explorer) newShrinking(g *Group, run drawn, earlier []*Group) *shrinkin
 }
 
 // reduce shrinks faults that have repeated the failure.
-func (s *shrinking) reduce(ctx context.Context) {
-	fewer(ctx, s.Faults, s.fails)
+func (s *shrinker) reduce(ctx context.Context) {
+	dropFaults(ctx, s.Faults, s.fails)
 	if s.cfg.Real { // shorter or milder faults would only make the failure rarer
-		spare(ctx, s.Faults, s.fails)
+		dropPeers(ctx, s.Faults, s.fails)
 	} else {
 		s.tryOtherSeeds(ctx)
-		milder(ctx, s.Faults, s.fails)
+		weakenFaults(ctx, s.Faults, s.fails)
 		s.classify(ctx)
 	}
 	s.Unfinished = s.Unfinished || ctx.Err() != nil
 }
 
-// shrinking is the work on one seed. Shrunk is the latest run that failed.
-type shrinking struct {
+// shrinker is the work on one seed. Shrunk is the latest run that failed.
+type shrinker struct {
 	*explorer
 	Shrunk
 	group *Group
@@ -158,16 +160,16 @@ type shrinking struct {
 	runs  int
 	// passed has the texts that did not show the failure, so that none runs twice.
 	passed map[string]bool
-	// anyKill leaves out the line that asks for power cuts.
-	anyKill bool
+	// omitPowerCutHeader leaves out the line that asks for power cuts.
+	omitPowerCutHeader bool
 }
 
-func (s *shrinking) variant(seed uint64, faults []record.TimedFault) variant {
-	return s.text.plain(slices.Concat(s.cfg.Head(seed, s.Nth), s.sameEngine(), s.needs(faults)), faults, s.limit)
+func (s *shrinker) variant(seed uint64, faults []record.TimedFault) suiteVariant {
+	return s.text.withScriptedFaults(slices.Concat(s.cfg.Head(seed, s.Nth), s.engineHeader(), s.powerCutHeader(faults)), faults, s.limit)
 }
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
-func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
+func (s *shrinker) failsEarly(ctx context.Context, run failedRun) bool {
 	s.limit = run.Failed.Truncate(time.Second) + time.Second
 	var early []record.TimedFault
 	for _, f := range run.Faults {
@@ -185,7 +187,7 @@ func (s *shrinking) failsEarly(ctx context.Context, run drawn) bool {
 
 // tryOtherSeeds keeps only the last few faults, and looks for another seed that fails with them.
 // The earlier faults often just shift the timing, and another seed may have that timing without them.
-func (s *shrinking) tryOtherSeeds(ctx context.Context) {
+func (s *shrinker) tryOtherSeeds(ctx context.Context) {
 	const (
 		tries    = 24
 		mostKept = 4
@@ -203,7 +205,7 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 		}
 		// A seed that also fails without faults shows nothing about them.
 		if s.fails(ctx, last) && !s.fails(ctx, nil) && ctx.Err() == nil {
-			fewer(ctx, s.Faults, s.fails)
+			dropFaults(ctx, s.Faults, s.fails)
 		} else {
 			restore()
 		}
@@ -211,7 +213,7 @@ func (s *shrinking) tryOtherSeeds(ctx context.Context) {
 }
 
 // save returns a function that goes back to the present result.
-func (s *shrinking) save() (restore func()) {
+func (s *shrinker) save() (restore func()) {
 	shrunk, limit, group := s.Shrunk, s.limit, *s.group
 	return func() {
 		s.mu.Lock()
@@ -233,14 +235,14 @@ func moveEarlier(faults []record.TimedFault, begin time.Duration) (moved []recor
 }
 
 // fails reports whether the suite still fails in the same way with some faults.
-func (s *shrinking) fails(ctx context.Context, faults []record.TimedFault) bool {
+func (s *shrinker) fails(ctx context.Context, faults []record.TimedFault) bool {
 	const repairs = 2
 	return s.failsWithinLimits(ctx, faults, repairs)
 }
 
 // failsWithinLimits does not count a run in which limits have refused faults. As states differ a little from
 // run to run, that is common with "keeping". It then tries again without these faults, a few times.
-func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
+func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
 	v := s.variant(s.Seed, faults)
 	if ctx.Err() != nil || s.passed[string(v.src)] {
 		return false
@@ -253,7 +255,7 @@ func (s *shrinking) failsWithinLimits(ctx context.Context, faults []record.Timed
 	same := ctx.Err() == nil && f != nil && f.key == s.group.key
 	if beyondLimits(run) {
 		promising := same || run.Count().Skipped > 0 // the step that matters may not have run
-		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.random(run, v), repairs-1)
+		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.randomFaults(run, v), repairs-1)
 	}
 	if !same {
 		s.passed[string(v.src)] = true

@@ -45,7 +45,7 @@ func TestShrink(t *testing.T) {
 			}
 			return met == len(needed)
 		}
-		got := milder(t.Context(), fewer(t.Context(), faults, fails), fails)
+		got := weakenFaults(t.Context(), dropFaults(t.Context(), faults, fails), fails)
 		if len(got) != len(needed) || !fails(t.Context(), got) {
 			t.Fatalf("%d of %d faults are left, want the %d necessary ones", len(got), len(faults), len(needed))
 		}
@@ -76,7 +76,7 @@ func TestMerge(t *testing.T) {
 		2 * time.Second: faults[1:],
 		3 * time.Second: {{What: "freeze alice", At: time.Second, For: 3 * time.Second}},
 	} {
-		if d := cmp.Diff(want, merge(t.Context(), faults, longest, fails)); d != "" {
+		if d := cmp.Diff(want, mergeNeighbors(t.Context(), faults, longest, fails)); d != "" {
 			t.Errorf("faults of at most %s (-want +got):\n%s", longest, d)
 		}
 	}
@@ -103,7 +103,7 @@ func TestPlainer(t *testing.T) {
 	t.Parallel()
 	both := chaos.KillOptions{Torn: true, Silent: true}
 	faults := timed(kill("alice,bob", both), kill("carol", both), kill("dan", both))
-	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+	got := dropKillOptions(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return f[1].Fault.Torn && f[2].Fault.Silent
 	})
 	wantFaults(t, got, "kill alice,bob", "kill carol torn", "kill dan silent")
@@ -118,7 +118,7 @@ func TestPlainerInterruptions(t *testing.T) {
 		return f
 	}
 	faults := timed(into("alice", chaos.Starting), into("bob", chaos.Stopping), into("carol", chaos.Stopping))
-	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+	got := dropKillOptions(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return strings.Contains(f[1].What, "stop") && f[2].Equal(faults[2])
 	})
 	wantFaults(t, got, "kill alice", "stop bob", "kill carol 1s into stop writing")
@@ -131,7 +131,7 @@ func TestPlainerMoves(t *testing.T) {
 		return chaos.Fault{Kind: kind, Peers: []string{peer}, Moves: true, To: "eve"}
 	}
 	faults := timed(move(chaos.Kill, "alice"), move(chaos.Kill, "bob"), move(chaos.Stop, "carol"), move(chaos.Stop, "dan"))
-	got := plainer(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+	got := dropKillOptions(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return f[1].Fault.Moves && f[3].Equal(faults[3])
 	})
 	wantFaults(t, got, "kill alice", "kill bob and move", "stop carol", "move dan to eve")
@@ -141,7 +141,7 @@ func TestPlainerMoves(t *testing.T) {
 func TestSpare(t *testing.T) {
 	t.Parallel()
 	faults := timed(kill("alice,bob,carol,dan", chaos.KillOptions{Torn: true}), chaos.Fault{Kind: chaos.Freeze, Peers: []string{"alice", "bob"}})
-	got := spare(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
+	got := dropPeers(t.Context(), faults, func(_ context.Context, f []record.TimedFault) bool {
 		return strings.Contains(f[0].What, "alice") && strings.Contains(f[0].What, "carol") && strings.Contains(f[1].What, "bob")
 	})
 	wantFaults(t, got, "kill alice,carol torn", "freeze bob")
@@ -150,12 +150,12 @@ func TestSpare(t *testing.T) {
 // TestShardKeepsTypedFaults checks that a merge can simplify the faults that a shard has found.
 func TestShardKeepsTypedFaults(t *testing.T) {
 	t.Parallel()
-	text, err := json.Marshal(drawn{Faults: timed(kill("alice,bob", chaos.KillOptions{Torn: true}))})
-	var got drawn
+	text, err := json.Marshal(failedRun{Faults: timed(kill("alice,bob", chaos.KillOptions{Torn: true}))})
+	var got failedRun
 	if err := errors.Join(err, json.Unmarshal(text, &got)); err != nil {
 		t.Fatal(err)
 	}
-	wantFaults(t, milder(t.Context(), got.Faults, func(context.Context, []record.TimedFault) bool { return true }), "kill alice")
+	wantFaults(t, weakenFaults(t.Context(), got.Faults, func(context.Context, []record.TimedFault) bool { return true }), "kill alice")
 }
 
 // TestFewestFaultsFirst lets three seeds fail. The second has the fewest faults before its failure.
@@ -181,7 +181,7 @@ func TestChurnBecomesABlock(t *testing.T) {
 	const src = "peers alice bob\nall init\nlab churn stop up 5s down 1s as new for 20s &\n"
 	text := newText(read(t, "churn.lab", src), []byte(src), "")
 	run := &record.Run{TimedFaults: []record.TimedFault{{Line: 3, What: "stop bob as new", For: 100 * time.Microsecond}}}
-	got := string(text.plain(nil, text.random(run, text.drawn()), 0).src)
+	got := string(text.withScriptedFaults(nil, text.randomFaults(run, text.withChaosLines()), 0).src)
 	const want = "peers alice bob\nall init\nfaults  for 20s &\n  lab     stop bob as new at 0s for 100µs\nend\n"
 	if read(t, "block.lab", got); got != want {
 		t.Errorf("got the suite:\n%s\nwant:\n%s", got, want)
@@ -280,10 +280,10 @@ func TestShrinkUndecided(t *testing.T) {
 		return run, err
 	}
 	found, err := Run(t.Context(), cfg)
-	if err != nil || len(found.Unjudged) != 1 || found.Unjudged[0].Shrunk == nil {
+	if err != nil || len(found.WithoutVerdict) != 1 || found.WithoutVerdict[0].Shrunk == nil {
 		t.Fatalf("got error %v and findings %+v, want 1 group that is shrunk", err, found)
 	}
-	if got := found.Unjudged[0].Shrunk.Faults; len(got) != 1 || got[0].What != "kill bob" {
+	if got := found.WithoutVerdict[0].Shrunk.Faults; len(got) != 1 || got[0].What != "kill bob" {
 		t.Errorf("got the faults %v, want the kill of bob", got)
 	}
 }

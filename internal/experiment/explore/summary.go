@@ -21,15 +21,15 @@ type Summary struct {
 	// Measures and Waits have no samples and no gaps. Gaps has all gaps of the run.
 	Measures []record.Measure `json:"measures,omitempty"`
 	Waits    []record.Measure `json:"waits,omitempty"`
-	Gaps     []GapSum         `json:"gaps,omitempty"`
+	Gaps     []WarningSum     `json:"gaps,omitempty"`
 }
 
 // summaryOf returns the summary of a run. If the simulation broke, r is nil or not over, and failure says why.
-func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []GapSum) Summary {
+func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []WarningSum) Summary {
 	s := Summary{Seed: seed, Gaps: gaps}
 	switch {
-	case failure != nil && failure.Why == simulationBroke:
-		s.Failure, s.BrokeOff = simulationBroke+": "+failure.Text, true
+	case failure != nil && failure.Why == simulationAborted:
+		s.Failure, s.BrokeOff = simulationAborted+": "+failure.Text, true
 	case !r.OK() && !slices.ContainsFunc(r.Failures(), func(f record.Step) bool { return f.FailureKind != fault.MildChurn }):
 		s.Mild = r.Failures()[0].Summary()
 	case !r.OK():
@@ -58,11 +58,11 @@ func brokeOff(r *record.Run) bool {
 	})
 }
 
-// SumGaps returns the gaps of several runs, as in Totals.
-func SumGaps(runs []Summary) []GapSum {
+// SumWarnings returns the gaps of several runs, as in Totals.
+func SumWarnings(runs []Summary) []WarningSum {
 	var all Totals
 	for _, s := range runs {
-		all.add(Totals{Gaps: s.Gaps})
+		all.add(Totals{Warnings: s.Gaps})
 	}
-	return all.Gaps
+	return all.Warnings
 }

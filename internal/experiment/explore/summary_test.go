@@ -57,7 +57,7 @@ func TestMeasuresSurviveShards(t *testing.T) {
 			const text = "%s: p50 %s, mean %s, %d of %d missed, %d without"
 			got = append(got, fmt.Sprintf(text, d.Name, d.Format(d.P50), d.Format(d.Mean), d.Missed, d.Count, d.Without))
 		}
-		for _, g := range found.Totals.Gaps {
+		for _, g := range found.Totals.Warnings {
 			got = append(got, fmt.Sprintf("%s: %d runs, %s", g.Text, g.Runs, g.Example))
 		}
 		if d := cmp.Diff(want, got); d != "" {

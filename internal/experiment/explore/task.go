@@ -26,7 +26,7 @@ type Task struct {
 
 	// For these fields, see Config. Spent is the part of For that is over.
 	First, Last, AtLeast uint64
-	Share                Share
+	Share                Shard
 	For, Spent           time.Duration
 	Study                bool
 	// Probe is the checksum of the run of the seed First, or "" if its simulation broke.
@@ -36,8 +36,8 @@ type Task struct {
 // reportEvery is the shortest time between two results of a Task, unless there is a new kind of failure.
 const reportEvery = time.Second
 
-// errOtherRuns is returned if a machine cannot repeat a run of the machine that has sent it a Task.
-var errOtherRuns = errors.New("the remote peerlab produces a different run from the same seed")
+// errRemoteRunDiffers is returned if a machine cannot repeat a run of the machine that has sent it a Task.
+var errRemoteRunDiffers = errors.New("the remote peerlab produces a different run from the same seed")
 
 // Do runs the seeds of the task. It writes its results so far to out from time to time, for Gathering.Follow.
 func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) error {
@@ -47,7 +47,7 @@ func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) erro
 		return err
 	}
 	if got != t.Probe {
-		return errOtherRuns
+		return errRemoteRunDiffers
 	}
 	results := json.NewEncoder(out)
 	var reported time.Time
@@ -79,7 +79,7 @@ func (t *Task) explorer(jobs int, run Runner) *explorer {
 
 // probe returns a checksum of the run of the first seed, or "" if its simulation breaks.
 func (e *explorer) probe(ctx context.Context) (string, error) {
-	run, _, err := e.run(ctx, e.cfg.First, e.searched(), false)
+	run, _, err := e.run(ctx, e.cfg.First, e.searchedVariant(), false)
 	if err := cmp.Or(context.Cause(ctx), err); err != nil || run == nil || !run.Over {
 		return "", err
 	}

@@ -17,15 +17,15 @@ type Totals struct {
 	DuringFaults record.RequestCounts `json:"during_faults"`
 	// KeptUnsynced is set if it is in any run.
 	KeptUnsynced bool `json:"kept_unsynced,omitempty"`
-	// Gaps are in the order of their lines.
-	Gaps []GapSum `json:"gaps"`
+	// Warnings are in the order of their lines.
+	Warnings []WarningSum `json:"gaps"`
 }
 
 // Untested returns the line that says what the runs have not tested, or "".
 func (t *Totals) Untested() string { return record.Untested(t.KeptUnsynced, t.DuringFaults) }
 
-// GapSum stands for all gaps of one line or measure, kind and topic.
-type GapSum struct {
+// WarningSum stands for all gaps of one line or measure, kind and topic.
+type WarningSum struct {
 	// Place and Text are those of the step or invariant. They are empty for the gaps of a whole run.
 	// The gaps of a measure have no Place, but its name in Measure.
 	record.Place
@@ -41,12 +41,12 @@ type GapSum struct {
 	Example string `json:"example"`
 }
 
-// unjudged is the kind of gap that a search adds for a line with nothing to judge.
-const unjudged record.WarningKind = "unjudged"
+// inconclusiveWarning is the kind of gap that a search adds for a line with nothing to judge.
+const inconclusiveWarning record.WarningKind = "unjudged"
 
 // NoTotals returns the totals of no run. Their JSON has no null.
 func NoTotals() Totals {
-	return Totals{Faults: map[string]int{}, Operations: map[record.Outcome]int{}, Gaps: []GapSum{}}
+	return Totals{Faults: map[string]int{}, Operations: map[record.Outcome]int{}, Warnings: []WarningSum{}}
 }
 
 // totalsOf returns the totals of one run, which may be nil. file is the main file of the suite.
@@ -67,13 +67,13 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, m := range r.Measures {
 		for _, g := range m.Gaps {
 			ofMeasures[g.Text] = true
-			t.addGap(GapSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+			t.addWarning(WarningSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}
 	}
 	add := func(at record.Place, text string, gaps ...record.Warning) {
 		for _, g := range gaps {
 			if !ofMeasures[g.Text] {
-				t.addGap(GapSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+				t.addWarning(WarningSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 			}
 		}
 	}
@@ -83,11 +83,11 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}
 		add(at, s.Text, s.Warnings...)
 		if s.Result == record.Inconclusive && !failed { // a failure often leaves later checks nothing to judge
-			add(at, s.Text, record.Warning{Kind: unjudged, Text: s.Err})
+			add(at, s.Text, record.Warning{Kind: inconclusiveWarning, Text: s.Err})
 		}
 	}
-	for i := range t.Gaps {
-		t.Gaps[i].Runs = 1
+	for i := range t.Warnings {
+		t.Warnings[i].Runs = 1
 	}
 	return t
 }
@@ -103,23 +103,23 @@ func (t *Totals) add(other Totals) {
 	t.DuringFaults.Requests += other.DuringFaults.Requests
 	t.DuringFaults.OK += other.DuringFaults.OK
 	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
-	for _, g := range other.Gaps {
-		t.addGap(g)
+	for _, g := range other.Warnings {
+		t.addWarning(g)
 	}
 }
 
-func (t *Totals) addGap(g GapSum) {
-	i, known := slices.BinarySearchFunc(t.Gaps, g, func(a, b GapSum) int {
+func (t *Totals) addWarning(g WarningSum) {
+	i, known := slices.BinarySearchFunc(t.Warnings, g, func(a, b WarningSum) int {
 		return cmp.Or(
 			cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Measure, b.Measure),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Topic, b.Topic),
 		)
 	})
 	if !known {
-		t.Gaps = slices.Insert(t.Gaps, i, g)
+		t.Warnings = slices.Insert(t.Warnings, i, g)
 		return
 	}
-	sum := &t.Gaps[i]
+	sum := &t.Warnings[i]
 	sum.Count += g.Count
 	sum.Runs += g.Runs
 	if g.Seed < sum.Seed {
@@ -129,5 +129,5 @@ func (t *Totals) addGap(g GapSum) {
 
 // Nondeterministic reports whether some run has said that it was not deterministic.
 func (t *Totals) Nondeterministic() bool {
-	return slices.ContainsFunc(t.Gaps, func(g GapSum) bool { return g.Topic == record.NotDeterministic })
+	return slices.ContainsFunc(t.Warnings, func(g WarningSum) bool { return g.Topic == record.NotDeterministic })
 }

@@ -54,7 +54,7 @@ func TestTotals(t *testing.T) {
 		Faults:       map[string]int{record.Kill: 6},
 		Operations:   map[record.Outcome]int{record.OutcomeOK: 18, record.OutcomeUnknown: 12, record.OutcomeFailed: 6},
 		DuringFaults: record.RequestCounts{Requests: 24, OK: 6},
-		Gaps: []GapSum{
+		Warnings: []WarningSum{
 			{Kind: record.Tolerated, Topic: "0", Count: 1, Runs: 1, Seed: 4, Example: "odd"},
 			{Kind: record.Tolerated, Topic: "2", Count: 2, Runs: 2, Seed: 2, Example: "odd"},
 			{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", Kind: record.Silent, Count: 3, Runs: 3, Seed: 2, Example: "bob in 2"},
@@ -95,11 +95,11 @@ func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
 	if err != nil || found.Failed != 1 {
 		t.Fatalf("got error %v and findings %+v, want one failure", err, found)
 	}
-	want := []GapSum{
-		{Place: record.Place{File: "small.lab", Line: 2}, Text: "guard", Kind: unjudged, Count: 5, Runs: 5, Seed: 2, Example: "no message"},
-		{Place: record.Place{File: "small.lab", Line: 5}, Text: "check", Kind: unjudged, Count: 2, Runs: 2, Seed: 5, Example: "no answer"},
+	want := []WarningSum{
+		{Place: record.Place{File: "small.lab", Line: 2}, Text: "guard", Kind: inconclusiveWarning, Count: 5, Runs: 5, Seed: 2, Example: "no message"},
+		{Place: record.Place{File: "small.lab", Line: 5}, Text: "check", Kind: inconclusiveWarning, Count: 2, Runs: 2, Seed: 5, Example: "no answer"},
 	}
-	if d := cmp.Diff(want, found.Totals.Gaps); d != "" {
+	if d := cmp.Diff(want, found.Totals.Warnings); d != "" {
 		t.Errorf("gaps (-want +got):\n%s", d)
 	}
 }

@@ -52,8 +52,8 @@ func ReadAxes(texts []string, replaced func(earlier, later string)) (axes []repo
 	return axes, nil
 }
 
-// listed matches a value and the comma after it. A backslash makes a comma a part of the value.
-var listed = regexp.MustCompile(`((?:\\,|[^,])*),`)
+// listItem matches a value and the comma after it. A backslash makes a comma a part of the value.
+var listItem = regexp.MustCompile(`((?:\\,|[^,])*),`)
 
 // readAxis reads NAME=V1,V2,…. It sorts values that have a scale. A value that is repeated counts once.
 func readAxis(text string) (a report.Axis, err error) {
@@ -62,7 +62,7 @@ func readAxis(text string) (a report.Axis, err error) {
 		return a, errors.New("must be NAME=V1,V2,…, such as n=10,20,50")
 	}
 	a.Name = name
-	for _, match := range listed.FindAllStringSubmatch(list+" ,", -1) {
+	for _, match := range listItem.FindAllStringSubmatch(list+" ,", -1) {
 		values, err := expandRange(strings.TrimSpace(strings.ReplaceAll(match[1], `\,`, ",")))
 		if err != nil {
 			return a, err

@@ -79,8 +79,8 @@ func (g *Grid) measures(runs []explore.Summary) []report.Studied {
 
 // addPoint adds the next point, its trials, and a cell for each measure.
 func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
-	gaps := explore.SumGaps(runs)
-	p := report.Point{Values: g.Points[point].Values, Runs: len(runs), Gaps: g.gapsOf("", gaps)}
+	gaps := explore.SumWarnings(runs)
+	p := report.Point{Values: g.Points[point].Values, Runs: len(runs), Gaps: g.warningsOf("", gaps)}
 	trials := phrase.Each(runs, g.trial)
 	for _, t := range trials {
 		if t.Failure != "" {
@@ -93,7 +93,7 @@ func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		c := cell(m.Name, trials)
-		c.Gaps = g.gapsOf(g.Points[point].wholeOf(m.Name), gaps)
+		c.Gaps = g.warningsOf(g.Points[point].parentMeasure(m.Name), gaps)
 		m.Cells = append(m.Cells, c)
 	}
 	s.Points, s.Trials = append(s.Points, p), append(s.Trials, trials...)
@@ -104,7 +104,7 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 	t.Point, t.Seed = g.Locate(run.Seed)
 	for i := range run.Measures {
 		m := &t.Measures[i]
-		whole := g.Points[t.Point].wholeOf(m.Name)
+		whole := g.Points[t.Point].parentMeasure(m.Name)
 		for _, gap := range run.Gaps {
 			if gap.Measure == whole {
 				m.Gaps = append(m.Gaps, record.Warning{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
@@ -122,8 +122,8 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 	return t
 }
 
-// wholeOf returns the name under which a run has the gaps of a measure. The parts of a spread share those of the whole.
-func (p Point) wholeOf(name string) string {
+// parentMeasure returns the name under which a run has the gaps of a measure. The parts of a spread share those of the whole.
+func (p Point) parentMeasure(name string) string {
 	for _, m := range p.Suite.Measures {
 		if m.Name == name && m.Whole != nil {
 			return m.Whole.Name
@@ -132,8 +132,8 @@ func (p Point) wholeOf(name string) string {
 	return name
 }
 
-// gapsOf returns the gaps of the measure with a name. With "", it returns those of no measure.
-func (g *Grid) gapsOf(name string, all []explore.GapSum) (out []report.StudyGap) {
+// warningsOf returns the gaps of the measure with a name. With "", it returns those of no measure.
+func (g *Grid) warningsOf(name string, all []explore.WarningSum) (out []report.StudyGap) {
 	for _, sum := range all {
 		if sum.Measure != name {
 			continue

@@ -61,7 +61,7 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 	switch {
 	case m.Metric == "gossip_packets_sent_total":
 		return []formula{{"p50", "an idle peer sends a ping and an ack in each probe interval (SWIM)", record.Number(f.Packets)}}
-	case m.To.Own, leftOut(of, m) > 1: // the formulas cover all peers except the sender or the crashed peer
+	case m.To.Own, excludedPeers(of, m) > 1: // the formulas cover all peers except the sender or the crashed peer
 	case m.To.Kind == "data" && strings.HasPrefix(line, "broadcast add"):
 		return []formula{
 			{"p50", "half of the peers know it, " + epidemic, record.Number(f.Half)},
@@ -78,8 +78,8 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 	return nil
 }
 
-// leftOut returns the number of peers whose values do not count in a measure.
-func leftOut(of *suite.Suite, m *expect.Measure) int {
+// excludedPeers returns the number of peers whose values do not count in a measure.
+func excludedPeers(of *suite.Suite, m *expect.Measure) int {
 	return len(of.Peers) - len(words.Peers{Names: m.By, Except: m.Except}.Of(of.Peers))
 }
 

@@ -53,7 +53,7 @@ func (e *explorer) checkNamedKinds() {
 			case of.Strict:
 				f.sometimes(at, fmt.Sprintf("chaos injects a fault of the kind %q", kind))
 			default:
-				f.Totals.addGap(GapSum{
+				f.Totals.addWarning(WarningSum{
 					Place: at, Text: step.Text, Kind: record.Unapplied, Topic: string(kind), Count: f.Runs, Runs: f.Runs, Seed: f.First,
 					Example: fmt.Sprintf("no %q fault was injected, here or in any other seed", kind),
 				})

@@ -19,15 +19,15 @@ const (
 )
 
 // attempt runs a candidate. It returns a run with the failure of the group, or else any other.
-func (s *shrinking) attempt(ctx context.Context, v variant) (run *record.Run, failure *Group) {
+func (s *shrinker) attempt(ctx context.Context, v suiteVariant) (run *record.Run, failure *Group) {
 	if !s.cfg.Real {
 		run, failure, _ = s.run(ctx, s.Seed, v, false)
 		return run, failure
 	}
 	trying, stop := context.WithCancel(ctx)
 	defer stop()
-	s.sideBySide(trying, realTries, s.Seed, v, func(r *record.Run, f *Group) {
-		if run, failure = r, f; s.group.shownBy(r, f) {
+	s.runConcurrently(trying, realTries, s.Seed, v, func(r *record.Run, f *Group) {
+		if run, failure = r, f; s.group.reproducedBy(r, f) {
 			stop()
 		}
 	})
@@ -37,14 +37,14 @@ func (s *shrinking) attempt(ctx context.Context, v variant) (run *record.Run, fa
 	return run, failure
 }
 
-// shownBy reports whether a run has the failure of the group, within the limits of its faults.
-func (g *Group) shownBy(run *record.Run, failure *Group) bool {
+// reproducedBy reports whether a run has the failure of the group, within the limits of its faults.
+func (g *Group) reproducedBy(run *record.Run, failure *Group) bool {
 	return failure != nil && failure.key == g.key && !beyondLimits(run)
 }
 
-// sideBySide runs a variant several times. It calls ended for one run at a time, until ctx ends. It leaves out
+// runConcurrently runs a variant several times. It calls ended for one run at a time, until ctx ends. It leaves out
 // the runs that could not start.
-func (e *explorer) sideBySide(ctx context.Context, times int, seed uint64, v variant, ended func(*record.Run, *Group)) {
+func (e *explorer) runConcurrently(ctx context.Context, times int, seed uint64, v suiteVariant, ended func(*record.Run, *Group)) {
 	var all sync.WaitGroup
 	for range times {
 		all.Go(func() {
@@ -62,7 +62,7 @@ func (e *explorer) sideBySide(ctx context.Context, times int, seed uint64, v var
 // confirmAll counts how often each shrunk suite fails. The run that has chosen it does not count.
 func (e *explorer) confirmAll(ctx context.Context) {
 	var all sync.WaitGroup
-	for _, g := range slices.Concat(e.found.Groups, e.found.Unjudged) {
+	for _, g := range slices.Concat(e.found.Groups, e.found.WithoutVerdict) {
 		s := g.Shrunk
 		if s == nil || !s.Repeats || len(s.Faults) == 0 {
 			continue
@@ -110,8 +110,8 @@ func (c confirmation) clearlyAbove(other confirmation) bool {
 
 func (e *explorer) confirm(ctx context.Context, g *Group, of candidate) confirmation {
 	c := confirmation{candidate: of}
-	e.sideBySide(ctx, confirmations, g.Shrunk.Seed, c.variant, func(run *record.Run, failure *Group) {
-		if c.tried++; g.shownBy(run, failure) {
+	e.runConcurrently(ctx, confirmations, g.Shrunk.Seed, c.suiteVariant, func(run *record.Run, failure *Group) {
+		if c.tried++; g.reproducedBy(run, failure) {
 			c.failed, c.sample = c.failed+1, failure
 		}
 		faults := phrase.Counted(len(c.faults), "fault")

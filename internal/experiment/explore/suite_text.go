@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// text is the main file of a suite, from which variants are made.
-type text struct {
+// suiteText is the main file of a suite, from which variants are made.
+type suiteText struct {
 	lines  []string
 	chaos  map[int]*chaosLine // by number
 	params []string           // the lines for params of included files that the user has set
@@ -52,9 +52,9 @@ func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []str
 var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
 
 // newText returns the text of a suite. added is a line "lab chaos … between steps" for its end, or "".
-func newText(s *suite.Suite, src []byte, added string) *text {
+func newText(s *suite.Suite, src []byte, added string) *suiteText {
 	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
-	t := &text{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
+	t := &suiteText{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
 	if s.PathsLine > 0 { // Config.Head has the line for the folder of the new suite
 		t.lines[s.PathsLine-1] = ""
 	}
@@ -80,7 +80,7 @@ func newText(s *suite.Suite, src []byte, added string) *text {
 }
 
 // keepSettings lets variants have the seed and the params of the search, also when they run without its flags.
-func (t *text) keepSettings(s *suite.Suite) {
+func (t *suiteText) keepSettings(s *suite.Suite) {
 	if s.SeedLine > 0 { // Config.Head has the seed
 		t.lines[s.SeedLine-1] = ""
 	}
@@ -95,8 +95,8 @@ func (t *text) keepSettings(s *suite.Suite) {
 	}
 }
 
-// random returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
-func (t *text) random(r *record.Run, v variant) (faults []record.TimedFault) {
+// randomFaults returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
+func (t *suiteText) randomFaults(r *record.Run, v suiteVariant) (faults []record.TimedFault) {
 	for _, f := range r.TimedFaults {
 		if f.Line = v.origin(f.Line); f.File == "" && t.chaos[f.Line] != nil {
 			faults = append(faults, f)
@@ -105,8 +105,8 @@ func (t *text) random(r *record.Run, v variant) (faults []record.TimedFault) {
 	return faults
 }
 
-// variant is a text that a simulation runs.
-type variant struct {
+// suiteVariant is a text that a simulation runs.
+type suiteVariant struct {
 	src []byte
 	// origins has the number of each line in the suite, or 0. It is nil if the lines are the same.
 	origins []int
@@ -114,30 +114,30 @@ type variant struct {
 	processKills bool
 }
 
-func (v *variant) add(origin int, lines ...string) {
+func (v *suiteVariant) add(origin int, lines ...string) {
 	for _, line := range lines {
 		v.src, v.origins = append(append(v.src, line...), '\n'), append(v.origins, origin)
 	}
 }
 
 // origin returns the line of the suite from which a line comes.
-func (v *variant) origin(line int) int {
+func (v *suiteVariant) origin(line int) int {
 	if line < 1 || line > len(v.origins) {
 		return line
 	}
 	return v.origins[line-1]
 }
 
-// drawn returns the text with its lines "lab chaos".
-func (t *text) drawn() (v variant) {
+// withChaosLines returns the text with its lines "lab chaos".
+func (t *suiteText) withChaosLines() (v suiteVariant) {
 	for i, line := range t.lines {
 		v.add(i+1, line)
 	}
 	return v
 }
 
-// plain is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
-func (t *text) plain(head []string, faults []record.TimedFault, limit time.Duration) (v variant) {
+// withScriptedFaults is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
+func (t *suiteText) withScriptedFaults(head []string, faults []record.TimedFault, limit time.Duration) (v suiteVariant) {
 	v.add(0, head...)
 	v.add(0, t.params...)
 	for i, line := range t.lines {

@@ -35,8 +35,8 @@ func TestNamedKinds(t *testing.T) {
 		})
 		cfg.Suite, cfg.Spec.Sources = read(t, "named.lab", src), [][]byte{[]byte(src)}
 		found, err := Run(t.Context(), cfg)
-		if err != nil || found.OK() != want.ok || len(found.Totals.Gaps) != want.warnings {
-			t.Errorf("%q: got error %v, OK %t and the warnings %v, want %+v", src, err, found.OK(), found.Totals.Gaps, want)
+		if err != nil || found.OK() != want.ok || len(found.Totals.Warnings) != want.warnings {
+			t.Errorf("%q: got error %v, OK %t and the warnings %v, want %+v", src, err, found.OK(), found.Totals.Warnings, want)
 		}
 	}
 }
