@@ -49,9 +49,9 @@ func Func(usage, summary string, fn any) Spec {
 	name, params := parseUsage(usage)
 	value := reflect.ValueOf(fn)
 	if value.Kind() != reflect.Func || value.IsNil() {
-		return Spec{Name: name, fn: &function{err: fmt.Errorf("got %T, but Func needs a function that is not nil", fn)}}
+		return Spec{Name: name, fn: &commandFunc{err: fmt.Errorf("got %T, but Func needs a function that is not nil", fn)}}
 	}
-	f := &function{value: value, name: runtime.FuncForPC(value.Pointer()).Name()}
+	f := &commandFunc{value: value, name: runtime.FuncForPC(value.Pointer()).Name()}
 	spec := f.spec(name, summary, params)
 	spec.Everyday = true
 	return spec
@@ -89,17 +89,17 @@ func parseUsage(usage string) (name string, params []Param) {
 	return strings.Join(words[:first], " "), params
 }
 
-// function is a Go function that runs as a command.
-type function struct {
+// commandFunc is a Go commandFunc that runs as a command.
+type commandFunc struct {
 	value    reflect.Value
 	name     string
-	receiver reflect.Type // the type as which it takes the value of the application, or nil
-	inputs   []input      // one for each parameter
-	err      error        // why it cannot be a command
+	receiver reflect.Type  // the type as which it takes the value of the application, or nil
+	inputs   []paramSource // one for each parameter
+	err      error         // why it cannot be a command
 }
 
-// input returns the value of one parameter for a call.
-type input func(ctx context.Context, env *Env, args Args) (reflect.Value, error)
+// paramSource returns the value of one parameter for a call.
+type paramSource func(ctx context.Context, env *Env, args Args) (reflect.Value, error)
 
 var (
 	contextType = reflect.TypeFor[context.Context]()
@@ -107,14 +107,14 @@ var (
 )
 
 // spec returns the command. It completes params from the signature.
-func (f *function) spec(name, summary string, params []Param) Spec {
+func (f *commandFunc) spec(name, summary string, params []Param) Spec {
 	s := Spec{Name: name, Summary: summary, Example: name, Params: params, Run: f.run, fn: f}
 	f.err = errors.Join(f.bind(&s), checkResults(f.value.Type()))
 	return s
 }
 
 // bind finds an input for each parameter of the function.
-func (f *function) bind(s *Spec) error {
+func (f *commandFunc) bind(s *Spec) error {
 	signature, params := f.value.Type(), s.Params
 	unnamed := len(argumentTypes(signature)) - len(params)
 	if unnamed < 0 || unnamed > 1 {
@@ -185,7 +185,7 @@ func checkResults(signature reflect.Type) error {
 	return nil
 }
 
-func (f *function) run(ctx context.Context, env *Env, args Args) (any, error) {
+func (f *commandFunc) run(ctx context.Context, env *Env, args Args) (any, error) {
 	var in []reflect.Value
 	for _, input := range f.inputs {
 		value, err := input(ctx, env, args)

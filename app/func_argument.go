@@ -12,17 +12,17 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// argument turns the words of a command into the value of one parameter of a Func.
-type argument struct {
-	name     string
-	kind     Kind
-	example  string
-	of       reflect.Type // for a variadic parameter, the type of its elements
-	variadic bool
+// funcArgument turns the words of a command into the value of one parameter of a Func.
+type funcArgument struct {
+	name      string
+	kind      Kind
+	example   string
+	valueType reflect.Type // for a variadic parameter, the type of its elements
+	variadic  bool
 }
 
 // newArgument also completes p, so that a line can be checked and completed before it runs.
-func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
+func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error) {
 	if variadic {
 		t, p.Optional, p.Repeated = t.Elem(), true, true
 	}
@@ -30,7 +30,7 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
 	if !ok {
 		return nil, fmt.Errorf("%s: a value of type %s cannot be typed", strings.ToUpper(p.Name), t)
 	}
-	a := &argument{name: p.Name, kind: Word, example: cmp.Or(example, p.Name), of: t, variadic: variadic}
+	a := &funcArgument{name: p.Name, kind: Word, example: cmp.Or(example, p.Name), valueType: t, variadic: variadic}
 	switch base := valuetext.WithoutPointers(t); {
 	case base.Kind() == reflect.Struct && base.ConvertibleTo(reflect.TypeFor[Member]()):
 		a.kind, a.example = MemberName, "alice"
@@ -47,12 +47,12 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*argument, error) {
 	return a, nil
 }
 
-func (a *argument) input(_ context.Context, env *Env, args Args) (reflect.Value, error) {
+func (a *funcArgument) input(_ context.Context, env *Env, args Args) (reflect.Value, error) {
 	words := args.All(a.name)
 	if !a.variadic && len(words) > 0 {
 		words = []string{strings.Join(words, " ")}
 	}
-	values := reflect.Zero(reflect.SliceOf(a.of))
+	values := reflect.Zero(reflect.SliceOf(a.valueType))
 	for _, word := range words {
 		value, err := a.parse(word)
 		if err == nil && a.kind == MemberName {
@@ -67,27 +67,27 @@ func (a *argument) input(_ context.Context, env *Env, args Args) (reflect.Value,
 	case a.variadic:
 		return values, nil
 	case len(words) == 0:
-		return reflect.Zero(a.of), nil
+		return reflect.Zero(a.valueType), nil
 	}
 	return values.Index(0), nil
 }
 
 // check accepts a word at which the type's own methods panic, because it runs outside of the command,
 // also in the coordinator. The command then parses the word again, and its peer reports the panic.
-func (a *argument) check(word string) error {
+func (a *funcArgument) check(word string) error {
 	defer func() { _ = recover() }()
 	_, err := a.parse(word)
 	return err
 }
 
-func (a *argument) parse(word string) (reflect.Value, error) {
+func (a *funcArgument) parse(word string) (reflect.Value, error) {
 	if a.kind != MemberName {
-		return valuetext.Parse(word, a.of)
+		return valuetext.Parse(word, a.valueType)
 	}
-	if a.of.Kind() == reflect.Pointer { // only a running peer can look the member up
-		return reflect.New(a.of.Elem()), nil
+	if a.valueType.Kind() == reflect.Pointer { // only a running peer can look the member up
+		return reflect.New(a.valueType.Elem()), nil
 	}
-	return reflect.New(a.of).Elem(), nil
+	return reflect.New(a.valueType).Elem(), nil
 }
 
 // setMember looks up a name or an ID. If several members had the name, it takes the newest.

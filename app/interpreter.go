@@ -23,7 +23,7 @@ type Interpreter interface {
 // mode in which each line is code.
 func Interpreted[T any](spec Spec, open func(context.Context, Peer, T) Interpreter) Spec {
 	needs := reflect.TypeFor[T]()
-	spec.fn = &function{err: fmt.Errorf("it works only in an app.New that starts a %s", needs)}
+	spec.fn = &commandFunc{err: fmt.Errorf("it works only in an app.New that starts a %s", needs)}
 	spec.opener = &interpreterOpener{needs, func(ctx context.Context, peer Peer, value reflect.Value) Interpreter {
 		own, _ := reflect.TypeAssert[T](value.Convert(needs)) // fails only for a nil interface
 		return open(ctx, peer, own)

@@ -27,12 +27,12 @@ import (
 func Methods(group string, of any) []Spec {
 	source, err := newSource(reflect.ValueOf(of))
 	if err != nil {
-		return []Spec{{Name: group, fn: &function{name: "app.Methods", err: err}}}
+		return []Spec{{Name: group, fn: &commandFunc{name: "app.Methods", err: err}}}
 	}
 	var specs []Spec
 	var skipped Record
 	taken := []string{"start", "stop", "close", "skipped"} // the lifecycle belongs to the application
-	for method := range source.of.Methods() {
+	for method := range source.receiverType.Methods() {
 		name := commandWord(method.Name)
 		spec := source.command(group+" "+name, method)
 		switch {
@@ -77,40 +77,40 @@ func skippedCommand(group string, skipped Record) Spec {
 	return spec
 }
 
-// source finds the value whose methods are called.
-type source struct {
-	of    reflect.Type
-	needs []reflect.Type // the type of the application's value, or nothing
-	get   func(needed []reflect.Value) reflect.Value
+// methodSource finds the value whose methods are called.
+type methodSource struct {
+	receiverType reflect.Type
+	needs        []reflect.Type // the type of the application's value, or nothing
+	get          func(needed []reflect.Value) reflect.Value
 }
 
-func newSource(v reflect.Value) (s source, err error) {
+func newSource(v reflect.Value) (s methodSource, err error) {
 	switch {
 	case !v.IsValid():
 		return s, errors.New("nil has no type; write (*T)(nil)")
 	case v.Kind() == reflect.Func && v.Type().NumIn() <= 1 && v.Type().NumOut() == 1:
-		s.of, s.needs = v.Type().Out(0), slices.Collect(v.Type().Ins())
+		s.receiverType, s.needs = v.Type().Out(0), slices.Collect(v.Type().Ins())
 		s.get = func(needed []reflect.Value) reflect.Value { return v.Call(needed)[0] }
 	case v.Kind() == reflect.Pointer && v.IsNil():
-		s.of, s.needs = v.Type(), []reflect.Type{v.Type()}
+		s.receiverType, s.needs = v.Type(), []reflect.Type{v.Type()}
 		s.get = func(needed []reflect.Value) reflect.Value { return needed[0] }
 	default:
-		s.of, s.get = v.Type(), func([]reflect.Value) reflect.Value { return v }
+		s.receiverType, s.get = v.Type(), func([]reflect.Value) reflect.Value { return v }
 	}
-	if s.of.NumMethod() == 0 {
-		return s, fmt.Errorf("%s has no exported methods", s.of)
+	if s.receiverType.NumMethod() == 0 {
+		return s, fmt.Errorf("%s has no exported methods", s.receiverType)
 	}
 	return s, nil
 }
 
-func (s source) command(name string, method reflect.Method) Spec {
+func (s methodSource) command(name string, method reflect.Method) Spec {
 	signature := method.Type
-	if s.of.Kind() != reflect.Interface { // leave out the receiver
-		signature = reflect.Zero(s.of).Method(method.Index).Type()
+	if s.receiverType.Kind() != reflect.Interface { // leave out the receiver
+		signature = reflect.Zero(s.receiverType).Method(method.Index).Type()
 	}
 	in := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
 	wrapper := reflect.FuncOf(in, slices.Collect(signature.Outs()), signature.IsVariadic())
-	f := &function{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
+	f := &commandFunc{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
 		return call(s.get(in[:len(s.needs)]).Method(method.Index), in[len(s.needs):])
 	})}
 	spec := f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))

@@ -45,17 +45,17 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 		}
 	}
 	return func() App {
-		return withMarks(&managed{name: name, of: of, start: startValue, commands: commands, funcs: funcs})
+		return withOptionalInterfaces(&managed{name: name, valueType: of, start: startValue, commands: commands, funcs: funcs})
 	}
 }
 
 // managed is the App of New.
 type managed struct {
-	name     string
-	of       reflect.Type
-	start    func(context.Context, Peer) (reflect.Value, error)
-	commands []Spec
-	funcs    map[string]bool // the commands that Func or Methods has made
+	name      string
+	valueType reflect.Type
+	start     func(context.Context, Peer) (reflect.Value, error)
+	commands  []Spec
+	funcs     map[string]bool // the commands that Func or Methods has made
 
 	mu      sync.Mutex
 	current *instance // guarded by mu; nil while the application is stopped
@@ -78,11 +78,11 @@ type instance struct {
 func (m *managed) Name() string { return m.name }
 
 // Package tells the peer which goroutines to show if the application does not stop.
-func (m *managed) Package() string { return valuetext.WithoutPointers(m.of).PkgPath() }
+func (m *managed) Package() string { return valuetext.WithoutPointers(m.valueType).PkgPath() }
 
 func (m *managed) Start(ctx context.Context, peer Peer) error {
-	if reflect.PointerTo(m.of).NumMethod() > m.of.NumMethod() { // such as Close, which nobody would call
-		return fmt.Errorf("start returns a %s, which lacks the methods of *%[1]s; return a pointer", m.of)
+	if reflect.PointerTo(m.valueType).NumMethod() > m.valueType.NumMethod() { // such as Close, which nobody would call
+		return fmt.Errorf("start returns a %s, which lacks the methods of *%[1]s; return a pointer", m.valueType)
 	}
 	group := tasks.New(ctx)
 	detach := context.AfterFunc(ctx, group.Cancel)

@@ -16,18 +16,18 @@ import (
 
 // This file forwards the optional interfaces of an App to the value that New has started.
 
-// withMarks adds the two interfaces whose mere presence changes what a peer does.
-func withMarks(m *managed) App {
-	receives := m.of.Implements(reflect.TypeFor[Receiver]())
-	logs := m.of.Implements(reflect.TypeFor[MessageLogger]())
+// withOptionalInterfaces adds the two interfaces whose mere presence changes what a peer does.
+func withOptionalInterfaces(m *managed) App {
+	receives := m.valueType.Implements(reflect.TypeFor[Receiver]())
+	logs := m.valueType.Implements(reflect.TypeFor[MessageLogger]())
 	switch {
 	case receives && logs:
 		return struct {
-			receiving
+			managedReceiver
 			MessageLogger
-		}{receiving: receiving{m}}
+		}{managedReceiver: managedReceiver{m}}
 	case receives:
-		return receiving{m}
+		return managedReceiver{m}
 	case logs:
 		return struct {
 			*managed
@@ -49,15 +49,15 @@ func (m *managed) StartedValue() any {
 
 // zero returns a value that has not started, for the methods that only describe the application.
 func (m *managed) zero() any {
-	if m.of.Kind() == reflect.Pointer {
-		return reflect.New(m.of.Elem()).Interface()
+	if m.valueType.Kind() == reflect.Pointer {
+		return reflect.New(m.valueType.Elem()).Interface()
 	}
-	return reflect.Zero(m.of).Interface()
+	return reflect.Zero(m.valueType).Interface()
 }
 
-type receiving struct{ *managed }
+type managedReceiver struct{ *managed }
 
-func (r receiving) Receive(from Member, payload []byte) {
+func (r managedReceiver) Receive(from Member, payload []byte) {
 	if value, ok := r.StartedValue().(Receiver); ok {
 		value.Receive(from, payload)
 	}

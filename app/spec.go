@@ -41,7 +41,7 @@ type Spec struct {
 	// os.Stdout. The result is nil, a string, a number, a bool, a Table, a Record or a List.
 	Run func(ctx context.Context, env *Env, args Args) (any, error)
 
-	fn     *function          // set by Func, for Err
+	fn     *commandFunc       // set by Func, for Err
 	opener *interpreterOpener // set by Interpreted
 	method bool               // set by Methods
 }

@@ -20,8 +20,8 @@ const maxRoster = 1<<20 - 4<<10
 // groupPrefix begins the ID of each document of a group.
 const groupPrefix = "group:"
 
-// state is a group as it is in Firestore.
-type state struct {
+// groupState is a group as it is in Firestore.
+type groupState struct {
 	roster   *bootstrapv1.Roster
 	document *api.DocumentSnapshot
 
@@ -39,7 +39,7 @@ func (s *store) reference(group string) *api.DocumentRef {
 
 // read returns the state of a group. If the group has no document, a second request gets the
 // document "meta", and again the group, which may exist by now.
-func (s *store) read(ctx context.Context, group string) (*state, error) {
+func (s *store) read(ctx context.Context, group string) (*groupState, error) {
 	docs, err := s.client.GetAll(ctx, []*api.DocumentRef{s.reference(group)})
 	if err == nil && !docs[0].Exists() {
 		docs, err = s.client.GetAll(ctx, []*api.DocumentRef{s.reference(group), s.documents.Doc("meta")})
@@ -47,7 +47,7 @@ func (s *store) read(ctx context.Context, group string) (*state, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &state{document: docs[0]}
+	g := &groupState{document: docs[0]}
 	if g.document.Exists() {
 		g.roster, err = decode(g.document)
 		return g, err
@@ -61,7 +61,7 @@ func (s *store) read(ctx context.Context, group string) (*state, error) {
 
 // makeRoom counts a new group. If there are too many, the new group replaces the one that has been
 // without peers for the longest time.
-func (s *store) makeRoom(ctx context.Context, g *state) error {
+func (s *store) makeRoom(ctx context.Context, g *groupState) error {
 	if g.groups < int64(s.maxGroups) {
 		g.groups++
 		return nil
@@ -80,7 +80,7 @@ func (s *store) makeRoom(ctx context.Context, g *state) error {
 }
 
 // writeMeta writes the changes of makeRoom.
-func (g *state) writeMeta(tx *api.Transaction) error {
+func (g *groupState) writeMeta(tx *api.Transaction) error {
 	if g.meta == nil {
 		return nil
 	}

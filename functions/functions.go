@@ -60,14 +60,14 @@ func (f *function) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		gateway.WriteError(w, err)
 		return
 	}
-	if m := named.FindStringSubmatch(r.URL.Path); m != nil {
+	if m := functionPrefix.FindStringSubmatch(r.URL.Path); m != nil {
 		handler = http.StripPrefix(m[1], handler)
 	}
 	handler.ServeHTTP(w, r)
 }
 
-// named matches paths that begin with the name of the function. Some platforms do not remove it.
-var named = regexp.MustCompile(`^(/[^/]+)/(v1/|openapi\.json$)`)
+// functionPrefix matches paths that begin with the name of the function. Some platforms do not remove it.
+var functionPrefix = regexp.MustCompile(`^(/[^/]+)/(v1/|openapi\.json$)`)
 
 // start returns the handler of the service, which runs as long as the process.
 func (f *function) start(ctx context.Context) (http.Handler, error) {

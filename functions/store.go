@@ -94,7 +94,7 @@ func (s *store) Close() error {
 
 // Load implements bootstrap.Store.
 func (s *store) Load(ctx context.Context, group string) (*bootstrapv1.Roster, error) {
-	var g *state
+	var g *groupState
 	err := s.call(ctx, func() (err error) {
 		g, err = s.read(ctx, group)
 		return err

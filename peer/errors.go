@@ -11,8 +11,8 @@ import (
 
 var errNoMember = errors.New("the peer is not in a group")
 
-// fields maps the flags of "peerlab peer", which errors name, to fields of Config.
-var fields = map[string]string{
+// flagFields maps the flags of "peerlab peer", which errors name, to flagFields of Config.
+var flagFields = map[string]string{
 	"token-file": "TokenFile", "tls-cert": "TLSCert", "tls-key": "TLSKey", "tls-ca": "TLSCA", "tls-ca-key": "TLSCAKey",
 }
 
@@ -25,22 +25,22 @@ var settingFields = map[daemon.Setting]string{
 
 var flag = regexp.MustCompile(`--([a-z][a-z-]*)`)
 
-// inFields names the peer in an error, and fields of Config instead of flags. The text of an
+// rewriteForConfig names the peer in an error, and fields of Config instead of flags. The text of an
 // application stays as it is, because its flags are its own.
-func inFields(name string, err error) error {
+func rewriteForConfig(name string, err error) error {
 	prefix := "peer " + name + ": "
 	if _, ofApp := errors.AsType[*peer.AppError](err); ofApp {
 		return &startError{prefix + err.Error(), err}
 	}
 	text := strings.TrimPrefix(err.Error(), prefix)
 	if wrong, ok := errors.AsType[*daemon.SettingError](err); ok {
-		text = strings.Replace(text, wrong.Error(), namingFields(wrong), 1)
+		text = strings.Replace(text, wrong.Error(), settingsToFields(wrong), 1)
 	}
-	return &startError{prefix + withFields(text), err}
+	return &startError{prefix + flagsToFields(text), err}
 }
 
-// namingFields returns the text of an error with fields of Config instead of its settings.
-func namingFields(e *daemon.SettingError) string {
+// settingsToFields returns the text of an error with fields of Config instead of its settings.
+func settingsToFields(e *daemon.SettingError) string {
 	text := e.Error()
 	for _, name := range e.Names {
 		if field := settingFields[name]; field != "" {
@@ -50,11 +50,11 @@ func namingFields(e *daemon.SettingError) string {
 	return text
 }
 
-// withFields replaces flags by fields of Config.
-func withFields(text string) string {
+// flagsToFields replaces flags by fields of Config.
+func flagsToFields(text string) string {
 	return flag.ReplaceAllStringFunc(text, func(f string) string {
 		f = f[2:]
-		if field := fields[f]; field != "" {
+		if field := flagFields[f]; field != "" {
 			return "Config." + field
 		}
 		return "Config." + strings.ToUpper(f[:1]) + f[1:]

@@ -13,7 +13,7 @@ package peer
 // replaces the certificates.
 func (p *Peer) Reload() error {
 	if err := p.security.Reload(p.log); err != nil {
-		return inFields(p.inner.Name(), err)
+		return rewriteForConfig(p.inner.Name(), err)
 	}
 	return nil
 }

@@ -14,10 +14,10 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// onMachine adapts the configuration to the machine that a suite's runner has supplied. Settings of the
+// applyMachineEnv adapts the configuration to the machine that a suite's runner has supplied. Settings of the
 // service stay, except for addresses on loopback, which other machines cannot reach. It returns the links
 // of the run.
-func (cfg *Config) onMachine() (links network.Links, err error) {
+func (cfg *Config) applyMachineEnv() (links network.Links, err error) {
 	text := os.Getenv(agent.MachineEnv)
 	if cfg.Coordinator == "" || text == "" {
 		return links, nil
@@ -42,8 +42,8 @@ func (cfg *Config) onMachine() (links network.Links, err error) {
 	return m.Links, nil
 }
 
-// takePart runs the commands of a suite's coordinator until the run is over.
-func (p *Peer) takePart(coordinator string) error {
+// attachToCoordinator runs the commands of a suite's coordinator until the run is over.
+func (p *Peer) attachToCoordinator(coordinator string) error {
 	conn, err := daemon.DialCoordinator(network.System(), p.security, coordinator)
 	if err != nil {
 		return fmt.Errorf("coordinator %s: %w", coordinator, err)
@@ -51,9 +51,9 @@ func (p *Peer) takePart(coordinator string) error {
 	defer func() { _ = conn.Close() }()
 	hello := &testcoordv1.Hello{Name: p.inner.Name(), Pid: int64(os.Getpid()), Addr: p.Addr(), Version: daemon.VersionLine()}
 	client := testcoordv1.NewCoordinatorServiceClient(conn)
-	_, err = agent.Attach(p.attach, client, hello, p.executor, p.events,
+	_, err = agent.Attach(p.attachCtx, client, hello, p.executor, p.events,
 		agent.WithLinks(p.inner.SetLinks), agent.WithTraffic(p.inner.Traffic))
-	if err != nil && p.attach.Err() == nil {
+	if err != nil && p.attachCtx.Err() == nil {
 		return fmt.Errorf("coordinator %s: %s", coordinator, daemon.Reason(err))
 	}
 	return nil

@@ -6,8 +6,8 @@ import (
 	"reflect"
 )
 
-// target is the left side of an assignment: a variable, an element of a map, or a name to define.
-type target struct {
+// assignTarget is the left side of an assignment: a variable, an element of a map, or a name to define.
+type assignTarget struct {
 	at         ast.Expr
 	of         reflect.Type // nil for a name
 	variable   value
@@ -40,7 +40,7 @@ func (f *frame) assignment(s *ast.AssignStmt) {
 
 // reuseVariables lets "a, err := …" assign to the variables that the block has. Where Go would reject
 // the type, the name gets a new variable, so that the names of earlier lines stay free.
-func (f *frame) reuseVariables(targets []target, values []value) {
+func (f *frame) reuseVariables(targets []assignTarget, values []value) {
 	for i, t := range targets {
 		old := f.findInBlock(nameOf(t.at))
 		if old.IsValid() && assignable(values[i], old.Type()) {
@@ -57,11 +57,11 @@ func (f *frame) update(x ast.Expr, op token.Token, y ast.Expr) {
 		f.awaitPrinting(x) // so that store does not wait
 		old, _ = mapElement(t.inMap, t.key)
 	}
-	f.store([]target{t}, []value{f.operate(x, op, old, operand, nil)})
+	f.store([]assignTarget{t}, []value{f.operate(x, op, old, operand, nil)})
 }
 
-func (f *frame) targets(list []ast.Expr, tok token.Token) []target {
-	targets := make([]target, len(list))
+func (f *frame) targets(list []ast.Expr, tok token.Token) []assignTarget {
+	targets := make([]assignTarget, len(list))
 	for i, e := range list {
 		switch name, isName := e.(*ast.Ident); {
 		case isName && (tok == token.DEFINE || name.Name == "_"):
@@ -75,12 +75,12 @@ func (f *frame) targets(list []ast.Expr, tok token.Token) []target {
 	return targets
 }
 
-func (f *frame) target(e ast.Expr) target {
+func (f *frame) target(e ast.Expr) assignTarget {
 	var v value
 	if index, ok := ast.Unparen(e).(*ast.IndexExpr); ok {
 		x := f.concrete(index.X)
 		if x.Kind() == reflect.Map {
-			return target{at: e, of: x.Type().Elem(), inMap: snapshot(x), key: f.typed(index.Index, x.Type().Key())}
+			return assignTarget{at: e, of: x.Type().Elem(), inMap: snapshot(x), key: f.evalAs(index.Index, x.Type().Key())}
 		}
 		v = f.element(x, index)
 	} else {
@@ -89,11 +89,11 @@ func (f *frame) target(e ast.Expr) target {
 	if !v.CanSet() {
 		panic(f.errorf(e, "cannot assign to %s", f.text(e)))
 	}
-	return target{at: e, of: v.Type(), variable: v}
+	return assignTarget{at: e, of: v.Type(), variable: v}
 }
 
 // store assigns nothing unless all values fit.
-func (f *frame) store(targets []target, values []value) {
+func (f *frame) store(targets []assignTarget, values []value) {
 	for i, t := range targets {
 		if t.of == nil {
 			values[i] = f.withDefaultType(t.at, values[i])

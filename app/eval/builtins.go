@@ -72,7 +72,7 @@ func (f *frame) makeValue(e *ast.CallExpr) value {
 	f.checkUsage(e, isSlice || (t.Kind() == reflect.Map || t.Kind() == reflect.Chan) && len(sizes) <= 1, needs)
 	var length, capacity int
 	for i, size := range f.list(sizes, func(int) reflect.Type { return nil }) {
-		capacity = f.count(sizes[i], size)
+		capacity = f.toCount(sizes[i], size)
 		if i == 0 {
 			length = capacity
 		}
@@ -148,7 +148,7 @@ func (f *frame) deleteKey(e *ast.CallExpr) {
 	f.checkUsage(e, len(e.Args) == 2, needs)
 	m := f.concrete(e.Args[0])
 	f.checkUsage(e, m.Kind() == reflect.Map, needs)
-	key := f.typed(e.Args[1], m.Type().Key())
+	key := f.evalAs(e.Args[1], m.Type().Key())
 	f.awaitPrinting(e)
 	m.SetMapIndex(key, value{})
 }

@@ -50,8 +50,8 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	}
 	f.checkAborted()
 	f.unlocked(func() { results = call(args) })
-	if f.line.gone && f.life.Err() == nil && len(results) > 0 && isHandle(results[0]) {
-		f.keepLate(e, results[0])
+	if f.line.abandoned && f.appCtx.Err() == nil && len(results) > 0 && isHandle(results[0]) {
+		f.saveLateResult(e, results[0])
 	}
 	f.checkAborted()
 	return results

@@ -13,8 +13,8 @@ import (
 
 // closure is a function literal. Its types may be missing until it goes to a variable of a function type.
 type closure struct {
-	literal *ast.FuncLit
-	home    frame
+	literal   *ast.FuncLit
+	definedIn frame
 }
 
 // parameter is a parameter or a result of a function.
@@ -54,13 +54,13 @@ func (c *closure) ownType() reflect.Type {
 	if slices.ContainsFunc(inputsOf(c.literal), func(p parameter) bool { return p.of == nil }) {
 		return nil
 	}
-	return c.home.resolveType(c.literal.Type, nil)
+	return c.definedIn.resolveType(c.literal.Type, nil)
 }
 
 // fits reports whether t has the types that the literal does not omit.
 func (c *closure) fits(t reflect.Type) bool {
 	same := func(p parameter, want reflect.Type) bool {
-		return p.of == nil || c.home.resolveType(p.of, want) == want
+		return p.of == nil || c.definedIn.resolveType(p.of, want) == want
 	}
 	results := parametersOf(c.literal.Type.Results)
 	return t.Kind() == reflect.Func && slices.EqualFunc(inputsOf(c.literal), slices.Collect(t.Ins()), same) &&
@@ -85,13 +85,13 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 	if c.literal.Type.Results == nil {
 		return c.run(f.line, nil, args)
 	}
-	return c.run(f.line, c.home.resolveType(&ast.FuncType{Results: c.literal.Type.Results}, nil), args)
+	return c.run(f.line, c.definedIn.resolveType(&ast.FuncType{Results: c.literal.Type.Results}, nil), args)
 }
 
 // run runs the body. If t is not nil, it returns the results of that type. A last error may be omitted,
 // and receives the error of a call that the body does not assign.
-func (c *closure) run(l *line, t reflect.Type, args []value) []value {
-	f := c.home.newBlock()
+func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
+	f := c.definedIn.newBlock()
 	f.line, f.signature = l, t
 	f.calls, l.depth = f.calls+1, l.depth+1
 	defer func() { f.calls, l.depth = f.calls-1, l.depth-1 }()
@@ -142,8 +142,8 @@ func zeroResults(t reflect.Type, err error) (results []value) {
 	return results
 }
 
-// returned evaluates the operands of a return statement.
-func (f *frame) returned(s *ast.ReturnStmt) []value {
+// returnValues evaluates the operands of a return statement.
+func (f *frame) returnValues(s *ast.ReturnStmt) []value {
 	t, operands := f.signature, &ast.CallExpr{Args: s.Results}
 	if t == nil || len(s.Results) == 0 {
 		return f.operands(operands, nil)
@@ -175,7 +175,7 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 		if l == nil {
 			var end func()
 			l, end = in.beginLine(nil)
-			if l.passedBy = passedBy; passedBy.waits() {
+			if l.passedBy = passedBy; passedBy.userWaiting() {
 				passedBy.ctxUsed = true // so that only an interruption or a failure ends it
 				defer context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })()
 			}
@@ -184,7 +184,7 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 		}
 		l.depth += callbackDepth
 		defer func() { l.depth -= callbackDepth }()
-		if err := c.home.catch(c.literal, func() { results = c.run(l, t, args) }); err != nil {
+		if err := c.definedIn.catch(c.literal, func() { results = c.run(l, t, args) }); err != nil {
 			l.abort(err)
 			return zeroResults(t, err)
 		}
@@ -193,11 +193,11 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 }
 
 // reportFailure tells the user if a callback has failed in a goroutine of a library.
-func (in *interpreter) reportFailure(l *line) {
+func (in *interpreter) reportFailure(l *execution) {
 	err := context.Cause(l.ctx)
 	switch {
-	case err == nil || in.life.Err() != nil:
-	case l.passedBy.waits():
+	case err == nil || in.appCtx.Err() != nil:
+	case l.passedBy.userWaiting():
 		l.passedBy.abort(err)
 	default:
 		in.unlocked(func() {

@@ -41,7 +41,7 @@ func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
 		v.Set(reflect.MakeMap(t))
 		for _, element := range e.Elts {
 			pair := f.pair(element)
-			v.SetMapIndex(f.typed(pair.Key, t.Key()), f.typed(pair.Value, t.Elem()))
+			v.SetMapIndex(f.evalAs(pair.Key, t.Key()), f.evalAs(pair.Value, t.Elem()))
 		}
 	default:
 		panic(f.errorf(e, "%s is not a struct, a slice, an array or a map", t))
@@ -61,7 +61,7 @@ func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 	given := map[string]bool{}
 	for i, element := range e.Elts {
 		if _, keyed := e.Elts[0].(*ast.KeyValueExpr); !keyed && len(e.Elts) == v.NumField() && v.Field(i).CanSet() {
-			v.Field(i).Set(f.typed(element, v.Field(i).Type()))
+			v.Field(i).Set(f.evalAs(element, v.Field(i).Type()))
 			continue
 		}
 		pair := f.pair(element)
@@ -71,7 +71,7 @@ func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 		}
 		given[name.Name] = true
 		field := v.FieldByIndex(f.fieldIndex(v.Type(), name))
-		field.Set(f.typed(pair.Value, field.Type()))
+		field.Set(f.evalAs(pair.Value, field.Type()))
 	}
 }
 
@@ -84,7 +84,7 @@ func (f *frame) sliceLiteral(e *ast.CompositeLit, of reflect.Type, limit int) va
 		if next >= limit || elements[next].IsValid() {
 			panic(f.errorf(element, "index %d is out of range, or a duplicate", next))
 		}
-		elements[next] = f.typed(element, of)
+		elements[next] = f.evalAs(element, of)
 		next++
 		length = max(length, next)
 	}

@@ -34,7 +34,7 @@ func isNumber(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind()
 var literalTypes = map[token.Token]string{token.INT: "int", token.CHAR: "rune", token.FLOAT: "float64", token.STRING: "string"}
 
 func (f *frame) basicLiteral(e *ast.BasicLit) value {
-	return f.checked(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), of: basicTypes[literalTypes[e.Kind]]})
+	return f.checkedConstant(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), of: basicTypes[literalTypes[e.Kind]]})
 }
 
 // represent returns the constant as a t, if that changes it by no more than the rounding of a float.
@@ -59,8 +59,8 @@ func (c constValue) represent(t reflect.Type) (v value, ok bool) {
 	return snapshot(v), ok
 }
 
-// checked returns a constant that fits its type.
-func (f *frame) checked(at ast.Node, c constValue) value {
+// checkedConstant returns a constant that fits its type.
+func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 	if kind := c.exact.Kind(); kind == constant.Unknown || kind == constant.Int && constant.BitLen(c.exact) > maxConstantBits {
 		panic(f.errorf(at, "constant overflow"))
 	}
@@ -86,8 +86,8 @@ func (f *frame) sameConstantType(at ast.Node, x, y constValue) (constValue, cons
 	if x.typed && x.of != result.of {
 		panic(f.errorf(at, "mismatched types %s and %s", x.of, y.of))
 	}
-	x, _ = as[constValue](f.checked(at, constValue{x.exact, result.of, result.typed}))
-	y, _ = as[constValue](f.checked(at, constValue{y.exact, result.of, result.typed}))
+	x, _ = as[constValue](f.checkedConstant(at, constValue{x.exact, result.of, result.typed}))
+	y, _ = as[constValue](f.checkedConstant(at, constValue{y.exact, result.of, result.typed}))
 	return x, y
 }
 
@@ -106,5 +106,5 @@ func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
 		op = token.QUO_ASSIGN // how go/constant spells the division of integers
 	}
 	result.exact = constant.BinaryOp(x.exact, op, y.exact)
-	return f.checked(at, result)
+	return f.checkedConstant(at, result)
 }

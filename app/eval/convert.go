@@ -83,7 +83,7 @@ func (f *frame) convertClosure(at ast.Node, c *closure, t reflect.Type) value {
 		return f.convert(at, f.callback(c, c.ownType()), t)
 	}
 	if !c.fits(t) {
-		panic(f.errorf(at, "cannot use %s as %s", c.home.text(c.literal.Type), typeText(signatureOf(t))))
+		panic(f.errorf(at, "cannot use %s as %s", c.definedIn.text(c.literal.Type), typeText(signatureOf(t))))
 	}
 	return f.callback(c, t)
 }
@@ -119,7 +119,7 @@ func (f *frame) coerce(at ast.Node, v value, t reflect.Type) value {
 // conversion evaluates T(v).
 func (f *frame) conversion(at ast.Node, v value, t reflect.Type) value {
 	if c, ok := as[constValue](v); ok && isNumber(c.of) && isNumber(t) {
-		return f.checked(at, constValue{c.exact, t, true})
+		return f.checkedConstant(at, constValue{c.exact, t, true})
 	}
 	v = dynamic(v)
 	if _, isClosure := as[*closure](v); !isClosure && v.IsValid() && typeOf(v).ConvertibleTo(t) {

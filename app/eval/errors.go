@@ -82,7 +82,7 @@ func (f *frame) locatePanic(at ast.Node) {
 		panic(p)
 	case *calledPanic:
 		// After the application has stopped, Close may have caused the panic: it does not wait for such calls.
-		if !cmp.Or(f.line.passedBy, f.line).waits() && f.life.Err() == nil {
+		if !cmp.Or(f.line.passedBy, f.line).userWaiting() && f.appCtx.Err() == nil {
 			f.reportPanic(p.value)
 		}
 		err := f.errorAt(at, "panic: %v", p.value)
@@ -96,7 +96,7 @@ func (f *frame) locatePanic(at ast.Node) {
 // reportPanic gives the peer a panic that no command can return, as if it had happened in Receive.
 // The caller is a deferred function, so the stack still has the calls that have panicked.
 func (in *interpreter) reportPanic(value any) {
-	group, _ := tasks.Of(in.life)
+	group, _ := tasks.Of(in.appCtx)
 	in.unlocked(func() {
 		defer func() { _ = recover() }() // the Guard of a fake peer does not recover
 		group.Guard("a call of eval", func() { panic(value) })

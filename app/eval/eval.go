@@ -45,8 +45,8 @@ type value = reflect.Value
 
 // interpreter has the variables of one running application.
 type interpreter struct {
-	life context.Context   // ends when the application stops
-	show func(text string) // prints outside a line
+	appCtx context.Context   // ends when the application stops
+	show   func(text string) // prints outside a line
 
 	standard map[string]value // the predeclared values of the standard library
 
@@ -55,13 +55,13 @@ type interpreter struct {
 	mu       sync.Mutex
 	globals  map[string]value
 	types    typeIndex
-	lines    map[string]*line // by the ID of the goroutine that runs them
-	calls    int              // the running function literals
-	printing int              // the goroutines that read values without mu; see awaitPrinting
+	lines    map[string]*execution // by the ID of the goroutine that runs them
+	calls    int                   // the running function literals
+	printing int                   // the goroutines that read values without mu; see awaitPrinting
 }
 
 func newInterpreter(life context.Context, variables map[string]any, show func(string)) *interpreter {
-	in := &interpreter{life: life, show: show, globals: map[string]value{}, lines: map[string]*line{}}
+	in := &interpreter{appCtx: life, show: show, globals: map[string]value{}, lines: map[string]*execution{}}
 	in.types = typeIndex{map[string][]reflect.Type{}, map[reflect.Type]bool{}}
 	in.standard = in.guardedStandard()
 	for name, v := range variables {

@@ -23,7 +23,7 @@ func (f *frame) values(e ast.Expr, count int) []value {
 		if x.Kind() != reflect.Map {
 			return []value{f.element(x, e)}
 		}
-		v, ok := mapElement(x, f.typed(e.Index, x.Type().Key()))
+		v, ok := mapElement(x, f.evalAs(e.Index, x.Type().Key()))
 		return withOK(v, ok, count)
 	case *ast.UnaryExpr:
 		if e.Op == token.ARROW {
@@ -50,8 +50,8 @@ func (f *frame) list(list []ast.Expr, hint func(i int) reflect.Type) []value {
 	return phrase.Each(values, snapshot)
 }
 
-// typed evaluates an expression for a variable of the type t.
-func (f *frame) typed(e ast.Expr, t reflect.Type) value { return f.convert(e, f.expression(e, t), t) }
+// evalAs evaluates an expression for a variable of the type t.
+func (f *frame) evalAs(e ast.Expr, t reflect.Type) value { return f.convert(e, f.expression(e, t), t) }
 
 // concrete evaluates an expression to a value that is neither untyped nor an interface.
 func (f *frame) concrete(e ast.Expr) value {
@@ -167,7 +167,7 @@ func (f *frame) element(x value, e *ast.IndexExpr) value {
 
 // index evaluates an integer from 0 to limit-1.
 func (f *frame) index(e ast.Expr, limit int) int {
-	n := f.count(e, f.expression(e, nil))
+	n := f.toCount(e, f.expression(e, nil))
 	if n >= limit {
 		panic(f.runtimeErrorf(e, "%d is out of range: it must be less than %d", n, limit))
 	}

@@ -13,30 +13,30 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// line is a running command, or a callback that a library calls outside of any.
-type line struct {
+// execution is a running command, or a callback that a library calls outside of any.
+type execution struct {
 	// ctx ends if the line is interrupted, or a callback fails it. After a normal end, a library that
 	// has got ctx keeps it until the application stops, so that a watch or a stream stays open.
-	ctx     context.Context
-	abort   context.CancelCauseFunc
-	ctxUsed bool
-	out     io.Writer // nil outside a command
-	depth   int       // the nested calls of function literals
-	ended   bool
-	gone    bool // whether the caller has stopped waiting
+	ctx       context.Context
+	abort     context.CancelCauseFunc
+	ctxUsed   bool
+	out       io.Writer // nil outside a command
+	depth     int       // the nested calls of function literals
+	ended     bool
+	abandoned bool // whether the caller has stopped waiting
 
 	needsNewline bool // whether the output ends within a row
 
-	passedBy *line // for a callback, the line that gave it to the library
+	passedBy *execution // for a callback, the line that gave it to the library
 }
 
-// waits reports whether the user is waiting for the line.
-func (l *line) waits() bool { return l.out != nil && !l.ended && !l.gone }
+// userWaiting reports whether the user is waiting for the line.
+func (l *execution) userWaiting() bool { return l.out != nil && !l.ended && !l.abandoned }
 
 // beginLine makes a line for this goroutine.
-func (in *interpreter) beginLine(out io.Writer) (l *line, end func()) {
-	l = &line{out: out}
-	l.ctx, l.abort = context.WithCancelCause(in.life)
+func (in *interpreter) beginLine(out io.Writer) (l *execution, end func()) {
+	l = &execution{out: out}
+	l.ctx, l.abort = context.WithCancelCause(in.appCtx)
 	id := goroutineID()
 	in.lines[id] = l
 	return l, func() {
@@ -48,7 +48,7 @@ func (in *interpreter) beginLine(out io.Writer) (l *line, end func()) {
 }
 
 // currentLine returns the line of this goroutine, or nil. The caller does not hold mu.
-func (in *interpreter) currentLine() *line {
+func (in *interpreter) currentLine() *execution {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.lines[goroutineID()]
@@ -68,7 +68,7 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 		return nil, app.NoEffect(err)
 	}
 	var result any
-	begun, done := make(chan *line, 1), make(chan error, 1)
+	begun, done := make(chan *execution, 1), make(chan error, 1)
 	go func() { // ends with the line, or with its blocked call
 		err := errors.New("a call has ended the goroutine")
 		defer func() { done <- err }()
@@ -88,7 +88,7 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 	case <-ctx.Done():
 		in.mu.Lock()
 		defer in.mu.Unlock()
-		l.gone = true
+		l.abandoned = true
 		l.abort(context.Cause(ctx))
 		return nil, context.Cause(ctx)
 	}
@@ -98,7 +98,7 @@ func (f *frame) result(ctx context.Context, body *ast.BlockStmt) (result any) {
 	values, _ := f.statements(body.List)
 	if len(values) > 0 {
 		last := body.List[len(body.List)-1]
-		f.read(last, values, func(values []any) (err error) {
+		f.withPlainValues(last, values, func(values []any) (err error) {
 			result, err = app.ResultOfCode(ctx, values...)
 			return err
 		})
@@ -126,8 +126,8 @@ func (f *frame) checkAborted() {
 	}
 }
 
-// keepLate saves the result of an interrupted call. It may be a transaction, which somebody must end.
-func (f *frame) keepLate(call *ast.CallExpr, result value) {
+// saveLateResult saves the result of an interrupted call. It may be a transaction, which somebody must end.
+func (f *frame) saveLateResult(call *ast.CallExpr, result value) {
 	name := "late"
 	for n := 2; f.globals[name].IsValid(); n++ {
 		name = fmt.Sprint("late", n)

@@ -36,7 +36,7 @@ func (f *frame) unary(e *ast.UnaryExpr, hint reflect.Type) value {
 			unsignedBits = 8 * uint(t.Size())
 		}
 		c.exact = constant.UnaryOp(e.Op, c.exact, unsignedBits)
-		return f.checked(e, c)
+		return f.checkedConstant(e, c)
 	case e.Op == token.SUB:
 		return calculate(token.MUL, x, valueOf(-1).Convert(t))
 	case e.Op == token.XOR:
@@ -126,8 +126,8 @@ func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
 	return f.convert(at, x, t), f.convert(at, y, t)
 }
 
-// count returns an index or the count of a shift.
-func (f *frame) count(at ast.Node, v value) int {
+// toCount returns an index or the toCount of a shift.
+func (f *frame) toCount(at ast.Node, v value) int {
 	const invalid = "this must be an integer that is not negative"
 	if isUntyped(v) {
 		v = f.convert(at, v, basicTypes["int"])
@@ -144,11 +144,11 @@ func (f *frame) count(at ast.Node, v value) int {
 }
 
 func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
-	n := uint(min(f.count(at, y), maxConstantBits+1))
+	n := uint(min(f.toCount(at, y), maxConstantBits+1))
 	c, xConstant := as[constValue](x)
 	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.of) {
 		c.exact = constant.Shift(c.exact, op, n)
-		return f.checked(at, c)
+		return f.checkedConstant(at, c)
 	}
 	if isUntyped(x) && hint != nil && isNumber(hint) { // the 1 of 1<<n has the type of the result
 		x = f.convert(at, x, hint)

@@ -13,7 +13,7 @@ import (
 )
 
 func (f *frame) print(call ast.Node, values []value) {
-	f.read(call, values, func(values []any) error {
+	f.withPlainValues(call, values, func(values []any) error {
 		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
 		words := make([]string, len(values))
 		for i, v := range values {
@@ -30,14 +30,14 @@ func (f *frame) print(call ast.Node, values []value) {
 
 // printText writes to the command that waits for l, or else to the peer's console. l may be nil.
 // The caller does not hold mu.
-func (in *interpreter) printText(l *line, text string) {
+func (in *interpreter) printText(l *execution, text string) {
 	if text == "" {
 		return
 	}
 	var out io.Writer
 	in.mu.Lock()
 	if l != nil {
-		if l = cmp.Or(l.passedBy, l); l.waits() {
+		if l = cmp.Or(l.passedBy, l); l.userWaiting() {
 			out, l.needsNewline = l.out, !strings.HasSuffix(text, "\n")
 		}
 	}
@@ -52,7 +52,7 @@ func (in *interpreter) printText(l *line, text string) {
 }
 
 // finishOutput ends the last row that fmt.Print has begun.
-func (in *interpreter) finishOutput(l *line) {
+func (in *interpreter) finishOutput(l *execution) {
 	in.mu.Lock()
 	needsNewline := l.needsNewline
 	in.mu.Unlock()
@@ -61,13 +61,13 @@ func (in *interpreter) finishOutput(l *line) {
 	}
 }
 
-// read passes values to a function that prints them. That runs unlocked, because it calls methods.
-func (f *frame) read(at ast.Node, values []value, do func([]any) error) {
+// withPlainValues passes values to a function that prints them. That runs unlocked, because it calls methods.
+func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) error) {
 	defer f.locatePanic(at)
 	plain := make([]any, len(values))
 	for i, v := range values {
 		if c, ok := as[*closure](v); ok {
-			v = valueOf(c.home.text(c.literal))
+			v = valueOf(c.definedIn.text(c.literal))
 		}
 		plain[i] = f.convert(at, v, anyType).Interface()
 	}

@@ -14,7 +14,7 @@ import (
 // frame is a block that runs.
 type frame struct {
 	*interpreter
-	line      *line
+	line      *execution
 	code      string       // the text that positions refer to
 	topLevel  bool         // whether := defines globals
 	locals    *local       // the latest one

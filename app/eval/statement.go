@@ -37,7 +37,7 @@ func (f *frame) statement(s ast.Stmt) ([]value, token.Token) {
 		f.update(s.X, op, &ast.BasicLit{ValuePos: s.TokPos, Kind: token.INT, Value: "1"})
 	case *ast.SendStmt:
 		channel := f.channel(s.Chan, reflect.SendDir)
-		v := f.typed(s.Value, channel.Type().Elem())
+		v := f.evalAs(s.Value, channel.Type().Elem())
 		f.await(reflect.SelectCase{Dir: reflect.SelectSend, Chan: channel, Send: v})
 	case *ast.BlockStmt:
 		return f.newBlock().statements(s.List)
@@ -55,7 +55,7 @@ func (f *frame) statement(s ast.Stmt) ([]value, token.Token) {
 	case *ast.BranchStmt:
 		return nil, s.Tok
 	case *ast.ReturnStmt:
-		return f.returned(s), token.RETURN
+		return f.returnValues(s), token.RETURN
 	}
 	return nil, noJump
 }

@@ -28,22 +28,22 @@ import (
 // pollInterval is the time between two polls of a running operation.
 const pollInterval = 2 * time.Second
 
-// place identifies a function.
-type place struct{ project, region, name string }
+// functionLocation identifies a function.
+type functionLocation struct{ project, region, name string }
 
-func (p place) parent() string   { return "projects/" + p.project + "/locations/" + p.region }
-func (p place) function() string { return p.parent() + "/functions/" + p.name }
+func (p functionLocation) parent() string   { return "projects/" + p.project + "/locations/" + p.region }
+func (p functionLocation) function() string { return p.parent() + "/functions/" + p.name }
 
-// google calls the APIs of Google Cloud for one function.
-type google struct {
+// cloudClient calls the APIs of Google Cloud for one function.
+type cloudClient struct {
 	cloud
-	place
+	functionLocation
 	client *api.FunctionClient // open until the program ends; nil in a dry run
 	log    io.Writer           // for progress
 }
 
 // find returns the function, or nil if it is not deployed.
-func (g *google) find(ctx context.Context) (*functionspb.Function, error) {
+func (g *cloudClient) find(ctx context.Context) (*functionspb.Function, error) {
 	f, err := g.client.GetFunction(ctx, &functionspb.GetFunctionRequest{Name: g.function()})
 	if status.Code(err) == codes.NotFound {
 		return nil, nil
@@ -52,12 +52,12 @@ func (g *google) find(ctx context.Context) (*functionspb.Function, error) {
 }
 
 // missing returns the error for a function that is not deployed.
-func (g *google) missing() error {
+func (g *cloudClient) missing() error {
 	return fmt.Errorf("project %s has no function %s in %s: check --project, --region and --name", g.project, g.name, g.region)
 }
 
 // upload uploads the archive of the source.
-func (g *google) upload(ctx context.Context, archive []byte) (*functionspb.Source, error) {
+func (g *cloudClient) upload(ctx context.Context, archive []byte) (*functionspb.Source, error) {
 	to, err := g.client.GenerateUploadUrl(ctx, &functionspb.GenerateUploadUrlRequest{Parent: g.parent(), Environment: functionspb.Environment_GEN_2})
 	if err != nil {
 		return nil, g.explain("prepare the upload", err)
@@ -83,7 +83,7 @@ func (g *google) upload(ctx context.Context, archive []byte) (*functionspb.Sourc
 }
 
 // apply creates or updates the function, and waits until it serves.
-func (g *google) apply(ctx context.Context, f *functionspb.Function, create bool) (*functionspb.Function, error) {
+func (g *cloudClient) apply(ctx context.Context, f *functionspb.Function, create bool) (*functionspb.Function, error) {
 	var op interface{ Name() string }
 	var err error
 	if create {
@@ -102,7 +102,7 @@ func (g *google) apply(ctx context.Context, f *functionspb.Function, create bool
 }
 
 // remove deletes the function, and waits until it is gone.
-func (g *google) remove(ctx context.Context) error {
+func (g *cloudClient) remove(ctx context.Context) error {
 	op, err := g.client.DeleteFunction(ctx, &functionspb.DeleteFunctionRequest{Name: g.function()})
 	if status.Code(err) == codes.NotFound {
 		return g.missing()
@@ -114,7 +114,7 @@ func (g *google) remove(ctx context.Context) error {
 }
 
 // wait polls an operation until it ends, and prints its progress.
-func (g *google) wait(ctx context.Context, name string) error {
+func (g *cloudClient) wait(ctx context.Context, name string) error {
 	printed := map[string]bool{}
 	for {
 		// Unlike g.client.GetOperation, this call is repeated while the API is unavailable.
@@ -157,7 +157,7 @@ func progress(m *functionspb.OperationMetadata) []string {
 
 // allowEverybody lets everybody call the function. The access policy belongs to the function's
 // Cloud Run service.
-func (g *google) allowEverybody(ctx context.Context, f *functionspb.Function) error {
+func (g *cloudClient) allowEverybody(ctx context.Context, f *functionspb.Function) error {
 	client, err := run.NewService(ctx, g.run...)
 	if err != nil {
 		return err
@@ -186,7 +186,7 @@ func isEverybody(b *run.GoogleIamV1Binding) bool {
 const login = "log in with gcloud auth application-default login, or set GOOGLE_APPLICATION_CREDENTIALS to the file of a key"
 
 // explain adds to an error what failed and what to do about it.
-func (g *google) explain(doing string, err error) error {
+func (g *cloudClient) explain(doing string, err error) error {
 	hint := ""
 	switch status.Code(err) {
 	case codes.OK:

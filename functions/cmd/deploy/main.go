@@ -47,7 +47,7 @@ type cloud struct {
 
 // newCommand returns the command line.
 func newCommand(c cloud) *cobra.Command {
-	g := &google{cloud: c}
+	g := &cloudClient{cloud: c}
 	root := &cobra.Command{
 		Use:          "deploy",
 		Short:        "Deploys the bootstrap service to Google Cloud as a function.",
@@ -76,7 +76,7 @@ func newCommand(c cloud) *cobra.Command {
 	return root
 }
 
-func newDeploy(g *google) *cobra.Command {
+func newDeploy(g *cloudClient) *cobra.Command {
 	var s settings
 	var dryRun bool
 	cmd := &cobra.Command{
@@ -93,7 +93,7 @@ Peers need --allow-unauthenticated, because they have no Google account. Use it 
 	s.add(cmd.Flags())
 	cmd.Flags().BoolVar(&dryRun, "dry-run", false, "print the files of the source, and the function as JSON, but send nothing")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		if err := s.check(g.place); err != nil {
+		if err := s.check(g.functionLocation); err != nil {
 			return err
 		}
 		_, _ = fmt.Fprintln(g.log, "collecting the source")
@@ -102,14 +102,14 @@ Peers need --allow-unauthenticated, because they have no Google account. Use it 
 			return err
 		}
 		if dryRun {
-			return printPlan(g.log, cmd.OutOrStdout(), archive, s.change(g.place, nil, nil))
+			return printPlan(g.log, cmd.OutOrStdout(), archive, s.change(g.functionLocation, nil, nil))
 		}
 		return deploy(cmd, g, &s, archive)
 	}
 	return cmd
 }
 
-func deploy(cmd *cobra.Command, g *google, s *settings, archive []byte) error {
+func deploy(cmd *cobra.Command, g *cloudClient, s *settings, archive []byte) error {
 	ctx := cmd.Context()
 	deployed, err := g.find(ctx)
 	if err != nil {
@@ -123,7 +123,7 @@ func deploy(cmd *cobra.Command, g *google, s *settings, archive []byte) error {
 	if err != nil {
 		return err
 	}
-	f, err := g.apply(ctx, s.change(g.place, deployed, source), deployed == nil)
+	f, err := g.apply(ctx, s.change(g.functionLocation, deployed, source), deployed == nil)
 	if err != nil {
 		return err
 	}
@@ -159,7 +159,7 @@ func printPlan(log, out io.Writer, archive []byte, f *functionspb.Function) erro
 	return err
 }
 
-func newStatus(g *google) *cobra.Command {
+func newStatus(g *cloudClient) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "status",
@@ -200,7 +200,7 @@ func describe(f *functionspb.Function) string {
 	return text
 }
 
-func newDelete(g *google) *cobra.Command {
+func newDelete(g *cloudClient) *cobra.Command {
 	return &cobra.Command{
 		Use:   "delete",
 		Short: "delete the function, but not its rosters and secrets",

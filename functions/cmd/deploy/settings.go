@@ -51,7 +51,7 @@ func (s *settings) add(flags *pflag.FlagSet) {
 // change returns the function to deploy. An update changes the source, the runtime that the source
 // needs, and the fields whose flags were given. So an update without --token-secret keeps the
 // function protected. deployed is nil if there is no function yet.
-func (s *settings) change(p place, deployed *functionspb.Function, source *functionspb.Source) *functionspb.Function {
+func (s *settings) change(p functionLocation, deployed *functionspb.Function, source *functionspb.Source) *functionspb.Function {
 	f := proto.CloneOf(deployed)
 	if f == nil {
 		f = &functionspb.Function{
@@ -80,10 +80,12 @@ func (s *settings) change(p place, deployed *functionspb.Function, source *funct
 	return f
 }
 
-func (s *settings) store(p place) string { return "firestore://" + p.project + "/" + s.collection }
+func (s *settings) store(p functionLocation) string {
+	return "firestore://" + p.project + "/" + s.collection
+}
 
 // check finds mistakes that Google would not find.
-func (s *settings) check(p place) error {
+func (s *settings) check(p functionLocation) error {
 	if err := functions.CheckStore(s.store(p)); err != nil {
 		return fmt.Errorf("--project or --collection: %w", err)
 	}
@@ -102,7 +104,7 @@ func setVariable(c *functionspb.ServiceConfig, key, value string) {
 
 // setSecret sets a variable to a secret in the form NAME[:VERSION], or removes the variable if
 // secret is empty.
-func setSecret(c *functionspb.ServiceConfig, p place, key, secret string) {
+func setSecret(c *functionspb.ServiceConfig, p functionLocation, key, secret string) {
 	c.SecretEnvironmentVariables = slices.DeleteFunc(c.GetSecretEnvironmentVariables(),
 		func(v *functionspb.SecretEnvVar) bool { return v.GetKey() == key })
 	if secret == "" {
