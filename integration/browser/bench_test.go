@@ -34,7 +34,7 @@ func BenchmarkEvents(b *testing.B) {
 
 func BenchmarkLiveEvent(b *testing.B) {
 	site, r := report.NewSite(), churn(10_000)
-	var l *report.Shown
+	var l *report.LivePage
 	for i := 0; b.Loop(); i++ {
 		if i%report.PageEvents == 0 {
 			l = site.Begin(&record.Run{Suite: "x"}, "")

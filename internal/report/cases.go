@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// casesOf converts results of a run to test cases for CI tools. The section of a case is its group.
-func casesOf(r *record.Run, results []record.Step) []record.Step {
+// testCasesOf converts results of a run to test cases for CI tools. The section of a case is its group.
+func testCasesOf(r *record.Run, results []record.Step) []record.Step {
 	return phrase.Each(results, func(s record.Step) record.Step {
 		if s.Section != "" && r.Title != "" {
 			s.Section = r.Title + ": " + s.Section
@@ -34,22 +34,22 @@ func casesOf(r *record.Run, results []record.Step) []record.Step {
 
 func titleOf(r *record.Run) string { return cmp.Or(r.Title, r.Suite, r.File) }
 
-// textOf returns the error of a test case with its details.
-func textOf(c record.Step) string {
+// failureText returns the error of a test case with its details.
+func failureText(c record.Step) string {
 	lines := phrase.Each(append([]string{c.Err}, c.Explained()...), phrase.Clean)
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 }
 
-// bar is an operation in the picture of a history. Every start and every end has its own position,
+// historyBar is an operation in the picture of a history. Every start and every end has its own position,
 // so that the order is visible even if the times are close together.
-type bar struct {
+type historyBar struct {
 	record.Operation
 	From, Width, After, Of int
 	// Open is set if the operation may have taken effect later, because it failed or did not end.
 	Open bool
 }
 
-func barsOf(ops []record.Operation) []bar {
+func barsOf(ops []record.Operation) []historyBar {
 	var times []time.Duration
 	for _, o := range ops {
 		times = append(times, o.Start, o.End)
@@ -60,9 +60,9 @@ func barsOf(ops []record.Operation) []bar {
 		at, _ := slices.BinarySearch(times, t)
 		return at
 	}
-	bars := make([]bar, len(ops))
+	bars := make([]historyBar, len(ops))
 	for i, o := range ops {
-		b := bar{Operation: o, From: place(o.Start), Of: len(times), Open: !o.Passed()}
+		b := historyBar{Operation: o, From: place(o.Start), Of: len(times), Open: !o.Passed()}
 		to := place(o.End)
 		if b.Open {
 			to = b.Of

@@ -11,11 +11,11 @@ import (
 
 // The frame of a chart in the units of its SVG viewBox, as in page/chart.svg.
 const (
-	chartWidth                              = 560
-	frameLeft, frameRight, frameTop, bottom = 72, 544, 60, 270
-	neverRoom                               = 26 // at the top of the frame, for figures that are Never
-	legendLeft, legendTop, legendRow        = 16, 324, 19
-	colours                                 = 6 // in page/chart.css
+	chartWidth                                   = 560
+	frameLeft, frameRight, frameTop, frameBottom = 72, 544, 60, 270
+	neverRowHeight                               = 26 // at the top of the frame, for figures that are Never
+	legendLeft, legendTop, legendRow             = 16, 324, 19
+	colours                                      = 6 // in page/chart.css
 )
 
 // shapes are the SVG paths of dots, from their centres. They tell curves apart without colours.
@@ -29,41 +29,41 @@ type chart struct {
 	File            string // the name of its own picture
 	Height          int
 	XName           string
-	Columns, Rows   []mark
+	Columns, Rows   []axisTick
 	Curves          []*chartLine
 	// Keys explain hollow dots, dashed lines and cut bars.
-	Keys []key
+	Keys []legendEntry
 	// Empty is set if no point has a figure.
 	Empty bool
 
-	measure *Studied
+	measure *StudyMeasure
 	xs      []float64
-	scale   scale
+	scale   yScale
 	top     float64 // of the scale
 	cut     bool    // whether an interval is longer than the scale
 }
 
 // chartLine is one statistic along the x axis.
 type chartLine struct {
-	Key          key
+	Key          legendEntry
 	Colour       int
 	Shape        string
 	Path, Theory string
-	Dots         []dot
+	Dots         []chartDot
 
 	statistic string
 	points    []int // for each value on the x axis, an index of Study.Points
 }
 
-// key is an entry of the legend.
-type key struct {
+// legendEntry is an entry of the legend.
+type legendEntry struct {
 	X, Y float64
 	Text string
 }
 
-// dot is a figure. Bar is the path of its interval. A Hollow dot lacks runs, or rests on runs that broke off
+// chartDot is a figure. Bar is the path of its interval. A Hollow chartDot lacks runs, or rests on runs that broke off
 // or were overloaded.
-type dot struct {
+type chartDot struct {
 	X, Y     float64
 	Bar, Tip string
 	Hollow   bool
@@ -71,10 +71,10 @@ type dot struct {
 
 // charts returns the charts of a measure. With one param, the curves of one chart are statistics. With more,
 // they are the combinations of the other params, and each statistic has a chart.
-func charts(s *Study, m *Studied) (out []*chart) {
+func charts(s *Study, m *StudyMeasure) (out []*chart) {
 	combinations := len(s.Points) / len(s.Axes[0].Values)
 	newCurve := func(name, statistic string, combination int) *chartLine {
-		c := &chartLine{Key: key{Text: cutTo(name, 70)}, statistic: statistic}
+		c := &chartLine{Key: legendEntry{Text: cutTo(name, 70)}, statistic: statistic}
 		for x := range s.Axes[0].Values {
 			c.points = append(c.points, x*combinations+combination)
 		}
@@ -98,15 +98,15 @@ func charts(s *Study, m *Studied) (out []*chart) {
 	return out
 }
 
-func newChart(s *Study, m *Studied, title string, curves []*chartLine) *chart {
+func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *chart {
 	c := &chart{
 		Title: cutTo(title, 58), Subtitle: cutTo(s.Suite, 28) + ": " + s.Basis(), XName: cutTo(s.Axes[0].Name, 50), Curves: curves,
 		Empty: !m.anyCell(func(c Cell) bool { return c.Runs > 0 }), measure: m, top: frameTop,
 	}
 	const inset = 36 // between the frame and the first and last value
-	at, logarithmic := positions(s.Axes[0])
+	at, logarithmic := axisPositions(s.Axes[0])
 	c.xs = phrase.Each(at, func(part float64) float64 { return toTenth(frameLeft + inset + part*(frameRight-frameLeft-2*inset)) })
-	c.Columns = columns(s.Axes[0], c.xs)
+	c.Columns = xTicks(s.Axes[0], c.xs)
 	if logarithmic {
 		c.XName += " (log scale)"
 	}
@@ -142,13 +142,13 @@ func (c *chart) addRows() {
 		}
 	}
 	if never {
-		c.top += neverRoom
-		c.Rows = []mark{{frameTop, c.measure.Unit.Format(record.Never)}}
+		c.top += neverRowHeight
+		c.Rows = []axisTick{{frameTop, c.measure.Unit.Format(record.Never)}}
 	}
 	c.scale = newScale(c.measure.Unit, numbers, ends)
-	c.cut = slices.ContainsFunc(ends, func(end float64) bool { return c.scale.cuts(c.measure.Unit, end) })
-	for _, n := range c.scale.marks() {
-		c.Rows = append(c.Rows, mark{c.y(record.Number(n)), c.measure.ChartUnit(c.measure.Unit).Format(record.Number(n))})
+	c.cut = slices.ContainsFunc(ends, func(end float64) bool { return c.scale.clips(c.measure.Unit, end) })
+	for _, n := range c.scale.ticks() {
+		c.Rows = append(c.Rows, axisTick{c.y(record.Number(n)), c.measure.ChartUnit(c.measure.Unit).Format(record.Number(n))})
 	}
 }
 
@@ -158,24 +158,24 @@ func (c *chart) y(n record.Number) float64 {
 		return frameTop
 	}
 	part := (float64(n) - c.scale.low) / (c.scale.high - c.scale.low)
-	return toTenth(bottom - min(max(part, 0), 1)*(bottom-c.top))
+	return toTenth(frameBottom - min(max(part, 0), 1)*(frameBottom-c.top))
 }
 
 func toTenth(n float64) float64 { return math.Round(n*10) / 10 }
 
 // draw adds the dots and the paths of a curve, which is moved to the right by shift.
 func (c *chart) draw(s *Study, line *chartLine, shift float64) {
-	var measured, expected pen
+	var measured, expected pathBuilder
 	for i, point := range line.points {
 		cell, x := c.measure.Cells[point], toTenth(c.xs[i]+shift)
 		n, known := cell.Expected[line.statistic]
-		expected.to(x, c.y(n), known)
+		expected.lineTo(x, c.y(n), known)
 		e, known := cell.Figures[line.statistic]
-		measured.to(x, c.y(e.Mean), known && e.Mean != record.Never)
+		measured.lineTo(x, c.y(e.Mean), known && e.Mean != record.Never)
 		if !known {
 			continue
 		}
-		d := dot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0 || cell.Overloaded > 0}
+		d := chartDot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0 || cell.Overloaded > 0}
 		d.Tip = fmt.Sprintf("%s: %s %s", Label(s.Axes, s.Points[point].Values), line.statistic, c.measure.figure(cell, line.statistic))
 		if e.Margin != record.Never {
 			d.Bar = fmt.Sprintf("M%v %vV%v", x, c.y(e.Mean-e.Margin), c.y(e.Mean+e.Margin))
@@ -185,14 +185,14 @@ func (c *chart) draw(s *Study, line *chartLine, shift float64) {
 	line.Path, line.Theory = measured.path, expected.path
 }
 
-// pen draws an SVG path that has gaps.
-type pen struct {
+// pathBuilder draws an SVG path that has gaps.
+type pathBuilder struct {
 	path string
 	down bool
 }
 
-// to continues the path, or makes a gap if the position is not known.
-func (p *pen) to(x, y float64, known bool) {
+// lineTo continues the path, or makes a gap if the position is not known.
+func (p *pathBuilder) lineTo(x, y float64, known bool) {
 	switch {
 	case known && p.down:
 		p.path += fmt.Sprintf("L%v %v", x, y)
@@ -205,19 +205,19 @@ func (p *pen) to(x, y float64, known bool) {
 // addLegend places the keys in rows, and sets the height of the chart.
 func (c *chart) addLegend() {
 	x, y := float64(legendLeft), float64(legendTop)
-	place := func(text string, symbol float64) key {
+	place := func(text string, symbol float64) legendEntry {
 		width := symbol + textWidth(text)
 		if x > legendLeft && x+width > frameRight {
 			x, y = legendLeft, y+legendRow
 		}
-		k := key{x, y, text}
+		k := legendEntry{x, y, text}
 		x += width + 18
 		return k
 	}
 	hollow, theory := false, false
 	for _, line := range c.Curves {
 		line.Key = place(line.Key.Text, 30)
-		hollow = hollow || slices.ContainsFunc(line.Dots, func(d dot) bool { return d.Hollow })
+		hollow = hollow || slices.ContainsFunc(line.Dots, func(d chartDot) bool { return d.Hollow })
 		theory = theory || line.Theory != ""
 	}
 	if theory {

@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// mark is a mark on an axis.
-type mark struct {
+// axisTick is a axisTick on an axis.
+type axisTick struct {
 	At    float64
 	Label string
 }
@@ -21,9 +21,9 @@ type mark struct {
 // textWidth estimates the width of a label.
 func textWidth(text string) float64 { return 6.6 * float64(utf8.RuneCountInString(text)) }
 
-// positions returns where the values of an axis are, from 0 to 1. Words have equal distances. Numbers have the
+// axisPositions returns where the values of an axis are, from 0 to 1. Words have equal distances. Numbers have the
 // scale, linear or logarithmic, that keeps them further apart.
-func positions(a Axis) (at []float64, logarithmic bool) {
+func axisPositions(a Axis) (at []float64, logarithmic bool) {
 	if len(a.Values) == 1 {
 		return []float64{0.5}, false
 	}
@@ -59,11 +59,11 @@ func normalized(numbers []float64) (at []float64, closest float64) {
 	return at, closest
 }
 
-// columns returns the marks on the x axis. Labels without enough room are empty.
-func columns(a Axis, xs []float64) (marks []mark) {
+// xTicks returns the marks on the x axis. Labels without enough room are empty.
+func xTicks(a Axis, xs []float64) (marks []axisTick) {
 	free := 0.0 // where there is room for the next label
 	for i, value := range a.Values {
-		m := mark{xs[i], cutTo(shownValue(value), 14)}
+		m := axisTick{xs[i], cutTo(shownValue(value), 14)}
 		if half := textWidth(m.Label)/2 + 2; m.At-half >= free {
 			free = m.At + half
 		} else {
@@ -74,12 +74,12 @@ func columns(a Axis, xs []float64) (marks []mark) {
 	return marks
 }
 
-// scale is the y axis. It reaches from low to high in steps.
-type scale struct{ low, high, step float64 }
+// yScale is the y axis. It reaches from low to high in steps.
+type yScale struct{ low, high, step float64 }
 
 // newScale returns an axis for some numbers, and for the ends of their intervals as far as these leave the curves
 // enough room. It includes 0, or 100% for shares.
-func newScale(unit record.Unit, numbers, ends []float64) scale {
+func newScale(unit record.Unit, numbers, ends []float64) yScale {
 	numbers = append(slices.Clone(numbers), 0)
 	if unit == record.Share {
 		numbers[len(numbers)-1] = 1
@@ -107,11 +107,11 @@ func newScale(unit record.Unit, numbers, ends []float64) scale {
 	if minute := float64(time.Minute); unit == record.Nanoseconds && step > minute/2 {
 		step = minute * max(roundStep((high-low)/steps/minute), 1)
 	}
-	return scale{math.Floor(low/step+rounding) * step, math.Ceil(high/step-rounding) * step, step}
+	return yScale{math.Floor(low/step+rounding) * step, math.Ceil(high/step-rounding) * step, step}
 }
 
-// marks returns the numbers at the steps.
-func (s scale) marks() (numbers []float64) {
+// ticks returns the numbers at the steps.
+func (s yScale) ticks() (numbers []float64) {
 	first := math.Round(s.low / s.step)
 	for i := range int(math.Round((s.high-s.low)/s.step)) + 1 {
 		n, _ := strconv.ParseFloat(fmt.Sprintf("%.12g", (first+float64(i))*s.step), 64) // so that 100% is not a little less
@@ -120,8 +120,8 @@ func (s scale) marks() (numbers []float64) {
 	return numbers
 }
 
-// cuts reports whether the end of an interval is beyond the axis. The axis may end at 0, and at 100% for a share.
-func (s scale) cuts(unit record.Unit, end float64) bool {
+// clips reports whether the end of an interval is beyond the axis. The axis may end at 0, and at 100% for a share.
+func (s yScale) clips(unit record.Unit, end float64) bool {
 	return end < s.low && s.low != 0 || end > s.high && unit != record.Share
 }
 

@@ -37,7 +37,7 @@ type testSuite struct {
 func newTestSuite(r *record.Run) testSuite {
 	type pair struct{ group, name string }
 	seen := map[pair]bool{}
-	return testSuite{r, cmp.Or(r.Suite, r.File), phrase.Each(casesOf(r, r.Results()), func(s record.Step) record.Step {
+	return testSuite{r, cmp.Or(r.Suite, r.File), phrase.Each(testCasesOf(r, r.Results()), func(s record.Step) record.Step {
 		name := s.Text
 		for n := 2; seen[pair{s.Section, s.Text}]; n++ {
 			s.Text = fmt.Sprintf("%s (%d)", name, n)
@@ -84,7 +84,7 @@ func WriteJUnit(w io.Writer, runs ...*record.Run) error {
 		all.Cases = append(all.Cases, s.Cases...)
 		all.Duration += s.Duration
 	}
-	text, err := fill("junit.xml", all)
+	text, err := executeCITemplate("junit.xml", all)
 	if err == nil {
 		_, err = fmt.Fprintln(w, text)
 	}
@@ -99,7 +99,7 @@ func WriteTAP(w io.Writer, runs ...*record.Run) error {
 		fmt.Fprintf(&out, "1..%d\n", len(runs))
 	}
 	for i, r := range runs {
-		text, err := fill("run.tap", newTestSuite(r))
+		text, err := executeCITemplate("run.tap", newTestSuite(r))
 		if err != nil {
 			return err
 		}
@@ -117,13 +117,13 @@ func WriteTAP(w io.Writer, runs ...*record.Run) error {
 	return err
 }
 
-// fill executes a template in ciFiles. The result does not end with a newline.
-func fill(name string, data any) (string, error) {
+// executeCITemplate executes a template in ciFiles. The result does not end with a newline.
+func executeCITemplate(name string, data any) (string, error) {
 	var out strings.Builder
 	t, err := template.New(name).Funcs(template.FuncMap{
-		"exact": exact, "json": jsonText, "tap": tapText, "verdict": verdictOf,
+		"exact": formatExact, "json": jsonText, "tap": tapText, "verdict": verdictOf,
 		"xml":          func(s string) string { return xmlText(phrase.Clean(s)) },
-		"text":         func(c record.Step) string { return xmlText(textOf(c)) },
+		"text":         func(c record.Step) string { return xmlText(failureText(c)) },
 		"next":         func(i int) int { return i + 1 },
 		"seconds":      func(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()) },
 		"milliseconds": func(d time.Duration) string { return fmt.Sprintf("%.3f", d.Seconds()*1000) },
@@ -134,8 +134,8 @@ func fill(name string, data any) (string, error) {
 	return strings.TrimSuffix(out.String(), "\n"), err
 }
 
-// exact formats a number of a measure. It keeps all digits of a duration.
-func exact(m record.Measure, n record.Number) string {
+// formatExact formats a number of a measure. It keeps all digits of a duration.
+func formatExact(m record.Measure, n record.Number) string {
 	if m.Unit != record.Nanoseconds || n == record.Never {
 		return m.Format(n)
 	}

@@ -17,18 +17,18 @@ import (
 
 // The patterns match the beginnings of the files that this package writes.
 const (
-	ownJUnit  = `^<\?xml[^>]*>\s*<testsuites name="peerlab"`
-	ownTAP    = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
-	ownEvents = `^\{("run":"[^"]*",)?"atNs":`
-	ownRun    = `^\{\s*"format": \d+,\s*"suite": `
-	ownSearch = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
-	ownPage   = `^<!doctype html>(?s:.*) – peerlab</title>`
-	ownChart  = `^<svg [^>]* class="study">`
-	runFolder = `-\d+$` // the name of the folder of one run among several
+	ownJUnit      = `^<\?xml[^>]*>\s*<testsuites name="peerlab"`
+	ownTAP        = `^TAP version 14\n1\.\.\d+\n(?s:.*)\n +duration_ms: `
+	ownEvents     = `^\{("run":"[^"]*",)?"atNs":`
+	ownRun        = `^\{\s*"format": \d+,\s*"suite": `
+	ownSearch     = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
+	ownPage       = `^<!doctype html>(?s:.*) – peerlab</title>`
+	ownChart      = `^<svg [^>]* class="study">`
+	runDirPattern = `-\d+$` // the name of the folder of one run among several
 )
 
-// begins reports whether a regular file begins with a match of the pattern.
-func begins(path, pattern string) bool {
+// fileStartsWith reports whether a regular file fileStartsWith with a match of the pattern.
+func fileStartsWith(path, pattern string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // opening a pipe would disturb its reader
 	}
@@ -43,13 +43,13 @@ func begins(path, pattern string) bool {
 
 // HasResults reports whether WriteJUnit, WriteTAP, WriteEvents or a search has written this file.
 func HasResults(path string) bool {
-	return begins(path, ownJUnit+"|"+ownTAP+"|"+ownEvents+"|"+ownSearch)
+	return fileStartsWith(path, ownJUnit+"|"+ownTAP+"|"+ownEvents+"|"+ownSearch)
 }
 
 // Clear removes the reports and the index of earlier runs from a folder, which need not exist. All
 // other files stay.
 func Clear(dir string) error {
-	err := errors.Join(clearRun(dir), removeOwn(filepath.Join(dir, FileIndex), ownPage))
+	err := errors.Join(clearRun(dir), removeIfMatches(filepath.Join(dir, FileIndex), ownPage))
 	for _, sub := range partsOfReport(dir) {
 		err = errors.Join(err, clearRun(sub))
 		_ = os.Remove(sub) // unless it has other files
@@ -59,32 +59,32 @@ func Clear(dir string) error {
 
 // partsOfReport returns the directories of a report's runs. A run without a title is a report of its own.
 func partsOfReport(dir string) []string {
-	return slices.DeleteFunc(runFolders(dir), func(sub string) bool {
-		return !begins(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `)
+	return slices.DeleteFunc(runDirs(dir), func(sub string) bool {
+		return !fileStartsWith(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `)
 	})
 }
 
 // ClearVerdicts removes only those files of a report that CI reads.
 func ClearVerdicts(dir string) (err error) {
 	for _, sub := range append(partsOfReport(dir), dir) {
-		err = errors.Join(err, removeOwn(filepath.Join(sub, FileJUnit), ownJUnit), removeOwn(filepath.Join(sub, FileTAP), ownTAP))
+		err = errors.Join(err, removeIfMatches(filepath.Join(sub, FileJUnit), ownJUnit), removeIfMatches(filepath.Join(sub, FileTAP), ownTAP))
 	}
 	return err
 }
 
 func clearRun(dir string) (err error) {
 	events := ownEvents
-	if begins(filepath.Join(dir, FileRun), ownRun) {
+	if fileStartsWith(filepath.Join(dir, FileRun), ownRun) {
 		events += "|^$"
 	}
 	for name, own := range map[string]string{
 		FileRun: ownRun, FileEvents: events, FileJUnit: ownJUnit, FileTAP: ownTAP, FilePage: ownPage,
 	} {
-		err = errors.Join(err, removeOwn(filepath.Join(dir, name), own))
+		err = errors.Join(err, removeIfMatches(filepath.Join(dir, name), own))
 	}
 	graphs, _ := fs.Glob(os.DirFS(dir), "graph-*.dot") // the pattern is valid
 	for _, name := range graphs {
-		err = errors.Join(err, removeOwn(filepath.Join(dir, name), "^"+regexp.QuoteMeta(dotHeader(name))))
+		err = errors.Join(err, removeIfMatches(filepath.Join(dir, name), "^"+regexp.QuoteMeta(dotHeader(name))))
 	}
 	return err
 }
@@ -92,21 +92,21 @@ func clearRun(dir string) (err error) {
 // ClearStudy removes the files of an earlier study from a folder.
 func ClearStudy(dir string) error {
 	page, runs, charts := filepath.Join(dir, FileStudyPage), filepath.Join(dir, studyRuns), filepath.Join(dir, studyCharts)
-	err := errors.Join(Clear(runs), removeOwn(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`))
+	err := errors.Join(Clear(runs), removeIfMatches(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`))
 	entries, _ := os.ReadDir(charts) // there are none after an error
 	for _, e := range entries {
-		err = errors.Join(err, removeOwn(filepath.Join(charts, e.Name()), ownChart))
+		err = errors.Join(err, removeIfMatches(filepath.Join(charts, e.Name()), ownChart))
 	}
 	for _, folder := range []string{runs, charts} {
 		if info, _ := os.Lstat(folder); info != nil && info.IsDir() {
 			_ = os.Remove(folder) // unless it has other files
 		}
 	}
-	if !begins(page, ownPage) {
+	if !fileStartsWith(page, ownPage) {
 		return err
 	}
 	return errors.Join(
-		err, removeOwn(filepath.Join(dir, FileStudy), `^\{\n  "`), removeOwn(filepath.Join(dir, FileStudySVG), `<svg`),
+		err, removeIfMatches(filepath.Join(dir, FileStudy), `^\{\n  "`), removeIfMatches(filepath.Join(dir, FileStudySVG), `<svg`),
 		os.Remove(page),
 	)
 }
@@ -118,7 +118,7 @@ const PeerEvents = ".events.jsonl"
 // together with the events of NAME, because a log can have any content.
 func ClearLogs(dir string) error {
 	_, err := clearPeers(dir)
-	for _, sub := range runFolders(dir) {
+	for _, sub := range runDirs(dir) {
 		found, subErr := clearPeers(sub)
 		if err = errors.Join(err, subErr); found {
 			_ = os.Remove(sub) // unless it has other files
@@ -132,20 +132,20 @@ func clearPeers(dir string) (found bool, err error) {
 	for _, e := range entries {
 		name, ok := strings.CutSuffix(e.Name(), PeerEvents)
 		own := `^$|^\{"atNs":.*"node":"` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `"`
-		if events := filepath.Join(dir, e.Name()); ok && begins(events, own) {
-			found, err = true, errors.Join(err, removeOwn(filepath.Join(dir, name+".log"), ""), os.Remove(events))
+		if events := filepath.Join(dir, e.Name()); ok && fileStartsWith(events, own) {
+			found, err = true, errors.Join(err, removeIfMatches(filepath.Join(dir, name+".log"), ""), os.Remove(events))
 		}
 	}
 	if found {
-		err = errors.Join(err, removeOwn(filepath.Join(dir, record.OutputLog+".log"), ""))
+		err = errors.Join(err, removeIfMatches(filepath.Join(dir, record.OutputLog+".log"), ""))
 	}
 	return found, err
 }
 
-// runFolders returns the subfolders that are named like those of runs. It follows no links.
-func runFolders(dir string) (folders []string) {
+// runDirs returns the subfolders that are named like those of runs. It follows no links.
+func runDirs(dir string) (folders []string) {
 	entries, _ := os.ReadDir(dir) // there are none after an error
-	name := regexp.MustCompile(runFolder)
+	name := regexp.MustCompile(runDirPattern)
 	for _, e := range entries {
 		if e.IsDir() && name.MatchString(e.Name()) {
 			folders = append(folders, filepath.Join(dir, e.Name()))
@@ -154,8 +154,8 @@ func runFolders(dir string) (folders []string) {
 	return folders
 }
 
-func removeOwn(path, pattern string) error {
-	if !begins(path, pattern) {
+func removeIfMatches(path, pattern string) error {
+	if !fileStartsWith(path, pattern) {
 		return nil
 	}
 	return os.Remove(path)

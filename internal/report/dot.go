@@ -55,7 +55,7 @@ func (g graphFile) writeDOT(w io.Writer) error {
 	out := bufio.NewWriter(w) // keeps the first error for Flush
 	line := func(format string, args ...any) { _, _ = fmt.Fprintf(out, format+"\n", args...) }
 	line("%sdigraph %s {", dotHeader(g.file), dotString(g.Name))
-	line("  label=%s", dotString(g.Name+" at "+at(g.At)))
+	line("  label=%s", dotString(g.Name+" at "+formatSeconds(g.At)))
 	line("  layout=sfdp; overlap=scale; outputorder=edgesfirst")
 	line(`  node [style=filled, fillcolor=white, penwidth=2]; edge [color="#8b949e"]`)
 	names := phrase.Each(g.Nodes, func(n record.GraphNode) string { return dotString(n.Peer) })
@@ -86,4 +86,4 @@ func (g graphFile) writeDOT(w io.Writer) error {
 // In a label, Graphviz replaces escapes such as \N, and entities such as &lt;.
 var dotEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "&", "&amp;")
 
-func dotString(s string) string { return `"` + dotEscaper.Replace(short(s)) + `"` }
+func dotString(s string) string { return `"` + dotEscaper.Replace(shortText(s)) + `"` }

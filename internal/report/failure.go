@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// failure is the first failure of a run, at which the page opens. Times are microseconds.
-type failure struct {
+// pageFailure is the first pageFailure of a run, at which the page opens. Times are microseconds.
+type pageFailure struct {
 	// At is when it became visible. From is when its step or its evidence began.
 	At   int64 `json:"at"`
 	From int64 `json:"from"`
@@ -26,9 +26,9 @@ type failure struct {
 	// Peers are those at which it happened.
 	Peers []string `json:"peers"`
 	// Operations, Messages and Events are the evidence.
-	Operations []operation `json:"operations"`
-	Messages   []string    `json:"messages"`
-	Events     []eventID   `json:"events"`
+	Operations []pageOperation `json:"operations"`
+	Messages   []string        `json:"messages"`
+	Events     []eventID       `json:"events"`
 }
 
 type eventID struct {
@@ -49,7 +49,7 @@ func headlineOf(s record.Step) string {
 }
 
 // failureOf returns nil if nothing has failed.
-func failureOf(r *record.Run) *failure {
+func failureOf(r *record.Run) *pageFailure {
 	failures := r.Failures()
 	if len(failures) == 0 {
 		return nil
@@ -58,12 +58,12 @@ func failureOf(r *record.Run) *failure {
 	same := func(s record.Step) bool {
 		return s.Status == record.Failed && s.File == first.File && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
 	}
-	f := &failure{
+	f := &pageFailure{
 		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),
-		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: phrase.Each(first.Peers, short),
+		Step: slices.IndexFunc(r.Steps, same), Line: first.Line, Peers: phrase.Each(first.Peers, shortText),
 	}
 	e := cmp.Or(first.Evidence, &record.Evidence{})
-	f.Messages, f.Subject, f.Members = e.Messages, short(e.Subject), first.AboutMembers
+	f.Messages, f.Subject, f.Members = e.Messages, shortText(e.Subject), first.AboutMembers
 	if first.LastChange != nil {
 		f.Changed = new(first.Focus().Microseconds())
 	}
@@ -79,18 +79,18 @@ func failureOf(r *record.Run) *failure {
 }
 
 // addProof adds the events that prove a violation. It is judged later, so the last event gives the time.
-func (f *failure) addProof(proof []record.Event) {
+func (f *pageFailure) addProof(proof []record.Event) {
 	if len(proof) == 0 {
 		return
 	}
 	f.Events = phrase.Each(proof, func(e record.Event) eventID {
-		return eventID{short(e.GetNode()), e.GetSeq(), e.At.Microseconds()}
+		return eventID{shortText(e.GetNode()), e.GetSeq(), e.At.Microseconds()}
 	})
 	times := phrase.Each(f.Events, func(e eventID) int64 { return e.At })
 	f.From, f.At = slices.Min(times), slices.Max(times)
 }
 
-func (f *failure) addOperations(ops []record.Operation) {
+func (f *pageFailure) addOperations(ops []record.Operation) {
 	if len(ops) == 0 {
 		return
 	}
@@ -102,7 +102,7 @@ func (f *failure) addOperations(ops []record.Operation) {
 }
 
 // focus returns the time around which a full page keeps everything: where it opens, or the end of the run.
-func (f *failure) focus(r *record.Run) time.Duration {
+func (f *pageFailure) focus(r *record.Run) time.Duration {
 	if f == nil {
 		return r.Duration
 	}

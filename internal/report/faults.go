@@ -11,33 +11,33 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// A page has at most pageFaults faults of single peers, and half as many others. pageSpans limits the spans of those.
+// A page has at most maxPageFaults faults of single peers, and half as many others. maxPageSpans limits the spans of those.
 const (
-	pageFaults = 5_000
-	pageSpans  = 60_000
+	maxPageFaults = 5_000
+	maxPageSpans  = 60_000
 )
 
-// fault is a record.Episode for the scripts.
-type fault struct {
+// pageFault is a record.Episode for the scripts.
+type pageFault struct {
 	Text   string     `json:"text"`
 	Kind   string     `json:"kind"`
 	Sides  [][]string `json:"sides,omitempty"`
 	OneWay bool       `json:"oneWay,omitempty"`
 	Except [][]string `json:"except,omitempty"` // pairs of peers that it spares
-	span
+	faultSpan
 	// At has its span at each process. It is empty if a peer was down.
-	At []span `json:"at,omitempty"`
+	At []faultSpan `json:"at,omitempty"`
 }
 
-// span is the time of a fault, in microseconds.
-type span struct {
+// faultSpan is the time of a fault, in microseconds.
+type faultSpan struct {
 	Peer string `json:"name,omitempty"`
 	From int64  `json:"from"`
 	To   *int64 `json:"to,omitempty"` // nil if it has not ended
 }
 
-func spanOf(peer string, from, to time.Duration, over bool) span {
-	s := span{Peer: short(peer), From: from.Microseconds()}
+func spanOf(peer string, from, to time.Duration, over bool) faultSpan {
+	s := faultSpan{Peer: shortText(peer), From: from.Microseconds()}
 	if over {
 		s.To = new(to.Microseconds())
 	}
@@ -46,21 +46,21 @@ func spanOf(peer string, from, to time.Duration, over bool) span {
 
 // faultsOf returns the faults of a run, and how many of them a page has no room for. It prefers those
 // near the focus.
-func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
+func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, noRoom int) {
 	all := r.FaultsBefore(math.MaxInt64)
 	distance := func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) }
 	wide := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
-	kept := thin(wide, min(pageFaults/2, max(2, pageSpans/max(1, len(r.Peers)))), distance) // each has a span at many peers
+	kept := downsample(wide, min(maxPageFaults/2, max(2, maxPageSpans/max(1, len(r.Peers)))), distance) // each has a span at many peers
 	narrow := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
-	kept = append(kept, thin(narrow, pageFaults, distance)...)
+	kept = append(kept, downsample(narrow, maxPageFaults, distance)...)
 	slices.SortStableFunc(kept, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
-	names := func(side []string) []string { return phrase.Each(side, short) }
-	return phrase.Each(kept, func(e record.Episode) fault {
-		return fault{
-			Text: short(e.Text), Kind: short(e.Kind), Sides: phrase.Each(e.Sides, names), OneWay: e.OneWay,
-			Except: phrase.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
-			span:   spanOf("", e.From, e.To, e.Over),
-			At:     phrase.Each(e.At, func(f record.Fault) span { return spanOf(f.Peer, f.From, f.To, f.Over) }),
+	names := func(side []string) []string { return phrase.Each(side, shortText) }
+	return phrase.Each(kept, func(e record.Episode) pageFault {
+		return pageFault{
+			Text: shortText(e.Text), Kind: shortText(e.Kind), Sides: phrase.Each(e.Sides, names), OneWay: e.OneWay,
+			Except:    phrase.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
+			faultSpan: spanOf("", e.From, e.To, e.Over),
+			At:        phrase.Each(e.At, func(f record.Fault) faultSpan { return spanOf(f.Peer, f.From, f.To, f.Over) }),
 		}
 	}), len(all) - len(kept)
 }
@@ -69,13 +69,13 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []fault, noRoom int) {
 type liveFaults struct {
 	book    *record.Book // has only the lives, and the events about faults
 	changed bool
-	told    []fault
+	sent    []pageFault
 }
 
-// faultNews replaces the faults of a live page, from an index on.
-type faultNews struct {
-	From   int     `json:"from"`
-	Faults []fault `json:"faults"`
+// faultUpdate replaces the faults of a live page, from an index on.
+type faultUpdate struct {
+	From   int         `json:"from"`
+	Faults []pageFault `json:"faults"`
 }
 
 func (l *liveFaults) follow(c record.Change) {
@@ -85,20 +85,20 @@ func (l *liveFaults) follow(c record.Change) {
 	}
 }
 
-// news returns what has changed since the last call, or nil.
-func (l *liveFaults) news() *faultNews {
+// takeUpdate returns what has changed since the last call, or nil.
+func (l *liveFaults) takeUpdate() *faultUpdate {
 	if !l.changed {
 		return nil
 	}
-	before := l.told
-	l.told, _ = faultsOf(l.book.Run(), 0)
+	before := l.sent
+	l.sent, _ = faultsOf(l.book.Run(), 0)
 	l.changed = false
 	same := 0
-	for same < min(len(before), len(l.told)) && reflect.DeepEqual(before[same], l.told[same]) {
+	for same < min(len(before), len(l.sent)) && reflect.DeepEqual(before[same], l.sent[same]) {
 		same++
 	}
-	if same == len(before) && same == len(l.told) {
+	if same == len(before) && same == len(l.sent) {
 		return nil
 	}
-	return &faultNews{same, l.told[same:]}
+	return &faultUpdate{same, l.sent[same:]}
 }

@@ -9,9 +9,9 @@ import (
 
 // These limits keep a page small and quick. DOT files have the whole graphs.
 const (
-	graphLinks = 60_000  // drawn in one graph, to running peers and again to the others
-	graphsRoom = 250_000 // for the graphs of one name, where a link takes 1 and a peer takes nodeRoom
-	nodeRoom   = 4
+	maxGraphLinks = 60_000  // drawn in one graph, to running peers and again to the others
+	graphBudget   = 250_000 // for the graphs of one name, where a link takes 1 and a peer takes nodeRoom
+	nodeCost      = 4
 )
 
 // pageGraph is a graph for the scripts. Its lists have an element for each node.
@@ -60,12 +60,12 @@ func pageGraphsOf(all []graphFile) (kept []pageGraph) {
 	size, worst := 0, len(all)-1
 	for i, g := range slices.Backward(all) {
 		counts[i] = countGraph(g.Graph)
-		size += nodeRoom*len(g.Nodes) + min(counts[i].Links, graphLinks) + min(counts[i].Dead, graphLinks)
+		size += nodeCost*len(g.Nodes) + min(counts[i].Links, maxGraphLinks) + min(counts[i].Dead, maxGraphLinks)
 		if counts[i].Components > counts[worst].Components {
 			worst = i
 		}
 	}
-	every := size/graphsRoom + 1
+	every := size/graphBudget + 1
 	for i, g := range all {
 		if i == worst || (len(all)-1-i)%every == 0 {
 			kept = append(kept, pageGraphOf(g, counts[i]))
@@ -78,13 +78,13 @@ func pageGraphOf(g graphFile, counts graphCounts) pageGraph {
 	chance := rand.New(rand.NewPCG(1, 1)) // the same run gives the same page
 	noRoom := func(to int) bool {
 		if g.Nodes[to].Component > 0 {
-			return chance.IntN(counts.Links) >= graphLinks
+			return chance.IntN(counts.Links) >= maxGraphLinks
 		}
-		return chance.IntN(counts.Dead) >= graphLinks
+		return chance.IntN(counts.Dead) >= maxGraphLinks
 	}
 	p := pageGraph{At: g.At.Microseconds(), File: g.file, graphCounts: counts}
 	for i, n := range g.Nodes {
-		p.Peers, p.Component = append(p.Peers, short(n.Peer)), append(p.Component, max(n.Component, 0))
+		p.Peers, p.Component = append(p.Peers, shortText(n.Peer)), append(p.Component, max(n.Component, 0))
 		p.Neighbours = append(p.Neighbours, slices.DeleteFunc(neighboursOf(g.Graph, i), noRoom))
 	}
 	return p

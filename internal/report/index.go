@@ -16,8 +16,8 @@ const FileIndex = "index.html"
 // SearchStep is the text of the last step of a search in the form of a run. Its first detail is the summary line.
 const SearchStep = "the search"
 
-// indexRows is the maximum number of runs in an index. Older runs that passed are only counted.
-const indexRows = 2000
+// maxIndexRows is the maximum number of runs in an index. Older runs that passed are only counted.
+const maxIndexRows = 2000
 
 // Entry is a run in an index.
 type Entry struct {
@@ -44,13 +44,13 @@ type Entry struct {
 	// Link is the URL of the run's page, relative to the index. It is empty if there is no page.
 	Link string `json:"link"`
 
-	page *Shown // the page on a Site, or nil
+	page *LivePage // the page on a Site, or nil
 }
 
 // EntryOf returns the entry for a run.
 func EntryOf(r *record.Run, name, link string) Entry {
 	e := Entry{
-		Name: bounded(cmp.Or(name, r.Suite)), File: bounded(r.File), Runner: bounded(r.Runner), Seed: r.Seed, Peers: len(r.Peers),
+		Name: tableText(cmp.Or(name, r.Suite)), File: tableText(r.File), Runner: tableText(r.Runner), Seed: r.Seed, Peers: len(r.Peers),
 		Status: record.Running, Start: r.Start.UTC(), Link: link,
 	}
 	if !r.Over {
@@ -64,10 +64,10 @@ func EntryOf(r *record.Run, name, link string) Entry {
 		e.Checks = e.Counts.String()
 	}
 	if n := len(r.Steps); n > 0 && r.Steps[n-1].Text == SearchStep && len(r.Steps[n-1].Details) > 0 && e.Peers == 0 {
-		e.Search = bounded(r.Steps[n-1].Details[0])
+		e.Search = tableText(r.Steps[n-1].Details[0])
 	}
-	if failures := casesOf(r, r.Failures()); len(failures) > 0 {
-		e.First = bounded(failures[0].Summary())
+	if failures := testCasesOf(r, r.Failures()); len(failures) > 0 {
+		e.First = tableText(failures[0].Summary())
 	}
 	return e
 }
@@ -87,14 +87,14 @@ type Index struct {
 // Add adds a run, and sets its number.
 func (x *Index) Add(e Entry) {
 	e.Number = len(x.Rows) + x.Left + 1
-	if x.Rows = append(x.Rows, e); len(x.Rows) > indexRows {
+	if x.Rows = append(x.Rows, e); len(x.Rows) > maxIndexRows {
 		gone := max(slices.IndexFunc(x.Rows, func(o Entry) bool { return o.Status == record.Passed }), 0)
 		x.Rows = slices.Delete(x.Rows, gone, gone+1)
 		x.Left++
 	}
 }
 
-func (x *Index) page() assets { return newAssets(x.Live, x, "page.css", "dom.js", "index.js") }
+func (x *Index) page() pageAssets { return newAssets(x.Live, x, "page.css", "dom.js", "index.js") }
 
 // WriteIndex writes an index as one HTML file, which needs no other files except the linked pages.
 func WriteIndex(w io.Writer, x *Index) error {

@@ -12,41 +12,41 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Shown is the live page of a run on a Site. It never waits for readers. It is safe for concurrent
+// LivePage is the live page of a run on a Site. It never waits for readers. It is safe for concurrent
 // use.
 //
 // During the run, the page itself has no steps or events. Its script gets them from a stream, which
 // begins with the first step.
-type Shown struct {
-	*feed
+type LivePage struct {
+	*changeFeed
 	site *Site
 
-	epoch    string         // guarded by mu; the prefix of message IDs
-	run      *record.Run    // guarded by mu; the run's description, or its result once done is set
-	log      []block        // guarded by mu; the events when the run is done
-	events   []record.Event // guarded by mu; the events until the run is done, for its news
-	enc      *encoder       // guarded by mu
-	faults   liveFaults     // guarded by mu
-	states   liveStates     // guarded by mu
-	messages []message      // guarded by mu; all messages so far, with the IDs from 1
-	done     bool           // guarded by mu
-	now      string         // guarded by mu; the latest "now" message
+	epoch    string          // guarded by mu; the prefix of message IDs
+	run      *record.Run     // guarded by mu; the run's description, or its result once done is set
+	log      []eventBlock    // guarded by mu; the events when the run is done
+	events   []record.Event  // guarded by mu; the events until the run is done, for its news
+	enc      *eventEncoder   // guarded by mu
+	faults   liveFaults      // guarded by mu
+	states   liveStates      // guarded by mu
+	messages []streamMessage // guarded by mu; all messages so far, with the IDs from 1
+	done     bool            // guarded by mu
+	now      string          // guarded by mu; the latest "now" message
 }
 
-type message struct {
+type streamMessage struct {
 	kind string // "block", "steps", "lives", "faults", "states", "now" or "done"
 	data []byte
 }
 
-func newShown(s *Site, run *record.Run) *Shown {
+func newLivePage(s *Site, run *record.Run) *LivePage {
 	header := *run
 	header.Events, header.Steps, header.Lives, header.Readings, header.Over = nil, nil, nil, nil, false
 	faults := liveFaults{book: record.New(record.Run{Peers: run.Peers})}
-	return &Shown{feed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder(), faults: faults}
+	return &LivePage{changeFeed: newFeed(s.ctx), site: s, epoch: rand.Text(), run: &header, enc: newEncoder(), faults: faults}
 }
 
 // Follow updates the page. Sections, problems, measures, invariants and logs only appear after Finish.
-func (p *Shown) Follow(c record.Change) {
+func (p *LivePage) Follow(c record.Change) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	switch {
@@ -62,25 +62,25 @@ func (p *Shown) Follow(c record.Change) {
 		p.states.follow(*c.Reading)
 		p.changed()
 	case c.Step != nil:
-		p.tell("steps", []record.Step{shortStep(*c.Step)})
+		p.enqueue("steps", []record.Step{shortStep(*c.Step)})
 	case c.Life != nil:
 		p.faults.follow(c)
-		p.tell("lives", []record.Life{shortLife(*c.Life)})
+		p.enqueue("lives", []record.Life{shortLife(*c.Life)})
 	}
 }
 
 // Now shows what the run is doing, such as the names of the peers that it is waiting for.
-func (p *Shown) Now(words string) {
+func (p *LivePage) Now(words string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if words = bounded(words); words != p.now && !p.done {
+	if words = tableText(words); words != p.now && !p.done {
 		p.now = words
-		p.tell("now", words)
+		p.enqueue("now", words)
 	}
 }
 
 // Finish shows the result of the run. If the run could not start, run is nil and err is the reason.
-func (p *Shown) Finish(run *record.Run, err error) {
+func (p *LivePage) Finish(run *record.Run, err error) {
 	p.mu.Lock()
 	if run == nil {
 		header := *p.run
@@ -92,45 +92,45 @@ func (p *Shown) Finish(run *record.Run, err error) {
 	if err != nil && run.OK() {
 		result.Problems = append(slices.Clip(run.Problems), record.Problem{Text: err.Error()})
 	}
-	p.run, p.log, p.done, p.now = &result, []block{encodeRun(&result)}, true, ""
+	p.run, p.log, p.done, p.now = &result, []eventBlock{encodeRun(&result)}, true, ""
 	p.states, p.events = liveStates{}, nil
 	result.Events = nil // p.log has them in less memory
-	p.tell("done", struct{}{})
+	p.enqueue("done", struct{}{})
 	p.mu.Unlock()
 	p.site.finished(p, &result)
 }
 
-// replaced makes all readers reload the page, because another page has taken its place.
-func (p *Shown) replaced() {
+// forceReload makes all readers reload the page, because another page has taken its place.
+func (p *LivePage) forceReload() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.epoch = rand.Text()
 	p.changed()
 }
 
-// tell queues a message and wakes the readers. The caller holds the lock.
-func (p *Shown) tell(kind string, what any) {
+// enqueue queues a message and wakes the readers. The caller holds the lock.
+func (p *LivePage) enqueue(kind string, what any) {
 	data, err := json.Marshal(what)
 	if err != nil {
 		return // cannot happen with our types
 	}
-	p.messages = append(p.messages, message{kind, data})
+	p.messages = append(p.messages, streamMessage{kind, data})
 	p.changed()
 }
 
-// since returns the messages from number after+1 on. If epoch and after do not belong to this page,
+// messagesSince returns the messages from number after+1 on. If epoch and after do not belong to this page,
 // ok is false, and the reader must reload the page.
-func (p *Shown) since(epoch string, after int) (messages []message, ok bool) {
+func (p *LivePage) messagesSince(epoch string, after int) (messages []streamMessage, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.done && len(p.enc.next.Time) > 0 {
-		p.tell("block", p.enc.take())
+		p.enqueue("block", p.enc.take())
 	}
-	if news := p.faults.news(); !p.done && news != nil {
-		p.tell("faults", news)
+	if news := p.faults.takeUpdate(); !p.done && news != nil {
+		p.enqueue("faults", news)
 	}
-	if news := p.states.news(); !p.done && news != nil {
-		p.tell("states", news)
+	if news := p.states.takeUpdate(); !p.done && news != nil {
+		p.enqueue("states", news)
 	}
 	if epoch != p.epoch || after < 0 || after > len(p.messages) {
 		return nil, false
@@ -140,11 +140,11 @@ func (p *Shown) since(epoch string, after int) (messages []message, ok bool) {
 
 // serveHTTP serves the page, its stream of messages, its news and its graphs. up is the URL of the list
 // of runs, or "".
-func (p *Shown) serveHTTP(w http.ResponseWriter, r *http.Request, path, up string) {
+func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up string) {
 	switch path {
 	case "/":
 		p.mu.Lock()
-		f := following{Next: p.epoch + ".0", Going: !p.done, Now: p.now, Up: up}
+		f := liveStatus{Next: p.epoch + ".0", Going: !p.done, Now: p.now, Up: up}
 		switch {
 		case p.done && strings.HasPrefix(r.URL.Path, "/runs/"):
 			f.Next = "" // no stream, because browsers open only six per host
@@ -153,7 +153,7 @@ func (p *Shown) serveHTTP(w http.ResponseWriter, r *http.Request, path, up strin
 		}
 		v := newRunPage(p.run, p.log, f)
 		p.mu.Unlock()
-		servePage(w, "page.html", v.assets, v)
+		servePage(w, "page.html", v.pageAssets, v)
 	case "/events":
 		p.serveStream(w, r)
 	case "/news":
@@ -165,7 +165,7 @@ func (p *Shown) serveHTTP(w http.ResponseWriter, r *http.Request, path, up strin
 }
 
 // news returns the news so far. Pages ask for it, because each event can change a whole curve.
-func (p *Shown) news() *newsList {
+func (p *LivePage) news() *disseminationList {
 	p.mu.Lock()
 	sofar, log := *p.run, p.log
 	sofar.Lives, sofar.Events = p.faults.book.Run().Lives, p.events
@@ -173,10 +173,10 @@ func (p *Shown) news() *newsList {
 	if log != nil {
 		return log[0].News
 	}
-	return newsOf(&sofar, sofar.Aligned())
+	return disseminationsOf(&sofar, sofar.Aligned())
 }
 
-func (p *Shown) serveDOT(w http.ResponseWriter, r *http.Request, name string) {
+func (p *LivePage) serveDOT(w http.ResponseWriter, r *http.Request, name string) {
 	p.mu.Lock()
 	write := dotFiles(p.run.Graphs)[name]
 	p.mu.Unlock()
@@ -189,7 +189,7 @@ func (p *Shown) serveDOT(w http.ResponseWriter, r *http.Request, name string) {
 }
 
 // serveStream sends messages to a page. Browsers reconnect with the ID of their last message.
-func (p *Shown) serveStream(w http.ResponseWriter, r *http.Request) {
+func (p *LivePage) serveStream(w http.ResponseWriter, r *http.Request) {
 	id := r.Header.Get("Last-Event-ID")
 	if id == "" {
 		id = r.URL.Query().Get("after")
@@ -199,8 +199,8 @@ func (p *Shown) serveStream(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		after = -1 // makes the browser reload the page
 	}
-	p.serve(w, r, func(s stream) bool {
-		messages, ok := p.since(epoch, after)
+	p.serve(w, r, func(s sseStream) bool {
+		messages, ok := p.messagesSince(epoch, after)
 		if !ok {
 			s.resync()
 			return false

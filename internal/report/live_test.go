@@ -25,14 +25,14 @@ func said(at time.Duration, node, text string) record.Change {
 }
 
 // serveLive serves the page of a run on the loopback interface.
-func serveLive(t *testing.T) (*Shown, *httptest.Server) {
+func serveLive(t *testing.T) (*LivePage, *httptest.Server) {
 	t.Helper()
 	s, srv := serveSite(t)
 	return s.Begin(&record.Run{Suite: "going", Peers: []string{"alice", "bob"}}, ""), srv
 }
 
 // startOf returns the ID with which the stream of a new page begins.
-func startOf(l *Shown) string { return l.epoch + ".0" }
+func startOf(l *LivePage) string { return l.epoch + ".0" }
 
 // reader reads the stream of a page.
 type reader struct {
@@ -227,7 +227,7 @@ func TestHeartbeatsAndBursts(t *testing.T) {
 		for i := range 50 {
 			l.Follow(said(time.Duration(i)*ms, "alice", fmt.Sprint("text ", i)))
 		}
-		<-time.After(2 * gather)
+		<-time.After(2 * batchDelay)
 		synctest.Wait()
 		if got := strings.Count(s.body.String(), "event: block"); got != 1 {
 			t.Errorf("a burst is %d messages, want 1", got)
@@ -304,7 +304,7 @@ func TestLiveFaults(t *testing.T) {
 	} {
 		after, got := len(l.messages), ""
 		l.Follow(tt.change)
-		messages, _ := l.since(l.epoch, after)
+		messages, _ := l.messagesSince(l.epoch, after)
 		for _, m := range messages {
 			if m.kind == "faults" {
 				got += string(m.data)

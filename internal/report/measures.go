@@ -14,7 +14,7 @@ const (
 	curveSteps    = 300 // of a curve that is drawn
 	tableSteps    = 100 // of one that is only listed
 	histogramBins = 40
-	gapsShown     = 10 // for each group
+	warningsShown = 10 // for each group
 )
 
 // measureGroup has all that one name in a suite stands for: a measure, a spread with its parts, or graphs
@@ -35,13 +35,13 @@ type pageMeasure struct {
 	Meaning string      `json:"meaning"`
 	Unit    record.Unit `json:"unit"`
 	Role    record.Role `json:"role,omitempty"`
-	Curve   curve       `json:"curve"`
+	Curve   cdfCurve    `json:"curve"`
 	// Histogram is nil for the delays of a spread.
 	Histogram *measure.Histogram `json:"histogram"`
 }
 
-// curve is the share of values up to each value. Of counts all values, and Arrived those that are not Never.
-type curve struct {
+// cdfCurve is the share of values up to each value. Of counts all values, and Arrived those that are not Never.
+type cdfCurve struct {
 	Points  []curvePoint `json:"points"`
 	Of      int          `json:"of"`
 	Arrived int          `json:"arrived"`
@@ -55,9 +55,9 @@ type curvePoint struct {
 	Key   string        `json:"k,omitempty"`
 }
 
-func curveOf(samples []record.Sample, of, steps int) curve {
-	c := curve{Of: of, Points: phrase.Each(measure.Curve(samples, steps), func(p measure.Point) curvePoint {
-		return curvePoint{p.Value, p.Rank, short(p.Peer), cutTo(p.Key, 64)}
+func curveOf(samples []record.Sample, of, steps int) cdfCurve {
+	c := cdfCurve{Of: of, Points: phrase.Each(measure.Curve(samples, steps), func(p measure.Point) curvePoint {
+		return curvePoint{p.Value, p.Rank, shortText(p.Peer), cutTo(p.Key, 64)}
 	})}
 	if len(c.Points) > 0 {
 		c.Arrived = c.Points[len(c.Points)-1].Rank
@@ -87,7 +87,7 @@ func groupsOf(r *record.Run) []measureGroup {
 	indexes, hasParts := map[string]int{}, map[string]bool{}
 	groupOf := func(name string) *measureGroup {
 		if _, ok := indexes[name]; !ok {
-			indexes[name], groups = len(groups), append(groups, measureGroup{Name: short(name)})
+			indexes[name], groups = len(groups), append(groups, measureGroup{Name: shortText(name)})
 		}
 		return &groups[indexes[name]]
 	}
@@ -120,8 +120,8 @@ func groupsOf(r *record.Run) []measureGroup {
 
 func pageMeasureOf(m record.Measure, part string) pageMeasure {
 	p := pageMeasure{
-		Measure: m, Name: short(m.Title(m.Name)), Part: short(part), Meaning: partMeanings[part],
-		Unit: m.ChartUnit(record.Unit(short(string(m.Unit)))), Role: record.Role(short(string(m.Role))),
+		Measure: m, Name: shortText(m.Title(m.Name)), Part: shortText(part), Meaning: partMeanings[part],
+		Unit: m.ChartUnit(record.Unit(shortText(string(m.Unit)))), Role: record.Role(shortText(string(m.Role))),
 	}
 	if m.Window > 0 {
 		p.Meaning = "delay of each delivery, within " + m.Window.String()
@@ -164,5 +164,5 @@ func (g measureGroup) Gaps() []string {
 			texts[i] = strings.Join(of, ", ") + ": " + text
 		}
 	}
-	return phrase.FirstLines(texts, gapsShown)
+	return phrase.FirstLines(texts, warningsShown)
 }

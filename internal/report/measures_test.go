@@ -74,8 +74,8 @@ func TestLargeGraphsAreSampled(t *testing.T) {
 	for _, g := range pageGraphsOf(graphFiles(series)) {
 		files = append(files, g.File)
 		links := len(slices.Concat(g.Neighbours...))
-		if links < graphLinks*0.95 || links > graphLinks*1.05 || g.Links != peers*(peers-1) || len(g.Neighbours[0]) != 1 {
-			t.Errorf("%s has %d of %d links, want about %d of all, with the dead one", g.File, links, g.Links, graphLinks)
+		if links < maxGraphLinks*0.95 || links > maxGraphLinks*1.05 || g.Links != peers*(peers-1) || len(g.Neighbours[0]) != 1 {
+			t.Errorf("%s has %d of %d links, want about %d of all, with the dead one", g.File, links, g.Links, maxGraphLinks)
 		}
 	}
 	if got, want := strings.Join(files, " "), "graph-.dot graph-.2.dot graph-.4.dot graph-.7.dot graph-.10.dot"; got != want {
@@ -101,11 +101,11 @@ func TestPageAgreesWithPredict(t *testing.T) {
 func TestLatenciesRestOnAllOperations(t *testing.T) {
 	t.Parallel()
 	r := &record.Run{Operations: []record.Operation{{Workload: 7, Err: "no"}, {End: time.Hour}}}
-	for i := range 2 * pageOperations {
+	for i := range 2 * maxPageOperations {
 		r.Operations = append(r.Operations, record.Operation{Workload: 7, End: time.Duration(i + 1)})
 	}
 	got := traceOf(r).Latencies
-	if l := got[7]; len(got) != 1 || l.Operations != 2*pageOperations+1 || l.Passed.P50 != pageOperations {
-		t.Errorf("got %+v, want one failure, and durations from 1 to %d", got, 2*pageOperations)
+	if l := got[7]; len(got) != 1 || l.Operations != 2*maxPageOperations+1 || l.Passed.P50 != maxPageOperations {
+		t.Errorf("got %+v, want one failure, and durations from 1 to %d", got, 2*maxPageOperations)
 	}
 }

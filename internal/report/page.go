@@ -28,15 +28,15 @@ var runFiles = []string{
 // runPage is the data for the template, which escapes the texts of peers.
 type runPage struct {
 	*record.Run
-	assets
-	following
+	pageAssets
+	liveStatus
 	Title  string
 	Failed []record.Step // the test cases that failed
 	Groups []measureGroup
 }
 
-// following has the additional data of a live page.
-type following struct {
+// liveStatus has the additional data of a live page.
+type liveStatus struct {
 	Next  string `json:"next"`  // the ID of the latest message in the page; empty if the page is not live
 	Going bool   `json:"going"` // whether the run has not ended
 	Now   string `json:"-"`     // what the run is doing now
@@ -50,56 +50,56 @@ type runData struct {
 	Sections []record.Section `json:"sections"`
 	Measures []measureGroup   `json:"measures"`
 	Duration int64            `json:"us"` // microseconds
-	Blocks   []block          `json:"blocks"`
+	Blocks   []eventBlock     `json:"blocks"`
 	// NoMembership is set if the peers believe nothing about each other.
 	NoMembership bool `json:"noMembership,omitempty"`
-	trace
-	following
+	programTrace
+	liveStatus
 }
 
 // WritePage writes a run as one HTML file that works offline.
 func WritePage(w io.Writer, r *record.Run) error {
-	return writePage(w, "page.html", newRunPage(r, []block{encodeRun(r)}, following{}))
+	return writePage(w, "page.html", newRunPage(r, []eventBlock{encodeRun(r)}, liveStatus{}))
 }
 
-func newRunPage(r *record.Run, log []block, f following) runPage {
+func newRunPage(r *record.Run, log []eventBlock, f liveStatus) runPage {
 	groups := groupsOf(r)
 	return runPage{
-		Run: r, following: f, Title: titleOf(r), Failed: casesOf(r, r.Failures()), Groups: groups,
-		assets: newAssets(f.Next != "", runData{
-			Peers: phrase.Each(r.Peers, short), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
-			Sections: phrase.Each(r.Sections, shortSection), Measures: groups, Duration: r.Duration.Microseconds(), Blocks: log, following: f,
-			trace: traceOf(r), NoMembership: measure.WithoutMembership(r),
+		Run: r, liveStatus: f, Title: titleOf(r), Failed: testCasesOf(r, r.Failures()), Groups: groups,
+		pageAssets: newAssets(f.Next != "", runData{
+			Peers: phrase.Each(r.Peers, shortText), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
+			Sections: phrase.Each(r.Sections, shortSection), Measures: groups, Duration: r.Duration.Microseconds(), Blocks: log, liveStatus: f,
+			programTrace: traceOf(r), NoMembership: measure.WithoutMembership(r),
 		}, runFiles...),
 	}
 }
 
 // shortLife returns a life for the scripts, with the same short name as in the events.
 func shortLife(l record.Life) record.Life {
-	return record.Life{Peer: short(l.Peer), From: l.From, To: l.To, End: short(l.End)}
+	return record.Life{Peer: shortText(l.Peer), From: l.From, To: l.To, End: shortText(l.End)}
 }
 
 func shortSection(s record.Section) record.Section {
-	return record.Section{Title: short(s.Title), Start: s.Start, Duration: s.Duration}
+	return record.Section{Title: shortText(s.Title), Start: s.Start, Duration: s.Duration}
 }
 
 // shortStep returns a step without the details that only the table needs.
 func shortStep(s record.Step) record.Step {
 	return record.Step{
-		Line: s.Line, Text: short(s.Text), Round: short(s.Round), Section: short(s.Section), Status: s.Status,
-		Start: s.Start, Duration: s.Duration, CheckResult: record.CheckResult{Err: short(s.Err)},
+		Line: s.Line, Text: shortText(s.Text), Round: shortText(s.Round), Section: shortText(s.Section), Status: s.Status,
+		Start: s.Start, Duration: s.Duration, CheckResult: record.CheckResult{Err: shortText(s.Err)},
 	}
 }
 
-func at(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
+func formatSeconds(d time.Duration) string { return fmt.Sprintf("%.3f s", d.Seconds()) }
 
 // symbols are for people who cannot see the colour of a status.
 var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗", record.Running: "▸", record.Skipped: "–"}
 
 const detailsShown = 60
 
-var helpers = template.FuncMap{
-	"took": phrase.Duration, "at": at, "clean": bounded, "short": short, "counted": phrase.Counted, "barsOf": barsOf,
+var templateFuncs = template.FuncMap{
+	"took": phrase.Duration, "at": formatSeconds, "clean": tableText, "short": shortText, "counted": phrase.Counted, "barsOf": barsOf,
 	"headlineOf": headlineOf,
 	"symbol":     func(s record.Status) string { return symbols[s] },
 	"first":      func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },
@@ -118,8 +118,8 @@ func pageFile(name string) string {
 	return string(text)
 }
 
-// assets has the parts that the templates of all pages need.
-type assets struct {
+// pageAssets has the parts that the templates of all pages need.
+type pageAssets struct {
 	Style  template.CSS
 	Script template.JS
 	// CSP is the page's content security policy. It allows the page's own style and script.
@@ -130,7 +130,7 @@ type assets struct {
 
 // newAssets returns the assets of a page with these style and script files, which must be in the
 // right order. A live page may send requests to its server.
-func newAssets(live bool, data any, files ...string) assets {
+func newAssets(live bool, data any, files ...string) pageAssets {
 	style, script, connect := "", "(() => {\n\"use strict\";\n", "'none'"
 	for _, name := range files {
 		if strings.HasSuffix(name, ".css") {
@@ -145,7 +145,7 @@ func newAssets(live bool, data any, files ...string) assets {
 	}
 	policy := "default-src 'none'; script-src " + digest(script) + "; style-src " + digest(style) +
 		"; img-src data:; connect-src " + connect + "; base-uri 'none'; form-action 'none'"
-	return assets{Style: template.CSS(style), Script: template.JS(script), CSP: policy, Data: data}
+	return pageAssets{Style: template.CSS(style), Script: template.JS(script), CSP: policy, Data: data}
 }
 
 func digest(s string) string {
@@ -154,7 +154,7 @@ func digest(s string) string {
 }
 
 func writePage(w io.Writer, name string, view any) error {
-	page, err := template.New(name).Funcs(helpers).ParseFS(pageFiles, "page/"+name, "page/chart.svg")
+	page, err := template.New(name).Funcs(templateFuncs).ParseFS(pageFiles, "page/"+name, "page/chart.svg")
 	if err == nil {
 		err = page.Execute(w, view)
 	}
@@ -164,7 +164,7 @@ func writePage(w io.Writer, name string, view any) error {
 	return nil
 }
 
-func servePage(w http.ResponseWriter, name string, a assets, view any) {
+func servePage(w http.ResponseWriter, name string, a pageAssets, view any) {
 	var page bytes.Buffer
 	if err := writePage(&page, name, view); err != nil {
 		http.Error(w, err.Error(), http.StatusInternalServerError)

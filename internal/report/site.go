@@ -11,23 +11,23 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// keptPages is the maximum number of pages of ended runs. Each may take 5 MB.
-const keptPages = 16
+// maxKeptPages is the maximum number of pages of ended runs. Each may take 5 MB.
+const maxKeptPages = 16
 
 // Site is a read-only http.Handler that shows the runs of a session while they are running. If
 // there are several suites or rounds, "/" is an index. Otherwise it is the page of the latest run.
 // Site is safe for concurrent use.
 type Site struct {
-	*feed         // of the index
-	many   bool   // guarded by mu; whether "/" is the index
-	index  Index  // guarded by mu; its entries have the pages
-	latest *Shown // guarded by mu; the page of the latest run
+	*changeFeed           // of the index
+	many        bool      // guarded by mu; whether "/" is the index
+	index       Index     // guarded by mu; its entries have the pages
+	latest      *LivePage // guarded by mu; the page of the latest run
 }
 
 // NewSite returns a site without a run.
 func NewSite() *Site {
-	s := &Site{feed: newFeed(context.Background()), index: Index{Rows: []Entry{}, Live: true}}
-	s.latest = newShown(s, &record.Run{Suite: "No run has started yet"})
+	s := &Site{changeFeed: newFeed(context.Background()), index: Index{Rows: []Entry{}, Live: true}}
+	s.latest = newLivePage(s, &record.Run{Suite: "No run has started yet"})
 	return s
 }
 
@@ -37,30 +37,30 @@ func (s *Site) Expect(many bool) {
 	defer s.mu.Unlock()
 	if s.many != many {
 		s.many = many
-		s.latest.replaced()
+		s.latest.forceReload()
 		s.changed()
 	}
 }
 
 // Begin adds a run and returns its page. The caller must pass all changes of the run to the page's
 // Follow method, and call Finish at the end.
-func (s *Site) Begin(run *record.Run, name string) *Shown {
+func (s *Site) Begin(run *record.Run, name string) *LivePage {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.many {
-		s.latest.replaced()
+		s.latest.forceReload()
 	}
-	s.latest = newShown(s, run)
+	s.latest = newLivePage(s, run)
 	s.index.Add(EntryOf(s.latest.run, name, ""))
 	e := &s.index.Rows[len(s.index.Rows)-1]
 	e.page, e.Link = s.latest, fmt.Sprintf("runs/%d/", e.Number)
-	s.forget()
+	s.evictPage()
 	s.changed()
 	return s.latest
 }
 
 // finished updates the entry of a run in the index.
-func (s *Site) finished(p *Shown, run *record.Run) {
+func (s *Site) finished(p *LivePage, run *record.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for i, e := range s.index.Rows {
@@ -73,16 +73,16 @@ func (s *Site) finished(p *Shown, run *record.Run) {
 	s.changed()
 }
 
-// forget removes a page if there are too many, preferably of a run that passed. The caller holds
+// evictPage removes a page if there are too many, preferably of a run that passed. The caller holds
 // mu.
-func (s *Site) forget() {
+func (s *Site) evictPage() {
 	var ended []*Entry // with a page
 	for i := range s.index.Rows {
 		if e := &s.index.Rows[i]; e.page != nil && e.Status != record.Running {
 			ended = append(ended, e)
 		}
 	}
-	if len(ended) > keptPages {
+	if len(ended) > maxKeptPages {
 		passed := slices.IndexFunc(ended, func(e *Entry) bool { return e.Status == record.Passed })
 		gone := ended[max(passed, 0)]
 		gone.page.close()
@@ -148,7 +148,7 @@ func serveRun(w http.ResponseWriter, r *http.Request, rest string, index Index, 
 }
 
 // list returns the data of the index, and the page that is at "/" if many is false.
-func (s *Site) list() (index Index, many bool, latest *Shown) {
+func (s *Site) list() (index Index, many bool, latest *LivePage) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	index = s.index
@@ -158,7 +158,7 @@ func (s *Site) list() (index Index, many bool, latest *Shown) {
 
 // serveIndexStream sends the complete index after each change.
 func (s *Site) serveIndexStream(w http.ResponseWriter, r *http.Request) {
-	s.serve(w, r, func(stream stream) bool {
+	s.serve(w, r, func(stream sseStream) bool {
 		index, many, _ := s.list()
 		if !many {
 			stream.resync()

@@ -157,7 +157,7 @@ func TestSiteKeepsSomePages(t *testing.T) {
 	going := s.Begin(&record.Run{Suite: "long"}, "")
 	failed := s.Begin(&record.Run{Suite: "failed"}, "")
 	failed.Finish(&record.Run{Problems: []record.Problem{{Text: "x"}}}, nil)
-	for range 3 * keptPages {
+	for range 3 * maxKeptPages {
 		s.Begin(&record.Run{Suite: "good"}, "").Finish(&record.Run{}, nil)
 	}
 	last := len(s.index.Rows)
@@ -172,7 +172,7 @@ func TestSiteKeepsSomePages(t *testing.T) {
 			pages++
 		}
 	}
-	if pages > keptPages+3 {
+	if pages > maxKeptPages+3 {
 		t.Errorf("%d pages are kept", pages)
 	}
 	if links := strings.Count(indexOf(t, &s.index), `"link":""`); links != last-pages {
@@ -194,11 +194,11 @@ func TestIndexIsBounded(t *testing.T) {
 	t.Parallel()
 	var x Index
 	x.Add(Entry{Status: record.Failed, Name: "the failed one"})
-	for range 3 * indexRows {
+	for range 3 * maxIndexRows {
 		x.Add(Entry{Status: record.Passed})
 	}
 	text := indexOf(t, &x)
-	if len(x.Rows) != indexRows || x.Left != 2*indexRows+1 || !strings.Contains(text, "the failed one") {
+	if len(x.Rows) != maxIndexRows || x.Left != 2*maxIndexRows+1 || !strings.Contains(text, "the failed one") {
 		t.Errorf("%d rows and %d left out", len(x.Rows), x.Left)
 	}
 }

@@ -14,32 +14,32 @@ import (
 
 // Readings have their own room in a page.
 const (
-	pageStates = 2_000_000 // bytes
-	valueRunes = 2000      // of one field
-	fieldsMost = 40        // an object with more fields is shown in one piece
-	changesPer = 4         // changes within one field
+	stateBudget        = 2_000_000 // bytes
+	maxValueRunes      = 2000      // of one field
+	maxFields          = 40        // an object with more fields is shown in one piece
+	maxChangesPerField = 4         // changes within one field
 )
 
-// subject has the readings of one command or metric, for the scripts.
-type subject struct {
+// pageSubject has the readings of one command or metric, for the scripts.
+type pageSubject struct {
 	Name string `json:"name"`
 	// Members is set if it belongs to peerlab's own gossip.
 	Members bool `json:"members,omitempty"`
 	// Restless are the paths of clocks and counters.
-	Restless []string  `json:"restless,omitempty"`
-	Readings []reading `json:"readings,omitempty"`
+	Restless []string      `json:"restless,omitempty"`
+	Readings []pageReading `json:"readings,omitempty"`
 	// Watches are the times during which rules have read it. A live page has none.
-	Watches []span `json:"watches,omitempty"`
+	Watches []faultSpan `json:"watches,omitempty"`
 }
 
-func subjectOf(name string, restless []string) subject {
-	restless = restless[:min(len(restless), fieldsMost*changesPer)]
-	return subject{Name: short(name), Members: record.NamesMembers(name), Restless: phrase.Each(restless, short)}
+func subjectOf(name string, restless []string) pageSubject {
+	restless = restless[:min(len(restless), maxFields*maxChangesPerField)]
+	return pageSubject{Name: shortText(name), Members: record.NamesMembers(name), Restless: phrase.Each(restless, shortText)}
 }
 
-// restlessOf returns the clocks and counters whose changes would drown others. A value that is nothing but a
+// volatileFieldsOf returns the clocks and counters whose changes would drown others. A value that is nothing but a
 // counter, such as a metric, has no others.
-func restlessOf(states record.States) []string {
+func volatileFieldsOf(states record.States) []string {
 	for _, r := range states.Latest {
 		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) {
 			return nil
@@ -48,14 +48,14 @@ func restlessOf(states record.States) []string {
 	return states.Restless
 }
 
-// reading is a record.Transition for the scripts. JSON stays text, because scripts would round large numbers.
-type reading struct {
+// pageReading is a record.Transition for the scripts. JSON stays text, because scripts would round large numbers.
+type pageReading struct {
 	Peer string `json:"peer"`
 	At   int64  `json:"t"` // microseconds
 	// Fields has the names and values of an object. Any other value is one field without a name.
-	Fields  [][2]string `json:"fields,omitempty"`
-	Lack    string      `json:"lack,omitempty"`
-	Changes []change    `json:"changes,omitempty"`
+	Fields  [][2]string  `json:"fields,omitempty"`
+	Lack    string       `json:"lack,omitempty"`
+	Changes []pageChange `json:"changes,omitempty"`
 	// More counts the changes that are not listed.
 	More int `json:"more,omitempty"`
 	// Late is set if the change may have happened long before, while no rule was reading.
@@ -64,29 +64,29 @@ type reading struct {
 	Gap bool `json:"gap,omitempty"`
 }
 
-// change is a record.Difference for the scripts.
-type change struct {
+// pageChange is a record.Difference for the scripts.
+type pageChange struct {
 	Path string `json:"path"`
 	Text string `json:"text"` // such as "1 → 2"
 	// Was is the old value, if it is short.
 	Was string `json:"was,omitempty"`
 }
 
-func readingOf(r record.Reading, differences []record.Difference) reading {
-	out := reading{Peer: short(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: bounded(r.Lack), Late: r.Unread > 0}
+func readingOf(r record.Reading, differences []record.Difference) pageReading {
+	out := pageReading{Peer: shortText(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: tableText(r.Lack), Late: r.Unread > 0}
 	listed := map[string]int{} // by field
 	for _, d := range differences {
 		field := ""
 		if len(out.Fields) > 1 {
 			field, _, _ = strings.Cut(strings.ReplaceAll(d.Field, "[", "."), ".")
 		}
-		if listed[field]++; listed[field] > changesPer || len(listed) > 2*fieldsMost {
+		if listed[field]++; listed[field] > maxChangesPerField || len(listed) > 2*maxFields {
 			out.More++
 			continue
 		}
-		c := change{Path: short(d.Field), Text: short(record.Difference{From: d.From, To: d.To}.String())}
+		c := pageChange{Path: shortText(d.Field), Text: shortText(record.Difference{From: d.From, To: d.To}.String())}
 		if len(d.From) <= 60 {
-			c.Was = short(d.From)
+			c.Was = shortText(d.From)
 		}
 		out.Changes = append(out.Changes, c)
 	}
@@ -98,7 +98,7 @@ func fieldsOf(value string) (fields [][2]string) {
 	if value == "" {
 		return nil
 	}
-	whole := [][2]string{{"", cutTo(value, valueRunes)}}
+	whole := [][2]string{{"", cutTo(value, maxValueRunes)}}
 	dec := json.NewDecoder(strings.NewReader(value))
 	if first, _ := dec.Token(); first != json.Delim('{') || !dec.More() {
 		return whole
@@ -107,43 +107,43 @@ func fieldsOf(value string) (fields [][2]string) {
 		token, _ := dec.Token()
 		name, ok := token.(string)
 		var field json.RawMessage
-		if !ok || dec.Decode(&field) != nil || len(fields) == fieldsMost {
+		if !ok || dec.Decode(&field) != nil || len(fields) == maxFields {
 			return whole
 		}
-		fields = append(fields, [2]string{short(name), cutTo(string(field), valueRunes)})
+		fields = append(fields, [2]string{shortText(name), cutTo(string(field), maxValueRunes)})
 	}
 	return fields
 }
 
 // size returns the bytes that a reading takes in a page.
-func (r reading) size() int {
+func (r pageReading) size() int {
 	text, _ := json.Marshal(r) // strings and numbers can always be encoded
 	return len(text)
 }
 
-// candidate is a reading that asks for room in a page.
-type candidate struct {
+// readingCandidate is a reading that asks for room in a page.
+type readingCandidate struct {
 	record.Transition
 	subject int
 	// minor is set if only restless fields have changed.
 	minor bool
 	// distance is the time between the focus and the time in which the reading holds.
 	distance time.Duration
-	kept     *reading
+	kept     *pageReading
 }
 
 // statesOf returns the readings of a run, and how many of them a page has no room for.
-func statesOf(r *record.Run, focus time.Duration) (subjects []subject, noRoom int) {
-	var all []*candidate
+func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, noRoom int) {
+	var all []*readingCandidate
 	for i, name := range r.Subjects() {
 		states := r.States(name, math.MaxInt64)
-		states.Restless = restlessOf(states)
+		states.Restless = volatileFieldsOf(states)
 		s := subjectOf(name, states.Restless)
 		s.Watches = watchesOf(r, name)
 		subjects = append(subjects, s)
 		all = append(all, candidatesOf(states, i, focus)...)
 	}
-	admit(all)
+	selectReadings(all)
 	type series struct {
 		subject int
 		peer    string
@@ -156,13 +156,13 @@ func statesOf(r *record.Run, focus time.Duration) (subjects []subject, noRoom in
 			continue
 		}
 		if noRoom++; !c.minor && !inGap[of] { // otherwise, the old value would seem to hold
-			s.Readings, inGap[of] = append(s.Readings, reading{Peer: short(c.Peer), At: c.At.Microseconds(), Gap: true}), true
+			s.Readings, inGap[of] = append(s.Readings, pageReading{Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true}), true
 		}
 	}
 	return subjects, noRoom
 }
 
-func watchesOf(r *record.Run, subject string) (spans []span) {
+func watchesOf(r *record.Run, subject string) (spans []faultSpan) {
 	for _, w := range r.Watches {
 		if w.Subject == subject {
 			spans = append(spans, spanOf("", w.From, w.To, true))
@@ -172,12 +172,12 @@ func watchesOf(r *record.Run, subject string) (spans []span) {
 }
 
 // candidatesOf returns the transitions of one subject, with only their notable differences.
-func candidatesOf(states record.States, subject int, focus time.Duration) []*candidate {
-	out := make([]*candidate, len(states.Transitions))
+func candidatesOf(states record.States, subject int, focus time.Duration) []*readingCandidate {
+	out := make([]*readingCandidate, len(states.Transitions))
 	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{} // by peer
 	for i, t := range slices.Backward(states.Transitions) {
 		t.Differences = states.Notable(t)
-		c := &candidate{Transition: t, subject: subject, minor: t.Value != "" && !t.Fresh && len(t.Differences) == 0}
+		c := &readingCandidate{Transition: t, subject: subject, minor: t.Value != "" && !t.Fresh && len(t.Differences) == 0}
 		until := next[t.Peer]
 		if next[t.Peer] = t.At; !c.minor {
 			until, nextMajor[t.Peer] = nextMajor[t.Peer], t.At
@@ -188,17 +188,17 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*can
 	return out
 }
 
-// admit keeps as many candidates as fit: first those that hold at the focus, then the changes near it, and
+// selectReadings keeps as many candidates as fit: first those that hold at the focus, then the changes near it, and
 // then the readings in which only clocks and counters differ.
-func admit(all []*candidate) {
-	class := func(c *candidate) int {
+func selectReadings(all []*readingCandidate) {
+	class := func(c *readingCandidate) int {
 		if c.minor && c.distance > 0 {
 			return 1
 		}
 		return 0
 	}
-	room := pageStates
-	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b *candidate) int {
+	room := stateBudget
+	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b *readingCandidate) int {
 		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(a.distance, b.distance))
 	}) {
 		one := readingOf(c.Reading, c.Differences)

@@ -8,43 +8,43 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// liveSample is the number of a subject's readings in which a live page looks for clocks and counters.
-const liveSample = 2000
+// liveSampleSize is the number of a subject's readings in which a live page looks for clocks and counters.
+const liveSampleSize = 2000
 
 // liveStates encodes the readings of a run that goes on, until the page is full.
 type liveStates struct {
 	subjects []*liveSubject
 	bytes    int
-	left     int
+	omitted  int
 	changed  bool
 }
 
 type liveSubject struct {
-	name   string
-	values map[string]string // the last value of each peer
-	silent map[string]bool   // the peers whose latest reading has no value
-	full   map[string]bool   // the peers for whose changes there was no room
-	sample record.Run
-	judged int           // the size of the sample when states was made
-	states record.States // only for its restless fields
-	untold []reading
+	name         string
+	values       map[string]string // the last value of each peer
+	silent       map[string]bool   // the peers whose latest reading has no value
+	full         map[string]bool   // the peers for whose changes there was no room
+	sample       record.Run
+	analyzedSize int           // the size of the sample when states was made
+	states       record.States // only for its restless fields
+	unsent       []pageReading
 }
 
-// stateNews has the new readings of a live page.
-type stateNews struct {
-	Subjects []subject `json:"subjects"`
-	Left     int       `json:"left"` // in all
+// stateUpdate has the new readings of a live page.
+type stateUpdate struct {
+	Subjects []pageSubject `json:"subjects"`
+	Left     int           `json:"left"` // in all
 }
 
 func (l *liveStates) follow(r record.Reading) {
 	s := l.subject(r.Subject)
-	s.learn(r)
+	s.detectVolatileFields(r)
 	r.Value, l.changed = record.Readable(r.Value), true
 	old, t := s.values[r.Peer], record.Transition{Reading: r}
 	if old != "" && r.Value != "" {
 		t.Differences = record.Differences(old, r.Value)
 	}
-	notable, room := s.states.Notable(t), pageStates
+	notable, room := s.states.Notable(t), stateBudget
 	minor := old != "" && r.Value != "" && !s.silent[r.Peer] && len(notable) == 0
 	if minor {
 		room /= 2
@@ -52,11 +52,11 @@ func (l *liveStates) follow(r record.Reading) {
 	s.values[r.Peer], s.silent[r.Peer] = cmp.Or(r.Value, old), r.Value == ""
 	one := readingOf(r, notable)
 	if l.bytes < room {
-		l.bytes, s.untold = l.bytes+one.size(), append(s.untold, one)
+		l.bytes, s.unsent = l.bytes+one.size(), append(s.unsent, one)
 		return
 	}
-	if l.left++; !minor && !s.full[r.Peer] {
-		s.full[r.Peer], s.untold = true, append(s.untold, reading{Peer: one.Peer, At: one.At, Gap: true})
+	if l.omitted++; !minor && !s.full[r.Peer] {
+		s.full[r.Peer], s.unsent = true, append(s.unsent, pageReading{Peer: one.Peer, At: one.At, Gap: true})
 	}
 }
 
@@ -69,28 +69,28 @@ func (l *liveStates) subject(name string) *liveSubject {
 	return s
 }
 
-// learn looks for restless fields again whenever the sample has grown by a quarter.
-func (s *liveSubject) learn(r record.Reading) {
-	if len(s.sample.Readings) == liveSample {
+// detectVolatileFields looks for restless fields again whenever the sample has grown by a quarter.
+func (s *liveSubject) detectVolatileFields(r record.Reading) {
+	if len(s.sample.Readings) == liveSampleSize {
 		return
 	}
 	s.sample.Readings = append(s.sample.Readings, r)
-	if n := len(s.sample.Readings); n > s.judged*5/4 {
-		s.judged, s.states.Restless = n, restlessOf(s.sample.States(s.name, math.MaxInt64))
+	if n := len(s.sample.Readings); n > s.analyzedSize*5/4 {
+		s.analyzedSize, s.states.Restless = n, volatileFieldsOf(s.sample.States(s.name, math.MaxInt64))
 	}
 }
 
-// news returns the readings since the last call, or nil.
-func (l *liveStates) news() *stateNews {
+// takeUpdate returns the readings since the last call, or nil.
+func (l *liveStates) takeUpdate() *stateUpdate {
 	if !l.changed {
 		return nil
 	}
 	l.changed = false
-	news := &stateNews{Left: l.left}
+	news := &stateUpdate{Left: l.omitted}
 	for _, s := range l.subjects {
-		if len(s.untold) > 0 {
+		if len(s.unsent) > 0 {
 			one := subjectOf(s.name, s.states.Restless)
-			one.Readings, s.untold = s.untold, nil
+			one.Readings, s.unsent = s.unsent, nil
 			news.Subjects = append(news.Subjects, one)
 		}
 	}

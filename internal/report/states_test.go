@@ -41,16 +41,16 @@ func TestClocksDoNotDisplaceChanges(t *testing.T) {
 	for _, one := range r.Readings {
 		live.follow(one)
 	}
-	news := live.news()
-	for name, s := range map[string]subject{"report": subjects[0], "live page": news.Subjects[0]} {
+	news := live.takeUpdate()
+	for name, s := range map[string]pageSubject{"report": subjects[0], "live page": news.Subjects[0]} {
 		changes := 0
 		for _, one := range s.Readings {
-			if slices.ContainsFunc(one.Changes, func(c change) bool { return c.Path == "role" }) {
+			if slices.ContainsFunc(one.Changes, func(c pageChange) bool { return c.Path == "role" }) {
 				changes++
 			}
 		}
-		if size := sizeOf(t, s); changes != 59 || size > pageStates*101/100 {
-			t.Errorf("the %s has %d changes of the role in %d bytes, want 59 in about %d", name, changes, size, pageStates)
+		if size := sizeOf(t, s); changes != 59 || size > stateBudget*101/100 {
+			t.Errorf("the %s has %d changes of the role in %d bytes, want 59 in about %d", name, changes, size, stateBudget)
 		}
 	}
 	if len(subjects[0].Readings)+noRoom != len(r.Readings) || len(news.Subjects[0].Readings)+news.Left != len(r.Readings) {
@@ -82,14 +82,14 @@ func TestACounterAloneIsNotRestless(t *testing.T) {
 		r.Readings = append(r.Readings, record.Reading{Subject: "metric n", Peer: "alice", At: time.Duration(i) * time.Second, Value: fmt.Sprint(i)})
 	}
 	subjects, _ := statesOf(r, 0)
-	if d := cmp.Diff([]change{{Text: "98 → 99", Was: "98"}}, subjects[0].Readings[99].Changes); d != "" {
+	if d := cmp.Diff([]pageChange{{Text: "98 → 99", Was: "98"}}, subjects[0].Readings[99].Changes); d != "" {
 		t.Errorf("the last changes (-want +got):\n%s", d)
 	}
 }
 
 func TestFieldsOf(t *testing.T) {
 	t.Parallel()
-	wide := "{" + strings.Repeat(`"a":1,`, fieldsMost) + `"b":2}`
+	wide := "{" + strings.Repeat(`"a":1,`, maxFields) + `"b":2}`
 	for value, want := range map[string][][2]string{
 		``:                      nil,
 		`{"z":[1,2],"a":{}}`:    {{"z", "[1,2]"}, {"a", "{}"}},
@@ -97,7 +97,7 @@ func TestFieldsOf(t *testing.T) {
 		`1.5`:                   {{"", "1.5"}},
 		`{"cut":`:               {{"", `{"cut":`}},
 		wide:                    {{"", wide}},
-		"{\"\u202e\":\"\x7f\"}": {{short("\u202e"), short("\"\x7f\"")}},
+		"{\"\u202e\":\"\x7f\"}": {{shortText("\u202e"), shortText("\"\x7f\"")}},
 	} {
 		if d := cmp.Diff(want, fieldsOf(value)); d != "" {
 			t.Errorf("fieldsOf(%q) (-want +got):\n%s", value, d)

@@ -37,8 +37,8 @@ type Study struct {
 	// Axes are the params that vary. The first is the x axis, and the others make curves.
 	Axes []Axis `json:"params"`
 	// Points has all combinations of their values. The last param changes fastest.
-	Points   []Point   `json:"points"`
-	Measures []Studied `json:"measures"`
+	Points   []Point        `json:"points"`
+	Measures []StudyMeasure `json:"measures"`
 	// Failures describes the runs that failed.
 	Failures []string `json:"failures,omitempty"`
 
@@ -69,14 +69,14 @@ type Point struct {
 	Failed   int `json:"failed"`
 	BrokeOff int `json:"broke_off"`
 	// Gaps are those that belong to no measure.
-	Gaps []StudyGap `json:"gaps,omitempty"`
+	Gaps []StudyWarning `json:"gaps,omitempty"`
 	// Folder has the report of the run with KeptSeed. It is relative to the study, or "" if no run was kept.
 	Folder   string `json:"folder,omitempty"`
 	KeptSeed uint64 `json:"kept_seed,omitempty"`
 }
 
-// StudyGap stands for the gaps of one kind in the runs of a point.
-type StudyGap struct {
+// StudyWarning stands for the gaps of one kind in the runs of a point.
+type StudyWarning struct {
 	// Text is the step or the invariant, or "".
 	Text string             `json:"text,omitempty"`
 	Kind record.WarningKind `json:"kind"`
@@ -86,8 +86,8 @@ type StudyGap struct {
 	Example string `json:"example"`
 }
 
-// Studied is a measure, or the waiting time of an expectation, at all points.
-type Studied struct {
+// StudyMeasure is a measure, or the waiting time of an expectation, at all points.
+type StudyMeasure struct {
 	Name string      `json:"name"`
 	Unit record.Unit `json:"unit"`
 	record.Display
@@ -112,15 +112,15 @@ type Cell struct {
 	// Figures has each of measure.Statistics, unless Runs is 0. Expected has those that theory gives.
 	Figures  map[string]measure.Estimate `json:"figures,omitempty"`
 	Expected map[string]record.Number    `json:"expected,omitempty"`
-	Gaps     []StudyGap                  `json:"gaps,omitempty"`
+	Gaps     []StudyWarning              `json:"gaps,omitempty"`
 }
 
 // MeanSuccessful is a further key of Cell.Figures for the latency of lookups, unless all have failed.
 const MeanSuccessful = "mean_successful"
 
 // Shown returns the measures that people see.
-func (s *Study) Shown() []Studied {
-	return slices.DeleteFunc(slices.Clone(s.Measures), func(m Studied) bool { return m.Role == record.Detail })
+func (s *Study) Shown() []StudyMeasure {
+	return slices.DeleteFunc(slices.Clone(s.Measures), func(m StudyMeasure) bool { return m.Role == record.Detail })
 }
 
 // Trial is one run of a study.
@@ -189,18 +189,18 @@ const (
 	studyRuns     = "study-runs"
 )
 
-// PointFolder returns the folder for the run of a point, relative to the study. It has a number, because values
+// PointDir returns the folder for the run of a point, relative to the study. It has a number, because values
 // can be any text.
-func PointFolder(point int) string { return fmt.Sprintf("%s/point-%d", studyRuns, point+1) }
+func PointDir(point int) string { return fmt.Sprintf("%s/point-%d", studyRuns, point+1) }
 
 // WriteStudy writes a study into dir: the numbers, a page, a picture with all charts, and one for each chart.
 func WriteStudy(s *Study, dir string) error {
 	page := newStudyPage(s)
 	picture := page
-	picture.assets = newAssets(false, nil, "chart.css")
+	picture.pageAssets = newAssets(false, nil, "chart.css")
 	alone := map[string]func(io.Writer) error{}
 	for _, c := range page.Charts {
-		one := studyPage{assets: picture.assets, Charts: []*chart{c}}
+		one := studyPage{pageAssets: picture.pageAssets, Charts: []*chart{c}}
 		alone[c.File] = func(w io.Writer) error { return writePage(w, "study.svg", one) }
 	}
 	err := writeFiles(dir, map[string]func(io.Writer) error{
@@ -218,7 +218,7 @@ func WriteStudy(s *Study, dir string) error {
 // studyPage is the data for study.html and study.svg.
 type studyPage struct {
 	*Study
-	assets
+	pageAssets
 	Charts   []*chart
 	Sections []studySection
 }
@@ -230,7 +230,7 @@ type studySection struct {
 }
 
 func newStudyPage(s *Study) studyPage {
-	p := studyPage{Study: s, assets: newAssets(false, nil, "page.css", "chart.css")}
+	p := studyPage{Study: s, pageAssets: newAssets(false, nil, "page.css", "chart.css")}
 	unsafe, taken := regexp.MustCompile(`[^a-z0-9._-]+`), map[string]bool{}
 	for _, m := range s.Shown() {
 		section := studySection{s.Table(&m), charts(s, &m)}

@@ -31,7 +31,7 @@ func (s *Study) writeCSV(w io.Writer) error {
 		head = slices.Insert(head, 0, name)
 	}
 	out := csv.NewWriter(w)
-	write := func(row []string) { _ = out.Write(phrase.Each(row, asText)) } // Error reports a failure
+	write := func(row []string) { _ = out.Write(phrase.Each(row, escapeFormula)) } // Error reports a failure
 	write(head)
 	for _, t := range s.Trials {
 		run := append(slices.Clone(s.Points[t.Point].Values), strconv.FormatUint(t.Seed, 10), t.result())
@@ -79,8 +79,8 @@ var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 // formula matches the start of a formula. In many countries, a spreadsheet also begins a cell after a semicolon.
 var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])|^([\t\r])`)
 
-// asText puts an apostrophe before each text that a spreadsheet would take for a formula.
-func asText(cell string) string {
+// escapeFormula puts an apostrophe before each text that a spreadsheet would take for a formula.
+func escapeFormula(cell string) string {
 	if plainNumber.MatchString(cell) {
 		return cell
 	}

@@ -64,7 +64,7 @@ func (s *Study) Overview() Table {
 	t.addColumn("runs", func(i int) string { return partOf(s.Points[i].Runs, s.Runs) })
 	t.addColumn("failed", func(i int) string { return strconv.Itoa(s.Points[i].Failed) })
 	t.addColumn("broke off", func(i int) string { return strconv.Itoa(s.Points[i].BrokeOff) })
-	t.Notes = s.gapNotes(func(i int) []StudyGap { return s.Points[i].Gaps })
+	t.Notes = s.warningNotes(func(i int) []StudyWarning { return s.Points[i].Gaps })
 	return t
 }
 
@@ -77,7 +77,7 @@ func partOf(n, whole int) string {
 }
 
 // Table returns the table of a measure.
-func (s *Study) Table(m *Studied) Table {
+func (s *Study) Table(m *StudyMeasure) Table {
 	t := s.newTable(m.Title(m.Name))
 	if m.Role == record.Latency {
 		t.addColumn("mean of successful", func(i int) string { return m.figure(m.Cells[i], MeanSuccessful) })
@@ -109,14 +109,14 @@ func (s *Study) Table(m *Studied) Table {
 			t.Notes = append(t.Notes, fmt.Sprintf("%s: nothing was measured in %s: %s", Label(s.Axes, p.Values), without, c.Why))
 		}
 	}
-	t.Notes = append(t.Notes, s.gapNotes(func(i int) []StudyGap { return m.Cells[i].Gaps })...)
+	t.Notes = append(t.Notes, s.warningNotes(func(i int) []StudyWarning { return m.Cells[i].Gaps })...)
 	return t
 }
 
-// gapNotes returns a warning for each gap of each point. Points with the same warning share it.
-func (s *Study) gapNotes(gaps func(point int) []StudyGap) (notes []string) {
-	var order []StudyGap
-	points := map[StudyGap][]string{}
+// warningNotes returns a warning for each gap of each point. Points with the same warning share it.
+func (s *Study) warningNotes(gaps func(point int) []StudyWarning) (notes []string) {
+	var order []StudyWarning
+	points := map[StudyWarning][]string{}
 	for i, p := range s.Points {
 		for _, g := range gaps(i) {
 			if points[g] == nil {
@@ -136,13 +136,15 @@ func (s *Study) gapNotes(gaps func(point int) []StudyGap) (notes []string) {
 	return notes
 }
 
-func (m *Studied) anyCell(test func(Cell) bool) bool { return slices.ContainsFunc(m.Cells, test) }
+func (m *StudyMeasure) anyCell(test func(Cell) bool) bool { return slices.ContainsFunc(m.Cells, test) }
 
 // single reports whether no run has more than one value, so that all statistics are equal.
-func (m *Studied) single() bool { return !m.anyCell(func(c Cell) bool { return c.Count > c.Runs }) }
+func (m *StudyMeasure) single() bool {
+	return !m.anyCell(func(c Cell) bool { return c.Count > c.Runs })
+}
 
 // statistics returns the statistics that people see. The files have all.
-func (m *Studied) statistics() []string {
+func (m *StudyMeasure) statistics() []string {
 	switch {
 	case m.single() || m.Role == record.SuccessRate:
 		return m.withTheory("mean")
@@ -155,14 +157,14 @@ func (m *Studied) statistics() []string {
 }
 
 // withTheory adds the statistics that theory describes, and returns all in their usual order.
-func (m *Studied) withTheory(statistics ...string) []string {
+func (m *StudyMeasure) withTheory(statistics ...string) []string {
 	return slices.DeleteFunc(slices.Clone(measure.Statistics), func(name string) bool {
 		return !slices.Contains(statistics, name) && m.Theory[name] == ""
 	})
 }
 
 // figure formats a statistic with its interval.
-func (m *Studied) figure(c Cell, statistic string) string {
+func (m *StudyMeasure) figure(c Cell, statistic string) string {
 	e, known := c.Figures[statistic]
 	switch {
 	case !known:
@@ -178,7 +180,7 @@ func (m *Studied) figure(c Cell, statistic string) string {
 	return m.Unit.Format(e.Mean) + " ±" + m.Unit.Format(record.Number(margin))
 }
 
-func (m *Studied) expected(c Cell, statistic string) string {
+func (m *StudyMeasure) expected(c Cell, statistic string) string {
 	if n, ok := c.Expected[statistic]; ok {
 		return m.Unit.Format(n)
 	}

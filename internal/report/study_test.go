@@ -30,10 +30,10 @@ func studied() *Study {
 		Suite: evilName, File: evilName, Runs: 2, Seed: 1, Failures: []string{evilName},
 		Axes: []Axis{{"seed", []string{"-1", "20", "500"}, []float64{-1, 20, 500}}, {evilName, []string{"a", evilName}, nil}},
 	}
-	delay := Studied{Name: evilName, Unit: record.Nanoseconds, Theory: map[string]string{"p50": evilName}}
+	delay := StudyMeasure{Name: evilName, Unit: record.Nanoseconds, Theory: map[string]string{"p50": evilName}}
 	for i, n := range []record.Number{3e8, 4e8, 0, 5e8, record.Never, 6e8} {
-		s.Points = append(s.Points, Point{Values: []string{s.Axes[0].Values[i/2], s.Axes[1].Values[i%2]}, Runs: 2, Folder: PointFolder(i)})
-		c := Cell{Expected: map[string]record.Number{"p50": 2e8}, Gaps: []StudyGap{{Example: evilName}}}
+		s.Points = append(s.Points, Point{Values: []string{s.Axes[0].Values[i/2], s.Axes[1].Values[i%2]}, Runs: 2, Folder: PointDir(i)})
+		c := Cell{Expected: map[string]record.Number{"p50": 2e8}, Gaps: []StudyWarning{{Example: evilName}}}
 		if n != 0 {
 			e := measure.OverRuns([]record.Number{n, n + 2e7})
 			c.Runs, c.Count, c.Figures = 2, 20, map[string]measure.Estimate{"p50": e, "p95": e}
@@ -41,7 +41,7 @@ func studied() *Study {
 		delay.Cells = append(delay.Cells, c)
 	}
 	delay.Cells[0].BrokeOff = 1
-	s.Measures = []Studied{delay, {Name: "nothing", Unit: record.Share, Cells: make([]Cell, 6)}}
+	s.Measures = []StudyMeasure{delay, {Name: "nothing", Unit: record.Share, Cells: make([]Cell, 6)}}
 	taken := measure.New(evilName, record.Nanoseconds, []record.Sample{{Value: -5e8}, {Value: record.Never}})
 	taken.Gaps = []record.Warning{{Text: "@gap"}}
 	s.Trials = []Trial{{Point: 1, Seed: 2, Failure: "-x", BrokeOff: true, Measures: []record.Measure{taken}}}
@@ -103,7 +103,7 @@ func TestStudyFiles(t *testing.T) {
 		t.Errorf("a single chart has the elements %v, want 2 svg and 1 style", alone)
 	}
 	kept := &record.Run{Title: "kept", Steps: []record.Step{{Line: 1, Status: record.Passed}}}
-	err := errors.Join(Write(kept, filepath.Join(dir, PointFolder(0))), ClearStudy(dir))
+	err := errors.Join(Write(kept, filepath.Join(dir, PointDir(0))), ClearStudy(dir))
 	if left, _ := os.ReadDir(dir); err != nil || len(left) > 0 {
 		t.Errorf("clearing has left %v, with the error %v", left, err)
 	}
@@ -126,7 +126,7 @@ func TestStudyCSV(t *testing.T) {
 		t.Error(err, d)
 	}
 	for _, formula := range []string{"+a", "-1+1", "\t1", "\r1"} {
-		if got := asText(formula); got != "'"+formula {
+		if got := escapeFormula(formula); got != "'"+formula {
 			t.Errorf("%q stays a formula: %q", formula, got)
 		}
 	}
@@ -157,7 +157,7 @@ func TestChart(t *testing.T) {
 	if len(broken.Dots) != 2 || strings.Contains(broken.Path, "L") || strings.Count(whole.Path, "L") != 2 || whole.Theory == "" {
 		t.Fatalf("got the curves %+v and %+v", broken, whole)
 	}
-	if first, never := broken.Dots[0], broken.Dots[1]; !first.Hollow || first.Bar == "" || never.Bar != "" || c.Rows[0] != (mark{never.Y, "never"}) {
+	if first, never := broken.Dots[0], broken.Dots[1]; !first.Hollow || first.Bar == "" || never.Bar != "" || c.Rows[0] != (axisTick{never.Y, "never"}) {
 		t.Errorf("got the dots %+v and the rows %v", broken.Dots, c.Rows)
 	}
 }
@@ -182,7 +182,7 @@ func TestPositions(t *testing.T) {
 		"[0.00 0.01 0.02 1.00] false": {-1, 0, 1, 99},
 		"[0.00 0.33 0.67 1.00] false": nil,
 	} {
-		at, logarithmic := positions(Axis{Values: make([]string, 4), Numbers: numbers})
+		at, logarithmic := axisPositions(Axis{Values: make([]string, 4), Numbers: numbers})
 		if got := fmt.Sprintf("%.2f %v", at, logarithmic); got != want {
 			t.Errorf("%v: got %s, want %s", numbers, got, want)
 		}
@@ -204,7 +204,7 @@ func TestScale(t *testing.T) {
 		{record.Nanoseconds, []float64{170e9}, nil, "[0s 1m0s 2m0s 3m0s]"},
 		{record.PerSecond, nil, nil, "[0/s 0.2/s 0.4/s 0.6/s 0.8/s 1/s]"},
 	} {
-		labels := phrase.Each(newScale(tt.unit, tt.numbers, tt.ends).marks(), func(n float64) string { return tt.unit.Format(record.Number(n)) })
+		labels := phrase.Each(newScale(tt.unit, tt.numbers, tt.ends).ticks(), func(n float64) string { return tt.unit.Format(record.Number(n)) })
 		if got := fmt.Sprint(labels); got != tt.want {
 			t.Errorf("%v: got %s, want %s", tt.numbers, got, tt.want)
 		}

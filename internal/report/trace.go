@@ -13,32 +13,32 @@ import (
 
 // The maximum numbers of operations and truths in a page.
 const (
-	pageOperations = 30_000
-	pageTruths     = 20_000
+	maxPageOperations = 30_000
+	maxPageTruths     = 20_000
 )
 
-// trace is what the scripts know about the program of a run, apart from its events.
-type trace struct {
-	Failure    *failure    `json:"failure"` // nil if the run has passed
-	Operations []operation `json:"operations"`
-	Truths     []truth     `json:"truths"`
-	Faults     []fault     `json:"faults"`
-	States     []subject   `json:"states"`
+// programTrace is what the scripts know about the program of a run, apart from its events.
+type programTrace struct {
+	Failure    *pageFailure    `json:"failure"` // nil if the run has passed
+	Operations []pageOperation `json:"operations"`
+	Truths     []pageTruth     `json:"truths"`
+	Faults     []pageFault     `json:"faults"`
+	States     []pageSubject   `json:"states"`
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
 	// Latencies has the figures of each workload, by its line. They rest on all its operations.
-	Latencies map[int]latency `json:"latencies"`
+	Latencies map[int]latencySummary `json:"latencies"`
 }
 
-func traceOf(r *record.Run) trace {
-	t := trace{Failure: failureOf(r), Latencies: latenciesOf(r.Operations)}
+func traceOf(r *record.Run) programTrace {
+	t := programTrace{Failure: failureOf(r), Latencies: latenciesOf(r.Operations)}
 	focus := t.Failure.focus(r)
 	polls := foldPolls(r)
-	ops := thin(polls, pageOperations, func(p poll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
-	truths := thin(r.Truths, pageTruths, func(t record.ConditionSpan) time.Duration { return max(t.From-focus, focus-t.To) })
+	ops := downsample(polls, maxPageOperations, func(p foldedPoll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
+	truths := downsample(r.Truths, maxPageTruths, func(t record.ConditionSpan) time.Duration { return max(t.From-focus, focus-t.To) })
 	faults, noRoom := faultsOf(r, focus)
-	t.Operations, t.Truths, t.Faults = phrase.Each(ops, poll.operation), phrase.Each(truths, truthOf), faults
+	t.Operations, t.Truths, t.Faults = phrase.Each(ops, foldedPoll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {
 		t.NoRoom = append(t.NoRoom, phrase.Counted(n, "operation"))
 	}
@@ -52,14 +52,14 @@ func traceOf(r *record.Run) trace {
 		t.NoRoom = append(t.NoRoom, phrase.Counted(noRoom, "reading"))
 	}
 	for _, what := range slices.Sorted(maps.Keys(r.LeftOut)) {
-		t.LeftOut = append(t.LeftOut, short(fmt.Sprint(r.LeftOut[what], " ", what)))
+		t.LeftOut = append(t.LeftOut, shortText(fmt.Sprint(r.LeftOut[what], " ", what)))
 	}
 	return t
 }
 
-// thin returns at most limit items, in their order. Half of them are the nearest ones. The others are
+// downsample returns at most limit items, in their order. Half of them are the nearest ones. The others are
 // spread evenly, so that the whole run stays visible.
-func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
+func downsample[T any](all []T, limit int, distance func(T) time.Duration) []T {
 	if len(all) <= limit {
 		return all
 	}
@@ -75,8 +75,8 @@ func thin[T any](all []T, limit int, distance func(T) time.Duration) []T {
 	return kept
 }
 
-// operation is a command of a peer, for the scripts. Times are microseconds.
-type operation struct {
+// pageOperation is a command of a peer, for the scripts. Times are microseconds.
+type pageOperation struct {
 	Peer     string `json:"peer"`
 	From     int64  `json:"from"`
 	To       *int64 `json:"to"` // nil if the end is unknown
@@ -88,15 +88,15 @@ type operation struct {
 	Times    int    `json:"times,omitempty"` // how often it was repeated; the result is the last one
 }
 
-func operationOf(o record.Operation) operation {
-	op := operation{
-		Peer: short(o.Peer), From: o.Start.Microseconds(), Line: short(o.Line),
-		Outcome: short(string(o.Decided().Outcome)), Workload: o.Workload,
+func operationOf(o record.Operation) pageOperation {
+	op := pageOperation{
+		Peer: shortText(o.Peer), From: o.Start.Microseconds(), Line: shortText(o.Line),
+		Outcome: shortText(string(o.Decided().Outcome)), Workload: o.Workload,
 	}
 	if o.Passed() {
-		op.Result = short(o.Answer())
+		op.Result = shortText(o.Answer())
 	} else {
-		op.Err = short(o.Err)
+		op.Err = shortText(o.Err)
 	}
 	if o.End > 0 {
 		op.To = new(o.End.Microseconds())
@@ -104,13 +104,13 @@ func operationOf(o record.Operation) operation {
 	return op
 }
 
-// latency counts the operations of a workload, and sums up how long the successful ones took.
-type latency struct {
+// latencySummary counts the operations of a workload, and sums up how long the successful ones took.
+type latencySummary struct {
 	Operations int            `json:"operations"`
 	Passed     record.Summary `json:"passed"`
 }
 
-func latenciesOf(ops []record.Operation) map[int]latency {
+func latenciesOf(ops []record.Operation) map[int]latencySummary {
 	counts, passed := map[int]int{}, map[int][]record.Sample{}
 	for _, o := range ops {
 		if o.Workload == 0 {
@@ -121,15 +121,15 @@ func latenciesOf(ops []record.Operation) map[int]latency {
 			passed[o.Workload] = append(passed[o.Workload], record.DurationSample(o.Peer, o.Start, o.End))
 		}
 	}
-	out := map[int]latency{}
+	out := map[int]latencySummary{}
 	for line, n := range counts {
-		out[line] = latency{n, measure.New("", record.Nanoseconds, passed[line]).Summary}
+		out[line] = latencySummary{n, measure.New("", record.Nanoseconds, passed[line]).Summary}
 	}
 	return out
 }
 
-// truth is a record.Truth for the scripts. Times are microseconds.
-type truth struct {
+// pageTruth is a record.Truth for the scripts. Times are microseconds.
+type pageTruth struct {
 	Line int    `json:"line"`
 	Text string `json:"text"`
 	Peer string `json:"peer"`
@@ -137,6 +137,6 @@ type truth struct {
 	To   int64  `json:"to"`
 }
 
-func truthOf(t record.ConditionSpan) truth {
-	return truth{t.Line, short(t.Text), short(t.Peer), t.From.Microseconds(), t.To.Microseconds()}
+func truthOf(t record.ConditionSpan) pageTruth {
+	return pageTruth{t.Line, shortText(t.Text), shortText(t.Peer), t.From.Microseconds(), t.To.Microseconds()}
 }

@@ -47,7 +47,7 @@ type displayedRun struct {
 	name    string
 	began   time.Time
 	book    *record.Book
-	page    *report.Shown                   // nil without a site
+	page    *report.LivePage                // nil without a site
 	steps   int                             // how many had ended at the latest call of audience.tell
 	waiting atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
 }
@@ -62,7 +62,7 @@ func newStatusLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
 	line := terminal.NewLine(file, cmdline.Colored("auto", true))
 	std.Out = line
 	if cmdline.IsTerminal(std.Err) {
-		std.Err = line.Besides(std.Err)
+		std.Err = line.WriterAbove(std.Err)
 	}
 	return line, std
 }

@@ -53,7 +53,7 @@ func (k *sampleRuns) resume(earlier []explore.Summary) {
 	for _, s := range earlier {
 		k.printFailure(s)
 		point, _ := k.grid.Locate(s.Seed)
-		_, err := os.Stat(filepath.Join(k.dir, report.PointFolder(point), report.FilePage))
+		_, err := os.Stat(filepath.Join(k.dir, report.PointDir(point), report.FilePage))
 		if err == nil && k.prefers(s, k.samples) {
 			k.samples[point] = s
 		}
@@ -102,7 +102,7 @@ func (k *sampleRuns) save(s explore.Summary, run *record.Run) {
 		withProblem(&whole, "the simulation aborted", errors.New(s.Failure))
 	}
 	point, _ := k.grid.Locate(s.Seed)
-	if err := report.Write(&whole, filepath.Join(k.dir, report.PointFolder(point))); err != nil {
+	if err := report.Write(&whole, filepath.Join(k.dir, report.PointDir(point))); err != nil {
 		k.err = cmp.Or(k.err, err)
 		return
 	}
@@ -146,7 +146,7 @@ func (k *sampleRuns) addTo(s *report.Study) error {
 	defer k.mu.Unlock()
 	for point, run := range k.samples {
 		p := &s.Points[point]
-		p.Folder = report.PointFolder(point)
+		p.Folder = report.PointDir(point)
 		_, p.KeptSeed = k.grid.Locate(run.Seed)
 	}
 	return k.err

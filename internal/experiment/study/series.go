@@ -47,7 +47,7 @@ var hadTheory = map[string][]string{
 }
 
 // seriesOf returns the series of a measure. It has no points unless that is a duration or a rate.
-func seriesOf(m report.Studied, values []int, passed [][]report.Trial) report.Series {
+func seriesOf(m report.StudyMeasure, values []int, passed [][]report.Trial) report.Series {
 	series := report.Series{Name: m.Name, Rate: m.Unit == record.PerSecond}
 	per, known := map[record.Unit]record.Number{record.Nanoseconds: record.Number(time.Second), record.PerSecond: 1}[m.Unit]
 	if !known {

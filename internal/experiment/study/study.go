@@ -49,11 +49,11 @@ func (g *Grid) profile() string {
 }
 
 // measures returns all measures of the suite, and then the expectations that had to wait in some run.
-func (g *Grid) measures(runs []explore.Summary) []report.Studied {
-	all := []report.Studied{}
+func (g *Grid) measures(runs []explore.Summary) []report.StudyMeasure {
+	all := []report.StudyMeasure{}
 	add := func(m record.Measure) {
-		studied := report.Studied{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Display: m.Display}
-		if i := slices.IndexFunc(all, func(known report.Studied) bool { return known.Name == m.Name }); i < 0 {
+		studied := report.StudyMeasure{Name: m.Name, Unit: cmp.Or(m.Unit, record.Unitless), Display: m.Display}
+		if i := slices.IndexFunc(all, func(known report.StudyMeasure) bool { return known.Name == m.Name }); i < 0 {
 			all = append(all, studied)
 		} else if m.Count > 0 { // some measures take their unit from their values
 			all[i] = studied
@@ -133,12 +133,12 @@ func (p Point) parentMeasure(name string) string {
 }
 
 // warningsOf returns the gaps of the measure with a name. With "", it returns those of no measure.
-func (g *Grid) warningsOf(name string, all []explore.WarningSum) (out []report.StudyGap) {
+func (g *Grid) warningsOf(name string, all []explore.WarningSum) (out []report.StudyWarning) {
 	for _, sum := range all {
 		if sum.Measure != name {
 			continue
 		}
-		gap := report.StudyGap{Kind: sum.Kind, Runs: sum.Runs, Example: sum.Example}
+		gap := report.StudyWarning{Kind: sum.Kind, Runs: sum.Runs, Example: sum.Example}
 		_, gap.Seed = g.Locate(sum.Seed)
 		if name == "" {
 			gap.Text = sum.Text

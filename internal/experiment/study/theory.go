@@ -32,7 +32,7 @@ func (g *Grid) addTheory(s *report.Study) {
 		}
 		figures, _ := predict.Of(predict.Group{Peers: len(p.Peers), Tuning: tuning}) // all are 0 after an error
 		for _, m := range p.Suite.Measures {
-			i := slices.IndexFunc(s.Measures, func(studied report.Studied) bool { return studied.Name == m.Name })
+			i := slices.IndexFunc(s.Measures, func(studied report.StudyMeasure) bool { return studied.Name == m.Name })
 			for _, f := range formulas(p.Suite, m, figures) {
 				f.addTo(&s.Measures[i], point)
 			}
@@ -40,7 +40,7 @@ func (g *Grid) addTheory(s *report.Study) {
 	}
 }
 
-func (f formula) addTo(m *report.Studied, point int) {
+func (f formula) addTo(m *report.StudyMeasure, point int) {
 	if m.Theory == nil {
 		m.Theory = map[string]string{}
 	}

@@ -25,10 +25,10 @@ type Line struct {
 	cols  func() int
 	color bool
 
-	mu    sync.Mutex
-	text  string // guarded by mu; the complete status
-	shown string // guarded by mu; the part that is on the screen
-	mid   bool   // guarded by mu; whether the last output ended without a newline
+	mu      sync.Mutex
+	text    string // guarded by mu; the complete status
+	shown   string // guarded by mu; the part that is on the screen
+	midLine bool   // guarded by mu; whether the last output ended without a newline
 }
 
 // NewLine returns a status line for a terminal. If color is set, the status is dimmed.
@@ -49,18 +49,18 @@ func (s *Line) Fd() uintptr { return s.fd }
 // Write prints to the terminal.
 func (s *Line) Write(p []byte) (int, error) { return s.print(s.out, p) }
 
-// Besides returns a writer that prints to w, above the status line. w must write to the same
+// WriterAbove returns a writer that prints to w, above the status line. w must write to the same
 // terminal.
-func (s *Line) Besides(w io.Writer) io.Writer { return besides{s, w} }
+func (s *Line) WriterAbove(w io.Writer) io.Writer { return aboveWriter{s, w} }
 
-type besides struct {
+type aboveWriter struct {
 	line *Line
 	out  io.Writer
 }
 
-func (b besides) Fd() uintptr { return b.line.fd }
+func (b aboveWriter) Fd() uintptr { return b.line.fd }
 
-func (b besides) Write(p []byte) (int, error) { return b.line.print(b.out, p) }
+func (b aboveWriter) Write(p []byte) (int, error) { return b.line.print(b.out, p) }
 
 func (s *Line) print(out io.Writer, p []byte) (int, error) {
 	if len(p) == 0 {
@@ -69,7 +69,7 @@ func (s *Line) print(out io.Writer, p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.erase()
-	s.mid = p[len(p)-1] != '\n'
+	s.midLine = p[len(p)-1] != '\n'
 	n, err := out.Write(p)
 	s.draw()
 	return n, err
@@ -105,7 +105,7 @@ func (s *Line) draw() {
 		return
 	}
 	text := runewidth.Truncate(s.text, room, "…")
-	if s.mid || text == s.shown {
+	if s.midLine || text == s.shown {
 		return
 	}
 	s.shown = text
@@ -126,7 +126,7 @@ func Status(r *record.Run, waiting []string) string {
 	if r.Simulated > 0 {
 		simulated = "(" + Elapsed(r.Simulated) + " simulated)"
 	}
-	return Join(simulated, peers(r), waits, doing(r))
+	return Join(simulated, describePeers(r), waits, currentActivity(r))
 }
 
 // Join joins the non-empty parts of a status.
@@ -134,8 +134,8 @@ func Join(parts ...string) string {
 	return strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), "  ")
 }
 
-// doing returns the latest running step, or the phase of the run.
-func doing(r *record.Run) string {
+// currentActivity returns the latest running step, or the phase of the run.
+func currentActivity(r *record.Run) string {
 	if len(r.Running) == 0 {
 		return r.Phase
 	}
@@ -153,8 +153,8 @@ func doing(r *record.Run) string {
 	return what
 }
 
-// peers returns, for example, "4 alive, 1 frozen, 2 killed".
-func peers(r *record.Run) string {
+// describePeers returns, for example, "4 alive, 1 frozen, 2 killed".
+func describePeers(r *record.Run) string {
 	last := map[string]record.Life{}
 	for _, l := range r.Lives {
 		last[l.Peer] = l

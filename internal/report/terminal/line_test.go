@@ -59,7 +59,7 @@ func TestStatusLineStandsBelow(t *testing.T) {
 		t.Errorf("the status line is %q, want \"working\"", p.row)
 	}
 	_, _ = fmt.Fprintf(s, "first\n")
-	_, _ = fmt.Fprintf(s.Besides(p), "second, of another stream\n")
+	_, _ = fmt.Fprintf(s.WriterAbove(p), "second, of another stream\n")
 	if d := strings.Join(p.lines, "|"); d != "first|second, of another stream" || p.row != "working" {
 		t.Errorf("got output %q and status line %q, want both lines of output above \"working\"", d, p.row)
 	}

@@ -9,8 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// folded has the lines of repeats that a screen has held back.
-type folded struct {
+// repeatFolder has the lines of repeats that a screen has held back.
+type repeatFolder struct {
 	heads  []record.Step // the outermost repeats that run, and have not been shown
 	lines  []record.Change
 	warned map[string]bool // see isNews
@@ -18,7 +18,7 @@ type folded struct {
 
 // FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round that fails,
 // and the first warning of each line.
-func (s *Screen) FoldRepeats() { s.folded = &folded{warned: map[string]bool{}} }
+func (s *Screen) FoldRepeats() { s.folded = &repeatFolder{warned: map[string]bool{}} }
 
 // fold reports whether it has dealt with a change. The caller holds the lock.
 func (s *Screen) fold(c record.Change) bool {
@@ -42,7 +42,7 @@ func (s *Screen) fold(c record.Change) bool {
 		s.showRound(step.Round)
 		return false
 	}
-	if f.isNews(step) {
+	if f.hasNewWarning(step) {
 		return false
 	}
 	if c.Block != nil {
@@ -52,8 +52,8 @@ func (s *Screen) fold(c record.Change) bool {
 	return true
 }
 
-// isNews reports whether a step has a kind of warning, or a reason to be skipped, that its line has not shown.
-func (f *folded) isNews(step *record.Step) bool {
+// hasNewWarning reports whether a step has a kind of warning, or a reason to be skipped, that its line has not shown.
+func (f *repeatFolder) hasNewWarning(step *record.Step) bool {
 	kinds := phrase.Each(step.Warnings, func(g record.Warning) string { return string(g.Kind) + g.Topic })
 	key := fmt.Sprintln(step.File, step.Line, step.Err, kinds)
 	known := f.warned[key]
@@ -76,7 +76,7 @@ func (s *Screen) endRepeat(end record.Step) {
 	case i < 0:
 	case end.Status == record.Passed:
 		f.heads = slices.Delete(f.heads, i, i+1)
-		s.step(end, phrase.Duration(end.Duration))
+		s.printStep(end, phrase.Duration(end.Duration))
 	case len(f.lines) > 0: // an invariant or a signal has ended it
 		s.showRound(stepOf(f.lines[len(f.lines)-1]).Round)
 	}

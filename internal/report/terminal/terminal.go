@@ -20,7 +20,7 @@ type Screen struct {
 	color bool
 	mu    sync.Mutex // held while several lines are written, to keep them together
 
-	folded *folded         // guarded by mu; nil if the screen prints all steps
+	folded *repeatFolder   // guarded by mu; nil if the screen prints all steps
 	warned map[string]bool // guarded by mu; the warnings of this run so far
 }
 
@@ -71,11 +71,11 @@ func (s *Screen) show(c record.Change) {
 		if block.Err == "" {
 			block.Status = ""
 		}
-		s.step(block, "")
+		s.printStep(block, "")
 	case c.Step != nil && c.Step.Status != record.Running && (c.Step.Status != record.Skipped || c.Step.Err != ""):
-		s.step(*c.Step, phrase.Duration(c.Step.Duration))
+		s.printStep(*c.Step, phrase.Duration(c.Step.Duration))
 	case c.Invariant != nil:
-		s.step(c.Invariant.Step(), phrase.Duration(c.Invariant.Duration))
+		s.printStep(c.Invariant.Step(), phrase.Duration(c.Invariant.Duration))
 	case c.Problem != nil:
 		s.line("%s %s", s.paint(red, "FAIL"), phrase.Clean(c.Problem.Text))
 		for _, l := range c.Problem.Lines() {
@@ -89,27 +89,27 @@ func (s *Screen) show(c record.Change) {
 
 const indent = "              "
 
-// words has the text and the colour for each result of a step.
-var words = map[record.Status][2]string{record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow}}
+// statusLabels has the text and the colour for each result of a step.
+var statusLabels = map[record.Status][2]string{record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow}}
 
-// step prints a step, such as "ok   12ms  3  alice init", and its details below it. The first line of
+// printStep prints a printStep, such as "ok   12ms  3  alice init", and its details below it. The first line of
 // a block has no time, and has a result only if the block is skipped.
-func (s *Screen) step(step record.Step, took string) {
-	word := words[step.Status]
+func (s *Screen) printStep(step record.Step, took string) {
+	word := statusLabels[step.Status]
 	in := strings.Repeat("  ", step.Depth)
-	s.line("%s %7s %s  %s%s", s.paint(word[1], fmt.Sprintf("%-4s", word[0])), took, place(step), in, s.text(step))
+	s.line("%s %7s %s  %s%s", s.paint(word[1], fmt.Sprintf("%-4s", word[0])), took, stepPosition(step), in, s.text(step))
 	if step.Err != "" {
 		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		if !slices.Contains(record.WarningLines(step.Warnings), l) || s.isNew(l) || step.Status == record.Failed {
+		if !slices.Contains(record.WarningLines(step.Warnings), l) || s.isNewWarning(l) || step.Status == record.Failed {
 			s.line("%s%s%s", indent, in, phrase.Clean(l))
 		}
 	}
 }
 
-// isNew reports whether the run has a warning for the first time.
-func (s *Screen) isNew(warning string) bool {
+// isNewWarning reports whether the run has a warning for the first time.
+func (s *Screen) isNewWarning(warning string) bool {
 	seen := s.warned[warning]
 	s.warned[warning] = true
 	return !seen
@@ -122,8 +122,8 @@ func (s *Screen) text(step record.Step) string {
 	return phrase.Clean(step.Text) + "  " + s.paint(dim, "("+step.Round+")")
 }
 
-// place returns the line number, and the file if it was included.
-func place(step record.Step) string {
+// stepPosition returns the line number, and the file if it was included.
+func stepPosition(step record.Step) string {
 	if step.File == "" {
 		return fmt.Sprintf("%4d", step.Line)
 	}
@@ -137,9 +137,9 @@ func (s *Screen) Summary(r *record.Run) {
 	for _, section := range r.Sections {
 		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", phrase.Duration(section.Duration), phrase.Clean(section.Title))))
 	}
-	s.measures(r)
+	s.printMeasures(r)
 	clear(s.warned)
-	s.prototype(r)
+	s.printFilterSummary(r)
 	for _, setting := range r.Settings.OfEngine() {
 		s.line("%s", s.paint(dim, setting.Name+": "+phrase.Clean(setting.Value)))
 	}
@@ -156,8 +156,8 @@ func (s *Screen) Summary(r *record.Run) {
 	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
 }
 
-// measures prints the measures with their warnings.
-func (s *Screen) measures(r *record.Run) {
+// printMeasures prints the printMeasures with their warnings.
+func (s *Screen) printMeasures(r *record.Run) {
 	for _, m := range r.Measures {
 		if m.Role == record.Detail {
 			continue
@@ -168,15 +168,15 @@ func (s *Screen) measures(r *record.Run) {
 		}
 		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
 		for _, warning := range record.WarningLines(m.Gaps) {
-			if s.isNew(warning) {
+			if s.isNewWarning(warning) {
 				s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
 			}
 		}
 	}
 }
 
-// prototype prints the summary of a suite with test filters: first the commands, then the filters.
-func (s *Screen) prototype(r *record.Run) {
+// printFilterSummary prints the summary of a suite with test filters: first the commands, then the filters.
+func (s *Screen) printFilterSummary(r *record.Run) {
 	verdicts := map[record.Status]string{
 		record.Passed: s.paint(green, "OK"), record.Failed: s.paint(red, "FAILED"), record.Skipped: s.paint(yellow, "SKIPPED"),
 	}

@@ -11,8 +11,8 @@ import (
 
 // Log lines have their own room in a page, so that they never displace other events.
 const (
-	pageLogs = 2_000_000 // bytes
-	lineCost = 16        // the bytes that a line needs besides its texts
+	logBudget = 2_000_000 // bytes
+	lineCost  = 16        // the bytes that a line needs besides its texts
 )
 
 // peerLog has the log lines of one peer, encoded for the page. Each line has one value in each column.
@@ -27,7 +27,7 @@ type peerLog struct {
 }
 
 // encodeRun returns the events of a finished run as one block, with its log lines apart from the others.
-func encodeRun(r *record.Run) block {
+func encodeRun(r *record.Run) eventBlock {
 	var others []record.Event
 	lines := map[string][]record.Event{}
 	for _, e := range r.Aligned() {
@@ -39,7 +39,7 @@ func encodeRun(r *record.Run) block {
 	}
 	f := failureOf(r)
 	b := encode(others, f.focus(r), f)
-	b.Logs, b.News = encodeLogs(lines, f.focus(r)), newsOf(r, others)
+	b.Logs, b.News = encodeLogs(lines, f.focus(r)), disseminationsOf(r, others)
 	return b
 }
 
@@ -55,12 +55,12 @@ func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog 
 		return cmp.Or(cmp.Compare(sizes[a], sizes[b]), cmp.Compare(a, b))
 	})
 	var logs []peerLog
-	room := pageLogs
+	room := logBudget
 	for i, peer := range peers {
 		own := lines[peer]
 		from, to, size := linesAround(own, focus, room/(len(peers)-i))
 		room -= size
-		l := peerLog{Peer: short(peer), Before: from, After: len(own) - to}
+		l := peerLog{Peer: shortText(peer), Before: from, After: len(own) - to}
 		for _, e := range own[from:to] {
 			level, text := lineTexts(e)
 			l.Time, l.Level, l.Text = append(l.Time, max(e.At, 0).Microseconds()), append(l.Level, level), append(l.Text, text)
@@ -89,7 +89,7 @@ func linesAround(lines []record.Event, focus time.Duration, room int) (from, to,
 }
 
 func lineTexts(e record.Event) (level, text string) {
-	return cutTo(e.GetLogLine().GetLevel(), 16), bounded(e.GetLogLine().GetText())
+	return cutTo(e.GetLogLine().GetLevel(), 16), tableText(e.GetLogLine().GetText())
 }
 
 func lineSize(e record.Event) int {

@@ -16,16 +16,16 @@ import (
 const (
 	// PageEvents is the maximum number of events in a page.
 	PageEvents = 120_000
-	pageText   = 1_500_000 // bytes of texts from peers
+	textBudget = 1_500_000 // bytes of texts from peers
 	// Messages leave room for what is worth more.
-	liveTraffic = PageEvents * 3 / 4
-	trafficText = pageText * 2 / 3
+	maxLiveTraffic    = PageEvents * 3 / 4
+	trafficTextBudget = textBudget * 2 / 3
 )
 
-// block is a part of the event log, encoded for the page. Each event has one number in each column.
-// Texts are in a table that grows with each block. A report has one block. A live page receives
+// eventBlock is a part of the event log, encoded for the page. Each event has one number in each column.
+// Texts are in a table that grows with each eventBlock. A report has one eventBlock. A live page receives
 // more blocks during the run.
-type block struct {
+type eventBlock struct {
 	// Words are new texts. Other fields refer to them by index, counted over all blocks.
 	Words []string `json:"w"`
 	// Messages are new application messages: [prefix of the ID, rest of the ID, sender, text,
@@ -33,7 +33,7 @@ type block struct {
 	// everything else is an index of a text.
 	Messages [][]any `json:"m"`
 	// Links are new links, counted over all blocks.
-	Links []link `json:"l,omitempty"`
+	Links []peerLink `json:"l,omitempty"`
 	// The following columns have one number for each event.
 	Time  []int64  `json:"t"` // microseconds
 	Kind  []int    `json:"k"` // the index of a text
@@ -48,42 +48,42 @@ type block struct {
 	// Logs has the log lines of a finished run.
 	Logs []peerLog `json:"logs,omitempty"`
 	// News has the news of a finished run.
-	News *newsList `json:"news,omitempty"`
+	News *disseminationList `json:"news,omitempty"`
 }
 
-// link is something between two peers: a drop, or what became of a connection. Its numbers are indexes
+// peerLink is something between two peers: a drop, or what became of a connection. Its numbers are indexes
 // of texts.
-type link struct {
+type peerLink struct {
 	Text int `json:"text"`
 	Kind int `json:"kind"`
 	From int `json:"from"`
 	To   int `json:"to"`
 }
 
-// encoder creates blocks. Use newEncoder.
-type encoder struct {
+// eventEncoder creates blocks. Use newEncoder.
+type eventEncoder struct {
 	words    map[string]int
 	messages map[string]int
-	links    map[link]int
-	evidence evidence
+	links    map[peerLink]int
+	evidence evidenceSet
 	rows     int // in all Messages; a message has a second row if its "sent" event came late
 	bytes    int // the total size of the texts
 	events   int
-	left     int
+	omitted  int
 	lives    map[string]int // of the latest event of each node
-	next     block          // the events since the last take
+	next     eventBlock     // the events since the last take
 }
 
-func newEncoder() *encoder {
-	return &encoder{words: map[string]int{}, messages: map[string]int{}, links: map[link]int{}, lives: map[string]int{}}
+func newEncoder() *eventEncoder {
+	return &eventEncoder{words: map[string]int{}, messages: map[string]int{}, links: map[peerLink]int{}, lives: map[string]int{}}
 }
 
 // encode returns events as one block, as far as they fit. f may be nil.
-func encode(events []record.Event, focus time.Duration, f *failure) block {
+func encode(events []record.Event, focus time.Duration, f *pageFailure) eventBlock {
 	c := newEncoder()
 	c.evidence = evidenceOf(f)
-	kept := fit(events, focus, c.evidence)
-	c.left = len(events) - len(kept)
+	kept := selectEvents(events, focus, c.evidence)
+	c.omitted = len(events) - len(kept)
 	for _, e := range kept {
 		c.add(e)
 	}
@@ -91,53 +91,53 @@ func encode(events []record.Event, focus time.Duration, f *failure) block {
 }
 
 // take returns the events that were added since the last take.
-func (c *encoder) take() block {
+func (c *eventEncoder) take() eventBlock {
 	b := c.next
-	b.Left = c.left
-	c.next = block{}
+	b.Left = c.omitted
+	c.next = eventBlock{}
 	return b
 }
 
 // follow adds an event of a run that goes on. If the page is full, it only counts the event.
-func (c *encoder) follow(e record.Event) {
-	if c.events >= PageEvents || c.events >= liveTraffic && worthOf(e) >= traffic {
-		c.left++
+func (c *eventEncoder) follow(e record.Event) {
+	if c.events >= PageEvents || c.events >= maxLiveTraffic && priorityOf(e) >= priorityTraffic {
+		c.omitted++
 		return
 	}
 	c.add(e)
 }
 
-func (c *encoder) add(e record.Event) {
+func (c *eventEncoder) add(e record.Event) {
 	c.events++
 	b, node := &c.next, e.GetNode()
 	kind := event.Kind(e.Event)
 	if custom := e.GetCustom(); custom != nil {
 		kind = custom.GetApp() + "/" + kind // an application may use the same names as our kinds
 	}
-	about, extra := c.about(e)
+	about, extra := c.kindColumns(e)
 	// Events without a number were added by the coordinator, and do not start a life.
 	if life, known := c.lives[node]; e.GetSeq() > 0 && (!known || life != e.Life) {
 		c.lives[node] = e.Life
 		b.Fresh = append(b.Fresh, len(b.Time))
 	}
 	b.Time, b.Seq = append(b.Time, e.At.Microseconds()), append(b.Seq, e.GetSeq())
-	b.Kind, b.Node = append(b.Kind, c.word(kind)), append(b.Node, c.word(node))
+	b.Kind, b.Node = append(b.Kind, c.intern(kind)), append(b.Node, c.intern(node))
 	b.About, b.Extra = append(b.About, about), append(b.Extra, extra)
 }
 
-// tooMuch replaces texts for which there is no more room.
-const tooMuch = "… (truncated: see events.jsonl)"
+// truncatedText replaces texts for which there is no more room.
+const truncatedText = "… (truncated: see events.jsonl)"
 
-func (c *encoder) word(s string) int { return c.wordWithin(s, pageText) }
+func (c *eventEncoder) intern(s string) int { return c.internWithin(s, textBudget) }
 
-// wordWithin returns the index of a text. A new text must fit into the limit for all texts.
-func (c *encoder) wordWithin(s string, limit int) int {
+// internWithin returns the index of a text. A new text must fit into the limit for all texts.
+func (c *eventEncoder) internWithin(s string, limit int) int {
 	if i, ok := c.words[s]; ok {
 		return i
 	}
-	s = short(s)
+	s = shortText(s)
 	if _, ok := c.words[s]; !ok && c.bytes+len(s) > limit {
-		s = tooMuch
+		s = truncatedText
 	}
 	i, ok := c.words[s]
 	if !ok {
@@ -149,36 +149,36 @@ func (c *encoder) wordWithin(s string, limit int) int {
 	return i
 }
 
-// about returns the values of the two columns that depend on the kind.
-func (c *encoder) about(e record.Event) (about, extra int) {
+// kindColumns returns the values of the two columns that depend on the kind.
+func (c *eventEncoder) kindColumns(e record.Event) (about, extra int) {
 	if m := cmp.Or(e.GetJoined(), e.GetSuspected(), e.GetRecovered(), e.GetLeft(), e.GetLost(), e.GetUpdated()); m != nil {
-		return c.word(m.GetPeer()), c.word(m.GetId())
+		return c.intern(m.GetPeer()), c.intern(m.GetId())
 	}
 	switch {
 	case e.GetSent() != nil:
-		return c.message(e), 0
+		return c.messageIndex(e), 0
 	case e.GetMessage() != nil:
-		return c.message(e), int(min(e.GetMessage().GetHop(), 1000))
+		return c.messageIndex(e), int(min(e.GetMessage().GetHop(), 1000))
 	case e.GetDropped() != nil:
 		m := e.GetDropped()
-		return c.message(e), c.between(m.GetFrom(), m.GetTo(), "dropped", cmp.Or(m.GetFault(), m.GetReason()))
+		return c.messageIndex(e), c.linkIndex(m.GetFrom(), m.GetTo(), "dropped", cmp.Or(m.GetFault(), m.GetReason()))
 	case e.GetFault().GetActive():
-		return c.word(e.GetFault().GetRule()), 1
+		return c.intern(e.GetFault().GetRule()), 1
 	case e.GetFault() != nil:
-		return c.word(e.GetFault().GetRule()), 0
+		return c.intern(e.GetFault().GetRule()), 0
 	case e.GetNetTrace() != nil:
 		return c.netTrace(e.GetNetTrace()), int(e.GetNetTrace().GetCount())
 	case e.GetShown() != nil:
-		return c.word(e.GetShown().GetText()), c.word(e.GetShown().GetView())
+		return c.intern(e.GetShown().GetText()), c.intern(e.GetShown().GetView())
 	}
 	_, line, _ := strings.Cut(event.Line(e.Event), " ")
 	if cmd := e.GetCommand(); cmd != nil { // the list of events folds commands that are alike in this
-		return c.word(line), c.word(cmd.GetLine() + " " + cmd.GetError())
+		return c.intern(line), c.intern(cmd.GetLine() + " " + cmd.GetError())
 	}
-	return c.word(line), c.word(e.GetCustom().GetKind())
+	return c.intern(line), c.intern(e.GetCustom().GetKind())
 }
 
-func (c *encoder) netTrace(t *eventv1.NetTrace) int {
+func (c *eventEncoder) netTrace(t *eventv1.NetTrace) int {
 	text := fmt.Sprintf("%s: %s from %s to %s:%d", t.GetWhat(), t.GetProtocol(), t.GetFrom(), t.GetTo(), t.GetPort())
 	if t.GetFault() != "" {
 		text += ", by " + t.GetFault()
@@ -186,12 +186,12 @@ func (c *encoder) netTrace(t *eventv1.NetTrace) int {
 	if drop, ok := event.DropOf(t); ok {
 		text = drop.String()
 	}
-	return c.between(t.GetFrom(), t.GetTo(), t.GetWhat(), text)
+	return c.linkIndex(t.GetFrom(), t.GetTo(), t.GetWhat(), text)
 }
 
-// between returns the index of a link from one peer to another.
-func (c *encoder) between(from, to, kind, text string) int {
-	l := link{Text: c.word(text), Kind: c.word(kind), From: c.word(from), To: c.word(to)}
+// linkIndex returns the index of a link from one peer to another.
+func (c *eventEncoder) linkIndex(from, to, kind, text string) int {
+	l := peerLink{Text: c.intern(text), Kind: c.intern(kind), From: c.intern(from), To: c.intern(to)}
 	i, ok := c.links[l]
 	if !ok {
 		i = len(c.links)
@@ -201,9 +201,9 @@ func (c *encoder) between(from, to, kind, text string) int {
 	return i
 }
 
-// message returns the index of an event's message. Only the "sent" event names the receivers. If it
-// comes after other events, the message gets a new index.
-func (c *encoder) message(e record.Event) int {
+// messageIndex returns the index of an event's messageIndex. Only the "sent" event names the receivers. If it
+// comes after other events, the messageIndex gets a new index.
+func (c *eventEncoder) messageIndex(e record.Event) int {
 	m := messageOf(e)
 	key := m.GetApp() + "\x00" + m.GetId()
 	if m.GetId() == "" {
@@ -220,24 +220,24 @@ func (c *encoder) message(e record.Event) int {
 	c.rows++
 	c.messages[key] = i
 	slash := strings.LastIndexByte(m.GetId(), '/') + 1
-	limit := trafficText
+	limit := trafficTextBudget
 	if c.evidence.has(e) {
-		limit = pageText
+		limit = textBudget
 	}
 	row := []any{
-		c.word(m.GetId()[:slash]), short(m.GetId()[slash:]), c.word(m.GetFrom()), c.wordWithin(m.GetText(), limit),
-		c.word(m.GetApp()), c.word(m.GetVia()), m.GetSize(),
+		c.intern(m.GetId()[:slash]), shortText(m.GetId()[slash:]), c.intern(m.GetFrom()), c.internWithin(m.GetText(), limit),
+		c.intern(m.GetApp()), c.intern(m.GetVia()), m.GetSize(),
 	}
 	for _, r := range receivers {
-		row = append(row, c.word(r))
+		row = append(row, c.intern(r))
 	}
 	c.next.Messages = append(c.next.Messages, row)
 	return i
 }
 
-// short shortens a text for pictures, and bounded shortens a text for tables.
-func short(s string) string   { return cutTo(s, 200) }
-func bounded(s string) string { return cutTo(s, 1000) }
+// shortText shortens a text for pictures, and bounded shortens a text for tables.
+func shortText(s string) string { return cutTo(s, 200) }
+func tableText(s string) string { return cutTo(s, 1000) }
 
 // cutTo removes control characters from a text, and limits its length to a number of runes.
 func cutTo(s string, most int) string { return phrase.Cut(phrase.Clean(s), most) }

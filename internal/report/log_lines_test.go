@@ -38,7 +38,7 @@ func TestLogsKeepTheFailure(t *testing.T) {
 	if !slices.Contains(loud.Time, failure.Microseconds()) {
 		t.Error("the line at the failure is left out")
 	}
-	if data, err := json.Marshal(b.Logs); err != nil || len(data) > pageLogs*1.01 || len(data) < pageLogs*0.9 {
-		t.Errorf("the logs have %d bytes (error %v), want about %d", len(data), err, pageLogs)
+	if data, err := json.Marshal(b.Logs); err != nil || len(data) > logBudget*1.01 || len(data) < logBudget*0.9 {
+		t.Errorf("the logs have %d bytes (error %v), want about %d", len(data), err, logBudget)
 	}
 }
