@@ -79,10 +79,10 @@ func nameCall(t *testing.T, pattern string) string {
 	}
 }
 
-// inside runs the program that the host of a machine wants, the coordinator or a peer, with these
+// runAsChild runs the program that the host of a machine wants, the coordinator or a peer, with these
 // applications. It does not return. If the host wants the applications of another call,
-// inside returns, and says so if the test ends without that call.
-func inside(t *testing.T, call string, apps []func() app.App) {
+// runAsChild returns, and says so if the test ends without that call.
+func runAsChild(t *testing.T, call string, apps []func() app.App) {
 	if args := flag.Args(); len(args) > 0 && args[0] == call {
 		failedBefore := t.Failed()
 		code := peerlab.Run(args[1:], apps...)
@@ -92,9 +92,11 @@ func inside(t *testing.T, call string, apps []func() app.App) {
 		os.Exit(code) //nolint:forbidigo // this process is a program, not a test
 	}
 	t.Cleanup(func() {
-		say("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
+		printProgress("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
 	})
 }
 
-// say prints progress at once, because go test shows the log of a test only at the end.
-func say(format string, args ...any) { _, _ = fmt.Fprintf(os.Stderr, "labtest: "+format+"\n", args...) }
+// printProgress prints progress at once, because go test shows the log of a test only at the end.
+func printProgress(format string, args ...any) {
+	_, _ = fmt.Fprintf(os.Stderr, "labtest: "+format+"\n", args...)
+}

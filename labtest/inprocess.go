@@ -32,24 +32,24 @@ const inWorkerNote = "in the deterministic worker, which shares no variables wit
 // runInTest runs a suite in this process. If virtual time stops, it repeats the suite in the deterministic
 // worker. It does not repeat a suite that has already failed, because the failure may depend on the order of
 // goroutines, and the worker could miss it.
-func (c *call) runInTest(t *testing.T, s simulation) {
-	if c.connected {
-		if seeded := c.load(t, s.of.File, sim.OneProcess, nil); seeded.open(t) == nil {
-			say("%s: an earlier suite has left a real connection open, so this one runs %s", t.Name(), inWorkerNote)
+func (c *testCall) runInTest(t *testing.T, s simulation) {
+	if c.leakedConnection {
+		if seeded := c.load(t, s.suite.File, sim.OneProcess, nil); seeded.open(t) == nil {
+			printProgress("%s: an earlier suite has left a real connection open, so this one runs %s", t.Name(), inWorkerNote)
 			runSuite(t, seeded)
 			return
 		}
 	}
 	book := s.newBook(s.spec.Seed)
 	err := runAlone(t.Context(), s.spec, c.apps, book)
-	c.connected = c.connected || errors.Is(err, fast.ErrOpenConnection)
+	c.leakedConnection = c.leakedConnection || errors.Is(err, fast.ErrOpenConnection)
 	stall, stalled := errors.AsType[*sim.AbortError](err)
 	if !stalled || !book.Run().OK() {
 		report(t, book.Run(), inTest, err)
 		return
 	}
-	say("%s: virtual time has stopped, so the suite runs again %s", t.Name(), inWorkerNote)
-	seeded := c.load(t, s.of.File, sim.OneProcess, nil)
+	printProgress("%s: virtual time has stopped, so the suite runs again %s", t.Name(), inWorkerNote)
+	seeded := c.load(t, s.suite.File, sim.OneProcess, nil)
 	if errBuild := seeded.open(t); errBuild != nil {
 		report(t, book.Run(), inTest, fmt.Errorf("%w\ncannot repeat the suite: %w", err, errBuild))
 		return
@@ -58,18 +58,18 @@ func (c *call) runInTest(t *testing.T, s simulation) {
 	runSuite(t, seeded)
 }
 
-// running is held while a suite runs in this process.
-var running sync.Mutex
+// inProcessMu is held while a suite runs in this process.
+var inProcessMu sync.Mutex
 
 // runAlone runs a spec in a synctest bubble. A timer or channel belongs to the bubble that made it, and
 // any use elsewhere is a fatal error. Libraries such as hashicorp/yamux keep timers in a sync.Pool,
 // so suites of parallel tests take turns, and no pooled value enters or leaves a run.
 func runAlone(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book) error {
-	running.Lock()
-	defer running.Unlock()
+	inProcessMu.Lock()
+	defer inProcessMu.Unlock()
 	emptyPools()
 	defer emptyPools()
-	return fast.RunWatched(ctx, spec, apps, book, func(why string) { say("%s", why) })
+	return fast.RunWatched(ctx, spec, apps, book, func(why string) { printProgress("%s", why) })
 }
 
 // emptyPools empties every sync.Pool. Its values survive one garbage collection, but not two.

@@ -13,7 +13,7 @@ import (
 
 // replayOf returns the simulation that a suite names. It returns nil if there is none, or if the suite
 // has mistakes, which load reports.
-func (c *call) replayOf(file string) *suite.Replay {
+func (c *testCall) replayOf(file string) *suite.Replay {
 	src, err := c.options.Read(file)
 	if err != nil {
 		return nil
@@ -26,7 +26,7 @@ func (c *call) replayOf(file string) *suite.Replay {
 }
 
 // openRegression opens the simulation that a regression test names, unless a flag or a search has chosen one.
-func (c *call) openRegression(t *testing.T, file string, chosen choice, replay *suite.Replay) simulation {
+func (c *testCall) openRegression(t *testing.T, file string, chosen engineChoice, replay *suite.Replay) simulation {
 	t.Helper()
 	if testing.Short() {
 		t.Skip("skipping the regression test: its simulation is slow to build")

@@ -18,17 +18,17 @@ import (
 
 // simulation is a suite with the simulator that has parsed it.
 type simulation struct {
-	of        *suite.Suite
+	suite     *suite.Suite
 	spec      *sim.Spec
 	simulator *runnersim.Simulator
 }
 
 // newSetup returns the settings of all simulations.
-func newSetup() *lab.Setup { return &lab.Setup{Say: say, Itself: cmdline.SelfCommand} }
+func newSetup() *lab.Setup { return &lab.Setup{Say: printProgress, Itself: cmdline.SelfCommand} }
 
 // load reads a suite for the simulator with this engine, and ends the test if it has mistakes. With
 // sim.OneProcess, the suite may choose native machines.
-func (c *call) load(t *testing.T, file string, engine sim.Engine, replay *suite.Replay) simulation {
+func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *suite.Replay) simulation {
 	t.Helper()
 	src, err := c.options.Read(file)
 	if err != nil {
@@ -51,7 +51,7 @@ func (c *call) load(t *testing.T, file string, engine sim.Engine, replay *suite.
 	if replay != nil {
 		spec.Latency = replay.Latency
 	}
-	return simulation{of: of, spec: spec, simulator: simulator}
+	return simulation{suite: of, spec: spec, simulator: simulator}
 }
 
 // withoutTornWrites keeps chaos from tearing writes, which would fail searches that pass with earlier releases.
@@ -74,17 +74,17 @@ func (s simulation) open(t *testing.T) (notDeterministic error) {
 	return s.simulator.WorkerErr()
 }
 
-func (s simulation) engine() sim.Engine { return s.simulator.EngineFor(s.of) }
+func (s simulation) engine() sim.Engine { return s.simulator.EngineFor(s.suite) }
 
 func (s simulation) settings() record.Settings {
 	settings := s.engine().Settings()
-	settings.Race = s.simulator.DetectsRaces(s.of)
+	settings.Race = s.simulator.DetectsRaces(s.suite)
 	return settings
 }
 
 func (s simulation) newBook(seed uint64) *record.Book {
 	return record.New(record.Run{
-		Suite: s.of.Name, File: s.of.File, Peers: s.of.Peers, Tags: s.of.Tags, Strict: s.of.Strict,
+		Suite: s.suite.Name, File: s.suite.File, Peers: s.suite.Peers, Tags: s.suite.Tags, Strict: s.suite.Strict,
 		Runner: sim.RunnerName, Seed: seed, Settings: s.settings(),
 	})
 }

@@ -30,32 +30,32 @@ type Runner interface {
 	// Run runs a suite. If it cannot start anything, it returns an error and does not end the
 	// record.
 	Run(ctx context.Context, j *lab.Job) error
-	// Again returns the flags for repeating a run, and whether they repeat it exactly.
-	Again() (flags []string, exact bool)
+	// ReproduceFlags returns the flags for repeating a run, and whether they repeat it exactly.
+	ReproduceFlags() (flags []string, exact bool)
 	// Close releases the resources that runs share.
 	Close()
 }
 
-// Plain has default methods for runners to embed.
-type Plain struct{}
+// Defaults has default methods for runners to embed.
+type Defaults struct{}
 
 // Flags adds no flags.
-func (Plain) Flags(*pflag.FlagSet) {}
+func (Defaults) Flags(*pflag.FlagSet) {}
 
 // Check accepts all flags.
-func (Plain) Check(*lab.Setup) error { return nil }
+func (Defaults) Check(*lab.Setup) error { return nil }
 
 // Lacks takes no ability away.
-func (Plain) Lacks(suite.Ability) error { return nil }
+func (Defaults) Lacks(suite.Ability) error { return nil }
 
 // Find finds no program.
-func (Plain) Find(*suite.Suite, string) error { return errors.ErrUnsupported }
+func (Defaults) Find(*suite.Suite, string) error { return errors.ErrUnsupported }
 
-// Again returns no flags.
-func (Plain) Again() (flags []string, exact bool) { return nil, false }
+// ReproduceFlags returns no flags.
+func (Defaults) ReproduceFlags() (flags []string, exact bool) { return nil, false }
 
 // Close does nothing.
-func (Plain) Close() {}
+func (Defaults) Close() {}
 
 // UsageError reports invalid flags, or a runner that cannot run the suite.
 type UsageError struct{ Err error }
@@ -70,7 +70,7 @@ var ErrUnreachable = errors.New("cannot reach")
 
 // Remote holds the flags of runners whose peers are on other machines.
 type Remote struct {
-	Plain
+	Defaults
 	// Timeout is how long to wait for the peers.
 	Timeout time.Duration
 	// Bootstrap is the address of an existing bootstrap service, or "" to start one.

@@ -31,7 +31,7 @@ func TestAgain(t *testing.T) {
 	if got := reproduceHint(&s, setup, 7, "x.lab"); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
-	if got, want := reproduceHint(runner.Plain{}, setup, 7, "x.lab"), "to repeat the random choices, add --seed 7"; got != want {
+	if got, want := reproduceHint(runner.Defaults{}, setup, 7, "x.lab"), "to repeat the random choices, add --seed 7"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

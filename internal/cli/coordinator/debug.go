@@ -100,7 +100,7 @@ func debugHint(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64) []strin
 	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() || len(settingsOf(r, of).Unmodified) > 0 {
 		return nil
 	}
-	own, _ := r.Again()
+	own, _ := r.ReproduceFlags()
 	words := append([]string{"debug"}, reproduceFlags(phrase.Without(own, []string{"--fast"}), s, seed)...)
 	return []string{"to debug it: " + coordinatorLine(words, of.File)}
 }

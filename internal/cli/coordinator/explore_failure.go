@@ -90,7 +90,7 @@ func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err 
 // suite of the search, or the shrunk one.
 func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file string) []string {
 	of := *f.explore.Suite
-	switch _, exact := f.Again(); {
+	switch _, exact := f.ReproduceFlags(); {
 	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
 		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, buildFlagsHint(f, &of)...)
 	case f.reproduceCommand != nil && file == of.File:
@@ -129,7 +129,7 @@ func (f *exploreCommand) longerShrinkHint(s *explore.Shrunk) string {
 func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
 	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
 	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
-	_, exact := f.Again()
+	_, exact := f.ReproduceFlags()
 	switch {
 	case s.Unfinished:
 		return append(lines, "shrinking has not finished; for more time, "+f.longerShrinkHint(s))

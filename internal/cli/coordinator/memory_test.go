@@ -23,7 +23,7 @@ type placed struct {
 }
 
 func (p placed) About() suite.Runner               { return suite.Runner{Name: p.name, Virtual: p.name == "sim"} }
-func (p placed) Again() ([]string, bool)           { return nil, true }
+func (p placed) ReproduceFlags() ([]string, bool)  { return nil, true }
 func (p placed) EngineFor(*suite.Suite) sim.Engine { return p.engine }
 
 func TestDemand(t *testing.T) {

@@ -90,7 +90,7 @@ func replayCommand(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at 
 	if !is {
 		return ""
 	}
-	own, exact := r.Again()
+	own, exact := r.ReproduceFlags()
 	if !exact {
 		return ""
 	}

@@ -21,7 +21,7 @@ import (
 
 // scripted is a runner that calls a function for each run.
 type scripted struct {
-	runner.Plain
+	runner.Defaults
 	run func(context.Context, *lab.Job) error
 }
 

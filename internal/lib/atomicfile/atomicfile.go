@@ -31,7 +31,7 @@ func Write(path string, mode fs.FileMode, sync bool, data []byte) error {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
 	if sync {
-		syncFolder(filepath.Dir(path))
+		syncDir(filepath.Dir(path))
 	}
 	return nil
 }
@@ -43,14 +43,14 @@ func MkdirAll(path string, mode fs.FileMode) error {
 		if err := MkdirAll(parent, mode); err != nil {
 			return err
 		}
-		defer syncFolder(parent)
+		defer syncDir(parent)
 	}
 	return os.MkdirAll(path, mode)
 }
 
-// syncFolder saves the names of the files in a folder. It ignores errors, because Windows and some
+// syncDir saves the names of the files in a folder. It ignores errors, because Windows and some
 // file systems cannot do this.
-func syncFolder(path string) {
+func syncDir(path string) {
 	if f, err := os.Open(path); err == nil {
 		_ = f.Sync()
 		_ = f.Close()

@@ -9,7 +9,7 @@ import (
 // That is a fiftieth of calm, but no less than usual. Pauses shrink again before the deadline of ctx, so that
 // the wait sees its end as well as its beginning.
 func Backoff(ctx context.Context, usual, calm time.Duration) time.Duration {
-	pause := calm / fraction
+	pause := calm / backoffDivisor
 	if end, ok := ctx.Deadline(); ok {
 		pause = min(pause, time.Until(end)/10)
 	}
@@ -22,7 +22,7 @@ func Slowed(ctx context.Context, usual, slow, calm time.Duration) time.Duration 
 	if calm < slow {
 		return usual
 	}
-	return Backoff(ctx, usual, fraction*slow)
+	return Backoff(ctx, usual, backoffDivisor*slow)
 }
 
-const fraction = 50
+const backoffDivisor = 50

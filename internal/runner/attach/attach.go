@@ -87,12 +87,12 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	if r.supervised {
 		return supervised.Run(ctx, j, l, &supervisors{job: j, runner: r}, r.Timeout)
 	}
-	l.Machines, l.Invite, l.StartTimeout = machines{j, r}, invite, r.Timeout
+	l.Machines, l.Invite, l.StartTimeout = machines{j, r}, commandLine, r.Timeout
 	return l.Run(ctx, j)
 }
 
-// invite returns the command that runs this program with some arguments.
-func invite(args []string) string {
+// commandLine returns the command that runs this program with some arguments.
+func commandLine(args []string) string {
 	return console.Executable() + " " + phrase.ShellWords(args...)
 }
 

@@ -34,7 +34,7 @@ func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why strin
 
 func (s *supervisors) command(name string) string {
 	p := s.runner.bound
-	return invite(slices.Concat([]string{"supervise", "--name", name, "--coordinator", p.Coordinator}, p.SecurityArgs))
+	return commandLine(slices.Concat([]string{"supervise", "--name", name, "--coordinator", p.Coordinator}, p.SecurityArgs))
 }
 
 func (s *supervisors) Describe(name string) []string {

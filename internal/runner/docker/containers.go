@@ -19,24 +19,24 @@ import (
 )
 
 const (
-	// atOnce is the number of containers that start at the same time.
-	atOnce = 6
-	// firstPause and lastPause limit the growing time between two looks at the containers. Later on,
+	// maxConcurrentStarts is the number of containers that start at the same time.
+	maxConcurrentStarts = 6
+	// minPollInterval and maxPollInterval limit the growing time between two looks at the containers. Later on,
 	// the coordinator notices ends by itself, because it loses a connection.
-	firstPause, lastPause = 500 * time.Millisecond, 10 * time.Second
-	// describeWithin and linesShown limit the description of a container.
-	describeWithin, linesShown = 20 * time.Second, 12
+	minPollInterval, maxPollInterval = 500 * time.Millisecond, 10 * time.Second
+	// describeTimeout and linesShown limit the description of a container.
+	describeTimeout, linesShown = 20 * time.Second, 12
 	// unprivileged is the user and group of all programs but servers and images of the suite, as in pods.
 	unprivileged = "65532:65532"
 )
 
-// unanswered matches the output of a supervisor that waits for the coordinator, or has given up.
-var unanswered = regexp.MustCompile(`^$|error: coordinator \S+: `)
+// coordinatorUnreachable matches the output of a supervisor that waits for the coordinator, or has given up.
+var coordinatorUnreachable = regexp.MustCompile(`^$|error: coordinator \S+: `)
 
 // containers are the supervised.Places of a run. The owner of the claim removes them.
 type containers struct {
 	engine     *engine
-	claim      claim
+	claim      runClaim
 	job        *lab.Job
 	imageOf    func(peer string) string
 	supervisor string
@@ -47,12 +47,12 @@ type containers struct {
 
 // Open starts a container for each peer.
 func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why string)) error {
-	secrets, args := supervised.Launch(c.job, p, sharedFolder)
-	if err := c.share(ctx, secrets); err != nil {
+	secrets, args := supervised.Launch(c.job, p, sharedDir)
+	if err := c.fillSharedVolume(ctx, secrets); err != nil {
 		return err
 	}
 	starting, startCtx := errgroup.WithContext(ctx)
-	starting.SetLimit(atOnce)
+	starting.SetLimit(maxConcurrentStarts)
 	for i, peer := range c.job.Suite.Peers {
 		starting.Go(func() error { return c.start(startCtx, i, peer, args) })
 	}
@@ -68,17 +68,17 @@ func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why 
 // nameOf returns the name of a peer's container. Docker allows all characters of peers' names.
 func (c *containers) nameOf(peer string) string { return c.claim.name + "-" + peer }
 
-// create returns the arguments that create a container with the volume of the run.
-func (c *containers) create(name, mountOption string) []string {
+// createArgs returns the arguments that createArgs a container with the volume of the run.
+func (c *containers) createArgs(name, mountOption string) []string {
 	return []string{
-		"container", "create", "--name", name, "--label", c.claim.labeled(), "--pull=never",
-		"--entrypoint", sharedFolder + "/" + supervisorName,
-		"--mount", fmt.Sprintf("type=volume,src=%s,dst=%s,volume-nocopy%s", c.claim.name, sharedFolder, mountOption),
+		"container", "create", "--name", name, "--label", c.claim.labelFilter(), "--pull=never",
+		"--entrypoint", sharedDir + "/" + supervisorName,
+		"--mount", fmt.Sprintf("type=volume,src=%s,dst=%s,volume-nocopy%s", c.claim.name, sharedDir, mountOption),
 	}
 }
 
-// share fills the volume of the run. Only a container can receive files, but it need not run.
-func (c *containers) share(ctx context.Context, secrets map[string][]byte) error {
+// fillSharedVolume fills the volume of the run. Only a container can receive files, but it need not run.
+func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]byte) error {
 	if len(c.job.Suite.Peers) == 0 {
 		return nil
 	}
@@ -91,14 +91,14 @@ func (c *containers) share(ctx context.Context, secrets map[string][]byte) error
 	if err != nil {
 		return err
 	}
-	if err := c.engine.change(ctx, nil, "volume", "create", "--label", c.claim.labeled(), c.claim.name); err != nil {
+	if err := c.engine.mutate(ctx, nil, "volume", "create", "--label", c.claim.labelFilter(), c.claim.name); err != nil {
 		return err
 	}
-	create := append(c.create(c.claim.name, ""), "--network=none", "--", c.imageOf(c.job.Suite.Peers[0]))
-	if err := c.engine.change(ctx, nil, create...); err != nil {
+	create := append(c.createArgs(c.claim.name, ""), "--network=none", "--", c.imageOf(c.job.Suite.Peers[0]))
+	if err := c.engine.mutate(ctx, nil, create...); err != nil {
 		return err
 	}
-	return c.engine.change(ctx, archive, "container", "cp", "-", c.claim.name+":"+sharedFolder)
+	return c.engine.mutate(ctx, archive, "container", "cp", "-", c.claim.name+":"+sharedDir)
 }
 
 // start starts the container of the peer with an index.
@@ -112,16 +112,16 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 	// The peer's name may not lead to its address, for example if it is "localhost". No peer can have
 	// the name of this host, which begins with a digit.
 	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
-	err := c.engine.change(ctx, nil, slices.Concat(c.create(name, ",readonly"), rights, []string{
+	err := c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, []string{
 		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,
 		"--init=false", "--no-healthcheck", "--", c.imageOf(peer),
-		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataFolder,
+		"peer", "--name", peer, "--listen", host + ":7800", "--gossip", host + ":7946", "--data", dataDir,
 	}, args)...)
 	if err == nil {
-		err = c.engine.change(ctx, dataArchive(), "container", "cp", "-", name+":/")
+		err = c.engine.mutate(ctx, dataArchive(), "container", "cp", "-", name+":/")
 	}
 	if err == nil {
-		err = c.engine.change(ctx, nil, "container", "start", name)
+		err = c.engine.mutate(ctx, nil, "container", "start", name)
 	}
 	return err
 }
@@ -130,8 +130,8 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 // command would outlive a killed coordinator.
 func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 	running := slices.Clone(c.job.Suite.Peers)
-	for pause := firstPause; sleep.For(ctx, pause) == nil; pause = min(pause+pause/4, lastPause) {
-		things, err := c.engine.list(ctx, c.claim.labeled(), "container")
+	for pause := minPollInterval; sleep.For(ctx, pause) == nil; pause = min(pause+pause/4, maxPollInterval) {
+		things, err := c.engine.list(ctx, c.claim.labelFilter(), "container")
 		if err != nil {
 			continue // the containers may be fine
 		}
@@ -146,9 +146,9 @@ func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 }
 
 // statusOf describes the container of a peer, and reports whether it has ended.
-func (c *containers) statusOf(things []thing, peer string) (status string, over bool) {
+func (c *containers) statusOf(things []dockerResource, peer string) (status string, over bool) {
 	name := c.nameOf(peer)
-	at := slices.IndexFunc(things, func(t thing) bool { return t.name == name })
+	at := slices.IndexFunc(things, func(t dockerResource) bool { return t.name == name })
 	if at < 0 {
 		return "container " + name + ": removed", true
 	}
@@ -158,15 +158,15 @@ func (c *containers) statusOf(things []thing, peer string) (status string, over 
 
 // Describe returns the status and the last lines of a peer's container.
 func (c *containers) Describe(peer string) (described []string) {
-	ctx, cancel := context.WithTimeout(context.Background(), describeWithin)
+	ctx, cancel := context.WithTimeout(context.Background(), describeTimeout)
 	defer cancel()
-	if things, err := c.engine.list(ctx, c.claim.labeled(), "container"); err == nil {
+	if things, err := c.engine.list(ctx, c.claim.labelFilter(), "container"); err == nil {
 		status, _ := c.statusOf(things, peer)
 		described = []string{status}
 	}
-	logs := call{args: []string{"container", "logs", "--tail", strconv.Itoa(linesShown), c.nameOf(peer)}, merged: true}
+	logs := dockerCall{args: []string{"container", "logs", "--tail", strconv.Itoa(linesShown), c.nameOf(peer)}, mergeStderr: true}
 	out, _ := c.engine.call(ctx, logs) // some logging drivers keep no lines
-	if described = append(described, lines(out)...); unanswered.MatchString(out) {
+	if described = append(described, lines(out)...); coordinatorUnreachable.MatchString(out) {
 		described = append(described, c.advice)
 	}
 	return described

@@ -34,8 +34,8 @@ type Runner struct {
 	engine     *engine
 	claims     string // the folder with the files of claims, or ""
 	supervisor string
-	configs    map[string]config // by image; fetchImages adds to it
-	release    func()            // lets the cache delete the supervisor
+	configs    map[string]imageConfig // by image; fetchImages adds to it
+	release    func()                 // lets the cache delete the supervisor
 }
 
 // About describes the runner.
@@ -68,7 +68,7 @@ func (r *Runner) Check(s *lab.Setup) error {
 	if err := r.Remote.Check(s); err != nil {
 		return err
 	}
-	return supervised.Protect(s)
+	return supervised.EnsureCredentials(s)
 }
 
 // prepare does what all runs share, unless an earlier run has done it.
@@ -85,8 +85,8 @@ func (r *Runner) prepare(ctx context.Context, s *lab.Setup) (err error) {
 	if e.podman && !s.ListenSet && r.Advertise == "" {
 		return usage("the engine is podman, which is not supported; to try it, set --listen to an address that containers can reach")
 	}
-	r.claims, r.configs = claimsFolder(), map[string]config{}
-	if err := e.sweep(ctx, r.claims, s.Say); err != nil {
+	r.claims, r.configs = claimsDir(), map[string]imageConfig{}
+	if err := e.removeAbandoned(ctx, r.claims, s.Say); err != nil {
 		return err
 	}
 	if r.supervisor, r.release, err = findSupervisor(ctx, r.supervisorFlag, e.arch, s.Say); err == nil {
@@ -121,18 +121,18 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	c := newClaim(r.claims, r.engine.now())
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
-	if err == nil && gateway == "" && r.engine.own != "" && choosesNoAddress(j.Setup, r.Advertise) {
-		gateway, err = r.engine.join(ctx, c)
+	if err == nil && gateway == "" && r.engine.ownContainerID != "" && addressUnspecified(j.Setup, r.Advertise) {
+		gateway, err = r.engine.joinNetwork(ctx, c)
 	}
 	if err != nil {
 		return err
 	}
-	listen, advertise, err := route(j.Setup, r.Advertise, gateway)
+	listen, advertise, err := chooseAddresses(j.Setup, r.Advertise, gateway)
 	if err != nil {
 		return err
 	}
 	remote := &runner.Remote{Advertise: advertise}
-	if j, err = certified(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
+	if j, err = withCertificateFor(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
 		return err
 	}
 	places := &containers{
@@ -145,9 +145,9 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	}, places, r.Timeout)
 }
 
-// certified returns a copy of a job whose certificate is valid for some hosts. They are only known
+// withCertificateFor returns a copy of a job whose certificate is valid for some hosts. They are only known
 // when the network of the run exists.
-func certified(j *lab.Job, hosts ...string) (_ *lab.Job, err error) {
+func withCertificateFor(j *lab.Job, hosts ...string) (_ *lab.Job, err error) {
 	job, setup := *j, *j.Setup
 	job.Setup, setup.Secrets.Hosts = &setup, hosts
 	setup.Security, err = daemon.LoadSecurity(setup.Secrets)

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/runner"
 )
 
-// answerWithin limits all commands except "pull".
-const answerWithin = 2 * time.Minute
+// commandTimeout limits all commands except "pull".
+const commandTimeout = 2 * time.Minute
 
 // sayFunc is lab.Setup.Say.
 type sayFunc = func(format string, args ...any)
@@ -24,33 +24,33 @@ type sayFunc = func(format string, args ...any)
 // engine is the container engine that the docker command finds.
 type engine struct {
 	// run runs the docker command, and returns its standard output.
-	run func(ctx context.Context, c call) (string, error)
+	run func(ctx context.Context, c dockerCall) (string, error)
 	// arch is the engine's GOARCH, and ahead is how far its clock is ahead of ours. Both are set by
 	// connect.
-	arch  string
-	ahead time.Duration
+	arch        string
+	clockOffset time.Duration
 	// podman is set for that engine, and own is the result of ownContainer. Both are set by connect.
-	podman bool
-	own    string
+	podman         bool
+	ownContainerID string
 }
 
-// call is one use of the docker command.
-type call struct {
+// dockerCall is one use of the docker command.
+type dockerCall struct {
 	args  []string
 	input io.Reader
-	// merged adds standard error to the output. sheltered keeps Ctrl-C from the command.
-	merged, sheltered bool
+	// mergeStderr adds standard error to the output. ignoreInterrupt keeps Ctrl-C from the command.
+	mergeStderr, ignoreInterrupt bool
 }
 
 // runDocker runs the user's docker command. Its errors have what the command has said.
-func runDocker(ctx context.Context, c call) (string, error) {
+func runDocker(ctx context.Context, c dockerCall) (string, error) {
 	var out, complaint bytes.Buffer
 	cmd := exec.CommandContext(ctx, "docker", c.args...) //nolint:gosec // the user's docker, with arguments of ours
 	cmd.Stdin, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = c.input, &out, &complaint, 10*time.Second
-	if c.merged {
+	if c.mergeStderr {
 		cmd.Stderr = &out
 	}
-	if c.sheltered {
+	if c.ignoreInterrupt {
 		shelter(cmd)
 	}
 	err := cmd.Run()
@@ -67,40 +67,40 @@ func runDocker(ctx context.Context, c call) (string, error) {
 	return "", err
 }
 
-func (e *engine) call(ctx context.Context, c call) (string, error) {
-	late := fmt.Errorf("timed out after %s", answerWithin)
-	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, late)
+func (e *engine) call(ctx context.Context, c dockerCall) (string, error) {
+	late := fmt.Errorf("timed out after %s", commandTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, commandTimeout, late)
 	defer cancel()
 	return e.run(ctx, c)
 }
 
-// ask runs a command that changes nothing.
-func (e *engine) ask(ctx context.Context, args ...string) (string, error) {
-	return e.call(ctx, call{args: args})
+// query runs a command that changes nothing.
+func (e *engine) query(ctx context.Context, args ...string) (string, error) {
+	return e.call(ctx, dockerCall{args: args})
 }
 
-// change runs a command that creates or removes something. Once it has begun, nothing interrupts it,
+// mutate runs a command that creates or removes something. Once it has begun, nothing interrupts it,
 // because the engine would finish the work anyway, perhaps after the cleanup.
-func (e *engine) change(ctx context.Context, input io.Reader, args ...string) error {
+func (e *engine) mutate(ctx context.Context, input io.Reader, args ...string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	if _, err := e.call(context.WithoutCancel(ctx), call{args: args, input: input, sheltered: true}); err != nil {
+	if _, err := e.call(context.WithoutCancel(ctx), dockerCall{args: args, input: input, ignoreInterrupt: true}); err != nil {
 		return fmt.Errorf("docker %s %s: %w", args[0], args[1], err)
 	}
 	return nil
 }
 
 // now returns the time of the engine, which all its users agree on.
-func (e *engine) now() time.Time { return time.Now().Add(e.ahead) }
+func (e *engine) now() time.Time { return time.Now().Add(e.clockOffset) }
 
 // connect checks that the engine answers, and that it runs Linux containers.
 func (e *engine) connect(ctx context.Context) error {
 	// Under the name docker, podman prints that in lower case. The next command reports errors.
-	if client, _ := e.ask(ctx, "--version"); strings.HasPrefix(client, "podman") || strings.HasPrefix(client, "docker version") {
+	if client, _ := e.query(ctx, "--version"); strings.HasPrefix(client, "podman") || strings.HasPrefix(client, "docker version") {
 		return usage(`the command "docker" is podman, which is not supported; use Docker, or --runner netns`)
 	}
-	out, err := e.ask(ctx, "version", "--format", "{{with .Server}}{{.Os}}/{{.Arch}}/{{range .Components}}{{.Name}}{{end}}{{end}}")
+	out, err := e.query(ctx, "version", "--format", "{{with .Server}}{{.Os}}/{{.Arch}}/{{range .Components}}{{.Name}}{{end}}{{end}}")
 	if err != nil {
 		return unreachable(err)
 	}
@@ -109,15 +109,15 @@ func (e *engine) connect(ctx context.Context) error {
 	if system != "linux" {
 		return usage("the Docker engine runs containers for %q; switch it to Linux containers", system)
 	}
-	if out, err = e.ask(ctx, "info", "--format", "{{.SystemTime}}"); err != nil {
+	if out, err = e.query(ctx, "info", "--format", "{{.SystemTime}}"); err != nil {
 		return unreachable(err)
 	}
 	now, err := time.Parse(time.RFC3339Nano, out)
 	if err != nil {
 		return fmt.Errorf("read the clock of the Docker engine: %w", err)
 	}
-	e.arch, e.ahead = arch, time.Until(now)
-	e.podman, e.own = strings.Contains(parts, "Podman"), e.ownContainer(ctx)
+	e.arch, e.clockOffset = arch, time.Until(now)
+	e.podman, e.ownContainerID = strings.Contains(parts, "Podman"), e.ownContainer(ctx)
 	return nil
 }
 

@@ -23,14 +23,14 @@ func wantUsage(t *testing.T, err error, text string) {
 
 func TestWindowsContainers(t *testing.T) {
 	t.Parallel()
-	e := &engine{run: func(context.Context, call) (string, error) { return "windows/amd64", nil }}
+	e := &engine{run: func(context.Context, dockerCall) (string, error) { return "windows/amd64", nil }}
 	wantUsage(t, e.connect(t.Context()), "switch it to Linux containers")
 }
 
 func TestFetch(t *testing.T) {
 	t.Parallel()
 	pulled := false
-	e := &engine{run: func(_ context.Context, c call) (string, error) {
+	e := &engine{run: func(_ context.Context, c dockerCall) (string, error) {
 		if c.args[len(c.args)-1] == "redis:7" && (pulled || c.args[0] == "pull") {
 			pulled = true
 			return `{"User": "redis"}`, nil
@@ -47,7 +47,7 @@ func TestFetch(t *testing.T) {
 func TestPodmanAsDocker(t *testing.T) {
 	t.Parallel()
 	for _, version := range []string{"podman version 4.3.1", "docker version 4.3.1"} { // Docker begins with a capital
-		e := &engine{run: func(context.Context, call) (string, error) { return version, nil }}
+		e := &engine{run: func(context.Context, dockerCall) (string, error) { return version, nil }}
 		wantUsage(t, e.connect(t.Context()), "podman, which is not supported")
 	}
 }
@@ -60,7 +60,7 @@ func TestHealthCheck(t *testing.T) {
 		`{"Healthcheck": {"Test": ["CMD-SHELL", "a b"], "Interval": 1000000000}}`: `["/bin/sh" "-c" "a b"] 30s`,
 		`{"Healthcheck": {"Test": ["CMD", "a"], "StartPeriod": 60000000000}}`:     `["a"] 2m30s`,
 	} {
-		var c config
+		var c imageConfig
 		err := json.Unmarshal([]byte(text), &c)
 		if got := fmt.Sprintf("%q %s", c.settings().Health, c.settings().HealthWithin); got != want || err != nil {
 			t.Errorf("%s: got %s and error %v, want %s", text, got, err, want)
@@ -99,10 +99,10 @@ func TestRoute(t *testing.T) {
 		if tt.flag != "" {
 			s.Listen, s.ListenSet = tt.flag, true
 		}
-		if listen, host, err := route(s, tt.advertise, tt.gateway); listen != tt.listen || host != tt.host || err != nil {
+		if listen, host, err := chooseAddresses(s, tt.advertise, tt.gateway); listen != tt.listen || host != tt.host || err != nil {
 			t.Errorf("%+v: got %q, %q and error %v", tt, listen, host, err)
 		}
 	}
-	_, _, err := route(&lab.Setup{Listen: "127.0.0.1:0", ListenSet: true}, "", gateway)
+	_, _, err := chooseAddresses(&lab.Setup{Listen: "127.0.0.1:0", ListenSet: true}, "", gateway)
 	wantUsage(t, err, "cannot reach a loopback address")
 }

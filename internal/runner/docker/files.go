@@ -13,10 +13,10 @@ import (
 
 // The folders that containers get. Their names keep clear of the files of images.
 const (
-	// sharedFolder is the read-only volume of the run, with the supervisor and the secrets.
-	sharedFolder = "/.peerlab"
-	// dataFolder has the files of one peer.
-	dataFolder = "/.peerlab-data"
+	// sharedDir is the read-only volume of the run, with the supervisor and the secrets.
+	sharedDir = "/.peerlab"
+	// dataDir has the files of one peer.
+	dataDir = "/.peerlab-data"
 
 	supervisorName = "peerlab"
 )
@@ -45,7 +45,7 @@ func sharedArchive(supervisor *os.File, secrets map[string][]byte) (io.Reader, e
 func dataArchive() io.Reader {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
-	folder := &tar.Header{Typeflag: tar.TypeDir, Name: strings.TrimPrefix(dataFolder, "/") + "/", Mode: 0o777}
+	folder := &tar.Header{Typeflag: tar.TypeDir, Name: strings.TrimPrefix(dataDir, "/") + "/", Mode: 0o777}
 	_, _ = w.WriteHeader(folder), w.Close() // a fixed header in memory cannot fail
 	return &archive
 }

@@ -17,8 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// config is the part "Config" in the output of "docker image inspect".
-type config struct {
+// imageConfig is the part "Config" in the output of "docker image inspect".
+type imageConfig struct {
 	Entrypoint, Cmd, Shell, Env  []string
 	User, WorkingDir, StopSignal string
 	Healthcheck                  struct {
@@ -29,7 +29,7 @@ type config struct {
 }
 
 // settings returns what a run needs of the image.
-func (c config) settings() lab.Image {
+func (c imageConfig) settings() lab.Image {
 	i := lab.Image{Entrypoint: c.Entrypoint, Cmd: c.Cmd, User: c.User, StopSignal: c.StopSignal}
 	for _, variable := range c.Env {
 		if home, ok := strings.CutPrefix(variable, "HOME="); ok {
@@ -55,7 +55,7 @@ func (c config) settings() lab.Image {
 }
 
 // unused names the settings that only a line "image" uses. ownCommand is set if the suite names a program.
-func (c config) unused(ownCommand bool) (names []string) {
+func (c imageConfig) unused(ownCommand bool) (names []string) {
 	for name, set := range map[string]bool{
 		"ENTRYPOINT": len(c.Entrypoint) > 0 && !ownCommand, "CMD": len(c.Cmd) > 0 && !ownCommand,
 		"USER": c.User != "", "WORKDIR": c.WorkingDir != "" && c.WorkingDir != "/", "STOPSIGNAL": c.StopSignal != "",
@@ -69,14 +69,14 @@ func (c config) unused(ownCommand bool) (names []string) {
 }
 
 // fetch returns the configuration of an image. It pulls the image if the engine does not have it.
-func (e *engine) fetch(ctx context.Context, image string, say sayFunc) (c config, err error) {
+func (e *engine) fetch(ctx context.Context, image string, say sayFunc) (c imageConfig, err error) {
 	inspect := []string{"image", "inspect", "--format", "{{json .Config}}", "--", image}
-	out, err := e.ask(ctx, inspect...)
+	out, err := e.query(ctx, inspect...)
 	if err != nil {
 		if err := e.pull(ctx, image, say); err != nil {
 			return c, err
 		}
-		out, err = e.ask(ctx, inspect...)
+		out, err = e.query(ctx, inspect...)
 	}
 	if err == nil {
 		err = json.Unmarshal([]byte(out), &c)
@@ -89,7 +89,7 @@ func (e *engine) fetch(ctx context.Context, image string, say sayFunc) (c config
 
 func (e *engine) pull(ctx context.Context, image string, say sayFunc) error {
 	say("pulling the image %s (not found locally)", image)
-	_, err := e.run(ctx, call{args: []string{"pull", "--quiet", "--", image}})
+	_, err := e.run(ctx, dockerCall{args: []string{"pull", "--quiet", "--", image}})
 	switch {
 	case err == nil || ctx.Err() != nil:
 		return err

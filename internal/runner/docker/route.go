@@ -17,14 +17,14 @@ const desktopHost = "host.docker.internal"
 
 // createNetwork creates the network of a run. It returns the address that this machine has in it, or
 // "" if the engine is in another network namespace or on another computer.
-func (e *engine) createNetwork(ctx context.Context, c claim) (gateway string, err error) {
-	if err := e.change(ctx, nil, "network", "create", "--driver=bridge", "--label", c.labeled(), c.name); err != nil {
+func (e *engine) createNetwork(ctx context.Context, c runClaim) (gateway string, err error) {
+	if err := e.mutate(ctx, nil, "network", "create", "--driver=bridge", "--label", c.labelFilter(), c.name); err != nil {
 		if strings.Contains(err.Error(), "address pool") {
 			err = fmt.Errorf("%w; each run needs a network, so lower --parallel, or remove unused networks", err)
 		}
 		return "", err
 	}
-	id, err := e.ask(ctx, "network", "inspect", "--format", "{{.Id}}", c.name)
+	id, err := e.query(ctx, "network", "inspect", "--format", "{{.Id}}", c.name)
 	if err != nil {
 		return "", fmt.Errorf("docker network inspect: %w", err)
 	}
@@ -47,9 +47,9 @@ func addressOf(bridge string) string {
 	return ""
 }
 
-// route returns the address at which the coordinator listens, and the value for --advertise. gateway is
+// chooseAddresses returns the address at which the coordinator listens, and the value for --advertise. gateway is
 // the result of createNetwork.
-func route(s *lab.Setup, advertise, gateway string) (listen, host string, err error) {
+func chooseAddresses(s *lab.Setup, advertise, gateway string) (listen, host string, err error) {
 	listen = s.Listen
 	if !s.ListenSet && gateway != "" {
 		listen = net.JoinHostPort(gateway, "0")

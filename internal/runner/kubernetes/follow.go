@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	lookEvery = 2 * time.Second
-	// watchEvery is the least time between the starts of two watches. Not every user may watch pods.
-	watchEvery = time.Minute
+	pollInterval = 2 * time.Second
+	// minWatchInterval is the least time between the starts of two watches. Not every user may watch pods.
+	minWatchInterval = time.Minute
 )
 
 // indexKey names the annotation or label with the index of a pod's peer.
@@ -45,13 +45,13 @@ func (j *job) follow(ctx context.Context, note func(string), ended func(name, wh
 			select {
 			case <-p.ended:
 			default:
-				if now := p.lastSeen().situation(); now.ended {
+				if now := p.lastSeen().condition(); now.ended {
 					close(p.ended)
 					ended(p.name, now.text)
 				}
 			}
 		}
-		_ = sleep.For(ctx, lookEvery) // the loop ends with ctx
+		_ = sleep.For(ctx, pollInterval) // the loop ends with ctx
 	}
 }
 
@@ -60,8 +60,8 @@ func (j *job) follow(ctx context.Context, note func(string), ended func(name, wh
 func (j *job) newProblems() (lines []string) {
 	affected := map[string][]string{} // names of peers, by text
 	for _, p := range j.peers {
-		now := p.lastSeen().situation()
-		if now.problem != "" && now.problem != completed && now.problem != p.reported {
+		now := p.lastSeen().condition()
+		if now.problem != "" && now.problem != problemCompleted && now.problem != p.reported {
 			affected[now.text] = append(affected[now.text], p.name)
 		}
 		p.reported = now.problem
@@ -75,21 +75,21 @@ func (j *job) newProblems() (lines []string) {
 // refresh takes the state of the pods from a watch. It lists them if the watch does not know them all. It
 // returns the watch for the next call.
 func (j *job) refresh(ctx context.Context, w *watch) (*watch, error) {
-	if pods, ok := w.pods(j.awaited()); ok {
+	if pods, ok := w.pods(j.livePodNames()); ok {
 		j.update(ctx, pods)
 		return w, nil
 	}
-	if w.ended() && time.Since(w.began) >= watchEvery {
+	if w.ended() && time.Since(w.began) >= minWatchInterval {
 		w.close()
 		w = j.watch(ctx)
 	}
-	return w, j.look(ctx)
+	return w, j.listPods(ctx)
 }
 
-// awaited returns the names of the pods that have been seen, and have not ended.
-func (j *job) awaited() (names []string) {
+// livePodNames returns the names of the pods that have been seen, and have not ended.
+func (j *job) livePodNames() (names []string) {
 	for _, p := range j.peers {
-		if last := p.lastSeen(); last.Metadata.Name != "" && !last.situation().ended {
+		if last := p.lastSeen(); last.Metadata.Name != "" && !last.condition().ended {
 			names = append(names, last.Metadata.Name)
 		}
 	}
@@ -99,14 +99,14 @@ func (j *job) awaited() (names []string) {
 // getPods returns the arguments with which kubectl lists the pods of the job.
 func (j *job) getPods() []string {
 	selector := "batch.kubernetes.io/controller-uid=" + j.uid
-	if j.apart {
+	if j.jobPerPeer {
 		selector = runLabel + "=" + j.name
 	}
 	return []string{"get", "pods", "--selector=" + selector, "--output=json"}
 }
 
-// look reads the state of all pods.
-func (j *job) look(ctx context.Context) error {
+// listPods reads the state of all pods.
+func (j *job) listPods(ctx context.Context) error {
 	var answer bytes.Buffer
 	if err := j.cluster.run(ctx, nil, &answer, j.getPods()...); err != nil {
 		return err
@@ -139,7 +139,7 @@ func (j *job) update(ctx context.Context, all []pod) {
 		switch {
 		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
 			p.pod = now
-		case p.pod.situation().ended:
+		case p.pod.condition().ended:
 		case exists:
 			p.pod = now
 		case p.pod.Metadata.Name != "":
@@ -157,7 +157,7 @@ var aboutRights = regexp.MustCompile(`(?i)PodSecurity|security context|NET_ADMIN
 // findRefusal returns why the cluster refuses to create the first pod that is missing, or "".
 func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
 	maker := "uid=" + j.uid
-	if j.apart {
+	if j.jobPerPeer {
 		missing := 0
 		for pods[missing].Metadata.Name != "" {
 			missing++
@@ -171,5 +171,5 @@ func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
 	if err != nil {
 		return "" // there is no event, or this user may not read events
 	}
-	return explained("the job cannot create pods", answer.String())
+	return withClusterMessage("the job cannot create pods", answer.String())
 }

@@ -14,17 +14,17 @@ import (
 // job is the Kubernetes Job of a run, with a pod for each peer. If each peer has its own Job, the first one owns
 // the others. It is safe for concurrent use.
 type job struct {
-	cluster   cluster
-	name, uid string
-	server    bool // whether the pods ask for the rights of a server, or for root
-	replaces  bool // whether the cluster replaces a pod that has failed
-	apart     bool // whether each peer has its own Job
-	peers     []*place
-	mu        sync.Mutex // guards the pods of peers
+	cluster    cluster
+	name, uid  string
+	server     bool // whether the pods ask for the rights of a server, or for root
+	replaces   bool // whether the cluster replaces a pod that has failed
+	jobPerPeer bool // whether each peer has its own Job
+	peers      []*peerPod
+	mu         sync.Mutex // guards the pods of peers
 }
 
-// place is the pod of a peer, as far as it is known.
-type place struct {
+// peerPod is the pod of a peer, as far as it is known.
+type peerPod struct {
 	job      *job
 	name     string
 	pod      pod           // guarded by job.mu; the last known state
@@ -33,7 +33,7 @@ type place struct {
 }
 
 // lastSeen returns the last known state of the pod.
-func (p *place) lastSeen() pod {
+func (p *peerPod) lastSeen() pod {
 	p.job.mu.Lock()
 	defer p.job.mu.Unlock()
 	return p.pod
@@ -41,21 +41,21 @@ func (p *place) lastSeen() pod {
 
 // createJob creates the objects of a run. It does not wait for the pods. After an error, nothing is
 // left in the cluster.
-func createJob(ctx context.Context, c cluster, manifest *template.Template, run *values) (*job, error) {
+func createJob(ctx context.Context, c cluster, manifest *template.Template, run *manifestValues) (*job, error) {
 	if err := checkManifest(manifest, run); err != nil {
 		return nil, err
 	}
-	j := &job{cluster: c, name: run.Name, server: run.Server || len(run.images) > 0, replaces: run.Search, apart: run.needsOwnJobs(manifest)}
-	render := objects
-	if j.apart {
-		render = ownJobs
+	j := &job{cluster: c, name: run.Name, server: run.Server || len(run.images) > 0, replaces: run.Search, jobPerPeer: run.needsOwnJobs(manifest)}
+	render := renderObjects
+	if j.jobPerPeer {
+		render = renderJobPerPeer
 	}
 	object, others, err := render(manifest, run)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range run.Peers {
-		j.peers = append(j.peers, &place{job: j, name: name, ended: make(chan struct{})})
+		j.peers = append(j.peers, &peerPod{job: j, name: name, ended: make(chan struct{})})
 	}
 	answer, err := c.create(ctx, object)
 	switch {
@@ -108,7 +108,7 @@ func (c cluster) create(ctx context.Context, objects ...object) (string, error) 
 // close deletes the Job, even if ctx has ended. The cluster then deletes its pods, the Secret and
 // all other objects of the run.
 func (j *job) close(ctx context.Context) error {
-	bounded, stop := context.WithTimeout(context.WithoutCancel(ctx), closeWithin)
+	bounded, stop := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer stop()
 	var ignored bytes.Buffer
 	return j.cluster.run(bounded, nil, &ignored, "delete", "job", j.name, "--ignore-not-found", "--wait=false",
@@ -116,6 +116,6 @@ func (j *job) close(ctx context.Context) error {
 }
 
 // peer returns the place of a peer.
-func (j *job) peer(name string) *place {
-	return j.peers[slices.IndexFunc(j.peers, func(p *place) bool { return p.name == name })]
+func (j *job) peer(name string) *peerPod {
+	return j.peers[slices.IndexFunc(j.peers, func(p *peerPod) bool { return p.name == name })]
 }

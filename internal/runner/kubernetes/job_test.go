@@ -36,14 +36,14 @@ func answer(t *testing.T, c cluster, command, output string) {
 // look lets the job read the state of its pods.
 func look(t *testing.T, j *job) {
 	t.Helper()
-	if err := j.look(t.Context()); err != nil {
+	if err := j.listPods(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func create(t *testing.T, c cluster, peers ...string) *job {
 	t.Helper()
-	run := &values{Name: "peerlab-first", Peers: peers, Files: map[string][]byte{"token": []byte("secret")}}
+	run := &manifestValues{Name: "peerlab-first", Peers: peers, Files: map[string][]byte{"token": []byte("secret")}}
 	j, err := createJob(t.Context(), c, parse(t, DefaultManifest), run)
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestInterruptedCreate(t *testing.T) {
 	c := recorded(t, nil)
 	ctx, stop := context.WithCancel(t.Context())
 	stop()
-	if _, err := createJob(ctx, c, parse(t, DefaultManifest), &values{Name: "peerlab-first"}); !errors.Is(err, context.Canceled) {
+	if _, err := createJob(ctx, c, parse(t, DefaultManifest), &manifestValues{Name: "peerlab-first"}); !errors.Is(err, context.Canceled) {
 		t.Errorf("got error %v, want %v", err, context.Canceled)
 	}
 	if got := calls(t, c); !strings.HasPrefix(got[len(got)-1], "delete job peerlab-first ") {
@@ -159,7 +159,7 @@ func TestRefusedRights(t *testing.T) {
 		j := create(t, c, "alice")
 		j.server = test.server
 		look(t, j)
-		if got := j.peer("alice").lastSeen().situation(); got.ended != test.ends {
+		if got := j.peer("alice").lastSeen().condition(); got.ended != test.ends {
 			t.Errorf("%+v: got %+v", test, got)
 		}
 	}

@@ -35,7 +35,7 @@ func (c cluster) run(ctx context.Context, in io.Reader, out io.Writer, args ...s
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = in, out, &complaint
 	cmd.WaitDelay = time.Second // login plugins may outlive kubectl
 	err := cmd.Run()
-	said := words(complaint.String())
+	said := errorMessages(complaint.String())
 	switch {
 	case err == nil:
 		return nil
@@ -64,8 +64,8 @@ var (
 	})
 )
 
-// words returns the error messages in the output of kubectl.
-func words(output string) string {
+// errorMessages returns the error messages in the output of kubectl.
+func errorMessages(output string) string {
 	lines := strings.FieldsFunc(noise().ReplaceAllString(output, ""), func(r rune) bool { return r == '\n' })
 	return strings.Join(lines, "\n")
 }

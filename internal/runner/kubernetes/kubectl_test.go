@@ -48,7 +48,7 @@ func TestErrors(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			c := recorded(t, map[string]string{"create.err": test.said})
-			_, err := createJob(t.Context(), c, parse(t, DefaultManifest), &values{Peers: []string{"alice"}})
+			_, err := createJob(t.Context(), c, parse(t, DefaultManifest), &manifestValues{Peers: []string{"alice"}})
 			if err == nil || err.Error() != test.want || errors.Is(err, errUnreachable) != test.unreachable {
 				t.Errorf("got  %v\nwant %s\nwant errUnreachable: %t", err, test.want, test.unreachable)
 			}

@@ -78,7 +78,7 @@ func (r *Runner) check(s *lab.Setup, flag string) error {
 		return err
 	}
 	hosts := []string{network.HostOf(s.Listen), network.HostOf(r.bootstrapListen), network.HostOf(r.Reach(s.Listen, true))}
-	if err := supervised.Protect(s, append(hosts, runner.OwnAddress())...); err != nil {
+	if err := supervised.EnsureCredentials(s, append(hosts, runner.OwnAddress())...); err != nil {
 		return err
 	}
 	if _, err := exec.LookPath("kubectl"); err != nil {

@@ -21,10 +21,10 @@ import (
 //go:embed peers.yaml
 var DefaultManifest string
 
-// folder is the folder in which pods find the files of their run.
-const folder = "/etc/peerlab"
+// secretDir is the secretDir in which pods find the files of their run.
+const secretDir = "/etc/peerlab"
 
-type values struct {
+type manifestValues struct {
 	Name            string            // a unique name for the Job and the Secret
 	Suite           string            // the title of the suite
 	Peers           []string          // the Job has a pod for each
@@ -47,7 +47,7 @@ func parseManifest(name, text string) (*template.Template, error) {
 
 // checkManifest returns an error if a manifest ignores a value that the run depends on. Manifests
 // that were saved from an older peerlab do not know all values.
-func checkManifest(manifest *template.Template, run *values) error {
+func checkManifest(manifest *template.Template, run *manifestValues) error {
 	const advice = `save a new one with "peerlab coordinator manifest", and reapply your changes`
 	noServer, noImage, noSearch := *run, *run, *run
 	noServer.Server, noImage.ProgramImage, noSearch.Search = false, "", false
@@ -66,7 +66,7 @@ func checkManifest(manifest *template.Template, run *values) error {
 }
 
 // sameText reports whether a manifest has the same text for both values.
-func sameText(manifest *template.Template, a, b *values) bool {
+func sameText(manifest *template.Template, a, b *manifestValues) bool {
 	var textA, textB strings.Builder
 	return manifest.Execute(&textA, a) == nil && manifest.Execute(&textB, b) == nil && textA.String() == textB.String()
 }
@@ -83,8 +83,8 @@ func inYAML(v any) (string, error) {
 
 type object map[string]any
 
-// objects executes the template, and returns the Job and the other objects.
-func objects(manifest *template.Template, run *values) (job object, others []object, err error) {
+// renderObjects executes the template, and returns the Job and the other renderObjects.
+func renderObjects(manifest *template.Template, run *manifestValues) (job object, others []object, err error) {
 	var text bytes.Buffer
 	if err := manifest.Execute(&text, run); err != nil {
 		return nil, nil, err

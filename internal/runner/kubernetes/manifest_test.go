@@ -39,7 +39,7 @@ func lookUp(o any, path string) any {
 
 func TestDefaultManifest(t *testing.T) {
 	t.Parallel()
-	job, others, err := objects(parse(t, DefaultManifest), &values{
+	job, others, err := renderObjects(parse(t, DefaultManifest), &manifestValues{
 		Name: "peerlab-first", Peers: []string{"alice", "bob"}, Image: "registry.example/peerlab:1", Args: []string{"--seed", "7"},
 		Files: map[string][]byte{"token": []byte("secret")}, DeadlineSeconds: 60,
 	})
@@ -80,20 +80,20 @@ func TestRights(t *testing.T) {
 	t.Parallel()
 	const pod, security = "spec template spec ", "containers 0 securityContext "
 	for _, test := range []struct {
-		run  values
+		run  manifestValues
 		want map[string]any
 	}{
-		{values{Image: "peerlab"}, map[string]any{
+		{manifestValues{Image: "peerlab"}, map[string]any{
 			"initContainers": nil, "containers 0 command": nil, security + "runAsUser": nil, security + "capabilities drop 0": "ALL",
 		}},
-		{values{Image: "peerlab", ProgramImage: "python"}, map[string]any{
+		{manifestValues{Image: "peerlab", ProgramImage: "python"}, map[string]any{
 			"initContainers 0 image": "peerlab", "containers 0 image": "python", security + "capabilities add": nil,
 		}},
-		{values{Image: "peerlab", Server: true}, map[string]any{
+		{manifestValues{Image: "peerlab", Server: true}, map[string]any{
 			security + "runAsUser": 0, security + "capabilities add 0": "NET_ADMIN", security + "readOnlyRootFilesystem": nil,
 		}},
 	} {
-		job, _, err := objects(parse(t, DefaultManifest), &test.run)
+		job, _, err := renderObjects(parse(t, DefaultManifest), &test.run)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -112,7 +112,7 @@ func TestReleasedManifest(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for want, run := range map[string]*values{
+	for want, run := range map[string]*manifestValues{
 		"<nil>":                          {},
 		"peers.yaml cannot run a server": {Server: true},
 		"peers.yaml does not work with --program-image": {ProgramImage: "python"},
@@ -135,8 +135,8 @@ func TestLaterManifests(t *testing.T) {
 			t.Fatal(err)
 		}
 		manifest := parse(t, string(text))
-		for _, run := range []*values{{}, {Server: true}, {ProgramImage: "python"}} {
-			_, _, err := objects(manifest, run)
+		for _, run := range []*manifestValues{{}, {Server: true}, {ProgramImage: "python"}} {
+			_, _, err := renderObjects(manifest, run)
 			if err := errors.Join(err, checkManifest(manifest, run)); err != nil {
 				t.Errorf("%s, %+v: %v", commit, run, err)
 			}
@@ -151,8 +151,8 @@ func TestManifestQuotes(t *testing.T) {
 		"x\nspec: {hostNetwork: true}", `"}, hostNetwork: true, {"`, "a: b # c", "'", `\`, "{{.Name}}", "no", "1", "---", "*a", "&a", "\t", "",
 		"\x00\x1b\x7f\u0085\u009f\u2028\ufeff\uffff", "ü 😀", "$(POD_IP)",
 	} {
-		run := &values{Name: evil, Suite: evil, Image: evil, Args: []string{evil}, Files: map[string][]byte{evil: []byte(evil)}}
-		job, others, err := objects(parse(t, DefaultManifest), run)
+		run := &manifestValues{Name: evil, Suite: evil, Image: evil, Args: []string{evil}, Files: map[string][]byte{evil: []byte(evil)}}
+		job, others, err := renderObjects(parse(t, DefaultManifest), run)
 		if err != nil {
 			t.Errorf("%q: %v", evil, err)
 			continue
@@ -178,7 +178,7 @@ func TestManifestReadsLikeKubectl(t *testing.T) {
 		"yes": true, "Off": false, "true": true, "'yes'": "yes", `"no"`: "no", "!!str on": "on", "yes please": "yes please",
 		"2026-01-02": "2026-01-02", "2026-01-02T03:04:05Z": "2026-01-02T03:04:05Z", "0440": 0o440,
 	} {
-		job, _, err := objects(parse(t, "kind: Job\nspec: [{on: "+text+"}]"), &values{})
+		job, _, err := renderObjects(parse(t, "kind: Job\nspec: [{on: "+text+"}]"), &manifestValues{})
 		if got := lookUp(job, "spec 0 on"); err != nil || got != want {
 			t.Errorf("%s: got %#v, error %v; want %#v", text, got, err, want)
 		}
@@ -197,7 +197,7 @@ func TestManifestErrors(t *testing.T) {
 	} {
 		m, err := parseManifest("peers.yaml", text)
 		if err == nil {
-			_, _, err = objects(m, &values{})
+			_, _, err = renderObjects(m, &manifestValues{})
 		}
 		if err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: got error %v, want %s", text, err, want)

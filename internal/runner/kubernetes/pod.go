@@ -69,10 +69,10 @@ func (p pod) container() (peer containerStatus) {
 }
 
 const (
-	// completed is the problem of a pod whose supervisor has ended without an error, as all do after the run.
-	completed = "Completed"
-	// failedItself is the problem of a pod that has ended with an error, for no reason that the cluster knows.
-	failedItself = "Error"
+	// problemCompleted is the problem of a pod whose supervisor has ended without an error, as all do after the run.
+	problemCompleted = "Completed"
+	// problemError is the problem of a pod that has ended with an error, for no reason that the cluster knows.
+	problemError = "Error"
 )
 
 // noRights explains a cluster that refuses the pods of servers.
@@ -80,46 +80,46 @@ const noRights = "the cluster rejected the pod: a server needs root and NET_ADMI
 	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
 	"or use --runner docker or netns"
 
-type situation struct {
+type podCondition struct {
 	// problem is a keyword for the problem. It stays the same when text changes, and is empty if
 	// there is no problem.
 	problem, text string
 	ended         bool
 }
 
-func (p pod) situation() situation {
+func (p pod) condition() podCondition {
 	c, status := p.container(), &p.Status
 	switch end := c.State.Terminated; {
 	case p.lacksRights:
-		return situation{text: noRights, ended: true} // no problem to report, because it fails the run
+		return podCondition{text: noRights, ended: true} // no problem to report, because it fails the run
 	case p.refusal != "":
-		return situation{problem: "FailedCreate", text: p.refusal}
+		return podCondition{problem: "FailedCreate", text: p.refusal}
 	case p.deleted || p.Metadata.DeletionTimestamp != "":
-		return situation{"Deleted", explained("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
+		return podCondition{"Deleted", withClusterMessage("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
 	case end != nil:
-		problem := cmp.Or(status.Reason, end.Reason, failedItself)
+		problem := cmp.Or(status.Reason, end.Reason, problemError)
 		text := fmt.Sprintf("pod terminated with exit code %d", end.ExitCode)
 		if c.Name != container {
 			text += " in the init container " + c.Name
 		}
-		if problem != failedItself && problem != completed {
+		if problem != problemError && problem != problemCompleted {
 			text += " (" + problem + ")"
 		}
-		return situation{problem, explained(text, cmp.Or(end.Message, status.Message)), true}
+		return podCondition{problem, withClusterMessage(text, cmp.Or(end.Message, status.Message)), true}
 	case status.Phase == "Failed" || status.Phase == "Succeeded":
 		problem := cmp.Or(status.Reason, status.Phase)
-		return situation{problem, explained("pod terminated: "+problem, status.Message), true}
+		return podCondition{problem, withClusterMessage("pod terminated: "+problem, status.Message), true}
 	}
 	for _, c := range status.Conditions {
 		if c.Type == "PodScheduled" && c.Status == "False" {
-			return situation{problem: c.Reason, text: explained("pod is not scheduled: "+c.Reason, c.Message)}
+			return podCondition{problem: c.Reason, text: withClusterMessage("pod is not scheduled: "+c.Reason, c.Message)}
 		}
 	}
 	if w := c.State.Waiting; c.stuck() {
 		problem := strings.Replace(w.Reason, "ImagePullBackOff", "ErrImagePull", 1) // the cluster alternates between the two
-		return situation{problem: problem, text: explained("container failed to start: "+w.Reason, w.Message)}
+		return podCondition{problem: problem, text: withClusterMessage("container failed to start: "+w.Reason, w.Message)}
 	}
-	return situation{}
+	return podCondition{}
 }
 
 // disruption returns why the cluster removes the pod, such as an eviction, or "".
@@ -134,7 +134,7 @@ func (p pod) disruption() string {
 
 // String describes where the pod runs, or why it does not run.
 func (p pod) String() string {
-	now := p.situation()
+	now := p.condition()
 	switch {
 	case p.Metadata.Name == "":
 		return cmp.Or(p.refusal, "the job has not created its pod yet")
@@ -146,8 +146,8 @@ func (p pod) String() string {
 	return fmt.Sprintf("pod %s is %s on node %s", p.Metadata.Name, p.Status.Phase, p.Spec.NodeName)
 }
 
-// explained appends a message of the cluster to a text, as one line of limited length.
-func explained(text, message string) string {
+// withClusterMessage appends a message of the cluster to a text, as one line of limited length.
+func withClusterMessage(text, message string) string {
 	const limit = 400 // bytes; schedulers write long messages about large clusters
 	message = phrase.CutBytes(strings.Join(strings.Fields(message), " "), limit)
 	if message == "" {

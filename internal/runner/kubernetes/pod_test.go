@@ -18,46 +18,46 @@ func TestSituation(t *testing.T) {
 	}
 	tests := map[string]struct {
 		status string
-		want   situation
+		want   podCondition
 	}{
-		"new":      {``, situation{}},
-		"creating": {peer("Pending", `"waiting":{"reason":"ContainerCreating"}`), situation{}},
-		"running":  {peer("Running", `"running":{}`), situation{}},
+		"new":      {``, podCondition{}},
+		"creating": {peer("Pending", `"waiting":{"reason":"ContainerCreating"}`), podCondition{}},
+		"running":  {peer("Running", `"running":{}`), podCondition{}},
 		"no image": {
 			peer("Pending", `"waiting":{"reason":"ErrImagePull","message":"not\n found"}`),
-			situation{problem: "ErrImagePull", text: "container failed to start: ErrImagePull: not found"},
+			podCondition{problem: "ErrImagePull", text: "container failed to start: ErrImagePull: not found"},
 		},
 		"no image after several attempts": {
 			peer("Pending", `"waiting":{"reason":"ImagePullBackOff","message":"Back-off"}`),
-			situation{problem: "ErrImagePull", text: "container failed to start: ImagePullBackOff: Back-off"},
+			podCondition{problem: "ErrImagePull", text: "container failed to start: ImagePullBackOff: Back-off"},
 		},
 		"no node": {
 			`"phase":"Pending","conditions":[{"type":"Ready","status":"False"},{"type":"PodScheduled","status":"False","reason":"Unschedulable","message":"0/3 nodes"}]`,
-			situation{problem: "Unschedulable", text: "pod is not scheduled: Unschedulable: 0/3 nodes"},
+			podCondition{problem: "Unschedulable", text: "pod is not scheduled: Unschedulable: 0/3 nodes"},
 		},
-		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), situation{"Completed", "pod terminated with exit code 0", true}},
-		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), situation{"Error", "pod terminated with exit code 3", true}},
+		"ended":  {peer("Succeeded", `"terminated":{"exitCode":0,"reason":"Completed"}`), podCondition{"Completed", "pod terminated with exit code 0", true}},
+		"failed": {peer("Failed", `"terminated":{"exitCode":3,"reason":"Error"}`), podCondition{"Error", "pod terminated with exit code 3", true}},
 		"no memory": {
 			peer("Failed", `"terminated":{"exitCode":137,"reason":"OOMKilled"}`),
-			situation{"OOMKilled", "pod terminated with exit code 137 (OOMKilled)", true},
+			podCondition{"OOMKilled", "pod terminated with exit code 137 (OOMKilled)", true},
 		},
 		"evicted": {
 			`"reason":"Evicted","message":"low on memory",` + peer("Failed", `"terminated":{"exitCode":137,"reason":"Error"}`),
-			situation{"Evicted", "pod terminated with exit code 137 (Evicted): low on memory", true},
+			podCondition{"Evicted", "pod terminated with exit code 137 (Evicted): low on memory", true},
 		},
 		"no image of peerlab": {
 			`"initContainerStatuses":[{"name":"supervisor","state":{"waiting":{"reason":"ErrImagePull"}}}],` +
 				peer("Pending", `"waiting":{"reason":"PodInitializing"}`),
-			situation{problem: "ErrImagePull", text: "container failed to start: ErrImagePull"},
+			podCondition{problem: "ErrImagePull", text: "container failed to start: ErrImagePull"},
 		},
 		"init container failed": {
 			`"initContainerStatuses":[{"name":"supervisor","state":{"terminated":{"exitCode":2,"reason":"Error"}}}],` +
 				peer("Failed", `"waiting":{"reason":"PodInitializing"}`),
-			situation{"Error", "pod terminated with exit code 2 in the init container supervisor", true},
+			podCondition{"Error", "pod terminated with exit code 2 in the init container supervisor", true},
 		},
 		"node lost": {
 			`"phase":"Failed","reason":"NodeLost","message":"the node is gone"`,
-			situation{"NodeLost", "pod terminated: NodeLost: the node is gone", true},
+			podCondition{"NodeLost", "pod terminated: NodeLost: the node is gone", true},
 		},
 	}
 	for name, test := range tests {
@@ -65,7 +65,7 @@ func TestSituation(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"status":{`+test.status+`}}`), &p); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
-		if diff := cmp.Diff(test.want, p.situation(), cmp.AllowUnexported(situation{})); diff != "" {
+		if diff := cmp.Diff(test.want, p.condition(), cmp.AllowUnexported(podCondition{})); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", name, diff)
 		}
 	}
@@ -74,7 +74,7 @@ func TestSituation(t *testing.T) {
 // TestExplained checks that long messages are cut between characters.
 func TestExplained(t *testing.T) {
 	t.Parallel()
-	got := explained("text", strings.Repeat("ö\n", 1000))
+	got := withClusterMessage("text", strings.Repeat("ö\n", 1000))
 	if len(got) > 420 || !utf8.ValidString(got) || strings.Contains(got, "\n") || !strings.HasSuffix(got, "…") {
 		t.Errorf("got %d bytes, want one line of at most 420 bytes that ends with …: %q", len(got), got)
 	}

@@ -21,10 +21,10 @@ import (
 
 const (
 	// These limit the time to create the job, to ask about its pods, and to delete it.
-	launchWithin, askWithin, closeWithin = 30 * time.Second, 10 * time.Second, 15 * time.Second
-	// fateWithin is how long to wait until the cluster knows why a supervisor is gone. Kubelets
+	launchTimeout, queryTimeout, deleteTimeout = 30 * time.Second, 10 * time.Second, 15 * time.Second
+	// exitReasonTimeout is how long to wait until the cluster knows why a supervisor is gone. Kubelets
 	// check about once a second.
-	fateWithin = 10 * time.Second
+	exitReasonTimeout = 10 * time.Second
 	// linesShown limits the output about a failed pod.
 	linesShown = 12
 )
@@ -37,18 +37,18 @@ type pods struct {
 
 	stop      context.CancelFunc // stops following the job
 	following sync.WaitGroup
-	// fateKnown returns the time until which Describe waits. All calls share it, so that many
+	// exitReasonDeadline returns the time until which Describe waits. All calls share it, so that many
 	// missing supervisors do not add up.
-	fateKnown func() time.Time
+	exitReasonDeadline func() time.Time
 }
 
 // launch creates a job. It adds a file for each pod, in which that pod finds its name.
-func (r *Runner) launch(ctx context.Context, v *values) (*job, error) {
+func (r *Runner) launch(ctx context.Context, v *manifestValues) (*job, error) {
 	for i, name := range v.Peers {
 		v.Files[strconv.Itoa(i)+".yaml"] = fmt.Appendf(nil, "version: 1\nname: %q\n", name)
 	}
-	late := fmt.Errorf("%w: timed out after %s", errUnreachable, launchWithin)
-	bounded, stop := context.WithTimeoutCause(ctx, launchWithin, late)
+	late := fmt.Errorf("%w: timed out after %s", errUnreachable, launchTimeout)
+	bounded, stop := context.WithTimeoutCause(ctx, launchTimeout, late)
 	defer stop()
 	j, err := createJob(bounded, r.cluster, r.manifest, v)
 	if err != nil && !errors.Is(err, errUnreachable) {
@@ -57,8 +57,8 @@ func (r *Runner) launch(ctx context.Context, v *values) (*job, error) {
 	return j, err
 }
 
-// welcome returns the line that tells the user about a new job.
-func (j *job) welcome(coordinator string) string {
+// announcement returns the line that tells the user about a new job.
+func (j *job) announcement(coordinator string) string {
 	attach := "1 pod attaches"
 	if n := len(j.peers); n != 1 {
 		attach = strconv.Itoa(n) + " pods attach"
@@ -70,14 +70,14 @@ func (p *pods) Open(ctx context.Context, a lab.Plan, ended func(name, why string
 	if p.job, err = p.runner.launch(ctx, p.values(a)); err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintln(p.run.Out, p.job.welcome(a.Coordinator))
+	_, _ = fmt.Fprintln(p.run.Out, p.job.announcement(a.Coordinator))
 	for _, name := range p.run.Suite.Peers {
-		if p.job.apart && !hostname.MatchString(name) {
+		if p.job.jobPerPeer && !hostname.MatchString(name) {
 			const note = " is not the host name of its pod, which may have only lower-case letters, digits and hyphens"
 			p.run.Book.Write(record.Change{Note: name + note})
 		}
 	}
-	p.fateKnown = sync.OnceValue(func() time.Time { return time.Now().Add(fateWithin) })
+	p.exitReasonDeadline = sync.OnceValue(func() time.Time { return time.Now().Add(exitReasonTimeout) })
 	// After an interruption, follow must still report which pods end.
 	follow, stopFollow := context.WithCancel(context.WithoutCancel(ctx))
 	p.stop = stopFollow
@@ -90,10 +90,10 @@ func (p *pods) Open(ctx context.Context, a lab.Plan, ended func(name, why string
 // Describe returns the state of a pod, and the last lines of its output if they are available.
 func (p *pods) Describe(name string) []string {
 	peer := p.job.peer(name)
-	if peer.lastSeen().situation().problem == "" {
+	if peer.lastSeen().condition().problem == "" {
 		select {
 		case <-peer.ended:
-		case <-time.After(time.Until(p.fateKnown())):
+		case <-time.After(time.Until(p.exitReasonDeadline())):
 		}
 	}
 	lines := p.job.describe(peer.lastSeen())
@@ -111,7 +111,7 @@ var notPeerlab = regexp.MustCompile(`exec: "(peer|copy-self)"|exit code (2|127)\
 func (j *job) describe(now pod) []string {
 	var text bytes.Buffer
 	if c := now.container(); c.started() {
-		ctx, stop := context.WithTimeout(context.Background(), askWithin)
+		ctx, stop := context.WithTimeout(context.Background(), queryTimeout)
 		defer stop()
 		// A deleted pod has no log, and not everybody may read logs.
 		_ = j.cluster.run(ctx, nil, &text, "logs", now.Metadata.Name, "--container="+c.Name,
@@ -130,9 +130,9 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 	p.stop()
 	p.following.Wait()
 	if failed {
-		bounded, stop := context.WithTimeout(ctx, askWithin)
+		bounded, stop := context.WithTimeout(ctx, queryTimeout)
 		defer stop()
-		_ = p.job.look(bounded) // follow has reported if the pods cannot be watched
+		_ = p.job.listPods(bounded) // follow has reported if the pods cannot be watched
 		for _, line := range p.job.newProblems() {
 			_, _ = fmt.Fprintf(p.run.Out, "  %s\n", phrase.Clean(line))
 		}
@@ -141,14 +141,14 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 }
 
 // values returns the values for the manifest.
-func (p *pods) values(a lab.Plan) *values {
+func (p *pods) values(a lab.Plan) *manifestValues {
 	of := p.run.Suite
-	files, args := supervised.Launch(p.run, a, folder)
+	files, args := supervised.Launch(p.run, a, secretDir)
 	images := map[string]string{}
 	for _, peer := range phrase.Without(of.Peers, supervised.WithoutImage(of)) {
 		images[peer] = of.Program.Of(peer).Image
 	}
-	return &values{
+	return &manifestValues{
 		images: images,
 		Name:   newName(of.Name), Suite: of.Name, Peers: of.Peers, Image: p.runner.Image, ProgramImage: p.runner.programImage,
 		Server: of.Program.IsServer(), Files: files, Args: args, DeadlineSeconds: int(p.deadline().Seconds()),

@@ -26,16 +26,16 @@ type Search struct {
 	Say func(format string, args ...any)
 }
 
-// searchWithin limits the Job of a search beyond Search.For, in case it is never deleted.
-const searchWithin = 7 * 24 * time.Hour
+// maxSearchTime limits the Job of a search beyond Search.For, in case it is never deleted.
+const maxSearchTime = 7 * 24 * time.Hour
 
 // CheckSearch is like Check, for RunSearch.
 func (r *Runner) CheckSearch(s *lab.Setup) error { return r.check(s, "--pods") }
 
 // RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that are lost.
 func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err error) {
-	v := &values{
-		Name: newName(s.Title), Suite: s.Title, Image: r.Image, Search: true, DeadlineSeconds: int((s.For + searchWithin).Seconds()),
+	v := &manifestValues{
+		Name: newName(s.Title), Suite: s.Title, Image: r.Image, Search: true, DeadlineSeconds: int((s.For + maxSearchTime).Seconds()),
 	}
 	for n := range s.Shards {
 		v.Peers = append(v.Peers, fmt.Sprint("shard-", n+1))
@@ -47,12 +47,12 @@ func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err
 		return err
 	}
 	addr := r.Reach(bound, true)
-	v.Files, v.Args = workers.Launch(addr, folder)
+	v.Files, v.Args = workers.Launch(addr, secretDir)
 	j, err := r.launch(ctx, v)
 	if err != nil {
 		return err
 	}
-	s.Say("%s", j.welcome(addr))
+	s.Say("%s", j.announcement(addr))
 	stop := j.followShards(ctx, workers, s.Say)
 	missing, err := workers.Wait(r.Timeout)
 	stop()
@@ -72,7 +72,7 @@ func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say
 	var following sync.WaitGroup
 	following.Go(func() {
 		j.follow(ctx, func(line string) { say("%s", phrase.Clean(line)) }, func(name, why string) {
-			if j.peer(name).lastSeen().situation().problem == failedItself && !workers.Attached() {
+			if j.peer(name).lastSeen().condition().problem == problemError && !workers.Attached() {
 				workers.Fail(j.explain(fmt.Errorf("%s exited before it attached: %s", name, why), name))
 			}
 		})

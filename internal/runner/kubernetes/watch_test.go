@@ -36,7 +36,7 @@ func refreshUntil(t *testing.T, j *job, w *watch, problem string) {
 		if _, err := j.refresh(t.Context(), w); err != nil {
 			t.Error(err)
 		}
-		if got := j.peer("bob").lastSeen().situation().problem; got != problem {
+		if got := j.peer("bob").lastSeen().condition().problem; got != problem {
 			return fmt.Errorf("bob has the problem %q, want %q", got, problem)
 		}
 		return nil
@@ -50,7 +50,7 @@ func TestWatchReplacesLists(t *testing.T) {
 		refreshUntil(t, j, w, problem)
 		answer(t, j.cluster, "get pods.err", "the pods were listed")
 		refreshUntil(t, j, w, problem)
-		if got := j.awaited(); !slices.Equal(got, []string{"peerlab-first-0"}) {
+		if got := j.livePodNames(); !slices.Equal(got, []string{"peerlab-first-0"}) {
 			t.Errorf("%s: got the running pods %q, want only the first", kind, got)
 		}
 	}
@@ -77,10 +77,10 @@ func TestWatchEnds(t *testing.T) {
 		first := j.watch(t.Context())
 		first.running.Wait()
 		first.began = time.Now()
-		if next, err := j.refresh(t.Context(), first); next != first || err != nil || !j.peer("bob").lastSeen().situation().ended {
+		if next, err := j.refresh(t.Context(), first); next != first || err != nil || !j.peer("bob").lastSeen().condition().ended {
 			t.Errorf("%s: got error %v and %v, want the failure of bob from a list", file, err, j.peer("bob").lastSeen())
 		}
-		first.began = first.began.Add(-watchEvery)
+		first.began = first.began.Add(-minWatchInterval)
 		next, _ := j.refresh(t.Context(), first)
 		if next.close(); next == first {
 			t.Errorf("%s: got no new watch", file)

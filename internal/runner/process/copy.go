@@ -11,9 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// fill makes dir the new folder of a peer, with its copies of files next to the suite.
-func (all *Machines) fill(name, dir string) error {
-	if err := all.folder.empty(dir); err != nil {
+// resetPeerDir makes dir the new folder of a peer, with its copies of files next to the suite.
+func (all *Machines) resetPeerDir(name, dir string) error {
+	if err := all.runDir.makeEmpty(dir); err != nil {
 		return err
 	}
 	for _, e := range all.job.Suite.CopiesOf(name) {

@@ -18,11 +18,11 @@ type loopback struct {
 	ip    string
 	moves bool
 
-	mu     sync.Mutex
-	places map[crew.Address]crew.Addresses // guarded by mu
-	at     map[string]crew.Address         // guarded by mu; of each peer
-	start  int                             // where the search for ports begins
-	tried  int                             // guarded by mu; the number of ports that it has passed
+	mu        sync.Mutex
+	addresses map[crew.Address]crew.Addresses // guarded by mu
+	current   map[string]crew.Address         // guarded by mu; of each peer
+	start     int                             // where the search for ports begins
+	tried     int                             // guarded by mu; the number of ports that it has passed
 }
 
 // The ports of peers are below those that systems give to sockets with port 0, so that no connection
@@ -36,7 +36,7 @@ const maxPeers = 20_000
 func newLoopback(peers []string, moves bool) (*loopback, error) {
 	l := &loopback{
 		ip: network.Loopback(), moves: moves, start: rand.N(portCount),
-		places: map[crew.Address]crew.Addresses{}, at: map[string]crew.Address{},
+		addresses: map[crew.Address]crew.Addresses{}, current: map[string]crew.Address{},
 	}
 	for _, name := range peers {
 		if err := l.Move(name, crew.Address{Peer: name}); err != nil {
@@ -50,7 +50,7 @@ func newLoopback(peers []string, moves bool) (*loopback, error) {
 func (l *loopback) Move(name string, to crew.Address) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if _, known := l.places[to]; !known {
+	if _, known := l.addresses[to]; !known {
 		place, gossip := crew.Addresses{Host: l.ip}, 0
 		if place.Port, err = l.freePort(); err == nil && l.moves { // so that a member can inherit that one, too
 			gossip, err = l.freePort()
@@ -59,9 +59,9 @@ func (l *loopback) Move(name string, to crew.Address) (err error) {
 		if err != nil {
 			return err
 		}
-		l.places[to] = place
+		l.addresses[to] = place
 	}
-	l.at[name] = to
+	l.current[name] = to
 	return nil
 }
 
@@ -93,7 +93,7 @@ func (l *loopback) isFree(port int) bool {
 func (l *loopback) Addresses(name string) crew.Addresses {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.places[l.at[name]]
+	return l.addresses[l.current[name]]
 }
 
 func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cmd, nil }

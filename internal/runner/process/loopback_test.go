@@ -22,7 +22,7 @@ func TestNameOfAPeerReachesThatPeer(t *testing.T) {
 		}
 		t.Cleanup(func() { _ = server.Close() })
 		port := int(netip.MustParseAddrPort(server.Addr().String()).Port())
-		l.places[l.at[name]] = crew.Addresses{Host: l.ip, Port: port}
+		l.addresses[l.current[name]] = crew.Addresses{Host: l.ip, Port: port}
 	}
 	conn, err := l.Dial(t.Context(), "alice", fmt.Sprint("bob:", l.port("alice")))
 	if err != nil {

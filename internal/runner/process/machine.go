@@ -43,12 +43,12 @@ type Machines struct {
 	processes sync.WaitGroup
 
 	// Open sets these fields.
-	folder *runFolder
-	suites string                     // the folder of the suite
-	built  map[string]string          // the programs that were built, by the path of their source
-	spare  map[string]*proctree.Spare // the keepers for the clients of each peer
-	data   sync.Map                   // the folder of each peer, as a string
-	disks  disk.Disks                 // used only if the suite breaks disks
+	runDir   *runDir
+	suiteDir string                     // the folder of the suite
+	built    map[string]string          // the programs that were built, by the path of their source
+	spare    map[string]*proctree.Spare // the keepers for the clients of each peer
+	data     sync.Map                   // the folder of each peer, as a string
+	disks    disk.Disks                 // used only if the suite breaks disks
 }
 
 // NewMachines returns the machines of a run.
@@ -64,16 +64,16 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	if all.job.Verbose {
 		_, _ = fmt.Fprintf(all.job.Out, "coordinator listens on %s\n", p.Bound)
 	}
-	if all.suites, err = filepath.Abs(filepath.Dir(all.job.Suite.File)); err != nil {
+	if all.suiteDir, err = filepath.Abs(filepath.Dir(all.job.Suite.File)); err != nil {
 		return fmt.Errorf("the suite's directory: %w", err)
 	}
 	programs := all.job.Suite.Programs()
-	if all.folder, err = newRunFolder(len(programs) > 0); err != nil {
+	if all.runDir, err = newRunDir(len(programs) > 0); err != nil {
 		return err
 	}
 	for _, name := range all.job.Suite.Peers {
 		all.spare[name] = &proctree.Spare{}
-		err = cmp.Or(err, all.makeFolder(name, len(programs) > 0))
+		err = cmp.Or(err, all.makePeerDir(name, len(programs) > 0))
 	}
 	if err == nil {
 		err = all.build(ctx, programs)
@@ -85,9 +85,9 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	return nil
 }
 
-// makeFolder makes the folder of a peer. If programs work in it, a disk must have a real path.
-func (all *Machines) makeFolder(name string, working bool) (err error) {
-	dir := all.folder.of(name, "data")
+// makePeerDir makes the folder of a peer. If programs work in it, a disk must have a real path.
+func (all *Machines) makePeerDir(name string, working bool) (err error) {
+	dir := all.runDir.peerPath(name, "data")
 	switch {
 	case !slices.Contains(all.job.Suite.Needs, suite.CanDisk):
 	case working:
@@ -98,7 +98,7 @@ func (all *Machines) makeFolder(name string, working bool) (err error) {
 		dir = all.disks.Dir(name, dir)
 	}
 	all.data.Store(name, dir)
-	return all.fill(name, dir)
+	return all.resetPeerDir(name, dir)
 }
 
 // Close kills the processes that are left, and deletes the files of the peers.
@@ -108,7 +108,7 @@ func (all *Machines) Close(context.Context, bool) error {
 	for _, spare := range all.spare {
 		spare.Close()
 	}
-	return errors.Join(all.disks.Close(), all.folder.close())
+	return errors.Join(all.disks.Close(), all.runDir.close())
 }
 
 // Machine returns the machine of a peer.
@@ -129,7 +129,7 @@ func (m *machine) dir() string {
 
 func (m *machine) Addresses() crew.Addresses {
 	at := m.network.Addresses(m.name)
-	at.Dir, at.Memory, at.Logs = m.dir(), m.folder.of(m.name, "memory"), m.suites
+	at.Dir, at.Memory, at.Logs = m.dir(), m.runDir.peerPath(m.name, "memory"), m.suiteDir
 	at.Local = true
 	return at
 }
@@ -178,5 +178,5 @@ func (m *machine) Wipe() error {
 	if slices.Contains(m.job.Suite.Needs, suite.CanDisk) {
 		_ = m.disks.Set(m.name, "ok") // fails if the disk is an ordinary one
 	}
-	return errors.Join(m.fill(m.name, m.dir()), os.RemoveAll(m.folder.of(m.name, "memory")))
+	return errors.Join(m.resetPeerDir(m.name, m.dir()), os.RemoveAll(m.runDir.peerPath(m.name, "memory")))
 }

@@ -45,7 +45,7 @@ func (all *Machines) build(ctx context.Context, programs []string) error {
 		if runtime.GOOS == "windows" {
 			name += ".exe"
 		}
-		file := all.folder.of(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
+		file := all.runDir.peerPath(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
 		if err := runner.Build(ctx, all.job, path, gobuild.Target{}, file); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ var Can = []suite.Ability{
 }
 
 // Runner runs all peers on the loopback address.
-type Runner struct{ runner.Plain }
+type Runner struct{ runner.Defaults }
 
 // About describes the runner.
 func (Runner) About() suite.Runner {
@@ -59,7 +59,7 @@ func (Runner) Run(ctx context.Context, j *lab.Job) error {
 		if err := network.Move(name, crew.Address{Peer: name}); err != nil {
 			return err
 		}
-		return machines.makeFolder(name, len(j.Suite.Programs()) > 0)
+		return machines.makePeerDir(name, len(j.Suite.Programs()) > 0)
 	}
 	return lab.Lab{Runner: "process", Machines: machines, Grow: grow, Clocks: crew.SharedClock}.Run(ctx, j)
 }

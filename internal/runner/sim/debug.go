@@ -61,8 +61,8 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 		mode = []string{"--headless", "--listen", d.Listen}
 	}
 	cmd.Path, cmd.Args = dlv, slices.Concat([]string{dlv, "exec"}, mode, []string{worker, "--"}, cmd.Args[1:])
-	cmd.Env = append(cmd.Environ(), sameZone, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
-	cmd.Env = append(cmd.Env, sameExecutable(), seeded.DateEnv(spec.Date))
+	cmd.Env = append(cmd.Environ(), utcEnv, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
+	cmd.Env = append(cmd.Env, executableEnv(), seeded.DateEnv(spec.Date))
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	if spec.Engine != sim.NativeMachines {
 		return cmd, nil

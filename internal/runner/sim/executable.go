@@ -30,7 +30,7 @@ func findExecutable(name, near string) (*executable, error) {
 	for next, depth := &first, 0; name != ""; depth++ {
 		file, err := proctree.Locate(name)
 		if err == nil {
-			file, err = behindShim(file, near)
+			file, err = resolveShim(file, near)
 		}
 		switch {
 		case err != nil && first != nil:
@@ -49,9 +49,9 @@ func findExecutable(name, near string) (*executable, error) {
 	return first, nil
 }
 
-// behindShim returns the program that a script such as ~/.pyenv/shims/python3 would start in a folder. The script
+// resolveShim returns the program that a script such as ~/.pyenv/shims/python3 would start in a folder. The script
 // itself reads the user's settings, and takes hundreds of processes. Any other file is returned as it is.
-func behindShim(file, dir string) (string, error) {
+func resolveShim(file, dir string) (string, error) {
 	root := filepath.Dir(filepath.Dir(file))
 	manager := strings.TrimPrefix(filepath.Base(root), ".")
 	if filepath.Base(filepath.Dir(file)) != "shims" || !slices.Contains(versionManagers, manager) {

@@ -58,7 +58,7 @@ func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool
 			return nil, err
 		}
 		if worker != nil {
-			cmd.Path, cmd.Env = worker.File, append(cmd.Environ(), sameZone, sameExecutable())
+			cmd.Path, cmd.Env = worker.File, append(cmd.Environ(), utcEnv, executableEnv())
 		}
 		cmd.Env = append(cmd.Environ(), raceOptions())
 		return cmd, nil
@@ -68,14 +68,14 @@ func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool
 	return pool
 }
 
-// sameExecutable returns the variable with which a worker finds the files beside this program.
-func sameExecutable() string {
+// executableEnv returns the variable with which a worker finds the files beside this program.
+func executableEnv() string {
 	path, _ := os.Executable() // after an error, the worker uses its own
 	return seeded.ExecutableVariable + "=" + path
 }
 
-// sameZone lets a seed give the same run in each time zone.
-const sameZone = "TZ=UTC"
+// utcEnv lets a seed give the same run in each time zone.
+const utcEnv = "TZ=UTC"
 
 // raceOptions returns the variable that makes a worker exit at its first data race.
 func raceOptions() string {

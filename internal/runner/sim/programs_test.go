@@ -30,7 +30,7 @@ func moved(t *testing.T, file, header string) *sim.Spec {
 		t.Fatal(err)
 	}
 	spec := &sim.Spec{}
-	new(Simulator).move(spec, of)
+	new(Simulator).mapPaths(spec, of)
 	return spec
 }
 

@@ -36,7 +36,7 @@ func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
 	spec := &sim.Spec{Engine: s.EngineFor(of)}
-	s.move(spec, of)
+	s.mapPaths(spec, of)
 	programs.Write([]byte(spec.Unmodified.Layout()))
 	own, err := s.ownFile(spec)
 	errs := []error{err, addFile(programs, own)}

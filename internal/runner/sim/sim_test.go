@@ -22,7 +22,7 @@ func TestWarnsOnceOfUnknownGo(t *testing.T) {
 		section := fmt.Sprintf("\x09producers\x01\x08language\x01\x02Go%c%s", len(release), release)
 		module := fmt.Appendf(nil, "\x00asm\x01\x00\x00\x00\x00%c%s", len(section), section)
 		file := testfile.Temp(t, "guest.wasm", module)
-		s.hold(setup, &guest.Guest{File: file})
+		s.retainGuest(setup, &guest.Guest{File: file})
 	}
 	if len(said) != 1 || !strings.Contains(said[0], "go1.99.0") {
 		t.Errorf("got %q, want one warning about go1.99.0", said)

@@ -103,7 +103,7 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 	if err != nil {
 		return workers{}, err
 	}
-	s.hold(setup, g)
+	s.retainGuest(setup, g)
 	pool := machinePool(g, setup.Itself)
 	if s.inTest() && !key.native {
 		pool.LoopAfter = loopAfterInTest
@@ -123,9 +123,9 @@ func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error))
 	})
 }
 
-// hold keeps a guest in the cache until Close. It warns of the first guest that is from an unknown version
+// retainGuest keeps a guest in the cache until Close. It warns of the first guest that is from an unknown version
 // of Go, or whose coverage would be lost.
-func (s *Simulator) hold(setup *lab.Setup, g *guest.Guest) {
+func (s *Simulator) retainGuest(setup *lab.Setup, g *guest.Guest) {
 	s.held = append(s.held, g)
 	warning := ""
 	if b := gobuild.ReadBinary(g.File); b == nil {

@@ -17,18 +17,18 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// answerWithin is how long a supervisor may take to answer, before it counts as lost.
-const answerWithin = time.Minute
+// callTimeout is how long a supervisor may take to answer, before it counts as lost.
+const callTimeout = time.Minute
 
-var errLost = errors.New("its supervisor is lost")
+var errSupervisorLost = errors.New("its supervisor is lost")
 
-// reason returns the error of a call in plain words.
-func reason(err error) error {
+// callError returns the error of a call in plain words.
+func callError(err error) error {
 	switch s := status.Convert(err); s.Code() {
 	case codes.OK:
 		return nil
 	case codes.Unavailable:
-		return errLost
+		return errSupervisorLost
 	default:
 		return errors.New(phrase.Clean(s.Message()))
 	}
@@ -55,7 +55,7 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	if err := m.attach(first.GetHello(), conn, near); err != nil {
 		return err
 	}
-	defer m.leave()
+	defer m.detach()
 	defer context.AfterFunc(all.run, m.disconnect)()
 	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
 	conn.Connect()
@@ -69,7 +69,7 @@ func clientOf(conn net.Conn) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///supervisor",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
 		grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) { return conn, nil }),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: answerWithin}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: callTimeout}),
 		grpc.WithIdleTimeout(0), // there is no second connection
 	)
 }
@@ -92,8 +92,8 @@ func (m *machine) attach(hello *supervisorv1.Hello, conn *grpc.ClientConn, pipe 
 	return nil
 }
 
-// leave makes room for another supervisor, unless the run has begun.
-func (m *machine) leave() {
+// detach makes room for another supervisor, unless the run has begun.
+func (m *machine) detach() {
 	m.all.mu.Lock()
 	defer m.all.mu.Unlock()
 	if !m.all.begun {

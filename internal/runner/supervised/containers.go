@@ -48,9 +48,9 @@ func (*Containers) Find(of *suite.Suite, path string) error {
 	return runner.Find(of, path)
 }
 
-// Protect gives a run its own CA, and a token unless the user has set one. With --insecure, it does
+// EnsureCredentials gives a run its own CA, and a token unless the user has set one. With --insecure, it does
 // nothing. hosts are the names and addresses at which peers reach the coordinator's machine.
-func Protect(s *lab.Setup, hosts ...string) (err error) {
+func EnsureCredentials(s *lab.Setup, hosts ...string) (err error) {
 	secrets := &s.Secrets
 	switch {
 	case secrets.CertFile != "" || secrets.CAFile != "" || secrets.CAKeyFile != "":
@@ -68,14 +68,14 @@ func Protect(s *lab.Setup, hosts ...string) (err error) {
 	return nil
 }
 
-// attachWithin is how long a supervisor waits until the network of its container works.
-const attachWithin = time.Minute
+// attachTimeout is how long a supervisor waits until the network of its container works.
+const attachTimeout = time.Minute
 
 // Launch returns the secrets of a run, as files for a folder in each container, and the flags of
 // "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
 func Launch(j *lab.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(j.Setup, folder)
-	return files, append(p.SharedArgs(secrets, attachWithin), "--supervise")
+	return files, append(p.SharedArgs(secrets, attachTimeout), "--supervise")
 }
 
 // secretFiles returns the secrets of a run as files, and their paths in a folder.

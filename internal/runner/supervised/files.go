@@ -23,32 +23,32 @@ func isSent(of *suite.Suite, program string) bool {
 	return runner.IsSource(of, program) || runner.IsNear(of, program)
 }
 
-// files sends the programs and files of a suite to machines. It is safe for concurrent use.
-type files struct {
-	list []file
+// fileSender sends the programs and fileSender of a suite to machines. It is safe for concurrent use.
+type fileSender struct {
+	list []suiteFile
 
 	mu       sync.Mutex
-	contents map[[2]string]content // guarded by mu; by path, and for Go source by system
+	contents map[[2]string]fileContent // guarded by mu; by path, and for Go source by system
 }
 
-// file is a program, another file or a folder of a suite.
-type file struct {
+// suiteFile is a program, another suiteFile or a folder of a suite.
+type suiteFile struct {
 	path, name      string // on this computer, and relative to the supervisor's folder for files
 	program, source bool
 }
 
-type content struct {
+type fileContent struct {
 	data []byte
 	err  error
 }
 
 // newFiles gives the files of each folder a folder of their own on machines.
-func newFiles(of *suite.Suite) *files {
-	all := &files{contents: map[[2]string]content{}}
+func newFiles(of *suite.Suite) *fileSender {
+	all := &fileSender{contents: map[[2]string]fileContent{}}
 	var folders []string
 	for _, f := range of.Files() {
 		for _, local := range f.Paths {
-			listed := slices.ContainsFunc(all.list, func(o file) bool { return o.path == local })
+			listed := slices.ContainsFunc(all.list, func(o suiteFile) bool { return o.path == local })
 			if listed || f.Program && !isSent(of, local) {
 				continue
 			}
@@ -57,14 +57,14 @@ func newFiles(of *suite.Suite) *files {
 				folders = append(folders, filepath.Dir(whole))
 			}
 			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
-			all.list = append(all.list, file{local, name, f.Program, f.Program && runner.IsSource(of, local)})
+			all.list = append(all.list, suiteFile{local, name, f.Program, f.Program && runner.IsSource(of, local)})
 		}
 	}
 	return all
 }
 
 // send sends all files to a machine, unless its supervisor takes none.
-func (all *files) send(ctx context.Context, m *machine) error {
+func (all *fileSender) send(ctx context.Context, m *machine) error {
 	if m.hello.GetRestricted() {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (all *files) send(ctx context.Context, m *machine) error {
 }
 
 // entries returns the file itself, and all that a folder has. A program gets the supervisor's default mode.
-func (f file) entries() ([]suite.Entry, error) {
+func (f suiteFile) entries() ([]suite.Entry, error) {
 	if f.program {
 		return []suite.Entry{{Name: f.name, From: f.path}}, nil
 	}
@@ -102,7 +102,7 @@ func (f file) entries() ([]suite.Entry, error) {
 }
 
 // sendCopies fills the empty folder of a peer, unless its supervisor takes no copies.
-func (all *files) sendCopies(ctx context.Context, m *machine) error {
+func (all *fileSender) sendCopies(ctx context.Context, m *machine) error {
 	if !m.hello.GetTakesCopies() {
 		return nil
 	}
@@ -129,11 +129,11 @@ func (m *machine) noteMissingCopies() {
 }
 
 // put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.
-func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
+func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
 	const most = 1 << 20 // below gRPC's limit for a message
 	var data []byte
 	if !e.Mode.IsDir() {
-		if data, err = all.read(ctx, file{path: e.From, source: source}, m); err != nil {
+		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
 			return err
 		}
 	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the folder
@@ -147,14 +147,14 @@ func (all *files) put(ctx context.Context, m *machine, e suite.Entry, source, fo
 			request.Mode = uint32(e.Mode.Perm())
 		}
 		if _, err := m.client.PutFile(ctx, request); err != nil {
-			return fmt.Errorf("send %s: %w", e.From, reason(err))
+			return fmt.Errorf("send %s: %w", e.From, callError(err))
 		}
 	}
 	return nil
 }
 
 // read returns the content of a file for a machine. Go source is built once for each system.
-func (all *files) read(ctx context.Context, f file, m *machine) ([]byte, error) {
+func (all *fileSender) read(ctx context.Context, f suiteFile, m *machine) ([]byte, error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	key := [2]string{f.path}

@@ -50,15 +50,15 @@ func (m *machine) Addresses() crew.Addresses {
 }
 
 func (m *machine) Wipe() error {
-	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
+	ctx, stop := context.WithTimeout(m.all.run, callTimeout)
 	defer stop()
 	answer, err := m.client.Wipe(ctx, &supervisorv1.WipeRequest{})
 	if err != nil {
-		return reason(err)
+		return callError(err)
 	}
 	if m.all.images != nil && !answer.GetWhole() { // only the runners of containers have images
 		const why = "was not wiped outside $DIR: the supervisor is an older peerlab, or is not PID 1 in its container"
-		if m.image() != nil || m.all.kernel && m.hello.GetHostname() == "" {
+		if m.image() != nil || m.all.kernelFaults && m.hello.GetHostname() == "" {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
 		m.all.job.Book.Write(record.Change{Gap: new(record.Unapplied.At([]string{m.name}, "%s %s", m.name, why).About("wipe"))})
@@ -70,13 +70,13 @@ func (m *machine) Unplug() error { return m.setPlug(true) }
 func (m *machine) PlugIn() error { return m.setPlug(false) }
 
 func (m *machine) setPlug(unplugged bool) error {
-	ctx, stop := context.WithTimeout(m.all.run, answerWithin)
+	ctx, stop := context.WithTimeout(m.all.run, callTimeout)
 	defer stop()
 	_, err := m.client.SetPlug(ctx, &supervisorv1.SetPlugRequest{Unplugged: unplugged})
 	if status.Code(err) == codes.Unimplemented {
 		return errors.New("its supervisor is an older peerlab, which does not support silent kills; upgrade it")
 	}
-	return reason(err)
+	return callError(err)
 }
 
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
@@ -103,9 +103,9 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 // dialError words a failure as package net does.
 func dialError(addr string, err error) error {
 	if status.Code(err) == codes.PermissionDenied {
-		return fmt.Errorf("%w: %w", crew.ErrNotRun, reason(err))
+		return fmt.Errorf("%w: %w", crew.ErrNotRun, callError(err))
 	}
-	failed := &net.OpError{Op: "dial", Net: "tcp", Err: reason(err)}
+	failed := &net.OpError{Op: "dial", Net: "tcp", Err: callError(err)}
 	if to, err := netip.ParseAddrPort(addr); err == nil {
 		failed.Addr = net.TCPAddrFromAddrPort(to)
 	}

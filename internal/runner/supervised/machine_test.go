@@ -245,7 +245,7 @@ func TestLostSupervisor(t *testing.T) {
 		t.Fatal(err)
 	}
 	end()
-	if <-p.Done(); p.Status() != errLost.Error() || !slices.Equal(p.Tail(9), []string{"gone", "last"}) {
+	if <-p.Done(); p.Status() != errSupervisorLost.Error() || !slices.Equal(p.Tail(9), []string{"gone", "last"}) {
 		t.Errorf("got the status %q and the lines %q", p.Status(), p.Tail(9))
 	}
 	if saved, err := os.ReadFile(filepath.Join(all.job.Logs, "alice.log")); string(saved) != "last" {
@@ -256,7 +256,7 @@ func TestLostSupervisor(t *testing.T) {
 func TestPlaceEndsEarly(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "")
-	all.ended("alice", "no memory")
+	all.onExit("alice", "no memory")
 	err := all.await(t.Context())
 	if f, ok := errors.AsType[*record.Verdict](err); !ok || f.Summary != "alice exited before it attached: no memory" || f.Details[0] != "alice | gone" {
 		t.Errorf("got %#v", err)
@@ -266,7 +266,7 @@ func TestPlaceEndsEarly(t *testing.T) {
 func TestProgramNextToSuiteWithAbsolutePath(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "program ./note.txt\nready /bin/true")
-	sent := phrase.Each(newFiles(all.job.Suite).list, func(f file) string { return f.name })
+	sent := phrase.Each(newFiles(all.job.Suite).list, func(f suiteFile) string { return f.name })
 	if want := []string{"1/note.txt"}; !slices.Equal(sent, want) {
 		t.Errorf("got the files %q, want %q", sent, want)
 	}
@@ -280,9 +280,9 @@ func TestSupervisorReturnsBeforeTheRun(t *testing.T) {
 	if err := m.attach(hello, nil, pipe); err != nil {
 		t.Fatal(err)
 	}
-	m.leave()
+	m.detach()
 	supervise(t.Context(), t, all, false)
-	if m.leave(); m.attach(hello, nil, pipe) == nil {
+	if m.detach(); m.attach(hello, nil, pipe) == nil {
 		t.Error("a supervisor was replaced after the run had begun")
 	}
 }
@@ -325,7 +325,7 @@ func TestSharedAddressBelongsToNoPeer(t *testing.T) {
 		"alice": {hello: &supervisorv1.Hello{OtherHosts: []string{"fe80::1", "fe80::a"}}},
 		"bob":   {hello: &supervisorv1.Hello{OtherHosts: []string{"fe80::1"}}},
 	}
-	if got := all.peers().GetOtherHosts(); len(got) != 1 || got["fe80::a"] != "alice" {
+	if got := all.sharedPeersRequest().GetOtherHosts(); len(got) != 1 || got["fe80::a"] != "alice" {
 		t.Errorf("got the further addresses %v, want only fe80::a of alice", got)
 	}
 }
@@ -334,7 +334,7 @@ func TestWipeOfAContainerMustBeWhole(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "")
 	m := supervise(t.Context(), t, all, false) // it takes no snapshot, like an older peerlab
-	all.images, all.kernel = map[string]lab.Image{}, true
+	all.images, all.kernelFaults = map[string]lab.Image{}, true
 	if err := m.Wipe(); err == nil || !strings.Contains(err.Error(), "alice was not wiped") {
 		t.Errorf("got error %v, want one about the files that stay", err)
 	}
@@ -356,7 +356,7 @@ func TestLackOfRights(t *testing.T) {
 func TestLinksNeedTheKernel(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "link alice up 1MB/s latency 10ms")
-	all.kernel = true
+	all.kernelFaults = true
 	all.byName["alice"].prepared = &supervisorv1.SetPeersResponse{Lacks: map[string]string{"latency": "no netem"}}
 	if err, want := all.makeLinks(t.Context()), "configure link latency: no netem"; err == nil || err.Error() != want {
 		t.Errorf("got %v, want %q", err, want)

@@ -19,12 +19,12 @@ import (
 
 // prepare gives each machine the addresses of all, the settings of its image, and the files of the suite.
 func (all *machines) prepare(ctx context.Context) error {
-	shared := all.peers()
+	shared := all.sharedPeersRequest()
 	return all.each(func(m *machine) (err error) {
 		request := proto.CloneOf(shared)
 		request.Image = m.image()
 		if m.prepared, err = m.client.SetPeers(ctx, request); err != nil {
-			return reason(err)
+			return callError(err)
 		}
 		if request.GetImage() != nil && !m.prepared.GetRunsImage() {
 			return errors.New(`its supervisor is an older peerlab, which does not support "image"; upgrade it`)
@@ -48,7 +48,7 @@ func (all *machines) prepare(ctx context.Context) error {
 // makeLinks lets the kernels of the prepared machines make the links of the suite.
 func (all *machines) makeLinks(ctx context.Context) error {
 	links := all.job.Suite.Links
-	if !all.kernel || links.Empty() {
+	if !all.kernelFaults || links.Empty() {
 		return nil
 	}
 	for _, kind := range links.Kinds() {
@@ -62,16 +62,16 @@ func (all *machines) makeLinks(ctx context.Context) error {
 	return nil
 }
 
-// peers returns the part of the request that is the same for all machines.
-func (all *machines) peers() *supervisorv1.SetPeersRequest {
+// sharedPeersRequest returns the part of the request that is the same for all machines.
+func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 	r := &supervisorv1.SetPeersRequest{
 		Peers: map[string]string{}, OtherHosts: map[string]string{}, Hostnames: map[string]string{},
-		Kernel: all.kernel, WillWipe: all.job.Suite.Renews,
+		Kernel: all.kernelFaults, WillWipe: all.job.Suite.Renews,
 	}
 	if all.job.Suite.Program.UsesBootstrap() {
 		r.Bootstrap = all.bootstrap
 	}
-	if links := all.job.Suite.Links; all.kernel && !links.Empty() {
+	if links := all.job.Suite.Links; all.kernelFaults && !links.Empty() {
 		text, _ := json.Marshal(links) // cannot fail
 		r.Links = string(text)
 	}
@@ -116,7 +116,7 @@ func (all *machines) lacks(kind network.FaultKind) error {
 		if suite.AbilityFor(kind) == suite.CanDelay {
 			why = cmp.Or(why, answer.GetCannotDelay())
 		}
-		if all.kernel && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
+		if all.kernelFaults && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
 			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; upgrade it"
 		}
 		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe

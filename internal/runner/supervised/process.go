@@ -52,25 +52,25 @@ func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err
 	defer context.AfterFunc(ctx, end)() // ctx limits only the start
 	stream, err := m.client.Exec(running)
 	if err != nil {
-		return nil, reason(err)
+		return nil, callError(err)
 	}
-	stdin := &input{stream: stream}
+	stdin := &remoteStdin{stream: stream}
 	stdin.mu.Lock() // input must follow the start
 	if c.Connect != nil {
 		c.Stdout = c.Connect(stdin)
 	}
 	_ = stream.Send(&supervisorv1.ExecRequest{Start: &supervisorv1.Start{ // Recv returns the reason of a failure
-		File: m.moved(c.File), Args: phrase.Each(c.Args, m.moved), Env: phrase.Each(c.Env, m.moved), Role: roles[c.Role],
+		File: m.remotePath(c.File), Args: phrase.Each(c.Args, m.remotePath), Env: phrase.Each(c.Env, m.remotePath), Role: roles[c.Role],
 		Input: c.Connect != nil, Output: c.Stdout != nil,
 	}})
 	stdin.mu.Unlock()
 	first, err := stream.Recv()
 	if err != nil {
-		return nil, reason(err)
+		return nil, callError(err)
 	}
 	p := &process{Output: log, machine: m, id: first.GetId(), done: make(chan struct{})}
 	m.all.streams.Go(func() {
-		p.status = follow(stream, c.Stdout, io.MultiWriter(log, cmp.Or(c.Stderr, io.Discard)))
+		p.status = forwardOutput(stream, c.Stdout, io.MultiWriter(log, cmp.Or(c.Stderr, io.Discard)))
 		end()
 		log.Close()
 		close(p.done)
@@ -78,20 +78,20 @@ func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err
 	return p, nil
 }
 
-// moved returns a word with the path on the machine, if the word or its part after "=" is a file of the suite.
-func (m *machine) moved(word string) string {
+// remotePath returns a word with the path on the machine, if the word or its part after "=" is a file of the suite.
+func (m *machine) remotePath(word string) string {
 	if name, path, _ := strings.Cut(word, "="); m.paths[path] != "" {
 		return name + "=" + m.paths[path]
 	}
 	return cmp.Or(m.paths[word], word)
 }
 
-// follow passes on the output of a process, and returns its status.
-func follow(stream supervisorv1.MachineService_ExecClient, stdout, log io.Writer) string {
+// forwardOutput passes on the output of a process, and returns its status.
+func forwardOutput(stream supervisorv1.MachineService_ExecClient, stdout, log io.Writer) string {
 	for {
 		r, err := stream.Recv()
 		if err != nil {
-			return errLost.Error()
+			return errSupervisorLost.Error()
 		}
 		switch what := r.GetWhat().(type) {
 		case *supervisorv1.ExecResponse_Status:
@@ -104,13 +104,13 @@ func follow(stream supervisorv1.MachineService_ExecClient, stdout, log io.Writer
 	}
 }
 
-// input is the standard input of a process.
-type input struct {
+// remoteStdin is the standard remoteStdin of a process.
+type remoteStdin struct {
 	mu     sync.Mutex // held while a request is sent
 	stream supervisorv1.MachineService_ExecClient
 }
 
-func (in *input) Write(b []byte) (int, error) {
+func (in *remoteStdin) Write(b []byte) (int, error) {
 	const most = 1 << 20 // below gRPC's limit for a message
 	in.mu.Lock()
 	defer in.mu.Unlock()
@@ -123,7 +123,7 @@ func (in *input) Write(b []byte) (int, error) {
 }
 
 // Close does nothing while a write waits for the process. That write fails when the process ends.
-func (in *input) Close() error {
+func (in *remoteStdin) Close() error {
 	if !in.mu.TryLock() {
 		return nil
 	}
@@ -145,7 +145,7 @@ func (p *process) Status() string        { return p.status }
 
 // Signal gives up a supervisor that does not answer, so that nobody waits for its processes.
 func (p *process) Signal(s crew.Signal) error {
-	ctx, stop := context.WithTimeout(p.machine.all.run, answerWithin)
+	ctx, stop := context.WithTimeout(p.machine.all.run, callTimeout)
 	defer stop()
 	_, err := p.machine.client.Signal(ctx, &supervisorv1.SignalRequest{Id: p.id, Signal: signals[s]})
 	switch {
@@ -156,9 +156,9 @@ func (p *process) Signal(s crew.Signal) error {
 		return os.ErrProcessDone
 	case ctx.Err() != nil:
 		p.machine.disconnect()
-		return errLost
+		return errSupervisorLost
 	}
-	return reason(err)
+	return callError(err)
 }
 
 // Read implements crew.Gauged.
@@ -167,15 +167,15 @@ func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
 	if status.Code(err) == codes.Unimplemented {
 		return 0, errors.New("its supervisor is an older peerlab; upgrade it")
 	}
-	return got.GetValue(), reason(err)
+	return got.GetValue(), callError(err)
 }
 
 // Tail adds the state of the place after the loss of its supervisor.
 func (p *process) Tail(n int) []string {
 	select {
 	case <-p.done:
-		if p.status == errLost.Error() {
-			if state := p.machine.all.places.Describe(p.machine.name); len(state) > 0 {
+		if p.status == errSupervisorLost.Error() {
+			if state := p.machine.all.launcher.Describe(p.machine.name); len(state) > 0 {
 				return append(state[:1:1], p.Output.Tail(n)...)
 			}
 		}

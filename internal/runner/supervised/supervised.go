@@ -24,8 +24,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// Places makes the pods or containers of a run.
-type Places interface {
+// Launcher makes the pods or containers of a run.
+type Launcher interface {
 	// Open makes a place with a supervisor for each of Suite.Peers. It need not wait for them. Until Close,
 	// it calls ended when a place has ended, or will never begin.
 	Open(ctx context.Context, p lab.Plan, ended func(name, why string)) error
@@ -36,16 +36,16 @@ type Places interface {
 }
 
 // Run runs a suite. l has the addresses of the run. within limits the wait for the supervisors.
-func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.Duration) error {
+func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Launcher, within time.Duration) error {
 	all := newMachines(j, places, within)
 	defer all.end()
 	all.images = l.Images
 	l.Machines, l.Await, l.Lacks, l.Clocks = all, all.await, all.lacks, crew.SeparateClocks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
-		l.Faults, l.Reset, l.Linked, all.kernel = all, all.resetConnection, true, true
+		l.Faults, l.Reset, l.Linked, all.kernelFaults = all, all.resetConnection, true, true
 	}
-	if all.kernel && j.Suite.NeedsMeter() {
+	if all.kernelFaults && j.Suite.NeedsMeter() {
 		l.Meter = all.traffic
 	}
 	return l.Run(ctx, j)
@@ -54,14 +54,14 @@ func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Places, within time.
 // machines implements lab.Machines, crew.Faults and SupervisorService.
 type machines struct {
 	supervisorv1.UnimplementedSupervisorServiceServer
-	job    *lab.Job
-	places Places
-	within time.Duration
-	images map[string]lab.Image
-	kernel bool // whether the kernels of the machines make the faults
-	files  *files
-	byName map[string]*machine
-	failed chan ending // the first place that has ended
+	job           *lab.Job
+	launcher      Launcher
+	attachTimeout time.Duration
+	images        map[string]lab.Image
+	kernelFaults  bool // whether the kernels of the machines make the faults
+	files         *fileSender
+	byName        map[string]*machine
+	failed        chan launchExit // the first place that has ended
 
 	arrived chan struct{} // signals that a supervisor has attached
 	mu      sync.Mutex
@@ -73,10 +73,10 @@ type machines struct {
 	bootstrap string // set by Open
 }
 
-func newMachines(j *lab.Job, places Places, within time.Duration) *machines {
+func newMachines(j *lab.Job, places Launcher, within time.Duration) *machines {
 	all := &machines{
-		job: j, places: places, within: within, files: newFiles(j.Suite), byName: map[string]*machine{},
-		failed: make(chan ending, 1), arrived: make(chan struct{}, 1),
+		job: j, launcher: places, attachTimeout: within, files: newFiles(j.Suite), byName: map[string]*machine{},
+		failed: make(chan launchExit, 1), arrived: make(chan struct{}, 1),
 	}
 	for _, name := range j.Suite.Peers {
 		all.byName[name] = &machine{all: all, name: name}
@@ -85,20 +85,20 @@ func newMachines(j *lab.Job, places Places, within time.Duration) *machines {
 	return all
 }
 
-// ending says why the place of a peer has ended.
-type ending struct{ name, why string }
+// launchExit says why the place of a peer has ended.
+type launchExit struct{ name, why string }
 
 func (all *machines) Machine(name string) crew.Machine { return all.byName[name] }
 
 func (all *machines) Open(ctx context.Context, p lab.Plan) error {
 	all.bootstrap = p.Bootstrap
-	return all.places.Open(ctx, p, all.ended)
+	return all.launcher.Open(ctx, p, all.onExit)
 }
 
-// ended notes the end of a place.
-func (all *machines) ended(name, why string) {
+// onExit notes the end of a place.
+func (all *machines) onExit(name, why string) {
 	select {
-	case all.failed <- ending{name, why}:
+	case all.failed <- launchExit{name, why}:
 	default:
 	}
 	all.byName[name].disconnect()
@@ -107,21 +107,21 @@ func (all *machines) ended(name, why string) {
 func (all *machines) Close(ctx context.Context, failed bool) error {
 	all.end()
 	all.streams.Wait()
-	return all.places.Close(ctx, failed)
+	return all.launcher.Close(ctx, failed)
 }
 
 // await waits for all supervisors, and prepares their machines.
 func (all *machines) await(ctx context.Context) error {
-	late := time.NewTimer(all.within)
+	late := time.NewTimer(all.attachTimeout)
 	defer late.Stop()
-	for len(all.begin()) > 0 {
+	for len(all.tryBegin()) > 0 {
 		select {
 		case <-all.arrived:
 		case e := <-all.failed:
 			return &record.Verdict{Summary: e.name + " exited before it attached: " + e.why, Details: all.describe(e.name)}
 		case <-late.C:
-			if missing := all.begin(); len(missing) > 0 {
-				msg := fmt.Sprintf("timed out after %s waiting for peers to attach: %s", phrase.Duration(all.within), strings.Join(missing, ", "))
+			if missing := all.tryBegin(); len(missing) > 0 {
+				msg := fmt.Sprintf("timed out after %s waiting for peers to attach: %s", phrase.Duration(all.attachTimeout), strings.Join(missing, ", "))
 				return &record.Verdict{Summary: msg, Details: all.describe(missing...)}
 			}
 		case <-ctx.Done():
@@ -134,8 +134,8 @@ func (all *machines) await(ctx context.Context) error {
 	return all.makeLinks(ctx)
 }
 
-// begin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.
-func (all *machines) begin() (missing []string) {
+// tryBegin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.
+func (all *machines) tryBegin() (missing []string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	attached := func(name string) bool { return all.byName[name].pipe != nil }
@@ -148,7 +148,7 @@ func (all *machines) begin() (missing []string) {
 func (all *machines) describe(names ...string) (lines []string) {
 	const most = 5
 	for _, name := range names[:min(len(names), most)] {
-		for _, line := range all.places.Describe(name) {
+		for _, line := range all.launcher.Describe(name) {
 			lines = append(lines, name+" | "+phrase.Clean(line))
 		}
 	}
@@ -173,12 +173,12 @@ func (all *machines) Set(ctx context.Context, rules []network.Fault) error {
 	if all.run.Err() != nil {
 		return fmt.Errorf("the run is over: %w", net.ErrClosed)
 	}
-	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	ctx, stop := context.WithTimeout(ctx, callTimeout)
 	defer stop()
 	request := &supervisorv1.SetFaultsRequest{Rules: phrase.Each(rules, network.Fault.String)}
 	return all.each(func(m *machine) error {
 		_, err := m.client.SetFaults(ctx, request)
-		return reason(err)
+		return callError(err)
 	})
 }
 
@@ -187,8 +187,8 @@ func (all *machines) resetConnection(ctx context.Context, name string, r network
 	if err := all.lacks(network.Reset); err != nil {
 		return "", err
 	}
-	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	ctx, stop := context.WithTimeout(ctx, callTimeout)
 	defer stop()
 	answer, err := all.byName[name].client.ResetConnection(ctx, &supervisorv1.ResetConnectionRequest{Rule: r.String(), Key: key})
-	return answer.GetOther(), reason(err)
+	return answer.GetOther(), callError(err)
 }

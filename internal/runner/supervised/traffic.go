@@ -13,7 +13,7 @@ import (
 
 // traffic is the crew.Meter for servers, whose kernels count.
 func (all *machines) traffic(ctx context.Context, name string) (network.Traffic, error) {
-	ctx, stop := context.WithTimeout(ctx, answerWithin)
+	ctx, stop := context.WithTimeout(ctx, callTimeout)
 	defer stop()
 	t, err := all.byName[name].client.CountTraffic(ctx, &supervisorv1.CountTrafficRequest{})
 	if status.Code(err) == codes.Unimplemented {
@@ -22,13 +22,13 @@ func (all *machines) traffic(ctx context.Context, name string) (network.Traffic,
 	return network.Traffic{
 		SentBytes: t.GetSentBytes(), SentPackets: t.GetSentPackets(),
 		ReceivedBytes: t.GetReceivedBytes(), ReceivedPackets: t.GetReceivedPackets(),
-	}, reason(err)
+	}, callError(err)
 }
 
 // checkMeter returns an error if a machine cannot count the traffic that the suite needs. At a prompt, only
 // the lines that ask for it fail.
 func (all *machines) checkMeter(ctx context.Context, name string) error {
-	if !all.kernel || !all.job.Suite.NeedsMeter() || all.job.Suites.Prompt {
+	if !all.kernelFaults || !all.job.Suite.NeedsMeter() || all.job.Suites.Prompt {
 		return nil
 	}
 	_, err := all.traffic(ctx, name)

@@ -15,13 +15,13 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// itself is the path of the supervisor's own program.
-const itself = "/proc/self/exe"
+// selfExe is the path of the supervisor's own program.
+const selfExe = "/proc/self/exe"
 
 // Worker is the supervisor of a container on Linux, while it does a part of a job.
 type Worker struct {
 	machine machine
-	files   *files
+	files   *fileSender
 	sent    int // the number of files
 }
 
@@ -42,20 +42,20 @@ func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read f
 	defer kill()
 	stream, err := w.machine.client.Exec(ctx)
 	if err != nil {
-		return reason(err)
+		return callError(err)
 	}
 	_ = stream.Send(&supervisorv1.ExecRequest{Start: &supervisorv1.Start{ // Recv returns the reason of a failure
-		File: itself, Args: args, Role: supervisorv1.Role_ROLE_CLIENT, Input: true, Output: true,
+		File: selfExe, Args: args, Role: supervisorv1.Role_ROLE_CLIENT, Input: true, Output: true,
 	}})
 	if _, err := stream.Recv(); err != nil {
-		return reason(err)
+		return callError(err)
 	}
-	_, _ = (&input{stream: stream}).Write(in) // fails only if the process or the worker has ended
+	_, _ = (&remoteStdin{stream: stream}).Write(in) // fails only if the process or the worker has ended
 	out, sink := io.Pipe()
 	defer func() { _ = out.Close() }()
 	following.Go(func() {
 		var log strings.Builder
-		status := follow(stream, sink, &log)
+		status := forwardOutput(stream, sink, &log)
 		sink.CloseWithError(endError(status, log.String()))
 	})
 	return read(out)
@@ -64,11 +64,11 @@ func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read f
 // endError returns the error for a process that has ended too early. A signal comes from outside, such as from
 // a node without memory, so another worker may do better.
 func endError(status, log string) error {
-	if status == errLost.Error() || strings.HasPrefix(status, "signal") {
-		return errLost
+	if status == errSupervisorLost.Error() || strings.HasPrefix(status, "signal") {
+		return errSupervisorLost
 	}
 	const linesShown = 10
-	log = strings.ReplaceAll(log, path.Base(itself)+": error: ", "") // peerlab begins its errors with its name
+	log = strings.ReplaceAll(log, path.Base(selfExe)+": error: ", "") // peerlab begins its errors with its name
 	lines := phrase.FirstLines(strings.Split(strings.TrimSpace(log), "\n"), linesShown)
 	return &ExitError{fmt.Sprintf("%s: %s", status, strings.Join(phrase.Each(lines, phrase.Clean), "\n"))}
 }

@@ -29,7 +29,7 @@ type Workers struct {
 	supervisorv1.UnimplementedSupervisorServiceServer
 	names []string
 	work  Work
-	files *files
+	files *fileSender
 
 	// Start sets these fields. The cause of job is the first error.
 	setup  *lab.Setup
@@ -40,24 +40,24 @@ type Workers struct {
 	working sync.WaitGroup
 	changed chan struct{} // signals a change of parts
 	mu      sync.Mutex
-	parts   []part // guarded by mu
+	parts   []shardState // guarded by mu
 }
 
-// part is the state of one part of a job.
-type part int
+// shardState is the state of one shardState of a job.
+type shardState int
 
 const (
-	notBegun part = iota
-	underWay
-	lost
-	finished
+	shardPending shardState = iota
+	shardRunning
+	shardLost
+	shardFinished
 )
 
 // NewWorkers returns the workers for a job with these parts.
 func NewWorkers(names []string, work Work) *Workers {
 	return &Workers{
-		names: names, work: work, files: &files{contents: map[[2]string]content{}},
-		changed: make(chan struct{}, 1), parts: make([]part, len(names)),
+		names: names, work: work, files: &fileSender{contents: map[[2]string]fileContent{}},
+		changed: make(chan struct{}, 1), parts: make([]shardState, len(names)),
 	}
 }
 
@@ -77,7 +77,7 @@ func (all *Workers) Start(ctx context.Context, s *lab.Setup) (addr string, err e
 // Launch is like the function Launch. The supervisors reach this machine at addr.
 func (all *Workers) Launch(addr, folder string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(all.setup, folder)
-	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachWithin.String()}
+	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachTimeout.String()}
 	return files, append(args, lab.SecurityArgs(secrets)...)
 }
 
@@ -97,7 +97,7 @@ func (all *Workers) Fail(err error) { all.end(err) }
 func (all *Workers) Attached() bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	return slices.ContainsFunc(all.parts, func(p part) bool { return p != notBegun })
+	return slices.ContainsFunc(all.parts, func(p shardState) bool { return p != shardPending })
 }
 
 // Wait waits until all parts are done, or one has an error. If no supervisor works for the time within, it gives
@@ -127,11 +127,11 @@ func (all *Workers) missing() (names []string, idle bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
 	for i, p := range all.parts {
-		if p != finished {
+		if p != shardFinished {
 			names = append(names, all.names[i])
 		}
 	}
-	return names, !slices.Contains(all.parts, underWay)
+	return names, !slices.Contains(all.parts, shardRunning)
 }
 
 // Connect implements SupervisorService.
@@ -167,13 +167,13 @@ func (all *Workers) begin(w *Worker) (answer chan error, err error) {
 	switch {
 	case index < 0:
 		return nil, status.Errorf(codes.NotFound, "unknown shard %q", phrase.Shorten(phrase.Clean(name)))
-	case all.parts[index] == underWay: // the new one tries again, until the old one counts as lost
+	case all.parts[index] == shardRunning: // the new one tries again, until the old one counts as lost
 		return nil, status.Errorf(codes.Unavailable, "%s still has a supervisor", name)
-	case all.parts[index] == finished || all.job.Err() != nil:
+	case all.parts[index] == shardFinished || all.job.Err() != nil:
 		answer <- w.machine.pipe.Close()
 		return answer, nil
 	}
-	all.set(index, underWay)
+	all.set(index, shardRunning)
 	all.working.Go(func() {
 		answer <- all.finish(index, all.work(all.job, index, w))
 		_ = w.machine.pipe.Close() // never fails
@@ -187,9 +187,9 @@ func (all *Workers) finish(index int, err error) error {
 	defer all.mu.Unlock()
 	switch {
 	case err == nil:
-		all.set(index, finished)
-	case errors.Is(err, errLost):
-		all.set(index, lost)
+		all.set(index, shardFinished)
+	case errors.Is(err, errSupervisorLost):
+		all.set(index, shardLost)
 		return status.Error(codes.Aborted, "another supervisor must rerun this shard")
 	default:
 		all.end(fmt.Errorf("%s: %w", all.names[index], err))
@@ -198,7 +198,7 @@ func (all *Workers) finish(index int, err error) error {
 }
 
 // set changes the state of a part. The lock is held.
-func (all *Workers) set(index int, p part) {
+func (all *Workers) set(index int, p shardState) {
 	all.parts[index] = p
 	select {
 	case all.changed <- struct{}{}:

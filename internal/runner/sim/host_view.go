@@ -17,12 +17,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// view collects what the unmodified programs of a suite see of this computer.
+// hostView collects what the unmodified programs of a suite see of this computer.
 //
 // The files of the checkout keep their places relative to each other, so that a program finds ../lib, but they
 // are below sim.SuiteFolder. System directories and installed runtimes keep their paths, which are written into
 // their files.
-type view struct {
+type hostView struct {
 	sim.Unmodified
 	searched []string // the directories that precede standardPath
 }
@@ -36,9 +36,9 @@ func isSystem(file string) bool {
 	return slices.ContainsFunc(systemMounts(), func(m machine.Mount) bool { return isInside(file, m.Path) })
 }
 
-// newView returns a view with the system directories, and with the lines "visible".
-func newView(of *suite.Suite) *view {
-	v := &view{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.ProgramDir()), Root: rootOf(of)}}
+// newHostView returns a view with the system directories, and with the lines "visible".
+func newHostView(of *suite.Suite) *hostView {
+	v := &hostView{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.ProgramDir()), Root: rootOf(of)}}
 	v.Mounts = phrase.Each(systemMounts(), func(m machine.Mount) sim.Mount { return sim.Mount(m) })
 	for _, named := range of.Visible {
 		switch {
@@ -93,7 +93,7 @@ func isInCheckout(of *suite.Suite, program string) bool {
 }
 
 // inSuite returns the path on machines for a file below Root, or else "".
-func (v *view) inSuite(file string) string {
+func (v *hostView) inSuite(file string) string {
 	for _, root := range []string{v.Root, withoutLinks(v.Root)} {
 		if name, err := filepath.Rel(root, file); err == nil && filepath.IsLocal(name) {
 			return path.Join(sim.SuiteDir, name)
@@ -103,33 +103,33 @@ func (v *view) inSuite(file string) string {
 }
 
 // pathOf returns the path on machines for a program that has files around it, or else "".
-func (v *view) pathOf(file string) string {
+func (v *hostView) pathOf(file string) string {
 	switch {
 	case isSystem(file) && !isSystem(v.Root): // a suite may be in /, or in /usr/src
 		return file
 	case v.inSuite(file) != "":
 		return v.inSuite(file)
-	case v.shows(file) || installationOf(file) != "":
+	case v.isMounted(file) || installationOf(file) != "":
 		return file
 	}
 	return ""
 }
 
-// shows reports whether a path on machines is in a directory of the mounts so far.
-func (v *view) shows(at string) bool {
+// isMounted reports whether a path on machines is in a directory of the mounts so far.
+func (v *hostView) isMounted(at string) bool {
 	return slices.ContainsFunc(v.Mounts, func(m sim.Mount) bool { return isInside(path.Dir(at), m.Path) })
 }
 
-func (v *view) mount(at, file string) { v.add(sim.Mount{Path: at, From: file}) }
+func (v *hostView) mount(at, file string) { v.add(sim.Mount{Path: at, From: file}) }
 
-func (v *view) add(m sim.Mount) {
+func (v *hostView) add(m sim.Mount) {
 	if !slices.Contains(v.Mounts, m) {
 		v.Mounts = append(v.Mounts, m)
 	}
 }
 
 // addCommand adds a program that the suite starts under a key of Commands.
-func (v *view) addCommand(of *suite.Suite, key string, e *executable) {
+func (v *hostView) addCommand(of *suite.Suite, key string, e *executable) {
 	at := v.addProgram(e)
 	if v.Commands[key] = []string{at}; !e.inPath && !isSystem(at) {
 		v.addModules(of, at, e.file)
@@ -140,11 +140,11 @@ func (v *view) addCommand(of *suite.Suite, key string, e *executable) {
 }
 
 // addProgram adds a program with its interpreters, and returns its path on machines.
-func (v *view) addProgram(e *executable) string {
+func (v *hostView) addProgram(e *executable) string {
 	at := cmp.Or(v.pathOf(e.file), e.file)
 	if e.inPath {
 		at = cmp.Or(v.pathOf(e.file), path.Join(sim.ProgramsDir, filepath.Base(e.file)))
-		v.search(path.Dir(at))
+		v.addToPath(path.Dir(at))
 	}
 	v.addFile(at, e.file)
 	if i := e.interpreter; i != nil && v.addProgram(i) != i.file && !i.inPath {
@@ -153,8 +153,8 @@ func (v *view) addProgram(e *executable) string {
 	return at
 }
 
-// search adds a directory to PATH.
-func (v *view) search(dir string) {
+// addToPath adds a directory to PATH.
+func (v *hostView) addToPath(dir string) {
 	isStandard := dir != sim.ProgramsDir && slices.Contains(strings.Split(standardPath, ":"), dir)
 	if !isStandard && !slices.Contains(v.searched, dir) {
 		v.searched = append(v.searched, dir)
@@ -163,7 +163,7 @@ func (v *view) search(dir string) {
 
 // addFile shows an executable at a path, with the runtime that it belongs to. If it is a link, its target
 // gets the same. The chain ends, because findExecutable has opened it.
-func (v *view) addFile(at, file string) {
+func (v *hostView) addFile(at, file string) {
 	v.addInstallation(at, file)
 	target, err := os.Readlink(file)
 	if err != nil {
@@ -175,9 +175,9 @@ func (v *view) addFile(at, file string) {
 		next, nextAt = filepath.Join(withoutLinks(filepath.Dir(file)), target), path.Join(path.Dir(at), target)
 	}
 	switch {
-	case v.shows(at) && at == file: // the machine follows the real link
+	case v.isMounted(at) && at == file: // the machine follows the real link
 		nextAt = next
-	case v.shows(at):
+	case v.isMounted(at):
 	case v.pathOf(next) != "":
 		nextAt = v.pathOf(next)
 		v.add(sim.Mount{Path: at, Link: nextAt})
@@ -187,7 +187,7 @@ func (v *view) addFile(at, file string) {
 	v.addFile(nextAt, next)
 }
 
-func (v *view) addInstallation(at, file string) {
+func (v *hostView) addInstallation(at, file string) {
 	dir := installationOf(file)
 	if dir == "" {
 		return
@@ -202,7 +202,7 @@ func (v *view) addInstallation(at, file string) {
 }
 
 // addModules adds what a script at a path on machines loads from its surroundings.
-func (v *view) addModules(of *suite.Suite, at, script string) {
+func (v *hostView) addModules(of *suite.Suite, at, script string) {
 	for _, module := range of.Modules(script) {
 		name, _ := filepath.Rel(filepath.Dir(script), module) // both are absolute
 		if isPublic(module) {
@@ -217,7 +217,7 @@ func isPublic(file string) bool {
 	return err == nil && machine.IsPublic(info.Mode())
 }
 
-func (v *view) result() *sim.Unmodified {
+func (v *hostView) result() *sim.Unmodified {
 	v.Path = strings.Join(append(v.searched, standardPath), ":")
 	return &v.Unmodified
 }

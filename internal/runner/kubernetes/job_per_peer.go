@@ -34,8 +34,8 @@ func jobName(run string, index int) string {
 	return fmt.Sprintf("%s-%d", run, index)
 }
 
-// of returns the values for the own Job of a peer.
-func (v *values) of(index int) *values {
+// forPeer returns the values for the own Job forPeer a peer.
+func (v *manifestValues) forPeer(index int) *manifestValues {
 	own, peer := *v, v.Peers[index]
 	own.ProgramImage = cmp.Or(v.images[peer], v.ProgramImage)
 	own.Own = &ownJob{
@@ -45,21 +45,21 @@ func (v *values) of(index int) *values {
 }
 
 // needsOwnJobs reports whether the peers are servers or have images, and the manifest knows such Jobs.
-func (v *values) needsOwnJobs(manifest *template.Template) bool {
+func (v *manifestValues) needsOwnJobs(manifest *template.Template) bool {
 	if len(v.Peers) == 0 || !v.Server && len(v.images) == 0 {
 		return false
 	}
-	shared := v.of(0)
+	shared := v.forPeer(0)
 	shared.Own = nil
-	return !sameText(manifest, v.of(0), shared)
+	return !sameText(manifest, v.forPeer(0), shared)
 }
 
-// ownJobs is like objects, but adds the Jobs of all further peers to the other objects.
-func ownJobs(manifest *template.Template, run *values) (first object, others []object, err error) {
-	first, others, err = objects(manifest, run.of(0))
+// renderJobPerPeer is like objects, but adds the Jobs of all further peers to the other objects.
+func renderJobPerPeer(manifest *template.Template, run *manifestValues) (first object, others []object, err error) {
+	first, others, err = renderObjects(manifest, run.forPeer(0))
 	for i := 1; i < len(run.Peers) && err == nil; i++ {
 		var job object
-		job, _, err = objects(manifest, run.of(i))
+		job, _, err = renderObjects(manifest, run.forPeer(i))
 		others = append(others, job)
 	}
 	return first, others, err

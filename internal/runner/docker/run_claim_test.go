@@ -27,7 +27,7 @@ func TestTakeOver(t *testing.T) {
 		{"another user's abandoned run", theirs, alive.name, false, true},
 		{"a starting run without a cache", "", newClaim("", now).name, false, false},
 	} {
-		c, dead := takeOver(tt.dir, tt.name, tt.active, now)
+		c, dead := claimIfDead(tt.dir, tt.name, tt.active, now)
 		if c.lock != nil {
 			_ = c.lock.Close()
 		}
@@ -41,7 +41,7 @@ func TestFailedRemovalIsTriedAgain(t *testing.T) {
 	t.Parallel()
 	dir, busy := t.TempDir(), errors.New("has active endpoints")
 	c := newClaim(dir, time.Now())
-	e := &engine{run: func(_ context.Context, cmd call) (string, error) {
+	e := &engine{run: func(_ context.Context, cmd dockerCall) (string, error) {
 		switch strings.Join(cmd.args[:2], " ") {
 		case "network ls":
 			return c.name + "|||" + c.name, nil
@@ -54,7 +54,7 @@ func TestFailedRemovalIsTriedAgain(t *testing.T) {
 		t.Fatalf("got %v, want %v", err, busy)
 	}
 	busy = nil
-	if err := e.sweep(t.Context(), dir, t.Logf); err != nil {
+	if err := e.removeAbandoned(t.Context(), dir, t.Logf); err != nil {
 		t.Fatal(err)
 	}
 	if left, _ := os.ReadDir(dir); len(left) > 0 {

@@ -17,16 +17,16 @@ import (
 )
 
 const (
-	// label marks the containers, the volume and the network of a run. Its value is the name of the
+	// runLabel marks the containers, the volume and the network of a run. Its value is the name of the
 	// run, with which their own names begin, too.
-	label = "peerlab.example/run"
+	runLabel = "peerlab.example/run"
 	// abandonedAfter is how long a run of another user or computer may take to start its containers.
 	abandonedAfter = time.Hour
 )
 
-// A claim is the name of a run, and the proof that the run is alive: a locked file with that name.
+// A runClaim is the name of a run, and the proof that the run is alive: a locked file with that name.
 // The system unlocks the file when the process ends in any way.
-type claim struct {
+type runClaim struct {
 	name string
 	lock *flock.Flock // nil if there is no file
 }
@@ -34,9 +34,9 @@ type claim struct {
 // runName matches the names of runs. They have the engine's time in seconds, and a random part.
 var runName = regexp.MustCompile(`^peerlab-([0-9a-z]{6,7})-[a-z2-7]{6}$`)
 
-// claimsFolder returns the folder for the files of this user on this computer, or "". Computers that
+// claimsDir returns the folder for the files of this user on this computer, or "". Computers that
 // share a home folder may not see each other's locks.
-func claimsFolder() string {
+func claimsDir() string {
 	cache, cacheErr := os.UserCacheDir()
 	host, hostErr := os.Hostname()
 	if cacheErr != nil || hostErr != nil {
@@ -46,8 +46,8 @@ func claimsFolder() string {
 }
 
 // newClaim names a run. If it cannot lock a file in dir, later runs treat this one as another user's.
-func newClaim(dir string, now time.Time) claim {
-	c := claim{name: "peerlab-" + strconv.FormatInt(now.Unix(), 36) + "-" + strings.ToLower(rand.Text()[:6])}
+func newClaim(dir string, now time.Time) runClaim {
+	c := runClaim{name: "peerlab-" + strconv.FormatInt(now.Unix(), 36) + "-" + strings.ToLower(rand.Text()[:6])}
 	if dir == "" || os.MkdirAll(dir, 0o700) != nil {
 		return c
 	}
@@ -59,34 +59,34 @@ func newClaim(dir string, now time.Time) claim {
 	return c
 }
 
-// labeled returns the label for the things of the run.
-func (c claim) labeled() string { return label + "=" + c.name }
+// labelFilter returns the label for the things of the run.
+func (c runClaim) labelFilter() string { return runLabel + "=" + c.name }
 
-// thing is a container, a volume or a network of a run.
-type thing struct {
+// dockerResource is a container, a volume or a network of a run.
+type dockerResource struct {
 	kind, name, run string
 	// state and status are those of a container, such as "exited" and "Exited (1) 2 seconds ago".
 	state, status string
 }
 
-// kinds has the kinds of things in the order of their removal.
-var kinds = []string{"container", "volume", "network"}
+// resourceKinds has the resourceKinds of things in the order of their removal.
+var resourceKinds = []string{"container", "volume", "network"}
 
 // list returns the things that have a label. It leaves out those that only have inherited it, such
 // as containers from an image that somebody has made of a peer.
-func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (things []thing, err error) {
+func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (things []dockerResource, err error) {
 	for _, kind := range kinds {
 		args, format := []string{kind, "ls", "--filter", "label=" + labeled}, "{{.Name}}||"
 		if kind == "container" {
 			args, format = append(args, "--all"), "{{.Names}}|{{.State}}|{{.Status}}"
 		}
-		out, err := e.call(ctx, call{args: append(args, "--format", format+`|{{.Label "`+label+`"}}`), sheltered: true})
+		out, err := e.call(ctx, dockerCall{args: append(args, "--format", format+`|{{.Label "`+runLabel+`"}}`), ignoreInterrupt: true})
 		if err != nil {
 			return nil, fmt.Errorf("docker %s ls: %w", kind, err)
 		}
 		for _, line := range lines(out) {
 			if f := strings.Split(line, "|"); len(f) == 4 && runName.MatchString(f[3]) && strings.HasPrefix(f[0], f[3]) {
-				things = append(things, thing{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
+				things = append(things, dockerResource{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
 			}
 		}
 	}
@@ -95,10 +95,10 @@ func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (thi
 
 // remove removes all things of a run, and gives up its claim. After an error, the file stays, so that
 // the next run tries again.
-func (e *engine) remove(ctx context.Context, c claim) error {
-	e.leave(ctx, c)
-	things, err := e.list(ctx, c.labeled(), kinds...)
-	for _, kind := range kinds {
+func (e *engine) remove(ctx context.Context, c runClaim) error {
+	e.leaveNetwork(ctx, c)
+	things, err := e.list(ctx, c.labelFilter(), resourceKinds...)
+	for _, kind := range resourceKinds {
 		var names []string
 		for _, t := range things {
 			if t.kind == kind {
@@ -110,7 +110,7 @@ func (e *engine) remove(ctx context.Context, c claim) error {
 			args = append(args, "--force", "--volumes") // images may ask for volumes without a name
 		}
 		if len(names) > 0 {
-			err = errors.Join(err, e.change(ctx, nil, append(args, names...)...))
+			err = errors.Join(err, e.mutate(ctx, nil, append(args, names...)...))
 		}
 	}
 	if c.lock != nil {
@@ -124,15 +124,15 @@ func (e *engine) remove(ctx context.Context, c claim) error {
 	return nil
 }
 
-// sweep removes what dead runs have left behind. dir has the files of this user's claims.
-func (e *engine) sweep(ctx context.Context, dir string, say sayFunc) error {
-	things, err := e.list(ctx, label, kinds...)
+// removeAbandoned removes what dead runs have left behind. dir has the files of this user's claims.
+func (e *engine) removeAbandoned(ctx context.Context, dir string, say sayFunc) error {
+	things, err := e.list(ctx, runLabel, resourceKinds...)
 	active := map[string]bool{}
 	for _, t := range things {
 		active[t.run] = active[t.run] || !slices.Contains([]string{"", "created", "exited", "dead"}, t.state)
 	}
 	for name, active := range active {
-		if c, dead := takeOver(dir, name, active, e.now()); dead {
+		if c, dead := claimIfDead(dir, name, active, e.now()); dead {
 			say("removing leftover Docker resources of the earlier run %s", name)
 			if err := e.remove(ctx, c); err != nil {
 				say("%s", err) // this run does not depend on it
@@ -142,16 +142,16 @@ func (e *engine) sweep(ctx context.Context, dir string, say sayFunc) error {
 	return err
 }
 
-// takeOver returns the claim of a run if the run is dead. Without a file, the run belongs to another
+// claimIfDead returns the claim of a run if the run is dead. Without a file, the run belongs to another
 // user or computer. It is then dead if it is old and has no active containers, which end by themselves
 // when they lose their coordinator.
-func takeOver(dir, name string, active bool, now time.Time) (c claim, dead bool) {
+func claimIfDead(dir, name string, active bool, now time.Time) (c runClaim, dead bool) {
 	file := filepath.Join(dir, name)
 	if _, err := os.Stat(file); dir != "" && err == nil {
-		c = claim{name, flock.New(file)}
+		c = runClaim{name, flock.New(file)}
 		dead, _ = c.lock.TryLock()
 		return c, dead
 	}
 	began, _ := strconv.ParseInt(runName.FindStringSubmatch(name)[1], 36, 64) // the pattern allows only numbers
-	return claim{name: name}, !active && now.Sub(time.Unix(began, 0)) > abandonedAfter
+	return runClaim{name: name}, !active && now.Sub(time.Unix(began, 0)) > abandonedAfter
 }

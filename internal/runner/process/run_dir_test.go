@@ -11,13 +11,13 @@ func TestAbandonedFolders(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("TMP", dir) // for Windows
-	begin := func() *runFolder {
+	begin := func() *runDir {
 		t.Helper()
-		m, err := newRunFolder(false)
+		m, err := newRunDir(false)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.MkdirAll(m.of("alice", "state"), 0o700); err != nil {
+		if err := os.MkdirAll(m.peerPath("alice", "state"), 0o700); err != nil {
 			t.Fatal(err)
 		}
 		return m
@@ -34,7 +34,7 @@ func TestAbandonedFolders(t *testing.T) {
 	}
 	next := begin()
 	left(2)
-	for _, m := range []*runFolder{running, next} {
+	for _, m := range []*runDir{running, next} {
 		if err := m.close(); err != nil {
 			t.Error(err)
 		}

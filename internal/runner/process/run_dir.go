@@ -13,26 +13,26 @@ import (
 	"peerlab.example/peerlab/internal/system/disk"
 )
 
-// runFolder is the temporary folder for the files of all peers of a run. The run locks a file in it. If
+// runDir is the temporary folder for the files of all peers of a run. The run locks a file in it. If
 // the run is killed, the lock is released, and the next run removes the folder.
-type runFolder struct {
+type runDir struct {
 	root string // peerlab-run-…
 	dir  string // peerlab-run-…/peers/SECRET
 	lock *flock.Flock
-	// open is set if other users may write to the folders of peers, as servers do that drop their
+	// worldWritable is set if other users may write to the folders of peers, as servers do that drop their
 	// rights. Nobody else can find these folders, because only the owner can list their parents.
-	open bool
+	worldWritable bool
 }
 
-// newRunFolder creates the folder, and removes the folders of killed runs. foreign says whether the suite
+// newRunDir creates the folder, and removes the folders of killed runs. foreign says whether the suite
 // names programs. The caller must call close at the end.
-func newRunFolder(foreign bool) (*runFolder, error) {
-	sweep()
+func newRunDir(foreign bool) (*runDir, error) {
+	removeAbandoned()
 	root, err := os.MkdirTemp("", "peerlab-run-")
 	if err != nil {
 		return nil, fmt.Errorf("create the peers' directory: %w", err)
 	}
-	f := &runFolder{root: root, lock: flock.New(filepath.Join(root, "lock")), open: foreign && os.Geteuid() == 0}
+	f := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: foreign && os.Geteuid() == 0}
 	_, _ = f.lock.TryLock() // if the system has no locks, the folder of a killed run stays
 	if f.dir, err = filepath.Abs(filepath.Join(root, "peers", rand.Text()[:12])); err == nil {
 		err = os.MkdirAll(f.dir, 0o700)
@@ -43,8 +43,8 @@ func newRunFolder(foreign bool) (*runFolder, error) {
 	return f, nil
 }
 
-// sweep removes the folders of killed runs.
-func sweep() {
+// removeAbandoned removes the folders of killed runs.
+func removeAbandoned() {
 	found, _ := filepath.Glob(filepath.Join(os.TempDir(), "peerlab-run-*", "peers")) // the pattern is valid
 	for _, dir := range found {
 		run := filepath.Dir(dir)
@@ -57,22 +57,22 @@ func sweep() {
 	}
 }
 
-// of returns the path of a file or folder of a peer.
-func (f *runFolder) of(name, what string) string { return filepath.Join(f.dir, name, what) }
+// peerPath returns the path peerPath a file or folder peerPath a peer.
+func (f *runDir) peerPath(name, what string) string { return filepath.Join(f.dir, name, what) }
 
-// empty makes dir an empty folder for a peer.
-func (f *runFolder) empty(dir string) error {
+// makeEmpty makes dir an makeEmpty folder for a peer.
+func (f *runDir) makeEmpty(dir string) error {
 	err := cmp.Or(os.RemoveAll(dir), os.MkdirAll(dir, 0o700))
-	if err != nil || !f.open {
+	if err != nil || !f.worldWritable {
 		return err
 	}
 	for parent := filepath.Dir(dir); parent != filepath.Dir(f.dir); parent = filepath.Dir(parent) {
-		err = cmp.Or(err, os.Chmod(parent, passable))
+		err = cmp.Or(err, os.Chmod(parent, searchOnlyMode))
 	}
-	return cmp.Or(err, os.Chmod(filepath.Dir(f.dir), passable), os.Chmod(f.root, passable), os.Chmod(dir, 0o777|os.ModeSticky))
+	return cmp.Or(err, os.Chmod(filepath.Dir(f.dir), searchOnlyMode), os.Chmod(f.root, searchOnlyMode), os.Chmod(dir, 0o777|os.ModeSticky))
 }
 
-// passable is the mode of a folder that all can pass through, but only its owner can list.
-const passable = 0o711
+// searchOnlyMode is the mode of a folder that all can pass through, but only its owner can list.
+const searchOnlyMode = 0o711
 
-func (f *runFolder) close() error { return errors.Join(f.lock.Close(), os.RemoveAll(f.root)) }
+func (f *runDir) close() error { return errors.Join(f.lock.Close(), os.RemoveAll(f.root)) }

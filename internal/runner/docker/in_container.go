@@ -23,32 +23,32 @@ func (e *engine) ownContainer(ctx context.Context) string {
 	if found == nil {
 		return ""
 	}
-	id, _ := e.ask(ctx, "container", "inspect", "--format", "{{.Id}}", string(found[1])) // "" after an error
+	id, _ := e.query(ctx, "container", "inspect", "--format", "{{.Id}}", string(found[1])) // "" after an error
 	return id
 }
 
-// choosesNoAddress reports whether the flags leave it to the runner how containers reach the coordinator.
-func choosesNoAddress(s *lab.Setup, advertise string) bool {
+// addressUnspecified reports whether the flags leave it to the runner how containers reach the coordinator.
+func addressUnspecified(s *lab.Setup, advertise string) bool {
 	host := network.HostOf(s.Listen)
 	return advertise == "" && (!s.ListenSet || host == "" || net.ParseIP(host).IsUnspecified())
 }
 
-// join connects the container of this process to the network of a run, and returns its address there.
-func (e *engine) join(ctx context.Context, c claim) (string, error) {
-	if err := e.change(ctx, nil, "network", "connect", c.name, e.own); err != nil {
+// joinNetwork connects the container of this process to the network of a run, and returns its address there.
+func (e *engine) joinNetwork(ctx context.Context, c runClaim) (string, error) {
+	if err := e.mutate(ctx, nil, "network", "connect", c.name, e.ownContainerID); err != nil {
 		return "", fmt.Errorf("the coordinator runs in a container, which must join the network of the run: %w", err)
 	}
 	format := fmt.Sprintf("{{(index .NetworkSettings.Networks %q).IPAddress}}", c.name)
-	address, err := e.ask(ctx, "container", "inspect", "--format", format, e.own)
+	address, err := e.query(ctx, "container", "inspect", "--format", format, e.ownContainerID)
 	if err != nil {
 		return "", fmt.Errorf("docker container inspect: %w", err)
 	}
 	return address, nil
 }
 
-// leave undoes join, because the engine removes no network that has a container.
-func (e *engine) leave(ctx context.Context, c claim) {
-	if e.own != "" {
-		_ = e.change(ctx, nil, "network", "disconnect", c.name, e.own) // fails if it has not joined
+// leaveNetwork undoes join, because the engine removes no network that has a container.
+func (e *engine) leaveNetwork(ctx context.Context, c runClaim) {
+	if e.ownContainerID != "" {
+		_ = e.mutate(ctx, nil, "network", "disconnect", c.name, e.ownContainerID) // fails if it has not joined
 	}
 }
