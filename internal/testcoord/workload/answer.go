@@ -56,8 +56,8 @@ func field(text string, names ...string) string {
 	return text
 }
 
-// missing matches the usual errors for a key without a value. It does not match "leader not found".
-var missing = sync.OnceValue(func() *regexp.Regexp {
+// missingKeyPattern matches the usual errors for a key without a value. It does not match "leader not found".
+var missingKeyPattern = sync.OnceValue(func() *regexp.Regexp {
 	const (
 		name   = `["'\x60]?[ks]?\d+["'\x60]?` // of a key
 		key    = `(\b(key|value|entry)( ` + name + `)?|\b[ks]\d+["']?):? (is |was )?`
@@ -74,11 +74,11 @@ func saysMissing(err, part string) bool {
 	if part != "" {
 		return strings.Contains(err, part)
 	}
-	return missing().MatchString(err)
+	return missingKeyPattern().MatchString(err)
 }
 
-// failure matches errors that some clients print as results, such as redis-cli without -e.
-var failure = sync.OnceValue(func() *regexp.Regexp {
+// errorResultPattern matches errors that some clients print as results, such as redis-cli without -e.
+var errorResultPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(\(error\) |(?i:error:)|` +
 		`(ERR|READONLY|LOADING|BUSY|MOVED|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|NOAUTH|MISCONF|OOM|WRONGTYPE) )`)
 })
@@ -89,34 +89,34 @@ func errorIn(what, result string) string {
 		return strings.Trim(inner, `"`)
 	}
 	denied := (what == "write" || what == "add") && field(result, "ok", "success") == "false"
-	if denied || failure().MatchString(result[:min(len(result), 20)]) {
+	if denied || errorResultPattern().MatchString(result[:min(len(result), 20)]) {
 		return result
 	}
 	return ""
 }
 
-// reply is what a compare-and-set says.
-type reply int
+// casReply is what a compare-and-set says.
+type casReply int
 
 const (
-	unclear reply = iota
-	yes
-	no
-	silent // it has no result
+	casUnclear casReply = iota
+	casSwapped
+	casNotSwapped
+	casNoResult // it has no result
 )
 
-// replyOf reads the result of a compare-and-set.
-func replyOf(result string) reply {
+// parseCASReply reads the result of a compare-and-set.
+func parseCASReply(result string) casReply {
 	text := field(strings.TrimSpace(result), "swapped", "succeeded", "success", "applied", "ok", "result")
 	text, _, _ = strings.Cut(text, "\n")
 	text = strings.TrimPrefix(strings.ToLower(strings.Trim(text, "\" \r")), "(integer) ")
 	switch {
 	case slices.Contains([]string{"true", "1", "ok", "yes", "success", "swapped"}, text):
-		return yes
+		return casSwapped
 	case slices.Contains([]string{"false", "0", "no", "failure", "mismatch"}, text):
-		return no
+		return casNotSwapped
 	case slices.Contains([]string{"", "null", "{}"}, text):
-		return silent
+		return casNoResult
 	}
-	return unclear
+	return casUnclear
 }

@@ -47,14 +47,14 @@ func TestSaysMissing(t *testing.T) {
 
 func TestReplyOf(t *testing.T) {
 	t.Parallel()
-	for want, results := range map[reply][]string{
-		yes:     {"true", "1", "OK", "(integer) 1", "SUCCESS\n\nOK", `{"value": 0, "Swapped": true}`},
-		no:      {"false", "0", "FAILURE", `{"ok": true, "swapped": false}`},
-		silent:  {"", "null"},
-		unclear: {"1000001", "READONLY replica", `{"revision": 1}`},
+	for want, results := range map[casReply][]string{
+		casSwapped:    {"true", "1", "OK", "(integer) 1", "SUCCESS\n\nOK", `{"value": 0, "Swapped": true}`},
+		casNotSwapped: {"false", "0", "FAILURE", `{"ok": true, "swapped": false}`},
+		casNoResult:   {"", "null"},
+		casUnclear:    {"1000001", "READONLY replica", `{"revision": 1}`},
 	} {
 		for _, result := range results {
-			if got := replyOf(result); got != want {
+			if got := parseCASReply(result); got != want {
 				t.Errorf("%q: got %d, want %d", result, got, want)
 			}
 		}

@@ -18,11 +18,11 @@ func BenchmarkRegisterWithCas(b *testing.B) {
 			h.Name, h.Commands = Register, Commands{"read": "get", "write": "put $VALUE", "cas": "cas $OLD $VALUE"}
 			w := &commandRegister{commandRun: &commandRun{history: h}}
 			for value := 2; len(h.ops) < n; value += 2 {
-				read, swap := readKey(1), ask("cas", fields{"key": 1, "from": value - 2, "value": value + 1})
-				read.value, swap.reply = new(value), no
+				read, swap := readKey(1), newRequest("cas", fields{"key": 1, "from": value - 2, "value": value + 1})
+				read.value, swap.reply = new(value), casNotSwapped
 				for _, o := range []*operation{w.store(1, value), read, swap} {
-					o.from, o.to, o.Outcome = 2*len(h.ops), 2*len(h.ops)+1, record.OutcomeOK
-					o.Start, o.End = time.Duration(o.from), time.Duration(o.to)
+					o.startSeq, o.endSeq, o.Outcome = 2*len(h.ops), 2*len(h.ops)+1, record.OutcomeOK
+					o.Start, o.End = time.Duration(o.startSeq), time.Duration(o.endSeq)
 					h.ops = append(h.ops, o)
 				}
 			}

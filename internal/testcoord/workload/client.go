@@ -15,7 +15,7 @@ import (
 
 // client sends requests to one node.
 type client struct {
-	*run
+	*nodeRun
 	thread  int
 	process int // changes after each request with an unknown outcome
 	node    string
@@ -49,9 +49,9 @@ func (c *client) doWrite() {
 func (c *client) do(o *operation) {
 	o.Peer, o.process = c.node, c.process
 	c.add(o, func() {
-		o.Start = c.tick()
+		o.Start = c.nextTimestamp()
 		c.load.perform(c, o)
-		o.End, o.Line = c.tick(), maelstrom.JSON(o.request)
+		o.End, o.Line = c.nextTimestamp(), maelstrom.JSON(o.request)
 		if o.Passed() && len(o.answer) > 0 {
 			o.Result = new(maelstrom.JSON(o.answer))
 		}
@@ -62,10 +62,10 @@ func (c *client) do(o *operation) {
 }
 
 // try sends a request to a node from a new client, and does not record it. field is that of a right answer.
-func (r *run) try(node, what, field string, request fields) *operation {
-	c := &client{run: r, node: node, conn: r.wire.Client()}
+func (r *nodeRun) try(node, what, field string, request fields) *operation {
+	c := &client{nodeRun: r, node: node, conn: r.wire.Client()}
 	defer c.conn.Close()
-	o := ask(what, request)
+	o := newRequest(what, request)
 	o.Peer, o.field = node, field
 	c.call(o)
 	return o
@@ -73,20 +73,20 @@ func (r *run) try(node, what, field string, request fields) *operation {
 
 // renew replaces the client by a new one, because an answer to the old one may still come.
 func (c *client) renew() {
-	c.run.mu.Lock()
+	c.nodeRun.mu.Lock()
 	c.process = c.processes
 	c.processes++
-	c.run.mu.Unlock()
+	c.nodeRun.mu.Unlock()
 	c.conn.Close()
 	c.conn, c.offsets = c.wire.Client(), offsets{}
 }
 
-// patience is how long clients wait for an answer.
-const patience = 5 * time.Second
+// clientTimeout is how long clients wait for an answer.
+const clientTimeout = 5 * time.Second
 
 // call sends the request of an operation to the client's node, and decides its outcome.
 func (c *client) call(o *operation) {
-	limit := patience
+	limit := clientTimeout
 	if c.Name == "lin-kv" {
 		limit = max(time.Second, 10*c.Latency)
 	}
@@ -95,7 +95,7 @@ func (c *client) call(o *operation) {
 	var err error
 	o.answer, err = c.conn.Call(ctx, c.node, o.request)
 	if refusal, ok := err.(*maelstrom.Error); ok { //nolint:errorlint // Call does not wrap it
-		o.Outcome, o.Err, o.refusal = c.refused(o, refusal), err.Error(), refusal
+		o.Outcome, o.Err, o.refusal = c.outcomeOfError(o, refusal), err.Error(), refusal
 		return
 	}
 	o.Outcome = record.OutcomeOK
@@ -128,8 +128,8 @@ func timedOut(err error) bool {
 	return ok && refused.Code == 0
 }
 
-// refused returns the outcome of a request that a node has refused, or did not answer.
-func (r *run) refused(o *operation, err *maelstrom.Error) record.Outcome {
+// outcomeOfError returns the outcome of a request that a node has outcomeOfError, or did not answer.
+func (r *nodeRun) outcomeOfError(o *operation, err *maelstrom.Error) record.Outcome {
 	switch r.Name {
 	case "g-set", "g-counter", "pn-counter":
 		return record.OutcomeUnknown

@@ -15,11 +15,11 @@ import (
 // counter checks that the final value at each node is the sum of all additions. Those with an unknown
 // outcome may count or not.
 type counter struct {
-	*run
+	*nodeRun
 	lowest int // of the additions
 
-	starts []int // what the counter may have been at the start, without the additions in doubt
-	doubt  []int // the additions of earlier workloads with an unknown outcome
+	starts        []int // what the counter may have been at the start, without the additions in doubt
+	uncertainAdds []int // the additions of earlier workloads with an unknown outcome
 }
 
 // IsCounter reports whether the workload uses the only counter of the nodes.
@@ -35,21 +35,21 @@ func (w *counter) begin(context.Context) *record.Verdict {
 			continue
 		}
 		used = true
-		sum += certain(o, *add.Delta, &w.doubt)
+		sum += certainDelta(o, *add.Delta, &w.uncertainAdds)
 	}
 	if w.starts = []int{sum}; used {
-		w.each(func(c *client) { c.do(askFor[int]("value", "read", nil)) })
+		w.each(func(c *client) { c.do(newRequestFor[int]("value", "read", nil)) })
 	}
 	for _, o := range w.ops {
-		if n, ok := got[int](o); ok && !slices.Contains(w.starts, n) {
+		if n, ok := answerValue[int](o); ok && !slices.Contains(w.starts, n) {
 			w.starts = append(w.starts, n)
 		}
 	}
 	return nil
 }
 
-// certain returns what an addition has certainly added, and appends it to doubt if that is unknown.
-func certain(o record.Operation, delta int, doubt *[]int) int {
+// certainDelta returns what an addition has certainly added, and appends it to doubt if that is unknown.
+func certainDelta(o record.Operation, delta int, doubt *[]int) int {
 	if o.Outcome == record.OutcomeUnknown {
 		*doubt = append(*doubt, delta)
 	}
@@ -70,20 +70,20 @@ func subsetSums(numbers []int) func(sum int) bool {
 }
 
 func (w *counter) next(*client) *operation {
-	if w.chance.IntN(2) == 0 {
-		return askFor[int]("value", "read", nil)
+	if w.random.IntN(2) == 0 {
+		return newRequestFor[int]("value", "read", nil)
 	}
-	return ask("add", fields{"delta": w.lowest + w.chance.IntN(5-w.lowest)})
+	return newRequest("add", fields{"delta": w.lowest + w.random.IntN(5-w.lowest)})
 }
 
-func (w *counter) final(_ context.Context, c *client) { c.do(askFor[int]("value", "read", nil)) }
+func (w *counter) final(_ context.Context, c *client) { c.do(newRequestFor[int]("value", "read", nil)) }
 
 // expected returns the sum of all certain additions, and a function that reports whether a final count is right.
 func (w *counter) expected() (sum int, right func(count int) bool) {
-	added, doubt := 0, slices.Clone(w.doubt)
+	added, doubt := 0, slices.Clone(w.uncertainAdds)
 	for _, o := range w.ops {
 		if o.Type == "add" {
-			added += certain(o.Operation, o.number("delta"), &doubt)
+			added += certainDelta(o.Operation, o.number("delta"), &doubt)
 		}
 	}
 	possible := subsetSums(doubt)
@@ -94,8 +94,8 @@ func (w *counter) expected() (sum int, right func(count int) bool) {
 
 func (w *counter) converged() bool {
 	_, right := w.expected()
-	return !slices.ContainsFunc(w.ops[len(w.before):], func(o *operation) bool {
-		count, ok := got[int](o)
+	return !slices.ContainsFunc(w.ops[len(w.beforeFinalRound):], func(o *operation) bool {
+		count, ok := answerValue[int](o)
 		return ok && !right(count)
 	})
 }
@@ -105,8 +105,8 @@ func (w *counter) check() record.Verdict {
 	most := 0
 	var wrong []*operation
 	var details, read []string
-	for _, o := range w.ops[len(w.before):] {
-		count, ok := got[int](o)
+	for _, o := range w.ops[len(w.beforeFinalRound):] {
+		count, ok := answerValue[int](o)
 		if !ok {
 			continue
 		}
@@ -120,11 +120,11 @@ func (w *counter) check() record.Verdict {
 	}
 	switch unread := phrase.Without(w.Peers, read); {
 	case len(wrong) > 0:
-		found := bad(wrongSum, w.advice(most > sum), details,
+		found := failedVerdict(wrongSum, w.advice(most > sum), details,
 			"%d of %d final reads are wrong: the sum of all additions is %d", len(wrong), len(details), sum)
-		return proven(found, wrong[0])
+		return withEvidence(found, wrong[0])
 	case len(read) == 0:
-		return nothing(nil, "no final read succeeded")
+		return inconclusive(nil, "no final read succeeded")
 	case len(unread) > 0:
 		w.noteUnread(unread)
 		return record.CheckPassed.Verdict("the nodes that answered report %d", sum)

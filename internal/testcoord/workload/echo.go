@@ -9,30 +9,32 @@ import (
 )
 
 // echo checks that each answer repeats the text of its request.
-type echo struct{ *run }
+type echo struct{ *nodeRun }
 
 func (w echo) next(*client) *operation {
-	return askFor[json.RawMessage]("echo", "echo", fields{"echo": fmt.Sprint("Please echo ", w.chance.IntN(128))})
+	return newRequestFor[json.RawMessage]("echo", "echo", fields{"echo": fmt.Sprint("Please echo ", w.random.IntN(128))})
 }
 
 func (w echo) check() record.Verdict {
 	for _, o := range w.ops {
 		asked, got := fmt.Sprintf("%q", o.request["echo"]), maelstrom.Text(o.answer["echo"])
 		if !o.Passed() {
-			return proven(bad(noAnswer, "", nil, "%s did not echo %s at %s: %s", o.Peer, asked, at(o.Start), o.Err), o)
+			return withEvidence(failedVerdict(noAnswer, "", nil, "%s did not echo %s at %s: %s", o.Peer, asked, formatTime(o.Start), o.Err), o)
 		}
 		if asked != got {
 			const help = "the node mixes up concurrent requests. Keep separate state for each request"
-			return proven(bad(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, at(o.Start)), o)
+			return withEvidence(failedVerdict(wrongEcho, help, nil, "%s answered %s to %s at %s", o.Peer, got, asked, formatTime(o.Start)), o)
 		}
 	}
 	return record.CheckPassed.Verdict("%d answers, all correct", len(w.ops))
 }
 
 // uniqueIDs checks that no ID is given out twice.
-type uniqueIDs struct{ *run }
+type uniqueIDs struct{ *nodeRun }
 
-func (uniqueIDs) next(*client) *operation { return askFor[json.RawMessage]("id", "generate", nil) }
+func (uniqueIDs) next(*client) *operation {
+	return newRequestFor[json.RawMessage]("id", "generate", nil)
+}
 
 func (w uniqueIDs) check() record.Verdict {
 	const examples = 3
@@ -53,12 +55,12 @@ func (w uniqueIDs) check() record.Verdict {
 			pair = []*operation{old, o}
 		}
 		if twice++; twice <= examples {
-			details = append(details, fmt.Sprintf("%s  first from %s at %s, then from %s at %s", id, old.Peer, at(old.Start), o.Peer, at(o.Start)))
+			details = append(details, fmt.Sprintf("%s  first from %s at %s, then from %s at %s", id, old.Peer, formatTime(old.Start), o.Peer, formatTime(o.Start)))
 		}
 	}
 	if twice == 0 {
 		return record.CheckPassed.Verdict("%d different IDs", len(first))
 	}
 	const help = "build each ID from the node name, a counter, and a value that changes on restart"
-	return proven(bad(repeatedID, help, details, "%d of %d IDs are duplicates", twice, len(first)+twice), pair...)
+	return withEvidence(failedVerdict(repeatedID, help, details, "%d of %d IDs are duplicates", twice, len(first)+twice), pair...)
 }

@@ -43,9 +43,9 @@ func blocking(faults record.Faults) record.Faults {
 	})
 }
 
-// excuse returns an active fault that may explain why no peer answers, or "". A strict suite accepts fewer
+// excusingFault returns an active fault that may explain why no peer answers, or "". A strict suite accepts fewer
 // faults; see liable.
-func (h *history) excuse() string {
+func (h *history) excusingFault() string {
 	run, active := h.lab.Record(), h.faults().Active()
 	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
 	if stored := h.acknowledged(); len(stored) > 0 {
@@ -77,7 +77,7 @@ func (h *history) hinderedSince(t time.Duration) bool {
 
 // lostDespite returns those of the missing values that no active fault holds back. If it leaves out some, it also
 // returns one such fault. reads are the final reads that have passed.
-func (h *history) lostDespite(missing []value, reads []*operation) (lost []value, holder string) {
+func (h *history) lostDespite(missing []trackedValue, reads []*operation) (lost []trackedValue, holder string) {
 	blocks := blocking(h.faults().Active())
 	for _, v := range missing {
 		var lack []string
@@ -100,9 +100,9 @@ func (h *history) lostDespite(missing []value, reads []*operation) (lost []value
 	return lost, holder
 }
 
-// heldBack returns the verdict for missing values that a fault may hold back.
-func heldBack(missing, all int, holder string) record.Verdict {
-	return nothing(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, holder)
+// blockedByFaultVerdict returns the verdict for missing values that a fault may hold back.
+func blockedByFaultVerdict(missing, all int, holder string) record.Verdict {
+	return inconclusive(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, holder)
 }
 
 // separates reports whether a fault keeps one of some peers from talking to one of the others.
@@ -122,8 +122,8 @@ func (h *history) basis() string {
 			n = &answered
 		}
 		n.all++
-		start := min(o.Start, o.over) // to give operations an order, a start can be nanoseconds ahead of the clock
-		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(start, o.over) }) {
+		start := min(o.Start, o.returnedAt) // to give operations an order, a start can be nanoseconds ahead of the clock
+		if slices.ContainsFunc(faults, func(f fault) bool { return f.During(start, o.returnedAt) }) {
 			n.faulty++
 		}
 	}

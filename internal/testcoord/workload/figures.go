@@ -9,7 +9,7 @@ import (
 )
 
 // countValues adds the values of a set to the figures. late has the latency of each stable value.
-func (w *set) countValues(values, lost []value, late []time.Duration) {
+func (w *set) countValues(values, lost []trackedValue, late []time.Duration) {
 	f := &w.figures
 	f.Values, f.Stable = len(values), min(len(late), len(values)-len(lost))
 	for _, v := range lost {
@@ -25,7 +25,7 @@ func (w *set) countValues(values, lost []value, late []time.Duration) {
 }
 
 // allFigures returns the figures of the workload so far.
-func (r *run) allFigures() *record.Figures {
+func (r *nodeRun) allFigures() *record.Figures {
 	since := func(before record.Traffic, now maelstrom.Traffic) record.Traffic {
 		return record.Traffic{Sent: now.Sent - before.Sent, Received: now.Received - before.Received}
 	}

@@ -20,8 +20,8 @@ import (
 
 // kafka checks logs: each key has a log of messages, which clients append to and read.
 type kafka struct {
-	*run
-	keys     keys
+	*nodeRun
+	keys     keyPicker
 	complete map[string]bool // guarded by mu; the nodes at which the final phase has read all keys to their end
 }
 
@@ -61,19 +61,19 @@ func (e *entries) UnmarshalJSON(b []byte) error {
 }
 
 func (w *kafka) next(c *client) *operation {
-	key := w.keys.pick(w.chance)
-	switch dice := w.chance.IntN(64); {
+	key := w.keys.pick(w.random)
+	switch dice := w.random.IntN(64); {
 	case dice == 0 || len(c.offsets) == 0 && dice < 20:
 		chosen := []string{strconv.Itoa(key)}
 		for range 3 {
-			chosen = append(chosen, strconv.Itoa(w.keys.pick(w.chance)))
+			chosen = append(chosen, strconv.Itoa(w.keys.pick(w.random)))
 		}
 		slices.Sort(chosen)
-		return askFor[offsets]("offsets", listOffsets, fields{"keys": slices.Compact(chosen)})
+		return newRequestFor[offsets]("offsets", listOffsets, fields{"keys": slices.Compact(chosen)})
 	case dice < 32:
-		return askFor[entries]("msgs", "poll", nil)
+		return newRequestFor[entries]("msgs", "poll", nil)
 	}
-	return askFor[int]("offset", "send", fields{"key": strconv.Itoa(key), "msg": w.keys.write(key)})
+	return newRequestFor[int]("offset", "send", fields{"key": strconv.Itoa(key), "msg": w.keys.write(key)})
 }
 
 func (w *kafka) perform(c *client, o *operation) {
@@ -81,7 +81,7 @@ func (w *kafka) perform(c *client, o *operation) {
 		o.request["offsets"] = maps.Clone(c.offsets)
 	}
 	c.call(o)
-	if committed, ok := got[offsets](o); ok { // the client continues there with new keys
+	if committed, ok := answerValue[offsets](o); ok { // the client continues there with new keys
 		old := c.offsets
 		c.offsets = offsets{}
 		for _, key := range o.request["keys"].([]string) {
@@ -91,7 +91,7 @@ func (w *kafka) perform(c *client, o *operation) {
 			}
 		}
 	}
-	polled, _ := got[entries](o)
+	polled, _ := answerValue[entries](o)
 	top := offsets{}
 	for _, e := range polled {
 		top[e.key] = max(top[e.key], e.offset)
@@ -100,7 +100,7 @@ func (w *kafka) perform(c *client, o *operation) {
 	if len(top) == 0 {
 		return
 	}
-	commit := ask("commit_offsets", fields{"offsets": top})
+	commit := newRequest("commit_offsets", fields{"offsets": top})
 	if c.call(commit); !commit.Passed() {
 		o.Err = "commit_offsets: " + commit.Err
 	}
@@ -110,7 +110,7 @@ func (w *kafka) perform(c *client, o *operation) {
 func (w *kafka) final(ctx context.Context, c *client) {
 	c.renew()
 	highest := offsets{}
-	for _, o := range w.before {
+	for _, o := range w.beforeFinalRound {
 		for _, e := range entriesOf(o) {
 			highest[e.key], c.offsets[e.key] = max(highest[e.key], e.offset), 0
 		}
@@ -123,7 +123,7 @@ func (w *kafka) final(ctx context.Context, c *client) {
 	}
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && ctx.Err() == nil; {
 		before, position := left(), c.offsets
-		c.do(askFor[entries]("msgs", "poll", nil))
+		c.do(newRequestFor[entries]("msgs", "poll", nil))
 		c.offsets = position // a client that replaces this one continues here
 		switch left() {
 		case 0:
@@ -138,20 +138,20 @@ func (w *kafka) final(ctx context.Context, c *client) {
 }
 
 func (w *kafka) converged() bool {
-	return len(w.complete) > 0 && (!w.Strict || len(w.lacking(slices.Collect(maps.Keys(w.complete)))) == 0)
+	return len(w.complete) > 0 && (!w.Strict || len(w.mustShowFinalWrite(slices.Collect(maps.Keys(w.complete)))) == 0)
 }
 
 // noteBehind notes the nodes at which the final polls did not get all messages.
 func (w *kafka) noteBehind() {
 	const text = "the final polls did not get all messages from %s; raise the \"recovery\" setting"
 	complete := slices.Collect(maps.Keys(w.complete))
-	unread, behind := phrase.Without(w.Peers, complete), w.lacking(complete)
+	unread, behind := phrase.Without(w.Peers, complete), w.mustShowFinalWrite(complete)
 	switch {
 	case len(unread) == 0:
-	case w.maelstrom:
-		w.note(record.Unconfirmed, unread, text, strings.Join(unread, " "))
-	case len(behind) > 0 && w.demands == nil && len(w.clients) >= len(w.Peers): // else they were silent, or not polled
-		w.demand(replicaBehind, record.Unconfirmed.At(behind, text, strings.Join(behind, " ")))
+	case w.maelstromMode:
+		w.addWarning(record.Unconfirmed, unread, text, strings.Join(unread, " "))
+	case len(behind) > 0 && w.strictWarnings == nil && len(w.clients) >= len(w.Peers): // else they were silent, or not polled
+		w.warnStrict(replicaBehind, record.Unconfirmed.At(behind, text, strings.Join(behind, " ")))
 	default:
 		w.noteUnread(unread)
 	}
@@ -164,10 +164,10 @@ func sentBy(o *operation) message {
 
 // entriesOf returns the messages whose offset is in the answer to a send or a poll.
 func entriesOf(o *operation) entries {
-	if offset, ok := got[int](o); ok {
+	if offset, ok := answerValue[int](o); ok {
 		return entries{{sentBy(o), offset}}
 	}
-	polled, _ := got[entries](o)
+	polled, _ := answerValue[entries](o)
 	return polled
 }
 
@@ -195,7 +195,7 @@ var advice = []struct {
 		"return all messages from the given offset on, and stop at the first gap"},
 	{"nonmonotonic sends", wrongLog, "assign strictly increasing offsets"},
 	{"final polls that timed out", noAnswer,
-		"answer a poll of all keys from offset 0 within the timeout of " + patience.String() +
+		"answer a poll of all keys from offset 0 within the timeout of " + clientTimeout.String() +
 			". Read the keys concurrently, or return only the first messages of each"},
 	{"final polls that failed", noAnswer, "answer a poll of all keys from offset 0, also for a new client"},
 	{"all commits failed", noAnswer, "answer commit_offsets with commit_offsets_ok, and no other fields"},
@@ -233,7 +233,7 @@ func (w *kafka) check() record.Verdict {
 			shown = append(shown, examples[0].operation)
 		}
 	}
-	return proven(bad(failure, help, details, "%s", strings.Join(kinds, ", ")), shown...)
+	return withEvidence(failedVerdict(failure, help, details, "%s", strings.Join(kinds, ", ")), shown...)
 }
 
 // checkFinalPolls blames missing messages on the final polls if these got no answer.
@@ -242,7 +242,7 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 	if len(w.complete) > 0 || len(found[lost])+len(found[unseen]) == 0 {
 		return
 	}
-	for _, o := range w.ops[len(w.before):] {
+	for _, o := range w.ops[len(w.beforeFinalRound):] {
 		if o.Passed() {
 			continue
 		}
@@ -250,7 +250,7 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 		if o.refusal != nil && timedOut(o.refusal) {
 			kind = "final polls that timed out"
 		}
-		found.add(o, kind, "%s at %s: %v", o.Peer, at(o.Start), o.Err)
+		found.add(o, kind, "%s at %s: %v", o.Peer, formatTime(o.Start), o.Err)
 		delete(found, lost)
 		delete(found, unseen)
 	}
@@ -260,13 +260,13 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 func (w *kafka) checkCommits(found mistakes) {
 	var failed []mistake
 	for _, o := range w.ops {
-		if polled, _ := got[entries](o); len(polled) == 0 {
+		if polled, _ := answerValue[entries](o); len(polled) == 0 {
 			continue
 		}
 		if o.Err == "" {
 			return
 		}
-		failed = append(failed, mistake{o, fmt.Sprintf("%s at %s: %s", o.Peer, at(o.Start), o.Err)})
+		failed = append(failed, mistake{o, fmt.Sprintf("%s at %s: %s", o.Peer, formatTime(o.Start), o.Err)})
 	}
 	if len(failed) > 0 {
 		found["all commits failed"] = failed
@@ -296,7 +296,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			if s := sent[e.message]; s == nil {
 				w.wire.Tell("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
-				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, at(o.Start))
+				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, formatTime(o.Start))
 			}
 		}
 	}
@@ -309,7 +309,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			if e.offset > last[e.key] {
 				kind = "unseen messages"
 			}
-			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, at(o.End))
+			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, formatTime(o.End))
 		}
 	}
 	return logs
@@ -326,7 +326,7 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 		what, key string
 	}
 	last := map[position]int{}
-	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.to, b.to) })
+	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.endSeq, b.endSeq) })
 	for _, o := range ops {
 		if keys, ok := o.request["keys"].([]string); ok && o.Outcome != record.OutcomeFailed { // it polls other keys from now on
 			maps.DeleteFunc(last, func(p position, _ int) bool {
@@ -344,9 +344,9 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 			case skipped < 0 && o.Type == "send":
 				found.add(o, "nonmonotonic sends", "%s assigned a message of key %s offset %d after offset %d", o.Peer, e.key, e.offset, old)
 			case skipped < 0:
-				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, at(o.Start))
+				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, formatTime(o.Start))
 			case skipped > 0 && o.Type == "poll":
-				found.add(o, "polls that skip messages", "%s skipped %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, at(o.Start))
+				found.add(o, "polls that skip messages", "%s skipped %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, formatTime(o.Start))
 			}
 		}
 	}

@@ -14,7 +14,7 @@ import (
 
 // register checks that the operations on each key are linearizable: some order explains all answers.
 type register struct {
-	*run
+	*nodeRun
 	groups map[int]*keyGroup
 	keys   int
 }
@@ -35,13 +35,13 @@ func (w *register) next(c *client) *operation {
 		w.keys++
 	}
 	g.used[c.process] = true
-	switch a, b := w.chance.IntN(5), w.chance.IntN(5); {
+	switch a, b := w.random.IntN(5), w.random.IntN(5); {
 	case c.thread%size < size/2:
-		return askFor[json.RawMessage]("value", "read", fields{"key": g.key})
-	case w.chance.IntN(3) == 0:
-		return ask("write", fields{"key": g.key, "value": a})
+		return newRequestFor[json.RawMessage]("value", "read", fields{"key": g.key})
+	case w.random.IntN(3) == 0:
+		return newRequest("write", fields{"key": g.key, "value": a})
 	default:
-		return ask("cas", fields{"key": g.key, "from": a, "to": b})
+		return newRequest("cas", fields{"key": g.key, "from": a, "to": b})
 	}
 }
 
@@ -50,7 +50,7 @@ const absent = "no value"
 
 // perform takes a missing key as the answer to a read. Maelstrom calls that a failure.
 func (w *register) perform(c *client, o *operation) {
-	if c.call(o); o.missedKey() && !w.overlooks() {
+	if c.call(o); o.missedKey() && !w.matchesMaelstrom() {
 		o.Outcome, o.Result, o.value = record.OutcomeOK, new(absent), nil
 	}
 }
@@ -63,7 +63,7 @@ func (o *operation) missedKey() bool {
 // asRegister returns an operation for the checker.
 func (o *operation) asRegister() invariant.Operation {
 	out := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Name: o.Type}
-	switch value, ok := got[json.RawMessage](o); {
+	switch value, ok := answerValue[json.RawMessage](o); {
 	case o.Type == "write":
 		out.Value = strconv.Itoa(o.number("value"))
 		out.Name += " value " + out.Value
@@ -97,7 +97,7 @@ func (w *register) check() record.Verdict {
 	for i, all := range histories {
 		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
 		history := slices.DeleteFunc(slices.Clone(all), func(o invariant.Operation) bool {
-			return w.overlooks() && !o.Write && o.Value == absent
+			return w.matchesMaelstrom() && !o.Write && o.Value == absent
 		})
 		wrong, err := invariant.CheckOrder(history)
 		switch key := w.firstKey + i; {
@@ -106,7 +106,7 @@ func (w *register) check() record.Verdict {
 		case wrong != nil:
 			const shown = 6
 			const help = "a node answered with a stale value, or a write was lost. Let one node decide the order, or use lin-kv"
-			found := violated(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
+			found := notLinearizable(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
 			found.Details = found.Details[max(0, len(found.Details)-shown):]
 			return found
 		case len(all) > len(history):
@@ -118,6 +118,6 @@ func (w *register) check() record.Verdict {
 	if given > 0 {
 		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", given, w.keys)
 	}
-	w.noteThin(invariant.Overlap(histories...))
+	w.noteWeakEvidence(invariant.Overlap(histories...))
 	return record.CheckPassed.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))
 }

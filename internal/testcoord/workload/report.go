@@ -15,7 +15,7 @@ func MustSucceed(what string) bool { return what != listOffsets }
 
 // report adds what Maelstrom demands to a verdict, and the figures of the messages between nodes.
 // before is their number at the start.
-func (r *run) report(found record.Verdict, before int) record.Verdict {
+func (r *nodeRun) report(found record.Verdict, before int) record.Verdict {
 	_, byType := count(r.ops)
 	empty := false
 	for _, what := range slices.Sorted(maps.Keys(byType)) {
@@ -24,10 +24,10 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 		case !MustSucceed(what):
 			r.wire.Tell("no %s succeeded, which Maelstrom does not detect", what)
 		case found.Result != record.CheckViolated:
-			found, empty = bad("", "", r.firstError(what), "no %s succeeded", what), true
+			found, empty = failedVerdict("", "", r.firstError(what), "no %s succeeded", what), true
 		}
 	}
-	if found = r.judge(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen
+	if found = r.completeVerdict(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen
 		found.Result = record.Inconclusive
 	}
 	for _, id := range r.wire.Nodes {
@@ -45,7 +45,7 @@ func (r *run) report(found record.Verdict, before int) record.Verdict {
 	}
 	perOp := float64(after-before) / float64(max(len(r.ops), 1))
 	found.Details = append(found.Details, fmt.Sprintf("%.2f messages between servers per operation", perOp))
-	if len(r.late) > 0 && found.Result == record.CheckPassed {
+	if len(r.spreadLatencies) > 0 && found.Result == record.CheckPassed {
 		found.Details = append(found.Details, r.spread(perOp)...)
 	}
 	return found
@@ -62,8 +62,8 @@ var goals = []struct {
 }
 
 // spread says how fast values reached all nodes.
-func (r *run) spread(perOp float64) []string {
-	median, slowest := r.late[len(r.late)/2], r.late[len(r.late)-1]
+func (r *nodeRun) spread(perOp float64) []string {
+	median, slowest := r.spreadLatencies[len(r.spreadLatencies)/2], r.spreadLatencies[len(r.spreadLatencies)-1]
 	times := fmt.Sprintf("after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())
 	if r.partial {
 		return []string{"stable (as Maelstrom defines it) " + times}

@@ -15,7 +15,7 @@ import (
 // set sends values to some nodes, and checks that all nodes get to know them. It is the workload
 // broadcast or g-set.
 type set struct {
-	*run
+	*nodeRun
 	request    string // for a new value
 	list       string // the field with all values in the answer to a read
 	sent       int    // guarded by mu
@@ -24,36 +24,36 @@ type set struct {
 }
 
 // newSet returns a set. field is the field of a request that has the new value.
-func newSet(r *run, request, field, list string) *set {
+func newSet(r *nodeRun, request, field, list string) *set {
 	r.values = newValues(field, r.Peers)
-	return &set{run: r, request: request, list: list}
+	return &set{nodeRun: r, request: request, list: list}
 }
 
 func (w *set) next(*client) *operation {
-	if w.chance.IntN(2) == 0 {
+	if w.random.IntN(2) == 0 {
 		return w.read()
 	}
 	number := w.firstValue() + w.sent
 	w.sent++
 	w.wire.Follow(number)
-	return ask(w.request, fields{w.values.field: number})
+	return newRequest(w.request, fields{w.values.field: number})
 }
 
 func (w *set) perform(c *client, o *operation) {
 	c.call(o)
-	if list, ok := got[[]int](o); ok {
-		w.warn(o.Peer, list)
+	if list, ok := answerValue[[]int](o); ok {
+		w.warnOfUnexpectedValues(o.Peer, list)
 	}
 }
 
-func (w *set) read() *operation { return askFor[[]int](w.list, "read", nil) }
+func (w *set) read() *operation { return newRequestFor[[]int](w.list, "read", nil) }
 
 func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 
 // finalReads returns the latest read of each node that has answered the latest round of final reads.
 func (w *set) finalReads() (reads []*operation) {
 	for _, id := range w.Peers {
-		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.ops[len(w.before):], o) {
+		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.ops[len(w.beforeFinalRound):], o) {
 			reads = append(reads, o)
 		}
 	}
@@ -61,9 +61,9 @@ func (w *set) finalReads() (reads []*operation) {
 }
 
 // overdue returns the values that a final read lacks, although they were known before it began.
-func (w *set) overdue() []value {
+func (w *set) overdue() []trackedValue {
 	missing := w.values.missingIn(w.finalReads()...)
-	return slices.DeleteFunc(missing, func(v value) bool { return v.known.to > v.absent.from })
+	return slices.DeleteFunc(missing, func(v trackedValue) bool { return v.known.endSeq > v.absent.startSeq })
 }
 
 // converged also counts the values that only the latest round has found. They are overdue in the next one.
@@ -79,23 +79,23 @@ func (w *set) check() record.Verdict {
 	w.countValues(values, lost, late)
 	switch {
 	case len(lost) > 0:
-		s := w.storyOf(lost[0], w.Peers)
-		if !w.maelstrom {
-			s.behind = w.behind(lost, final)
+		s := w.traceLostValue(lost[0], w.Peers)
+		if !w.maelstromMode {
+			s.behind = w.laggingPeers(lost, final)
 		}
 		return s.verdict(w.advise(s), lost, len(values))
 	case len(missing) > 0:
-		return heldBack(len(missing), len(values), holder)
+		return blockedByFaultVerdict(len(missing), len(values), holder)
 	case len(late) == 0:
-		return nothing(nil, "no value was read")
+		return inconclusive(nil, "no value was read")
 	case len(final) == 0:
-		return nothing(nil, "no final read succeeded")
+		return inconclusive(nil, "no final read succeeded")
 	}
 	unread := phrase.Without(w.Peers, phrase.Each(final, func(o *operation) string { return o.Peer }))
 	if len(unread) > 0 {
 		w.noteUnread(unread)
 	}
-	w.late, w.partial = slices.Sorted(slices.Values(late)), len(unread) > 0
+	w.spreadLatencies, w.partial = slices.Sorted(slices.Values(late)), len(unread) > 0
 	if w.partial {
 		return record.CheckPassed.Verdict("%d values", len(values))
 	}
@@ -108,19 +108,19 @@ func (w *set) latencies() (late []time.Duration) {
 		switch {
 		case v.present != nil && v.absent == nil:
 			late = append(late, 0)
-		case v.present != nil && v.absent.from < v.present.from:
+		case v.present != nil && v.absent.startSeq < v.present.startSeq:
 			late = append(late, max(0, v.absent.Start-v.known.End))
 		}
 	}
 	return late
 }
 
-func (r *run) noteUnread(nodes []string) {
+func (r *nodeRun) noteUnread(nodes []string) {
 	r.remarks = append(r.remarks, "no final read from "+strings.Join(nodes, " "))
 }
 
-// warn tells about values that a node should not have returned.
-func (w *set) warn(node string, list []int) {
+// warnOfUnexpectedValues tells about values that a node should not have returned.
+func (w *set) warnOfUnexpectedValues(node string, list []int) {
 	w.mu.Lock()
 	has := make([]bool, w.sent)
 	w.mu.Unlock()
@@ -140,17 +140,17 @@ func (w *set) warn(node string, list []int) {
 }
 
 // noteLargeValues tells about the size of a set's values if no node has returned any.
-func (r *run) noteLargeValues() {
+func (r *nodeRun) noteLargeValues() {
 	if r.values == nil || len(r.values.all) == 0 {
 		return
 	}
-	if !slices.ContainsFunc(r.values.all, func(v value) bool { return v.present != nil }) {
+	if !slices.ContainsFunc(r.values.all, func(v trackedValue) bool { return v.present != nil }) {
 		r.wire.Tell("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer", r.firstValue())
 	}
 }
 
 // advise adds the messages with a lost value to its story, and returns what to change.
-func (w *set) advise(s *story) (help string) {
+func (w *set) advise(s *lostValueTrace) (help string) {
 	help = s.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
 	repeated := true
 	for _, hop := range w.wire.Way(s.number) {
@@ -158,7 +158,7 @@ func (w *set) advise(s *story) (help string) {
 		missed := slices.Contains(s.lack, hop.Dest)
 		switch {
 		case hop.Lost != "":
-			s.tell(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
+			s.addLine(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
 			if missed {
 				repeated = false
 				help = hop.Src + " did not retry. Resend a value until the neighbour acknowledges it"
@@ -169,14 +169,14 @@ func (w *set) advise(s *story) (help string) {
 		case repeated:
 			help = hop.Dest + " did not forward the value. Send each new value to your neighbours"
 		}
-		s.tell(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
+		s.addLine(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
 	}
 	if s.forgot != "" {
 		help = s.forgot + " removed the value. Merge new values into the node's set instead of replacing it"
 	}
 	for _, id := range s.lack {
 		if again := w.wire.Started(id); again > s.known.End {
-			s.tell(again, "%s was restarted", id)
+			s.addLine(again, "%s was restarted", id)
 			return id + " lost its in-memory state. After a restart, ask the neighbours for all values, or keep them in a file"
 		}
 	}

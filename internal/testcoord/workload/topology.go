@@ -65,7 +65,7 @@ func (w *set) askAgain(final []*operation) *record.Verdict {
 			continue
 		}
 		// The node may have been killed or paused since its read.
-		ctx, stop := context.WithTimeout(context.Background(), patience)
+		ctx, stop := context.WithTimeout(context.Background(), clientTimeout)
 		_, down := conn.Call(ctx, id, w.read().request)
 		if stop(); down == nil && started == w.wire.Started(id) && started <= read.Start {
 			return wrongTopology(id, err)
@@ -75,9 +75,9 @@ func (w *set) askAgain(final []*operation) *record.Verdict {
 }
 
 func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node string) (err error) {
-	limited, stop := context.WithTimeout(ctx, patience)
+	limited, stop := context.WithTimeout(ctx, clientTimeout)
 	defer stop()
-	o := ask("topology", fields{"topology": w.neighbours})
+	o := newRequest("topology", fields{"topology": w.neighbours})
 	if o.answer, err = conn.Call(limited, node, o.request); err != nil {
 		return err
 	}
@@ -85,7 +85,7 @@ func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node str
 }
 
 func wrongTopology(node string, err error) *record.Verdict {
-	found := bad(noAnswer, `reply to "topology" with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
+	found := failedVerdict(noAnswer, `reply to "topology" with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
 		"%s did not accept its topology: %v", node, err)
 	return &found
 }

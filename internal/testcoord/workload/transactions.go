@@ -16,21 +16,21 @@ import (
 // transactions checks that transactions do not disturb each other more than the consistency models
 // allow.
 type transactions struct {
-	*run
+	*nodeRun
 	write string // the name of a write: append or w
-	keys  keys
+	keys  keyPicker
 }
 
 func (w *transactions) next(*client) *operation {
-	steps := make([]txn.Step, 1+w.chance.IntN(w.MaxTxn))
+	steps := make([]txn.Step, 1+w.random.IntN(w.MaxTxn))
 	for i := range steps {
-		key := w.keys.pick(w.chance)
+		key := w.keys.pick(w.random)
 		steps[i] = txn.Step{F: "r", Key: strconv.Itoa(key)}
-		if w.chance.IntN(2) > 0 {
+		if w.random.IntN(2) > 0 {
 			steps[i].F, steps[i].Value = w.write, w.keys.write(key)
 		}
 	}
-	return askFor[json.RawMessage]("txn", "txn", fields{"txn": steps})
+	return newRequestFor[json.RawMessage]("txn", "txn", fields{"txn": steps})
 }
 
 // perform checks that the answer belongs to the request.
@@ -47,7 +47,7 @@ func (w *transactions) perform(c *client, o *operation) {
 		c.reject(o, err, "%s: invalid transaction reply: %v")
 	}
 	for i, s := range steps {
-		if !w.overlooks() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
+		if !w.matchesMaelstrom() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
 			w.wire.Tell("%s reads 0 from a key without a value; return null", c.node)
 			steps[i].Read = nil
 		}
@@ -62,7 +62,7 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	if len(w.ops) == 0 {
 		return nil
 	}
-	key := strconv.Itoa(w.firstKey + w.mostKeys() - 1)
+	key := strconv.Itoa(w.firstKey + w.maxKeys() - 1)
 	send := func(node string, s txn.Step) *operation {
 		return w.try(node, "txn", "txn", fields{"txn": []txn.Step{s}})
 	}
@@ -74,14 +74,14 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	takes := func(node string) bool { return send(node, txn.Step{F: w.write, Key: key, Value: 1}).Passed() }
 	var written bool
 	var seen, behind []string
-	w.settle(ctx, w.lab.Now(), func() bool {
-		written = written || slices.ContainsFunc(w.liable(), takes)
-		for _, node := range phrase.Without(w.liable(), seen) {
+	w.retryAfterFaults(ctx, w.lab.Now(), func() bool {
+		written = written || slices.ContainsFunc(w.mustAnswer(), takes)
+		for _, node := range phrase.Without(w.mustAnswer(), seen) {
 			if written && shows(node) {
 				seen = append(seen, node)
 			}
 		}
-		behind = w.lacking(seen)
+		behind = w.mustShowFinalWrite(seen)
 		return len(behind) == 0
 	})
 	switch {
@@ -102,11 +102,11 @@ var outcomes = map[record.Outcome]txn.Outcome{
 func (w *transactions) check() record.Verdict {
 	history := make([]txn.Txn, len(w.ops))
 	for i, o := range w.ops {
-		steps, ok := got[[]txn.Step](o)
+		steps, ok := answerValue[[]txn.Step](o)
 		if !ok {
 			steps = o.request["txn"].([]txn.Step)
 		}
-		history[i] = txn.Txn{Steps: steps, Outcome: outcomes[o.Outcome], Process: o.process, Start: int64(o.from), End: int64(o.to)}
+		history[i] = txn.Txn{Steps: steps, Outcome: outcomes[o.Outcome], Process: o.process, Start: int64(o.startSeq), End: int64(o.endSeq)}
 	}
 	var kinds, details []string
 	var shown []*operation
@@ -129,17 +129,17 @@ func (w *transactions) check() record.Verdict {
 	models := strings.Join(phrase.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
 	switch {
 	case len(history) == 0:
-		return nothing(nil, "no transaction was sent")
+		return inconclusive(nil, "no transaction was sent")
 	case len(kinds) == 0:
 		return record.CheckPassed.Verdict("%d transactions, no anomaly that %s forbids", len(history), models)
 	}
-	found := bad(anomaly, help, details, "the history violates %s: %s", models, strings.Join(kinds, ", "))
-	return proven(found, shown...)
+	found := failedVerdict(anomaly, help, details, "the history violates %s: %s", models, strings.Join(kinds, ", "))
+	return withEvidence(found, shown...)
 }
 
 // forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
 func (w *transactions) forbids(f txn.Finding) bool {
-	if f.Kind == "garbage-read" && w.write == "w" && w.overlooks() {
+	if f.Kind == "garbage-read" && w.write == "w" && w.matchesMaelstrom() {
 		w.wire.Tell("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)
 		return false
 	}
@@ -150,5 +150,5 @@ func (w *transactions) forbids(f txn.Finding) bool {
 	if i >= 0 {
 		w.wire.Tell("%s, which violates %s; Maelstrom does not detect this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
 	}
-	return i >= 0 && !w.overlooks()
+	return i >= 0 && !w.matchesMaelstrom()
 }

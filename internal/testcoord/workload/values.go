@@ -7,58 +7,58 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// value is what happened to one value of a set.
-type value struct {
+// trackedValue is what happened to one trackedValue of a set.
+type trackedValue struct {
 	number int
-	place  int // in values.all
+	index  int // in values.all
 	add    *operation
 	known  *operation // after it, all reads should have the value; nil if nobody knows it
 	// The latest reads with and without it, by their start.
 	present, absent *operation
 }
 
-// values follows the values of a set while a workload runs. Each read returns all of them, so it keeps
+// valueTracker follows the valueTracker of a set while a workload runs. Each read returns all of them, so it keeps
 // only what the read has changed.
-type values struct {
+type valueTracker struct {
 	field   string // of the requests that add a value
-	all     []value
-	places  map[int]int  // in all, by number
+	all     []trackedValue
+	indexes map[int]int  // in all, by number
 	early   map[int]bool // the numbers that a read returned before they were sent
-	readers map[string]*reader
+	readers map[string]*peerReads
 }
 
-// reader is what a peer has returned.
-type reader struct {
+// peerReads is what a peer has returned.
+type peerReads struct {
 	latest   *operation   // by its start, of the reads that passed
 	with     []*operation // by the place of a value: the latest read that had it, or nil
 	previous []int        // of the read that ended last, sorted
 }
 
-func newValues(field string, peers []string) *values {
-	v := &values{field: field, places: map[int]int{}, early: map[int]bool{}, readers: map[string]*reader{}}
+func newValues(field string, peers []string) *valueTracker {
+	v := &valueTracker{field: field, indexes: map[int]int{}, early: map[int]bool{}, readers: map[string]*peerReads{}}
 	for _, peer := range peers {
-		v.readers[peer] = &reader{}
+		v.readers[peer] = &peerReads{}
 	}
 	return v
 }
 
 // begin notes the start of an operation.
-func (v *values) begin(o *operation) {
+func (v *valueTracker) begin(o *operation) {
 	if n, ok := o.request[v.field].(int); ok {
-		v.places[n] = len(v.all)
-		v.all = append(v.all, value{number: n, place: len(v.all), add: o})
+		v.indexes[n] = len(v.all)
+		v.all = append(v.all, trackedValue{number: n, index: len(v.all), add: o})
 	}
 }
 
 // end notes the end of an operation. A read loses its list, and a long result unless whole is set.
-func (v *values) end(o *operation, whole bool) {
+func (v *valueTracker) end(o *operation, whole bool) {
 	const long = 500 // bytes
 	if !o.Passed() {
 		return
 	}
-	list, isRead := got[[]int](o)
+	list, isRead := answerValue[[]int](o)
 	if !isRead {
-		if one := &v.all[v.places[o.number(v.field)]]; one.known == nil {
+		if one := &v.all[v.indexes[o.number(v.field)]]; one.known == nil {
 			one.known = o
 		}
 		return
@@ -73,10 +73,10 @@ func (v *values) end(o *operation, whole bool) {
 }
 
 // see notes which values a read has returned.
-func (v *values) see(r *reader, read *operation, list []int) {
+func (v *valueTracker) see(r *peerReads, read *operation, list []int) {
 	has := make([]bool, len(v.all))
 	for _, n := range list {
-		if i, sent := v.places[n]; sent {
+		if i, sent := v.indexes[n]; sent {
 			has[i] = true
 		} else {
 			v.early[n] = true
@@ -99,22 +99,22 @@ func (v *values) see(r *reader, read *operation, list []int) {
 
 // later returns the operation that began later. old may be nil.
 func later(old, o *operation) *operation {
-	if old != nil && old.from > o.from {
+	if old != nil && old.startSeq > o.startSeq {
 		return old
 	}
 	return o
 }
 
 // lastWith returns the latest read of a peer that had a value, or nil.
-func (v *values) lastWith(peer string, one value) *operation {
-	if with := v.readers[peer].with; one.place < len(with) {
-		return with[one.place]
+func (v *valueTracker) lastWith(peer string, one trackedValue) *operation {
+	if with := v.readers[peer].with; one.index < len(with) {
+		return with[one.index]
 	}
 	return nil
 }
 
 // missingIn returns the known values that one of the reads lacks. Each read must be the latest of its peer.
-func (v *values) missingIn(reads ...*operation) (missing []value) {
+func (v *valueTracker) missingIn(reads ...*operation) (missing []trackedValue) {
 	for _, one := range v.all {
 		lacks := func(o *operation) bool { return o.Passed() && one.known != nil && v.lastWith(o.Peer, one) != o }
 		if i := slices.IndexFunc(reads, lacks); i >= 0 {

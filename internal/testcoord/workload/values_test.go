@@ -10,16 +10,16 @@ import (
 
 // randomSet feeds overlapping adds and reads to v. It returns the operations that passed, in the order of
 // their ends, and the whole list of each read.
-func randomSet(chance *rand.Rand, v *values, peers []string) (passed []*operation, lists map[*operation][]int) {
+func randomSet(chance *rand.Rand, v *valueTracker, peers []string) (passed []*operation, lists map[*operation][]int) {
 	var open []*operation
 	lists = map[*operation][]int{}
 	for moment := range 40 {
 		if len(open) == 0 || chance.IntN(2) == 0 {
-			o := askFor[[]int]("", "read", nil)
+			o := newRequestFor[[]int]("", "read", nil)
 			if chance.IntN(2) == 0 {
-				o = ask("add", fields{"value": len(v.all)})
+				o = newRequest("add", fields{"value": len(v.all)})
 			}
-			o.Peer, o.from, open = peers[chance.IntN(len(peers))], moment, append(open, o)
+			o.Peer, o.startSeq, open = peers[chance.IntN(len(peers))], moment, append(open, o)
 			v.begin(o)
 			continue
 		}
@@ -61,7 +61,7 @@ func TestValuesAgreeWithWholeReads(t *testing.T) {
 					known = o
 				}
 			}
-			got := slices.ContainsFunc(missing, func(m value) bool { return m.number == one.number })
+			got := slices.ContainsFunc(missing, func(m trackedValue) bool { return m.number == one.number })
 			want := known != nil && slices.ContainsFunc(last, lacks)
 			if got != want || one.known != known || one.present != present {
 				t.Fatalf("got %+v and missing %t, want known %p, present %p and missing %t", one, got, known, present, want)

@@ -9,8 +9,8 @@ import (
 // findCycles reports a cycle from each set of transactions that must have come before each other.
 // It leaves out sets with a transaction for which a weaker level has a cycle.
 func (c *checker) findCycles(level Level) {
-	s := &search{checker: c, level: level}
-	for _, set := range s.sets() {
+	s := &cycleSearch{checker: c, level: level}
+	for _, set := range s.stronglyConnected() {
 		known := slices.ContainsFunc(set, func(state int) bool { return c.inCycle[state/2] })
 		for _, state := range set {
 			c.inCycle[state/2] = true
@@ -26,18 +26,18 @@ func (c *checker) findOrderedCycles(strong []Model) {
 	if slices.ContainsFunc(strong, func(m Model) bool { return m.rules().order == session }) {
 		c.orderSessions()
 	}
-	done := map[rules]bool{}
+	done := map[modelRules]bool{}
 	for _, m := range strong {
 		r := m.rules()
 		if r.order == ww || done[r] {
 			continue
 		}
 		done[r] = true
-		s := &search{checker: c, level: r.level, order: r.order}
-		kind := cycleKinds[r.level] + map[reason]string{session: "-process", realtime: "-realtime"}[r.order]
-		for _, set := range s.sets() {
+		s := &cycleSearch{checker: c, level: r.level, order: r.order}
+		kind := cycleKinds[r.level] + map[dependencyKind]string{session: "-process", realtime: "-realtime"}[r.order]
+		for _, set := range s.stronglyConnected() {
 			cycle := s.shortest(set)
-			if slices.ContainsFunc(cycle, func(e edge) bool { return e.reason == r.order }) {
+			if slices.ContainsFunc(cycle, func(e edge) bool { return e.dependencyKind == r.order }) {
 				c.explainCycle(kind, cycle, noOrder)
 			}
 		}
@@ -53,9 +53,9 @@ var cycleKinds = map[Level]string{
 const noOrder = "no serial order of these transactions is possible"
 
 func (c *checker) addCycle(level Level, cycle []edge) {
-	count := map[reason]int{}
+	count := map[dependencyKind]int{}
 	for _, e := range cycle {
-		count[e.reason]++
+		count[e.dependencyKind]++
 	}
 	kind, conclusion := cycleKinds[level], noOrder
 	if level == SnapshotIsolation {
@@ -80,23 +80,23 @@ func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
 	c.add(kind, txns, "%s\n%s", strings.Join(lines, "\n"), conclusion)
 }
 
-// search looks for cycles that a level forbids. Its states are 2*t for each transaction t. Snapshot
+// cycleSearch looks for cycles that a level forbids. Its states are 2*t for each transaction t. Snapshot
 // isolation allows cycles with two missed writes in a row. There, a missed write leads to the state
 // 2*t+1, from which no other missed write is followed.
-type search struct {
+type cycleSearch struct {
 	*checker
 	level Level
-	order reason // is followed even if the level does not need it
-	set   []int  // by state: the number of its set, or 0
+	order dependencyKind // is followed even if the level does not need it
+	set   []int          // by state: the number of its set, or 0
 }
 
 // follow returns the state to which an edge leads, or -1 if the search must not follow it.
-func (s *search) follow(state int, e edge) int {
+func (s *cycleSearch) follow(state int, e edge) int {
 	switch {
-	case reasons[e.reason].level > s.level && e.reason != s.order,
+	case reasons[e.dependencyKind].level > s.level && e.dependencyKind != s.order,
 		s.level == ReadUncommitted && s.txns[e.to].Outcome != OK:
 		return -1
-	case s.level != SnapshotIsolation || e.reason != rw:
+	case s.level != SnapshotIsolation || e.dependencyKind != rw:
 		return 2 * e.to
 	case state%2 == 1:
 		return -1
@@ -104,9 +104,9 @@ func (s *search) follow(state int, e edge) int {
 	return 2*e.to + 1
 }
 
-// sets returns the largest sets of states that all lead to each other, if they have two or more
+// stronglyConnected returns the largest stronglyConnected of states that all lead to each other, if they have two or more
 // states. This is Tarjan's algorithm for strongly connected components.
-func (s *search) sets() (sets [][]int) {
+func (s *cycleSearch) stronglyConnected() (sets [][]int) {
 	s.set = make([]int, 2*len(s.graph))
 	low := make([]int, len(s.set)) // the number of the earliest visit that is known to be in the same set
 	var open []int                 // visited states without a set
@@ -147,7 +147,7 @@ func (s *search) sets() (sets [][]int) {
 }
 
 // shortest returns a short cycle in a set. It does not try all states of a large set.
-func (s *search) shortest(set []int) (cycle []edge) {
+func (s *cycleSearch) shortest(set []int) (cycle []edge) {
 	const tries = 100
 	slices.Sort(set)
 	var last *visit
@@ -158,7 +158,7 @@ func (s *search) shortest(set []int) (cycle []edge) {
 		}
 	}
 	for v := last; v.before != nil; v = v.before {
-		if n := len(cycle); n > 0 && v.reason >= realtime && cycle[n-1].reason == v.reason {
+		if n := len(cycle); n > 0 && v.dependencyKind >= realtime && cycle[n-1].dependencyKind == v.dependencyKind {
 			cycle[n-1].from = v.from
 			continue
 		}
@@ -177,7 +177,7 @@ type visit struct {
 
 // cycle returns the end of the shortest cycle through a state, or nil if it has limit edges or
 // more.
-func (s *search) cycle(start, limit int) *visit {
+func (s *cycleSearch) cycle(start, limit int) *visit {
 	seen := map[int]bool{}
 	queue := []*visit{{state: start}}
 	for ; len(queue) > 0 && queue[0].length+1 < limit; queue = queue[1:] {

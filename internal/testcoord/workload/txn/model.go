@@ -9,14 +9,14 @@ import (
 // Model is a name of a consistency model. Each model forbids the same anomalies as in Elle.
 type Model string
 
-// rules say how a model is judged.
-type rules struct {
+// modelRules say how a model is judged.
+type modelRules struct {
 	forbids   string // kinds of anomalies, with blanks between them
 	overlooks string // kinds that break the model's definition, but that Elle accepts
 	unchecked string // what the definition demands beyond these kinds
 	// Some models forbid the cycles of a level also if they need the order of sessions or of time.
 	level Level
-	order reason // session or realtime; ww for other models
+	order dependencyKind // session or realtime; ww for other models
 }
 
 // The kinds of anomalies that several models forbid.
@@ -29,7 +29,7 @@ const (
 	noG2       = noSkew + " G2"
 )
 
-var models = map[Model]rules{
+var models = map[Model]modelRules{
 	"read-uncommitted":        {forbids: noG0},
 	"read-committed":          {forbids: noG1},
 	"monotonic-view":          {forbids: noG1, unchecked: "G-monotonic"},
@@ -88,7 +88,7 @@ func Models() []Model {
 	return names
 }
 
-func (m Model) rules() rules {
+func (m Model) rules() modelRules {
 	if name, ok := aliases[m]; ok {
 		return models[name]
 	}

@@ -10,20 +10,20 @@ import (
 // edge says that one transaction came before another.
 type edge struct {
 	from, to int
-	reason
+	dependencyKind
 	*write // the write of ww, wr, rw and conflict
 }
 
-// reason is how it is known that one transaction came before another.
-type reason int
+// dependencyKind is how it is known that one transaction came before another.
+type dependencyKind int
 
 const (
-	ww       reason = iota // the second wrote to a key after the first
-	wr                     // the second read a write of the first
-	rw                     // the first missed a write of the second
-	conflict               // the same, and there is a key to which both wrote
-	realtime               // the first ended before the second began
-	session                // the same, and both have the same client
+	ww       dependencyKind = iota // the second wrote to a key after the first
+	wr                             // the second read a write of the first
+	rw                             // the first missed a write of the second
+	conflict                       // the same, and there is a key to which both wrote
+	realtime                       // the first ended before the second began
+	session                        // the same, and both have the same client
 )
 
 // reasons has the weakest level that forbids cycles with each reason, and a text. The arguments of the
@@ -41,20 +41,20 @@ var reasons = [...]struct {
 }
 
 func (e edge) String() string {
-	return fmt.Sprintf("T%[1]d came before T%[2]d, because "+reasons[e.reason].text, e.from, e.to, e.Key, e.Value)
+	return fmt.Sprintf("T%[1]d came before T%[2]d, because "+reasons[e.dependencyKind].text, e.from, e.to, e.Key, e.Value)
 }
 
-func (c *checker) link(from, to int, r reason, w *write) {
+func (c *checker) addEdge(from, to int, r dependencyKind, w *write) {
 	if from != to && from != nobody {
 		c.graph[from] = append(c.graph[from], edge{from, to, r, w})
 	}
 }
 
-// follow notes that a write came after another one. before is nil for the time before all writes.
-func (c *checker) follow(k *key, before, w *write) {
+// addWriteOrder notes that a write came after another one. before is nil for the time before all writes.
+func (c *checker) addWriteOrder(k *key, before, w *write) {
 	k.next[before] = append(k.next[before], w)
 	if before != nil {
-		c.link(before.txn, w.txn, ww, w)
+		c.addEdge(before.txn, w.txn, ww, w)
 	}
 }
 
@@ -64,9 +64,9 @@ func (c *checker) follow(k *key, before, w *write) {
 func (c *checker) orderWrites(k *key) {
 	var last, lastOK *write // lastOK is for read-uncommitted, which ignores unknown outcomes
 	follow := func(w *write) {
-		c.follow(k, last, w)
+		c.addWriteOrder(k, last, w)
 		if last != lastOK {
-			c.follow(k, lastOK, w)
+			c.addWriteOrder(k, lastOK, w)
 		}
 	}
 	if !k.register && k.longest != nil {
@@ -100,7 +100,7 @@ func (c *checker) orderReads(k *key) {
 			continue
 		}
 		if w := r.last(); w != nil {
-			c.link(w.txn, r.txn, wr, w)
+			c.addEdge(w.txn, r.txn, wr, w)
 		}
 		next := k.next[r.last()]
 		for _, w := range next[:min(len(next), most)] {
@@ -110,7 +110,7 @@ func (c *checker) orderReads(k *key) {
 			}) {
 				why = conflict
 			}
-			c.link(r.txn, w.txn, why, w)
+			c.addEdge(r.txn, w.txn, why, w)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func (c *checker) orderSessions() {
 	for _, t := range starts {
 		txn := c.txns[t]
 		if before, ok := latest[txn.Process]; ok {
-			c.link(before, t, session, &write{})
+			c.addEdge(before, t, session, &write{})
 		}
 		if txn.Outcome == OK {
 			latest[txn.Process] = t
@@ -165,7 +165,7 @@ func (c *checker) orderTimes() {
 			latest = append(latest, ends[0])
 		}
 		for _, before := range latest {
-			c.link(before, t, realtime, &write{})
+			c.addEdge(before, t, realtime, &write{})
 		}
 	}
 }

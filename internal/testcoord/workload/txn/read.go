@@ -67,7 +67,7 @@ func (c *checker) checkReads(t int) (reads []*read) {
 		}
 		// A transaction that read a register before it wrote to it shows the order of two values.
 		if own := lastWrite(steps, s.Key); k.register && last != nil && own > i {
-			c.follow(k, last, k.writes[steps[own].Value])
+			c.addWriteOrder(k, last, k.writes[steps[own].Value])
 		}
 	}
 	return reads

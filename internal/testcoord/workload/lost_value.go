@@ -12,25 +12,25 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// story tells what happened to a lost value.
-type story struct {
-	value
+// lostValueTrace tells what happened to a lost value.
+type lostValueTrace struct {
+	trackedValue
 	have, lack []string // the peers whose latest read had the value, and those whose did not
 	forgot     string   // a peer that lacks the value and had it before, or ""
 	behind     []string // see history.behind
-	lines      []storyLine
+	lines      []traceLine
 	evidence   record.Evidence
 }
 
-type storyLine struct {
+type traceLine struct {
 	at   time.Duration
 	text string
 }
 
-// storyOf begins the story of a lost value. The latest reads of the peers say who has it in the end.
-func (h *history) storyOf(v value, peers []string) *story {
-	s := &story{value: v}
-	s.show(v.add)
+// traceLostValue begins the story of a lost value. The latest reads of the peers say who has it in the end.
+func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace {
+	s := &lostValueTrace{trackedValue: v}
+	s.addEvidence(v.add)
 	var forgotten *operation // the latest read with it at a peer that lacks it
 	for _, id := range peers {
 		switch latest, with := h.values.readers[id].latest, h.values.lastWith(id, v); {
@@ -39,7 +39,7 @@ func (h *history) storyOf(v value, peers []string) *story {
 			s.have = append(s.have, id)
 		default:
 			s.lack = append(s.lack, id)
-			if s.show(latest); with != nil {
+			if s.addEvidence(latest); with != nil {
 				forgotten = later(forgotten, with)
 			}
 		}
@@ -49,28 +49,28 @@ func (h *history) storyOf(v value, peers []string) *story {
 		name = strconv.Quote(v.add.Line)
 	}
 	if v.add.Passed() {
-		s.tell(v.known.End, "%s acknowledged %s", v.add.Peer, name)
+		s.addLine(v.known.End, "%s acknowledged %s", v.add.Peer, name)
 	} else {
-		s.tell(v.add.Start, "%s did not acknowledge %s", v.add.Peer, name)
-		s.tell(v.known.End, "%s returned it", v.known.Peer)
-		s.show(v.known)
+		s.addLine(v.add.Start, "%s did not acknowledge %s", v.add.Peer, name)
+		s.addLine(v.known.End, "%s returned it", v.known.Peer)
+		s.addEvidence(v.known)
 	}
 	if forgotten != nil {
-		s.tell(forgotten.Start, "%s still had the value, and lost it later", forgotten.Peer)
+		s.addLine(forgotten.Start, "%s still had the value, and lost it later", forgotten.Peer)
 		s.forgot = forgotten.Peer
-		s.show(forgotten)
+		s.addEvidence(forgotten)
 	}
-	if !h.maelstrom {
+	if !h.maelstromMode {
 		s.evidence.Loss = &record.Loss{From: v.add.Start, To: h.missedSince(v, s.lack)}
 	}
 	return s
 }
 
 // missedSince returns when the last of some peers first missed a value that it never returned again.
-func (h *history) missedSince(v value, peers []string) (at time.Duration) {
+func (h *history) missedSince(v trackedValue, peers []string) (at time.Duration) {
 	for _, peer := range peers {
 		seen := later(h.values.lastWith(peer, v), v.known)
-		misses := func(o *operation) bool { return o.Peer == peer && o.isRead() && o.Passed() && o.from > seen.to }
+		misses := func(o *operation) bool { return o.Peer == peer && o.isRead() && o.Passed() && o.startSeq > seen.endSeq }
 		if i := slices.IndexFunc(h.ops, misses); i >= 0 {
 			at = max(at, h.ops[i].End)
 		}
@@ -78,10 +78,10 @@ func (h *history) missedSince(v value, peers []string) (at time.Duration) {
 	return max(at, v.known.End)
 }
 
-// behind returns the peers that lack some values, if that is all that is wrong: another peer has each value,
+// laggingPeers returns the peers that lack some values, if that is all that is wrong: another peer has each value,
 // and they have neither returned it before, nor have a newer one. reads are the final reads that have passed.
-func (h *history) behind(missing []value, reads []*operation) (peers []string) {
-	has := func(o *operation, v value) bool { return h.values.lastWith(o.Peer, v) == o }
+func (h *history) laggingPeers(missing []trackedValue, reads []*operation) (peers []string) {
+	has := func(o *operation, v trackedValue) bool { return h.values.lastWith(o.Peer, v) == o }
 	for _, v := range missing {
 		if !slices.ContainsFunc(reads, func(o *operation) bool { return has(o, v) }) {
 			return nil
@@ -91,11 +91,11 @@ func (h *history) behind(missing []value, reads []*operation) (peers []string) {
 		newest := -1 // the start of the latest write that the peer has
 		for _, v := range h.values.all {
 			if has(o, v) {
-				newest = v.add.from
+				newest = v.add.startSeq
 			}
 		}
-		lacked := slices.DeleteFunc(slices.Clone(missing), func(v value) bool { return has(o, v) })
-		gone := func(v value) bool { return h.values.lastWith(o.Peer, v) != nil || v.known.to < newest }
+		lacked := slices.DeleteFunc(slices.Clone(missing), func(v trackedValue) bool { return has(o, v) })
+		gone := func(v trackedValue) bool { return h.values.lastWith(o.Peer, v) != nil || v.known.endSeq < newest }
 		if slices.ContainsFunc(lacked, gone) {
 			return nil
 		}
@@ -106,24 +106,24 @@ func (h *history) behind(missing []value, reads []*operation) (peers []string) {
 	return peers
 }
 
-func (s *story) tell(at time.Duration, format string, args ...any) {
-	s.lines = append(s.lines, storyLine{at, fmt.Sprintf(format, args...)})
+func (s *lostValueTrace) addLine(at time.Duration, format string, args ...any) {
+	s.lines = append(s.lines, traceLine{at, fmt.Sprintf(format, args...)})
 }
 
-// show adds an operation to the evidence.
-func (s *story) show(o *operation) {
+// addEvidence adds an operation to the evidence.
+func (s *lostValueTrace) addEvidence(o *operation) {
 	if !slices.Contains(s.evidence.Operations, o.Operation) {
 		s.evidence.Operations = append(s.evidence.Operations, o.Operation)
 	}
 }
 
 // verdict ends the story, which is about the first of the lost values.
-func (s *story) verdict(help string, lost []value, all int) record.Verdict {
+func (s *lostValueTrace) verdict(help string, lost []trackedValue, all int) record.Verdict {
 	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
-	s.tell(s.absent.Start, "%s had the value; %s did not", have, lack)
-	s.show(s.absent)
+	s.addLine(s.absent.Start, "%s had the value; %s did not", have, lack)
+	s.addEvidence(s.absent)
 	const shown = 10 * time.Millisecond // lines that show the same time keep their order
-	slices.SortStableFunc(s.lines, func(a, b storyLine) int { return cmp.Compare(a.at.Round(shown), b.at.Round(shown)) })
+	slices.SortStableFunc(s.lines, func(a, b traceLine) int { return cmp.Compare(a.at.Round(shown), b.at.Round(shown)) })
 	details := []string{fmt.Sprintf("value %d", s.number)}
 	for _, l := range s.lines {
 		details = append(details, fmt.Sprintf("%7.2fs  %s", l.at.Seconds(), l.text))
@@ -138,9 +138,9 @@ func (s *story) verdict(help string, lost []value, all int) record.Verdict {
 		}
 		details = append(details, others)
 	}
-	found := bad(lostValues, help, details, "%d of %d values were lost", len(lost), all)
+	found := failedVerdict(lostValues, help, details, "%d of %d values were lost", len(lost), all)
 	if s.behind != nil {
-		found = bad(replicaBehind, help, details, "%d of %d values have not reached %s", len(lost), all, phrase.Ranges(s.behind))
+		found = failedVerdict(replicaBehind, help, details, "%d of %d values have not reached %s", len(lost), all, phrase.Ranges(s.behind))
 	}
 	found.At, found.Evidence = s.absent.End, &s.evidence
 	return found

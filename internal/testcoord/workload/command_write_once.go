@@ -15,13 +15,13 @@ import (
 
 func readOnce(peer string, key int) *operation {
 	o := readKey(key)
-	o.Peer, o.once = peer, true
+	o.Peer, o.writeOnce = peer, true
 	return o
 }
 
 func (w *commandRegister) writeOnce(key int) *operation {
 	o := w.store(key, key)
-	o.once = true
+	o.writeOnce = true
 	return o
 }
 
@@ -29,7 +29,7 @@ func (w *commandRegister) writeOnce(key int) *operation {
 func (w *commandRegister) onceWrites() map[int]*operation {
 	writes := map[int]*operation{}
 	for _, o := range w.acknowledged() {
-		if o.once {
+		if o.writeOnce {
 			writes[o.number("key")] = o
 		}
 	}
@@ -87,7 +87,7 @@ func (w *commandRegister) checkOnceKeys() (int, *record.Violation) {
 	writes, intact := w.onceWrites(), map[int]bool{}
 	for _, o := range w.ops {
 		key := o.number("key")
-		switch value, ok := got[int](o); {
+		switch value, ok := answerValue[int](o); {
 		case !o.final || !ok:
 		case value == key:
 			intact[key] = true

@@ -46,8 +46,8 @@ func registerOf(ops []*operation, others []record.Operation) (history []invarian
 	late := map[string]string{} // by the result of a read: the value of another command that it has
 	for _, o := range ops {
 		a := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Value: strconv.Itoa(o.number("value"))}
-		switch n, isRead := got[int](o); {
-		case o.refused():
+		switch n, isRead := answerValue[int](o); {
+		case o.casRejected():
 			continue
 		case o.Type == "cas":
 			a.Old = strconv.Itoa(o.number("from"))

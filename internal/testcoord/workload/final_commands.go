@@ -13,7 +13,7 @@ import (
 
 // This file sends the last commands of checks that are no workloads, with the patience of a workload.
 
-func usualHistory(lab Lab, peers []string) *history {
+func defaultHistory(lab Lab, peers []string) *history {
 	usual, _ := New(Register) // it knows this name
 	return &history{Job: Job{Settings: *usual, Peers: peers}, lab: lab}
 }
@@ -27,7 +27,7 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 	for i, peer := range peers {
 		all.Go(func() {
 			o, wrong := h.lab.Try(ctx, peer, line)
-			round[i] = &operation{Operation: o, over: h.lab.Now(), misdirected: wrong}
+			round[i] = &operation{Operation: o, returnedAt: h.lab.Now(), unknownCommand: wrong}
 		})
 	}
 	all.Wait()
@@ -38,7 +38,7 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 // command of that check to some peers until one answers. The verdict is Broken if none does in the usual time for
 // recovery, and no fault explains that. Otherwise it has no result.
 func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.Verdict {
-	h := usualHistory(lab, peers)
+	h := defaultHistory(lab, peers)
 	ctx, cancel := context.WithTimeout(ctx, 2*h.Recovery) // a fault may be due to end only much later
 	defer cancel()
 	silent := h.probe(ctx, func() []*operation {
@@ -50,18 +50,18 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 		}
 		return unanswered(round)
 	})
-	if silent == nil || ctx.Err() != nil || h.excuse() != "" {
+	if silent == nil || ctx.Err() != nil || h.excusingFault() != "" {
 		return record.Verdict{}
 	}
 	const most = 10
 	details := phrase.FirstLines(phrase.Each(silent, (*operation).String), most)
-	return bad(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
+	return failedVerdict(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
 }
 
 // ReadKeys sends the final reads of a history to the running peers, and repeats each until it returns a value, or
 // the usual time for recovery is over. It records the reads that did, and returns a gap for the peers that owe one.
 func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Warning {
-	h := usualHistory(lab, peers)
+	h := defaultHistory(lab, peers)
 	if of.AnyServes {
 		h.Serving = "any"
 	}
@@ -69,15 +69,15 @@ func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.Histor
 	defer cancel()
 	r := &keyReader{history: h, lines: of.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
 	if !r.round(ctx) {
-		h.settle(waiting, lab.Now(), func() bool { return r.round(ctx) })
+		h.retryAfterFaults(waiting, lab.Now(), func() bool { return r.round(ctx) })
 	}
 	for _, line := range r.lines {
-		if asked := r.asked(line); len(h.owing(asked)) > 0 {
+		if asked := r.asked(line); len(h.missingAnswers(asked)) > 0 {
 			h.demandAnswers(asked, strconv.Quote(line))
 			break
 		}
 	}
-	return h.demands
+	return h.strictWarnings
 }
 
 // keyReader has the state of ReadKeys.
@@ -108,12 +108,12 @@ func (r *keyReader) round(ctx context.Context) (done bool) {
 			} else if o.hung() { // it would delay each further key
 				peers = phrase.Without(peers, []string{o.Peer})
 			}
-			if !o.misdirected && (last[o.Peer] == nil || ctx.Err() == nil) {
+			if !o.unknownCommand && (last[o.Peer] == nil || ctx.Err() == nil) {
 				last[o.Peer] = o
 			}
 		}
 		asked := r.asked(line)
-		done = done && unanswered(asked) == nil && len(r.owing(asked)) == 0
+		done = done && unanswered(asked) == nil && len(r.missingAnswers(asked)) == 0
 	}
 	return done
 }
