@@ -15,7 +15,7 @@ type Client struct {
 	name    string
 	last    int          // the ID of the latest request
 	answers chan Message // to the latest request, or late ones to requests before
-	starts  bool         // the client belongs to Init, so its requests never wait
+	forInit bool         // the client belongs to Init, so its requests never wait
 }
 
 // Client returns a new client. Close it after use.
@@ -43,7 +43,7 @@ func (c *Client) put(m Message) {
 	select {
 	case c.answers <- m:
 	default:
-		c.wire.Tell("%s is flooding a client with replies", m.Src)
+		c.wire.WarnOnce("%s is flooding a client with replies", m.Src)
 	}
 }
 
@@ -57,7 +57,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 	if request["type"] == "topology" {
 		c.wire.topologies[node] = body
 	}
-	c.wire.send(Message{Src: c.name, Dest: node, Body: json.RawMessage(JSON(body)), starts: c.starts})
+	c.wire.send(Message{Src: c.name, Dest: node, Body: json.RawMessage(JSON(body)), fromInit: c.forInit})
 	c.wire.mu.Unlock()
 	for {
 		select {
@@ -69,9 +69,9 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 			case string(id) == strconv.Itoa(c.last):
 				return a.check(request)
 			case id == nil:
-				c.wire.Tell(`%s answered %s without the field "in_reply_to", which must match the "msg_id" of the request`, m.Src, request["type"])
+				c.wire.WarnOnce(`%s answered %s without the field "in_reply_to", which must match the "msg_id" of the request`, m.Src, request["type"])
 			case !isInteger(id):
-				c.wire.Tell("%s answered %s with %v", m.Src, request["type"], SuchAs(`a non-integer "in_reply_to"`, excerpt(id)))
+				c.wire.WarnOnce("%s answered %s with %v", m.Src, request["type"], SuchAs(`a non-integer "in_reply_to"`, excerpt(id)))
 			}
 		case <-ctx.Done():
 			return nil, &Error{timeout, "no answer in time"}

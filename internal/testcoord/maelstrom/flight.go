@@ -7,12 +7,12 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// linkRoom is how many bytes of messages may wait for a link. It is far more than for packets, because a
+// linkQueueBytes is how many bytes of messages may wait for a link. It is far more than for packets, because a
 // node cannot know that its link is busy, and expects no loss without a fault.
-const linkRoom = 64 << 20
+const linkQueueBytes = 64 << 20
 
-// flight is a message on its way. It implements network.Cargo. The wire's lock is held for all methods.
-type flight struct {
+// inFlightMessage is a message on its way. It implements network.Cargo. The wire's lock is held for all methods.
+type inFlightMessage struct {
 	Message
 	wire         *Wire
 	latency      time.Duration // see Wire.SetLatency
@@ -21,7 +21,7 @@ type flight struct {
 }
 
 // Path implements transit.Load. Each message has its own latency, so it may overtake others.
-func (f *flight) Path(bool) transit.Path {
+func (f *inFlightMessage) Path(bool) transit.Path {
 	way := transit.Conditions{Delay: f.latency}
 	if !f.betweenNodes {
 		return transit.Path{From: f.Src, To: f.Dest, Base: way, Local: true}
@@ -31,12 +31,12 @@ func (f *flight) Path(bool) transit.Path {
 		links = network.Links{}
 	}
 	path := links.Path(way, f.wire.rules, f.Src, f.Dest, network.Packets)
-	path.LinkRoom, path.Local = linkRoom, f.Src == f.Dest
+	path.LinkRoom, path.Local = linkQueueBytes, f.Src == f.Dest
 	return path
 }
 
 // HandleEvent implements network.Cargo.
-func (f *flight) HandleEvent(o transit.Event) {
+func (f *inFlightMessage) HandleEvent(o transit.Event) {
 	switch {
 	case f.wire.closed:
 	case o.What == transit.Arrived:
@@ -49,7 +49,7 @@ func (f *flight) HandleEvent(o transit.Event) {
 }
 
 // announce reports that the message was sent, unless that was done already. lost may be "".
-func (f *flight) announce(lost string) {
+func (f *inFlightMessage) announce(lost string) {
 	if f.announced {
 		return
 	}
@@ -62,16 +62,16 @@ func (f *flight) announce(lost string) {
 	}
 }
 
-func (f *flight) arrive() {
+func (f *inFlightMessage) arrive() {
 	f.announce("")
 	f.wire.deliver(f.Message)
 	f.Duplicate = true // if it arrives again
 }
 
-func (f *flight) drop(fault string) {
+func (f *inFlightMessage) drop(fault string) {
 	f.announce("")
 	if fault == "" {
-		f.wire.Tell("links are overloaded: %d MB of messages are queued, and further ones are dropped", linkRoom>>20)
+		f.wire.WarnOnce("links are overloaded: %d MB of messages are queued, and further ones are dropped", linkQueueBytes>>20)
 	} else {
 		f.wire.values.see(f.Message, f.wire.Now(), fault)
 	}

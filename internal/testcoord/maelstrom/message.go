@@ -20,7 +20,7 @@ type Message struct {
 	// Duplicate is set for the further copies that a fault makes.
 	Duplicate bool `json:"-"`
 
-	starts bool // Init has sent it
+	fromInit bool // Init has sent it
 }
 
 // Body is the content of a request.
@@ -79,9 +79,9 @@ func JSON(v any) string {
 	return string(bytes.TrimSpace(out.Bytes()))
 }
 
-// read parses a line that a node has written. It is as strict as Maelstrom: names are in lower case,
+// parseMessage parses a line that a node has written. It is as strict as Maelstrom: names are in lower case,
 // and there are no other fields. The body is any object, and does not share memory with the line.
-func read(line []byte) (Message, error) {
+func parseMessage(line []byte) (Message, error) {
 	var fields map[string]json.RawMessage // a struct would ignore the case of names
 	if json.Unmarshal(line, &fields) != nil || fields == nil {
 		return Message{}, errors.New("invalid JSON; write logs to stderr")

@@ -122,11 +122,11 @@ func FuzzRead(f *testing.F) {
 	}
 	f.Add([]byte("{\"src\": \"n\xff\", \"dest\": \"\\u006e1\"}"))
 	f.Fuzz(func(t *testing.T, line []byte) {
-		m, err := read(line)
+		m, err := parseMessage(line)
 		if err != nil {
 			return
 		}
-		again, err := read([]byte(JSON(m)))
+		again, err := parseMessage([]byte(JSON(m)))
 		if err != nil || JSON(again) != JSON(m) || strings.Contains(JSON(m), "\n") {
 			t.Fatalf("%s is passed on as %s, which reads as %s with error %v", line, JSON(m), JSON(again), err)
 		}

@@ -31,13 +31,13 @@ type Node struct {
 	// unread and size count the lines that feed has not begun to write, and their bytes.
 	unread, size atomic.Int64
 
-	changed  *sync.Cond // has the lock of the wire; signals a change of the fields below
-	since    time.Duration
-	waiting  [][]byte  // guarded by the lock; lines for the program
-	starting bool      // guarded by the lock; the program was restarted, and Init has not ended
-	hasInit  bool      // guarded by the lock; "init" is on its way to the program
-	early    []Message // guarded by the lock; the messages that wait for Init
-	closed   bool      // guarded by the lock
+	changed     *sync.Cond // has the lock of the wire; signals a change of the fields below
+	since       time.Duration
+	waiting     [][]byte  // guarded by the lock; lines for the program
+	starting    bool      // guarded by the lock; the program was restarted, and Init has not ended
+	hasInit     bool      // guarded by the lock; "init" is on its way to the program
+	heldForInit []Message // guarded by the lock; the messages that wait for Init
+	closed      bool      // guarded by the lock
 }
 
 // Connect connects a program to the wire, in place of an older one with this name. in is its standard
@@ -92,22 +92,22 @@ func (n *Node) close() {
 
 // put adds a message for the program, if there is room. The wire's lock is held.
 func (n *Node) put(m Message) bool {
-	if n.starting && !m.starts && (!n.hasInit || n.wire.isClient(m.Src)) {
-		n.early = append(n.early, m)
+	if n.starting && !m.fromInit && (!n.hasInit || n.wire.isClient(m.Src)) {
+		n.heldForInit = append(n.heldForInit, m)
 		return true
 	}
 	line := append([]byte(JSON(m)), '\n')
 	if int(n.size.Load())+len(line) > maxWaiting {
-		n.wire.Tell("%s reads too slowly: %d MB of messages are unread, and further ones are dropped", n.name, maxWaiting>>20)
+		n.wire.WarnOnce("%s reads too slowly: %d MB of messages are unread, and further ones are dropped", n.name, maxWaiting>>20)
 		return false
 	}
 	n.waiting = append(n.waiting, line)
 	n.unread.Add(1)
 	n.size.Add(int64(len(line)))
 	n.changed.Signal()
-	if m.starts && !n.hasInit {
+	if m.fromInit && !n.hasInit {
 		n.hasInit = true
-		n.putEarly()
+		n.releaseHeld()
 	}
 	return true
 }
@@ -148,7 +148,7 @@ func (n *Node) Write(b []byte) (int, error) {
 		n.line = append(n.line, part[:min(len(part), maxLine+1-len(n.line))]...)
 		whole := bytes.HasSuffix(part, []byte("\n"))
 		if len(n.line) > maxLine {
-			n.wire.Tell("%s wrote a line of more than %d MB to stdout, which is ignored", n.name, maxLine>>20)
+			n.wire.WarnOnce("%s wrote a line of more than %d MB to stdout, which is ignored", n.name, maxLine>>20)
 		} else if whole {
 			n.receive(bytes.TrimSpace(n.line))
 		}
@@ -161,10 +161,10 @@ func (n *Node) Write(b []byte) (int, error) {
 
 func (n *Node) receive(line []byte) {
 	if len(line) == 0 {
-		n.wire.Tell("%s writes empty lines to stdout; Maelstrom would ignore this node from then on", n.name)
+		n.wire.WarnOnce("%s writes empty lines to stdout; Maelstrom would ignore this node from then on", n.name)
 		return
 	}
-	m, err := read(line)
+	m, err := parseMessage(line)
 	if err == nil && !n.maySendAs(m.Src) {
 		err = errors.New(`its "src" is not a node or client`)
 	}
@@ -172,7 +172,7 @@ func (n *Node) receive(line []byte) {
 		var repaired bool
 		m, repaired = n.repair(line)
 		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("an invalid message (%v)", err), excerpt(line))) {
-			n.wire.Tell("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("a line that is not a valid message (%v)", err), excerpt(line)))
+			n.wire.WarnOnce("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("a line that is not a valid message (%v)", err), excerpt(line)))
 			return
 		}
 	}

@@ -15,13 +15,13 @@ func (w *Wire) Init(ctx context.Context, node string) error {
 	defer stop()
 	c := w.Client()
 	defer c.Close()
-	c.starts = true
+	c.forInit = true
 	w.mu.Lock()
 	n := w.nodes[node]
 	w.initialized[node] = true
 	w.mu.Unlock()
 	if n != nil {
-		defer n.admit()
+		defer n.finishInit()
 	}
 	if _, err := c.Call(ctx, node, Body{"type": "init", "node_id": node, "node_ids": w.Nodes}); err != nil {
 		return fmt.Errorf(`the request "init" failed: %w. Within %s, write a line such as `+
@@ -32,23 +32,23 @@ func (w *Wire) Init(ctx context.Context, node string) error {
 		return nil
 	}
 	if _, err := c.Call(ctx, node, n.topology); err != nil {
-		w.Tell(`after the restart of %s, the request "topology" failed: %v`, node, err)
+		w.WarnOnce(`after the restart of %s, the request "topology" failed: %v`, node, err)
 	}
 	return nil
 }
 
-// admit passes on the requests that have waited for Init, and all later ones.
-func (n *Node) admit() {
+// finishInit passes on the requests that have waited for Init, and all later ones.
+func (n *Node) finishInit() {
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
 	n.starting = false
-	n.putEarly()
+	n.releaseHeld()
 }
 
-// putEarly passes on the early messages that need not wait any longer. The wire's lock is held.
-func (n *Node) putEarly() {
-	early := n.early
-	n.early = nil
+// releaseHeld passes on the early messages that need not wait any longer. The wire's lock is held.
+func (n *Node) releaseHeld() {
+	early := n.heldForInit
+	n.heldForInit = nil
 	for _, m := range early {
 		n.put(m)
 	}

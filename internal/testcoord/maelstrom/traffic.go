@@ -19,8 +19,8 @@ func (w *Wire) TrafficOf(node string) network.Traffic {
 	return w.carrier.Traffic(node)
 }
 
-// received counts the messages that were delivered.
-type received struct{ clients, servers int }
+// receivedCounts counts the messages that were delivered.
+type receivedCounts struct{ clients, servers int }
 
 // countReceived counts a message that is being delivered. The lock is held.
 func (w *Wire) countReceived(m Message) {

@@ -16,8 +16,8 @@ type Hop struct {
 	Lost string
 }
 
-// values remembers the way of each value that it follows: its lost messages, and the last one.
-type values map[int][]Hop
+// valueHops remembers the way of each value that it follows: its lost messages, and the last one.
+type valueHops map[int][]Hop
 
 // Follow makes Way work for a value. The value must be so large that it can be recognized in any message
 // between nodes, whatever its form.
@@ -36,7 +36,7 @@ func (w *Wire) Follows(value int) bool {
 }
 
 // see looks for values in a message.
-func (v values) see(m Message, at time.Duration, lost string) {
+func (v valueHops) see(m Message, at time.Duration, lost string) {
 	const most = 8 // hops for each value
 	if len(v) == 0 {
 		return

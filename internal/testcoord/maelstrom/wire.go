@@ -44,7 +44,7 @@ type Wire struct {
 
 	mu       sync.Mutex
 	sent     int                  // guarded by mu; the ID of the latest message
-	chance   *rand.Rand           // guarded by mu
+	random   *rand.Rand           // guarded by mu
 	carrier  *network.Carrier     // guarded by mu
 	closed   bool                 // guarded by mu
 	nodes    map[string]*Node     // guarded by mu
@@ -54,14 +54,14 @@ type Wire struct {
 	latency  func() time.Duration // guarded by mu; between nodes and services
 	rules    []network.Fault      // guarded by mu
 	servers  int                  // guarded by mu; see Stats
-	received received             // guarded by mu; see Traffic
-	values   values               // guarded by mu
+	received receivedCounts       // guarded by mu; see Traffic
+	values   valueHops            // guarded by mu
 
 	topologies  map[string]Body // guarded by mu; the last request "topology" to each node
 	initialized map[string]bool // guarded by mu; the nodes for which Init was called
 
-	noting sync.Mutex
-	noted  map[string]bool // guarded by noting
+	warnMu sync.Mutex
+	warned map[string]bool // guarded by noting
 }
 
 // New returns a wire without nodes.
@@ -69,12 +69,12 @@ func New(c Config) *Wire {
 	begin := time.Now()
 	w := &Wire{
 		Config: c, Now: func() time.Duration { return time.Since(begin) }, nodes: map[string]*Node{}, clients: map[string]*Client{},
-		latency: func() time.Duration { return 0 }, noted: map[string]bool{}, values: values{},
+		latency: func() time.Duration { return 0 }, warned: map[string]bool{}, values: valueHops{},
 		topologies: map[string]Body{}, initialized: map[string]bool{},
 	}
 	w.carrier = network.NewCarrier(c.Seed, &w.mu)
-	w.chance = rand.New(rand.NewPCG(c.Seed, 0))
-	w.services = newServices(w.chance)
+	w.random = rand.New(rand.NewPCG(c.Seed, 0))
+	w.services = newServices(w.random)
 	return w
 }
 
@@ -106,9 +106,9 @@ func (w *Wire) SetLatency(mean time.Duration, distribution string) {
 	w.latency = func() time.Duration {
 		switch distribution {
 		case "uniform":
-			return time.Duration(w.chance.Float64() * 2 * float64(mean))
+			return time.Duration(w.random.Float64() * 2 * float64(mean))
 		case "exponential":
-			return time.Duration(w.chance.ExpFloat64() * float64(mean))
+			return time.Duration(w.random.ExpFloat64() * float64(mean))
 		}
 		return mean
 	}
@@ -136,7 +136,7 @@ func (w *Wire) isClient(name string) bool {
 func (w *Wire) send(m Message) {
 	w.sent++
 	m.ID = w.sent
-	f := &flight{wire: w, Message: m}
+	f := &inFlightMessage{wire: w, Message: m}
 	if w.isClient(m.Src) || w.isClient(m.Dest) {
 		f.arrive()
 		return
@@ -166,6 +166,6 @@ func (w *Wire) deliver(m Message) {
 	case w.clients[m.Dest] != nil:
 		w.clients[m.Dest].put(m)
 	case !w.isClient(m.Dest): // a client may have closed
-		w.Tell("%s sent a message to %q, which does not exist", m.Src, m.Dest)
+		w.WarnOnce("%s sent a message to %q, which does not exist", m.Src, m.Dest)
 	}
 }

@@ -154,9 +154,9 @@ func TestTell(t *testing.T) {
 	var got []string
 	w := New(Config{Note: func(g record.Warning) { got = append(got, g.Text) }})
 	for i := range 2 {
-		w.Tell("n0 has %v", SuchAs("gaps", i))
-		w.Tell("n1 has %v", fmt.Errorf("a list with %w", SuchAs("gaps", i)))
-		w.Tell("n0 says: errors, such as %d", i)
+		w.WarnOnce("n0 has %v", SuchAs("gaps", i))
+		w.WarnOnce("n1 has %v", fmt.Errorf("a list with %w", SuchAs("gaps", i)))
+		w.WarnOnce("n0 says: errors, such as %d", i)
 	}
 	want := []string{"n0 has gaps, such as 0", "n1 has a list with gaps, such as 0", "n0 says: errors, such as 0", "n0 says: errors, such as 1"}
 	if d := cmp.Diff(want, got); d != "" {
@@ -207,14 +207,14 @@ func TestRestart(t *testing.T) {
 // TestWay checks that the way of a value is found in any message between nodes.
 func TestWay(t *testing.T) {
 	t.Parallel()
-	v := values{1000001: nil, 1000002: nil}
+	v := valueHops{1000001: nil, 1000002: nil}
 	see := func(body, lost string) {
 		v.see(Message{Src: "n0", Dest: "n1", Body: json.RawMessage(body)}, time.Second, lost)
 	}
 	see(`{"type": "gossip", "all": [5, 1000001, {"x": "1000002"}], "time": 1700000000123}`, "")
 	see(`{"type": "gossip", "all": [1000001]}`, "partition n0 | n1")
 	see(`{"type": "gossip", "all": [1000001]}`, "")
-	want := values{
+	want := valueHops{
 		1000001: {{0, time.Second, "n0", "n1", "partition n0 | n1"}, {0, time.Second, "n0", "n1", ""}},
 		1000002: {{0, time.Second, "n0", "n1", ""}},
 	}

@@ -147,7 +147,7 @@ func (r *nodeRun) outcomeOfError(o *operation, err *maelstrom.Error) record.Outc
 // reject notes that an answer is wrong. The note has the name of the node and the error.
 func (c *client) reject(o *operation, err error, note string) {
 	o.Outcome, o.Err = record.OutcomeUnknown, err.Error()
-	c.wire.Tell(note, c.node, err)
+	c.wire.WarnOnce(note, c.node, err)
 }
 
 // checkFields returns an error unless the answer has exactly the right field.

@@ -294,7 +294,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			}
 			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
-				w.wire.Tell("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
+				w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
 				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, formatTime(o.Start))
 			}

@@ -111,7 +111,7 @@ func (w *register) check() record.Verdict {
 			return found
 		case len(all) > len(history):
 			if gone, _ := invariant.CheckOrder(all); gone != nil {
-				w.wire.Tell("a write was lost, which Maelstrom does not detect: key %d, %s", key, gone.Message)
+				w.wire.WarnOnce("a write was lost, which Maelstrom does not detect: key %d, %s", key, gone.Message)
 			}
 		}
 	}

@@ -22,7 +22,7 @@ func (r *nodeRun) report(found record.Verdict, before int) record.Verdict {
 		switch {
 		case byType[what].ok() > 0:
 		case !MustSucceed(what):
-			r.wire.Tell("no %s succeeded, which Maelstrom does not detect", what)
+			r.wire.WarnOnce("no %s succeeded, which Maelstrom does not detect", what)
 		case found.Result != record.CheckViolated:
 			found, empty = failedVerdict("", "", r.firstError(what), "no %s succeeded", what), true
 		}
@@ -40,7 +40,7 @@ func (r *nodeRun) report(found record.Verdict, before int) record.Verdict {
 	}
 	after, late := r.wire.Stats()
 	if late > 200*time.Millisecond {
-		r.wire.Tell("this machine is overloaded: some messages arrived %s late. Use a lower rate or fewer nodes",
+		r.wire.WarnOnce("this machine is overloaded: some messages arrived %s late. Use a lower rate or fewer nodes",
 			late.Round(10*time.Millisecond))
 	}
 	perOp := float64(after-before) / float64(max(len(r.ops), 1))

@@ -128,10 +128,10 @@ func (w *set) warnOfUnexpectedValues(node string, list []int) {
 		switch i := n - w.firstValue(); {
 		case i < 0, i >= len(has) && w.wire.Follows(n): // the suite or another workload may have sent it
 		case i >= len(has):
-			w.wire.Tell("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values that were never sent", n))
+			w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values that were never sent", n))
 			return
 		case has[i]:
-			w.wire.Tell("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values twice", n))
+			w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", node, maelstrom.SuchAs("values twice", n))
 			return
 		default:
 			has[i] = true
@@ -145,7 +145,7 @@ func (r *nodeRun) noteLargeValues() {
 		return
 	}
 	if !slices.ContainsFunc(r.values.all, func(v trackedValue) bool { return v.present != nil }) {
-		r.wire.Tell("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer", r.firstValue())
+		r.wire.WarnOnce("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer", r.firstValue())
 	}
 }
 

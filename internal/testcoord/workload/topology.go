@@ -38,7 +38,7 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 		switch err := errs[i]; {
 		case timedOut(err):
 			w.silent = append(w.silent, id)
-			w.wire.Tell("%s did not accept its topology: %v", id, err)
+			w.wire.WarnOnce("%s did not accept its topology: %v", id, err)
 		case err != nil && !w.wire.Tolerates(id, fmt.Errorf("it did not accept its topology: %w", err)):
 			return wrongTopology(id, err)
 		}

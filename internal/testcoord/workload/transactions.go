@@ -48,7 +48,7 @@ func (w *transactions) perform(c *client, o *operation) {
 	}
 	for i, s := range steps {
 		if !w.matchesMaelstrom() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
-			w.wire.Tell("%s reads 0 from a key without a value; return null", c.node)
+			w.wire.WarnOnce("%s reads 0 from a key without a value; return null", c.node)
 			steps[i].Read = nil
 		}
 	}
@@ -123,7 +123,7 @@ func (w *transactions) check() record.Verdict {
 	}
 	for _, m := range w.Models {
 		if note := m.Unchecked(); note != "" {
-			w.wire.Tell("%s", note)
+			w.wire.WarnOnce("%s", note)
 		}
 	}
 	models := strings.Join(phrase.Each(w.Models, func(m txn.Model) string { return string(m) }), " or ")
@@ -140,7 +140,7 @@ func (w *transactions) check() record.Verdict {
 // forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
 func (w *transactions) forbids(f txn.Finding) bool {
 	if f.Kind == "garbage-read" && w.write == "w" && w.matchesMaelstrom() {
-		w.wire.Tell("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)
+		w.wire.WarnOnce("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)
 		return false
 	}
 	if slices.ContainsFunc(w.Models, func(m txn.Model) bool { return m.Forbids(f) }) {
@@ -148,7 +148,7 @@ func (w *transactions) forbids(f txn.Finding) bool {
 	}
 	i := slices.IndexFunc(w.Models, func(m txn.Model) bool { return m.Overlooks(f) })
 	if i >= 0 {
-		w.wire.Tell("%s, which violates %s; Maelstrom does not detect this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
+		w.wire.WarnOnce("%s, which violates %s; Maelstrom does not detect this: %s (%d)", f.Meaning, w.Models[i], f.Kind, f.Count)
 	}
 	return i >= 0 && !w.matchesMaelstrom()
 }

@@ -18,15 +18,15 @@ type exampleError struct {
 
 func (e *exampleError) Error() string { return fmt.Sprintf("%s, such as %v", e.mistake, e.example) }
 
-// Tell tells the user about a mistake, unless it was told before. If an argument is or wraps an
+// WarnOnce tells the user about a mistake, unless it was told before. If an argument is or wraps an
 // error of SuchAs, another example does not make it another mistake.
-func (w *Wire) Tell(format string, args ...any) {
+func (w *Wire) WarnOnce(format string, args ...any) {
 	const most = 20
 	mistake := fmt.Sprintf(format, withoutExamples(args)...)
-	w.noting.Lock()
-	defer w.noting.Unlock()
-	if !w.noted[mistake] && len(w.noted) < most && w.Note != nil {
-		w.noted[mistake] = true
+	w.warnMu.Lock()
+	defer w.warnMu.Unlock()
+	if !w.warned[mistake] && len(w.warned) < most && w.Note != nil {
+		w.warned[mistake] = true
 		w.Note(record.Tolerated.At(nil, format, args...).About(format))
 	}
 }
