@@ -31,7 +31,7 @@ func overlay(peers int) *record.Run {
 		reached = append(reached, record.Sample{Value: 0.9})
 	}
 	spread := measure.New("spread", record.Nanoseconds, delays)
-	spread.Window, spread.Gaps = 5*time.Second, []record.Warning{{Text: "omitted 2 of 12 keys"}}
+	spread.Window, spread.Warnings = 5*time.Second, []record.Warning{{Text: "omitted 2 of 12 keys"}}
 	g.Run.Measures = []record.Measure{
 		spread, measure.New("spread.reached", record.Share, reached), measure.New("spread.last", record.Nanoseconds, delays[:10]),
 		measure.New("hops", record.Unitless, hops), measure.New("shape.components", record.Unitless, []record.Sample{{Value: 1}, {Value: 3}}),

@@ -8,10 +8,10 @@ func Dropped(s Scope, run *record.Run, sent, arrived, drops []Mark) (lost []reco
 	if len(drops) == 0 {
 		return nil
 	}
-	byID, settled := group(withText(since(sent, s.Since)), textOf), group(arrived, keyAtOf)
+	byID, settled := group(withText(since(sent, s.Since)), textOf), group(arrived, peerKeyOf)
 	chosen, lives := setOf(s.Peers), livesOf(run)
 	for _, drop := range drops {
-		starts, key := byID[drop.Text], keyAt{drop.Remote, drop.Text}
+		starts, key := byID[drop.Text], peerKey{drop.Remote, drop.Text}
 		if len(starts) > 0 && settled[key] == nil && chosen[key.peer] && lives.upThroughout(key.peer, starts[0].At, drop.At) {
 			lost, settled[key] = append(lost, neverEnded(starts[0], key.peer, drop.At)), starts
 		}

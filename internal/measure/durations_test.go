@@ -37,7 +37,7 @@ func durations(s Scope, starts, ends []Mark) record.Measure {
 // wantGaps checks that a measure has one gap or count for each of some texts, and no other.
 func wantGaps(t *testing.T, m record.Measure, want ...string) {
 	t.Helper()
-	got := phrase.Each(m.Gaps, func(g record.Warning) string { return g.Text })
+	got := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })
 	for _, what := range slices.Sorted(maps.Keys(m.LeftOut)) {
 		got = append(got, fmt.Sprintf("%s: %d", what, m.LeftOut[what]))
 	}

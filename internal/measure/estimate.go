@@ -35,12 +35,12 @@ func OverRuns(figures []record.Number) Estimate {
 	for _, figure := range figures {
 		squares += float64((figure - e.Mean) * (figure - e.Mean))
 	}
-	e.Margin = record.Number(student(s.Count-1) * math.Sqrt(squares/(n-1)/n))
+	e.Margin = record.Number(studentT975(s.Count-1) * math.Sqrt(squares/(n-1)/n))
 	return e
 }
 
-// student returns the 97.5th percentile of Student's t distribution with some degrees of freedom.
-func student(degrees int) float64 {
+// studentT975 returns the 97.5th percentile of Student's t distribution with some degrees of freedom.
+func studentT975(degrees int) float64 {
 	first := []float64{12.706205, 4.302653, 3.182446, 2.776445, 2.570582, 2.446912, 2.364624, 2.306004, 2.262157}
 	if degrees <= len(first) {
 		return first[degrees-1]

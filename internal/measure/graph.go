@@ -51,7 +51,7 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 		if len(o.Views) > 0 {
 			m = part.ofGraph(g)
 		}
-		m.Name, m.Unit, m.Gaps = o.Name+part.Suffix, part.Unit, o.Gaps
+		m.Name, m.Unit, m.Warnings = o.Name+part.Suffix, part.Unit, o.Gaps
 		all = append(all, Summed(m))
 	}
 	return record.Graph{Name: o.Name, At: o.At, Nodes: g.nodes}, all
@@ -61,12 +61,12 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 type graph struct {
 	Overlay
 	nodes []record.GraphNode
-	links links // between running peers
-	sizes []int // of the components, the largest first
+	links adjacencyList // between running peers
+	sizes []int         // of the components, the largest first
 }
 
 func newGraph(o Overlay) *graph {
-	g := &graph{Overlay: o, links: make(links, len(o.Views))}
+	g := &graph{Overlay: o, links: make(adjacencyList, len(o.Views))}
 	numbers := map[string]int{}
 	number := func(peer string) int {
 		if _, known := numbers[peer]; !known {

@@ -2,23 +2,23 @@ package measure
 
 import "slices"
 
-// links is an undirected graph. It has the neighbours of each node, in ascending order.
-type links [][]int
+// adjacencyList is an undirected graph. It has the neighbours of each node, in ascending order.
+type adjacencyList [][]int
 
-// search is a breadth-first search that can be used again, at the cost of only the nodes that it reaches.
-type search struct {
-	links    links
+// breadthFirstSearch is a breadth-first breadthFirstSearch that can be used again, at the cost of only the nodes that it reaches.
+type breadthFirstSearch struct {
+	links    adjacencyList
 	distance []int // from the latest start; -1 for a node that was not reached
 	reached  []int
 }
 
-func (l links) newSearch() *search {
-	return &search{links: l, distance: slices.Repeat([]int{-1}, len(l))}
+func (l adjacencyList) newSearch() *breadthFirstSearch {
+	return &breadthFirstSearch{links: l, distance: slices.Repeat([]int{-1}, len(l))}
 }
 
 // from returns the nodes that start can reach, including itself. They are valid until the next call. It stops
 // once it has enough nodes, which saves most of the work in a dense graph.
-func (s *search) from(start, enough int) []int {
+func (s *breadthFirstSearch) from(start, enough int) []int {
 	for _, node := range s.reached {
 		s.distance[node] = -1
 	}
@@ -35,7 +35,7 @@ func (s *search) from(start, enough int) []int {
 }
 
 // components returns the nodes of each connected part.
-func (l links) components() (all [][]int) {
+func (l adjacencyList) components() (all [][]int) {
 	s, found := l.newSearch(), make([]bool, len(l))
 	for start := range l {
 		if found[start] {
@@ -51,9 +51,9 @@ func (l links) components() (all [][]int) {
 }
 
 // triangles returns, for each node, the number of links between its neighbours.
-func (l links) triangles() []int {
+func (l adjacencyList) triangles() []int {
 	// Each triangle is found once, from its node with the fewest links. So a hub does not cost the square of its links.
-	onward := make(links, len(l))
+	onward := make(adjacencyList, len(l))
 	for a, near := range l {
 		for _, b := range near {
 			if len(l[b]) > len(near) || len(l[b]) == len(near) && b > a {

@@ -171,8 +171,8 @@ func TestRingLattice(t *testing.T) {
 	if c := got[".clustering"]; c.Min != 0.6 || c.Max != 0.6 {
 		t.Errorf("got %s, want 0.6", c)
 	}
-	if p := got[".path"]; p.Count != n*(n-1) || p.Max != 167 || len(p.Samples) != 167 || len(p.Gaps) != 0 {
-		t.Errorf("got %s with %d samples and the gaps %v, want all pairs in 167 samples", p, len(p.Samples), p.Gaps)
+	if p := got[".path"]; p.Count != n*(n-1) || p.Max != 167 || len(p.Samples) != 167 || len(p.Warnings) != 0 {
+		t.Errorf("got %s with %d samples and the gaps %v, want all pairs in 167 samples", p, len(p.Samples), p.Warnings)
 	}
 }
 

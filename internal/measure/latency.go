@@ -22,7 +22,7 @@ type Latency struct {
 }
 
 // Take returns the durations of a run so far. The texts of the marks are their IDs.
-func (l Latency) Take(run *record.Run, starts, ends []Mark) Taken {
+func (l Latency) Take(run *record.Run, starts, ends []Mark) Measurement {
 	l.SameID = l.SameID || shareIDs(group(starts, textOf), ends)
 	q := endQueues{Latency: l, now: run.Duration, lives: livesOf(run), chosen: setOf(l.Peers)}
 	q.starts, q.ends = group(starts, l.queueOf), group(ends, l.queueOf)
@@ -30,40 +30,40 @@ func (l Latency) Take(run *record.Run, starts, ends []Mark) Taken {
 	for _, start := range starts {
 		request := start
 		if request.At = 0; !l.SameID || start.Text == "" || start.At >= openUntil[request] {
-			openUntil[request] = q.settle(start)
+			openUntil[request] = q.matchStart(start)
 		}
 	}
 	m := l.measureOf(q.samples)
-	if m.LeftOut.Add(withoutEnd, max(0, q.excused-len(l.Lost))); m.Count == 0 {
+	if m.LeftOut.Add(withoutEnd, max(0, q.notOverdue-len(l.Lost))); m.Count == 0 {
 		m.Why = cmp.Or(l.whyNoStart("", starts, starts), l.whyNoEnd(group(ends, peerOf)))
 	}
-	return Taken{Parts: []record.Measure{m}, Due: q.due, Closed: l.Due == AtOrigin && l.SameID && q.excused == 0}
+	return Measurement{Parts: []record.Measure{m}, Due: q.due, Closed: l.Due == AtOrigin && l.SameID && q.notOverdue == 0}
 }
 
 // queueOf returns the queue of a mark. The starts and ends of one queue pair in order.
-func (l Latency) queueOf(m Mark) keyAt {
+func (l Latency) queueOf(m Mark) peerKey {
 	switch {
 	case l.SameID:
-		return keyAtOf(m)
+		return peerKeyOf(m)
 	case l.Due == AtOrigin: // a reply comes from the peer that was asked
-		return keyAt{m.Peer, m.Remote}
+		return peerKey{m.Peer, m.Remote}
 	}
-	return keyAt{peer: m.Peer}
+	return peerKey{peer: m.Peer}
 }
 
 // endQueues is the state of Latency.Take.
 type endQueues struct {
 	Latency
 	now, due     time.Duration
-	lives        lives
+	lives        livesByPeer
 	chosen       map[string]bool
-	starts, ends map[keyAt][]Mark // ends has only those that are still unused
+	starts, ends map[peerKey][]Mark // ends has only those that are still unused
 	samples      []record.Sample
-	excused      int // the missing ends that are not owed, or not yet
+	notOverdue   int // the missing ends that are not owed, or not yet
 }
 
-// settle adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
-func (q *endQueues) settle(start Mark) (last time.Duration) {
+// matchStart adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
+func (q *endQueues) matchStart(start Mark) (last time.Duration) {
 	peers, eachOwes, answered := q.endPeers(start), q.Due != "" || start.Remote != "", false
 	for _, name := range peers {
 		if end, ok := q.takeEnd(start, name); ok {
@@ -100,17 +100,17 @@ func (q *endQueues) endPeers(start Mark) []string {
 			return name == start.Peer
 		}
 		// A peer keeps its ends for its own starts, since all peers may use the same IDs.
-		return name != start.Peer && len(q.starts[keyAt{name, q.queueOf(start).key}]) > 0
+		return name != start.Peer && len(q.starts[peerKey{name, q.queueOf(start).key}]) > 0
 	})
 }
 
 // takeEnd removes and returns the first end at a peer that is in time for a start.
 func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
-	queue, skew := keyAt{peer, q.queueOf(start).key}, record.Skew
+	queue, skew := peerKey{peer, q.queueOf(start).key}, record.Skew
 	if peer == start.Peer {
 		skew = 0
 	} else if q.SameID {
-		skew = earliest
+		skew = maxLineSkew
 	}
 	ends := since(q.ends[queue], start.At-skew)
 	if len(ends) == 0 || q.Within > 0 && ends[0].At > start.At+q.Within {
@@ -133,11 +133,11 @@ func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
 	switch {
 	case start.At < q.Since:
 	case q.Within == 0 || up < 0:
-		q.excused++
+		q.notOverdue++
 	case deadline <= q.now:
 		q.samples = append(q.samples, neverEnded(start, peers[up], deadline))
 	default:
-		if q.excused++; start.At <= q.Until {
+		if q.notOverdue++; start.At <= q.Until {
 			q.due = deadline
 		}
 	}

@@ -51,19 +51,19 @@ func NewsOf(r *record.Run, events []record.Event) []News {
 // that it has joined or left itself.
 func WithoutMembership(r *record.Run) bool { return r.Gossip.Profile == "none" }
 
-// rumour is news whose events are still being read.
-type rumour struct {
+// pendingNews is news whose events are still being read.
+type pendingNews struct {
 	News
-	told    map[string]bool
-	dropped int
+	informed map[string]bool
+	dropped  int
 }
 
-func (r *rumour) tell(e record.Event) {
-	if r.told == nil {
-		r.told = map[string]bool{}
+func (r *pendingNews) addReceiver(e record.Event) {
+	if r.informed == nil {
+		r.informed = map[string]bool{}
 	}
-	if !r.told[e.GetNode()] {
-		r.told[e.GetNode()] = true
+	if !r.informed[e.GetNode()] {
+		r.informed[e.GetNode()] = true
 		r.Knew = append(r.Knew, record.Sample{Peer: e.GetNode(), To: e.At})
 	}
 }
@@ -72,8 +72,8 @@ func (r *rumour) tell(e record.Event) {
 // reports it again, or if no peer has reported it for a while.
 func memberNews(events []record.Event, up uptimes) (out []News) {
 	const quiet = 30 * time.Second
-	var all []*rumour
-	latest := map[[2]string]*rumour{}
+	var all []*pendingNews
+	latest := map[[2]string]*pendingNews{}
 	for _, e := range events {
 		member := cmp.Or(e.GetJoined(), e.GetLeft(), e.GetLost())
 		if member == nil {
@@ -81,11 +81,11 @@ func memberNews(events []record.Event, up uptimes) (out []News) {
 		}
 		key := [2]string{event.Kind(e.Event), member.GetPeer()}
 		r := latest[key]
-		if r == nil || r.told[e.GetNode()] || e.At-r.Knew[len(r.Knew)-1].To > quiet {
-			r = &rumour{News: News{Kind: key[0], Peer: key[1]}}
+		if r == nil || r.informed[e.GetNode()] || e.At-r.Knew[len(r.Knew)-1].To > quiet {
+			r = &pendingNews{News: News{Kind: key[0], Peer: key[1]}}
 			latest[key], all = r, append(all, r)
 		}
-		r.tell(e)
+		r.addReceiver(e)
 	}
 	for _, r := range all {
 		if n := r.amongRunning(up); len(n.Knew) > 0 && n.Due > 1 {
@@ -116,8 +116,8 @@ func (n News) amongRunning(up uptimes) News {
 
 // messageNews returns the messages that were sent to several peers.
 func messageNews(events []record.Event) (out []News) {
-	var all []*rumour
-	latest := map[[4]string]*rumour{}
+	var all []*pendingNews
+	latest := map[[4]string]*pendingNews{}
 	for _, e := range events {
 		m := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
 		if m == nil {
@@ -129,14 +129,14 @@ func messageNews(events []record.Event) (out []News) {
 		}
 		r := latest[key]
 		if r == nil || e.GetSent() != nil && r.Cause != nil {
-			r = &rumour{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
+			r = &pendingNews{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
 			latest[key], all = r, append(all, r)
 		}
 		switch {
 		case e.GetDropped() != nil:
 			r.dropped++
 		case e.GetMessage() != nil:
-			r.tell(e)
+			r.addReceiver(e)
 		case len(m.GetReceivers()) == 0 && m.GetTo() != "":
 			r.Cause, r.Due = new(e.At), 1
 		default:

@@ -11,9 +11,9 @@ import (
 // The machine lacks CPU between two readings if processes have waited for half of that time. That spoils a
 // period if it covers a quarter of it, and a measure if it spoils enough values to change the p95.
 const (
-	waitingShare = 0.5
-	periodShare  = 0.25
-	valuesShare  = 0.05
+	waitingFraction = 0.5
+	periodFraction  = 0.25
+	valuesFraction  = 0.05
 	// shortestOverload is the least that spoils a run. A start or a restart of a few peers takes less.
 	shortestOverload = time.Second
 )
@@ -33,7 +33,7 @@ func (o *Overload) Take(at, waited time.Duration) {
 	if o.read && at <= o.at {
 		return
 	}
-	if o.read && float64(waited-o.waited) >= waitingShare*float64(at-o.at) {
+	if o.read && float64(waited-o.waited) >= waitingFraction*float64(at-o.at) {
 		if last := len(o.spans) - 1; last >= 0 && o.spans[last].to == o.at {
 			o.spans[last].to = at
 		} else {
@@ -53,9 +53,9 @@ func (o *Overload) until(t time.Duration) time.Duration {
 	return last.before + min(t, last.to) - last.from
 }
 
-func (o *Overload) spoils(from, to time.Duration) bool {
+func (o *Overload) distorts(from, to time.Duration) bool {
 	from = min(from, to-1) // a moment counts, too
-	return float64(o.until(to)-o.until(from)) >= periodShare*float64(to-from)
+	return float64(o.until(to)-o.until(from)) >= periodFraction*float64(to-from)
 }
 
 // OfTime reports whether a measure has durations or rates.
@@ -71,11 +71,11 @@ func (o *Overload) Gaps(m record.Measure) []record.Warning {
 		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never { // a program has reported it
 			s.From -= time.Duration(s.Value)
 		}
-		if o.spoils(s.From, s.To) {
+		if o.distorts(s.From, s.To) {
 			spoilt += s.Weight()
 		}
 	}
-	if spoilt == 0 || float64(spoilt) < valuesShare*float64(m.Count) {
+	if spoilt == 0 || float64(spoilt) < valuesFraction*float64(m.Count) {
 		return nil
 	}
 	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --runner sim"
@@ -85,7 +85,7 @@ func (o *Overload) Gaps(m record.Measure) []record.Warning {
 // RunGap returns the gap of a run between two times, or nil. With force, any lack of CPU is enough.
 func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Warning {
 	lack := o.until(to) - o.until(from)
-	if !force && (lack < shortestOverload || !o.spoils(from, to)) {
+	if !force && (lack < shortestOverload || !o.distorts(from, to)) {
 		return nil
 	}
 	const text = "the CPU was overloaded for %s of %s, so timings are unreliable; use fewer peers, more cores, or --runner sim"

@@ -74,8 +74,8 @@ func TestPerfectProgramMissesNothing(t *testing.T) {
 		due := rapid.SampledFrom([]Due{AtOthers, AtOrigin}).Draw(t, "due")
 		success, latencies := drawPerfect(t, due).measures(due)
 		for _, m := range latencies {
-			if m.Missed > 0 || len(m.Gaps) > 0 || success.Count > 0 && success.Min != 1 {
-				t.Fatalf("got %s and %s, with the gaps %v", success, m, m.Gaps)
+			if m.Missed > 0 || len(m.Warnings) > 0 || success.Count > 0 && success.Min != 1 {
+				t.Fatalf("got %s and %s, with the gaps %v", success, m, m.Warnings)
 			}
 		}
 	})

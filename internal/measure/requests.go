@@ -27,7 +27,7 @@ func (p *pairing) unanswered() (open []Mark) {
 	for _, v := range p.Lost {
 		arrived[v.Key] = true
 	}
-	if p.crosses {
+	if p.crossPeer {
 		for request := range p.ended {
 			arrived[request.Text] = true
 		}
@@ -37,16 +37,16 @@ func (p *pairing) unanswered() (open []Mark) {
 		request := requestOf(start)
 		to, has := p.ended[request]
 		answered := arrived[start.Text] || has && start.At <= to+record.Skew
-		if !answered && (p.crosses || chosen[start.Peer]) && !seen[request] {
+		if !answered && (p.crossPeer || chosen[start.Peer]) && !seen[request] {
 			open, seen[request] = append(open, start), true
 		}
 	}
 	return open
 }
 
-// judge gives the value Never to the open requests that are overdue. It returns when the others are due, or 0.
-func (p *pairing) judge(open []Mark, owed Requests) (due time.Duration) {
-	if p.crosses || owed.Run == nil || len(open) == 0 {
+// markOverdue gives the value Never to the open requests that are overdue. It returns when the others are due, or 0.
+func (p *pairing) markOverdue(open []Mark, owed Requests) (due time.Duration) {
+	if p.crossPeer || owed.Run == nil || len(open) == 0 {
 		p.leftOut.Add(withoutEnd, len(open))
 		return 0
 	}

@@ -33,7 +33,7 @@ func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
 		if len(later.Samples) > 0 {
 			gap := record.Uncompared.At(nil, "omitted a round with a different unit; use the same unit in all rounds")
-			later.Gaps = append(slices.Clip(later.Gaps), gap.About("round"))
+			later.Warnings = append(slices.Clip(later.Warnings), gap.About("round"))
 		}
 		later.Unit, later.Samples = m.Unit, nil
 	}
@@ -43,13 +43,13 @@ func extend(m, later record.Measure) record.Measure {
 		later.LeftOut.Add("rounds without a value", 1)
 	}
 	later.LeftOut = m.LeftOut.Plus(later.LeftOut)
-	later.Gaps = joinGaps(m.Gaps, later.Gaps)
+	later.Warnings = joinWarnings(m.Warnings, later.Warnings)
 	return later
 }
 
 // Continued returns a closed measure with that of the later events. ok is false if the two must be taken as one.
-func (t Taken) Continued(later Taken) (_ Taken, ok bool) {
-	if first := later.Parts[0]; !later.Closed || len(first.Gaps) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
+func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
+	if first := later.Parts[0]; !later.Closed || len(first.Warnings) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
 		return t, false
 	}
 	for i, m := range t.Parts {
@@ -59,9 +59,9 @@ func (t Taken) Continued(later Taken) (_ Taken, ok bool) {
 	return later, true
 }
 
-// joinGaps keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.
+// joinWarnings keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.
 // The step of each round has all its gaps.
-func joinGaps(earlier, later []record.Warning) []record.Warning {
+func joinWarnings(earlier, later []record.Warning) []record.Warning {
 	const kept = 3
 	all := slices.Clone(earlier)
 	for _, gap := range later {

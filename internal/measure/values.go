@@ -21,11 +21,11 @@ func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 	m := Values(s, unit, keyed)
 	switch {
 	case m.Count > 0:
-		lacks := gaps(m.Gaps)
+		lacks := warningList(m.Warnings)
 		lacks.noteFieldless(s, s.From, field, marks, keyed)
-		m.Gaps = lacks
+		m.Warnings = lacks
 		if s.Chosen {
-			m.Gaps = append(m.Gaps, Lacking(s.Peers, m.Samples)...)
+			m.Warnings = append(m.Warnings, Lacking(s.Peers, m.Samples)...)
 		}
 	case m.Why == "":
 		m.Why = cmp.Or(s.whyNoStart(field, marks, keyed), noSuch(s.From)+" at these peers")
@@ -61,8 +61,8 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; select a number, or other peers"
 		first := unfit[0]
 		gap := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
-		if m.Gaps = []record.Warning{gap}; len(m.Samples) == 0 {
-			m.Gaps, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
+		if m.Warnings = []record.Warning{gap}; len(m.Samples) == 0 {
+			m.Warnings, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
 		}
 	}
 	return Summed(m)

@@ -150,7 +150,7 @@ func (g measureGroup) Gaps() []string {
 	var texts []string
 	parts := map[string][]string{}
 	for _, m := range g.Measures {
-		for _, gap := range m.Measure.Gaps {
+		for _, gap := range m.Measure.Warnings {
 			if parts[gap.Text] == nil {
 				texts = append(texts, gap.Text)
 			}

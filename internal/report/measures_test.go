@@ -20,9 +20,9 @@ func TestPartsAndGapsAreGrouped(t *testing.T) {
 	t.Parallel()
 	silent, sampled := record.Warning{Text: "silent"}, record.Warning{Text: "sampled"}
 	r := &record.Run{Graphs: []record.Graph{{Name: "shape"}, {Name: "bare"}}, Measures: []record.Measure{
-		{Name: "shape.degree", Gaps: []record.Warning{silent, silent}},
-		{Name: "a.b", Window: time.Second, Gaps: []record.Warning{silent}},
-		{Name: "shape.path", Gaps: []record.Warning{silent, sampled}},
+		{Name: "shape.degree", Warnings: []record.Warning{silent, silent}},
+		{Name: "a.b", Window: time.Second, Warnings: []record.Warning{silent}},
+		{Name: "shape.path", Warnings: []record.Warning{silent, sampled}},
 		{Name: "a.b.half"},
 		{Name: "plain"},
 		{Name: "plain.half"},

@@ -70,7 +70,7 @@ func measureColumns(m record.Measure, unit record.Unit) []string {
 			row = append(row, strconv.FormatFloat(float64(n)/per, 'f', -1, 64))
 		}
 	}
-	gaps := phrase.Each(m.Gaps, func(g record.Warning) string { return g.Text })
+	gaps := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })
 	return append(row, cmp.Or(strings.Join(gaps, "; "), m.Why))
 }
 

@@ -43,7 +43,7 @@ func studied() *Study {
 	delay.Cells[0].BrokeOff = 1
 	s.Measures = []StudyMeasure{delay, {Name: "nothing", Unit: record.Share, Cells: make([]Cell, 6)}}
 	taken := measure.New(evilName, record.Nanoseconds, []record.Sample{{Value: -5e8}, {Value: record.Never}})
-	taken.Gaps = []record.Warning{{Text: "@gap"}}
+	taken.Warnings = []record.Warning{{Text: "@gap"}}
 	s.Trials = []Trial{{Point: 1, Seed: 2, Failure: "-x", BrokeOff: true, Measures: []record.Measure{taken}}}
 	return s
 }

@@ -93,7 +93,7 @@ func (p *Prompt) Follow(c record.Change) {
 		p.printStep(s)
 	case c.Measure != nil && len(p.runner.Record().Running) == 0: // a step shows its own
 		p.print(c.Measure.String())
-		for _, warning := range record.WarningLines(c.Measure.Gaps) {
+		for _, warning := range record.WarningLines(c.Measure.Warnings) {
 			p.print(warning)
 		}
 	case c.Problem != nil:

@@ -37,7 +37,7 @@ func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []WarningSum) Su
 	}
 	if r != nil {
 		bare := func(m record.Measure) record.Measure {
-			m.Samples, m.Gaps = nil, nil
+			m.Samples, m.Warnings = nil, nil
 			return m
 		}
 		s.Measures, s.Waits = phrase.Each(r.Measures, bare), phrase.Each(measure.Waits(r), bare)

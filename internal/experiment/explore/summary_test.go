@@ -27,9 +27,9 @@ func measuring(t *testing.T) Config {
 		}
 		reached := measure.New("reached", record.Share, []record.Sample{{Value: record.Number(seed) / 10}})
 		nothing := measure.New("nothing", record.Nanoseconds, nil)
-		nothing.Gaps = []record.Warning{record.Unmeasured.At(nil, "in %d", seed)}
+		nothing.Warnings = []record.Warning{record.Unmeasured.At(nil, "in %d", seed)}
 		if seed > 4 {
-			delay.Gaps = nothing.Gaps
+			delay.Warnings = nothing.Warnings
 		}
 		kills := timed(kill("alice", chaos.KillOptions{}))
 		return &record.Run{Over: true, TimedFaults: kills, Measures: []record.Measure{delay, reached, nothing}}, nil

@@ -65,7 +65,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	}
 	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these gaps
 	for _, m := range r.Measures {
-		for _, g := range m.Gaps {
+		for _, g := range m.Warnings {
 			ofMeasures[g.Text] = true
 			t.addWarning(WarningSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}

@@ -107,7 +107,7 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 		whole := g.Points[t.Point].parentMeasure(m.Name)
 		for _, gap := range run.Gaps {
 			if gap.Measure == whole {
-				m.Gaps = append(m.Gaps, record.Warning{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
+				m.Warnings = append(m.Warnings, record.Warning{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
 			}
 		}
 	}
@@ -116,7 +116,7 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 			continue
 		}
 		for i := len(run.Measures); i < len(t.Measures); i++ { // waits have no gaps of their own
-			t.Measures[i].Gaps = []record.Warning{{Kind: gap.Kind, Text: gap.Example}}
+			t.Measures[i].Warnings = []record.Warning{{Kind: gap.Kind, Text: gap.Example}}
 		}
 	}
 	return t

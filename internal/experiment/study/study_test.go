@@ -174,7 +174,7 @@ func TestFailedRuns(t *testing.T) {
 			r.Measures[0] = measure.Summed(r.Measures[0])
 		case n == 5 && seed == 2:
 			r.Steps[0].Status, r.Steps[0].Err = record.Failed, "no"
-			r.Measures[0].Gaps = []record.Warning{record.Unmeasured.At(nil, "p2 has no value")}
+			r.Measures[0].Warnings = []record.Warning{record.Unmeasured.At(nil, "p2 has no value")}
 		case n == 7 && seed == 1:
 			return &sim.AbortError{Seed: seed, Why: "panic: no", Stacks: "goroutine 1"}
 		}
@@ -205,7 +205,7 @@ func TestGapsOfASpread(t *testing.T) {
 	t.Parallel()
 	g := grid(t, sizes+"measure spread from publish to deliver per id within 1s\n", "n=3")
 	s, err := results(t.Context(), g, 1, changed(func(r *record.Run, _ int, _ uint64) error {
-		whole := record.Measure{Name: "spread", Unit: record.Nanoseconds, Gaps: []record.Warning{record.Unmeasured.At(nil, "left out 1 of 2 keys")}}
+		whole := record.Measure{Name: "spread", Unit: record.Nanoseconds, Warnings: []record.Warning{record.Unmeasured.At(nil, "left out 1 of 2 keys")}}
 		r.Measures = append(r.Measures, whole, measure.New("spread.reached", record.Share, []record.Sample{{Value: 1}}))
 		return nil
 	}))
@@ -215,7 +215,7 @@ func TestGapsOfASpread(t *testing.T) {
 	checkTable(t, s.Table(&s.Measures[3]),
 		"n | mean | values | runs", "3 | 100% ±0 | 2 | 2", "warning: n = 3: 2 runs; seed 1: left out 1 of 2 keys",
 	)
-	if got := s.Trials[0].Measure("spread.reached").Gaps; len(got) != 1 {
+	if got := s.Trials[0].Measure("spread.reached").Warnings; len(got) != 1 {
 		t.Errorf("got the gaps %v for a run, want the spread's gap", got)
 	}
 }
@@ -277,7 +277,7 @@ func TestOverloadedRuns(t *testing.T) {
 	s, err := results(t.Context(), grid(t, sizes, "n=3,5"), 1, changed(func(r *record.Run, n int, seed uint64) error {
 		if n == 5 && seed == 1 {
 			r.Warnings = []record.Warning{record.Overloaded.At(nil, "of the run")}
-			r.Measures[0].Gaps = []record.Warning{record.Overloaded.At(nil, "of the news")}
+			r.Measures[0].Warnings = []record.Warning{record.Overloaded.At(nil, "of the news")}
 		}
 		return nil
 	}))

@@ -65,7 +65,7 @@ func HostileRun() *record.Run {
 func hostileSpread(s string) []record.Measure {
 	samples := []record.Sample{{Peer: s, Key: s, Value: 1}, {Peer: s, Key: s, Value: record.Never}}
 	spread := measure.New("spread "+s, record.Nanoseconds, samples)
-	spread.Window, spread.Gaps = time.Second, []record.Warning{{Text: s}}
+	spread.Window, spread.Warnings = time.Second, []record.Warning{{Text: s}}
 	return []record.Measure{spread, measure.New(spread.Name+".half", record.Unit(s), samples)}
 }
 

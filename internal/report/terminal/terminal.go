@@ -167,7 +167,7 @@ func (s *Screen) printMeasures(r *record.Run) {
 			word, code = "warn", yellow
 		}
 		s.line("%s", s.paint(code, word+"               measure "+phrase.Clean(m.String())))
-		for _, warning := range record.WarningLines(m.Gaps) {
+		for _, warning := range record.WarningLines(m.Warnings) {
 			if s.isNewWarning(warning) {
 				s.line("%s       %s", indent, s.paint(yellow, phrase.Clean(warning)))
 			}

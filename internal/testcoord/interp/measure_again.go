@@ -45,7 +45,7 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 			v = f.coord.accountForRestarts(v, before, now)
 		}
 		if v.Result == record.CheckPassed || waited >= a.Limit.V {
-			v.Warnings = slices.Concat(before.Gaps, now.Gaps)
+			v.Warnings = slices.Concat(before.Warnings, now.Warnings)
 			return f.applyVerdict(v)
 		}
 		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
@@ -59,8 +59,8 @@ func checkAgainstBaseline(a *suite.ExpectAgain, before, now record.Measure, sile
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
-	if i := slices.IndexFunc(now.Gaps, func(g record.Warning) bool { return g.Kind == record.Uncompared }); i >= 0 {
-		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Gaps[i].Text)
+	if i := slices.IndexFunc(now.Warnings, func(g record.Warning) bool { return g.Kind == record.Uncompared }); i >= 0 {
+		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Warnings[i].Text)
 	}
 	earlier, show := byPeer(largestOfEach(before)), before.Format
 	var peers, excess []string

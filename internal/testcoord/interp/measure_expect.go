@@ -47,7 +47,7 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 		return err
 	}
 	v := checkMeasure(a, m, want)
-	v.Warnings = m.Gaps
+	v.Warnings = m.Warnings
 	return f.applyVerdict(v)
 }
 
@@ -60,7 +60,7 @@ func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	}
 	// A graph lacks the links of a silent peer. That is the worst case, except for an upper bound on their number.
 	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
-	for _, g := range m.Gaps {
+	for _, g := range m.Warnings {
 		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {
 			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(g.Peers, warningPeers, ", "))
 		}

@@ -81,7 +81,7 @@ func TestGapsOfManyRounds(t *testing.T) {
 	t.Parallel()
 	_, r := mustPass(t, ring+"a become b,zoe\nrepeat 10\n measure shape graph role\nend\n")
 	const more = "later rounds have similar warnings; see their steps"
-	if got := measureNamed(t, r, "shape.path").Gaps; len(got) != 4 || got[3].Text != more {
+	if got := measureNamed(t, r, "shape.path").Warnings; len(got) != 4 || got[3].Text != more {
 		t.Errorf("got %+v, want the gaps of three rounds, and %q", got, more)
 	}
 	if got := r.Steps[len(r.Steps)-1].Warnings; len(got) != 1 {
@@ -114,8 +114,8 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 			t.Parallel()
 			_, r := mustPass(t, ring+"b become b\n"+test.lines+"\nexpect measure shape.components min = 2\n")
 			for _, m := range r.Measures {
-				if len(m.Gaps) == 0 || m.Gaps[0].Kind != test.kind || !strings.HasPrefix(m.Gaps[0].Text, test.text) {
-					t.Errorf("%s has the gaps %+v, want %s: %s", m.Name, m.Gaps, test.kind, test.text)
+				if len(m.Warnings) == 0 || m.Warnings[0].Kind != test.kind || !strings.HasPrefix(m.Warnings[0].Text, test.text) {
+					t.Errorf("%s has the gaps %+v, want %s: %s", m.Name, m.Warnings, test.kind, test.text)
 				}
 			}
 		})
@@ -136,7 +136,7 @@ func TestGraphTakesNoCutAnswer(t *testing.T) {
 	}
 	onlyAtA := func(peer string) *command.Table { return pick(peer == "a", long, nil) }
 	l, r, _ := runSuite(t, ring+"measure shape graph role\n", testOptions{Commands: onlyAtA}, nil)
-	if got := measureNamed(t, r, "shape.degree"); got.Min != 0 || len(got.Gaps) != 1 || got.Gaps[0].Kind != record.Uncompared {
+	if got := measureNamed(t, r, "shape.degree"); got.Min != 0 || len(got.Warnings) != 1 || got.Warnings[0].Kind != record.Uncompared {
 		t.Errorf("got %+v, want no links for a, and a gap\n%s", got, l.out.String())
 	}
 }
@@ -145,7 +145,7 @@ func TestGraphWhileAPeerDies(t *testing.T) {
 	t.Parallel()
 	for _, change := range []string{"kill", "freeze", "restart"} {
 		_, r := mustPass(t, ring+"b dawdle 5s\nmeasure shape graph role &\nlab sleep 1s\nlab "+change+" b\n")
-		if got := measureNamed(t, r, "shape.dead"); got.Count != 3 || got.Max != 1 || len(got.Gaps) != 0 {
+		if got := measureNamed(t, r, "shape.dead"); got.Count != 3 || got.Max != 1 || len(got.Warnings) != 0 {
 			t.Errorf("%s: got %+v, want b as down, and no gap", change, got)
 		}
 	}

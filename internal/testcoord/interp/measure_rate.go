@@ -32,7 +32,7 @@ func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 		return f.applyVerdict(record.InconclusiveVerdict(m.Why))
 	}
 	f.trace.Detail("%s", m)
-	return f.applyVerdict(record.Verdict{Result: record.CheckPassed, Warnings: m.Gaps})
+	return f.applyVerdict(record.Verdict{Result: record.CheckPassed, Warnings: m.Warnings})
 }
 
 // takeRate measures the rate at the peers of the flow.
@@ -64,7 +64,7 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 			unlisted = append(unlisted, expect.Sample{Peer: c.peer, Seen: "there is no " + c.metric.Name})
 		}
 	}
-	m.Gaps = f.coord.withValueless(m.Gaps, unlisted, f.names)
+	m.Warnings = f.coord.withValueless(m.Warnings, unlisted, f.names)
 	return m, nil
 }
 

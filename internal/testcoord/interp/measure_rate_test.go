@@ -21,8 +21,8 @@ func wantRates(t *testing.T, m record.Measure, want map[string]float64) {
 	if len(m.Samples) != len(want) || slices.ContainsFunc(m.Samples, differs) {
 		t.Errorf("got %+v, want %v", m.Samples, want)
 	}
-	if len(m.Gaps) > 0 || m.LeftOut["peers that were down"] != 1 {
-		t.Errorf("got %s with the gaps %+v", m, m.Gaps)
+	if len(m.Warnings) > 0 || m.LeftOut["peers that were down"] != 1 {
+		t.Errorf("got %s with the gaps %+v", m, m.Warnings)
 	}
 }
 

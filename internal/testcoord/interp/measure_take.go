@@ -24,12 +24,12 @@ func (c *Coordinator) retainEvents(measures []*expect.Measure) {
 
 // closedMeasure is a measure of the first events of a run, which later ones cannot change.
 type closedMeasure struct {
-	measure.Taken
+	measure.Measurement
 	events int
 }
 
 // measureEvents measures the events so far. lost counts those that it may lack.
-func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Taken, lost uint64) {
+func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Measurement, lost uint64) {
 	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
 	var more []record.Event
@@ -51,7 +51,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 
 // measureNew reads only the events since the previous check, if it can. So checks in a repeat cost linear time.
 // While answers are not due yet, the result may have only its Due.
-func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Taken) {
+func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Measurement) {
 	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
 	earlier, ok := stored.(closedMeasure)
 	if ok = ok && earlier.events <= len(run.Events); ok {
@@ -59,14 +59,14 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 		rest.Events = run.Events[earlier.events:]
 		if t = m.Compute(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
 			c.closedMeasures.Store(m.Name, earlier)
-			return measure.Taken{Due: t.Due}
+			return measure.Measurement{Due: t.Due}
 		}
 		t, ok = earlier.Continued(t)
 	}
 	if !ok {
 		t = m.Compute(run, c.began, check)
 	}
-	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Gaps) == 0 {
+	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Warnings) == 0 {
 		c.closedMeasures.Store(m.Name, closedMeasure{t, len(run.Events)})
 	}
 	return t
@@ -93,11 +93,11 @@ func (c *Coordinator) measureAfterReplies(
 }
 
 // withWarnings returns the parts of a measure with the gaps that the lab has caused.
-func (c *Coordinator) withWarnings(t measure.Taken, lost uint64) []record.Measure {
+func (c *Coordinator) withWarnings(t measure.Measurement, lost uint64) []record.Measure {
 	parts := c.withOverload(slices.Clone(t.Parts)...)
 	if lost > 0 {
 		const text = "%d events were not recorded, so the measure may be incomplete; raise --keep-events"
-		parts[0].Gaps = append(parts[0].Gaps, record.Incomplete.At(nil, text, lost))
+		parts[0].Warnings = append(parts[0].Warnings, record.Incomplete.At(nil, text, lost))
 	}
 	return parts
 }
@@ -128,7 +128,7 @@ func (f *stepRunner) measureForCheck(
 	parts, lost, err := c.measureAfterReplies(ctx, cmp.Or(m.Whole, m), bound, f.begun)
 	if err == nil {
 		got = findMeasure(parts, m.Name)
-		got.Gaps, got.LeftOut = parts[0].Gaps, parts[0].LeftOut
+		got.Warnings, got.LeftOut = parts[0].Warnings, parts[0].LeftOut
 	}
 	return got, lost, err
 }

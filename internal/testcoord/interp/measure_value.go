@@ -29,7 +29,7 @@ func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue)
 		return f.applyVerdict(record.InconclusiveVerdict(m.Why))
 	}
 	verdict := record.CheckPassed.Verdict("%s", m)
-	verdict.Warnings = m.Gaps
+	verdict.Warnings = m.Warnings
 	return f.applyVerdict(verdict)
 }
 
@@ -57,7 +57,7 @@ func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m re
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
 	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
 	if m.Count > 0 { // otherwise the step is inconclusive
-		m.Gaps = f.coord.withValueless(m.Gaps, append(voidAnswers(answers, m), silent...), f.names)
+		m.Warnings = f.coord.withValueless(m.Warnings, append(voidAnswers(answers, m), silent...), f.names)
 	}
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }
@@ -86,7 +86,7 @@ func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 			gap.Text += "; " + why
 		}
 		gap.Kind = record.Silent // a check of the measure fails
-		m.Gaps = append(m.Gaps, gap)
+		m.Warnings = append(m.Warnings, gap)
 	}
 }
 

@@ -56,7 +56,7 @@ func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 		gaps := o.Gaps(parts[0])
 		for i, part := range parts {
 			if measure.OfTime(part) {
-				parts[i].Gaps = slices.Concat(part.Gaps, gaps)
+				parts[i].Warnings = slices.Concat(part.Warnings, gaps)
 			}
 		}
 	})
