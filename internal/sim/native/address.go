@@ -59,11 +59,11 @@ func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPor
 // a file, and its inode gives it a loopback address whose port the machine would not pick.
 func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
 	Require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
-	name := p.Bytes(at+2, size-2)
+	name := p.ReadBytes(at+2, size-2)
 	path, n := string(name), 1<<32|uint64(crc32.ChecksumIEEE(name))
 	if isAbstract := name[0] == 0; !isAbstract {
 		path = unix.ByteSliceToString(name)
-		n, path = p.socketFile(p.pathOf(here, path), create), path+"\x00"
+		n, path = p.socketFile(p.pathOf(atFDCWD, path), create), path+"\x00"
 	}
 	ip := netip.AddrFrom4([4]byte{127, byte(n >> 31), byte(n >> 23), byte(n >> 15)})
 	return netip.AddrPortFrom(ip, uint16(n%(1<<15))+1), path

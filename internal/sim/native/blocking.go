@@ -91,7 +91,7 @@ func (p *Process) Block(timeout int64) { p.block(timeout) }
 // await is block for one descriptor. It returns if the call must fail with EAGAIN instead, or return the bytes
 // that it has transferred. flags are those of send and recv.
 func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
-	c, f := p.Call, p.opened(fd)
+	c, f := p.Call, p.openFileOf(fd)
 	if f.nonblock || flags&unix.MSG_DONTWAIT != 0 || c.Interrupted && c.done > 0 {
 		return
 	}
@@ -109,12 +109,12 @@ func (p *Process) blockOn(fd uint64, events machine.Events, timeout int64) {
 
 // finishWrite gets the result of one attempt to write data. As on Linux, a blocking write to a stream or a
 // pipe goes on until all is written.
-func (p *Process) finishWrite(fd uint64, data buffers, flags uint64, n int, errno machine.Errno) int64 {
+func (p *Process) finishWrite(fd uint64, data iovecs, flags uint64, n int, errno machine.Errno) int64 {
 	if errno == 0 {
 		p.Call.done += uint64(n)
 	}
 	isShort := errno == 0 && p.Call.done < data.size()
-	if errno == machine.EAGAIN || isShort && !p.isRegular(fd) && p.opened(fd).object == nil {
+	if errno == machine.EAGAIN || isShort && !p.isRegular(fd) && p.openFileOf(fd).object == nil {
 		p.await(fd, machine.Writable, flags)
 	}
 	p.Call.BrokePipe = errno == machine.EPIPE && flags&unix.MSG_NOSIGNAL == 0

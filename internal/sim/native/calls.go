@@ -55,21 +55,21 @@ func (p *Process) Attempt(c *Call, a Args) (r int64) {
 			c.held = nil
 		}
 	}()
-	rows := p.form.Calls
+	rows := p.kind.Calls
 	if c.Trap >= uint64(len(rows)) || rows[c.Trap].handler == nil {
 		return p.Lacks("", unix.ENOSYS)
 	}
 	return rows[c.Trap].handler(p, a)
 }
 
-// errno has the two types for the errors of Linux.
-type errno interface{ machine.Errno | unix.Errno }
+// errnoType has the two types for the errors of Linux.
+type errnoType interface{ machine.Errno | unix.Errno }
 
 type failedCall int64
 
 // FailOn ends the system call if there is an error. Nearly each argument can be wrong, so returning these
 // errors would hide what the calls do.
-func FailOn[E errno](e E) {
+func FailOn[E errnoType](e E) {
 	if e != 0 {
 		panic(failedCall(e))
 	}
@@ -83,7 +83,7 @@ func Require(ok bool, otherwise unix.Errno) {
 }
 
 // Status returns the result of a call that has only an error, or none.
-func Status[E errno](e E) int64 { return -int64(e) }
+func Status[E errnoType](e E) int64 { return -int64(e) }
 
 func result[N int | int32 | int64](n N, e machine.Errno) int64 {
 	if e != 0 {

@@ -70,7 +70,7 @@ func (p *Process) copySome(from, to copyEnd, size, flags uint64) int64 {
 			return p.Lacks("a socket for messages", unix.EINVAL)
 		}
 	}
-	b := p.scratch(min(size, sendMost))
+	b := p.scratch(min(size, maxSend))
 	n, errno := p.peekInput(from, b)
 	if errno == machine.EAGAIN {
 		p.awaitEnd(from, machine.Readable, flags)
@@ -111,7 +111,7 @@ func (p *Process) peekInput(from copyEnd, b []byte) (int, machine.Errno) {
 		n, _, errno := p.socket(from.fd).readStream(b, true)
 		return n, errno
 	}
-	f := p.content(from.fd)
+	f := p.fileForIO(from.fd)
 	Require(f.Flags&machine.Read != 0, unix.EBADF)
 	if p.isPipe(from.fd) {
 		return f.PeekPipe(b)
@@ -143,11 +143,11 @@ func (p *Process) writeOutput(to copyEnd, b []byte) (int, machine.Errno) {
 	switch {
 	case to.offsetAt != 0:
 		offset := Load[int64](p, to.offsetAt)
-		n, errno := p.writeFile(to.fd, p.content(to.fd), b, &offset)
+		n, errno := p.writeFile(to.fd, p.fileForIO(to.fd), b, &offset)
 		Store(p, to.offsetAt, offset+int64(n))
 		return n, errno
 	case !p.isSocket(to.fd):
-		return p.writeFile(to.fd, p.content(to.fd), b, nil)
+		return p.writeFile(to.fd, p.fileForIO(to.fd), b, nil)
 	case p.socket(to.fd).Protocol() == machine.Unix:
 		return p.socket(to.fd).SendLocal(nil, b, machine.Message{PID: p.PID()})
 	}

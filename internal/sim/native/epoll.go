@@ -21,34 +21,34 @@ type epoll struct{ entries []*epollEntry }
 
 // epollEntry lasts until its file is closed in all processes, even if its descriptor is closed earlier.
 type epollEntry struct {
-	fd    int32
-	file  *openFile
-	event unix.EpollEvent
-	spent bool // by EPOLLONESHOT
+	fd       int32
+	file     *openFile
+	event    unix.EpollEvent
+	disabled bool // by EPOLLONESHOT
 
 	// These are for EPOLLET.
-	triggered bool
-	had       machine.Events
-	edges     machine.Edges
+	triggered  bool
+	lastEvents machine.Events
+	edges      machine.Edges
 }
 
-// look returns the events that the entry would report now.
-func (e *epollEntry) look(p *Process) machine.Events {
-	if e.spent || e.file.described.Closed() {
+// readyEvents returns the events that the entry would report now.
+func (e *epollEntry) readyEvents(p *Process) machine.Events {
+	if e.disabled || e.file.description.Closed() {
 		return 0
 	}
 	has, wanted := e.file.events(p), machine.Events(e.event.Events)&^machine.Paired|alwaysPolled
 	if e.event.Events&unix.EPOLLET == 0 {
 		return has & wanted
 	}
-	edges, news := e.file.edges(), has&^e.had
+	edges, news := e.file.edges(), has&^e.lastEvents
 	if edges.Arrivals != e.edges.Arrivals {
 		news |= has & (machine.Readable | machine.Failed)
 	}
 	if edges.Refusals != e.edges.Refusals {
 		news |= has & machine.Writable
 	}
-	e.had, e.edges = has, edges
+	e.lastEvents, e.edges = has, edges
 	e.triggered = (e.triggered || news&(wanted|machine.ReadHangup) != 0) && has&wanted != 0
 	if !e.triggered {
 		return 0
@@ -57,7 +57,7 @@ func (e *epollEntry) look(p *Process) machine.Events {
 }
 
 func (ep *epoll) Events(p *Process) machine.Events {
-	if slices.ContainsFunc(ep.entries, func(e *epollEntry) bool { return e.look(p) != 0 }) {
+	if slices.ContainsFunc(ep.entries, func(e *epollEntry) bool { return e.readyEvents(p) != 0 }) {
 		return machine.Readable
 	}
 	return 0
@@ -84,10 +84,10 @@ func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
 	return c
 }
 
-// reaches reports whether f is ep itself, or an epoll that has it as an entry at any depth.
-func (f *openFile) reaches(ep *epoll) bool {
+// containsEpoll reports whether f is ep itself, or an epoll that has it as an entry at any depth.
+func (f *openFile) containsEpoll(ep *epoll) bool {
 	own, ok := f.object.(*epoll)
-	return ok && (own == ep || slices.ContainsFunc(own.entries, func(e *epollEntry) bool { return e.file.reaches(ep) }))
+	return ok && (own == ep || slices.ContainsFunc(own.entries, func(e *epollEntry) bool { return e.file.containsEpoll(ep) }))
 }
 
 // collect returns up to a number of events. Their entries move to the end, so that none starves.
@@ -97,12 +97,12 @@ func (ep *epoll) collect(p *Process, most int) (events []unix.EpollEvent) {
 		if len(events) == most {
 			return false
 		}
-		has := e.look(p)
+		has := e.readyEvents(p)
 		if has == 0 {
-			return e.file.described.Closed()
+			return e.file.description.Closed()
 		}
 		event := e.event
-		event.Events, e.triggered, e.spent = uint32(has), false, e.event.Events&unix.EPOLLONESHOT != 0
+		event.Events, e.triggered, e.disabled = uint32(has), false, e.event.Events&unix.EPOLLONESHOT != 0
 		events, reported = append(events, event), append(reported, e)
 		return true
 	})
@@ -127,10 +127,10 @@ func onlyFlags(flags, known uint64) uint64 {
 }
 
 func (p *Process) epollCtl(a Args) int64 {
-	epollFD, operation, fd, f, eventAt := a[0], int32(a[1]), int32(a[2]), p.opened(a[2]), a[3]
-	Require(f.object != nil || f.described.CanWait(), unix.EPERM)
+	epollFD, operation, fd, f, eventAt := a[0], int32(a[1]), int32(a[2]), p.openFileOf(a[2]), a[3]
+	Require(f.object != nil || f.description.CanWait(), unix.EPERM)
 	ep := ObjectAt[*epoll](p, epollFD)
-	Require(f != p.opened(epollFD), unix.EINVAL)
+	Require(f != p.openFileOf(epollFD), unix.EINVAL)
 	i := slices.IndexFunc(ep.entries, func(e *epollEntry) bool { return e.fd == fd && e.file == f })
 	switch operation {
 	case unix.EPOLL_CTL_ADD:
@@ -139,7 +139,7 @@ func (p *Process) epollCtl(a Args) int64 {
 		const withExclusive = unix.EPOLLEXCLUSIVE | unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLERR | unix.EPOLLHUP | unix.EPOLLET | unix.EPOLLWAKEUP
 		Require(event.Events&unix.EPOLLEXCLUSIVE == 0 || event.Events&^withExclusive == 0, unix.EINVAL)
 		Require(i < 0, unix.EEXIST)
-		Require(!f.reaches(ep), unix.ELOOP)
+		Require(!f.containsEpoll(ep), unix.ELOOP)
 		ep.entries = append(ep.entries, &epollEntry{fd: fd, file: f, event: event})
 	case unix.EPOLL_CTL_MOD:
 		event := Load[unix.EpollEvent](p, eventAt)

@@ -47,7 +47,7 @@ func (p *Process) fcntl(a Args) int64 {
 
 // statusFlags is F_GETFL. f is nil for a socket.
 func (p *Process) statusFlags(fd uint64, f *machine.File) (flags int64) {
-	if p.opened(fd).nonblock {
+	if p.openFileOf(fd).nonblock {
 		flags = unix.O_NONBLOCK
 	}
 	if f == nil {
@@ -71,7 +71,7 @@ func (p *Process) setStatusFlags(fd uint64, f *machine.File, flags uint64) int64
 	if lacked != 0 {
 		p.Ignores(openFlagNames.ofBits(lacked))
 	}
-	p.opened(fd).nonblock = flags&unix.O_NONBLOCK != 0
+	p.openFileOf(fd).nonblock = flags&unix.O_NONBLOCK != 0
 	if f != nil {
 		f.Flags = f.Flags&^changeable | flagsOf(flags)&changeable
 	}
@@ -85,7 +85,7 @@ func (p *Process) ioctl(a Args) int64 {
 	fd, request, arg := a[0], uint64(uint32(a[1])), a[2]
 	switch handle := p.handle(fd); {
 	case request == fionread:
-		if in, ok := p.opened(fd).object.(*inotify); ok {
+		if in, ok := p.openFileOf(fd).object.(*inotify); ok {
 			return Store(p, arg, int32(in.unread(p)))
 		}
 		Require(!p.isSocket(fd) || !p.socket(fd).Listens(), unix.EINVAL)
@@ -95,7 +95,7 @@ func (p *Process) ioctl(a Args) int64 {
 	case request == siocoutq && p.isSocket(fd):
 		return Store(p, arg, int32(p.socket(fd).Info().Unacked))
 	case request == fionbio:
-		p.opened(fd).nonblock = Load[int32](p, arg) != 0
+		p.openFileOf(fd).nonblock = Load[int32](p, arg) != 0
 		return 0
 	case request == fioclex || request == fionclex:
 		p.closeOnExec[int32(fd)] = request == fioclex
@@ -105,7 +105,7 @@ func (p *Process) ioctl(a Args) int64 {
 	case request == unix.FICLONE || request == unix.FICLONERANGE: // as on ext4
 		return Status(unix.EOPNOTSUPP)
 	case unix.SIOCGIFNAME <= request && request <= unix.SIOCGIFTXQLEN && p.isSocket(fd):
-		return p.askInterface(request, arg)
+		return p.interfaceIoctl(request, arg)
 	case uint8(request>>8) == 'T': // for terminals, which a server does not have on Linux either
 		return Status(unix.ENOTTY)
 	}

@@ -12,16 +12,16 @@ import (
 
 // fileCalls has the calls for open files. read and write also take sockets.
 var fileCalls = Table{
-	unix.SYS_READ:     Supported(transfer((*Process).read, oneBuffer, false)),
-	unix.SYS_READV:    Supported(transfer((*Process).read, (*Process).buffers, false)),
-	unix.SYS_PREAD64:  Supported(transfer((*Process).read, oneBuffer, true)),
-	unix.SYS_PREADV:   Supported(transfer((*Process).read, (*Process).buffers, true)),
-	unix.SYS_WRITE:    Supported(transfer((*Process).write, oneBuffer, false)),
-	unix.SYS_WRITEV:   Supported(transfer((*Process).write, (*Process).buffers, false)),
-	unix.SYS_PWRITE64: Supported(transfer((*Process).write, oneBuffer, true)),
-	unix.SYS_PWRITEV:  Supported(transfer((*Process).write, (*Process).buffers, true)),
-	unix.SYS_PREADV2:  Partial(transferWithFlags((*Process).read), "no flags"),
-	unix.SYS_PWRITEV2: Partial(transferWithFlags((*Process).write), "no flags"),
+	unix.SYS_READ:     Supported(readWriteHandler((*Process).read, oneBuffer, false)),
+	unix.SYS_READV:    Supported(readWriteHandler((*Process).read, (*Process).readIovecs, false)),
+	unix.SYS_PREAD64:  Supported(readWriteHandler((*Process).read, oneBuffer, true)),
+	unix.SYS_PREADV:   Supported(readWriteHandler((*Process).read, (*Process).readIovecs, true)),
+	unix.SYS_WRITE:    Supported(readWriteHandler((*Process).write, oneBuffer, false)),
+	unix.SYS_WRITEV:   Supported(readWriteHandler((*Process).write, (*Process).readIovecs, false)),
+	unix.SYS_PWRITE64: Supported(readWriteHandler((*Process).write, oneBuffer, true)),
+	unix.SYS_PWRITEV:  Supported(readWriteHandler((*Process).write, (*Process).readIovecs, true)),
+	unix.SYS_PREADV2:  Partial(readWriteFlagsHandler((*Process).read), "no flags"),
+	unix.SYS_PWRITEV2: Partial(readWriteFlagsHandler((*Process).write), "no flags"),
 
 	unix.SYS_LSEEK:      Supported((*Process).lseek),
 	unix.SYS_FTRUNCATE:  Supported((*Process).ftruncate),
@@ -51,11 +51,11 @@ func (p *Process) file(fd uint64) *machine.File {
 	return f
 }
 
-// content is like file, for a call that uses the data.
+// fileForIO is like file, for a call that uses the data.
 //
 // World.Fork flushes all mappings, and must not change a run. So each call first stores the pages that
 // could change its result. On a disk that is nearly full, those of any file can.
-func (p *Process) content(fd uint64) *machine.File {
+func (p *Process) fileForIO(fd uint64) *machine.File {
 	const nearlyFull = 1 << 30 / machine.PageSize
 	f := p.file(fd)
 	p.storeFile(f)
@@ -67,10 +67,10 @@ func (p *Process) content(fd uint64) *machine.File {
 
 func (p *Process) isSocket(fd uint64) bool { return p.handle(fd) > machine.SignalFD }
 
-type readOrWrite func(p *Process, fd uint64, memory buffers, offset *int64) int64
+type readOrWrite func(p *Process, fd uint64, memory iovecs, offset *int64) int64
 
-// transfer returns the handler for one form of read or write.
-func transfer(do readOrWrite, memory func(p *Process, at, count uint64) buffers, hasOffset bool) Handler {
+// readWriteHandler returns the handler for one form of read or write.
+func readWriteHandler(do readOrWrite, memory func(p *Process, at, count uint64) iovecs, hasOffset bool) Handler {
 	return func(p *Process, a Args) int64 {
 		fd, at, count, offset := a[0], a[1], a[2], int64(a[3])
 		if hasOffset {
@@ -80,28 +80,28 @@ func transfer(do readOrWrite, memory func(p *Process, at, count uint64) buffers,
 	}
 }
 
-// transferWithFlags returns the handler of preadv2 or pwritev2.
-func transferWithFlags(do readOrWrite) Handler {
+// readWriteFlagsHandler returns the handler of preadv2 or pwritev2.
+func readWriteFlagsHandler(do readOrWrite) Handler {
 	return func(p *Process, a Args) int64 {
 		offset, flags := int64(a[3]), uint32(a[5])&^unix.RWF_HIPRI // only a hint
 		Require(flags&unix.RWF_NOWAIT == 0, unix.EOPNOTSUPP)       // as on many file systems
 		if flags != 0 {
 			return p.Lacks("flags", unix.EOPNOTSUPP)
 		}
-		return transfer(do, (*Process).buffers, offset != -1)(p, a)
+		return readWriteHandler(do, (*Process).readIovecs, offset != -1)(p, a)
 	}
 }
 
-func oneBuffer(_ *Process, at, size uint64) buffers { return buffers{{at, size}} }
+func oneBuffer(_ *Process, at, size uint64) iovecs { return iovecs{{at, size}} }
 
-func (p *Process) read(fd uint64, to buffers, offset *int64) int64 {
+func (p *Process) read(fd uint64, to iovecs, offset *int64) int64 {
 	if p.isSocket(fd) && offset == nil {
 		if to.size() == 0 { // unlike recv, it neither waits nor takes a packet
 			return 0
 		}
 		return p.receiveData(p.socket(fd), to, 0).result
 	}
-	f, b := p.content(fd), p.scratch(to.size())
+	f, b := p.fileForIO(fd), p.scratch(to.size())
 	checkAlignment(f, to)
 	n, errno := p.readFile(fd, f, b, offset)
 	to.each(b[:n], p.Poke)
@@ -111,11 +111,11 @@ func (p *Process) read(fd uint64, to buffers, offset *int64) int64 {
 	return result(n, errno)
 }
 
-func (p *Process) write(fd uint64, from buffers, offset *int64) int64 {
+func (p *Process) write(fd uint64, from iovecs, offset *int64) int64 {
 	if p.isSocket(fd) && offset == nil {
-		return p.send(p.socket(fd), outgoing{data: from}, 0)
+		return p.send(p.socket(fd), outgoingMessage{data: from}, 0)
 	}
-	f := p.content(fd)
+	f := p.fileForIO(fd)
 	checkAlignment(f, from)
 	rest := from.after(p.Call.done)
 	n, errno := p.writeFile(fd, f, rest.each(p.scratch(rest.size()), p.Peek), offset)
@@ -131,14 +131,14 @@ type SyncWrite struct {
 
 // FinishSync returns the result of a write with O_SYNC.
 func (p *Process) FinishSync(w SyncWrite) int64 {
-	if errno := Try(func() { FailOn(p.SyncRange(p.content(w.FD), w.From, w.To)) }); errno != 0 {
+	if errno := Try(func() { FailOn(p.SyncRange(p.fileForIO(w.FD), w.From, w.To)) }); errno != 0 {
 		return Status(errno)
 	}
 	return w.To - w.From
 }
 
 // checkAlignment checks the addresses of a read or a write with O_DIRECT.
-func checkAlignment(f *machine.File, memory buffers) {
+func checkAlignment(f *machine.File, memory iovecs) {
 	for _, b := range memory {
 		Require(f.Flags&machine.Direct == 0 || b.size == 0 || b.at%machine.DirectAlignment == 0, unix.EINVAL)
 	}
@@ -146,17 +146,17 @@ func checkAlignment(f *machine.File, memory buffers) {
 
 func (p *Process) lseek(a Args) int64 {
 	fd, offset, whence := a[0], int64(a[1]), uint64(uint32(a[2]))
-	return result(p.content(fd).SetOffset(offset, whence))
+	return result(p.fileForIO(fd).SetOffset(offset, whence))
 }
 
 func (p *Process) ftruncate(a Args) int64 {
 	fd, size := a[0], int64(a[1])
-	return Status(p.Resize(p.content(fd), size))
+	return Status(p.Resize(p.fileForIO(fd), size))
 }
 
 func (p *Process) fsync(a Args) int64 {
 	fd := a[0]
-	return Status(p.Sync(p.content(fd)))
+	return Status(p.Sync(p.fileForIO(fd)))
 }
 
 func (p *Process) sync(Args) int64 {
@@ -169,7 +169,7 @@ func (p *Process) fallocate(a Args) int64 {
 	if other := mode &^ (machine.KeepSize | machine.PunchHole | machine.ZeroRange); other != 0 {
 		return p.Lacks(fallocateNames.ofBits(other), unix.EOPNOTSUPP)
 	}
-	return Status(p.Allocate(p.content(fd), mode, offset, length))
+	return Status(p.Allocate(p.fileForIO(fd), mode, offset, length))
 }
 
 func (p *Process) getdents(a Args) int64 {

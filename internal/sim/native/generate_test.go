@@ -105,7 +105,7 @@ A failed run names each other call, flag, option or control message that a progr
 `
 
 // supportTexts introduces the names of each kind of support. Those with a limit are listed by limit.
-var supportTexts = map[support]string{
+var supportTexts = map[supportLevel]string{
 	fullSupport:     "As on Linux",
 	noVisibleEffect: "Without a visible effect",
 	optionalCall:    "These fail, as they may on Linux, so a failed run does not name them",
@@ -113,7 +113,7 @@ var supportTexts = map[support]string{
 
 // CheckPage compares docs/reference/syscalls.md with the tables. Its test is in another package, which can
 // import the forms.
-func CheckPage(t *testing.T, rebuilt, traced *Form) {
+func CheckPage(t *testing.T, rebuilt, traced *GuestKind) {
 	t.Helper()
 	var ofOptions []pageEntry
 	for o, r := range socketOptions {
@@ -128,7 +128,7 @@ func CheckPage(t *testing.T, rebuilt, traced *Form) {
 	testfile.Golden(t, "../../../docs/reference/syscalls.md", page, *update)
 }
 
-func callEntries(f *Form) (all []pageEntry) {
+func callEntries(f *GuestKind) (all []pageEntry) {
 	for trap, r := range f.Calls[:wire.SysBegin] {
 		all = append(all, pageEntry{callNames.of(uint64(trap)), r.support, r.limit})
 	}
@@ -144,14 +144,14 @@ func must[T any](v T, err error) T {
 
 type pageEntry struct {
 	name    string
-	support support
+	support supportLevel
 	limit   string
 }
 
 func pageSection(title string, entries []pageEntry) string {
 	slices.SortFunc(entries, func(a, b pageEntry) int { return strings.Compare(a.name, b.name) })
 	var limits []string
-	byLimit, bySupport := map[string][]string{}, map[support][]string{}
+	byLimit, bySupport := map[string][]string{}, map[supportLevel][]string{}
 	for _, e := range slices.Compact(entries) {
 		name := "`" + e.name + "`"
 		if e.support != partialSupport {

@@ -20,14 +20,14 @@ var inotifyCalls = Table{
 
 // inotify is an Object. It turns the notices of the disk into events when somebody looks at it.
 type inotify struct {
-	watches  map[uint64]watch // by inode
+	watches  map[uint64]inotifyWatch // by inode
 	lastID   int32
 	position int // in machine.Disk.Notices
 	queue    []string
 	arrivals uint32
 }
 
-type watch struct {
+type inotifyWatch struct {
 	id   int32
 	mask uint32
 }
@@ -35,7 +35,7 @@ type watch struct {
 func (p *Process) inotifyInit(a Args) int64 {
 	flags := onlyFlags(a[0], unix.IN_CLOEXEC|unix.IN_NONBLOCK)
 	_, position, _ := p.Machine.Disk.Notices(0)
-	return p.OpenObject(&inotify{watches: map[uint64]watch{}, position: position}, flags)
+	return p.OpenObject(&inotify{watches: map[uint64]inotifyWatch{}, position: position}, flags)
 }
 
 func (p *Process) addWatch(a Args) int64 {
@@ -45,7 +45,7 @@ func (p *Process) addWatch(a Args) int64 {
 	if mask&unix.IN_DONT_FOLLOW != 0 {
 		lookup = unix.AT_SYMLINK_NOFOLLOW
 	}
-	f := p.find(here, name, lookup)
+	f := p.lookupFile(atFDCWD, name, lookup)
 	Require(mask&unix.IN_ONLYDIR == 0 || f.Stat().Type == machine.TypeDir, unix.ENOTDIR)
 	in.catchUp(p)
 	w, exists := in.watches[f.Stat().Inode]
@@ -57,7 +57,7 @@ func (p *Process) addWatch(a Args) int64 {
 	if mask&unix.IN_MASK_ADD != 0 {
 		mask |= w.mask
 	}
-	in.watches[f.Stat().Inode] = watch{w.id, mask}
+	in.watches[f.Stat().Inode] = inotifyWatch{w.id, mask}
 	f.Watch(machine.Change(mask) | machine.DeletedItself)
 	return int64(w.id)
 }

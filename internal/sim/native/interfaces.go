@@ -88,8 +88,8 @@ func (l networkLink) setting(request uint64) []byte {
 	return nil
 }
 
-// askInterface is ioctl with a request such as SIOCGIFADDR.
-func (p *Process) askInterface(request, at uint64) int64 {
+// interfaceIoctl is ioctl with a request such as SIOCGIFADDR.
+func (p *Process) interfaceIoctl(request, at uint64) int64 {
 	if request == unix.SIOCGIFCONF {
 		return p.listInterfaces(at)
 	}

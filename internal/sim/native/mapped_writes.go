@@ -27,8 +27,8 @@ const (
 	maxWindows = 1024
 )
 
-// window is a part of a region that is really writable.
-type window = region
+// writableWindow is a part of a region that is really writable.
+type writableWindow = mappedRegion
 
 // readOnly returns the real protection of a region outside of its windows.
 func readOnly(protection uint64) uint64 {
@@ -46,7 +46,7 @@ func (p *Process) OpenWindows(at, size uint64) (opened bool) {
 		if r < 0 || p.regions[r].protection&unix.PROT_WRITE == 0 {
 			break
 		}
-		i := slices.IndexFunc(p.windows, func(w window) bool { return w.at <= at && at < w.end })
+		i := slices.IndexFunc(p.windows, func(w writableWindow) bool { return w.at <= at && at < w.end })
 		if i < 0 {
 			p.openWindow(p.windowAt(p.regions[r], at))
 			i, opened = len(p.windows)-1, true
@@ -75,7 +75,7 @@ func (p *Process) PreventFaults() {
 }
 
 // windowAt returns the window to open for an address in a region.
-func (p *Process) windowAt(r region, at uint64) window {
+func (p *Process) windowAt(r mappedRegion, at uint64) writableWindow {
 	w := r
 	if first := at &^ (windowSize - 1); len(p.windows) < maxWindows && !p.HandlesFaults {
 		w.at, w.end = max(r.at, first), min(r.end, first+windowSize)
@@ -85,21 +85,21 @@ func (p *Process) windowAt(r region, at uint64) window {
 }
 
 // openWindow opens a window, which replaces those within it.
-func (p *Process) openWindow(w window) {
-	p.windows = slices.DeleteFunc(p.windows, func(old window) bool { return w.at <= old.at && old.end <= w.end })
+func (p *Process) openWindow(w writableWindow) {
+	p.windows = slices.DeleteFunc(p.windows, func(old writableWindow) bool { return w.at <= old.at && old.end <= w.end })
 	p.windows = append(p.windows, w)
 	p.protect(w, w.protection)
 }
 
-func (p *Process) protect(w window, protection uint64) {
-	if r := p.Guest.Kernel(unix.SYS_MPROTECT, Args{w.at, w.end - w.at, protection}); r != Status(unix.ESRCH) {
-		p.Must("protect a mapped file", ErrorOf(r))
+func (p *Process) protect(w writableWindow, protection uint64) {
+	if r := p.Guest.RealSyscall(unix.SYS_MPROTECT, Args{w.at, w.end - w.at, protection}); r != Status(unix.ESRCH) {
+		p.AbortOnError("protect a mapped file", ErrorOf(r))
 	}
 }
 
 // storeWindow copies the changes in a window to its file, and reports whether there were any. It skips the
 // holes of the share, which the guest has never touched.
-func (p *Process) storeWindow(w window) (changed bool) {
+func (p *Process) storeWindow(w writableWindow) (changed bool) {
 	p.pages = slices.Grow(p.pages[:0], windowSize) // scratch may hold the result of the current call
 	m, share := p.mapping(w.share), int64(w.share)
 	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
@@ -109,7 +109,7 @@ func (p *Process) storeWindow(w window) (changed bool) {
 		}
 		pages := p.pages[:min(windowSize, end-at)]
 		if _, err := unix.Pread(p.Shared.FD, pages, at); err != nil {
-			p.Must("read a mapped file", err)
+			p.AbortOnError("read a mapped file", err)
 			break
 		}
 		for page := range slices.Chunk(pages, machine.PageSize) {
@@ -122,7 +122,7 @@ func (p *Process) storeWindow(w window) (changed bool) {
 
 // closeWindows stores and closes the windows that overlap a range.
 func (p *Process) closeWindows(at, end uint64) {
-	p.windows = slices.DeleteFunc(p.windows, func(w window) bool {
+	p.windows = slices.DeleteFunc(p.windows, func(w writableWindow) bool {
 		if w.end <= at || end <= w.at {
 			return false
 		}
@@ -135,7 +135,7 @@ func (p *Process) closeWindows(at, end uint64) {
 // storeShare copies the changes of a share to its file. A small window with changes stays open, because
 // the next record of a log probably goes there, too.
 func (p *Process) storeShare(share uint64) {
-	p.windows = slices.DeleteFunc(p.windows, func(w window) bool {
+	p.windows = slices.DeleteFunc(p.windows, func(w writableWindow) bool {
 		if w.share != share || p.storeWindow(w) && w.end-w.at <= windowSize {
 			return false
 		}

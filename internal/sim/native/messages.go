@@ -13,14 +13,14 @@ import (
 
 // This file sends and receives on sockets. Like Linux, it ignores flags that mean nothing for a call.
 
-// outgoing is what a program sends with one call.
-type outgoing struct {
-	data    buffers
-	to      buffer // the address; the zero value for a connected socket
+// outgoingMessage is what a program sends with one call.
+type outgoingMessage struct {
+	data    iovecs
+	to      iovec // the address; the zero value for a connected socket
 	control []controlMessage
 }
 
-func (p *Process) send(s socket, m outgoing, flags uint64) int64 {
+func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
 	lacked := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
 	if s.Protocol() == machine.UDP {
 		lacked |= flags & unix.MSG_MORE // for a stream, it only saves packets
@@ -31,10 +31,10 @@ func (p *Process) send(s socket, m outgoing, flags uint64) int64 {
 	if s.family == unix.AF_NETLINK {
 		return p.answerNetlink(s, m.data.each(p.scratch(m.data.size()), p.Peek))
 	} else if s.family == unix.AF_UNIX {
-		return p.sendLocal(s, m, flags)
+		return p.sendUnix(s, m, flags)
 	}
 	to := p.readAddr(m.to.at, m.to.size)
-	s.bindAny()
+	s.autoBind()
 	b := p.unsent(m.data)
 	if s.Protocol() == machine.UDP {
 		return result(len(b), p.sendPackets(s, s.NewPacket(b, to), m.control))
@@ -46,13 +46,13 @@ func (p *Process) send(s socket, m outgoing, flags uint64) int64 {
 	return p.finishWrite(s.fd, m.data, flags, n, errno)
 }
 
-// sendMost is more than a socket takes at once.
-const sendMost = 256<<10 + 1
+// maxSend is more than a socket takes at once.
+const maxSend = 256<<10 + 1
 
 // unsent returns the next bytes that the current call has to send.
-func (p *Process) unsent(data buffers) []byte {
+func (p *Process) unsent(data iovecs) []byte {
 	rest := data.after(p.Call.done)
-	return rest.each(p.scratch(min(rest.size(), sendMost)), p.Peek)
+	return rest.each(p.scratch(min(rest.size(), maxSend)), p.Peek)
 }
 
 // sendPackets sends a packet, or its parts if the program has asked for UDP_SEGMENT.
@@ -61,7 +61,7 @@ func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlM
 	p.chooseInterface(s, &whole)
 	size := int(s.options.number(udpSegment))
 	for _, c := range control {
-		if c.option == udpSegment {
+		if c.socketOption == udpSegment {
 			size = int(decode[uint16](c.data))
 		} else {
 			p.applyControl(c, &whole)
@@ -90,37 +90,37 @@ func (p *Process) sendPacket(s socket, packet machine.Packet) machine.Errno {
 	return s.SendPacket(packet)
 }
 
-// incoming is what a program gets from one call, apart from the data.
-type incoming struct {
-	result  int64
-	packet  machine.Packet  // the zero value for a stream
-	message machine.Message // of a Unix socket
-	cut     bool            // whether the packet or the message did not fit
+// receiveResult is what a program gets from one call, apart from the data.
+type receiveResult struct {
+	result    int64
+	packet    machine.Packet  // the zero value for a stream
+	message   machine.Message // of a Unix socket
+	truncated bool            // whether the packet or the message did not fit
 }
 
 // receiveData is receive for a call that cannot take descriptors.
-func (p *Process) receiveData(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receiveData(s socket, to iovecs, flags uint64) receiveResult {
 	got := p.receive(s, to, flags)
 	p.Machine.Drop(got.message.Passed)
 	return got
 }
 
-func (p *Process) receive(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receive(s socket, to iovecs, flags uint64) receiveResult {
 	const waitingPeek = unix.MSG_PEEK | unix.MSG_WAITALL
 	switch {
 	case flags&unix.MSG_ERRQUEUE != 0: // see errorQueue
-		return incoming{result: Status(unix.EAGAIN)}
+		return receiveResult{result: Status(unix.EAGAIN)}
 	case flags&unix.MSG_OOB != 0:
-		return incoming{result: p.Lacks("MSG_OOB", unix.ENOSYS)}
+		return receiveResult{result: p.Lacks("MSG_OOB", unix.ENOSYS)}
 	case s.Protocol() == machine.UDP:
 		return p.receivePacket(s, to, flags)
 	case flags&waitingPeek == waitingPeek:
-		return incoming{result: p.Lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
+		return receiveResult{result: p.Lacks(messageFlagNames.ofBits(waitingPeek), unix.ENOSYS)}
 	}
 	return p.receiveStream(s, to, flags)
 }
 
-func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receivePacket(s socket, to iovecs, flags uint64) receiveResult {
 	packet, errno := s.NextPacket(flags&unix.MSG_PEEK != 0)
 	if errno == machine.EAGAIN {
 		p.await(s.fd, machine.Readable, flags)
@@ -131,13 +131,13 @@ func (p *Process) receivePacket(s socket, to buffers, flags uint64) incoming {
 	if flags&unix.MSG_TRUNC != 0 {
 		n = len(packet.Data)
 	}
-	return incoming{result: result(n, errno), packet: packet, cut: cut}
+	return receiveResult{result: result(n, errno), packet: packet, truncated: cut}
 }
 
 // receiveStream also receives the messages of Unix sockets.
-func (p *Process) receiveStream(s socket, to buffers, flags uint64) incoming {
+func (p *Process) receiveStream(s socket, to iovecs, flags uint64) receiveResult {
 	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
-		return incoming{result: p.transferred(0)}
+		return receiveResult{result: p.transferred(0)}
 	}
 	rest := to.after(p.Call.done)
 	b := p.scratch(rest.size())
@@ -154,11 +154,11 @@ func (p *Process) receiveStream(s socket, to buffers, flags uint64) incoming {
 	if errno == machine.EAGAIN || wantsMore {
 		p.await(s.fd, machine.Readable, flags)
 	}
-	return incoming{result: p.transferred(errno), message: m, cut: cut}
+	return receiveResult{result: p.transferred(errno), message: m, truncated: cut}
 }
 
 // writeSender writes the address from which a packet has come. For a stream, its size is 0.
-func (p *Process) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
+func (p *Process) writeSender(s socket, got receiveResult, addr, addrSizeAt uint64) {
 	if from := got.packet.From; from.IsValid() {
 		p.writeAddr(addr, addrSizeAt, s.family, from, "")
 	} else if got.message.Sender != "" {
@@ -169,12 +169,12 @@ func (p *Process) writeSender(s socket, got incoming, addr, addrSizeAt uint64) {
 }
 
 func (p *Process) sendto(a Args) int64 {
-	s, data, flags, addr, addrSize := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
-	return p.send(s, outgoing{data: data, to: buffer{addr, addrSize}}, flags)
+	s, data, flags, addr, addrSize := p.socket(a[0]), iovecs{{a[1], a[2]}}, a[3], a[4], a[5]
+	return p.send(s, outgoingMessage{data: data, to: iovec{addr, addrSize}}, flags)
 }
 
 func (p *Process) recvfrom(a Args) int64 {
-	s, to, flags, addr, addrSizeAt := p.socket(a[0]), buffers{{a[1], a[2]}}, a[3], a[4], a[5]
+	s, to, flags, addr, addrSizeAt := p.socket(a[0]), iovecs{{a[1], a[2]}}, a[3], a[4], a[5]
 	got := p.receiveData(s, to, flags)
 	p.writeSender(s, got, addr, addrSizeAt)
 	return got.result
@@ -185,27 +185,27 @@ type messageHeader struct{ addr, addrSize, buffers, count, control, controlSize,
 
 func (p *Process) sendmsg(a Args) int64 {
 	s, h, flags := p.socket(a[0]), Load[messageHeader](p, a[1]), a[2]
-	m := outgoing{p.buffers(h.buffers, h.count), buffer{h.addr, uint64(uint32(h.addrSize))}, p.readControl(h.control, h.controlSize)}
+	m := outgoingMessage{p.readIovecs(h.buffers, h.count), iovec{h.addr, uint64(uint32(h.addrSize))}, p.readControl(h.control, h.controlSize)}
 	return p.send(s, m, flags)
 }
 
 func (p *Process) recvmsg(a Args) int64 {
 	s, at, flags := p.socket(a[0]), a[1], a[2]
 	h := Load[messageHeader](p, at)
-	got := p.receive(s, p.buffers(h.buffers, h.count), flags)
+	got := p.receive(s, p.readIovecs(h.buffers, h.count), flags)
 	if got.result < 0 {
 		return got.result
 	}
 	p.writeSender(s, got, h.addr, at+uint64(unsafe.Offsetof(h.addrSize)))
 	var out struct{ controlSize, flags uint64 } // the end of the header
-	control, complete := p.controlOf(s, got.packet), true
+	control, complete := p.controlMessagesFor(s, got.packet), true
 	if s.family == unix.AF_UNIX {
-		control, complete = p.localControl(s, got.message, h.controlSize, flags)
+		control, complete = p.unixControlMessages(s, got.message, h.controlSize, flags)
 	}
 	if out.controlSize, out.flags = p.writeControl(h.control, h.controlSize, control); !complete {
 		out.flags |= unix.MSG_CTRUNC
 	}
-	if got.cut {
+	if got.truncated {
 		out.flags |= unix.MSG_TRUNC
 	}
 	Store(p, at+uint64(unsafe.Offsetof(h.controlSize)), out)

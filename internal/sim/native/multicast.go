@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-var multicastInterface = option{unix.SOL_IP, unix.IP_MULTICAST_IF}
+var multicastInterface = socketOption{unix.SOL_IP, unix.IP_MULTICAST_IF}
 
 // interfaceAt returns the interface with an index, which may be 0.
 func interfaceAt(index uint32) machine.Interface {
@@ -31,7 +31,7 @@ func (p *Process) interfaceIn(r unix.IPMreqn, unknown unix.Errno) machine.Interf
 }
 
 // setMembership handles all options that join or leave a group.
-func (p *Process) setMembership(s socket, o option, value []byte) int64 {
+func (p *Process) setMembership(s socket, o socketOption, value []byte) int64 {
 	var group netip.Addr
 	var on machine.Interface
 	switch {
@@ -56,7 +56,7 @@ func (p *Process) setMembership(s socket, o option, value []byte) int64 {
 }
 
 // setMulticastInterface stores a struct ip_mreqn. Programs may also pass only an address.
-func (p *Process) setMulticastInterface(s socket, o option, value []byte) int64 {
+func (p *Process) setMulticastInterface(s socket, o socketOption, value []byte) int64 {
 	r := decode[unix.IPMreqn](value)
 	if len(value) < unix.SizeofIPMreq {
 		r = unix.IPMreqn{Address: decode[[4]byte](value)}
@@ -65,7 +65,7 @@ func (p *Process) setMulticastInterface(s socket, o option, value []byte) int64 
 	return s.keepOption(o, encode(r))
 }
 
-func (*Process) getMulticastInterface(s socket, o option) []byte {
+func (*Process) getMulticastInterface(s socket, o socketOption) []byte {
 	return encode(decode[unix.IPMreqn](s.options[o]).Address)
 }
 

@@ -4,7 +4,7 @@
 
 package native
 
-var callNames = names{"system call", map[uint64]string{
+var callNames = constantNames{"system call", map[uint64]string{
 	0: "read", 1: "write", 2: "open", 3: "close", 4: "stat", 5: "fstat", 6: "lstat", 7: "poll", 8: "lseek",
 	9: "mmap", 10: "mprotect", 11: "munmap", 12: "brk", 13: "rt_sigaction", 14: "rt_sigprocmask",
 	15: "rt_sigreturn", 16: "ioctl", 17: "pread64", 18: "pwrite64", 19: "readv", 20: "writev", 21: "access",
@@ -78,7 +78,7 @@ var callNames = names{"system call", map[uint64]string{
 	469: "file_setattr", 470: "listns", 471: "rseq_slice_yield",
 }}
 
-var fcntlNames = names{"command", map[uint64]string{
+var fcntlNames = constantNames{"command", map[uint64]string{
 	0: "F_DUPFD", 1: "F_GETFD", 2: "F_SETFD", 3: "F_GETFL", 4: "F_SETFL", 5: "F_GETLK", 6: "F_SETLK",
 	7: "F_SETLKW", 8: "F_SETOWN", 9: "F_GETOWN", 10: "F_SETSIG", 11: "F_GETSIG", 15: "F_SETOWN_EX",
 	16: "F_GETOWN_EX", 36: "F_OFD_GETLK", 37: "F_OFD_SETLK", 38: "F_OFD_SETLKW", 1024: "F_SETLEASE",
@@ -88,7 +88,7 @@ var fcntlNames = names{"command", map[uint64]string{
 	1039: "F_GETDELEG", 1040: "F_SETDELEG",
 }}
 
-var ioctlNames = names{"request", map[uint64]string{
+var ioctlNames = constantNames{"request", map[uint64]string{
 	1: "TIOCSER_TEMT", 4704: "BLKGETSIZE", 4710: "BLKSECTSET", 4711: "BLKSECTGET", 4712: "BLKSSZGET",
 	4733: "BLKSECDISCARD", 21505: "TCGETS", 21506: "TCSETS", 21507: "TCSETSW", 21508: "TCSETSF",
 	21517: "TIOCNXCL", 21518: "TIOCSCTTY", 21519: "TIOCGPGRP", 21520: "TIOCSPGRP", 21521: "TIOCOUTQ",
@@ -121,7 +121,7 @@ var ioctlNames = names{"request", map[uint64]string{
 	3226494487: "FS_IOC_ADD_ENCRYPTION_KEY", 3229640218: "FS_IOC_GET_ENCRYPTION_KEY_STATUS",
 }}
 
-var prctlNames = names{"option", map[uint64]string{
+var prctlNames = constantNames{"option", map[uint64]string{
 	1: "PR_SET_PDEATHSIG", 2: "PR_GET_PDEATHSIG", 3: "PR_GET_DUMPABLE", 4: "PR_SET_DUMPABLE",
 	5: "PR_GET_UNALIGN", 6: "PR_SET_UNALIGN", 7: "PR_GET_KEEPCAPS", 8: "PR_SET_KEEPCAPS", 9: "PR_GET_FPEMU",
 	10: "PR_SET_FPEMU", 11: "PR_GET_FPEXC", 12: "PR_SET_FPEXC", 13: "PR_GET_TIMING", 14: "PR_SET_TIMING",
@@ -138,37 +138,37 @@ var prctlNames = names{"option", map[uint64]string{
 	1096112214: "PR_GET_AUXV", 1398164801: "PR_SET_VMA", 1499557217: "PR_SET_PTRACER",
 }}
 
-var clockNames = names{"clock", map[uint64]string{
+var clockNames = constantNames{"clock", map[uint64]string{
 	0: "CLOCK_REALTIME", 1: "CLOCK_MONOTONIC", 2: "CLOCK_PROCESS_CPUTIME_ID", 3: "CLOCK_THREAD_CPUTIME_ID",
 	4: "CLOCK_MONOTONIC_RAW", 5: "CLOCK_REALTIME_COARSE", 6: "CLOCK_MONOTONIC_COARSE", 7: "CLOCK_BOOTTIME",
 	8: "CLOCK_REALTIME_ALARM", 9: "CLOCK_BOOTTIME_ALARM", 11: "CLOCK_TAI",
 }}
 
-var limitNames = names{"resource", map[uint64]string{
+var limitNames = constantNames{"resource", map[uint64]string{
 	0: "RLIMIT_CPU", 1: "RLIMIT_FSIZE", 2: "RLIMIT_DATA", 3: "RLIMIT_STACK", 4: "RLIMIT_CORE",
 	5: "RLIMIT_RSS", 6: "RLIMIT_NPROC", 7: "RLIMIT_NOFILE", 8: "RLIMIT_MEMLOCK", 9: "RLIMIT_AS",
 	10: "RLIMIT_LOCKS", 11: "RLIMIT_SIGPENDING", 12: "RLIMIT_MSGQUEUE", 13: "RLIMIT_NICE",
 	14: "RLIMIT_RTPRIO", 15: "RLIMIT_RTTIME",
 }}
 
-var openFlagNames = names{"flag", map[uint64]string{
+var openFlagNames = constantNames{"flag", map[uint64]string{
 	0: "O_RDONLY", 1: "O_WRONLY", 2: "O_RDWR", 64: "O_CREAT", 128: "O_EXCL", 256: "O_NOCTTY", 512: "O_TRUNC",
 	1024: "O_APPEND", 2048: "O_NONBLOCK", 4096: "O_DSYNC", 8192: "O_ASYNC", 16384: "O_DIRECT",
 	65536: "O_DIRECTORY", 131072: "O_NOFOLLOW", 262144: "O_NOATIME", 524288: "O_CLOEXEC", 1052672: "O_SYNC",
 	2097152: "O_PATH", 4259840: "O_TMPFILE",
 }}
 
-var renameFlagNames = names{"flag", map[uint64]string{
+var renameFlagNames = constantNames{"flag", map[uint64]string{
 	1: "RENAME_NOREPLACE", 2: "RENAME_EXCHANGE", 4: "RENAME_WHITEOUT",
 }}
 
-var fallocateNames = names{"mode", map[uint64]string{
+var fallocateNames = constantNames{"mode", map[uint64]string{
 	0: "FALLOC_FL_ALLOCATE_RANGE", 1: "FALLOC_FL_KEEP_SIZE", 2: "FALLOC_FL_PUNCH_HOLE",
 	4: "FALLOC_FL_NO_HIDE_STALE", 8: "FALLOC_FL_COLLAPSE_RANGE", 16: "FALLOC_FL_ZERO_RANGE",
 	32: "FALLOC_FL_INSERT_RANGE", 64: "FALLOC_FL_UNSHARE_RANGE", 128: "FALLOC_FL_WRITE_ZEROES",
 }}
 
-var mapFlagNames = names{"flag", map[uint64]string{
+var mapFlagNames = constantNames{"flag", map[uint64]string{
 	1: "MAP_SHARED", 2: "MAP_PRIVATE", 3: "MAP_SHARED_VALIDATE", 8: "MAP_DROPPABLE", 16: "MAP_FIXED",
 	32: "MAP_ANON", 64: "MAP_32BIT", 128: "MAP_ABOVE4G", 256: "MAP_GROWSDOWN", 2048: "MAP_DENYWRITE",
 	4096: "MAP_EXECUTABLE", 8192: "MAP_LOCKED", 16384: "MAP_NORESERVE", 32768: "MAP_POPULATE",
@@ -176,7 +176,7 @@ var mapFlagNames = names{"flag", map[uint64]string{
 	1048576: "MAP_FIXED_NOREPLACE",
 }}
 
-var adviceNames = names{"advice", map[uint64]string{
+var adviceNames = constantNames{"advice", map[uint64]string{
 	0: "MADV_NORMAL", 1: "MADV_RANDOM", 2: "MADV_SEQUENTIAL", 3: "MADV_WILLNEED", 4: "MADV_DONTNEED",
 	8: "MADV_FREE", 9: "MADV_REMOVE", 10: "MADV_DONTFORK", 11: "MADV_DOFORK", 12: "MADV_MERGEABLE",
 	13: "MADV_UNMERGEABLE", 14: "MADV_HUGEPAGE", 15: "MADV_NOHUGEPAGE", 16: "MADV_DONTDUMP",
@@ -185,7 +185,7 @@ var adviceNames = names{"advice", map[uint64]string{
 	100: "MADV_HWPOISON", 102: "MADV_GUARD_INSTALL", 103: "MADV_GUARD_REMOVE",
 }}
 
-var familyNames = names{"family", map[uint64]string{
+var familyNames = constantNames{"family", map[uint64]string{
 	0: "AF_UNSPEC", 1: "AF_UNIX", 2: "AF_INET", 3: "AF_AX25", 4: "AF_IPX", 5: "AF_APPLETALK", 6: "AF_NETROM",
 	7: "AF_BRIDGE", 8: "AF_ATMPVC", 9: "AF_X25", 10: "AF_INET6", 11: "AF_ROSE", 12: "AF_DECnet",
 	13: "AF_NETBEUI", 14: "AF_SECURITY", 15: "AF_KEY", 16: "AF_NETLINK", 17: "AF_PACKET", 18: "AF_ASH",
@@ -196,11 +196,11 @@ var familyNames = names{"family", map[uint64]string{
 	44: "AF_XDP", 45: "AF_MCTP",
 }}
 
-var socketTypeNames = names{"type", map[uint64]string{
+var socketTypeNames = constantNames{"type", map[uint64]string{
 	1: "SOCK_STREAM", 2: "SOCK_DGRAM", 3: "SOCK_RAW", 4: "SOCK_RDM", 5: "SOCK_SEQPACKET", 10: "SOCK_PACKET",
 }}
 
-var protocolNames = names{"protocol", map[uint64]string{
+var protocolNames = constantNames{"protocol", map[uint64]string{
 	0: "IPPROTO_IP", 1: "IPPROTO_ICMP", 2: "IPPROTO_IGMP", 4: "IPPROTO_IPIP", 6: "IPPROTO_TCP",
 	8: "IPPROTO_EGP", 12: "IPPROTO_PUP", 17: "IPPROTO_UDP", 22: "IPPROTO_IDP", 29: "IPPROTO_TP",
 	33: "IPPROTO_DCCP", 41: "IPPROTO_IPV6", 43: "IPPROTO_ROUTING", 44: "IPPROTO_FRAGMENT",
@@ -211,7 +211,7 @@ var protocolNames = names{"protocol", map[uint64]string{
 	255: "IPPROTO_RAW", 256: "IPPROTO_SMC", 262: "IPPROTO_MPTCP",
 }}
 
-var messageFlagNames = names{"flag", map[uint64]string{
+var messageFlagNames = constantNames{"flag", map[uint64]string{
 	1: "MSG_OOB", 2: "MSG_PEEK", 4: "MSG_DONTROUTE", 8: "MSG_CTRUNC", 16: "MSG_PROXY", 32: "MSG_TRUNC",
 	64: "MSG_DONTWAIT", 128: "MSG_EOR", 256: "MSG_WAITALL", 512: "MSG_FIN", 1024: "MSG_SYN",
 	2048: "MSG_CONFIRM", 4096: "MSG_RST", 8192: "MSG_ERRQUEUE", 16384: "MSG_NOSIGNAL", 32768: "MSG_MORE",
@@ -219,14 +219,14 @@ var messageFlagNames = names{"flag", map[uint64]string{
 	536870912: "MSG_FASTOPEN", 1073741824: "MSG_CMSG_CLOEXEC",
 }}
 
-var controlNames = names{"control message", map[uint64]string{
+var controlNames = constantNames{"control message", map[uint64]string{
 	1: "SCM_RIGHTS", 2: "SCM_CREDENTIALS", 3: "SCM_SECURITY", 4: "SCM_PIDFD", 29: "SCM_TIMESTAMP",
 	35: "SCM_TIMESTAMPNS", 37: "SCM_TIMESTAMPING", 41: "SCM_WIFI_STATUS", 54: "SCM_TIMESTAMPING_OPT_STATS",
 	58: "SCM_TIMESTAMPING_PKTINFO", 61: "SCM_TXTIME", 78: "SCM_DEVMEM_LINEAR", 79: "SCM_DEVMEM_DMABUF",
 	81: "SCM_TS_OPT_ID", 84: "SCM_INQ",
 }}
 
-var socketOptionNames = names{"socket option", map[uint64]string{
+var socketOptionNames = constantNames{"socket option", map[uint64]string{
 	1: "SO_DEBUG", 2: "SO_REUSEADDR", 3: "SO_TYPE", 4: "SO_ERROR", 5: "SO_DONTROUTE", 6: "SO_BROADCAST",
 	7: "SO_SNDBUF", 8: "SO_RCVBUF", 9: "SO_KEEPALIVE", 10: "SO_OOBINLINE", 11: "SO_NO_CHECK",
 	12: "SO_PRIORITY", 13: "SO_LINGER", 14: "SO_BSDCOMPAT", 15: "SO_REUSEPORT", 16: "SO_PASSCRED",
@@ -248,7 +248,7 @@ var socketOptionNames = names{"socket option", map[uint64]string{
 	84: "SO_INQ",
 }}
 
-var ipOptionNames = names{"IP option", map[uint64]string{
+var ipOptionNames = constantNames{"IP option", map[uint64]string{
 	1: "IP_TOS", 2: "IP_TTL", 3: "IP_HDRINCL", 4: "IP_OPTIONS", 5: "IP_ROUTER_ALERT", 6: "IP_RECVOPTS",
 	7: "IP_RETOPTS", 8: "IP_PKTINFO", 9: "IP_PKTOPTIONS", 10: "IP_MTU_DISCOVER", 11: "IP_RECVERR",
 	12: "IP_RECVTTL", 13: "IP_RECVTOS", 14: "IP_MTU", 15: "IP_FREEBIND", 16: "IP_IPSEC_POLICY",
@@ -263,7 +263,7 @@ var ipOptionNames = names{"IP option", map[uint64]string{
 	8191: "IP_OFFMASK", 8192: "IP_MF", 16384: "IP_DF", 32768: "IP_RF",
 }}
 
-var ipv6OptionNames = names{"IPv6 option", map[uint64]string{
+var ipv6OptionNames = constantNames{"IPv6 option", map[uint64]string{
 	1: "IPV6_ADDRFORM", 2: "IPV6_2292PKTINFO", 3: "IPV6_2292HOPOPTS", 4: "IPV6_2292DSTOPTS",
 	5: "IPV6_2292RTHDR", 6: "IPV6_2292PKTOPTIONS", 7: "IPV6_CHECKSUM", 8: "IPV6_2292HOPLIMIT",
 	9: "IPV6_NEXTHOP", 10: "IPV6_AUTHHDR", 16: "IPV6_UNICAST_HOPS", 17: "IPV6_MULTICAST_IF",
@@ -282,7 +282,7 @@ var ipv6OptionNames = names{"IPv6 option", map[uint64]string{
 	77: "IPV6_RECVFRAGSIZE", 78: "IPV6_FREEBIND",
 }}
 
-var tcpOptionNames = names{"TCP option", map[uint64]string{
+var tcpOptionNames = constantNames{"TCP option", map[uint64]string{
 	1: "TCP_NODELAY", 2: "TCP_MAXSEG", 3: "TCP_CORK", 4: "TCP_KEEPIDLE", 5: "TCP_KEEPINTVL", 6: "TCP_KEEPCNT",
 	7: "TCP_SYNCNT", 8: "TCP_LINGER2", 9: "TCP_DEFER_ACCEPT", 10: "TCP_WINDOW_CLAMP", 11: "TCP_INFO",
 	12: "TCP_QUICKACK", 13: "TCP_CONGESTION", 14: "TCP_MD5SIG", 16: "TCP_THIN_LINEAR_TIMEOUTS",
@@ -295,7 +295,7 @@ var tcpOptionNames = names{"TCP option", map[uint64]string{
 	80: "TCP_MD5SIG_MAXKEYLEN",
 }}
 
-var udpOptionNames = names{"UDP option", map[uint64]string{
+var udpOptionNames = constantNames{"UDP option", map[uint64]string{
 	1: "UDP_CORK", 100: "UDP_ENCAP", 101: "UDP_NO_CHECK6_TX", 102: "UDP_NO_CHECK6_RX", 103: "UDP_SEGMENT",
 	104: "UDP_GRO",
 }}

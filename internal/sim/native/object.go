@@ -17,8 +17,8 @@ type Object interface {
 	Write(*Process, []byte) (int, machine.Errno)
 }
 
-// changingObject is an Object with state, which a copy of the world must not share.
-type changingObject interface {
+// cloneableObject is an Object with state, which a copy of the world must not share.
+type cloneableObject interface {
 	// clone gets the copy of each open file of the process.
 	clone(copies map[*openFile]*openFile) Object
 }
@@ -31,11 +31,11 @@ func (f *openFile) events(p *Process) machine.Events {
 	if f.object != nil {
 		return f.object.Events(p)
 	}
-	return f.described.Events()
+	return f.description.Events()
 }
 
 func (f *openFile) edges() machine.Edges {
-	edges := f.described.Edges()
+	edges := f.description.Edges()
 	if o, ok := f.object.(edgeObject); ok {
 		edges = o.edges()
 	}
@@ -51,14 +51,14 @@ func (p *Process) OpenObject(o Object, flags uint64) int64 {
 
 // ObjectAt returns the object of a descriptor, which must have the type T.
 func ObjectAt[T Object](p *Process, fd uint64) T {
-	o, ok := p.opened(fd).object.(T)
+	o, ok := p.openFileOf(fd).object.(T)
 	Require(ok, unix.EINVAL)
 	return o
 }
 
 // readFile is machine.Process.Read for a file or an object.
 func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
-	open := p.opened(fd)
+	open := p.openFileOf(fd)
 	if open.object == nil {
 		return p.Read(f, b, offset)
 	}
@@ -74,7 +74,7 @@ func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) 
 
 // writeFile is the counterpart of readFile.
 func (p *Process) writeFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
-	if o := p.opened(fd).object; o != nil {
+	if o := p.openFileOf(fd).object; o != nil {
 		p.WakeHolders(f)
 		return o.Write(p, b)
 	}

@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// here is AT_FDCWD as an argument.
-const here = 1<<64 + unix.AT_FDCWD
+// atFDCWD is AT_FDCWD as an argument.
+const atFDCWD = 1<<64 + unix.AT_FDCWD
 
 // pathCalls has the calls with a path. C also uses the old forms without a directory.
 var pathCalls = Table{
@@ -47,14 +47,14 @@ var pathCalls = Table{
 
 // inCwd returns the handler for the old form of a call, which lacks the directory before its path.
 func inCwd(h Handler) Handler {
-	return func(p *Process, a Args) int64 { return h(p, Args{here, a[0], a[1], a[2], a[3]}) }
+	return func(p *Process, a Args) int64 { return h(p, Args{atFDCWD, a[0], a[1], a[2], a[3]}) }
 }
 
 // bothInCwd is like inCwd, for a call with two paths.
 func bothInCwd(h Handler) Handler {
 	return func(p *Process, a Args) int64 {
 		oldName, newName := a[0], a[1]
-		return h(p, Args{here, oldName, here, newName})
+		return h(p, Args{atFDCWD, oldName, atFDCWD, newName})
 	}
 }
 
@@ -66,7 +66,7 @@ func withFlags(index int, flags uint64, h Handler) Handler {
 	}
 }
 
-func (p *Process) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.Text(name)) }
+func (p *Process) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.ReadPath(name)) }
 
 func (p *Process) pathOf(dir uint64, name string) machine.Path {
 	Require(name != "", unix.ENOENT)
@@ -80,7 +80,7 @@ func (p *Process) pathOf(dir uint64, name string) machine.Path {
 }
 
 func (p *Process) isEmptyPath(name, flags uint64) bool {
-	return flags&unix.AT_EMPTY_PATH != 0 && (name == 0 || p.Text(name) == "")
+	return flags&unix.AT_EMPTY_PATH != 0 && (name == 0 || p.ReadPath(name) == "")
 }
 
 // namesDescriptor reports whether a call with a path is about the descriptor dir itself.
@@ -88,15 +88,15 @@ func (p *Process) namesDescriptor(dir, name, flags uint64) bool {
 	return int32(dir) != unix.AT_FDCWD && p.isEmptyPath(name, flags)
 }
 
-// find returns the file at a path, for a call whose flags say how to find it.
-func (p *Process) find(dir, name, flags uint64) *machine.File {
+// lookupFile returns the file at a path, for a call whose flags say how to lookupFile it.
+func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	Require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
 	if p.namesDescriptor(dir, name, flags) {
 		return p.anyFile(dir)
 	}
 	text, follow := ".", flags&unix.AT_SYMLINK_NOFOLLOW == 0
 	if !p.isEmptyPath(name, flags) {
-		text = p.Text(name)
+		text = p.ReadPath(name)
 	}
 	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow && !p.SeesRealFiles { // as for linking a file of O_TMPFILE
 		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
@@ -110,7 +110,7 @@ func (p *Process) find(dir, name, flags uint64) *machine.File {
 
 // FileAt returns the file at a path, with the changes of its mappings.
 func (p *Process) FileAt(name string) *machine.File {
-	f, errno := p.Find(p.pathOf(here, name), true)
+	f, errno := p.Find(p.pathOf(atFDCWD, name), true)
 	FailOn(errno)
 	p.storeFile(f)
 	return f
@@ -157,7 +157,7 @@ func (p *Process) openat(a Args) int64 {
 		return Status(errno)
 	}
 	if p.File(handle).Stat().Type == machine.TypePipe && how&machine.PathOnly == 0 {
-		p.open[handle] = &openFile{described: p.Description(handle)}
+		p.open[handle] = &openFile{description: p.Description(handle)}
 		return p.openFIFO(handle, flags)
 	}
 	return p.addNew(handle, openFile{}, flags)
@@ -197,14 +197,14 @@ func (p *Process) mknodat(a Args) int64 {
 // OpenUnnamed returns the descriptor of a new file without a name, in a directory. flags may have O_CLOEXEC.
 func (p *Process) OpenUnnamed(dir string, flags uint64) int64 {
 	p.needDescriptors(1)
-	handle, errno := p.Open(p.pathOf(here, dir), flagsOf(unix.O_TMPFILE|unix.O_RDWR), 0o777)
+	handle, errno := p.Open(p.pathOf(atFDCWD, dir), flagsOf(unix.O_TMPFILE|unix.O_RDWR), 0o777)
 	FailOn(errno)
 	return p.addNew(handle, openFile{}, flags)
 }
 
 func (p *Process) creat(a Args) int64 {
 	name, mode := a[0], a[1]
-	return p.openat(Args{here, name, unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC, mode})
+	return p.openat(Args{atFDCWD, name, unix.O_CREAT | unix.O_WRONLY | unix.O_TRUNC, mode})
 }
 
 func (p *Process) mkdirat(a Args) int64 {
@@ -219,7 +219,7 @@ func (p *Process) linkat(a Args) int64 {
 	if flags&unix.AT_SYMLINK_FOLLOW == 0 {
 		lookup |= unix.AT_SYMLINK_NOFOLLOW
 	}
-	return Status(p.Link(p.find(oldDir, oldName, lookup), p.path(newDir, newName)))
+	return Status(p.Link(p.lookupFile(oldDir, oldName, lookup), p.path(newDir, newName)))
 }
 
 func (p *Process) unlinkat(a Args) int64 {
@@ -244,11 +244,11 @@ func (p *Process) renameat(a Args) int64 {
 
 func (p *Process) symlink(a Args) int64 {
 	target, name := a[0], a[1]
-	return p.symlinkat(Args{target, here, name})
+	return p.symlinkat(Args{target, atFDCWD, name})
 }
 
 func (p *Process) symlinkat(a Args) int64 {
-	target, dir, name := p.Text(a[0]), a[1], a[2]
+	target, dir, name := p.ReadPath(a[0]), a[1], a[2]
 	Require(target != "", unix.ENOENT)
 	return Status(p.Symlink(target, p.path(dir, name)))
 }
@@ -257,9 +257,9 @@ func (p *Process) readlinkat(a Args) int64 {
 	dir, name, out, room := a[0], a[1], a[2], int(int32(a[3]))
 	Require(room > 0, unix.EINVAL)
 	target := p.Executable
-	if p.Text(name) != "/proc/self/exe" {
+	if p.ReadPath(name) != "/proc/self/exe" {
 		var errno machine.Errno
-		target, errno = p.find(dir, name, unix.AT_SYMLINK_NOFOLLOW).Readlink()
+		target, errno = p.lookupFile(dir, name, unix.AT_SYMLINK_NOFOLLOW).Readlink()
 		FailOn(errno)
 	}
 	target = target[:min(len(target), room)]
@@ -269,7 +269,7 @@ func (p *Process) readlinkat(a Args) int64 {
 
 func (p *Process) truncate(a Args) int64 {
 	name, size := a[0], int64(a[1])
-	f := *p.find(here, name, 0)
+	f := *p.lookupFile(atFDCWD, name, 0)
 	Require(f.Stat().Type != machine.TypeDir, unix.EISDIR)
 	p.storeFile(&f)
 	f.Flags = machine.Write
@@ -278,17 +278,17 @@ func (p *Process) truncate(a Args) int64 {
 
 func (p *Process) chdir(a Args) int64 {
 	name := a[0]
-	return p.enter(p.find(here, name, 0))
+	return p.setWorkingDir(p.lookupFile(atFDCWD, name, 0))
 }
 
 func (p *Process) fchdir(a Args) int64 {
 	fd := a[0]
 	Require(!p.isSocket(fd), unix.ENOTDIR)
-	return p.enter(p.anyFile(fd))
+	return p.setWorkingDir(p.anyFile(fd))
 }
 
-// enter sets the working directory.
-func (p *Process) enter(f *machine.File) int64 {
+// setWorkingDir sets the working directory.
+func (p *Process) setWorkingDir(f *machine.File) int64 {
 	Require(f.Stat().Type == machine.TypeDir, unix.ENOTDIR)
 	dir := f.Path()
 	if dir == "" {

@@ -29,7 +29,7 @@ func tcpTable(family uint16) func(*Process) string {
 // tcpSockets returns the listeners and connections of all processes, the oldest first.
 func (p *Process) tcpSockets(family uint16) (all []*machine.Socket) {
 	for _, of := range p.Machine.Processes() {
-		q := describe(of).running
+		q := processDirOf(of).running
 		if q == nil {
 			continue
 		}

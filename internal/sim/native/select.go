@@ -16,7 +16,7 @@ func (p *Process) selectFiles(a Args) int64 {
 	if timeoutAt != 0 {
 		t := Load[unix.Timeval](p, timeoutAt)
 		Require(t.Sec >= 0 && t.Usec >= 0, unix.EINVAL)
-		timeout = min(t.Sec+t.Usec/1e6, secondsMost)*1e9 + t.Usec%1e6*1e3
+		timeout = min(t.Sec+t.Usec/1e6, maxSeconds)*1e9 + t.Usec%1e6*1e3
 	}
 	return p.selectWithin(a, timeout, func(rest int64) { Store(p, timeoutAt, unix.NsecToTimeval(rest)) })
 }

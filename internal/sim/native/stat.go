@@ -86,7 +86,7 @@ func (p *Process) statAt(dir, name, flags uint64) unix.Stat_t {
 	if p.namesDescriptor(dir, name, flags) {
 		return p.statOpen(dir)
 	}
-	return p.stat(p.find(dir, name, flags&^nothingToDo))
+	return p.stat(p.lookupFile(dir, name, flags&^nothingToDo))
 }
 
 func (p *Process) fstat(a Args) int64 {
@@ -119,15 +119,15 @@ func (p *Process) statx(a Args) int64 {
 func (p *Process) faccessat(a Args) int64 {
 	dir, name, mode, flags := a[0], a[1], uint32(a[2]), a[3]
 	Require(mode&^(unix.R_OK|unix.W_OK|unix.X_OK) == 0, unix.EINVAL)
-	f := p.find(dir, name, flags&^unix.AT_EACCESS) // the real and the effective user are the same
+	f := p.lookupFile(dir, name, flags&^unix.AT_EACCESS) // the real and the effective user are the same
 	s := f.Stat()
 	Require(mode&unix.W_OK == 0 || f.FileSystem().Flags&unix.ST_RDONLY == 0, unix.EROFS)
 	Require(mode&unix.X_OK == 0 || s.Type == machine.TypeDir || s.Mode&0o111 != 0, unix.EACCES)
 	return 0
 }
 
-// changed returns the result of a call that has set the attributes of a file.
-func (p *Process) changed(f *machine.File, errno machine.Errno) int64 {
+// finishSetAttributes returns the result of a call that has set the attributes of a file.
+func (p *Process) finishSetAttributes(f *machine.File, errno machine.Errno) int64 {
 	FailOn(errno)
 	p.Notify(f, machine.NewAttributes)
 	return 0
@@ -138,14 +138,14 @@ func (p *Process) fchmod(a Args) int64 {
 	if p.isSocket(fd) {
 		return p.Ignores("a socket")
 	}
-	return p.changed(p.file(fd), p.file(fd).Chmod(mode))
+	return p.finishSetAttributes(p.file(fd), p.file(fd).Chmod(mode))
 }
 
 func (p *Process) fchmodat(a Args) int64 {
 	dir, name, mode, flags := a[0], a[1], a[2], a[3]
-	f := p.find(dir, name, flags)
+	f := p.lookupFile(dir, name, flags)
 	Require(f.Stat().Type != machine.TypeSymlink, unix.EOPNOTSUPP)
-	return p.changed(f, f.Chmod(mode))
+	return p.finishSetAttributes(f, f.Chmod(mode))
 }
 
 func (p *Process) fchown(a Args) int64 {
@@ -158,7 +158,7 @@ func (p *Process) fchown(a Args) int64 {
 
 func (p *Process) fchownat(a Args) int64 {
 	dir, name, user, group, flags := a[0], a[1], uint32(a[2]), uint32(a[3]), a[4]
-	return p.chown(p.find(dir, name, flags), user, group)
+	return p.chown(p.lookupFile(dir, name, flags), user, group)
 }
 
 func (p *Process) chown(f *machine.File, user, group uint32) int64 {
@@ -169,7 +169,7 @@ func (p *Process) chown(f *machine.File, user, group uint32) int64 {
 	if group == unchanged {
 		group = f.Stat().Group
 	}
-	return p.changed(f, f.Chown(user, group))
+	return p.finishSetAttributes(f, f.Chown(user, group))
 }
 
 func (p *Process) utimensat(a Args) int64 {
@@ -177,19 +177,19 @@ func (p *Process) utimensat(a Args) int64 {
 	if name == 0 { // futimens
 		flags |= unix.AT_EMPTY_PATH
 	}
-	return setTimes(p, p.find(dir, name, flags), timesAt, func(t unix.Timespec) unix.Timespec { return t })
+	return setTimes(p, p.lookupFile(dir, name, flags), timesAt, func(t unix.Timespec) unix.Timespec { return t })
 }
 
 func (p *Process) futimesat(a Args) int64 {
 	dir, name, timesAt := a[0], a[1], a[2]
-	return setTimes(p, p.find(dir, name, 0), timesAt, func(t unix.Timeval) unix.Timespec {
+	return setTimes(p, p.lookupFile(dir, name, 0), timesAt, func(t unix.Timeval) unix.Timespec {
 		return unix.Timespec{Sec: t.Sec, Nsec: t.Usec * 1e3}
 	})
 }
 
 func (p *Process) utime(a Args) int64 {
 	name, timesAt := a[0], a[1]
-	return setTimes(p, p.find(here, name, 0), timesAt, func(seconds int64) unix.Timespec { return unix.Timespec{Sec: seconds} })
+	return setTimes(p, p.lookupFile(atFDCWD, name, 0), timesAt, func(seconds int64) unix.Timespec { return unix.Timespec{Sec: seconds} })
 }
 
 // setTimes reads two times of the type T, or takes the current time if their address is 0.
@@ -200,7 +200,7 @@ func setTimes[T any](p *Process, f *machine.File, at uint64, convert func(T) uni
 		times = [2]unix.Timespec{convert(given[0]), convert(given[1])}
 	}
 	old := f.Stat()
-	return p.changed(f, f.SetTimes(p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
+	return p.finishSetAttributes(f, f.SetTimes(p.newTime(old.Accessed, times[0]), p.newTime(old.Modified, times[1])))
 }
 
 // newTime returns a time of a file after utimensat.
@@ -217,7 +217,7 @@ func (p *Process) newTime(old int64, t unix.Timespec) int64 {
 
 func (p *Process) statfs(a Args) int64 {
 	name, out := a[0], a[1]
-	return Store(p, out, p.fileSystem(p.find(here, name, 0)))
+	return Store(p, out, p.fileSystem(p.lookupFile(atFDCWD, name, 0)))
 }
 
 func (p *Process) fstatfs(a Args) int64 {

@@ -19,14 +19,14 @@ type Table map[int]Row
 // Row is a system call, and how well machines support it.
 type Row struct {
 	handler Handler
-	support support
+	support supportLevel
 	limit   string // for a partial call, a few words for the manual on what differs from Linux
 }
 
-type support int
+type supportLevel int
 
 const (
-	fullSupport support = iota + 1
+	fullSupport supportLevel = iota + 1
 	partialSupport
 	noVisibleEffect
 	optionalCall
@@ -64,14 +64,14 @@ func (p *Process) Lacks(feature string, errno unix.Errno) int64 {
 // Ignores is like Lacks, for a call that goes on without the feature. It returns 0.
 func (p *Process) Ignores(feature string) int64 { return p.Lacks(feature, 0) }
 
-// names has the constants of one kind by their values. They are generated; see nameGroups.
-type names struct {
+// constantNames has the constants of one kind by their values. They are generated; see nameGroups.
+type constantNames struct {
 	kind    string
 	byValue map[uint64]string
 }
 
 // of returns the name of a value, or else its kind and number.
-func (n names) of(value uint64) string {
+func (n constantNames) of(value uint64) string {
 	if name, ok := n.byValue[value]; ok {
 		return name
 	}
@@ -79,7 +79,7 @@ func (n names) of(value uint64) string {
 }
 
 // ofBits returns the names of all bits of a value, as in MSG_OOB|MSG_EOR.
-func (n names) ofBits(value uint64) string {
+func (n constantNames) ofBits(value uint64) string {
 	var all []string
 	for ; value != 0; value &= value - 1 {
 		all = append(all, n.of(1<<bits.TrailingZeros64(value)))

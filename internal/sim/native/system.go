@@ -28,7 +28,7 @@ var systemCalls = Table{
 	unix.SYS_UNAME:     Supported((*Process).uname),
 	unix.SYS_GETRANDOM: Supported((*Process).getrandom),
 	unix.SYS_GETCPU:    Supported((*Process).getcpu),
-	unix.SYS_GETRUSAGE: Partial(fill(1, unix.Rusage{}), "fixed values"),
+	unix.SYS_GETRUSAGE: Partial(storeConstant(1, unix.Rusage{}), "fixed values"),
 	unix.SYS_SYSINFO:   Partial((*Process).sysinfo, "half of the memory is always free"),
 
 	unix.SYS_SETPRIORITY: NoEffect(),
@@ -37,8 +37,8 @@ var systemCalls = Table{
 
 const resourceLimit = "only `RLIMIT_NOFILE` is enforced; the main stack of an unmodified program has 8 MiB to 1 GiB"
 
-// fill returns a handler that writes a value to the address in an argument.
-func fill[T any](arg int, v T) Handler {
+// storeConstant returns a handler that writes a value to the address in an argument.
+func storeConstant[T any](arg int, v T) Handler {
 	return func(p *Process, a Args) int64 { return Store(p, a[arg], v) }
 }
 

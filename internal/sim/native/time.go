@@ -13,17 +13,17 @@ var timeCalls = Table{
 	unix.SYS_CLOCK_GETTIME:   Partial((*Process).clockGettime, "no CPU time"),
 	unix.SYS_CLOCK_NANOSLEEP: Partial((*Process).clockNanosleep, "no CPU time"),
 	unix.SYS_NANOSLEEP:       Supported((*Process).nanosleep),
-	unix.SYS_CLOCK_GETRES:    Supported(fill(1, unix.Timespec{Nsec: 1})),
+	unix.SYS_CLOCK_GETRES:    Supported(storeConstant(1, unix.Timespec{Nsec: 1})),
 }
 
-// secondsMost limits a timeout, so that its nanoseconds do not overflow.
-const secondsMost = 1 << 32
+// maxSeconds limits a timeout, so that its nanoseconds do not overflow.
+const maxSeconds = 1 << 32
 
 // ReadDuration reads a struct timespec, and returns its nanoseconds.
 func (p *Process) ReadDuration(at uint64) int64 {
 	t := Load[unix.Timespec](p, at)
 	Require(t.Sec >= 0 && uint64(t.Nsec) < 1e9, unix.EINVAL)
-	return min(t.Sec, secondsMost)*1e9 + t.Nsec
+	return min(t.Sec, maxSeconds)*1e9 + t.Nsec
 }
 
 // Clock returns the nanoseconds on a clock.

@@ -13,7 +13,7 @@ import (
 )
 
 // Form describes these guests.
-var Form = &native.Form{
+var Form = &native.GuestKind{
 	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
 }
 
@@ -105,7 +105,7 @@ func (p *instance) sigaction(a args) int64 {
 	signal, action, oldAction := unix.Signal(int32(a[0])), a[1], a[2]
 	if signal == unix.SIGSEGV { // it comes from the real kernel
 		p.HandlesFaults = p.HandlesFaults || action != 0
-		return p.Kernel(unix.SYS_RT_SIGACTION, a)
+		return p.RealSyscall(unix.SYS_RT_SIGACTION, a)
 	}
 	if action != 0 {
 		p.Ignores("")

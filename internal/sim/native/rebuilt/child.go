@@ -169,8 +169,8 @@ func (c *child) do(next uint64) int64 {
 	return c.header.Result
 }
 
-// Kernel implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
-func (c *child) Kernel(trap uint64, a args) int64 {
+// RealSyscall implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
+func (c *child) RealSyscall(trap uint64, a args) int64 {
 	if c.RealPID() == 0 {
 		return native.Status(unix.ESRCH)
 	}

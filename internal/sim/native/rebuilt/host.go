@@ -44,10 +44,10 @@ func (p *instance) sysBegin(a args) int64 {
 	if !isProcess {
 		return 0
 	}
-	p.Must("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
-	p.Must("install a seccomp filter", c.confine(trusted))
+	p.AbortOnError("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
+	p.AbortOnError("install a seccomp filter", c.confine(trusted))
 	if hasC {
-		p.Must("hide the real clock from C", c.disableVDSO())
+		p.AbortOnError("hide the real clock from C", c.disableVDSO())
 	}
 	return 0
 }
@@ -104,8 +104,8 @@ func (p *instance) sysDroppedBy(a args) int64 {
 }
 
 func (p *instance) sysControl(a args) int64 {
-	op, name := int32(a[0]), string(p.Bytes(a[1], a[2]))
-	text := string(p.Bytes(a[3], a[4])) // only now, because it overwrites those bytes
+	op, name := int32(a[0]), string(p.ReadBytes(a[1], a[2]))
+	text := string(p.ReadBytes(a[3], a[4])) // only now, because it overwrites those bytes
 	return int64(uint32(p.Control(op, name, text)))
 }
 
@@ -136,7 +136,7 @@ func (p *instance) sysCover(a args) int64 {
 	if p.program.CoverDir == "" {
 		return 0
 	}
-	hash, metadata, counts := native.Load[[16]byte](p.Process, a[0]), bytes.Clone(p.Bytes(a[1], a[2])), p.Bytes(a[3], a[4])
+	hash, metadata, counts := native.Load[[16]byte](p.Process, a[0]), bytes.Clone(p.ReadBytes(a[1], a[2])), p.ReadBytes(a[3], a[4])
 	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
 	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.ID, rand.Int64()))
 	_, err := os.Stat(meta)
@@ -156,7 +156,7 @@ const raceOptions, raceExitCode = "halt_on_error=1 exitcode=66 log_path=stderr a
 func (p *instance) noteRace(at, size uint64) {
 	const most = 1 << 20
 	var b []byte
-	_ = native.Try(func() { b = p.Bytes(at, size) }) // the write itself will find a wrong address
+	_ = native.Try(func() { b = p.ReadBytes(at, size) }) // the write itself will find a wrong address
 	if (p.report != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.report) < most {
 		p.report = append(p.report, b...)
 	}

@@ -85,5 +85,5 @@ func (c *child) confine(trusted uint64) error {
 		text = append(text, native.BytesOf(&f[i])...)
 	}
 	c.confined.Store(true)
-	return native.ErrorOf(c.Kernel(unix.SYS_SECCOMP, args{unix.SECCOMP_SET_MODE_FILTER, 0, at}))
+	return native.ErrorOf(c.RealSyscall(unix.SYS_SECCOMP, args{unix.SECCOMP_SET_MODE_FILTER, 0, at}))
 }

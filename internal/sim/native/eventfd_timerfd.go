@@ -19,7 +19,7 @@ var counterCalls = Table{
 	unix.SYS_TIMERFD_GETTIME: Supported((*Process).timerfdGettime),
 }
 
-const countSize, countMost = 8, math.MaxUint64 - 1
+const countSize, maxCount = 8, math.MaxUint64 - 1
 
 // eventCounter is an eventfd.
 type eventCounter struct {
@@ -37,7 +37,7 @@ func (c *eventCounter) Events(*Process) (has machine.Events) {
 	if c.count > 0 {
 		has = unix.POLLIN
 	}
-	if c.count < countMost {
+	if c.count < maxCount {
 		has |= unix.POLLOUT
 	}
 	return has
@@ -61,9 +61,9 @@ func (c *eventCounter) Read(_ *Process, b []byte) (int, machine.Errno) {
 func (c *eventCounter) Write(_ *Process, b []byte) (int, machine.Errno) {
 	added := decode[uint64](b)
 	switch {
-	case len(b) != countSize || added > countMost:
+	case len(b) != countSize || added > maxCount:
 		return 0, machine.EINVAL
-	case added > countMost-c.count:
+	case added > maxCount-c.count:
 		return 0, machine.EAGAIN
 	}
 	c.count += added

@@ -13,7 +13,7 @@ import (
 
 // controlMessage is an entry of cmsg(3). Most have the numbers of the option with the same meaning.
 type controlMessage struct {
-	option
+	socketOption
 	data []byte
 }
 
@@ -21,16 +21,16 @@ func (c controlMessage) String() string {
 	if c.level == unix.SOL_SOCKET {
 		return controlNames.of(uint64(c.name))
 	}
-	return c.option.String()
+	return c.socketOption.String()
 }
 
 func (p *Process) readControl(at, size uint64) (all []controlMessage) {
 	const most = 1 << 17 // net.core.optmem_max
 	Require(size <= most, unix.ENOBUFS)
-	for b := bytes.Clone(p.Bytes(at, size)); len(b) >= unix.SizeofCmsghdr; {
+	for b := bytes.Clone(p.ReadBytes(at, size)); len(b) >= unix.SizeofCmsghdr; {
 		h, data, rest, err := unix.ParseOneSocketControlMessage(b)
 		Require(err == nil, unix.EINVAL)
-		all, b = append(all, controlMessage{option{h.Level, h.Type}, data}), rest
+		all, b = append(all, controlMessage{socketOption{h.Level, h.Type}, data}), rest
 	}
 	return all
 }
@@ -39,7 +39,7 @@ func (p *Process) readControl(at, size uint64) (all []controlMessage) {
 func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, flags uint64) {
 	var b []byte
 	for _, c := range all {
-		left := int(min(room-uint64(len(b)), transferMost))
+		left := int(min(room-uint64(len(b)), maxTransfer))
 		if left < unix.CmsgLen(len(c.data)) || at == 0 {
 			flags = unix.MSG_CTRUNC
 		}
@@ -55,15 +55,15 @@ func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, fla
 	return uint64(len(b)), flags
 }
 
-// controlOf returns the control messages that the options of a socket ask for, in the order of Linux.
-func (p *Process) controlOf(s socket, packet machine.Packet) (all []controlMessage) {
+// controlMessagesFor returns the control messages that the options of a socket ask for, in the order of Linux.
+func (p *Process) controlMessagesFor(s socket, packet machine.Packet) (all []controlMessage) {
 	to := packet.To.Addr()
 	if len(s.options) == 0 || !to.IsValid() {
 		return nil
 	}
 	add := func(level, wantedBy, name int32, data []byte) {
-		if s.options.number(option{level, wantedBy}) != 0 {
-			all = append(all, controlMessage{option{level, name}, data})
+		if s.options.number(socketOption{level, wantedBy}) != 0 {
+			all = append(all, controlMessage{socketOption{level, name}, data})
 		}
 	}
 	hops, info6 := encode(int32(packet.Hops)), unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}
@@ -84,22 +84,22 @@ func (p *Process) controlOf(s socket, packet machine.Packet) (all []controlMessa
 // version of IP.
 func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 	isIPv6, value := packet.To.Addr().Is6(), decode[int32](c.data)
-	switch c.option {
-	case option{unix.SOL_IPV6, unix.IPV6_PKTINFO}:
+	switch c.socketOption {
+	case socketOption{unix.SOL_IPV6, unix.IPV6_PKTINFO}:
 		info := decode[unix.Inet6Pktinfo](c.data)
 		p.chooseSource(packet, netip.AddrFrom16(info.Addr).Unmap(), info.Ifindex)
-	case option{unix.SOL_IP, unix.IP_PKTINFO}:
+	case socketOption{unix.SOL_IP, unix.IP_PKTINFO}:
 		if info := decode[unix.Inet4Pktinfo](c.data); !isIPv6 {
 			p.chooseSource(packet, netip.AddrFrom4(info.Spec_dst), uint32(info.Ifindex))
 		}
-	case option{unix.SOL_IP, unix.IP_TOS}, option{unix.SOL_IPV6, unix.IPV6_TCLASS}:
+	case socketOption{unix.SOL_IP, unix.IP_TOS}, socketOption{unix.SOL_IPV6, unix.IPV6_TCLASS}:
 		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
 			packet.Class = uint8(value)
 		}
-	case option{unix.SOL_IP, unix.IP_TTL}, option{unix.SOL_IPV6, unix.IPV6_HOPLIMIT}:
+	case socketOption{unix.SOL_IP, unix.IP_TTL}, socketOption{unix.SOL_IPV6, unix.IPV6_HOPLIMIT}:
 		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
 			packet.Hops = uint8(value)
-			p.noteHops(c.option, value)
+			p.warnOfLowTTL(c.socketOption, value)
 		}
 	default:
 		p.Ignores(c.String())

@@ -27,16 +27,16 @@ func (p *Process) socketpair(a Args) int64 {
 	return Store(p, out, [2]int32{int32(p.addNew(first, f, flags)), int32(p.addNew(second, f, flags))})
 }
 
-// findLocal returns the socket at a struct sockaddr_un, and its name.
-func (p *Process) findLocal(s socket, at, size uint64) (*machine.Socket, string) {
+// findUnixSocket returns the socket at a struct sockaddr_un, and its name.
+func (p *Process) findUnixSocket(s socket, at, size uint64) (*machine.Socket, string) {
 	addr, name := p.readUnixAddr(at, size, false)
 	found, errno := s.FindLocal(addr)
 	FailOn(errno)
 	return found, name
 }
 
-func (p *Process) connectLocal(s socket, at, size uint64) int64 {
-	to, name := p.findLocal(s, at, size)
+func (p *Process) connectUnix(s socket, at, size uint64) int64 {
+	to, name := p.findUnixSocket(s, at, size)
 	errno := s.ConnectLocal(to)
 	if errno == machine.EAGAIN && !s.nonblock {
 		return p.Retry()
@@ -46,14 +46,14 @@ func (p *Process) connectLocal(s socket, at, size uint64) int64 {
 	return 0
 }
 
-func (p *Process) sendLocal(s socket, m outgoing, flags uint64) int64 {
+func (p *Process) sendUnix(s socket, m outgoingMessage, flags uint64) int64 {
 	var to *machine.Socket
 	if m.to.at != 0 && m.to.size != 0 && s.LocalType() == machine.LocalDatagrams {
-		to, _ = p.findLocal(s, m.to.at, m.to.size)
+		to, _ = p.findUnixSocket(s, m.to.at, m.to.size)
 	}
 	message := machine.Message{PID: p.PID(), Sender: s.local}
 	if p.Call.done == 0 { // descriptors go with the first byte
-		message.Passed = p.passedIn(m.control)
+		message.Passed = p.passedDescriptors(m.control)
 	}
 	n, errno := s.SendLocal(to, p.unsent(m.data), message)
 	if errno == machine.EAGAIN && to != nil && !s.nonblock && flags&unix.MSG_DONTWAIT == 0 {
@@ -63,21 +63,21 @@ func (p *Process) sendLocal(s socket, m outgoing, flags uint64) int64 {
 }
 
 // The control messages of Unix sockets.
-var rights, credentials = option{unix.SOL_SOCKET, unix.SCM_RIGHTS}, option{unix.SOL_SOCKET, unix.SCM_CREDENTIALS}
+var rights, credentials = socketOption{unix.SOL_SOCKET, unix.SCM_RIGHTS}, socketOption{unix.SOL_SOCKET, unix.SCM_CREDENTIALS}
 
 func credentialsOf(pid int32) unix.Ucred {
 	return unix.Ucred{Pid: pid, Uid: machine.Owner, Gid: machine.Owner}
 }
 
-// passedIn returns the descriptors that some control messages pass.
-func (p *Process) passedIn(control []controlMessage) (all []machine.Passed) {
+// passedDescriptors returns the descriptors that some control messages pass.
+func (p *Process) passedDescriptors(control []controlMessage) (all []machine.Passed) {
 	const most = 253
 	for _, c := range control {
-		switch c.option {
+		switch c.socketOption {
 		case rights:
 			for b := c.data; len(b) >= 4; b = b[4:] {
-				f := p.opened(uint64(decode[int32](b)))
-				all = append(all, machine.Passed{Description: f.described, State: f})
+				f := p.openFileOf(uint64(decode[int32](b)))
+				all = append(all, machine.Passed{Description: f.description, State: f})
 			}
 		case credentials: // the receiver gets them in any case
 			Require(decode[unix.Ucred](c.data) == credentialsOf(p.PID()), unix.EPERM)
@@ -89,10 +89,10 @@ func (p *Process) passedIn(control []controlMessage) (all []machine.Passed) {
 	return all
 }
 
-// localControl opens the descriptors of a message, and returns its control messages. It closes the descriptors that
+// unixControlMessages opens the descriptors of a message, and returns its control messages. It closes the descriptors that
 // do not fit into some bytes of room, and reports whether all did.
-func (p *Process) localControl(s socket, m machine.Message, room, flags uint64) (all []controlMessage, complete bool) {
-	left := int(min(room, transferMost))
+func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags uint64) (all []controlMessage, complete bool) {
+	left := int(min(room, maxTransfer))
 	if s.options.number(passCredentials) != 0 && m.PID != 0 {
 		all = append(all, controlMessage{credentials, encode(credentialsOf(m.PID))})
 		left -= unix.CmsgSpace(unix.SizeofUcred)
@@ -107,11 +107,11 @@ func (p *Process) localControl(s socket, m machine.Message, room, flags uint64) 
 			break
 		}
 		f, _ := passed.State.(*openFile)
-		if f.described != passed.Description { // the world is a copy
+		if f.description != passed.Description { // the world is a copy
 			f = new(*f)
-			f.described = passed.Description
+			f.description = passed.Description
 		}
-		fds = append(fds, int32(p.addOpen(p.Adopt(f.described), f, openFlags)))
+		fds = append(fds, int32(p.addOpen(p.Adopt(f.description), f, openFlags)))
 	}
 	if p.Machine.Drop(m.Passed); len(fds) > 0 {
 		all = append(all, controlMessage{rights, BytesOfAll(fds)})
