@@ -12,8 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Form describes these guests.
-var Form = &native.GuestKind{
+// Kind describes these guests.
+var Kind = &native.GuestKind{
 	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
 }
 
@@ -80,7 +80,7 @@ func (p *instance) wakeCalls(count int64) int64 {
 	h := p.header
 	for i := range p.blocked {
 		call := &p.blocked[i]
-		canRun := !call.woken && (!p.sleeps || call.caller == h.Caller)
+		canRun := !call.woken && (!p.wholeProcessSleeps || call.caller == h.Caller)
 		if canRun && count < int64(len(h.Waits)) && p.CanRepeat(&call.Call) {
 			h.Waits[count], call.woken = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}, true
 			count++
@@ -141,8 +141,8 @@ func (p *instance) futex(a args) int64 {
 	return p.Retry()
 }
 
-// kinds is wire.Header.Kinds.
-var kinds = func() (all [512]uint8) {
+// callKinds is wire.Header.Kinds.
+var callKinds = func() (all [512]uint8) {
 	for trap, call := range native.StallCalls {
 		all[trap] = call | wire.KindSwitches
 	}

@@ -23,10 +23,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// child is the real process of a guest.
-type child struct {
+// childProcess is the real process of a guest.
+type childProcess struct {
 	native.Child
-	command
+	execArgs
 	header *wire.Header
 	shared *native.SharedFile // begins with the header
 	in     [2]int             // the ends of the pipe to the guest
@@ -37,7 +37,7 @@ type child struct {
 }
 
 // open makes the files of a child.
-func (c *child) open() error {
+func (c *childProcess) open() error {
 	if err := cmp.Or(unix.Pipe2(c.in[:], unix.O_CLOEXEC), unix.Pipe2(c.out[:], unix.O_CLOEXEC)); err != nil {
 		return err
 	}
@@ -52,14 +52,14 @@ func (c *child) open() error {
 }
 
 // guestFiles returns the files that the guest gets, by its descriptors.
-func (c *child) guestFiles() []uintptr {
+func (c *childProcess) guestFiles() []uintptr {
 	out := uintptr(c.out[1])
 	return []uintptr{out, out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}
 }
 
-// starter returns a channel to the thread that starts all guests. They inherit its restrictions, and
+// starterThread returns a channel to the thread that starts all guests. They inherit its restrictions, and
 // Linux kills them when it ends, which happens only with this process.
-var starter = sync.OnceValues(func() (chan<- func(), error) {
+var starterThread = sync.OnceValues(func() (chan<- func(), error) {
 	slot.Prepare() // later is too late
 	jobs, restricted := make(chan func()), make(chan error)
 	go func() {
@@ -73,11 +73,11 @@ var starter = sync.OnceValues(func() (chan<- func(), error) {
 })
 
 // start runs a program until its first turn ends. It returns what the program has printed before that.
-func (c *child) start() (printed []byte, err error) {
+func (c *childProcess) start() (printed []byte, err error) {
 	if os.Getenv("SIMULATION_GUESTS") == "slots" { // so that a test of slots cannot pass with processes
 		return nil, errors.New("SIMULATION_GUESTS allows only slots")
 	}
-	jobs, err := starter()
+	jobs, err := starterThread()
 	if err != nil {
 		return nil, err
 	}
@@ -105,16 +105,16 @@ func (c *child) start() (printed []byte, err error) {
 	return printed[:len(printed)-1], nil
 }
 
-func (c *child) Header() *wire.Header  { return c.header }
-func (c *child) MoveIn() (bool, error) { return false, nil }
+func (c *childProcess) Header() *wire.Header  { return c.header }
+func (c *childProcess) MoveIn() (bool, error) { return false, nil }
 
-func (c *child) fork(_ *machine.Process, shared *native.SharedFile) (body, error) {
-	copied := &child{shared: shared}
+func (c *childProcess) fork(_ *machine.Process, shared *native.SharedFile) (guestRuntime, error) {
+	copied := &childProcess{shared: shared}
 	return copied, copied.copyOf(c)
 }
 
 // copyOf makes c a copy of a child that waits.
-func (c *child) copyOf(original *child) error {
+func (c *childProcess) copyOf(original *childProcess) error {
 	if original.RealPID() == 0 {
 		return os.ErrProcessDone
 	}
@@ -145,11 +145,11 @@ func (c *child) copyOf(original *child) error {
 }
 
 // Turn lets the guest run until its next system call. It returns false if the guest has ended.
-func (c *child) Turn() bool {
+func (c *childProcess) Turn() bool {
 	return transferByte(unix.SYS_WRITE, c.in[1]) && c.await()
 }
 
-func (c *child) await() bool { return transferByte(unix.SYS_READ, c.out[0]) }
+func (c *childProcess) await() bool { return transferByte(unix.SYS_READ, c.out[0]) }
 
 // transferByte hides its call from Go's scheduler, which would wake another thread in each long turn.
 func transferByte(trap uintptr, fd int) bool {
@@ -161,7 +161,7 @@ func transferByte(trap uintptr, fd int) bool {
 }
 
 // do gives a waiting guest a job such as wire.DoFork, and returns the result.
-func (c *child) do(next uint64) int64 {
+func (c *childProcess) do(next uint64) int64 {
 	if c.header.Next = next; !c.Turn() {
 		return -int64(unix.ESRCH)
 	}
@@ -170,7 +170,7 @@ func (c *child) do(next uint64) int64 {
 }
 
 // RealSyscall implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
-func (c *child) RealSyscall(trap uint64, a args) int64 {
+func (c *childProcess) RealSyscall(trap uint64, a args) int64 {
 	if c.RealPID() == 0 {
 		return native.Status(unix.ESRCH)
 	}
@@ -182,7 +182,7 @@ func (c *child) RealSyscall(trap uint64, a args) int64 {
 }
 
 // Reap kills the process unless it has exited, and returns its status.
-func (c *child) Reap() (status unix.WaitStatus) {
+func (c *childProcess) Reap() (status unix.WaitStatus) {
 	if pid := c.RealPID(); pid != 0 {
 		c.SetRealPID(0)
 		_ = unix.Kill(pid, unix.SIGKILL)
@@ -193,7 +193,7 @@ func (c *child) Reap() (status unix.WaitStatus) {
 	return status
 }
 
-func (c *child) Close() {
+func (c *childProcess) Close() {
 	c.Reap()
 	closeFiles(&c.in[0], &c.in[1], &c.out[0], &c.out[1], &c.shared.FD)
 	if c.header != nil {
@@ -211,7 +211,7 @@ func closeFiles(all ...*int) {
 }
 
 // Stack asks the guest for its stack, and returns the answer to the previous question.
-func (c *child) Stack() (stack string) {
+func (c *childProcess) Stack() (stack string) {
 	c.IfAlive(func(pid int) {
 		if c.confined.Load() { // before that, the signal would kill it
 			stack = unix.ByteSliceToString(c.header.Stack[:])

@@ -9,7 +9,7 @@ import (
 )
 
 // cloneFlags hides a process from a debugger of the host, which would load the symbols of each one.
-func (c *child) cloneFlags() uintptr {
+func (c *childProcess) cloneFlags() uintptr {
 	if c.debugger == nil {
 		return unix.CLONE_UNTRACED
 	}
@@ -17,7 +17,7 @@ func (c *child) cloneFlags() uintptr {
 }
 
 // debugFilter goes before guestFilter. It keeps a guest from exiting by itself; see Debugger.
-func (c *child) debugFilter() seccomp.Filter {
+func (c *childProcess) debugFilter() seccomp.Filter {
 	if c.debugger == nil {
 		return nil
 	}

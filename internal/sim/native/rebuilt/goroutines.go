@@ -16,7 +16,7 @@ import (
 // Goroutines returns a paused guest's part of a sim.Census, without any effect on the run. A guest that
 // stands still in C cannot answer.
 func (p *instance) Goroutines() (all []sim.Goroutine) {
-	if p.sleeps {
+	if p.wholeProcessSleeps {
 		return nil
 	}
 	if p.moveIn(); p.Ended() {

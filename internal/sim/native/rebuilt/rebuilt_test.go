@@ -301,7 +301,7 @@ func TestEndlessLoop(t *testing.T) {
 		go l.Run(time.Hour)
 		for range time.Tick(10 * time.Millisecond) {
 			if _, loop := l.Progress(); strings.Contains(loop.Why, "calls:\nmain.loop at ") {
-				fmt.Println(p.latest.body.(*child).RealPID())
+				fmt.Println(p.latest.guestRuntime.(*childProcess).RealPID())
 			}
 		}
 	}

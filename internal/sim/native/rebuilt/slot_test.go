@@ -27,7 +27,7 @@ func onlyInSlots(t *testing.T) {
 }
 
 func (s *spy) isInSlot() bool {
-	_, is := s.latest.body.(slotted)
+	_, is := s.latest.guestRuntime.(slotRuntime)
 	return is
 }
 
@@ -39,7 +39,7 @@ func TestSlotAndProcessHaveTheSameRun(t *testing.T) {
 		for _, p.InSlot = range []bool{false, true} {
 			l := start(t, p, nil, name)
 			if outputs = append(outputs, l.output(t)); p.isInSlot() != p.InSlot || l.process.Exit != nil {
-				t.Fatalf("with InSlot = %t, got %T and %v after:\n%s", p.InSlot, p.latest.body, l.process.Exit, &l.out)
+				t.Fatalf("with InSlot = %t, got %T and %v after:\n%s", p.InSlot, p.latest.guestRuntime, l.process.Exit, &l.out)
 			}
 			l.Close()
 		}
@@ -131,7 +131,7 @@ func TestSystemCallsSpareTheMemoryOfTheHost(t *testing.T) {
 	page[0] = 1
 	p := &spy{Program: build(t, "tools")}
 	if start(t, p, nil, "stray", fmt.Sprintf("%p", page)).want(t, "bad address\ncannot allocate memory\nerrno 0"); page[0] != 1 || !p.isInSlot() {
-		t.Errorf("the page has %d after a run in %T", page[0], p.latest.body)
+		t.Errorf("the page has %d after a run in %T", page[0], p.latest.guestRuntime)
 	}
 }
 
@@ -207,7 +207,7 @@ func TestLoopInSlot(t *testing.T) {
 	}
 	p.latest.CheckMemory(machine.MemoryLimits{Memory: 1})
 	if <-done; !p.isInSlot() || l.process.Running() {
-		t.Errorf("got %T, which still runs", p.latest.body)
+		t.Errorf("got %T, which still runs", p.latest.guestRuntime)
 	}
 }
 

@@ -20,7 +20,7 @@ var vdsoCalls = map[string]uint16{
 }
 
 // disableVDSO replaces those functions with system calls, in the way that a debugger sets a breakpoint.
-func (c *child) disableVDSO() error {
+func (c *childProcess) disableVDSO() error {
 	base, err := vdsoOf(c.RealPID())
 	if base == 0 {
 		return err

@@ -16,18 +16,18 @@ import (
 type kernelState struct {
 	// used has the variables, and the memory that the runtime has asked for. All else below mappingsIn is
 	// zero or constant. Otherwise a reset would miss it, and the runtime would take old data for new memory.
-	used spans
+	used addrRanges
 	next uint64 // the first address after runtimeIn that was never handed out
 	// mappings equals the real mappings from mappingsIn to filesIn. Otherwise a snapshot would miss one.
-	mappings spans
+	mappings addrRanges
 
-	actions     [32]action
-	signalStack span
+	actions     [32]signalAction
+	signalStack addrRange
 	begun       bool // whether the guest has called wire.SysBegin, where a process gets its filter
 }
 
-// trapped handles an instruction SYSCALL. It returns false if the call is for the simulation.
-func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
+// emulateSyscall handles an instruction SYSCALL. It returns false if the call is for the simulation.
+func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool) {
 	s := g.slot
 	switch trap {
 	case unix.SYS_MMAP:
@@ -35,12 +35,12 @@ func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
 		if flags&(unix.MAP_ANONYMOUS|unix.MAP_SHARED) != unix.MAP_ANONYMOUS {
 			return 0, false
 		}
-		if protection&unix.PROT_EXEC != 0 || s.part(mappingsIn, filesIn).has(at, 0) { // not the runtime
+		if protection&unix.PROT_EXEC != 0 || s.rangeOf(mappingsOffset, filesOffset).contains(at, 0) { // not the runtime
 			return g.Kernel(trap, a), true
 		}
 		return g.mapForRuntime(at, size, protection), true
 	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
-		if s.part(filesIn, slotSize).has(a[0], 0) {
+		if s.rangeOf(filesOffset, slotSize).contains(a[0], 0) {
 			return 0, false
 		}
 		return g.Kernel(trap, a), true
@@ -51,8 +51,8 @@ func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
 		return g.sigaction(a), true
 	case unix.SYS_SIGALTSTACK:
 		var stack struct{ at, _, size uint64 }
-		if g.ReadMemory(a[0], native.BytesOf(&stack)) == 0 && s.part(runtimeIn, mappingsIn).has(stack.at, stack.size) {
-			s.signalStack = span{at: stack.at, end: stack.at + stack.size}
+		if g.ReadMemory(a[0], native.BytesOf(&stack)) == 0 && s.rangeOf(runtimeOffset, mappingsOffset).contains(stack.at, stack.size) {
+			s.signalStack = addrRange{at: stack.at, end: stack.at + stack.size}
 		}
 		return 0, true
 	case unix.SYS_EXIT_GROUP:
@@ -70,7 +70,7 @@ func (g *Guest) trapped(trap uint64, a args) (result int64, handled bool) {
 // callAtStart answers the other calls with which the runtime starts.
 func (s *slot) callAtStart(trap uint64, a args) int64 {
 	switch {
-	case trap == unix.SYS_ARCH_PRCTL && s.part(0, slotSize).has(a[1], 0):
+	case trap == unix.SYS_ARCH_PRCTL && s.rangeOf(0, slotSize).contains(a[1], 0):
 		s.control().fs = a[1]
 		return 0
 	case trap == unix.SYS_GETTID, trap == unix.SYS_FCNTL, trap == unix.SYS_CLOSE:
@@ -82,14 +82,14 @@ func (s *slot) callAtStart(trap uint64, a args) int64 {
 // mapForRuntime is mmap for memory that is writable and zero already.
 func (g *Guest) mapForRuntime(at, size, protection uint64) int64 {
 	s := g.slot
-	if at == 0 && s.part(runtimeIn, heapIn).has(s.next, size) {
+	if at == 0 && s.rangeOf(runtimeOffset, heapOffset).contains(s.next, size) {
 		at, s.next = s.next, s.next+size
 	}
-	if !s.part(runtimeIn, mappingsIn).has(at, size) {
-		return g.giveUp()
+	if !s.rangeOf(runtimeOffset, mappingsOffset).contains(at, size) {
+		return g.requireProcess()
 	}
 	if protection != unix.PROT_NONE {
-		s.used = s.used.with(span{at: at, end: at + size})
+		s.used = s.used.with(addrRange{at: at, end: at + size})
 	}
 	return int64(at)
 }
@@ -113,7 +113,7 @@ func (g *Guest) sigaction(a args) int64 {
 func (g *Guest) Kernel(trap uint64, a args) int64 {
 	s, at, size := g.slot, a[0], native.WholePages(a[1])
 	switch {
-	case g.ended || s.mapper != g: // MoveIn will ask for all files again
+	case g.ended || s.filesOwner != g: // MoveIn will ask for all files again
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)
@@ -121,14 +121,14 @@ func (g *Guest) Kernel(trap uint64, a args) int64 {
 		return g.mapAnonymous(a)
 	case at%pageSize != 0:
 		return native.Status(unix.EINVAL)
-	case s.part(filesIn, slotSize).has(at, size):
+	case s.rangeOf(filesOffset, slotSize).contains(at, size):
 		return g.changeFiles(trap, a)
-	case s.part(mappingsIn, filesIn).has(at, size):
+	case s.rangeOf(mappingsOffset, filesOffset).contains(at, size):
 		return g.changeMapping(trap, a)
-	case s.part(runtimeIn, mappingsIn).has(at, size):
+	case s.rangeOf(runtimeOffset, mappingsOffset).contains(at, size):
 		return g.changeRuntimeMemory(trap, a)
-	case s.part(0, slotSize).has(at, 0), trap == unix.SYS_MMAP: // such as the program's code, or a file that does not fit
-		return g.giveUp()
+	case s.rangeOf(0, slotSize).contains(at, 0), trap == unix.SYS_MMAP: // such as the program's code, or a file that does not fit
+		return g.requireProcess()
 	case trap == unix.SYS_MUNMAP:
 		return 0
 	case trap == unix.SYS_MREMAP:
@@ -152,7 +152,7 @@ func (g *Guest) changeFiles(trap uint64, a args) int64 {
 func (g *Guest) changeRuntimeMemory(trap uint64, a args) int64 {
 	switch advice := a[2]; {
 	case trap == unix.SYS_MPROTECT, trap == unix.SYS_MREMAP:
-		return g.giveUp()
+		return g.requireProcess()
 	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && (advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE):
 		return realCall(unix.SYS_MADVISE, args{a[0], a[1], unix.MADV_DONTNEED})
 	case trap == unix.SYS_MADVISE && (advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE):
@@ -165,26 +165,26 @@ func (g *Guest) changeRuntimeMemory(trap uint64, a args) int64 {
 func (g *Guest) mapAnonymous(a args) int64 {
 	s := g.slot
 	at, size, protection, flags := a[0], native.WholePages(a[1]), a[2], a[3]
-	area := s.part(mappingsIn, filesIn)
+	area := s.rangeOf(mappingsOffset, filesOffset)
 	if flags&(unix.MAP_FIXED|unix.MAP_FIXED_NOREPLACE) == 0 {
-		at, flags = s.mappings.gap(area, size), flags|unix.MAP_FIXED_NOREPLACE
+		at, flags = s.mappings.findGap(area, size), flags|unix.MAP_FIXED_NOREPLACE
 	}
-	if !area.has(at, size) || flags&(unix.MAP_GROWSDOWN|unix.MAP_32BIT|unix.MAP_HUGETLB) != 0 {
-		return g.giveUp()
+	if !area.contains(at, size) || flags&(unix.MAP_GROWSDOWN|unix.MAP_32BIT|unix.MAP_HUGETLB) != 0 {
+		return g.requireProcess()
 	}
 	r := realCall(unix.SYS_MMAP, args{at, a[1], protection, flags, a[4], a[5]})
 	if r >= 0 {
-		s.mappings = s.mappings.with(span{at, at + size, protection})
+		s.mappings = s.mappings.with(addrRange{at, at + size, protection})
 	}
 	return r
 }
 
 // changeMapping makes a call for a mapping from mapAnonymous.
 func (g *Guest) changeMapping(trap uint64, a args) int64 {
-	s, r := g.slot, span{a[0], a[0] + native.WholePages(a[1]), a[2]}
+	s, r := g.slot, addrRange{a[0], a[0] + native.WholePages(a[1]), a[2]}
 	switch {
 	case trap == unix.SYS_MREMAP:
-		return g.giveUp()
+		return g.requireProcess()
 	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
 		return native.Status(unix.ENOMEM) // Linux would change a part
 	}

@@ -48,21 +48,21 @@ type Request struct {
 	Owner     Owner
 }
 
-// Take returns a guest whose first turn starts the program, or nil if it cannot run in a slot.
-func Take(r Request) *Guest {
+// NewGuest returns a guest whose first turn starts the program, or nil if it cannot run in a slot.
+func NewGuest(r Request) *Guest {
 	if !Prepare() {
 		return nil
 	}
-	s := claim(r.Seat, r.Lineage)
+	s := acquireSlot(r.Seat, r.Lineage)
 	if s == nil {
 		return nil
 	}
 	// A fork of the world may have a guest in this slot, even one with another program.
-	if !s.holds(r.File) && (s.users > 1 || s.load(r.File) != nil) {
+	if !s.hasProgram(r.File) && (s.users > 1 || s.load(r.File) != nil) {
 		s.release()
 		return nil
 	}
-	g := &Guest{slot: s, owner: r.Owner, saved: s.fresh}
+	g := &Guest{slot: s, owner: r.Owner, saved: s.initialSnapshot}
 	if _, err := g.MoveIn(); err != nil || s.pushArguments(r.Args, r.Env) != nil {
 		g.Close()
 		return nil
@@ -75,7 +75,7 @@ func (g *Guest) Copy(owner Owner) *Guest {
 	s := g.slot
 	c := &Guest{slot: s, owner: owner, saved: g.saved}
 	if c.saved == nil {
-		s.present = append(s.present, c)
+		s.residents = append(s.residents, c)
 	}
 	pool.Lock()
 	defer pool.Unlock()
@@ -86,8 +86,8 @@ func (g *Guest) Copy(owner Owner) *Guest {
 // Close gives the slot back.
 func (g *Guest) Close() {
 	s := g.slot
-	s.present = slices.DeleteFunc(s.present, func(other *Guest) bool { return other == g })
-	if s.mapper == g {
+	s.residents = slices.DeleteFunc(s.residents, func(other *Guest) bool { return other == g })
+	if s.filesOwner == g {
 		s.unmapFiles()
 	}
 	g.ended, g.saved = true, nil
@@ -106,13 +106,13 @@ func (g *Guest) Turn() bool {
 			s.begun = s.begun || s.header().Trap == wire.SysBegin
 			return true
 		}
-		g.handle(s.caught())
+		g.handleSignal(s.caughtFrame())
 	}
 	return false
 }
 
-// handle decides how a guest goes on after a signal.
-func (g *Guest) handle(f *frame) {
+// handleSignal decides how a guest goes on after a signal.
+func (g *Guest) handleSignal(f *signalFrame) {
 	s := g.slot
 	if !f.isFault() {
 		g.sampleStack(f)
@@ -121,7 +121,7 @@ func (g *Guest) handle(f *frame) {
 	if f.info.signal == int32(unix.SIGSYS) {
 		result, handled := native.Status(unix.ENOSYS), true // as seccomp.Only64Bit answers
 		if f.info.arch == unix.AUDIT_ARCH_X86_64 {
-			result, handled = g.trapped(f.ax, args{f.di, f.si, f.dx, f.r10, f.r8, f.r9})
+			result, handled = g.emulateSyscall(f.ax, args{f.di, f.si, f.dx, f.r10, f.r8, f.r9})
 		}
 		if handled {
 			f.ax = uint64(result)
@@ -139,8 +139,8 @@ func (g *Guest) end(status unix.WaitStatus) {
 	}
 }
 
-// giveUp ends a guest that needs a process after all. Its result is for the system call that it waits in.
-func (g *Guest) giveUp() int64 {
+// requireProcess ends a guest that needs a process after all. Its result is for the system call that it waits in.
+func (g *Guest) requireProcess() int64 {
 	g.Reap()
 	g.owner.GiveUp()
 	return native.Status(unix.ESRCH)
@@ -163,9 +163,9 @@ func (g *Guest) Stack() string {
 
 // sampleStack is called when a signal of the host has interrupted the guest. Go's scheduler sends one
 // to each goroutine that has run for 10 ms.
-func (g *Guest) sampleStack(f *frame) {
+func (g *Guest) sampleStack(f *signalFrame) {
 	s := g.slot
-	if !s.begun || s.signalStack.has(f.sp, 0) {
+	if !s.begun || s.signalStack.contains(f.sp, 0) {
 		return
 	}
 	if text := &s.header().Stack; text[0] != 0 {
@@ -229,6 +229,6 @@ func (g *Guest) access(at uint64, size int, use func([]byte)) (errno unix.Errno)
 // owns reports whether a range can be memory of the guest. A write outside of kernelState.used would survive a reset.
 func (g *Guest) owns(at, size uint64) bool {
 	s := g.slot
-	return slices.ContainsFunc(s.used, func(r span) bool { return r.has(at, size) }) ||
-		s.constants.has(at, size) || s.part(mappingsIn, slotSize).has(at, size)
+	return slices.ContainsFunc(s.used, func(r addrRange) bool { return r.contains(at, size) }) ||
+		s.constants.contains(at, size) || s.rangeOf(mappingsOffset, slotSize).contains(at, size)
 }

@@ -16,7 +16,7 @@ import (
 
 // Prepare changes this process so that it can have slots, and reports whether it can. Call it before any
 // thread installs a seccomp filter of its own, because Linux then refuses a filter for all threads.
-var Prepare = sync.OnceValue(func() bool { return canSetFS() && openPageMap() && installGuard() })
+var Prepare = sync.OnceValue(func() bool { return canSetFS() && openPageMap() && installSeccompFilter() })
 
 // canSetFS reports whether the processor and the kernel allow the instruction WRFSBASE.
 func canSetFS() bool {
@@ -35,12 +35,12 @@ func openPageMap() bool {
 		return false
 	}
 	at, found := uint64(uintptr(unsafe.Pointer(&pageMapFile)))&^(pageSize-1), false
-	err = new(slot).eachPage(spans{{at: at, end: at + pageSize}}, func(uint64) { found = true })
+	err = new(slot).eachPage(addrRanges{{at: at, end: at + pageSize}}, func(uint64) { found = true })
 	return err == nil && found
 }
 
-// installGuard turns the instruction SYSCALL in any slot into SIGSYS, on all threads.
-func installGuard() bool {
+// installSeccompFilter turns the instruction SYSCALL in any slot into SIGSYS, on all threads.
+func installSeccompFilter() bool {
 	const stepBits = 40
 	var steps []uint32
 	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << stepBits {
@@ -61,8 +61,8 @@ func installGuard() bool {
 	return errno == 0 && refusing == 0 // the ID of a thread
 }
 
-// action is struct sigaction, as the kernel has it.
-type action struct{ handler, flags, restorer, mask uint64 }
+// signalAction is struct sigaction, as the kernel has it.
+type signalAction struct{ handler, flags, restorer, mask uint64 }
 
 // hostHandlers has the handlers that onSignal has replaced, by signal. An entry is set before onSignal
 // can need it.
@@ -74,7 +74,7 @@ var hostHandlers [65]uint64
 func wrapHandlers() {
 	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {
-		var a action
+		var a signalAction
 		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, 0, uintptr(unsafe.Pointer(&a)), 8, 0, 0)
 		if known := hostHandlers[signal]; a.handler > ignore && (known == 0 || known == a.handler) {
 			hostHandlers[signal], a.handler, a.flags = a.handler, code.onSignal, a.flags|withInfo

@@ -18,10 +18,10 @@ import (
 
 // This file does the work of execve.
 
-var errUnfit = errors.New("the program does not fit into a slot")
+var errDoesNotFit = errors.New("the program does not fit into a slot")
 
-// holds reports whether the program in a file is loaded.
-func (s *slot) holds(path string) bool {
+// hasProgram reports whether the program in a file is loaded.
+func (s *slot) hasProgram(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && s.program != nil && os.SameFile(info, s.program) && info.ModTime().Equal(s.program.ModTime())
 }
@@ -39,7 +39,7 @@ func (s *slot) load(path string) error {
 	}
 	needsC := slices.ContainsFunc(f.Progs, func(p *elf.Prog) bool { return p.Type == elf.PT_INTERP })
 	if needsC || f.Section(goabi.Relocations) == nil {
-		return errUnfit
+		return errDoesNotFit
 	}
 	info, err := file.Stat()
 	if err != nil {
@@ -51,7 +51,7 @@ func (s *slot) load(path string) error {
 	}
 	s.program, s.entry = info, s.base+f.Entry
 	if err = s.mapProgram(file, f); err == nil {
-		s.fresh, err = s.save()
+		s.initialSnapshot, err = s.save()
 	}
 	if err != nil {
 		s.unload()
@@ -61,39 +61,39 @@ func (s *slot) load(path string) error {
 
 // reserve maps all memory that the runtime can get, so that its calls of mmap need no real ones.
 func (s *slot) reserve() error {
-	at := realCall(unix.SYS_MMAP, args{s.base, mappingsIn, readWrite, anonymous})
+	at := realCall(unix.SYS_MMAP, args{s.base, mappingsOffset, readWrite, anonymous})
 	if at < 0 {
 		return native.ErrorOf(at)
 	}
 	if uint64(at) != s.base { // the host uses these addresses
-		unmap(span{at: uint64(at), end: uint64(at) + mappingsIn})
-		return errUnfit
+		unmap(addrRange{at: uint64(at), end: uint64(at) + mappingsOffset})
+		return errDoesNotFit
 	}
-	realCall(unix.SYS_MADVISE, args{s.base, mappingsIn, unix.MADV_NOHUGEPAGE}) // the runtime asks for those it wants
-	s.kernelState = kernelState{next: s.base + runtimeIn, used: spans{s.part(0, argsIn)}}
+	realCall(unix.SYS_MADVISE, args{s.base, mappingsOffset, unix.MADV_NOHUGEPAGE}) // the runtime asks for those it wants
+	s.kernelState = kernelState{next: s.base + runtimeOffset, used: addrRanges{s.rangeOf(0, argsOffset)}}
 	return nil
 }
 
 func (s *slot) unload() {
 	if s.program != nil {
-		unmap(s.part(0, slotSize))
+		unmap(s.rangeOf(0, slotSize))
 	}
-	s.program, s.fresh, s.kernelState = nil, nil, kernelState{}
+	s.program, s.initialSnapshot, s.kernelState = nil, nil, kernelState{}
 }
 
 // mapProgram maps code and constants from the file, so that all slots share their pages. The variables are
 // copied, because a reset takes a page that was never touched for zeros.
 func (s *slot) mapProgram(file *os.File, f *elf.File) error {
-	var constant spans
+	var constant addrRanges
 	for _, p := range f.Progs {
 		if p.Type != elf.PT_LOAD {
 			continue
 		}
-		if !s.part(programIn, runtimeIn).has(s.base+p.Vaddr, p.Memsz) {
-			return errUnfit
+		if !s.rangeOf(programOffset, runtimeOffset).contains(s.base+p.Vaddr, p.Memsz) {
+			return errDoesNotFit
 		}
 		skipped := p.Vaddr % pageSize
-		r := s.part(p.Vaddr-skipped, native.WholePages(p.Vaddr+p.Memsz))
+		r := s.rangeOf(p.Vaddr-skipped, native.WholePages(p.Vaddr+p.Memsz))
 		if hasVariables := p.Memsz > p.Filesz; hasVariables {
 			s.used = s.used.with(r)
 			if _, err := file.ReadAt(memoryAt(s.base+p.Vaddr, p.Filesz), int64(p.Off)); err != nil {
@@ -114,7 +114,7 @@ func (s *slot) mapProgram(file *os.File, f *elf.File) error {
 		return err
 	}
 	for _, r := range constant {
-		s.constants = span{at: constant[0].at, end: r.end}
+		s.constants = addrRange{at: constant[0].at, end: r.end}
 		if err := native.ErrorOf(realCall(unix.SYS_MPROTECT, args{r.at, r.size(), r.protection})); err != nil {
 			return err
 		}
@@ -126,8 +126,8 @@ func (s *slot) mapProgram(file *os.File, f *elf.File) error {
 func (s *slot) relocate(table *elf.Section) error {
 	const entrySize = uint64(unsafe.Sizeof(elf.Rela64{}))
 	for _, r := range unsafe.Slice(valueAt[elf.Rela64](s.base+table.Addr), table.Size/entrySize) {
-		if r.Info != uint64(elf.R_X86_64_RELATIVE) || r.Off >= runtimeIn {
-			return errUnfit
+		if r.Info != uint64(elf.R_X86_64_RELATIVE) || r.Off >= runtimeOffset {
+			return errDoesNotFit
 		}
 		*valueAt[uint64](s.base + r.Off) = s.base + uint64(r.Addend)
 	}
@@ -141,29 +141,29 @@ func (s *slot) relocate(table *elf.Section) error {
 func (s *slot) pushArguments(arguments, env []string) error {
 	const pageSizeTag, randomTag, auxiliaryWords = 6, 25, 8
 	words := []uint64{s.entry, uint64(len(arguments))} // enter returns to the first one
-	textAt := s.base + argsIn + 8*uint64(len(words)+len(arguments)+1+len(env)+1+auxiliaryWords)
+	textAt := s.base + argsOffset + 8*uint64(len(words)+len(arguments)+1+len(env)+1+auxiliaryWords)
 	text := []byte("no random number") // the runtime reads 16 bytes, and then ignores them
 	for _, list := range [][]string{arguments, env} {
 		for _, entry := range list {
 			if slices.Contains([]byte(entry), 0) {
-				return errUnfit
+				return errDoesNotFit
 			}
 			words = append(words, textAt+uint64(len(text)))
 			text = append(append(text, entry...), 0)
 		}
 		words = append(words, 0)
 	}
-	words = append(words, pageSizeTag, pageSize, randomTag, textAt, wire.SlotTag, s.base+headerIn, 0, 0)
+	words = append(words, pageSizeTag, pageSize, randomTag, textAt, wire.SlotTag, s.base+headerOffset, 0, 0)
 	all := append(native.BytesOfAll(words), text...)
-	if len(all) > argsMost {
-		return errUnfit
+	if len(all) > maxArgsSize {
+		return errDoesNotFit
 	}
-	s.used = s.used.with(s.part(argsIn, argsIn+native.WholePages(uint64(len(all)))))
-	copy(memoryAt(s.base+argsIn, argsMost), all)
+	s.used = s.used.with(s.rangeOf(argsOffset, argsOffset+native.WholePages(uint64(len(all)))))
+	copy(memoryAt(s.base+argsOffset, maxArgsSize), all)
 	c := s.control()
-	c.sp, c.fs, s.header().Leave = s.base+argsIn, s.base+stackIn, code.leave
+	c.sp, c.fs, s.header().Leave = s.base+argsOffset, s.base+stackOffset, code.leave
 	return nil
 }
 
-// argsMost is what Linux accepts in any case.
-const argsMost = 128 << 10
+// maxArgsSize is what Linux accepts in any case.
+const maxArgsSize = 128 << 10

@@ -13,8 +13,8 @@ import (
 // faults has a bit for each signal that an instruction can raise.
 const faults = wire.SlotSignals &^ (1 << wire.StackSignal)
 
-// frame is struct rt_sigframe, which Linux pushes for a signal handler. The vector registers follow it.
-type frame struct {
+// signalFrame is struct rt_sigframe, which Linux pushes for a signal handler. The vector registers follow it.
+type signalFrame struct {
 	returnTo uint64
 	context
 	info signalInfo
@@ -47,14 +47,14 @@ type signalInfo struct {
 }
 
 // isFault reports whether an instruction of the guest has raised the signal, as onSignal has decided.
-func (f *frame) isFault() bool { return f.info.code > 0 && uint64(faults)>>f.info.signal&1 != 0 }
+func (f *signalFrame) isFault() bool { return f.info.code > 0 && uint64(faults)>>f.info.signal&1 != 0 }
 
-// caught returns the frame of the signal that has stopped the guest. Unless deliver is called, the guest
+// caughtFrame returns the frame of the signal that has stopped the guest. Unless deliver is called, the guest
 // goes on with the registers of that frame.
-func (s *slot) caught() *frame {
+func (s *slot) caughtFrame() *signalFrame {
 	c := s.control()
 	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%64
-	f := valueAt[frame](c.sp)
+	f := valueAt[signalFrame](c.sp)
 	f.returnTo = code.resume
 	f.vectors += c.sp - c.frameFrom
 	return f
@@ -62,21 +62,21 @@ func (s *slot) caught() *frame {
 
 // deliver lets the guest go on in its signal handler, as Linux would. It returns false if Linux would
 // kill the guest instead.
-func (s *slot) deliver(f *frame, signal int32) bool {
+func (s *slot) deliver(f *signalFrame, signal int32) bool {
 	const redZone = 128
 	c, top := s.control(), s.signalStack.end
-	if s.signalStack.has(f.sp, 0) {
+	if s.signalStack.contains(f.sp, 0) {
 		if signal != int32(unix.SIGSYS) { // Go's handler blocks all others
 			return false
 		}
 		top = f.sp - redZone
 	}
 	at := (top-c.frameSize-64)&^63 + c.frameFrom%64
-	if !s.signalStack.has(at-8, c.frameSize) || s.actions[signal].handler == 0 {
+	if !s.signalStack.contains(at-8, c.frameSize) || s.actions[signal].handler == 0 {
 		return false
 	}
 	copy(memoryAt(at, c.frameSize), memoryAt(c.sp, c.frameSize))
-	valueAt[frame](at).vectors += at - c.sp
+	valueAt[signalFrame](at).vectors += at - c.sp
 	c.sp, c.args = at-8, [3]uint64{uint64(signal), at + uint64(unsafe.Offsetof(f.info)), at + uint64(unsafe.Offsetof(f.context))}
 	*valueAt[uint64](c.sp) = s.actions[signal].handler
 	return true

@@ -24,19 +24,19 @@ const (
 
 // These are the offsets of the parts of a slot. Its control block comes first.
 const (
-	headerIn   = 64 << 10
-	stackIn    = 1 << 20 // of the thread; the arguments follow
-	argsIn     = stackIn + 256<<10
-	programIn  = 4 << 20 // the program adds the base of the slot to its own addresses
-	runtimeIn  = 2 << 30 // what the runtime maps outside of its heap
-	heapIn     = 8 << 30
-	mappingsIn = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
-	filesIn    = 64 << 30
+	headerOffset   = 64 << 10
+	stackOffset    = 1 << 20 // of the thread; the arguments follow
+	argsOffset     = stackOffset + 256<<10
+	programOffset  = 4 << 20 // the program adds the base of the slot to its own addresses
+	runtimeOffset  = 2 << 30 // what the runtime maps outside of its heap
+	heapOffset     = 8 << 30
+	mappingsOffset = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
+	filesOffset    = 64 << 30
 
 	// FilesSize is the number of addresses for mapped files. Only a process can map more.
-	FilesSize = slotSize - filesIn
-	// MemoryMost is the highest limit of memory for which the heap has room.
-	MemoryMost = (mappingsIn - heapIn) / 2
+	FilesSize = slotSize - filesOffset
+	// MaxMemory is the highest limit of memory for which the heap has room.
+	MaxMemory = (mappingsOffset - heapOffset) / 2
 )
 
 const pageSize = machine.PageSize
@@ -45,7 +45,7 @@ type args = native.Args
 
 // Addresses returns where the guest of a seat has its heap and its mapped files, in a slot or in a process.
 func Addresses(seat int) (heapAt, filesAt uint64) {
-	return baseOf(seat) + heapIn, baseOf(seat) + filesIn
+	return baseOf(seat) + heapOffset, baseOf(seat) + filesOffset
 }
 
 func baseOf(seat int) uint64 { return firstAt + uint64(seat%slotCount)*slotSize }
@@ -57,18 +57,18 @@ type slot struct {
 	lineage any
 	users   int // the guests that are not closed
 
-	base      uint64
-	program   os.FileInfo // nil unless one is loaded; a path would not show that the file was built again
-	entry     uint64
-	constants span      // with the code
-	fresh     *snapshot // of the loaded program, before its first instruction
+	base            uint64
+	program         os.FileInfo // nil unless one is loaded; a path would not show that the file was built again
+	entry           uint64
+	constants       addrRange // with the code
+	initialSnapshot *snapshot // of the loaded program, before its first instruction
 
 	kernelState
-	// present has the guests whose memory is in the slot: one, and its copies until any of them runs. All
+	// residents has the guests whose memory is in the slot: one, and its copies until any of them runs. All
 	// others have Guest.saved. Otherwise a checkpoint would change with its original.
-	present []*Guest
-	// mapper is the guest whose files are mapped, or nil. Otherwise a copy would write to its original's disk.
-	mapper *Guest
+	residents []*Guest
+	// filesOwner is the guest whose files are mapped, or nil. Otherwise a copy would write to its original's disk.
+	filesOwner *Guest
 
 	pageMap []uint64 // a buffer of eachPage
 }
@@ -78,8 +78,8 @@ var pool struct {
 	slots [slotCount]slot
 }
 
-// claim returns the slot of a seat, or nil if there is none or another lineage has it.
-func claim(seat int, lineage any) *slot {
+// acquireSlot returns the slot of a seat, or nil if there is none or another lineage has it.
+func acquireSlot(seat int, lineage any) *slot {
 	pool.Lock()
 	defer pool.Unlock()
 	if seat >= slotCount || pool.slots[seat].users > 0 && pool.slots[seat].lineage != lineage {
@@ -107,9 +107,11 @@ func (s *slot) release() {
 	}
 }
 
-func (s *slot) part(from, to uint64) span { return span{at: s.base + from, end: s.base + to} }
-func (s *slot) header() *wire.Header      { return valueAt[wire.Header](s.base + headerIn) }
-func (s *slot) control() *control         { return valueAt[control](s.base) }
+func (s *slot) rangeOf(from, to uint64) addrRange {
+	return addrRange{at: s.base + from, end: s.base + to}
+}
+func (s *slot) header() *wire.Header { return valueAt[wire.Header](s.base + headerOffset) }
+func (s *slot) control() *control    { return valueAt[control](s.base) }
 
 func valueAt[T any](at uint64) *T     { return (*T)(unsafe.Add(nil, at)) }
 func memoryAt(at, size uint64) []byte { return unsafe.Slice(valueAt[byte](at), size) }
@@ -128,4 +130,4 @@ const (
 	anonymous = unix.MAP_PRIVATE | unix.MAP_ANONYMOUS | unix.MAP_NORESERVE
 )
 
-func unmap(r span) { realCall(unix.SYS_MUNMAP, args{r.at, r.size()}) }
+func unmap(r addrRange) { realCall(unix.SYS_MUNMAP, args{r.at, r.size()}) }

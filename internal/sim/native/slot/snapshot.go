@@ -19,7 +19,7 @@ type snapshot struct {
 }
 
 // eachPage calls f for the pages that are in memory or in swap. All others are zero.
-func (s *slot) eachPage(all spans, f func(at uint64)) error {
+func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
 	const exists, batch = 3 << 62, 8192
 	s.pageMap = slices.Grow(s.pageMap[:0], batch)
 	for _, r := range all {
@@ -76,7 +76,7 @@ func (s *slot) restore(saved *snapshot) error {
 		return err
 	}
 	if len(s.mappings) > 0 {
-		unmap(s.part(mappingsIn, filesIn))
+		unmap(s.rangeOf(mappingsOffset, filesOffset))
 	}
 	s.kernelState = saved.kernelState
 	for _, r := range s.mappings {
@@ -93,7 +93,7 @@ func (s *slot) restore(saved *snapshot) error {
 // saveOthers makes a snapshot for all guests in the slot but one, because the memory is about to change.
 func (s *slot) saveOthers(except *Guest) error {
 	var saved *snapshot
-	for _, g := range s.present {
+	for _, g := range s.residents {
 		if g == except {
 			continue
 		}
@@ -105,7 +105,7 @@ func (s *slot) saveOthers(except *Guest) error {
 		}
 		g.saved = saved
 	}
-	s.present = append(s.present[:0], except)
+	s.residents = append(s.residents[:0], except)
 	return nil
 }
 
@@ -122,16 +122,16 @@ func (g *Guest) MoveIn() (lostFiles bool, err error) {
 		}
 		g.saved = nil
 	}
-	if s.mapper != g {
+	if s.filesOwner != g {
 		s.unmapFiles()
-		s.mapper, lostFiles = g, true
+		s.filesOwner, lostFiles = g, true
 	}
 	return lostFiles, nil
 }
 
 func (s *slot) unmapFiles() {
-	if g := s.mapper; g != nil && g.hasFiles {
-		unmap(s.part(filesIn, slotSize))
+	if g := s.filesOwner; g != nil && g.hasFiles {
+		unmap(s.rangeOf(filesOffset, slotSize))
 	}
-	s.mapper = nil
+	s.filesOwner = nil
 }

@@ -40,7 +40,7 @@ var hostCalls = native.Table{
 func (p *instance) sysBegin(a args) int64 {
 	trusted, hasC, handlesFaults := a[0], a[1] != 0, a[2] != 0
 	p.HandlesFaults = handlesFaults
-	c, isProcess := p.body.(*child)
+	c, isProcess := p.guestRuntime.(*childProcess)
 	if !isProcess {
 		return 0
 	}
@@ -157,7 +157,7 @@ func (p *instance) noteRace(at, size uint64) {
 	const most = 1 << 20
 	var b []byte
 	_ = native.Try(func() { b = p.ReadBytes(at, size) }) // the write itself will find a wrong address
-	if (p.report != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.report) < most {
-		p.report = append(p.report, b...)
+	if (p.raceReport != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.raceReport) < most {
+		p.raceReport = append(p.raceReport, b...)
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// body is where a guest really runs: in a child process, or in a slot. slot.Guest explains the methods.
-type body interface {
+// guestRuntime is where a guest really runs: in a child process, or in a slot. slot.Guest explains the methods.
+type guestRuntime interface {
 	native.Guest
 	Header() *wire.Header
 	MoveIn() (lostFiles bool, err error)
@@ -31,11 +31,11 @@ type body interface {
 	// start runs the program until its first turn ends. It returns what the program has printed before that.
 	start() (printed []byte, err error)
 	// fork copies a guest that waits. The result must be closed even after an error.
-	fork(*machine.Process, *native.SharedFile) (body, error)
+	fork(*machine.Process, *native.SharedFile) (guestRuntime, error)
 }
 
-// command has the arguments of execve.
-type command struct {
+// execArgs has the arguments of execve.
+type execArgs struct {
 	file      string
 	args, env []string
 }
@@ -43,50 +43,50 @@ type command struct {
 // A guest with enough memory collects its garbage later than Go would, and starts with larger stacks.
 const heapMinimum, stackSize = 32 << 20, 16 << 10
 
-// isRoomy reports whether some more megabytes do not matter on a machine. A slot needs that too, because
+// hasAmpleMemory reports whether some more megabytes do not matter on a machine. A slot needs that too, because
 // the pages that an earlier guest has left count as memory.
-func isRoomy(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
+func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
 
 // newBody chooses a slot if everything allows that.
-func (p *Program) newBody(of *machine.Process, seat int, shared *native.SharedFile) body {
-	c := command{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
+func (p *Program) newBody(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
+	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
 	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
 		c.env = append(c.env, name+"="+of.Env[name])
 	}
-	if p.InSlot && p.Debugger == nil && p.CoverDir == "" && isRoomy(of.Machine) && of.Machine.Memory <= slot.MemoryMost {
+	if p.InSlot && p.Debugger == nil && p.CoverDir == "" && hasAmpleMemory(of.Machine) && of.Machine.Memory <= slot.MaxMemory {
 		request := slot.Request{File: c.file, Args: c.args, Env: c.env, Seat: seat, Lineage: of.Lineage(), Owner: ownerOf(of, shared)}
-		if g := slot.Take(request); g != nil {
-			return slotted{g, shared}
+		if g := slot.NewGuest(request); g != nil {
+			return slotRuntime{g, shared}
 		}
 	}
-	return &child{command: c, shared: shared, debugger: p.Debugger}
+	return &childProcess{execArgs: c, shared: shared, debugger: p.Debugger}
 }
 
 func ownerOf(p *machine.Process, shared *native.SharedFile) slot.Owner {
 	return slot.Owner{Shared: shared, GiveUp: func() { p.Abort(ErrNeedsProcess) }}
 }
 
-// slotted is the body of a guest in a slot.
-type slotted struct {
+// slotRuntime is the body of a guest in a slot.
+type slotRuntime struct {
 	*slot.Guest
 	shared *native.SharedFile
 }
 
-func (s slotted) open() error { return s.shared.Open() }
+func (s slotRuntime) open() error { return s.shared.Open() }
 
-func (s slotted) start() ([]byte, error) {
+func (s slotRuntime) start() ([]byte, error) {
 	if !s.Turn() {
 		return nil, errors.New("it exited before Go's runtime started")
 	}
 	return nil, nil
 }
 
-func (s slotted) fork(of *machine.Process, shared *native.SharedFile) (body, error) {
-	return slotted{s.Copy(ownerOf(of, shared)), shared}, shared.Open()
+func (s slotRuntime) fork(of *machine.Process, shared *native.SharedFile) (guestRuntime, error) {
+	return slotRuntime{s.Copy(ownerOf(of, shared)), shared}, shared.Open()
 }
 
-func (s slotted) Close() {
+func (s slotRuntime) Close() {
 	s.Guest.Close()
 	closeFiles(&s.shared.FD)
 }
