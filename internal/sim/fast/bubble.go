@@ -13,8 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// settle is the virtual time to wait after a run, until the last probes of memberlist have ended.
-const settle = 2 * time.Minute
+// settleTime is the virtual time to wait after a run, until the last probes of memberlist have ended.
+const settleTime = 2 * time.Minute
 
 // runInBubble runs a simulation in virtual time, as part of the test t. It returns a note
 // about goroutines that have not ended, or "". It panics in case of a deadlock.
@@ -23,7 +23,7 @@ func runInBubble(t *testing.T, run func()) (left string) {
 	defer func() {
 		switch p := recover(); {
 		case p != nil && over: // synctest panics if goroutines have not ended
-			left = leftBehind(id, command.AllStacks())
+			left = describeLeakedGoroutines(id, command.AllStacks())
 		case p != nil:
 			panic(p)
 		}
@@ -31,7 +31,7 @@ func runInBubble(t *testing.T, run func()) (left string) {
 	synctest.Test(t, func(*testing.T) {
 		id = bubbleID()
 		run()
-		<-time.After(settle)
+		<-time.After(settleTime)
 		over = true
 	})
 	return ""
@@ -40,33 +40,33 @@ func runInBubble(t *testing.T, run func()) (left string) {
 var (
 	// inBubble matches the first line of the stack of a goroutine in a bubble. begun matches the
 	// function that started the goroutine, without its import path.
-	inBubble = regexp.MustCompile(`^goroutine \d+ \[.*synctest bubble (\d+)`)
-	begun    = regexp.MustCompile(`(?m)^created by (?:.*/)?(\S+)`)
+	inBubble  = regexp.MustCompile(`^goroutine \d+ \[.*synctest bubble (\d+)`)
+	createdBy = regexp.MustCompile(`(?m)^created by (?:.*/)?(\S+)`)
 )
 
 // bubbleID returns the number of the current bubble, as it appears in stacks.
 func bubbleID() string {
 	buf := make([]byte, 1<<10) // enough for the first line
-	return idIn(string(buf[:runtime.Stack(buf, false)]))
+	return bubbleIDOf(string(buf[:runtime.Stack(buf, false)]))
 }
 
-func idIn(stack string) string {
+func bubbleIDOf(stack string) string {
 	if m := inBubble.FindStringSubmatch(stack); m != nil {
 		return m[1]
 	}
 	return ""
 }
 
-// leftBehind describes the goroutines of a bubble that have not ended, and the functions that
+// describeLeakedGoroutines describes the goroutines of a bubble that have not ended, and the functions that
 // started them.
-func leftBehind(id, stacks string) string {
+func describeLeakedGoroutines(id, stacks string) string {
 	n, by := 0, []string{}
 	for stack := range strings.SplitSeq(stacks, "\n\n") {
-		if idIn(stack) != id {
+		if bubbleIDOf(stack) != id {
 			continue
 		}
 		n++
-		if place := begun.FindStringSubmatch(stack); len(place) > 0 && !slices.Contains(by, place[1]) {
+		if place := createdBy.FindStringSubmatch(stack); len(place) > 0 && !slices.Contains(by, place[1]) {
 			by = append(by, place[1])
 		}
 	}

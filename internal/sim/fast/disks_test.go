@@ -49,8 +49,8 @@ func TestBreakDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &simulation{root: t.TempDir(), places: map[string]*place{"alice": {}}, suite: of}
-	s.places["alice"].sim, s.places["alice"].name = s, "alice"
+	s := &simulation{root: t.TempDir(), machines: map[string]*peerMachine{"alice": {}}, suite: of}
+	s.machines["alice"].sim, s.machines["alice"].name = s, "alice"
 	defer func() {
 		if err := s.disks.Close(); err != nil {
 			t.Error(err)

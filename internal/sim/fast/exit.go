@@ -17,9 +17,9 @@ import (
 // holds in package variables. So a kill cuts off its network and output, saves its files, lets it stop, ends
 // its remaining goroutines, and restores the files.
 
-// A killed peer counts as down after at most killTakes. Its restart waits up to stopTimeout for it to stop.
-// The seeded runtime fits that time into another killTakes, so that a slow Stop cannot prevent a quick restart.
-const killTakes, stopTimeout = time.Millisecond, 10 * time.Second
+// A killed peer counts as down after at most killDuration. Its restart waits up to stopTimeout for it to stop.
+// The seeded runtime fits that time into another killDuration, so that a slow Stop cannot prevent a quick restart.
+const killDuration, stopTimeout = time.Millisecond, 10 * time.Second
 
 const statusKilled = "signal: killed"
 
@@ -35,11 +35,11 @@ func (p *process) kill(status string) {
 		p.sim.limits.killedWithFiles.Store(true)
 	}
 	if p.unplugged.Load() {
-		p.sim.network.KillSilently(p.at.Host)
+		p.sim.network.KillSilently(p.addrs.Host)
 	} else {
-		p.sim.network.Kill(p.at.Host)
+		p.sim.network.Kill(p.addrs.Host)
 	}
-	p.releaseOwned()
+	p.runAtExit()
 	p.group.SetFrozen(false)
 	p.stop(nil)
 	close(p.killed)
@@ -54,22 +54,22 @@ func (p *process) reap() {
 	}
 	if !p.dead.Swap(true) {
 		p.status = p.ownStatus
-		p.releaseOwned()
+		p.runAtExit()
 		p.endGoroutines()
 		close(p.done)
 		return
 	}
 	<-p.killed
-	stopped := p.awaitStop(killTakes)
+	stopped := p.awaitStop(killDuration)
 	close(p.done)
 	switch {
 	case !seeded.Built:
 		p.awaitStop(stopTimeout)
 	case !stopped:
-		p.group.Hurry(int64(stopTimeout / killTakes))
-		p.awaitStop(killTakes)
+		p.group.Hurry(int64(stopTimeout / killDuration))
+		p.awaitStop(killDuration)
 	case p.files != nil: // a goroutine may still be in a sync, and must not write after the files are restored
-		time.Sleep(killTakes)
+		time.Sleep(killDuration)
 	}
 	p.endGoroutines()
 	if p.filesErr == nil {
@@ -99,7 +99,7 @@ func (p *process) endGoroutines() {
 // explainHang logs where a peer waits that is killed because it ignores crew.Terminate.
 func (p *process) explainHang() {
 	if lines := p.sim.stacks.waitLines(); len(lines) > 0 {
-		_, _ = fmt.Fprintf(p.place, "%s does not exit:\n%s\n", p.name, strings.Join(lines, "\n"))
+		_, _ = fmt.Fprintf(p.peerMachine, "%s does not exit:\n%s\n", p.name, strings.Join(lines, "\n"))
 	}
 }
 
@@ -113,7 +113,7 @@ func (p *process) Exit(code int) {
 		status = fmt.Sprint("exit status ", code)
 	}
 	if !p.sim.cutOff.Load() {
-		p.sim.own.Do(func() { p.kill(status) })
+		p.sim.coordinatorGroup.Do(func() { p.kill(status) })
 	}
 	runtime.Goexit() // deferred calls release locks
 }
@@ -126,27 +126,27 @@ func (p *process) Discards(path string) bool {
 	if !p.Dead() {
 		return false
 	}
-	return p.ended.Load() || !strings.HasPrefix(path, p.at.Dir+string(filepath.Separator))
+	return p.ended.Load() || !strings.HasPrefix(path, p.addrs.Dir+string(filepath.Separator))
 }
 
 // Own implements seeded.System.
 func (p *process) Own(release func() error) {
 	p.mu.Lock()
-	p.owned = append(p.owned, release)
+	p.atExit = append(p.atExit, release)
 	p.mu.Unlock()
 	if p.Dead() {
 		_ = release()
 	}
 }
 
-// releaseOwned closes the real sockets of the process, and kills its subprocesses.
-func (p *process) releaseOwned() {
+// runAtExit closes the real sockets of the process, and kills its subprocesses.
+func (p *process) runAtExit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, release := range p.owned {
+	for _, release := range p.atExit {
 		go func() { _ = release() }() // Close waits for the socket's readers; it fails if the peer has called it
 	}
-	p.owned = nil
+	p.atExit = nil
 }
 
 // Write is the standard output and standard error of peerlab's own code.
@@ -154,14 +154,14 @@ func (p *process) Write(b []byte) (n int, err error) {
 	if p.Dead() {
 		return len(b), nil
 	}
-	p.sim.own.Do(func() { n, err = p.out.Write(b) }) // log events have the coordinator's time
+	p.sim.coordinatorGroup.Do(func() { n, err = p.out.Write(b) }) // log events have the coordinator's time
 	return n, err
 }
 
 // Save implements peer.Memory.
 func (p *process) Save(r peer.Remembered) error {
 	if !p.Dead() {
-		p.kept.Store(&r)
+		p.remembered.Store(&r)
 	}
 	return nil
 }

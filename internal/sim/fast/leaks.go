@@ -22,9 +22,9 @@ type leakWatch struct {
 // census must be called in seeded.Outside.
 func (s *simulation) census() sim.Census {
 	c := sim.Census{}
-	for name, p := range s.places {
+	for name, p := range s.machines {
 		c[name] = nil
-		last := p.last.Load()
+		last := p.lastProcess.Load()
 		if last == nil || last.dead.Load() {
 			continue
 		}
@@ -39,7 +39,7 @@ func (s *simulation) census() sim.Census {
 
 // countBeforeFaults is called at each fault, and counts at the first.
 func (s *simulation) countBeforeFaults() {
-	if !seeded.Built || !s.spec.Abrupt || len(s.places) > fewPeers {
+	if !seeded.Built || !s.spec.Abrupt || len(s.machines) > fewPeers {
 		return
 	}
 	seeded.Outside(func() {

@@ -10,22 +10,22 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// printer takes what the goroutines of a peer write to standard output and standard error.
-type printer struct {
+// outputPrinter takes what the goroutines of a peer write to standard output and standard error.
+type outputPrinter struct {
 	mu      sync.Mutex
 	events  io.Writer // guarded by mu; turns the lines of the current life into events; may be nil
 	midLine bool      // guarded by mu
 }
 
 // reset begins the output of a new life.
-func (p *printer) reset(events io.Writer) {
+func (p *outputPrinter) reset(events io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.events = events
 }
 
 // take passes text on to events, and returns it with a prefix before each line.
-func (p *printer) take(prefix, text string) (prefixed []byte) {
+func (p *outputPrinter) take(prefix, text string) (prefixed []byte) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.events != nil {
@@ -47,7 +47,7 @@ func (p *process) Print(text string) { p.print(&p.printer, text) }
 // appLog prints the lines of app.Peer.Logger. Its printer makes no events, because the peer does that.
 type appLog struct {
 	process *process
-	printer printer
+	printer outputPrinter
 }
 
 func (l *appLog) Write(line []byte) (int, error) {
@@ -55,13 +55,13 @@ func (l *appLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
-func (p *process) print(through *printer, text string) {
+func (p *process) print(through *outputPrinter, text string) {
 	if p.Dead() {
 		return
 	}
-	p.sim.own.Do(func() {
+	p.sim.coordinatorGroup.Do(func() {
 		lines := through.take(fmt.Sprintf("%.4fs %s: ", p.sim.crew.Now().Seconds(), p.name), text)
-		_, _ = p.place.Write(lines)
+		_, _ = p.peerMachine.Write(lines)
 		seeded.Outside(func() { _, _ = os.Stderr.Write(lines) })
 	})
 }

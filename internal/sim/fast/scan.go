@@ -11,16 +11,16 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// scanner finds out when the output of a command changes. It calls the command directly, in the
+// outputScanner finds out when the output of a command changes. It calls the command directly, in the
 // coordinator's group. A request would wake goroutines of the peer, which changes the rest of the run.
-type scanner struct {
+type outputScanner struct {
 	sim     *simulation
 	last    string
 	pending chan string // gets the result of a call that has not returned in time, or is nil
 }
 
 // run scans until a time, and returns the times of the calls that had a new result.
-func (s *scanner) run(ctx context.Context, scan *sim.Scan, until time.Time) (changes []time.Time) {
+func (s *outputScanner) run(ctx context.Context, scan *sim.Scan, until time.Time) (changes []time.Time) {
 	for at := time.Now(); at.Before(until); at = at.Add(sim.ScanEvery) {
 		if s.pending == nil {
 			s.pending = make(chan string, 1)
@@ -41,8 +41,8 @@ func (s *scanner) run(ctx context.Context, scan *sim.Scan, until time.Time) (cha
 	return changes
 }
 
-func (s *scanner) call(ctx context.Context, scan *sim.Scan) string {
-	executor := s.sim.places[scan.Peer].executor.Load()
+func (s *outputScanner) call(ctx context.Context, scan *sim.Scan) string {
+	executor := s.sim.machines[scan.Peer].executor.Load()
 	if executor == nil {
 		return "down"
 	}

@@ -18,8 +18,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// snapshot is a copy of a directory tree in memory. A directory comes before its entries.
-type snapshot []savedFile
+// dirSnapshot is a copy of a directory tree in memory. A directory comes before its entries.
+type dirSnapshot []savedFile
 
 type savedFile struct {
 	fs.FileInfo
@@ -29,7 +29,7 @@ type savedFile struct {
 }
 
 // saveFiles copies the peer's directory, if it has one.
-func (p *place) saveFiles() (snapshot, error) {
+func (p *peerMachine) saveFiles() (dirSnapshot, error) {
 	dir := p.sim.dir(p.name)
 	if _, err := os.Lstat(dir); err == nil && !seeded.Built {
 		p.sim.saving <- struct{}{} // only one goroutine may call Wait
@@ -40,7 +40,7 @@ func (p *place) saveFiles() (snapshot, error) {
 }
 
 // restoreFiles replaces the peer's files by the result of saveFiles.
-func (p *place) restoreFiles(files snapshot, inUse func(path string) bool) (err error) {
+func (p *peerMachine) restoreFiles(files dirSnapshot, inUse func(path string) bool) (err error) {
 	if state := p.disk.Load(); state != nil {
 		_ = p.sim.disks.Set(p.name, "ok") // if this fails, so does restore
 		defer func() { err = errors.Join(err, p.sim.disks.Set(p.name, *state)) }()
@@ -48,7 +48,7 @@ func (p *place) restoreFiles(files snapshot, inUse func(path string) bool) (err 
 	return files.restore(p.sim.dir(p.name), inUse)
 }
 
-func takeSnapshot(dir string) (s snapshot, err error) {
+func takeSnapshot(dir string) (s dirSnapshot, err error) {
 	err = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		f := savedFile{FileInfo: info, path: path}
 		switch {
@@ -72,13 +72,13 @@ func takeSnapshot(dir string) (s snapshot, err error) {
 	return s, err
 }
 
-func (s snapshot) hasData() bool {
+func (s dirSnapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
 // restore undoes the changes in dir. A file that is in use is replaced, so that an earlier life is left
 // with a deleted file. Others keep their inodes, because a logger in a package variable may have one open.
-func (s snapshot) restore(dir string, inUse func(path string) bool) error {
+func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	modes := map[string]fs.FileMode{}
 	for _, f := range s {
 		modes[f.path] = f.Mode()

@@ -21,7 +21,7 @@ func TestPeersShareALookAtTheStacks(t *testing.T) {
 		if <-time.After(time.Second); !looks() {
 			t.Error("no look in the next moment")
 		}
-		s.read = mostStacks
+		s.read = maxStacks
 		if <-time.After(time.Second); looks() {
 			t.Error("a look beyond the limit")
 		}

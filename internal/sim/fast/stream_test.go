@@ -20,7 +20,7 @@ func TestStreamOfAFrozenPeer(t *testing.T) {
 		memory := network.NewMemory()
 		s, end := newStream(t.Context(), memory.Host(ip), new(atomic.Bool))
 		defer end()
-		peer, coordinator := peerEnd{stream: s}, coordinatorEnd{stream: s}
+		peer, coordinator := peerEnd{attachStream: s}, coordinatorEnd{attachStream: s}
 		thaw := memory.Freeze(ip)
 		for step := range uint64(commands) {
 			_ = coordinator.Send(&testcoordv1.AttachResponse{What: &testcoordv1.AttachResponse_Run{Run: &testcoordv1.Run{Step: step}}})
@@ -56,7 +56,7 @@ func TestStreamOfAFrozenPeer(t *testing.T) {
 // TestCommandsEndAtAFrozenPeer checks that virtual time goes on while answers wait, also with more than mostUnsent.
 func TestCommandsEndAtAFrozenPeer(t *testing.T) {
 	t.Parallel()
-	passes(t, specOfText(t, "x.lab", "peers alice\n"+strings.Repeat("alice sleep 1s &\n", mostUnsent+10)+
+	passes(t, specOfText(t, "x.lab", "peers alice\n"+strings.Repeat("alice sleep 1s &\n", maxUnsent+10)+
 		"lab sleep 100ms\nlab freeze alice\nlab sleep 2s\nlab thaw alice\nwait\n", nil))
 }
 
@@ -67,8 +67,8 @@ func TestStreamEndsWithItsHost(t *testing.T) {
 	s, end := newStream(t.Context(), memory.Host(ip), new(atomic.Bool))
 	defer end()
 	memory.Kill(ip)
-	_ = peerEnd{stream: s}.Send(&testcoordv1.AttachRequest{})
-	if _, err := (coordinatorEnd{stream: s}).Recv(); err == nil {
+	_ = peerEnd{attachStream: s}.Send(&testcoordv1.AttachRequest{})
+	if _, err := (coordinatorEnd{attachStream: s}).Recv(); err == nil {
 		t.Error("the coordinator has got a message of a killed host")
 	}
 }
@@ -78,7 +78,7 @@ func TestSendAfterCloseSend(t *testing.T) {
 	t.Parallel()
 	s, end := newStream(t.Context(), network.NewMemory().Host("10.0.0.1"), new(atomic.Bool))
 	defer end()
-	peer := peerEnd{stream: s}
+	peer := peerEnd{attachStream: s}
 	_ = peer.CloseSend()
 	if err := peer.Send(&testcoordv1.AttachRequest{}); err == nil {
 		t.Error("a closed stream has taken a message")
@@ -91,10 +91,10 @@ func TestStreamEndsWithItsPeer(t *testing.T) {
 	s, end := newStream(ctx, network.NewMemory().Host("10.0.0.1"), new(atomic.Bool))
 	defer end()
 	kill()
-	if err := (peerEnd{stream: s}).Send(&testcoordv1.AttachRequest{}); err == nil {
+	if err := (peerEnd{attachStream: s}).Send(&testcoordv1.AttachRequest{}); err == nil {
 		t.Error("a killed peer has sent a message")
 	}
-	if _, err := (coordinatorEnd{stream: s}).Recv(); err == nil {
+	if _, err := (coordinatorEnd{attachStream: s}).Recv(); err == nil {
 		t.Error("the coordinator has got a message of a killed peer")
 	}
 }

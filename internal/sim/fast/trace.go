@@ -23,7 +23,7 @@ func (t *sideTrace) add(p *process, e *eventv1.Event) {
 	if !t.sim.spec.ShowsEvents || p.Dead() || t.count.Add(1) > crew.KeepMessages {
 		return
 	}
-	t.sim.own.Do(func() { // a peer's read of the clock would take time
+	t.sim.coordinatorGroup.Do(func() { // a peer's read of the clock would take time
 		t.sim.follow(record.Change{Event: &record.Event{At: t.sim.crew.Now(), Life: p.life, Event: e}})
 	})
 }

@@ -12,26 +12,26 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
-// visit is a run that stands still between the looks of a sim.Replay. It can only go forward.
-type visit struct {
-	progress *progress
-	closed   <-chan struct{} // closed when no more looks come
-	looks    chan *sim.ReplayRequest
-	seen     chan *sim.ReplayResult
-	over     chan struct{}   // closed when the run has ended
-	end      *sim.TaskResult // valid when over is closed
+// replaySession is a run that stands still between the looks of a sim.Replay. It can only go forward.
+type replaySession struct {
+	hangWatch *hangDetector
+	closed    <-chan struct{} // closed when no more looks come
+	looks     chan *sim.ReplayRequest
+	seen      chan *sim.ReplayResult
+	over      chan struct{}   // closed when the run has ended
+	end       *sim.TaskResult // valid when over is closed
 
 	mu     sync.Mutex
 	record []byte // guarded by mu
 }
 
-// startVisit starts the run of a worker, which lasts until ctx ends.
-func startVisit(ctx context.Context, w *worker) *visit {
-	v := &visit{
-		progress: &w.progress, closed: ctx.Done(),
+// startReplay starts the run of a worker, which lasts until ctx ends.
+func startReplay(ctx context.Context, w *worker) *replaySession {
+	v := &replaySession{
+		hangWatch: &w.hangs, closed: ctx.Done(),
 		looks: make(chan *sim.ReplayRequest, 1), seen: make(chan *sim.ReplayResult, 1), over: make(chan struct{}),
 	}
-	w.visit = v
+	w.replay = v
 	go func() {
 		defer close(v.over)
 		v.end = w.run(ctx, v)
@@ -40,7 +40,7 @@ func startVisit(ctx context.Context, w *worker) *visit {
 }
 
 // Write appends to the record.
-func (v *visit) Write(lines []byte) (int, error) {
+func (v *replaySession) Write(lines []byte) (int, error) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	v.record = append(v.record, lines...)
@@ -48,16 +48,16 @@ func (v *visit) Write(lines []byte) (int, error) {
 }
 
 // wait waits a while for the run to delete its files.
-func (v *visit) wait() {
+func (v *replaySession) wait() {
 	select {
 	case <-v.over:
 	case <-time.After(10 * time.Second):
 	}
 }
 
-// look handles a sim.Look, and writes the record up to the open moment.
-func (v *visit) look(l *sim.ReplayRequest, o sim.Output) *sim.TaskResult {
-	defer o.Watch(v.progress.look)()
+// handleLook handles a sim.Look, and writes the record up to the open moment.
+func (v *replaySession) handleLook(l *sim.ReplayRequest, o sim.Output) *sim.TaskResult {
+	defer o.Watch(v.hangWatch.checkProgress)()
 	select {
 	case v.looks <- l:
 	case <-v.over:
@@ -74,7 +74,7 @@ func (v *visit) look(l *sim.ReplayRequest, o sim.Output) *sim.TaskResult {
 }
 
 // next returns the next look, or nil after the last. The run stands still meanwhile.
-func (v *visit) next() (l *sim.ReplayRequest) {
+func (v *replaySession) next() (l *sim.ReplayRequest) {
 	seeded.Outside(func() {
 		select {
 		case l = <-v.looks:
@@ -85,9 +85,9 @@ func (v *visit) next() (l *sim.ReplayRequest) {
 }
 
 // serve does the work of look inside the run.
-func (v *visit) serve(ctx context.Context, s *simulation, c *interp.Coordinator) {
+func (v *replaySession) serve(ctx context.Context, s *simulation, c *interp.Coordinator) {
 	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
-	scan := scanner{sim: s}
+	scan := outputScanner{sim: s}
 	var answer chan []byte // of the latest line
 	for l := v.next(); l != nil; l = v.next() {
 		until := l.Until

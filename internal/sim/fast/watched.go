@@ -18,13 +18,13 @@ var ErrOpenConnection = errors.New("the run has left a real connection open")
 // explanation of the first other stall.
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
-	w.progress.endsSocketWaits = true
+	w.hangs.endsSocketWaits = true
 	var stalled error
-	w.progress.standstill = func(why string) { stalled = sim.NoProgress(spec.Seed, sim.Hang{Why: why}) }
+	w.hangs.onDeadlock = func(why string) { stalled = sim.NoProgress(spec.Seed, sim.Hang{Why: why}) }
 	s, add := newSimulation(spec, apps), sim.AddTo(book)
-	s.sent = w.progress.beat
+	s.sent = w.hangs.noteTime
 	s.follow = func(c record.Change) {
-		w.progress.changes.Add(1)
+		w.hangs.changes.Add(1)
 		add(c)
 	}
 	result := make(chan error, 1)
@@ -39,12 +39,12 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			return err
 		case <-time.After(sim.LookEvery):
 		}
-		if w.progress.look(); w.progress.why != "" && !told {
-			slow(w.progress.why)
+		if w.hangs.checkProgress(); w.hangs.why != "" && !told {
+			slow(w.hangs.why)
 			told = true
 		}
 	}
-	if !w.progress.blocked {
+	if !w.hangs.blocked {
 		stalled = errors.Join(stalled, ErrOpenConnection)
 	}
 	return errors.Join(stalled, s.removeFiles())

@@ -37,17 +37,17 @@ const manyPeers = 1000
 type worker struct {
 	task     *sim.Task
 	apps     []func() app.App
-	progress progress
-	visit    *visit    // nil unless somebody looks at a moment of the run
-	stepsEnd time.Time // zero until the steps have ended
+	hangs    hangDetector
+	replay   *replaySession // nil unless somebody looks at a moment of the run
+	stepsEnd time.Time      // zero until the steps have ended
 }
 
 func newWorker(t *sim.Task, apps []func() app.App, showTime func(time.Duration)) *worker {
-	patience := stallLooks * words.Scale(len(t.Peers))
+	patience := checksPerStackSample * words.Scale(len(t.Peers))
 	if len(t.Peers) > manyPeers {
 		patience *= 10
 	}
-	return &worker{task: t, apps: apps, progress: progress{patience: patience, show: showTime}}
+	return &worker{task: t, apps: apps, hangs: hangDetector{checksPerSample: patience, show: showTime}}
 }
 
 // run runs the task, and writes its record to out.
@@ -58,8 +58,8 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 		}
 	}()
 	sim.NumberGobTypes()
-	defer tune(ctx, w.task)()
-	if len(w.task.Peers) > fewPeers && w.visit == nil {
+	defer tuneRuntime(ctx, w.task)()
+	if len(w.task.Peers) > fewPeers && w.replay == nil {
 		batch := &sim.Batch{Out: out}
 		defer sleep.Repeat(ctx, flushEvery, func(context.Context) { batch.Flush() })()
 		out = batch
@@ -67,12 +67,12 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 	s := newSimulation(w.task.Spec, w.apps)
 	s.tracesAlways = true
 	// A thousand peers that join at once compute for a minute in one virtual millisecond.
-	s.sent = w.progress.beat
+	s.sent = w.hangs.noteTime
 	err := sim.WriteRun(recordWriter{out, s}, func(follow func(record.Change)) (map[string]string, error) {
 		s.follow = func(c record.Change) {
-			w.progress.changes.Add(1)
+			w.hangs.changes.Add(1)
 			if w.sends(c) { // in the coordinator's group, so that the choice of output changes nothing for peers
-				s.own.Do(func() { follow(c) })
+				s.coordinatorGroup.Do(func() { follow(c) })
 			}
 		}
 		return w.simulate(ctx, s)
@@ -97,14 +97,14 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		if !seeded.Built { // see seeded.DateEnv
 			time.Sleep(time.Until(s.spec.Date))
 		}
-		w.progress.begin()
+		w.hangs.begin()
 		s.printedLogs = phrase.Each(w.apps, func(newApp func() app.App) string { return newApp().Name() })
 		ctx, cancel := context.WithCancel(context.Background())
 		defer cancel()
 		go w.heartbeat(ctx, outer, cancel)
 		s.stepsEnded = func() { w.stepsEnd = time.Now() }
-		if w.visit != nil {
-			s.joined = func(c *interp.Coordinator) { go w.visit.serve(ctx, s, c) }
+		if w.replay != nil {
+			s.joined = func(c *interp.Coordinator) { go w.replay.serve(ctx, s, c) }
 			s.stepsEnded = func() { <-ctx.Done() }
 		}
 		logs, err = s.run(ctx)
@@ -115,7 +115,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		}
 		return logs, err
 	}
-	order := seeded.Run(s.own, run)
+	order := seeded.Run(s.coordinatorGroup, run)
 	if logs != nil {
 		logs[OrderLog] = fmt.Sprintf("%d turns, checksum %x", order.Turns, order.Sum)
 	}
@@ -136,7 +136,7 @@ func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
 		every = checkFewEvery
 	}
 	for sleep.For(ctx, every) == nil {
-		w.progress.beat()
+		w.hangs.noteTime()
 		if few {
 			seeded.StartStacksAt(stackBytes)
 		}

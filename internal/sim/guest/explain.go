@@ -13,12 +13,12 @@ import (
 
 // What users can do if something does not build for machines.
 const (
-	applicationsWayOut = "run the suite with --fast or --runner netns instead"
-	programsWayOut     = "run the suite with --fast on Linux, with --runner process, or with --runner netns if a server has fixed ports"
+	applicationsAdvice = "run the suite with --fast or --runner netns instead"
+	programsAdvice     = "run the suite with --fast on Linux, with --runner process, or with --runner netns if a server has fixed ports"
 )
 
-// failure is a package that does not build, and the output of the go command about it.
-type failure struct{ name, text string }
+// buildFailure is a package that does not build, and the output of the go command about it.
+type buildFailure struct{ name, text string }
 
 var (
 	brokenPackage = regexp.MustCompile(`(?m)^# (\S+)|(\S+): build constraints exclude all Go files`)
@@ -26,12 +26,12 @@ var (
 	unixName      = regexp.MustCompile(`undefined: ((?:syscall|unix)\.\w+)|((?:syscall|unix)\.\w+) has no field|in struct literal of type .*((?:syscall|unix)"?\.\w+)`)
 )
 
-// failures splits the output of a failed build.
-func failures(failed error) (all []failure) {
+// splitFailures splits the output of a failed build.
+func splitFailures(failed error) (all []buildFailure) {
 	text := failed.Error()
 	for _, at := range slices.Backward(brokenPackage.FindAllStringIndex(text, -1)) {
 		found := brokenPackage.FindStringSubmatch(text[at[0]:])
-		all, text = append(all, failure{found[1] + found[2], text[at[0]:]}), text[:at[0]]
+		all, text = append(all, buildFailure{found[1] + found[2], text[at[0]:]}), text[:at[0]]
 	}
 	slices.Reverse(all)
 	return all
@@ -39,24 +39,24 @@ func failures(failed error) (all []failure) {
 
 // explain adds the package, the reason and a way out to the output of a failed build. A mistake in
 // the user's own code needs none of that.
-func (p *port) explain(failed error) error {
+func (p *wasmPort) explain(failed error) error {
 	failed = p.withRealNames(failed)
 	// The go command prints the failures in the order in which they happen.
-	all := slices.SortedStableFunc(slices.Values(failures(failed)), func(a, b failure) int { return cmp.Compare(a.name, b.name) })
+	all := slices.SortedStableFunc(slices.Values(splitFailures(failed)), func(a, b buildFailure) int { return cmp.Compare(a.name, b.name) })
 	for _, f := range all {
-		k := cmp.Or(p.find(f.name), &pkg{ImportPath: f.name})
+		k := cmp.Or(p.find(f.name), &listedPackage{ImportPath: f.name})
 		if k.Standard {
-			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.Root), p.wayOut, failed)
+			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.Root), p.advice, failed)
 		}
-		if why := reason(k, f.text); why != "" {
-			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.chain(f.name), p.wayOut, failed)
+		if why := failureReason(k, f.text); why != "" {
+			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.importChain(f.name), p.advice, failed)
 		}
 	}
 	return failed
 }
 
 // withRealNames replaces the names of our copies in the output of the go command.
-func (p *port) withRealNames(failed error) error {
+func (p *wasmPort) withRealNames(failed error) error {
 	text := failed.Error()
 	for file := range p.files {
 		name := strings.TrimPrefix(file, p.Dir+string(filepath.Separator))
@@ -75,8 +75,8 @@ func (p *port) withRealNames(failed error) error {
 	return errors.New(text)
 }
 
-// reason says why a package does not build for machines, or returns "" for an ordinary mistake.
-func reason(k *pkg, output string) string {
+// failureReason says why a package does not build for machines, or returns "" for an ordinary mistake.
+func failureReason(k *listedPackage, output string) string {
 	missing := missingName.FindStringSubmatch(output)
 	unix := unixName.FindStringSubmatch(output)
 	switch {
@@ -98,15 +98,15 @@ func reason(k *pkg, output string) string {
 
 var importOfC = regexp.MustCompile(`(?m)^(import)?\s*"C"`)
 
-func (k *pkg) usesCgo() bool {
+func (k *listedPackage) usesCgo() bool {
 	return slices.ContainsFunc(k.IgnoredGoFiles, func(name string) bool {
 		text, _ := os.ReadFile(filepath.Join(k.Dir, name)) // without the file, there is another reason
 		return importOfC.Match(text)
 	})
 }
 
-// chain returns a line with the imports that lead from the program to a package, or "".
-func (p *port) chain(path string) string {
+// importChain returns a line with the imports that lead from the program to a package, or "".
+func (p *wasmPort) importChain(path string) string {
 	chain := []string{path}
 	for {
 		next := ""

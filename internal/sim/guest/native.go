@@ -29,8 +29,8 @@ func NativeTarget(flags ...string) gobuild.Target {
 	}
 }
 
-// borrowed has the files of the overlay for WebAssembly that native guests use too, by their new names.
-var borrowed = map[string]string{
+// sharedOverlayFiles has the files of the overlay for WebAssembly that native guests use too, by their new names.
+var sharedOverlayFiles = map[string]string{
 	interfaces: "net/interface_stub.go", signals: signals, "time/machine_zones.go": "time/machine_zones.go",
 }
 
@@ -42,11 +42,11 @@ func compileNative(ctx context.Context, j *gobuild.Job) error {
 	if err != nil {
 		return err
 	}
-	for name, from := range borrowed {
+	for name, from := range sharedOverlayFiles {
 		files[name], _ = overlays.ReadFile("overlay/" + from) // it is embedded
 	}
 	for name, text := range files {
-		if borrowed[name] != "" || strings.Contains(name, "/seeded_") {
+		if sharedOverlayFiles[name] != "" || strings.Contains(name, "/seeded_") {
 			files[name] = foreignDirective.ReplaceAll(text, nil)
 		}
 	}
@@ -62,5 +62,5 @@ func compileNative(ctx context.Context, j *gobuild.Job) error {
 	if err := stdlib.Build(ctx, j, files, nil); err != nil {
 		return err
 	}
-	return fixAddresses(j.Output())
+	return convertToFixedAddresses(j.Output())
 }

@@ -12,9 +12,9 @@ import (
 // takes over, and must make an ordinary executable.
 const nativeLink = "-s -w -buildmode=pie -extldflags=-no-pie"
 
-// fixAddresses turns a position-independent executable into an ordinary one that keeps its relocations.
+// convertToFixedAddresses turns a position-independent executable into an ordinary one that keeps its relocations.
 // The linker has already applied them for its own addresses, so a process needs no dynamic loader.
-func fixAddresses(path string) error {
+func convertToFixedAddresses(path string) error {
 	f, err := elf.Open(path)
 	if err != nil {
 		return err

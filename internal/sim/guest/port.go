@@ -15,14 +15,14 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
 )
 
-// port builds a program whose packages may not know wasip1. A package that does not build gets the
+// wasmPort builds a program whose packages may not know wasip1. A package that does not build gets the
 // files that it has for Linux, and these find what they need in our packages syscall and
 // golang.org/x/sys/unix. All changes are in the overlay of the go command; no source is changed.
-type port struct {
+type wasmPort struct {
 	*toolchain
-	packages []*pkg            // of the program on Linux; a package follows those that it imports
-	ported   map[*pkg]bool     // has its files for Linux, or ours
-	files    map[string][]byte // new files by their real paths; nil deletes a file
+	packages []*listedPackage        // of the program on Linux; a package follows those that it imports
+	ported   map[*listedPackage]bool // has its files for Linux, or ours
+	files    map[string][]byte       // new files by their real paths; nil deletes a file
 }
 
 const xSysUnix = "golang.org/x/sys/unix"
@@ -33,11 +33,11 @@ func (t *toolchain) build(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	p := &port{toolchain: t, packages: packages, ported: map[*pkg]bool{}, files: map[string][]byte{}}
-	p.useOurs()
-	known := p.recall()
-	for _, name := range known.needs(p) {
-		if _, err := p.useLinux(p.find(name)); err != nil {
+	p := &wasmPort{toolchain: t, packages: packages, ported: map[*listedPackage]bool{}, files: map[string][]byte{}}
+	p.useOwnReplacements()
+	known := p.loadCache()
+	for _, name := range known.packagesToPort(p) {
+		if _, err := p.useLinuxFiles(p.find(name)); err != nil {
 			return err
 		}
 	}
@@ -52,7 +52,7 @@ func (t *toolchain) build(ctx context.Context) error {
 		failed := t.compile(ctx, replace)
 		if failed == nil {
 			known.save()
-			p.nameUnported()
+			p.reportUnported()
 			return nil
 		}
 		if again, err := p.repair(failed, known); !again || err != nil {
@@ -62,15 +62,15 @@ func (t *toolchain) build(ctx context.Context) error {
 }
 
 // find returns the package with an import path, or nil.
-func (p *port) find(path string) *pkg {
-	if i := slices.IndexFunc(p.packages, func(k *pkg) bool { return k.ImportPath == path }); i >= 0 {
+func (p *wasmPort) find(path string) *listedPackage {
+	if i := slices.IndexFunc(p.packages, func(k *listedPackage) bool { return k.ImportPath == path }); i >= 0 {
 		return p.packages[i]
 	}
 	return nil
 }
 
-// useOurs changes the packages whose files for Linux cannot work on a machine.
-func (p *port) useOurs() {
+// useOwnReplacements changes the packages whose files for Linux cannot work on a machine.
+func (p *wasmPort) useOwnReplacements() {
 	if k := p.find(xSysUnix); k != nil && k.Module != nil {
 		p.ported[k] = true
 		p.files[filepath.Join(k.Dir, "machine.go")], _ = overlays.ReadFile("overlay/x_sys_unix.go") // it is embedded
@@ -95,8 +95,8 @@ var (
 // portedSuffix ends the name of a file whose own name would exclude it from the build.
 const portedSuffix = "_ported.go"
 
-// useLinux gives a package its files for Linux, and reports whether that is a change.
-func (p *port) useLinux(k *pkg) (changed bool, err error) {
+// useLinuxFiles gives a package its files for Linux, and reports whether that is a change.
+func (p *wasmPort) useLinuxFiles(k *listedPackage) (changed bool, err error) {
 	if k == nil || k.Module == nil || p.ported[k] || len(k.GoFiles) == 0 {
 		return false, nil
 	}
@@ -139,14 +139,14 @@ func forAllSystems(text []byte) []byte {
 
 // repair ports the packages that may be the cause of a failed build, and reports whether it is worth
 // building again.
-func (p *port) repair(failed error, known *memory) (again bool, err error) {
-	for _, f := range failures(failed) {
+func (p *wasmPort) repair(failed error, known *portCache) (again bool, err error) {
+	for _, f := range splitFailures(failed) {
 		k := p.find(f.name)
 		if k == nil || k.own() && !missingCode.MatchString(f.text) {
 			continue
 		}
-		for _, suspect := range append(p.incomplete(k, f.text), k) {
-			changed, err := p.useLinux(suspect)
+		for _, suspect := range append(p.incompleteImports(k, f.text), k) {
+			changed, err := p.useLinuxFiles(suspect)
 			if err != nil {
 				return false, err
 			}
@@ -160,8 +160,8 @@ func (p *port) repair(failed error, known *memory) (again bool, err error) {
 	return again, nil
 }
 
-// incomplete returns the imports of a package in which the compiler has missed a name.
-func (p *port) incomplete(k *pkg, output string) (imports []*pkg) {
+// incompleteImports returns the imports of a package in which the compiler has missed a name.
+func (p *wasmPort) incompleteImports(k *listedPackage, output string) (imports []*listedPackage) {
 	for _, found := range missingNames.FindAllStringSubmatch(output, -1) {
 		for _, path := range k.Imports {
 			if i := p.find(path); i != nil && i.Name == found[1] {
@@ -177,7 +177,7 @@ func (p *port) incomplete(k *pkg, output string) (imports []*pkg) {
 // The go command refuses to replace files in the module cache. So a changed module from there gets a
 // replace directive, to a folder that exists only in the overlay. The path of this folder is relative,
 // because it becomes a part of the program.
-func (p *port) replacements(ctx context.Context) (map[string]string, error) {
+func (p *wasmPort) replacements(ctx context.Context) (map[string]string, error) {
 	moved := map[string]*module{} // by the relative path of the folder
 	for k := range p.ported {
 		if p.InModuleCache(k.Dir) {
@@ -214,13 +214,13 @@ func (p *port) replacements(ctx context.Context) (map[string]string, error) {
 }
 
 // copyOf returns where the new text of a file is written.
-func (p *port) copyOf(file string) string {
+func (p *wasmPort) copyOf(file string) string {
 	return filepath.Join(p.Tmp, gobuild.Sum([]byte(file))+".go")
 }
 
 // redirect replaces modules by folders, in a copy of the go.work or go.mod file. It adds the copy to
 // the overlay, and returns the folder at which the relative paths begin.
-func (p *port) redirect(ctx context.Context, moved map[string]*module, replace map[string]string) (string, error) {
+func (p *wasmPort) redirect(ctx context.Context, moved map[string]*module, replace map[string]string) (string, error) {
 	if len(moved) == 0 {
 		return "", nil
 	}

@@ -17,7 +17,7 @@ import (
 var needsKernel = regexp.MustCompile(`"(syscall|unsafe|os/exec|[\w-]+\.[\w.-]+/[^" ]+)"|"/(proc|sys|dev)\b`)
 
 // filesFor returns the files of a package that only one of two systems has, on one architecture.
-func (p *port) filesFor(k *pkg, system, other, arch string) []string {
+func (p *wasmPort) filesFor(k *listedPackage, system, other, arch string) []string {
 	has := func(system, name string) bool {
 		c := build.Default
 		c.GOOS, c.GOARCH, c.CgoEnabled, c.BuildTags = system, arch, false, strings.Split(p.Tags, ",")
@@ -28,14 +28,14 @@ func (p *port) filesFor(k *pkg, system, other, arch string) []string {
 }
 
 // linuxFiles returns the files of a package that only Linux has. ofOneCPU is set if they depend on the architecture.
-func (p *port) linuxFiles(k *pkg) (files []string, ofOneCPU bool) {
+func (p *wasmPort) linuxFiles(k *listedPackage) (files []string, ofOneCPU bool) {
 	files = p.filesFor(k, "linux", "wasip1", "wasm")
 	differs := func(arch string) bool { return !slices.Equal(files, p.filesFor(k, "linux", "wasip1", arch)) }
 	return files, differs("amd64") || differs("arm64")
 }
 
 // unported returns the packages that lack files for Linux. It leaves out those of peerlab, and what they import.
-func (p *port) unported() (all []*pkg) {
+func (p *wasmPort) unported() (all []*listedPackage) {
 	ours := map[string]bool{}
 	for _, k := range slices.Backward(p.packages) {
 		switch {
@@ -53,7 +53,7 @@ func (p *port) unported() (all []*pkg) {
 }
 
 // preferLinux ports the user's packages whose files for Linux are plain Go, unless they have their own for wasip1.
-func (p *port) preferLinux() error {
+func (p *wasmPort) preferLinux() error {
 	for _, k := range p.unported() {
 		special := func(name string) bool {
 			text, _ := os.ReadFile(filepath.Join(k.Dir, name))
@@ -61,7 +61,7 @@ func (p *port) preferLinux() error {
 		}
 		files, ofOneCPU := p.linuxFiles(k)
 		if k.own() && !ofOneCPU && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, special) {
-			if _, err := p.useLinux(k); err != nil {
+			if _, err := p.useLinuxFiles(k); err != nil {
 				return err
 			}
 		}
@@ -69,8 +69,8 @@ func (p *port) preferLinux() error {
 	return nil
 }
 
-func (p *port) nameUnported() {
-	if names := phrase.Each(p.unported(), func(k *pkg) string { return k.ImportPath }); len(names) > 0 {
+func (p *wasmPort) reportUnported() {
+	if names := phrase.Each(p.unported(), func(k *listedPackage) string { return k.ImportPath }); len(names) > 0 {
 		p.Say("these packages are simulated without their Linux-specific files: %s", strings.Join(names, ", "))
 	}
 }

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// pkg is a package, as "go list" describes it for Linux.
-type pkg struct {
+// listedPackage is a package, as "go list" describes it for Linux.
+type listedPackage struct {
 	ImportPath, Name, Dir            string
 	Standard                         bool
 	GoFiles, IgnoredGoFiles, Imports []string
@@ -29,13 +29,13 @@ type module struct {
 }
 
 // own reports whether a package is the user's, and not a library.
-func (k *pkg) own() bool { return !k.Standard && (k.Module == nil || k.Module.Main) }
+func (k *listedPackage) own() bool { return !k.Standard && (k.Module == nil || k.Module.Main) }
 
 // allFiles returns the Go files of a package for all systems.
-func (k *pkg) allFiles() []string { return slices.Concat(k.GoFiles, k.IgnoredGoFiles) }
+func (k *listedPackage) allFiles() []string { return slices.Concat(k.GoFiles, k.IgnoredGoFiles) }
 
 // sum returns a checksum of the source of a package.
-func (k *pkg) sum() string {
+func (k *listedPackage) sum() string {
 	var all []byte
 	for _, name := range k.allFiles() {
 		text, _ := os.ReadFile(filepath.Join(k.Dir, name)) // the build reports what it cannot read
@@ -47,7 +47,7 @@ func (k *pkg) sum() string {
 // linuxPackages lists the packages of a program, without their test files. It asks for arm64, which
 // has the sizes and the byte order of wasm, and which nearly all libraries know. The tags are those
 // with which libraries do without assembly.
-func (t *toolchain) linuxPackages(ctx context.Context) ([]*pkg, error) {
+func (t *toolchain) linuxPackages(ctx context.Context) ([]*listedPackage, error) {
 	args := slices.Concat([]string{"list"}, t.Flags, []string{
 		"-e", "-deps", fmt.Sprint("-test=", t.Tests), "-tags=" + t.Tags + ",purego,noasm",
 		"-json=ImportPath,Name,Dir,Standard,GoFiles,IgnoredGoFiles,Imports,Module",
@@ -56,10 +56,10 @@ func (t *toolchain) linuxPackages(ctx context.Context) ([]*pkg, error) {
 	if err != nil {
 		return nil, err
 	}
-	var packages []*pkg
+	var packages []*listedPackage
 	isTest := func(name string) bool { return strings.HasSuffix(name, "_test.go") }
 	for list := json.NewDecoder(bytes.NewReader(out)); list.More(); {
-		k := new(pkg)
+		k := new(listedPackage)
 		if err := list.Decode(k); err != nil {
 			return nil, fmt.Errorf("read the output of go list: %w", err)
 		}
@@ -73,37 +73,37 @@ func (t *toolchain) linuxPackages(ctx context.Context) ([]*pkg, error) {
 	return packages, nil
 }
 
-// portsFolder is the folder of the cache with a memory for each program.
-const portsFolder = "ports"
+// portsDir is the folder of the cache with a memory for each program.
+const portsDir = "ports"
 
-// memory says which packages of a program had to be ported, so that the next build need not fail first.
-type memory struct {
+// portCache says which packages of a program had to be ported, so that the next build need not fail first.
+type portCache struct {
 	file    string // "" without a cache
-	repairs []repair
+	repairs []portRepair
 	changed bool
 }
 
-// repair says that a package did not build until the same or another one was ported. It holds as long
+// portRepair says that a package did not build until the same or another one was ported. It holds as long
 // as the source of both is the same.
-type repair struct{ Failed, Ported, Sum string }
+type portRepair struct{ Failed, Ported, Sum string }
 
-// recall returns the memory of a program, for this version of Go and of our additions to it.
-func (p *port) recall() *memory {
+// loadCache returns the memory of a program, for this version of Go and of our additions to it.
+func (p *wasmPort) loadCache() *portCache {
 	if p.cache == "" || len(p.packages) == 0 {
-		return &memory{}
+		return &portCache{}
 	}
 	main := p.packages[len(p.packages)-1]
 	key := fmt.Append(nil, main.ImportPath, main.Dir, p.Tags, p.Version, additionsSum())
-	m := &memory{file: filepath.Join(p.cache, portsFolder, gobuild.Sum(key))}
+	m := &portCache{file: filepath.Join(p.cache, portsDir, gobuild.Sum(key))}
 	if text, err := os.ReadFile(m.file); err != nil || json.Unmarshal(text, &m.repairs) != nil {
 		m.repairs = nil // the build finds them again
 	}
 	return m
 }
 
-// needs drops outdated repairs, and returns the packages that the remaining repairs port.
-func (m *memory) needs(p *port) (paths []string) {
-	m.repairs = slices.DeleteFunc(m.repairs, func(r repair) bool {
+// packagesToPort drops outdated repairs, and returns the packages that the remaining repairs port.
+func (m *portCache) packagesToPort(p *wasmPort) (paths []string) {
+	m.repairs = slices.DeleteFunc(m.repairs, func(r portRepair) bool {
 		failed, ported := p.find(r.Failed), p.find(r.Ported)
 		return failed == nil || ported == nil || r.Sum != failed.sum()+ported.sum()
 	})
@@ -113,13 +113,13 @@ func (m *memory) needs(p *port) (paths []string) {
 	return paths
 }
 
-func (m *memory) add(failed, ported *pkg) {
-	m.repairs = append(m.repairs, repair{failed.ImportPath, ported.ImportPath, failed.sum() + ported.sum()})
+func (m *portCache) add(failed, ported *listedPackage) {
+	m.repairs = append(m.repairs, portRepair{failed.ImportPath, ported.ImportPath, failed.sum() + ported.sum()})
 	m.changed = true
 }
 
 // save writes the memory, and marks its folder as used. If that fails, the next build is only slower.
-func (m *memory) save() {
+func (m *portCache) save() {
 	if m.file == "" {
 		return
 	}

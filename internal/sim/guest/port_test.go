@@ -106,11 +106,11 @@ func TestPortRemembers(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	cache, dir := t.TempDir(), withLibrary(t)
 	build := func(dir string) ([]byte, error) {
-		return moduleOf(t.Context(), gobuild.Source{Dir: dir, Package: "."}, machines(cache, programsWayOut))
+		return moduleOf(t.Context(), gobuild.Source{Dir: dir, Package: "."}, wasmTarget(cache, programsAdvice))
 	}
 	first, err := build(dir)
 	wantPorted(t, first, err)
-	files, _ := filepath.Glob(filepath.Join(cache, portsFolder, "*"))
+	files, _ := filepath.Glob(filepath.Join(cache, portsDir, "*"))
 	if len(files) != 1 {
 		t.Fatalf("the cache has %q, want one file", files)
 	}
@@ -129,7 +129,7 @@ func TestPortRemembers(t *testing.T) {
 func TestCannotPort(t *testing.T) {
 	t.Parallel()
 	const head = "package tiny.example/tiny/b does not build for the simulation (GOOS=wasip1): "
-	const tail = "\nimports: tiny.example/tiny → tiny.example/tiny/a → tiny.example/tiny/b\n" + programsWayOut
+	const tail = "\nimports: tiny.example/tiny → tiny.example/tiny/a → tiny.example/tiny/b\n" + programsAdvice
 	for _, tt := range []struct{ name, file, text, want string }{
 		{"cgo", "b.go", "import \"C\"\n", head + "it needs cgo" + tail},
 		{"assembly", "b.go", "func Add()\n", head + "it needs assembly" + tail},
@@ -154,7 +154,7 @@ func TestCannotPort(t *testing.T) {
 
 func TestUnknownGo(t *testing.T) {
 	t.Parallel()
-	p := &port{toolchain: &toolchain{Job: &gobuild.Job{}, wayOut: applicationsWayOut}, packages: []*pkg{{ImportPath: "net", Standard: true}}}
+	p := &wasmPort{toolchain: &toolchain{Job: &gobuild.Job{}, advice: applicationsAdvice}, packages: []*listedPackage{{ImportPath: "net", Standard: true}}}
 	if err := p.explain(errors.New("# net\nnet_fake.go:9: undefined: x")); !errors.Is(err, errUnknownGo) || !strings.Contains(err.Error(), "--fast") {
 		t.Errorf("got %v, want %v", err, errUnknownGo)
 	}

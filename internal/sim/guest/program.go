@@ -9,9 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// machines returns the target for programs that run on machines. The port keeps its memory in the folder
-// cache, unless that is "". wayOut says what to do if a program cannot be built for machines.
-func machines(cache, wayOut string) gobuild.Target {
+// wasmTarget returns the target for programs that run on wasmTarget. The port keeps its memory in the folder
+// cache, unless that is "". wayOut says what to do if a program cannot be built for wasmTarget.
+func wasmTarget(cache, wayOut string) gobuild.Target {
 	compile := func(ctx context.Context, j *gobuild.Job) error {
 		t, err := newToolchain(j, cache, wayOut)
 		if err == nil {
@@ -32,7 +32,7 @@ func machines(cache, wayOut string) gobuild.Target {
 
 // ownTarget returns the target for a guest. With stamped, its peers know their commit.
 func ownTarget(cache string, stamped bool) gobuild.Target {
-	t := machines(cache, applicationsWayOut)
+	t := wasmTarget(cache, applicationsAdvice)
 	t.Tags = "grpcnotrace" // so that the linker can leave out a fifth of the guest
 	if stamped {
 		t.Flags = append(t.Flags, "-buildvcs=auto")
@@ -51,7 +51,7 @@ func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest,
 		name = s.Package
 	}
 	note := fmt.Sprintf("building %s for the simulation, from the source in %s", name, s.Dir)
-	module, err := b.Cached(ctx, s, machines(b.Cache, programsWayOut), note)
+	module, err := b.Cached(ctx, s, wasmTarget(b.Cache, programsAdvice), note)
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", name, err)
 	}
@@ -70,7 +70,7 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	wasm, err := moduleOf(ctx, s, machines("", programsWayOut))
+	wasm, err := moduleOf(ctx, s, wasmTarget("", programsAdvice))
 	if err != nil {
 		return nil, fmt.Errorf("build %s for the simulation: %w", file, err)
 	}

@@ -14,22 +14,22 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// stallLooks is the number of looks without progress between two samples of the stacks. The second sample
+// checksPerStackSample is the number of looks without progress between two samples of the stacks. The second sample
 // explains the stall. Each stops all goroutines, so the number grows by words.Scale.
-const stallLooks = 8
+const checksPerStackSample = 8
 
 // socketSamples is the number of samples, about a minute, after which a read from a real socket counts
 // as endless. An idle HTTP connection has such a read.
 const socketSamples = 15
 
-// progress tells whether the virtual time of a run moves, and otherwise what holds it up.
+// hangDetector tells whether the virtual time of a run moves, and otherwise what holds it up.
 //
 // Elapsed time alone never ends a run here, because a long computation or a busy computer looks the same
 // as an endless loop. A standstill is a stall in which no goroutine can run.
-type progress struct {
-	patience   int                 // see stallLooks
-	show       func(time.Duration) // gets the virtual time at each look
-	standstill func(why string)    // ends the run
+type hangDetector struct {
+	checksPerSample int                 // see stallLooks
+	show            func(time.Duration) // gets the virtual time at each look
+	onDeadlock      func(why string)    // ends the run
 	// endsSocketWaits is set if the run has no pool, whose own timeout would end it. See socketSamples.
 	endsSocketWaits bool
 
@@ -39,30 +39,30 @@ type progress struct {
 	changes atomic.Int64           // of the record; thousands of peers start in no virtual time
 
 	// Only look uses these.
-	last    uint64
-	still   int
-	blocked bool // in the latest sample
-	idle    int  // samples in a row in which goroutines only waited for each other or for sockets
-	why     string
+	last                  uint64
+	checksWithoutProgress int
+	blocked               bool // in the latest sample
+	idle                  int  // samples in a row in which goroutines only waited for each other or for sockets
+	why                   string
 }
 
 // begin is called by the run.
-func (p *progress) begin() {
+func (p *hangDetector) begin() {
 	p.start = seeded.Now()
 	seeded.Outside(func() { p.bubble.Store(new(bubbleID())) })
 }
 
-// beat notes the virtual time.
-func (p *progress) beat() { p.now.Store(int64(seeded.Now().Sub(p.start))) }
+// noteTime notes the virtual time.
+func (p *hangDetector) noteTime() { p.now.Store(int64(seeded.Now().Sub(p.start))) }
 
-// look is the function for sim.Output.Watch.
-func (p *progress) look() (steps uint64, why sim.Hang) {
+// checkProgress is the function for sim.Output.Watch.
+func (p *hangDetector) checkProgress() (steps uint64, why sim.Hang) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
-		p.last, p.still, p.blocked, p.idle, p.why = steps, 0, false, 0, ""
+		p.last, p.checksWithoutProgress, p.blocked, p.idle, p.why = steps, 0, false, 0, ""
 	}
-	if p.still++; p.still%p.patience == 0 {
+	if p.checksWithoutProgress++; p.checksWithoutProgress%p.checksPerSample == 0 {
 		p.sample(command.AllStacks())
 	}
 	return steps, sim.Hang{Why: cmp.Or(p.why, sim.TimeStandsStill)}
@@ -75,11 +75,11 @@ const (
 )
 
 // sample looks at the stacks of a run that makes no progress.
-func (p *progress) sample(stacks string) {
+func (p *hangDetector) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
-	holders, who := holdingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
+	holders, who := goroutinesBlockingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
 	idle := !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
-		!slices.ContainsFunc(all, runs.MatchString) && !slices.ContainsFunc(holders, mayContinue)
+		!slices.ContainsFunc(all, isRunning.MatchString) && !slices.ContainsFunc(holders, mayContinue)
 	wasBlocked := p.blocked
 	p.blocked = idle && !slices.ContainsFunc(holders, awaitsAnswer)
 	if p.idle++; !idle {
@@ -91,9 +91,9 @@ func (p *progress) sample(stacks string) {
 	}
 	switch {
 	case p.blocked && wasBlocked, p.endsSocketWaits && p.idle >= socketSamples:
-		p.standstill(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
-	case p.still == p.patience:
-	case seeded.Built || slices.ContainsFunc(holders, runs.MatchString):
+		p.onDeadlock(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
+	case p.checksWithoutProgress == p.checksPerSample:
+	case seeded.Built || slices.ContainsFunc(holders, isRunning.MatchString):
 		p.why = explain("computes", busyAdvice)
 	default:
 		p.why = explain("waits", blockedAdvice)
@@ -102,7 +102,7 @@ func (p *progress) sample(stacks string) {
 
 // These match the stack of a goroutine.
 var (
-	runs      = regexp.MustCompile(`^goroutine \d+ \[(running|runnable|preempted|GC assist)`)
+	isRunning = regexp.MustCompile(`^goroutine \d+ \[(running|runnable|preempted|GC assist)`)
 	waitsInGo = regexp.MustCompile(`^goroutine \d+ \[(sync\.|chan |select)`)
 	waitsInIO = regexp.MustCompile(`^goroutine \d+ \[IO wait`)
 	listens   = regexp.MustCompile(`\ninternal/poll\.\(\*FD\)\.(Accept|ReadFrom|ReadMsg)`)
@@ -121,12 +121,12 @@ func awaitsAnswer(stack string) bool {
 	return waitsInIO.MatchString(stack) && !listens.MatchString(stack)
 }
 
-// holdingTime returns the stacks of the goroutines that keep the time of a bubble from moving, and whose they are.
-func holdingTime(stacks []string, bubble string) (holders []string, who string) {
+// goroutinesBlockingTime returns the stacks of the goroutines that keep the time of a bubble from moving, and whose they are.
+func goroutinesBlockingTime(stacks []string, bubble string) (holders []string, who string) {
 	id, peer := seeded.Holder()
 	for _, stack := range stacks {
 		first, _, _ := strings.Cut(stack, "\n")
-		holds := bubble != "" && idIn(first) == bubble && !strings.Contains(first, "(durable)")
+		holds := bubble != "" && bubbleIDOf(first) == bubble && !strings.Contains(first, "(durable)")
 		if seeded.Built {
 			holds = strings.HasPrefix(first, fmt.Sprintf("goroutine %d ", id))
 		}

@@ -21,9 +21,9 @@ func TestOnlyABlockedRunIsAStandstill(t *testing.T) {
 		stack("runnable", "lib.workerOfInit"):                             false,
 	} {
 		verdict := ""
-		p := progress{patience: 1, standstill: func(why string) { verdict = why }}
+		p := hangDetector{checksPerSample: 1, onDeadlock: func(why string) { verdict = why }}
 		p.bubble.Store(new("1"))
-		for p.still = 1; p.still <= 2; p.still++ {
+		for p.checksWithoutProgress = 1; p.checksWithoutProgress <= 2; p.checksWithoutProgress++ {
 			p.sample(always + more)
 		}
 		why := verdict + p.why
@@ -37,7 +37,7 @@ func TestReadFromASocketIsAStandstillAfterALongWait(t *testing.T) {
 	t.Parallel()
 	const stacks = "goroutine 1 [running]:\n\ngoroutine 7 [IO wait, synctest bubble 1]:\ninternal/poll.(*FD).Read()"
 	ended := false
-	p := progress{patience: 1, endsSocketWaits: true, standstill: func(string) { ended = true }}
+	p := hangDetector{checksPerSample: 1, endsSocketWaits: true, onDeadlock: func(string) { ended = true }}
 	p.bubble.Store(new("1"))
 	for n := 1; n <= socketSamples; n++ {
 		p.sample(stacks)
