@@ -12,5 +12,5 @@ import (
 
 func TestSystemCallsPageIsUpToDate(t *testing.T) {
 	t.Parallel()
-	native.CheckPage(t, rebuilt.Kind, traced.Form)
+	native.CheckPage(t, rebuilt.Kind, traced.Kind)
 }

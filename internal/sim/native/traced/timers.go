@@ -86,8 +86,8 @@ func (p *process) nextTimer() int64 {
 	return due
 }
 
-// ringTimers sends the signals of the timers that have expired.
-func (p *process) ringTimers() {
+// fireTimers sends the signals of the timers that have expired.
+func (p *process) fireTimers() {
 	p.eachTimer(func(tm *timer) {
 		late := p.Now() - tm.next
 		switch {
@@ -99,16 +99,16 @@ func (p *process) ringTimers() {
 			late /= tm.interval
 			tm.next += (late + 1) * tm.interval
 		}
-		p.ring(tm, int32(min(late, math.MaxInt32)))
+		p.fireTimer(tm, int32(min(late, math.MaxInt32)))
 	})
 }
 
-// ring sends the signal of a timer. While that is pending, further expiries count as overruns.
-func (p *process) ring(tm *timer, overruns int32) {
+// fireTimer sends the signal of a timer. While that is pending, further expiries count as overruns.
+func (p *process) fireTimer(tm *timer, overruns int32) {
 	var to *thread
 	queue := p.pending
 	if i := slices.IndexFunc(p.threads, func(t *thread) bool { return t.id == tm.thread }); i >= 0 {
-		to, queue = p.threads[i], p.threads[i].own
+		to, queue = p.threads[i], p.threads[i].threadPending
 	}
 	info := tm.info
 	if info.code == byTimer {

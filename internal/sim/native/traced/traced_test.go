@@ -201,7 +201,7 @@ func TestFaultsHitTheWholeTree(t *testing.T) {
 	l.want(t, time.Second, "01:00:41\n")
 	var pids []int
 	for _, q := range p.Tree() {
-		pids = append(pids, traced(q).RealPID())
+		pids = append(pids, tracedProcess(q).RealPID())
 	}
 	p.Kill()
 	l.want(t, time.Hour, "")
@@ -352,7 +352,7 @@ func TestNoProcessOutlivesTheHost(t *testing.T) {
 		l := newLab(t, 1, program)
 		p := l.start("/program", "spin")
 		l.after(t, 900*time.Microsecond)
-		fmt.Println(traced(p).kernel.template, traced(p).RealPID(), traced(p.Tree()[1]).RealPID())
+		fmt.Println(tracedProcess(p).kernel.template, tracedProcess(p).RealPID(), tracedProcess(p.Tree()[1]).RealPID())
 		l.after(t, time.Hour)
 	}
 	host := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")

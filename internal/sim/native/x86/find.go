@@ -17,7 +17,7 @@ func Find(file io.ReaderAt) (offsets []int64) {
 		if segment.Type != elf.PT_LOAD || segment.Flags&elf.PF_X == 0 {
 			continue
 		}
-		for _, address := range confirmed(f, matches(segment)) {
+		for _, address := range confirmCandidates(f, candidateAddresses(segment)) {
 			offsets = append(offsets, int64(address-segment.Vaddr+segment.Off))
 		}
 	}
@@ -25,8 +25,8 @@ func Find(file io.ReaderAt) (offsets []int64) {
 	return slices.Compact(offsets)
 }
 
-// matches returns the sorted addresses in a segment whose bytes look like an opcode that needs a Trap.
-func matches(segment *elf.Prog) (addresses []uint64) {
+// candidateAddresses returns the sorted addresses in a segment whose bytes look like an opcode that needs a Trap.
+func candidateAddresses(segment *elf.Prog) (addresses []uint64) {
 	const step, overlap = 256 << 10, 2
 	buffer := make([]byte, step+overlap)
 	for at := uint64(0); ; at += step {
@@ -37,7 +37,7 @@ func matches(segment *elf.Prog) (addresses []uint64) {
 				if i += skipped; skipped < 0 {
 					break
 				}
-				if buffer[i-1] == escape && isWanted(buffer[i:n]) {
+				if buffer[i-1] == escape && needsTrap(buffer[i:n]) {
 					addresses = append(addresses, segment.Vaddr+at+uint64(i-1))
 				}
 			}
@@ -49,8 +49,8 @@ func matches(segment *elf.Prog) (addresses []uint64) {
 	}
 }
 
-// confirmed returns those of the matches that are opcodes.
-func confirmed(f *elf.File, matches []uint64) (opcodes []uint64) {
+// confirmCandidates returns those of the matches that are opcodes.
+func confirmCandidates(f *elf.File, matches []uint64) (opcodes []uint64) {
 	if len(matches) == 0 {
 		return nil
 	}
@@ -60,7 +60,7 @@ func confirmed(f *elf.File, matches []uint64) (opcodes []uint64) {
 		if from >= to {
 			continue
 		}
-		if found, ok := wantedOpcodes(read(f, fn.start, fn.end-fn.start), fn.start); ok {
+		if found, ok := trapOpcodes(read(f, fn.start, fn.end-fn.start), fn.start); ok {
 			opcodes, matches = append(opcodes, found...), slices.Delete(matches, from, to)
 		}
 		if len(matches) == 0 {
@@ -70,16 +70,16 @@ func confirmed(f *elf.File, matches []uint64) (opcodes []uint64) {
 	return opcodes
 }
 
-// wantedOpcodes decodes a function at an address, and returns the addresses of its opcodes that need a Trap.
+// trapOpcodes decodes a function at an address, and returns the addresses of its opcodes that need a Trap.
 // ok is false if the function has anything but instructions.
-func wantedOpcodes(code []byte, address uint64) (opcodes []uint64, ok bool) {
+func trapOpcodes(code []byte, address uint64) (opcodes []uint64, ok bool) {
 	for len(code) > 0 {
 		n := length(code)
 		if n == 0 {
 			return nil, false
 		}
 		at := slices.IndexFunc(code[:n], func(b byte) bool { return oneByteMap[b] != 'p' })
-		if code[at] == escape && isWanted(code[at+1:n]) {
+		if code[at] == escape && needsTrap(code[at+1:n]) {
 			opcodes = append(opcodes, address+uint64(at))
 		}
 		code, address = code[n:], address+uint64(n)

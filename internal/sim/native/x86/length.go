@@ -31,8 +31,8 @@ const escape = 0x0f
 // MaxLength is the length of the longest instruction.
 const MaxLength = 15
 
-// window is the beginning of some code. It is long enough for MaxLength prefixes and any opcode.
-type window [2 * MaxLength]byte
+// codeWindow is the beginning of some code. It is long enough for MaxLength prefixes and any opcode.
+type codeWindow [2 * MaxLength]byte
 
 // prefixes describes the prefixes of an instruction.
 type prefixes struct {
@@ -43,7 +43,7 @@ type prefixes struct {
 	rex          byte
 }
 
-func (w *window) prefixes() prefixes {
+func (w *codeWindow) prefixes() prefixes {
 	p := prefixes{operandSize: 4}
 	for ; p.length < MaxLength && oneByteMap[w[p.length]] == 'p'; p.length++ {
 		switch p.rex = 0; w[p.length] {
@@ -66,7 +66,7 @@ func (w *window) prefixes() prefixes {
 }
 
 // opcode returns the letter for the opcode at an index, and the index of what follows.
-func (w *window) opcode(at int) (letter byte, next int) {
+func (w *codeWindow) opcode(at int) (letter byte, next int) {
 	var table byte
 	switch first, second := w[at], w[at+1]; {
 	case first == escape && second == 0x38:
@@ -98,7 +98,7 @@ func (w *window) opcode(at int) (letter byte, next int) {
 }
 
 // modRM returns the length of the ModRM byte at an index, with its SIB byte and displacement.
-func (w *window) modRM(at int) int {
+func (w *codeWindow) modRM(at int) int {
 	mod, base, length := w[at]>>6, w[at]&7, 1
 	if mod != 3 && base == 4 {
 		base, length = w[at+1]&7, 2
@@ -114,7 +114,7 @@ func (w *window) modRM(at int) int {
 
 // length returns the length of the first instruction in code, or 0 if it is invalid or incomplete.
 func length(code []byte) int {
-	var w window
+	var w codeWindow
 	copy(w[:], code)
 	p := w.prefixes()
 	letter, n := w.opcode(p.length)

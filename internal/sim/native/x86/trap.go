@@ -27,7 +27,7 @@ type Instruction struct {
 
 // Trapped returns the first instruction in code, if it has a Trap, or reads the time stamp counter.
 func Trapped(code []byte) (_ Instruction, ok bool) {
-	var w window
+	var w codeWindow
 	copy(w[:], code)
 	p := w.prefixes()
 	opcode := w[p.length:]
@@ -37,7 +37,7 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 		return Instruction{Op: RDTSC, Length: p.length + 2}, true
 	case string(opcode[:3]) == "\x0f\x01\xf9":
 		return Instruction{Op: RDTSCP, Length: p.length + 3}, true
-	case opcode[0] != Trap || !isWanted(opcode[1:]):
+	case opcode[0] != Trap || !needsTrap(opcode[1:]):
 		return Instruction{}, false
 	case opcode[1] == cpuidOpcode:
 		return Instruction{Op: CPUID, Length: p.length + 2}, true
@@ -50,8 +50,8 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 // These follow escape.
 const cpuidOpcode, randomOpcode = 0xa2, 0xc7
 
-// isWanted reports whether the bytes after an escape need a Trap.
-func isWanted(b []byte) bool {
+// needsTrap reports whether the bytes after an escape need a Trap.
+func needsTrap(b []byte) bool {
 	return b[0] == cpuidOpcode || b[0] == randomOpcode && len(b) > 1 && b[1] >= 0xf0
 }
 
@@ -59,7 +59,7 @@ func isWanted(b []byte) bool {
 // ambiguous: PUSHF, POPF and SYSCALL copy the trap flag, and INT3 raises the same signal as a step.
 func SeesSteps(code []byte) bool {
 	const pushf, popf, int3, syscall = 0x9c, 0x9d, 0xcc, 0x05
-	var w window
+	var w codeWindow
 	copy(w[:], code)
 	opcode := w[w.prefixes().length:]
 	return opcode[0] == pushf || opcode[0] == popf || opcode[0] == int3 || opcode[0] == escape && opcode[1] == syscall

@@ -25,8 +25,8 @@ const stackInUse, stackDisabled = 1, 2
 
 func (s signalStack) contains(at uint64) bool { return at > s.at && at-s.at <= s.size }
 
-// frame is struct rt_sigframe. The vector registers follow it.
-type frame struct {
+// signalFrame is struct rt_sigframe. The vector registers follow it.
+type signalFrame struct {
 	restorer uint64
 	context  userContext
 	info     signalInfo
@@ -55,10 +55,10 @@ func savedRegs(r *unix.PtraceRegs) [18]*uint64 {
 }
 
 const (
-	// vectorsMost is the size of the registers up to AVX-512. Those of AMX need a permission, which guests do not get.
-	vectorsMost = 2696
-	redZone     = 128 // below the stack pointer, where a function may have data
-	frameMost   = 3632
+	// maxVectorsSize is the size of the registers up to AVX-512. Those of AMX need a permission, which guests do not get.
+	maxVectorsSize = 2696
+	redZone        = 128 // below the stack pointer, where a function may have data
+	maxFrameSize   = 3632
 )
 
 // pushFrame lets a thread enter a handler.
@@ -66,14 +66,14 @@ func (t *thread) pushFrame(info signalInfo, later signalSet) {
 	const pageFault, directionFlag = 14, 0x400
 	a, r := t.actions[info.number], &t.regs
 	top := r.Rsp - redZone
-	if a.flags&onAltStack != 0 && t.altStack.size > 0 && !t.altStack.contains(r.Rsp) {
+	if a.flags&saOnStack != 0 && t.altStack.size > 0 && !t.altStack.contains(r.Rsp) {
 		top = t.altStack.at + t.altStack.size
 	}
 	vectors, errno := t.real.vectors(unix.PTRACE_GETREGSET, t.kernel.vectors[:])
 	native.FailOn(errno)
-	vectors = vectors[:min(len(vectors), vectorsMost)]
+	vectors = vectors[:min(len(vectors), maxVectorsSize)]
 
-	f := frame{restorer: a.restorer, info: info}
+	f := signalFrame{restorer: a.restorer, info: info}
 	f.context = userContext{stack: t.describeAltStack(), selectors: r.Cs, vectorsAt: (top - uint64(len(vectors))) &^ 63, mask: later}
 	if info.code > 0 && info.number == int32(unix.SIGSEGV) {
 		f.context.trap, f.context.address = pageFault, info.address()
@@ -102,7 +102,7 @@ func (t *thread) popFrame() {
 	}
 	t.mask = c.mask &^ unblockable
 	vectors, _ := t.real.vectors(unix.PTRACE_GETREGSET, t.kernel.vectors[:])
-	t.Peek(c.vectorsAt, vectors[:min(len(vectors), vectorsMost)])
+	t.Peek(c.vectorsAt, vectors[:min(len(vectors), maxVectorsSize)])
 	_, errno := t.real.vectors(unix.PTRACE_SETREGSET, vectors)
 	native.FailOn(errno)
 }

@@ -38,8 +38,8 @@ const (
 		unix.CLONE_PARENT_SETTID | unix.CLONE_CHILD_SETTID | unix.CLONE_CHILD_CLEARTID
 )
 
-// tasksMost limits the threads of a process, and the processes of a machine. Each of them is a real one.
-const tasksMost = 4096
+// maxTasks limits the threads of a process, and the processes of a machine. Each of them is a real one.
+const maxTasks = 4096
 
 func (t *thread) clone(a args) int64 {
 	flags, stack, parentID, childID, tls := a[0], a[1], a[2], a[3], a[4]
@@ -47,11 +47,11 @@ func (t *thread) clone(a args) int64 {
 	switch {
 	case kind != 0 && kind != vforkFlags && kind != threadFlags:
 		return t.Lacks("flags other than those of a thread, fork or vfork", unix.EINVAL)
-	case len(t.threads) >= tasksMost || t.Machine.ProcessCount() >= tasksMost:
+	case len(t.threads) >= maxTasks || t.Machine.ProcessCount() >= maxTasks:
 		return t.Lacks("too many threads or processes", unix.EAGAIN)
 	}
 	real, err := t.kernel.realClone(t.real, kind&threadFlags|uint64(unix.SIGCHLD))
-	if t.lose(err); err != nil {
+	if t.abortOnRealError(err); err != nil {
 		return 0
 	}
 	var c *thread
@@ -91,24 +91,24 @@ func (t *thread) spawn(real tracee, borrows bool) *thread {
 	})
 	c.SetRealPID(int(real))
 	c.Inherit(t.Private())
-	c.image, c.actions, c.attached = t.image, t.actions, slices.Clone(t.attached)
+	c.programImage, c.actions, c.attached = t.programImage, t.actions, slices.Clone(t.attached)
 	for _, a := range c.attached {
 		a.segment.attachments++
 	}
 	first := c.addThread(c.PID())
 	first.real, first.altStack = real, t.altStack
 	if borrows {
-		c.lender, t.until = t, never
+		c.vforkParent, t.wakeAt = t, never
 	} else {
 		c.InheritMappings(t.Process)
 	}
 	return first
 }
 
-// returnMemory lets the parent go on after vfork.
-func (p *process) returnMemory() {
-	if t := p.lender; t != nil {
-		t.until, p.lender = 0, nil
+// resumeVforkParent lets the parent go on after vfork.
+func (p *process) resumeVforkParent() {
+	if t := p.vforkParent; t != nil {
+		t.wakeAt, p.vforkParent = 0, nil
 		t.Wake()
 	}
 }
