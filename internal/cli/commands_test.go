@@ -191,7 +191,7 @@ func TestShortAndLongFormsAreTheSameCommand(t *testing.T) {
 	}
 }
 
-// TestOldFlags checks that old flags stand only on the page about updating. Scripts test that they work.
+// TestOldFlags checks that old flags appear only on the page about compatibility. Scripts test that they work.
 func TestOldFlags(t *testing.T) {
 	t.Parallel()
 	texts := manualPages(t)
@@ -201,7 +201,7 @@ func TestOldFlags(t *testing.T) {
 	}
 	for place, text := range texts {
 		for _, flag := range []string{"--netns", "--faults", "--longest"} {
-			if got, want := strings.Contains(text, flag), strings.HasSuffix(place, "updating.md"); got != want {
+			if got, want := strings.Contains(text, flag), strings.HasSuffix(place, "compatibility.md"); got != want {
 				t.Errorf("%s has %s: got %v, want %v", place, flag, got, want)
 			}
 		}
@@ -212,7 +212,7 @@ func TestOldFlags(t *testing.T) {
 func TestOldNames(t *testing.T) {
 	t.Parallel()
 	table, err := workbench.Table(chatOnly())
-	page, errPage := os.ReadFile("../../docs/updating.md")
+	page, errPage := os.ReadFile("../../docs/reference/compatibility.md")
 	if err != nil || errPage != nil {
 		t.Fatal(err, errPage)
 	}
@@ -231,7 +231,7 @@ func TestOldNames(t *testing.T) {
 			case slices.ContainsFunc(offers, func(o app.Suggestion) bool { return old[:start]+o.Text == old }):
 				t.Errorf("completion offers %q", old)
 			case !regular && !strings.Contains(string(page), "`"+old+"`"):
-				t.Errorf("docs/updating.md lacks %q", old)
+				t.Errorf("docs/reference/compatibility.md lacks %q", old)
 			}
 		}
 	}

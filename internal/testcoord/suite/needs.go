@@ -20,7 +20,7 @@ func init() {
 		matchesForm: func(_ *parser, l words.Line) bool { return l.Is(1, powerCuts) || l.Is(1, machines) },
 		table:       "header", rows: []docRow{
 			{NeedsPowerCuts, "rejects runners where a kill is not a [power loss](faults.md#kills)"},
-			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#two-modes)"},
+			{NeedsMachines, "gives each peer its own process, sockets and disk, also [with `--fast`](simulation.md#engines)"},
 		},
 	}
 }
