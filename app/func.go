@@ -89,11 +89,11 @@ func parseUsage(usage string) (name string, params []Param) {
 	return strings.Join(words[:first], " "), params
 }
 
-// commandFunc is a Go commandFunc that runs as a command.
+// commandFunc is a Go function that runs as a command.
 type commandFunc struct {
 	value    reflect.Value
 	name     string
-	receiver reflect.Type  // the type as which it takes the value of the application, or nil
+	receiver reflect.Type  // the type of the parameter that gets the application's value, or nil
 	inputs   []paramSource // one for each parameter
 	err      error         // why it cannot be a command
 }
@@ -113,7 +113,8 @@ func (f *commandFunc) spec(name, summary string, params []Param) Spec {
 	return s
 }
 
-// bind finds an input for each parameter of the function.
+// bind chooses a paramSource for each parameter of the function. If the usage text names one
+// parameter too few, the first one gets the application's value.
 func (f *commandFunc) bind(s *Spec) error {
 	signature, params := f.value.Type(), s.Params
 	unnamed := len(argumentTypes(signature)) - len(params)

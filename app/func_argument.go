@@ -21,7 +21,8 @@ type funcArgument struct {
 	variadic  bool
 }
 
-// newArgument also completes p, so that a line can be checked and completed before it runs.
+// newArgument returns the argument for a parameter of type t. It also fills in p, so that a line
+// can be checked and completed before it runs.
 func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error) {
 	if variadic {
 		t, p.Optional, p.Repeated = t.Elem(), true, true
@@ -72,8 +73,9 @@ func (a *funcArgument) input(_ context.Context, env *Env, args Args) (reflect.Va
 	return values.Index(0), nil
 }
 
-// check accepts a word at which the type's own methods panic, because it runs outside of the command,
-// also in the coordinator. The command then parses the word again, and its peer reports the panic.
+// check validates a word before the command runs, possibly in the coordinator. If a method of the
+// type panics, check accepts the word: the command then parses it again, and its peer reports the
+// panic.
 func (a *funcArgument) check(word string) error {
 	defer func() { _ = recover() }()
 	_, err := a.parse(word)

@@ -70,7 +70,8 @@ func convertResult(pointer any, convert func(any) any) (tree any, ok bool) {
 
 func keyText(tree any) string { return fmt.Sprint(fromTree(tree)) }
 
-// fromTree returns the shown form of a tree.
+// fromTree converts a tree of package valuetext to the Records, Lists and plain values that users
+// see.
 func fromTree(tree any) any {
 	switch x := tree.(type) {
 	case valuetext.Either:

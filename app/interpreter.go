@@ -36,6 +36,7 @@ type interpreterOpener struct {
 	open  func(context.Context, Peer, reflect.Value) Interpreter
 }
 
+// openInterpreters opens an Interpreter for each command that Interpreted has made.
 func (i *instance) openInterpreters(commands []Spec) {
 	i.interpreters = map[string]Interpreter{}
 	for _, c := range commands {

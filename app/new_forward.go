@@ -16,7 +16,9 @@ import (
 
 // This file forwards the optional interfaces of an App to the value that New has started.
 
-// withOptionalInterfaces adds the two interfaces whose mere presence changes what a peer does.
+// withOptionalInterfaces makes m a Receiver or a MessageLogger only if its value is one. The peer
+// behaves differently when an App has these two interfaces, so managed cannot always implement
+// them, as it does the others.
 func withOptionalInterfaces(m *managed) App {
 	receives := m.valueType.Implements(reflect.TypeFor[Receiver]())
 	logs := m.valueType.Implements(reflect.TypeFor[MessageLogger]())
@@ -95,7 +97,7 @@ func (m *managed) keepCounters(last []Sample) {
 	}
 }
 
-// measure accepts a nil instance.
+// measure returns the samples of the instance's value. i may be nil.
 func (i *instance) measure() []Sample {
 	if i == nil {
 		return nil

@@ -11,7 +11,7 @@ import (
 
 var errNoMember = errors.New("the peer is not in a group")
 
-// flagFields maps the flags of "peerlab peer", which errors name, to flagFields of Config.
+// flagFields maps the flags of "peerlab peer", which errors name, to fields of Config.
 var flagFields = map[string]string{
 	"token-file": "TokenFile", "tls-cert": "TLSCert", "tls-key": "TLSKey", "tls-ca": "TLSCA", "tls-ca-key": "TLSCAKey",
 }
@@ -25,8 +25,8 @@ var settingFields = map[daemon.Setting]string{
 
 var flag = regexp.MustCompile(`--([a-z][a-z-]*)`)
 
-// rewriteForConfig names the peer in an error, and fields of Config instead of flags. The text of an
-// application stays as it is, because its flags are its own.
+// rewriteForConfig adds the peer's name to an error, and replaces the flags in its text by fields
+// of Config. The error of an application keeps its text, because its flags are its own.
 func rewriteForConfig(name string, err error) error {
 	prefix := "peer " + name + ": "
 	if _, ofApp := errors.AsType[*peer.AppError](err); ofApp {

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// call returns the results for count variables. If there is none for a last error, that fails the code.
+// call evaluates a call whose results go to count variables. If the last result is an error that no
+// variable takes, call drops it, and fails the line unless it is nil.
 func (f *frame) call(e *ast.CallExpr, count int) []value {
 	results := f.allResults(e)
 	last := len(results) - 1
@@ -21,6 +22,8 @@ func (f *frame) call(e *ast.CallExpr, count int) []value {
 	return results[:last]
 }
 
+// allResults evaluates a call of a built-in function, a conversion, a function literal or a Go
+// function.
 func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	at := e.Fun
 	if method, ok := at.(*ast.SelectorExpr); ok {
@@ -59,6 +62,8 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 
 func isError(t reflect.Type) bool { return t.Implements(errorType) && canBeNil(t) }
 
+// isHandle reports whether v is a pointer to something that may need closing, such as a
+// transaction.
 func isHandle(v value) bool {
 	return !isError(v.Type()) && dynamic(v).Kind() == reflect.Pointer && !dynamic(v).IsNil()
 }
@@ -92,8 +97,8 @@ func (f *frame) operands(e *ast.CallExpr, params []reflect.Type) []value {
 // arguments returns one value for each parameter, also for a variadic one and for an omitted context.
 func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 	params := slices.Collect(t.Ins())
-	packs := t.IsVariadic() && !e.Ellipsis.IsValid()
-	if packs {
+	packsVariadic := t.IsVariadic() && !e.Ellipsis.IsValid()
+	if packsVariadic {
 		params = params[:len(params)-1]
 	} else if e.Ellipsis.IsValid() && !t.IsVariadic() {
 		panic(f.errorf(e, "cannot use ... with a %s", typeText(t)))
@@ -115,7 +120,7 @@ func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 			used++
 		}
 	}
-	if packs {
+	if packsVariadic {
 		rest := reflect.Zero(t.In(len(params)))
 		for ; used < len(given); used++ {
 			rest = reflect.Append(rest, f.convert(position(), given[used], rest.Type().Elem()))

@@ -11,7 +11,8 @@ import (
 	"strings"
 )
 
-// closure is a function literal. Its types may be missing until it goes to a variable of a function type.
+// closure is a function literal with its scope. The literal may omit its types. They are then taken
+// from the function type to which it is assigned.
 type closure struct {
 	literal   *ast.FuncLit
 	definedIn frame
@@ -67,7 +68,7 @@ func (c *closure) fits(t reflect.Type) bool {
 		(results == nil || slices.EqualFunc(results, slices.Collect(t.Outs()), same))
 }
 
-// callClosure calls a literal from typed code.
+// callClosure calls a literal from interpreted code.
 func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 	var args []value
 	if t := c.ownType(); t != nil {
@@ -161,11 +162,13 @@ func (f *frame) returnValues(s *ast.ReturnStmt) []value {
 	return values
 }
 
-// callbackDepth is what a callback adds to the depth. goroutineID is slow on a deep stack.
+// callbackDepth is what a callback adds to execution.depth. It counts as several calls, because
+// each callback calls goroutineID, which is slow on a deep stack.
 const callbackDepth = 9
 
-// callback returns a function for libraries. It never panics, because they may call it in any goroutine.
-// If it fails, it returns zero values and the error, and fails the line that has called or passed it.
+// callback wraps a closure in a Go function of type t, for libraries to call. That function never
+// panics, because they may call it in any goroutine. If the closure fails, the function returns
+// zero values and the error, and fails the line that has called or passed it.
 func (f *frame) callback(c *closure, t reflect.Type) value {
 	in, passedBy := f.interpreter, f.line
 	return reflect.MakeFunc(t, func(args []value) (results []value) {

@@ -41,7 +41,8 @@ func (in *interpreter) Complete(code string) (offers []app.Suggestion, start int
 	return offers, len(before)
 }
 
-// parseUnfinished closes the open brackets. An "if" or a "for" may also need its block.
+// parseUnfinished parses code that the user is still typing. It tries endings that close the open
+// brackets, and that add the missing block of an "if" or a "for". body is nil if none works.
 func parseUnfinished(code string) (whole string, body *ast.BlockStmt) {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(code)), []byte(code), nil, 0)

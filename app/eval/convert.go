@@ -93,7 +93,7 @@ type stringer string
 
 func (s stringer) String() string { return string(s) }
 
-// coerce has the assignments that Go rejects, and eval allows.
+// coerce performs the assignments that Go rejects but eval allows, such as a string to a []byte.
 func (f *frame) coerce(at ast.Node, v value, t reflect.Type) value {
 	_, isConstant := as[constValue](v)
 	isString := typeOf(v) == basicTypes["string"]

@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/tasks"
 )
 
-// codeError is an error at a position in typed code. It is a mistake, unless it is one of the other two kinds.
+// codeError is an error at a position in interpreted code. Unless runtime or called is set, the
+// code itself is wrong.
 type codeError struct {
 	code    string
 	offset  int
@@ -49,7 +50,8 @@ func (e *codeError) Excerpt() string {
 	return fmt.Sprintf("  %.*s\n  %*s^", maxWidth, before+phrase.Clean(after), utf8.RuneCountInString(before), "")
 }
 
-// failure is the panic that ends typed code. It never unwinds the stack of a library, which may hold a lock.
+// failure is the panic that ends interpreted code. It never unwinds the stack of a library, which
+// may hold a lock.
 type failure struct{ err error }
 
 // calledPanic is a panic of the application or a library, as opposed to one of package reflect.

@@ -39,8 +39,8 @@ func Command[T any](variables func(T) map[string]any) app.Spec {
 	})
 }
 
-// value is an operand. Apart from the values of Go, it can hold a constValue or a *closure, which get
-// their types from where they go. The zero value is the untyped nil.
+// value is an operand. Besides ordinary Go values, it can hold a constValue or a *closure, whose
+// type is decided where it is used. The zero value is the untyped nil.
 type value = reflect.Value
 
 // interpreter has the variables of one running application.
@@ -50,8 +50,9 @@ type interpreter struct {
 
 	standard map[string]value // the predeclared values of the standard library
 
-	// mu is held while typed code runs, except in calls, in channel operations and between the rounds
-	// of a loop. So concurrent callbacks cannot corrupt a map, which would end the process.
+	// mu is held while interpreted code runs, except in calls, in channel operations and between
+	// the rounds of a loop. So concurrent callbacks cannot corrupt a map, which would end the
+	// process.
 	mu       sync.Mutex
 	globals  map[string]value
 	types    typeIndex
@@ -75,8 +76,8 @@ func newInterpreter(life context.Context, variables map[string]any, show func(st
 	return in
 }
 
-// unlocked lets other typed code run during do. All calls of the application and its libraries go
-// through it, so a panic of do is theirs.
+// unlocked releases mu during do, so that other interpreted code can run. All calls of the
+// application and its libraries go through it, so a panic of do is theirs.
 func (in *interpreter) unlocked(do func()) {
 	in.mu.Unlock()
 	defer in.mu.Lock()

@@ -50,7 +50,7 @@ func (f *frame) list(list []ast.Expr, hint func(i int) reflect.Type) []value {
 	return phrase.Each(values, snapshot)
 }
 
-// evalAs evaluates an expression for a variable of the type t.
+// evalAs evaluates an expression, and converts it for a variable of the type t.
 func (f *frame) evalAs(e ast.Expr, t reflect.Type) value { return f.convert(e, f.expression(e, t), t) }
 
 // concrete evaluates an expression to a value that is neither untyped nor an interface.

@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// execution is a running command, or a callback that a library calls outside of any.
+// execution is the state of one running line of code. A callback that a library calls in a
+// goroutine of its own gets an execution too.
 type execution struct {
 	// ctx ends if the line is interrupted, or a callback fails it. After a normal end, a library that
 	// has got ctx keeps it until the application stops, so that a watch or a stream stays open.
@@ -33,7 +34,7 @@ type execution struct {
 // userWaiting reports whether the user is waiting for the line.
 func (l *execution) userWaiting() bool { return l.out != nil && !l.ended && !l.abandoned }
 
-// beginLine makes a line for this goroutine.
+// beginLine registers an execution for this goroutine. The caller holds mu.
 func (in *interpreter) beginLine(out io.Writer) (l *execution, end func()) {
 	l = &execution{out: out}
 	l.ctx, l.abort = context.WithCancelCause(in.appCtx)
@@ -47,15 +48,16 @@ func (in *interpreter) beginLine(out io.Writer) (l *execution, end func()) {
 	}
 }
 
-// currentLine returns the line of this goroutine, or nil. The caller does not hold mu.
+// currentLine returns the execution of this goroutine, or nil. The caller does not hold mu.
 func (in *interpreter) currentLine() *execution {
 	in.mu.Lock()
 	defer in.mu.Unlock()
 	return in.lines[goroutineID()]
 }
 
-// goroutineID tells which line has caused a callback, because libraries pass on nothing else. When a
-// tree calls the comparison from an earlier line, a panic must fail the line that inserts.
+// goroutineID returns the ID of this goroutine. It links a callback to the line that has caused it,
+// because libraries pass on nothing else. For example, a tree may call a comparison function that
+// an earlier line defined. If that panics, the line that inserts must fail.
 func goroutineID() string {
 	var stack [32]byte
 	return strings.Fields(string(stack[:runtime.Stack(stack[:], false)]))[1] // "goroutine 7 [running]"

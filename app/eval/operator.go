@@ -126,7 +126,7 @@ func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
 	return f.convert(at, x, t), f.convert(at, y, t)
 }
 
-// toCount returns an index or the toCount of a shift.
+// toCount returns an index or the count of a shift.
 func (f *frame) toCount(at ast.Node, v value) int {
 	const invalid = "this must be an integer that is not negative"
 	if isUntyped(v) {

@@ -61,7 +61,8 @@ func (in *interpreter) finishOutput(l *execution) {
 	}
 }
 
-// withPlainValues passes values to a function that prints them. That runs unlocked, because it calls methods.
+// withPlainValues converts operands to ordinary Go values, and passes them to do, which prints
+// them. do runs without mu, because it calls their methods.
 func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) error) {
 	defer f.locatePanic(at)
 	plain := make([]any, len(values))
@@ -79,7 +80,7 @@ func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) erro
 	}
 }
 
-// beginPrinting keeps typed code from writing to maps until end. The caller does not hold mu.
+// beginPrinting keeps interpreted code from writing to maps until end. The caller does not hold mu.
 func (in *interpreter) beginPrinting() (end func()) {
 	add := func(n int) {
 		in.mu.Lock()
@@ -90,8 +91,9 @@ func (in *interpreter) beginPrinting() (end func()) {
 	return func() { add(-1) }
 }
 
-// awaitPrinting waits until a map can be written. It gives up, because a String method or an iterator
-// may be waiting for this very code.
+// awaitPrinting waits until no goroutine is printing, because a write to a map that is being read
+// would crash the process. It times out, because a String method or an iterator may be waiting for
+// this very code.
 func (f *frame) awaitPrinting(at ast.Node) {
 	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
 		if time.Now().After(deadline) {

@@ -11,14 +11,15 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// frame is a block that runs.
+// frame is the state of one running block of code. Its methods evaluate the syntax tree. They
+// report errors by panicking with a failure, which catch recovers.
 type frame struct {
 	*interpreter
 	line      *execution
 	code      string       // the text that positions refer to
 	topLevel  bool         // whether := defines globals
-	locals    *local       // the latest one
-	outer     *local       // the latest one outside this block
+	locals    *local       // the most recently defined local variable
+	outer     *local       // the value of locals when this block began
 	signature reflect.Type // of the function literal; nil if it has no types, or there is none
 }
 
@@ -47,7 +48,7 @@ func (f *frame) define(name string, v value) {
 	}
 }
 
-// findLocal looks at the variables after stop.
+// findLocal searches the local variables that were defined after stop, newest first.
 func (f *frame) findLocal(name string, stop *local) value {
 	for l := f.locals; l != stop; l = l.previous {
 		if l.name == name {

@@ -31,7 +31,8 @@ var basicTypes = func() map[string]reflect.Type {
 	return types
 }()
 
-// typeIndex has the named types that the variables lead to. There are no imports to find them by.
+// typeIndex has the named types that are reachable from the variables, through fields, methods and
+// elements. Interpreted code has no imports, so this is how it finds a type by name.
 type typeIndex struct {
 	byName  map[string][]reflect.Type
 	visited map[reflect.Type]bool
@@ -50,7 +51,8 @@ func (x *typeIndex) add(t reflect.Type) {
 	}
 }
 
-// partsOf returns the types in the spelling of t.
+// partsOf returns the types of which t is composed: its element and key, or its parameters and
+// results.
 func partsOf(t reflect.Type) []reflect.Type {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Array, reflect.Chan:

@@ -35,11 +35,11 @@ type changeRequest struct {
 	err           error
 }
 
-// apply changes a group by a rule and returns the new roster. Requests that arrive while the store
-// is busy with the same group are combined into the next swap. So callers of one service never
+// apply changes the roster of a group, and returns the new one. Requests that arrive while the
+// store is busy with the same group are batched into the next swap. So callers of one service never
 // conflict, and share the cost of a durable write.
-func (s *Service) apply(ctx context.Context, group string, rule changeFunc) (*bootstrapv1.Roster, error) {
-	r := &changeRequest{change: rule, now: time.Now(), done: make(chan struct{})}
+func (s *Service) apply(ctx context.Context, group string, change changeFunc) (*bootstrapv1.Roster, error) {
+	r := &changeRequest{change: change, now: time.Now(), done: make(chan struct{})}
 	s.mu.Lock()
 	waiting, busy := s.waiting[group]
 	s.waiting[group] = append(waiting, r)
@@ -165,19 +165,19 @@ func (s *Service) loadLive(ctx context.Context, group string) (*bootstrapv1.Rost
 	return r, err
 }
 
-// callWithTimeout runs call with a time limit. If ctx has a deadline, call must end a little earlier, so
-// that the caller gets the reason and not just a timeout. The margin is a quarter of the remaining
-// time, at most maxMargin.
-func callWithTimeout(ctx context.Context, most time.Duration, call func(context.Context) error) error {
+// callWithTimeout runs call with a timeout. If ctx has a deadline, call must end a little earlier,
+// so that the caller gets the reason and not just a timeout. The margin is a quarter of the
+// remaining time, at most maxMargin.
+func callWithTimeout(ctx context.Context, timeout time.Duration, call func(context.Context) error) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		most = max(0, min(most, left-min(left/4, maxMargin)))
+		timeout = max(0, min(timeout, left-min(left/4, maxMargin)))
 	}
-	within, cancel := context.WithTimeout(ctx, most)
+	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	err := call(within)
+	err := call(callCtx)
 	if errors.Is(err, context.DeadlineExceeded) && ctx.Err() == nil {
-		return fmt.Errorf("the store gave no answer within %v", most.Round(time.Millisecond))
+		return fmt.Errorf("the store gave no answer within %v", timeout.Round(time.Millisecond))
 	}
 	return err
 }

@@ -6,7 +6,7 @@
 // A group is one lab, and one service serves many groups. The roster of a group is a short list of
 // peers, oldest first. Its revision grows with each change. Each entry has a lease, which its peer
 // renews. A peer that crashed drops out when its lease ends. Then the oldest members outside the
-// roster ask for the free place. This is called a refill.
+// roster ask for the free slot. This is called a refill.
 //
 // # Parts
 //

@@ -17,7 +17,7 @@ type Meter interface {
 	LeasesEnded(entries int)
 	// Swept reports the number of peers in each group, about once a second unless the store fails.
 	Swept(sizes map[string]int)
-	// LimitHit reports a call that was refused because of max-groups.
+	// LimitHit reports a call that was rejected because of max-groups.
 	LimitHit(limit string)
 }
 
@@ -32,7 +32,7 @@ func (noMeter) LeasesEnded(int)                         {}
 func (noMeter) Swept(map[string]int)                    {}
 func (noMeter) LimitHit(string)                         {}
 
-// callStore calls the store for at most callTimeout, and measures the callStore.
+// callStore calls the store for at most callTimeout, and measures the call.
 func (s *Service) callStore(ctx context.Context, operation string, do func(context.Context) error) error {
 	return callWithTimeout(ctx, callTimeout, func(ctx context.Context) error {
 		began := time.Now()

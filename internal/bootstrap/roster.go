@@ -25,8 +25,9 @@ func DefaultConfig() *bootstrapv1.Config {
 // DirectProtocol marks the entries of peers without membership. They have the address of gRPC.
 const DirectProtocol = "peerlab"
 
-// directMaxPeers is the default of max_peers for a group that such a peer founds. Nobody reports the
-// dead entries of these peers, so under churn two places often have no live one.
+// directMaxPeers is the default of max_peers for a group whose first peer has no membership. No
+// failure detector reports the dead entries of such peers, so under churn a roster of two often has
+// no live one.
 const directMaxPeers = 10
 
 // Join adds p if there is room. A peer with a known ID gets a new lease, and its protocol and
@@ -108,8 +109,9 @@ func Expire(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster {
 	return nextRoster(r, configOf(r), unexpired(r, now))
 }
 
-// extendLeasesAfterOutage extends the leases that would end within one lease after the service has come up, because peers
-// could not renew them while it was down. A newcomer would take an empty roster for a new group.
+// extendLeasesAfterOutage keeps expired entries until one lease after the service came up, because
+// their peers could not renew them while it was down. Otherwise a newcomer would find an empty
+// roster, and start a new group.
 func extendLeasesAfterOutage(r *bootstrapv1.Roster, up, now time.Time) *bootstrapv1.Roster {
 	grace := up.Add(configOf(r).GetLease().AsDuration())
 	if !now.Before(grace) {
@@ -156,7 +158,7 @@ func unexpired(r *bootstrapv1.Roster, now time.Time) []*bootstrapv1.Peer {
 	})
 }
 
-// countExpired counts the entries whose lease has countExpired.
+// countExpired counts the entries whose lease has expired.
 func countExpired(r *bootstrapv1.Roster, now time.Time) int {
 	return len(r.GetPeers()) - len(unexpired(r, now))
 }

@@ -18,7 +18,7 @@ type argument struct {
 	value *Word
 }
 
-// nextArgument describes what can follow the arguments of a command.
+// nextArgument describes what can follow the arguments that a line has so far.
 type nextArgument struct {
 	param  *app.Param // describes the next value; nil if only flags are possible
 	before []string   // the values of the earlier parameters
@@ -26,21 +26,21 @@ type nextArgument struct {
 	flags  bool       // whether a flag is possible
 }
 
-// assignArguments assigns the words after the name of a command to its flags and parameters. It also
-// returns the place after them.
-func assignArguments(spec *app.Spec, words []Word) (out []argument, at nextArgument) {
+// assignArguments assigns the words after the name of a command to its flags and parameters. It
+// also returns what can follow them.
+func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArgument) {
 	for {
-		at.param, at.flags = nil, true
-		if n := len(at.before); n < len(spec.Params) {
-			at.param = &spec.Params[n]
-			at.flags = !isRest(*at.param) || len(at.begun) == 0 && len(spec.Flags) > 0
+		next.param, next.flags = nil, true
+		if n := len(next.before); n < len(spec.Params) {
+			next.param = &spec.Params[n]
+			next.flags = !isRest(*next.param) || len(next.begun) == 0 && len(spec.Flags) > 0
 		}
 		if len(words) == 0 {
-			return out, at
+			return out, next
 		}
-		a := argument{words: words[:1], param: at.param, value: &words[0]}
+		a := argument{words: words[:1], param: next.param, value: &words[0]}
 		switch {
-		case at.flags && isFlag(spec, words[0]):
+		case next.flags && isFlag(spec, words[0]):
 			a = flagArgument(spec, words)
 			if a.param != nil && a.value == nil {
 				return append(out, a), nextArgument{param: a.param}
@@ -48,11 +48,11 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, at nextArgum
 		case a.param == nil:
 		case takesLine(*a.param):
 			a.words, a.value = words, &Word{Text: source(words), Col: words[0].Col}
-			at.begun = words
+			next.begun = words
 		case a.param.Repeated:
-			at.begun = append(at.begun, words[0])
+			next.begun = append(next.begun, words[0])
 		default:
-			at.before = append(at.before, words[0].Text)
+			next.before = append(next.before, words[0].Text)
 		}
 		out = append(out, a)
 		words = words[len(a.words):]

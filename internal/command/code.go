@@ -135,8 +135,8 @@ func EndsInComparison(code string) (compares, alone bool) {
 	return strings.ContainsAny(last, "<>") && !strings.Contains(last, "=") && !strings.HasSuffix(code, "}"), start == 0
 }
 
-// code reads the code after the command name. It leaves only what cannot be Go: a # comment, a last &,
-// and a ; before the same command.
+// code reads the Go code after the name of a command, as one word. It stops early at text that
+// cannot be Go: a # comment, a trailing &, or a ; that the same command follows.
 func (l *lexer) code(extent CodeExtent, name string) Word {
 	code, open := l.line[l.pos:], false
 	for at, depth := range outsideText(code) {
@@ -217,7 +217,7 @@ func panicIn(err error) *PanicError {
 	return nil
 }
 
-// takeCode is take for code.
+// takeCode checks and stores an argument of the kind app.Code.
 func (p *parser) takeCode(a argument) error {
 	w := a.words[0]
 	switch {
@@ -242,7 +242,7 @@ func (t *Table) completeCode(spec *app.Spec, line string, from int) ([]app.Sugge
 	if !TakesCode(spec) || spec.Params[0].CompleteCode == nil {
 		return nil, len(line)
 	}
-	var start int // valid only if there are offers, because ask may give up
+	var start int // valid only if there are offers, because runCompleter may give up
 	offers := t.runCompleter(spec.Name, func() (offers []app.Suggestion) {
 		offers, start = spec.Params[0].CompleteCode(line[from:])
 		return offers

@@ -252,13 +252,14 @@ func render(result any, r Rendering) (out rendered, err error) {
 	return out, err
 }
 
+// asyncResult is what a function of runAsync has returned.
 type asyncResult[T any] struct {
 	value T
 	err   error
 }
 
-// runAsync runs f in the background and sends its result to a buffered channel. A panic of f becomes an
-// error, which panicked gets first.
+// runAsync runs f in a goroutine, and sends its result to a buffered channel. If f panics, runAsync
+// calls panicked, and then sends the PanicError.
 func runAsync[T any](f func() (T, error), panicked func(*PanicError)) <-chan asyncResult[T] {
 	done := make(chan asyncResult[T], 1)
 	go func() {
@@ -280,7 +281,7 @@ func runAsync[T any](f func() (T, error), panicked func(*PanicError)) <-chan asy
 const completerTimeout = 100 * time.Millisecond
 
 // runCompleter returns the offers of an application's completer. It returns nothing if the completer panics
-// or takes longer than askFor. It does not call a completer that is still running, so that slow
+// or takes longer than completerTimeout. It does not call a completer that is still running, so that slow
 // completers do not accumulate goroutines.
 func (t *Table) runCompleter(argument string, complete func() []app.Suggestion) []app.Suggestion {
 	if _, running := t.completing.LoadOrStore(argument, true); running {

@@ -9,8 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Shared lets the peers of one process use one table. Each keeps only the functions that run its commands.
-// Completions come from the first peer, so Shared is not for peers with a prompt.
+// Shared saves memory by letting the peers of one process use one table. Each peer keeps only the
+// Run functions of its commands. Completions come from the first peer, so Shared is not for peers
+// with a prompt.
 type Shared struct {
 	mu    sync.Mutex
 	first *Table // guarded by mu

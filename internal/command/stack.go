@@ -23,7 +23,7 @@ const (
 	waitsShown  = 6  // different stacks
 )
 
-// stackFrame is a call in a stack trace. place is FILE:LINE.
+// stackFrame is one call in a stack trace.
 type stackFrame struct{ function, fileLine string }
 
 func (f stackFrame) String() string {
@@ -47,10 +47,11 @@ func (f stackFrame) in(paths ...string) bool {
 	})
 }
 
-// isUserCode reports whether the frame is neither of Go, nor of peerlab, nor of a library.
+// isUserCode reports whether the frame belongs neither to Go, nor to peerlab, nor to a library.
 func (f stackFrame) isUserCode() bool { return f.isUserCodeIn(mainModule()) }
 
-// isUserCodeIn is users for a program with this main module.
+// isUserCodeIn is like isUserCode, for a program with this main module. Libraries are recognized by
+// the version in the paths of their files.
 func (f stackFrame) isUserCodeIn(module string) bool {
 	if f.in(ownModule) {
 		return f.in(ownModule+"/examples", ownModule+"/cmd", ownModule+"/integration")

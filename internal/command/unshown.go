@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// Unshown is what the JSON of a result does not say.
+// Unshown holds the information that is lost when a result is shown as JSON.
 type Unshown struct {
 	// Exact is the result as JSON in its exact text, or "" if that is the same. See package valuetext.
 	Exact string
@@ -15,14 +15,15 @@ type Unshown struct {
 	Fields, Struct bool
 }
 
-// resultRecorder is the latest result that app.Func has converted during a command.
+// resultRecorder keeps the latest result that app.Func has converted during a command. Spec.Run
+// returns only the shown form, so the exact form reaches the executor through the context.
 type resultRecorder struct {
 	mu     sync.Mutex
 	shown  any
 	result valuetext.Result
 }
 
-// listen returns the context for the command.
+// listen returns a context through which app.Func reports its conversions to c.
 func (c *resultRecorder) listen(ctx context.Context) context.Context {
 	return context.WithValue(ctx, valuetext.ListenerKey{}, func(shown any, result valuetext.Result) {
 		c.mu.Lock()

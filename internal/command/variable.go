@@ -35,8 +35,9 @@ func (v Variable) ExactText() string {
 	return v.Exact
 }
 
-// SetExact notes the text of a word with the exact texts of its variables. That has a meaning only if
-// the word is JSON or a single variable.
+// SetExact stores the word as it reads with the exact texts of its variables (see Variable.Exact).
+// It does so only if the word is JSON or a single variable, because exact text has no meaning
+// elsewhere.
 func (w *Word) SetExact(text string, isVariable bool) {
 	if text != w.Text && (isVariable || json.Valid([]byte(text))) {
 		w.Exact = text

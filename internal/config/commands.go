@@ -17,11 +17,11 @@ func (r *Runtime) Commands() []app.Spec {
 	return []app.Spec{c.show(), c.set(), c.save(), c.load()}
 }
 
-// CommandsFor returns show, save and load for some fields, as commands of another group. The
-// parameter "of" describes the fields in help texts, such as "the timings of membership". alias is
-// a second name of the group.
-func (r *Runtime) CommandsFor(group, alias, of string, keys []string) []app.Spec {
-	c := commands{runtime: r, table: r.table.subset(keys), group: group, alias: alias, subject: of}
+// CommandsFor returns show, save and load for some fields, as commands of another group. subject
+// describes the fields in help texts, such as "the timings of membership". alias is a second name
+// of the group.
+func (r *Runtime) CommandsFor(group, alias, subject string, keys []string) []app.Spec {
+	c := commands{runtime: r, table: r.table.subset(keys), group: group, alias: alias, subject: subject}
 	return []app.Spec{c.show(), c.save(), c.load()}
 }
 
@@ -126,7 +126,7 @@ func (c commands) showField(values Values, key string) (any, error) {
 func (c commands) set() app.Spec {
 	return c.spec("set", app.Spec{
 		Summary: "change one field of " + c.subject,
-		Detail:  "The column LIVE of " + c.group + " show shows which fields can change while the peer runs.",
+		Detail:  `The column LIVE of "` + c.group + ` show" says which fields can change while the peer runs.`,
 		Example: c.group + " set log-level debug",
 		Params: []app.Param{
 			{Name: "field", Kind: app.Word, Complete: c.settable},

@@ -57,7 +57,7 @@ type Field struct {
 	Live    Live
 	// Group is the heading in documentation.
 	Group string
-	// Check can refuse a value of the right kind. It may be nil.
+	// Check can reject a value of the right kind. It may be nil.
 	Check func(value string) error
 }
 

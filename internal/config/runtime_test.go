@@ -60,7 +60,7 @@ func newLab(t *testing.T, settings ...Settings) *lab {
 		Single("log-level", func() string { return l.level }, func(v string) error { l.level = v; return nil }),
 		Single("file", func() string { return l.file }, func(v string) error {
 			if strings.HasPrefix(v, "/no/") {
-				return errors.New("there is no such folder")
+				return errors.New("there is no such directory")
 			}
 			l.file = v
 			return nil
@@ -109,7 +109,7 @@ func TestSet(t *testing.T) {
 	l.check(t, "config set name bob", `error: name: needs restart: use --name=bob, or set it in the configuration file`)
 	l.check(t, "config set name peer-1", "") // the field already has this value
 	l.check(t, "config set wait 2h", `error: wait (2h) must be shorter than limit (1h)`)
-	l.check(t, "config set file /no/x", "error: there is no such folder")
+	l.check(t, "config set file /no/x", "error: there is no such directory")
 	l.check(t, "config show file", `{"field":"file","value":"","origin":"default","live":"yes","env":"PEERLAB_FILE","summary":"what it is"}`)
 	l.check(t, "config set mode fast", `{"field":"mode","value":"fast","was":"slow"}`)
 	l.check(t, "member show --origin", `[{"field":"mode","value":"fast","origin":"console","live":"before member start"},`+
@@ -180,7 +180,7 @@ func TestLoad(t *testing.T) {
 	write("log-level: warn\nwait: 3h\n")
 	l.check(t, "config load "+path, fmt.Sprintf("error: %s:3:1: wait (3h) must be shorter than limit (1h)", path))
 	write("log-level: warn\nwait: 70ms\nfile: /no/x\n") // the last of three targets fails
-	l.check(t, "config load "+path, "error: there is no such folder")
+	l.check(t, "config load "+path, "error: there is no such directory")
 	if l.level != "info" || l.timing.now["wait"] != "50ms" {
 		t.Errorf("a failed load changed something: level %s, timings %v", l.level, l.timing.now)
 	}
@@ -214,7 +214,7 @@ func TestSave(t *testing.T) {
 	l.check(t, "config save "+file("empty", ""), "")
 	l.check(t, "config save "+dir+" --force", "error: "+dir+": this is not a regular file")
 	if got := l.run(t, "config save "+filepath.Join(dir, "none", "x")); !strings.Contains(got, "no such file or directory") {
-		t.Error("saving in a missing folder has a wrong result:", got)
+		t.Error("saving in a missing directory has a wrong result:", got)
 	}
 
 	link := filepath.Join(dir, "link")

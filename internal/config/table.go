@@ -18,7 +18,7 @@ type Table struct {
 	// check finds values that do not fit together. It joins the errors. Each error begins
 	// with a key.
 	check   func(get func(key string) string) error
-	subsets sync.Map // see part
+	subsets sync.Map // see subset
 }
 
 // New makes a table of fields. check finds valid values that do not fit together; it may be nil.

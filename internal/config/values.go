@@ -29,7 +29,7 @@ const (
 type Value struct {
 	Text  string
 	Layer Layer
-	// From is the place: "peer.yaml:3:1", "PEERLAB_NAME", "--name".
+	// From says where the value was set: "peer.yaml:3:1", "PEERLAB_NAME", "--name".
 	From string
 }
 
@@ -134,12 +134,12 @@ func (v Values) validate() error {
 		return nil
 	}
 	err := v.table.check(v.Get)
-	var all interface{ Unwrap() []error }
-	if !errors.As(err, &all) {
+	var joined interface{ Unwrap() []error }
+	if !errors.As(err, &joined) {
 		return err
 	}
 	var errs []error
-	for _, err := range all.Unwrap() {
+	for _, err := range joined.Unwrap() {
 		key, _, _ := strings.Cut(err.Error(), " ") // each error begins with a field
 		if from := v.settings[key].From; from != "" {
 			err = fmt.Errorf("%s: %w", from, err)

@@ -176,8 +176,8 @@ func scriptCommands() []app.Spec {
 	}
 }
 
-// movedToSuites returns advice for users who type words of suites at a prompt, or the prototype's
-// test commands. Suites still accept these commands.
+// movedToSuites returns advice for users who type keywords of suites at a prompt, or the
+// prototype's test commands. Suites still accept these commands.
 func movedToSuites() map[string]string {
 	suite := fmt.Sprintf("%q", Executable()+" coordinator run SUITE")
 	expect := "expectations belong in suites; run one with " + suite + ", or look here with member list and status"

@@ -28,8 +28,9 @@ func (s *Session) CodeMode() string {
 // CodeModeHelp is what a prompt says when the mode begins.
 const CodeModeHelp = "Input is now Go code. Commands begin with /, such as /help. quit or Ctrl-D ends this mode."
 
-// InCodeMode returns the command for a text that was typed in the mode of the command to. The text
-// keeps its distance from the end. leave is set if the text ends the mode.
+// InCodeMode converts text that was typed in code mode to a command line. to is the command that
+// takes the code, such as eval. Only the start of the line changes, so offsets from its end stay
+// valid. leave is set if the text ends the mode.
 func InCodeMode(to, text string) (line string, leave bool) {
 	trimmed := strings.TrimSpace(text)
 	leave = slices.Contains([]string{"quit", "exit"}, strings.TrimPrefix(trimmed, "/"))
@@ -40,7 +41,7 @@ func InCodeMode(to, text string) (line string, leave bool) {
 	return to + " " + text, leave
 }
 
-// executeCode runs a text in the mode of the command to.
+// executeCode runs text that was typed in code mode. to is the command that takes the code.
 func (s *Session) executeCode(ctx context.Context, to, text string, out io.Writer) (o command.Outcome) {
 	switch line, leave := InCodeMode(to, text); {
 	case leave:
@@ -51,7 +52,8 @@ func (s *Session) executeCode(ctx context.Context, to, text string, out io.Write
 	return o
 }
 
-// ownCodeMode gives a script a mode of its own, until restore is called.
+// ownCodeMode starts a script outside code mode. restore returns the prompt to its earlier mode,
+// whatever mode the script has entered.
 func (s *Session) ownCodeMode() (restore func()) {
 	before, inMode := s.talkingTo(), s.CodeMode() != ""
 	if inMode {

@@ -130,7 +130,7 @@ func (s *Session) innerCommand(head string, start int, words []command.Word) int
 	return s.Engine.Commands().Inner(head, len(head))
 }
 
-// maxFiles limits how many entries of a folder are read for completion.
+// maxFiles limits how many entries of a directory are read for completion.
 const maxFiles = 1000
 
 // CompleteFiles offers the paths that begin with prefix. Hidden files are offered only after a dot.
@@ -141,7 +141,7 @@ func CompleteFiles(prefix string) []app.Suggestion {
 		return nil
 	}
 	defer f.Close()
-	entries, _ := f.ReadDir(maxFiles) // a part of the folder is better than nothing
+	entries, _ := f.ReadDir(maxFiles) // a part of the directory is better than nothing
 	var out []app.Suggestion
 	for _, e := range entries {
 		name := e.Name()

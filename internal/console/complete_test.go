@@ -34,13 +34,13 @@ func TestCompleteFiles(t *testing.T) {
 	for _, name := range []string{"a.txt", "a b.txt", ".hidden", "bad\x1bname"} {
 		testfile.Write(t, dir+name, "")
 	}
-	if err := os.Mkdir(filepath.Join(dir, "afolder"), 0o700); err != nil {
+	if err := os.Mkdir(filepath.Join(dir, "adir"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	b, _ := newTestBackend(t)
 	for prefix, want := range map[string][]string{
-		"a":    {command.Quote(dir + "a b.txt"), dir + "a.txt", dir + "afolder/"},
-		"":     {command.Quote(dir + "a b.txt"), dir + "a.txt", dir + "afolder/"},
+		"a":    {command.Quote(dir + "a b.txt"), dir + "a.txt", dir + "adir/"},
+		"":     {command.Quote(dir + "a b.txt"), dir + "a.txt", dir + "adir/"},
 		".":    {dir + ".hidden"},
 		"none": nil,
 		"x/y":  nil,

@@ -74,7 +74,7 @@ func TestHistoryIsBounded(t *testing.T) {
 
 func TestHistoryWithoutFile(t *testing.T) {
 	t.Parallel()
-	h := NewHistory(filepath.Join(t.TempDir(), "no", "such", "folder"))
+	h := NewHistory(filepath.Join(t.TempDir(), "no", "such", "directory"))
 	if first, second := h.Add("one"), h.Add("two"); first == nil || second != nil {
 		t.Errorf("Add = %v and then %v, want the error once", first, second)
 	}

@@ -98,7 +98,7 @@ func TestAnySessionLine(t *testing.T) {
 				t.Fatalf("%q completed with %q: %v", line, o.Text, err)
 			}
 			if strings.ContainsAny(o.Text, " '\"") || strings.HasSuffix(o.Text, "/") {
-				continue // after a closing quote or a folder, other words are offered
+				continue // after a closing quote or a directory, other words are offered
 			}
 			if more, at := s.Complete(context.Background(), filled, len(filled)); at != start || !slices.ContainsFunc(more, func(m app.Suggestion) bool { return m.Text == o.Text }) {
 				t.Fatalf("%q completed with %q now offers %v from %d, want the same completion from %d", line, o.Text, more, at, start)

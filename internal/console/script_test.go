@@ -164,7 +164,7 @@ func TestExecute(t *testing.T) {
 		t.Errorf("one more nested script: got %+v, want an error", o)
 	}
 	if _, o = run("execute " + dir); message(o.Err) != "open "+dir+": this is a folder, not a script" {
-		t.Errorf("execute with a folder: error %v", o.Err)
+		t.Errorf("execute with a directory: error %v", o.Err)
 	}
 	if _, o = run("execute " + quit); !o.Quit {
 		t.Errorf("quit in a file does not quit: %+v", o)

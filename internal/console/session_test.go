@@ -80,7 +80,7 @@ func TestSessionLines(t *testing.T) {
 		{"no shell command after |", "member list |", "", "s:1:14: a shell command is missing after |"},
 		{"no file after >", "member list >", "", "s:1:14: a file name is missing after >"},
 		{"two file names after >", "member list > a b", "", "s:1:17: unexpected b after the file"},
-		{"a file in a folder that does not exist", "member list > /nowhere/at/all", "", "s:1:1: open /nowhere/at/all: no such file or directory"},
+		{"a file in a directory that does not exist", "member list > /nowhere/at/all", "", "s:1:1: open /nowhere/at/all: no such file or directory"},
 		{"captured and redirected", "x = member list > y", "", "s:1:17: the result already goes into a variable"},
 		{"empty assignment", "x = ", "", "s:1:5: a command or a value is missing after x ="},
 		{"watch", "watch -n 100ms -c 2 member list > /dev/null", "", ""},

@@ -12,15 +12,18 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// statement is a parsed line: a command or a value, and where its result goes.
 type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
 	target resultTarget
 	value  command.Variable // what to set the variable to
 	near   string           // the command that the user may have meant, or ""
-	// columns maps the columns of line to columns of the typed line. It is empty if they are equal.
+	// columns maps the columns of line to columns of the typed line, for errors. It is empty if
+	// they are equal.
 	columns []columnMapping
 }
 
+// columnMapping says that the word at column now, after expansion, was typed at column typed.
 type columnMapping struct{ now, typed int }
 
 // column converts a column of line to a column of the typed line.
@@ -33,7 +36,8 @@ func (st *statement) column(now int) int {
 	return now
 }
 
-// parseAliased parses a line. It returns nil for an empty line.
+// parseAliased expands the alias in a line, and parses the result. It returns nil for an empty
+// line.
 func (s *Session) parseAliased(line string) (*statement, error) {
 	aliased, err := s.expandAlias(line)
 	if err != nil {
@@ -77,17 +81,19 @@ func (s *Session) parse(line string) (*statement, error) {
 	return st, s.expand(st, line, p)
 }
 
-// statementParts has the statementParts of a statement: [NAME =] COMMAND [> FILE].
+// statementParts has the parts of a statement: [NAME =] COMMAND [> FILE].
 type statementParts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
 	redirect []command.Word // the |, > or >> after the command, and the words after it
-	// free, text and known are the results of command.Table.Free.
+	// free, text and known are the results of command.Table.FindFreeText.
 	free  int
 	text  app.Kind
 	known bool
 }
 
+// splitStatement separates the assignment and the redirection from the command. In free text, such
+// as a message, | and > are part of the text.
 func (s *Session) splitStatement(words []command.Word) statementParts {
 	table := s.Engine.Commands()
 	p := statementParts{words: words}
@@ -176,7 +182,7 @@ func (s *Session) splitVars(line string) ([]command.Word, error) {
 	return words, err
 }
 
-// lookup returns the variables in one spelling.
+// lookup returns a function that finds a variable, and formats it with spell.
 func (s *Session) lookup(spell func(command.Variable) string) command.Lookup {
 	return func(name string) (string, error) {
 		v, err := s.variable(name)

@@ -47,7 +47,7 @@ func (t resultTarget) format(usual command.Format) command.Format {
 	return usual
 }
 
-// resultBuffer collects the resultBuffer of a line, which may run many commands. Several goroutines may
+// resultBuffer collects the results of a line, which may run many commands. Several goroutines may
 // write, even after close, because abandoned commands may still run.
 type resultBuffer struct {
 	mu     sync.Mutex

@@ -52,7 +52,7 @@ func (s *Server) admit(ctx context.Context, call *tap.Info) (context.Context, er
 }
 
 // maxHealthCalls is how many health checks may be open at once. Strangers can make them, and each
-// can hold an unfinished message of up to window bytes. Honest programs keep few checks open.
+// can hold an unfinished message of up to flowWindow bytes. Honest programs keep few checks open.
 const maxHealthCalls = 100
 
 // openCalls are calls that are open, the oldest first. It is safe for concurrent use.

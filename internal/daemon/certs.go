@@ -24,7 +24,7 @@ const MaxCertDays = 3650
 
 // CertsConfig describes the certificates to make.
 type CertsConfig struct {
-	// Dir is the folder for the files. It is made if necessary.
+	// Dir is the directory for the files. It is made if necessary.
 	Dir string
 	// Names of the daemons; each gets NAME.crt and NAME.key.
 	Names []string
@@ -65,8 +65,8 @@ func (c CertsConfig) validate() error {
 	return errors.Join(errs...)
 }
 
-// MakeCerts makes a certificate for each name. Servers and clients can use it. If the folder has no
-// CA, or if NewCA is set, MakeCerts also makes a development CA. It returns the paths of the new
+// MakeCerts makes a certificate for each name. Servers and clients can use it. If the directory has
+// no CA, or if NewCA is set, MakeCerts also makes a development CA. It returns the paths of the new
 // files.
 func MakeCerts(c CertsConfig) (written []string, err error) {
 	if err := c.validate(); err != nil {
@@ -123,7 +123,7 @@ type certFile struct {
 	mode fs.FileMode
 }
 
-// loadCA reads the CA in a folder. It returns nil if the folder has no CA.
+// loadCA reads the CA in a directory. It returns nil if the directory has no CA.
 func loadCA(dir string) (*tls.Certificate, error) {
 	certFile, keyFile := filepath.Join(dir, caName+".crt"), filepath.Join(dir, caName+".key")
 	cert, certErr := textfile.Read(certFile)

@@ -23,7 +23,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// makeCerts makes certificates in a new folder.
+// makeCerts makes certificates in a new directory.
 func makeCerts(t *testing.T, names ...string) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "certs")
@@ -33,7 +33,7 @@ func makeCerts(t *testing.T, names ...string) (dir string) {
 	return dir
 }
 
-// certOf returns the security of a daemon with a certificate. ca is the folder of the CA that it
+// certOf returns the security of a daemon with a certificate. ca is the directory of the CA that it
 // trusts.
 func certOf(t *testing.T, dir, name, ca string) *Security {
 	t.Helper()
@@ -245,7 +245,7 @@ func TestCertsConfigErrors(t *testing.T) {
 		{CertsConfig{Names: []string{"a"}, Days: MaxCertDays + 1}, "days must be"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: broken}, "needs both its certificate and its key"},
 		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: mixed}, "is not the key of"},
-		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-folder", "")}, syscall.ENOTDIR.Error()},
+		{CertsConfig{Names: []string{"a"}, Days: 1, Dir: testfile.Temp(t, "no-dir", "")}, syscall.ENOTDIR.Error()},
 	} {
 		dir := tt.c.Dir
 		if dir == "" {

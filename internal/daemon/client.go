@@ -52,7 +52,7 @@ const (
 // every peer is connected to every other. Larger reads bypass the buffer.
 const readBuffer = 4 << 10
 
-// flowWindow is how many unread bytes a stream or connection may have in flight. With a fixed flowWindow,
+// flowWindow is how many unread bytes a stream or connection may have in flight. With a fixed window,
 // gRPC does not measure the connection with a ping after almost every message. Such a ping costs
 // more than a small message itself.
 const flowWindow = 1 << 20
@@ -92,8 +92,9 @@ func DialCoordinator(n network.Network, s *Security, addr string) (*grpc.ClientC
 	return dialWithKeepalive(n, s, addr, never)
 }
 
-func dialWithKeepalive(n network.Network, s *Security, addr string, silence time.Duration) (*grpc.ClientConn, error) {
-	opts := DialOptions(n, s, silence)
+// dialWithKeepalive is Dial for a connection that gRPC pings after it has been idle for that long.
+func dialWithKeepalive(n network.Network, s *Security, addr string, idle time.Duration) (*grpc.ClientConn, error) {
+	opts := DialOptions(n, s, idle)
 	if s.outgoingToken() != "" {
 		opts = append(opts, grpc.WithPerRPCCredentials(bearer{s}))
 	}
@@ -110,14 +111,14 @@ func dialWithKeepalive(n network.Network, s *Security, addr string, silence time
 	return conn, nil
 }
 
-// DialOptions returns the options of a connection through the network, with TLS but without a token.
-// They also fit servers of other programs. After silence without traffic, gRPC tests a connection
-// that has open calls.
-func DialOptions(n network.Network, s *Security, silence time.Duration) []grpc.DialOption {
+// DialOptions returns the options of a connection through the network, with TLS but without a
+// token. They also fit servers of other programs. gRPC sends a keepalive ping on a connection that
+// has open calls, and has had no traffic for idle.
+func DialOptions(n network.Network, s *Security, idle time.Duration) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(s.clientCredentials()),
 		grpc.WithContextDialer(s.dialer(n)),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: silence, Timeout: keepaliveTimeout}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: idle, Timeout: keepaliveTimeout}),
 		grpc.WithConnectParams(grpc.ConnectParams{
 			Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.6, Jitter: 0.2, MaxDelay: maxRedialDelay},
 			MinConnectTimeout: connectTimeout,

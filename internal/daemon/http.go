@@ -112,7 +112,7 @@ func (s *HTTPServer) Close(ctx context.Context) error {
 	return errors.Join(err, <-s.done)
 }
 
-// GuardHost refuses requests for unknown host names. Otherwise a web site could point its own name
+// GuardHost rejects requests for unknown host names. Otherwise a web site could point its own name
 // to an address that only the visitor's browser reaches, and send requests there (DNS rebinding).
 func GuardHost(known func(host string) bool, h http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {

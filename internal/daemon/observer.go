@@ -17,8 +17,8 @@ import (
 // goroutine. The method parameter is a full gRPC name, "/package.Service/Method". For methods that
 // the server does not have, it is UnknownMethod, so that clients cannot add names to the metrics.
 type Observer interface {
-	// CallEnded is called after each unary call, including refused ones. It is also called for each
-	// stream that is refused before it opens.
+	// CallEnded is called after each unary call, including rejected ones. It is also called for
+	// each stream that is rejected before it opens.
 	CallEnded(method string, code codes.Code, took time.Duration)
 	// StreamOpened and StreamEnded are called for each stream.
 	StreamOpened(method string)
@@ -46,7 +46,8 @@ func (s *Server) reportRejected(method string, err error) {
 	s.observer.CallEnded(method, codeOf(err), 0)
 }
 
-// oversizeReporter is a stats.Handler that reports requests which gRPC refused because of Limits.hardBytes.
+// oversizeReporter is a stats.Handler that reports requests which gRPC rejected because of
+// Limits.hardBytes.
 type oversizeReporter struct{ *Server }
 
 func (u oversizeReporter) HandleRPC(ctx context.Context, event stats.RPCStats) {
@@ -71,7 +72,7 @@ func codeOf(err error) codes.Code {
 	return status.FromContextError(err).Code()
 }
 
-// hasMethod reports whether the server hasMethod a method with this full name.
+// hasMethod reports whether the server has a method with this full name.
 func (s *Server) hasMethod(method string) bool {
 	service := strings.Trim(path.Dir(method), "/")
 	return slices.ContainsFunc(s.GetServiceInfo()[service].Methods, func(m grpc.MethodInfo) bool {

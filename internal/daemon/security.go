@@ -102,7 +102,7 @@ func (s *Security) outgoingToken() string {
 	return ""
 }
 
-// CheckBind refuses addresses that other machines can reach, unless TLS and a token protect them.
+// CheckBind rejects addresses that other machines can reach, unless TLS and a token protect them.
 // The only host name that counts as loopback is "localhost". flag is the setting of addr, for
 // errors.
 func (s *Security) CheckBind(flag, addr string) error {

@@ -1,6 +1,6 @@
 package daemon
 
-// Setting is a setting as the messages of a command name it.
+// Setting is the phrase by which error messages refer to a setting, such as "token file".
 type Setting string
 
 // The settings whose errors do not name their flags.
@@ -17,7 +17,8 @@ const (
 
 func (s Setting) with(value string) string { return string(s) + " " + value }
 
-// SettingError is an error that settings have caused. A library can replace their names in its text.
+// SettingError is an error that settings have caused. The public package peer replaces their
+// phrases in its text by fields of its Config.
 type SettingError struct {
 	Names []Setting
 	Err   error

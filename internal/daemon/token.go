@@ -160,9 +160,9 @@ func (s *Security) Operator() *Security {
 	return &view
 }
 
-// Guard refuses HTTP requests without a valid token, if there are tokens. Programs send the token as
-// a bearer token. A browser asks for a name and a password: the password is the token, and the name
-// does not matter.
+// Guard rejects HTTP requests without a valid token, if there are tokens. Programs send the token
+// as a bearer token. A browser asks for a name and a password: the password is the token, and the
+// name does not matter.
 func (s *Security) Guard(h http.Handler) http.Handler {
 	if s.tokens().none() {
 		return h
@@ -191,7 +191,7 @@ func bearerOf(header string) string {
 	return strings.TrimSpace(token)
 }
 
-// matchesAny reports whether the token matchesAny one of the secrets, in constant time.
+// matchesAny reports whether the token is one of the secrets, in constant time.
 func matchesAny(token string, secrets []string) bool {
 	found := 0
 	for _, s := range secrets {

@@ -17,7 +17,7 @@ var levels = map[string]string{
 	"10": "trace", "20": "debug", "30": "info", "40": "warn", "50": "error", "60": "error", // pino and bunyan
 }
 
-// Parts of levelPlaces.
+// Parts of levelPatterns.
 const (
 	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
 		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG|EXCEPTION|DPANIC)`

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// This file finds the fields of a log line. Decoders of JSON and logfmt do not fit: they refuse a line with a
-// prefix, a NaN or a missing end, and take every word of prose for a key.
+// This file finds the fields of a log line. Decoders of JSON and logfmt do not fit: they reject a
+// line with a prefix, a NaN or a missing end, and take every word of prose for a key.
 
 const (
 	// maxNesting is the number of nested objects whose fields get names. A deeper object is one value.
@@ -26,9 +26,12 @@ type lineScanner struct {
 	fields map[string]string
 }
 
-// scanLine returns the fields of a line, or nil. They are those of an object of JSON that begins or ends the
-// line, or else its pairs key=value. Pairs after a message may be prose. Without a level, they count only if
-// there are several, and they end the line. With a level, one of the two is enough.
+// scanLine returns the fields of a log line, or nil. If a JSON object begins or ends the line, the
+// fields come from that object. Otherwise they are the line's key=value pairs.
+//
+// Pairs may also be part of a sentence, as in "retrying with n=3". So after a plain word, in a line
+// without a log level, they count only if there are several and they end the line. In other lines,
+// one of these two conditions is enough.
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil

@@ -26,8 +26,8 @@ const (
 	maxTraced = 100_000
 	// batchWait is how long events about packets wait for others, so that they travel together.
 	batchWait = 100 * time.Millisecond
-	// flushWindow is the time after a logged event in which packets do not wait. A fault that follows
-	// the event may kill the peer.
+	// flushWindow is the time after a logged event in which events about packets are sent at once,
+	// without batchWait. The logged event may trigger a fault that kills the peer.
 	flushWindow = time.Millisecond
 	// viewBytes limits the view of a message's content.
 	viewBytes = 160
@@ -98,8 +98,9 @@ func (l *Log) TraceTo(take func(*eventv1.Event), discards bool) {
 	l.StartTracing()
 }
 
-// DiscardsTrace reports whether callers may skip Trace, although Tracing is true. They must still take the
-// same locks, because each lock affects the order of goroutines in a deterministic run.
+// DiscardsTrace reports whether traced events are thrown away, so that callers need not build them.
+// Callers must still take the same locks as with tracing, because each lock affects the order of
+// goroutines in a deterministic run.
 func (l *Log) DiscardsTrace() bool { return l.trace.discards }
 
 // StopTracing makes Trace ignore further events.

@@ -13,7 +13,7 @@ import (
 )
 
 // buildArchive returns a zip of the function, which is one package, and everything that it imports.
-// It has a vendor folder, so Google builds it without downloading anything:
+// It has a vendor directory, so Google builds it without downloading anything:
 // https://cloud.google.com/functions/docs/writing/specifying-dependencies-go.
 func buildArchive(ctx context.Context) ([]byte, error) {
 	list, err := goCommand(ctx, ".", "list", "-f", `{{.Dir}}{{range .GoFiles}}{{"\n"}}{{.}}{{end}}`, "peerlab.example/peerlab/functions")
@@ -35,7 +35,7 @@ func buildArchive(ctx context.Context) ([]byte, error) {
 			return nil, err
 		}
 	}
-	// go.mod expects the core module in the parent folder, but only the function was copied.
+	// go.mod expects the core module in the parent directory, but only the function was copied.
 	if _, err := goCommand(ctx, source, "mod", "edit", "-replace=peerlab.example/peerlab="+filepath.Dir(dir)); err != nil {
 		return nil, err
 	}

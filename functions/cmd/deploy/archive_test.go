@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The archive builds without other modules. Google adds a main function in the folder
+// The archive builds without other modules. Google adds a main function in the directory
 // functions.local/app, and the test does the same. See the buildpack go/functions_framework in
 // https://github.com/GoogleCloudPlatform/buildpacks.
 func TestArchiveBuilds(t *testing.T) {

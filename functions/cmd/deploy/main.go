@@ -1,5 +1,5 @@
 // Deploy creates the function in Google Cloud, updates it, shows it and deletes it. Run it in the
-// folder functions:
+// directory functions:
 //
 //	go run ./cmd/deploy deploy --project my-lab-123456 --dry-run
 //	go run ./cmd/deploy --help

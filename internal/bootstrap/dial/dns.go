@@ -49,7 +49,7 @@ func parseDNS(spec string, dns *net.Resolver) (*dnsSource, error) {
 
 var validName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]{1,63}\.?$`)
 
-// checkName refuses a name that DNS cannot have. The resolver would only report that it has no
+// checkName rejects a name that DNS cannot have. The resolver would only report that it has no
 // records, and the peer would stay alone.
 func checkName(spec, name string) error {
 	const longest = 253

@@ -7,7 +7,7 @@
 //
 //	{"code":3,"message":"peer.port: must be 1 to 65535, not 0","field":"peer.port","details":[…]}
 //
-// Requests are refused if they have unknown fields or parameters, more than one body, or a body
+// Requests are rejected if they have unknown fields or parameters, more than one body, or a body
 // that is not declared as JSON. So the service never ignores a part of a request.
 //
 // Watch streams lines of {"result":{"roster":…}}, and ends with {"error":…}. [Conn] does not use

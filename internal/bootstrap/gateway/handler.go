@@ -111,8 +111,8 @@ func rejectUnrouted(w http.ResponseWriter, req *http.Request, verbs []string) {
 		status.Errorf(codes.Unimplemented, "%s accepts %s, not %s", req.URL.Path, allowed, req.Method))
 }
 
-// earlyErrorConn returns the error of a refused Watch before the transcoder starts a stream, so that the
-// client gets a normal HTTP error.
+// earlyErrorConn returns the error of a rejected Watch before the transcoder starts a stream, so
+// that the client gets a normal HTTP error.
 type earlyErrorConn struct {
 	grpc.ClientConnInterface
 }

@@ -29,7 +29,7 @@ import (
 // limitRequestBytes is the name of the setting for Options.MaxRequestBytes.
 const limitRequestBytes = "max-request-bytes"
 
-// check refuses everything that the transcoder would silently ignore, and names the field. It reads
+// check rejects everything that the transcoder would silently ignore, and names the field. It reads
 // the body and puts it back.
 func (h *handler) check(w http.ResponseWriter, req *http.Request, r route) error {
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, h.MaxRequestBytes))

@@ -11,7 +11,7 @@ import (
 )
 
 // crashMonitor saves the modes of the terminal, and waits for a crash report on descriptor 3. Only
-// our modes lack the quit key (see tty.lent), so it leaves those of another job alone.
+// our modes lack the quit key (see tty.pagerModes), so it leaves those of another job alone.
 const crashMonitor = `
 found=$(stty -g) || exit
 echo >&3

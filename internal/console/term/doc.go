@@ -17,7 +17,7 @@
 //   - editor moves the cursor, undoes edits, and pastes text that was cut. go-prompt's functions for
 //     keys, such as GoLineEnd, count bytes as characters and separate an accent from its letter.
 //   - popup offers words. go-prompt's CompletionManager does not say which row is selected.
-//   - recall and search find older lines.
+//   - historyCursor and historySearch find older lines.
 //
 // Known limits: some terminals draw a combined emoji in another width than expected. When
 // the window of an xterm on another machine becomes narrower, the prompt may cover lines above it. On

@@ -57,7 +57,7 @@ func (e *editor) undo() {
 	}
 }
 
-// textSelector returns a textSelector of the text that begins or ends at the cursor.
+// textSelector returns a part of the text that begins or ends at the cursor.
 type textSelector func(*prompt.Document) string
 
 func cutLeft(p textSelector) func(*editor)  { return func(e *editor) { e.kill(p(e.Document()), "") } }

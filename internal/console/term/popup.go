@@ -78,13 +78,13 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 	}
 	var shown []app.Suggestion
 	shown, p.first = scroll(p.offers, max(p.selected-1, 0), rows, p.first)
-	texts, abouts := 0, 0
+	textWidth, descWidth := 0, 0
 	for _, o := range p.offers {
-		texts, abouts = max(texts, runewidth.StringWidth(o.Text)), max(abouts, runewidth.StringWidth(o.Description))
+		textWidth, descWidth = max(textWidth, runewidth.StringWidth(o.Text)), max(descWidth, runewidth.StringWidth(o.Description))
 	}
-	texts = min(texts, cols-3) // a blank on each side, and the last column stays free
-	abouts = max(0, min(abouts, cols-3-texts-2))
-	indent := strings.Repeat(" ", max(0, min(at-1, cols-3-texts-abouts-2)))
+	textWidth = min(textWidth, cols-3) // a blank on each side, and the last column stays free
+	descWidth = max(0, min(descWidth, cols-3-textWidth-2))
+	indent := strings.Repeat(" ", max(0, min(at-1, cols-3-textWidth-descWidth-2)))
 	var out []string
 	for i, o := range shown {
 		text, about := offerColor, aboutColor
@@ -96,9 +96,9 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 		case !color:
 			text, about = "", ""
 		}
-		row := indent + paint(text, " "+pad(o.Text, texts)+" ")
-		if abouts > 0 {
-			row += paint(about, " "+pad(o.Description, abouts)+" ")
+		row := indent + paint(text, " "+pad(o.Text, textWidth)+" ")
+		if descWidth > 0 {
+			row += paint(about, " "+pad(o.Description, descWidth)+" ")
 		}
 		out = append(out, row)
 	}

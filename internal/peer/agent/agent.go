@@ -105,7 +105,7 @@ type agent struct {
 	sending    chan struct{} // full during each Send; waiting for a mutex would stop virtual time
 	closed     bool          // guarded by sending; set by CloseSend
 	running    sync.WaitGroup
-	stackDumps map[string]int // only for receive; see looksPerCommand
+	stackDumps map[string]int // only for receive; see dumpsPerCommand
 
 	mu       sync.Mutex
 	stopping bool              // guarded by mu; whether to reject new commands

@@ -72,12 +72,12 @@ func New(c Config) (*Workbench, error) {
 	for _, a := range c.Apps {
 		deps.Apps = append(deps.Apps, a())
 	}
-	guide, err := dial.Open(deps.Faults, deps.Security.Operator(), c.Peer.BootstrapAddr, nil)
+	discovery, err := dial.Open(deps.Faults, deps.Security.Operator(), c.Peer.BootstrapAddr, nil)
 	if err != nil {
 		return nil, fmt.Errorf("--bootstrap: %w", err)
 	}
-	l.Bootstrap, l.closeBootstrap = guide.Service, guide.Close
-	deps.Bootstrap, deps.Lookup = guide.Service, guide.Lookup
+	l.Bootstrap, l.closeBootstrap = discovery.Service, discovery.Close
+	deps.Bootstrap, deps.Lookup = discovery.Service, discovery.Lookup
 	live := command.Live{Members: func() []app.Member { return l.Peer.Members() }, Files: console.CompleteFiles}
 	l.Executor = &command.Executor{Live: live, Done: l.logCommand, AllowCode: c.Values.Bool("allow-shell")}
 	deps.Panics = &l.Executor.Panics

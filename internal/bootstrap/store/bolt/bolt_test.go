@@ -151,7 +151,7 @@ func TestOpenErrors(t *testing.T) {
 		{"a later format", put("later.db", "meta", "format", "2"), `unsupported file format "2"; this version of peerlab reads only 1`},
 		{"a damaged roster", put("broken.db", "rosters", "lab", "\xff"), `roster of group "lab"`},
 		{"a roster under the name of another group", put("moved.db", "rosters", "lab", ""), `the entry of group "lab" holds the roster of ""`},
-		{"a folder", dir, "is a directory"},
+		{"a directory", dir, "is a directory"},
 		{"a path below a file", filepath.Join(garbage, "x.db"), syscall.ENOTDIR.Error()},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -47,7 +47,7 @@ func decodeMeta(kvs []*mvccpb.KeyValue) (meta, error) {
 }
 
 // readMeta returns the meta key, and how many more groups there may be.
-func (s *Store) readMeta(ctx context.Context) (m meta, places int, err error) {
+func (s *Store) readMeta(ctx context.Context) (m meta, freeSlots int, err error) {
 	got, err := s.get(ctx, clientv3.OpGet(s.metaKey()), s.allGroups(clientv3.WithCountOnly()))
 	if err != nil {
 		return meta{}, 0, err
@@ -56,14 +56,15 @@ func (s *Store) readMeta(ctx context.Context) (m meta, places int, err error) {
 	return m, s.cfg.MaxGroups - int(got[1].GetResponseRange().GetCount()), err
 }
 
-// nearLimitMargin is more than the number of groups that all replicas together create at the same time.
+// nearLimitMargin is the number of free slots below which replicas create groups one at a time. It
+// is more than the number of groups that all replicas together create at the same time.
 const nearLimitMargin = 1000
 
 // create adds a group whose roster would start at a revision. At the limit, it also removes the
 // group that has been without peers for longest.
 func (s *Store) create(ctx context.Context, group string, revision uint64, value []byte) error {
-	m, places, err := s.readMeta(ctx)
-	if err == nil && places <= nearLimitMargin {
+	m, freeSlots, err := s.readMeta(ctx)
+	if err == nil && freeSlots <= nearLimitMargin {
 		// Each new group now changes the meta key, so that replicas create groups one after the
 		// other and never exceed the limit. This store creates only one group at a time, because
 		// the others would conflict.
@@ -73,7 +74,7 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		m, places, err = s.readMeta(ctx)
+		m, freeSlots, err = s.readMeta(ctx)
 	}
 	if err != nil {
 		return err
@@ -83,7 +84,7 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 	}
 	conditions := []clientv3.Cmp{changedAt(s.groupKey(group), 0), changedAt(s.metaKey(), m.modified)}
 	changes := []clientv3.Op{clientv3.OpPut(s.groupKey(group), string(value))}
-	if places <= 0 {
+	if freeSlots <= 0 {
 		oldest, revision, err := s.oldestEmpty(ctx)
 		if err != nil {
 			return err
@@ -92,7 +93,7 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 		conditions = append(conditions, changedAt(string(oldest.GetKey()), oldest.GetModRevision()))
 		changes = append(changes, clientv3.OpDelete(string(oldest.GetKey())))
 	}
-	if places <= nearLimitMargin {
+	if freeSlots <= nearLimitMargin {
 		text, _ := json.Marshal(m) // cannot fail: numbers only
 		changes = append(changes, clientv3.OpPut(s.metaKey(), string(text)))
 	}

@@ -200,7 +200,7 @@ func serve(t *testing.T, s bootstrap.Store) *bootstrap.Service {
 	return svc
 }
 
-// Roomy gives a group as many places as possible, and leases that do not end during a test.
+// Roomy gives a group as many slots as possible, and leases that do not end during a test.
 func Roomy(t testing.TB, svc *bootstrap.Service, group string) {
 	t.Helper()
 	config := &bootstrapv1.Config{MaxPeers: bootstrap.MaxPeers, Lease: durationpb.New(time.Hour)}
