@@ -23,7 +23,8 @@ const (
 	maxDepth  = 1000
 )
 
-// textPosition says how Parse will meet a value. Only inJSON does it read bytes as base64.
+// textPosition says where a value appears in the text, which determines how Parse reads it. Bytes
+// are read as base64 only inJSON.
 type textPosition int
 
 const (
@@ -71,7 +72,8 @@ func (c *converter) either(shown, exact string) any {
 func notShownObject(v reflect.Value) Object { return Object{{notShown, v.Type().String()}} }
 
 func (c *converter) convert(v reflect.Value, at valueContext) any {
-	if c.count++; c.count > maxValues || len(c.path) > maxDepth {
+	c.count++
+	if c.count > maxValues || len(c.path) > maxDepth {
 		c.err = errors.New("the result is too large to show; return a part of it")
 	}
 	if c.err != nil || !v.IsValid() {
@@ -148,7 +150,8 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 // convertLogged converts the parts of a log value. Its String method would print their secrets.
 func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 	at.inField = true
-	if v = v.Resolve(); v.Kind() != slog.KindGroup {
+	v = v.Resolve()
+	if v.Kind() != slog.KindGroup {
 		return c.convert(reflect.ValueOf(v.Any()), at)
 	}
 	return Object(phrase.Each(v.Group(), func(a slog.Attr) Field { return Field{a.Key, c.convertLogged(a.Value, at)} }))

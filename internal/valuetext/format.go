@@ -67,7 +67,8 @@ type Result struct {
 func Convert(values []reflect.Value, options Options) (Result, error) {
 	c := &converter{Options: options, path: map[visitedRef]bool{}, layouts: layoutCache{}, enums: enumCache{}}
 	trees := phrase.Each(values, func(v reflect.Value) any { return c.convert(v, valueContext{}) })
-	if c.Tree = trees; len(trees) == 1 {
+	c.Tree = trees
+	if len(trees) == 1 {
 		c.Tree = trees[0]
 	}
 	return c.Result, c.err
@@ -90,7 +91,8 @@ func FormOf(text string) string {
 
 // FormFor returns the form that a parameter of type t takes, or "" if it needs the shown text.
 func FormFor(t reflect.Type) string {
-	switch t = WithoutPointers(t); {
+	t = WithoutPointers(t)
+	switch {
 	case implements[encoding.TextUnmarshaler](t), t == reflect.TypeFor[time.Duration]():
 	case t.Kind() == reflect.Slice && hasBytes(t):
 		return bytesForm

@@ -21,7 +21,8 @@ func (c *converter) convertIterator(v reflect.Value) []any {
 	read, incomplete, rest := 0, false, sha256.New()
 	yield := func(values []reflect.Value) []reflect.Value {
 		element := c.convertYielded(values)
-		if read++; read <= maxShown {
+		read++
+		if read <= maxShown {
 			list = append(list, element)
 		} else {
 			text := ExactJSON(element)

@@ -12,7 +12,7 @@ import (
 	"sync"
 )
 
-// structLayout sorts the fields of a struct. They have the names that they have in text.
+// structLayout classifies the fields of a struct. Each field's Name is the one that it has in text.
 type structLayout struct {
 	public  []reflect.StructField
 	private []reflect.StructField

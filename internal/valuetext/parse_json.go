@@ -100,7 +100,8 @@ func numberType(number string) reflect.Type {
 	return reflect.TypeFor[*big.Int]()
 }
 
-// settable returns the fields that can be typed. Nobody can type the inside of a handle.
+// settable returns the fields that a user can set. The unexported fields of a concurrently used
+// struct are excluded.
 func (l *structLayout) settable() []reflect.StructField {
 	if l.concurrent {
 		return l.public

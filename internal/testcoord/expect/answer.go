@@ -2,7 +2,8 @@ package expect
 
 import "peerlab.example/peerlab/internal/record"
 
-// polledPredicate is a predicate about the answer to a command that the coordinator repeats.
+// polledPredicate is a predicate that the coordinator evaluates by sending a command to the peer
+// repeatedly.
 type polledPredicate interface {
 	// probe returns the question, and how to show its answers.
 	probe() Probe

@@ -9,23 +9,26 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// A test such as "> 100" is neither true nor false for the answer "250ms". This file tracks such
+// answers, so that a check that could compare nothing is inconclusive instead of passing.
+
 // Comparability says whether a test could compare an answer or an event.
 type Comparability byte
 
-// The values of Fit.
+// The values of Comparability.
 const (
 	Untried  Comparability = iota // there was no answer, or the test compares nothing
 	Compared                      // the test is true or false
-	Near                          // likewise, but the value is the text of the test without its end, which may be no text
+	Near                          // like Compared, but the value is the expected text without a suspicious ending
 	Hidden                        // peers must agree on the value, but a struct in it shows none of its fields
-	Lacking                       // the value is left out, which makes the test false; or it is empty, and peers must agree on it
-	Unfit                         // the test is neither true nor false: the value is of another sort, or was cut
+	Lacking                       // the value is missing, so the test is false; or peers must agree on it, and it is empty
+	Unfit                         // the test is neither true nor false: the value has another type, or is truncated
 
 	absent  // a metric has no value, or a log line no level; a check needs at least one
 	present // a log line has a level, but nothing else was compared
 )
 
-// comparabilityOf returns how the current answer of a peer fits its predicate.
+// comparabilityOf reports whether the predicate can compare the peer's current answer.
 func comparabilityOf(p *watchedPeer) Comparability {
 	if want, ok := p.want.(interface {
 		fit(p *watchedPeer) Comparability
@@ -35,7 +38,8 @@ func comparabilityOf(p *watchedPeer) Comparability {
 	return Untried
 }
 
-// ComparabilityLog collects how the answers or events of a check fit its test. The zero value is ready for use.
+// ComparabilityLog records which answers or events of a check could be compared. The zero value is
+// ready to use.
 type ComparabilityLog struct {
 	compared, present bool
 	absent            string // describes the first such answer or event
@@ -68,8 +72,9 @@ func (f *ComparabilityLog) Add(peer string, fit Comparability, seen string) {
 	}
 }
 
-// Amend adds a gap to a verdict for what could not be compared. If nothing else could be compared, the
-// check does not pass. Programs leave out values that do not apply, so those are a gap only if no peer had one.
+// Amend adds warnings to a verdict about values that could not be compared. If no value at all
+// could be compared, a pass becomes inconclusive. Programs often omit values that do not apply, so
+// missing values get a warning only if no peer had one.
 func (f *ComparabilityLog) Amend(v *record.Verdict) {
 	switch {
 	case len(f.unfit) > 0:
@@ -96,7 +101,7 @@ func (f *ComparabilityLog) Amend(v *record.Verdict) {
 	}
 }
 
-// warningAt returns a gap at some peers, with what the first has as an example.
+// warningAt returns a warning at some peers, with what the first has as an example.
 func warningAt(what string, seen map[string]string) record.Warning {
 	peers := slices.Sorted(maps.Keys(seen))
 	example := phrase.Clean(seen[peers[0]])

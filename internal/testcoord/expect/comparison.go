@@ -23,10 +23,12 @@ type Comparison struct {
 	Exact bool
 	// Match is used instead of Want if Op is "~".
 	Match *regexp.Regexp
-	// Doubt is set if the end of the text looks like another part of the line.
+	// Doubt is a note for the failure message, if the end of Want looks like suite syntax rather
+	// than text. See trailingWords.
 	Doubt string
 
-	// passesOnTypo is set if Want has no quotes, and the check passes with every other text.
+	// passesOnTypo is set if Want is unquoted and the check passes whenever the value differs from
+	// it, as with "!=" or "never … =". A stray word in Want would then make the check pass.
 	passesOnTypo bool
 }
 
@@ -55,8 +57,8 @@ func (t Comparison) Compare(got string) (bool, error) {
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
 }
 
-// SpellingOf returns the text of a value to compare: the exact one if the check is written in that
-// spelling, as in leader(3), and otherwise the shown one.
+// SpellingOf chooses which text of a value to compare (see package valuetext). It returns the exact
+// text if the check is written in that form, as in leader(3), and otherwise the shown text.
 func (t Comparison) SpellingOf(v command.Variable) string {
 	inExact := t.Op != "~" && valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want) ||
 		t.Op == "~" && strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
@@ -93,7 +95,7 @@ func (t Comparison) Holds(got string) bool {
 
 func (t Comparison) isOrdering() bool { return strings.ContainsAny(t.Op, "<>") }
 
-// canCompare reports whether Compare can judge a text.
+// canCompare reports whether Compare can evaluate a text.
 func (t Comparison) canCompare(got string) bool {
 	_, err := t.Compare(got)
 	return err == nil
@@ -102,7 +104,7 @@ func (t Comparison) canCompare(got string) bool {
 // truncatedNote ends the description of an answer that was too long.
 const truncatedNote = ", which was truncated at about 1 MiB"
 
-// evaluate is like Compare, for a text that may be cut.
+// evaluate is like Compare, for a text that may be truncated.
 func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparability) {
 	if cut {
 		return t.evaluateTruncated(got)
@@ -114,7 +116,8 @@ func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparabilit
 	return holds, t.comparabilityOfText(got)
 }
 
-// comparabilityOfText returns Near for "leader" if Want is "leader, really" or "/leader/". findTail cannot know each such end.
+// comparabilityOfText returns Near if got is Want without a suspicious ending, as "leader" is for
+// "leader, really" or "/leader/". The parser cannot recognize every such ending.
 func (t Comparison) comparabilityOfText(got string) Comparability {
 	end, begins := strings.CutPrefix(t.Want, got)
 	if t.passesOnTypo && got != "" && (begins && strings.IndexAny(end, " ,;#") == 0 || t.Want == "/"+got+"/") {
@@ -123,8 +126,8 @@ func (t Comparison) comparabilityOfText(got string) Comparability {
 	return Compared
 }
 
-// Warnings returns the gap of a check that has passed with a value of no peer, if that is no real value or only a
-// part of the text fits.
+// Warnings returns the warnings for a passed check of a variable: its value is empty or null, or
+// matches only a part of Want.
 func (t Comparison) Warnings(got string) []record.Warning {
 	switch {
 	case t.lacksValue(got):
@@ -135,13 +138,13 @@ func (t Comparison) Warnings(got string) []record.Warning {
 	return nil
 }
 
-// evaluateTruncated judges a text of which only the start is known. That can prove a match or a difference, but neither
-// their absence nor equality.
+// evaluateTruncated evaluates a text of which only the start is known. The start can prove a match
+// or a difference, but not a mismatch of a regexp, or equality.
 func (t Comparison) evaluateTruncated(got string) (holds bool, fit Comparability) {
 	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // without the notice
 	switch {
 	case t.Op == "~":
-		// A match that reaches the cut may rest on $ or \b.
+		// A match that reaches the cut may are based on $ or \b.
 		at := t.Match.FindStringIndex(start)
 		if len(at) > 1 && (at[1] < len(start) || !strings.ContainsAny(t.Match.String(), `$\`)) {
 			return true, Compared
@@ -152,7 +155,7 @@ func (t Comparison) evaluateTruncated(got string) (holds bool, fit Comparability
 	return false, Unfit
 }
 
-// whyUncomparable ends the description of a text that does not fit the test. Otherwise, it is "".
+// whyUncomparable returns a clause that says why a text could not be compared, or "" if it could.
 func (t Comparison) whyUncomparable(fit Comparability, cut bool) string {
 	switch {
 	case fit == Near:
@@ -178,8 +181,9 @@ func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error)
 	return env.readComparison(l, example, likely)
 }
 
-// readComparison is ReadComparison for tails with at least these odds. A tail makes the text differ from the real one.
-// If the check would pass because of that, the line is refused. Otherwise, a failure mentions the tail.
+// readComparison is like ReadComparison, but ignores trailing words that are less likely than least
+// to be a mistake. Such words become part of the expected text, so the real text never equals it.
+// If that would make the check pass, the line is rejected. Otherwise, a failure mentions the words.
 func (env *Env) readComparison(l words.Line, example string, least likelihood) (t Comparison, err error) {
 	value := l.After(1)
 	if l.Is(0, "~") && len(l.Words) > 1 {
@@ -206,7 +210,8 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 	return t, err
 }
 
-// passesWithTail reports whether a check passes if no real text equals or matches the one after its operator.
+// passesWithTail reports whether a check with this operator passes when the expected text matches
+// nothing.
 func (env *Env) passesWithTail(op string) bool { return env.negated != (op == "!=") }
 
 // ReadBound parses "OP QUANTITY" for a metric or a measure. With run-time variables, only Op is set.

@@ -8,6 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file explains a failed "expect event": an event is missing, or a forbidden one occurred.
+
 // newStates maps the kinds of events about members to the member's new state.
 var newStates = map[string]app.State{"joined": app.Alive, "recovered": app.Alive, "suspected": app.Suspect, "left": app.Left, "lost": app.Lost}
 
@@ -34,8 +36,8 @@ func (e Event) explain(h *runHistory, peer string, never bool) []reason {
 	return nil
 }
 
-// withTestsOn(e, kind, fields...) returns an expectation of this kind of event, with e's tests of these
-// fields.
+// withTestsOn(e, returns a predicate for another kind of event, which keeps only e's tests of the
+// given fields.
 func withTestsOn(e Event, kind string, fields ...string) Event {
 	tests := slices.DeleteFunc(slices.Clone(e.Tests), func(t Test) bool { return !slices.Contains(fields, t.Field) })
 	return Event{Kind: kind, Tests: tests, Logged: e.Logged}

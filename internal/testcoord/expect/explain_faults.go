@@ -11,6 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file finds the fault that kept two peers from communicating.
+
 func describePeriod(e record.Episode) reason {
 	if e.Over {
 		return fact("from %s to %s", runTime(e.From), runTime(e.To))

@@ -8,6 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file explains why a peer's membership view differs from what a suite expects.
+
 // explainExtraMembers explains why a peer sees unexpected members. right is the explanation to use if the
 // peer's view is correct.
 func (h *runHistory) explainExtraMembers(peer string, names []string, right reason) []reason {

@@ -13,6 +13,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file explains why an expected message or data change never reached a peer.
+
 // explainMissingMessage explains why a peer received too few messages. wanted selects the "sent" events of the
 // expected messages. senders are the peers whose chat may send them.
 func (h *runHistory) explainMissingMessage(to string, senders []string, wanted func(sent *eventv1.Event) bool) []reason {
@@ -166,7 +168,7 @@ func (h *runHistory) lastWrite(match func(*eventv1.Event) bool) record.Event {
 	return lastEvent(h.Events, func(e record.Event) bool { return e.GetData().GetBy() == e.GetNode() && match(e.Event) })
 }
 
-// describeChange describes a describeChange of a key, such as "alice deleted it at 3.00 s".
+// describeChange describes a change of a key, such as "alice deleted it at 3.00 s".
 func describeChange(e record.Event) reason {
 	if e.GetData().GetDeleted() {
 		return fact("%s deleted the key at %s", e.GetNode(), runTime(e.At))

@@ -10,6 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file finds the causes of a failed expectation in the events of the run. The other files
+// explain_*.go each handle one sort of cause.
+
 // These limits keep an explanation short.
 const (
 	maxCauses = 3  // further causes mostly come from the same fault
@@ -40,8 +43,9 @@ func Explain(run *record.Run, failed time.Duration, unmet ...Unmet) (out record.
 	return out
 }
 
-// Violated returns the expectations that the violation of an invariant has not met: a running peer was
-// declared lost, or a message did not arrive. For other violations, it returns none.
+// Violated restates the violation of an invariant as unmet expectations, so that Explain can find
+// its cause. It does so if a running peer was declared lost, or if a message did not arrive. For
+// other violations it returns nil.
 func Violated(v record.Violation) (unmet []Unmet) {
 	if len(v.Proof) == 0 {
 		return nil
@@ -67,7 +71,7 @@ func joinNames(names []string) string {
 	return phrase.List(names)
 }
 
-// runHistory is a run up to the time of the failure.
+// runHistory is the history of a run up to the time of the failure.
 type runHistory struct {
 	*record.History
 	faults  []record.Episode
@@ -107,7 +111,7 @@ func (h *runHistory) explainAbsence(peer string, t time.Duration) reason {
 	return fact("%s had not joined", peer)
 }
 
-// lastEvent returns the lastEvent matching event. If no event matches, the field Event of the result is nil.
+// lastEvent returns the last matching event. If no event matches, the field Event of the result is nil.
 func lastEvent(events []record.Event, match func(record.Event) bool) record.Event {
 	for _, e := range slices.Backward(events) {
 		if match(e) {

@@ -106,7 +106,7 @@ func TestCauses(t *testing.T) {
 		},
 		{"expecting more members than there are peers", together, "alice", members(app.Alive, 4), "the run has only 3 peers"},
 		{"expecting fewer members than there are", together, "alice", members(app.Alive, 2), "the group had 3 members: alice, bob and carol"},
-		{"a goodbye is no loss", together + "3 carol left carol\n3 alice left carol\n3 carol quit", "alice", members(app.Lost, 1), `carol left gracefully at 3.000 s, so its state is "left", not "lost"`},
+		{"a graceful leave is no loss", together + "3 carol left carol\n3 alice left carol\n3 carol quit", "alice", members(app.Lost, 1), `carol left gracefully at 3.000 s, so its state is "left", not "lost"`},
 		{"an unexpected loss", together + split + "3 alice lost carol", "alice", noLoss, "alice had considered carol lost since 3.000 s; a partition separated them since 1.950 s"},
 		{"a missing member by name", together + split + "3 alice lost carol", "alice", expect.Unmet{Want: expect.Includes{Names: []string{"carol"}}}, "alice had considered carol lost since 3.000 s; a partition separated them since 1.950 s"},
 

@@ -31,7 +31,7 @@ func (t Test) Holds(fields map[string]string) bool {
 	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
 
-// testSubject is what tests look at: the events of a kind, or the values of a metric.
+// testSubject is what field tests apply to: the events of one kind, or the samples of a metric.
 type testSubject struct {
 	name string
 	// noun is "field" or "label".
@@ -69,7 +69,8 @@ func joinTests(l words.Line) words.Line {
 			w.Text, w.Raw, w.Open = w.Text+l.Words[i].Text, w.Raw+l.Words[i].Raw, w.Open || l.Words[i].Open
 		}
 		if !hasOperator(w) && !l.Is(i, "x") && beginsWithOperator(l, i+1) {
-			if spaced = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""; !spaced || i+2 < len(l.Words) {
+			spaced = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""
+			if !spaced || i+2 < len(l.Words) {
 				join()
 			}
 		}
@@ -77,7 +78,8 @@ func joinTests(l words.Line) words.Line {
 		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.isOrdering()) {
 			join()
 		}
-		if m = testShape().FindStringSubmatch(w.Text); len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
+		m = testShape().FindStringSubmatch(w.Text)
+		if len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
 			strings.ContainsAny(m[2], "<>") && !beginsWithOperator(l, i+2) {
 			join()
 		}
@@ -121,7 +123,8 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 	return append(tests, t), env.checkPeers(t, w, s)
 }
 
-// typed reports whether a word has this text outside of quotes and variables.
+// typed reports whether the suite spells out this text in the word, outside of quotes and
+// variables.
 func typed(w command.Word, text string) bool { return !w.Quoted && strings.Contains(w.Raw, text) }
 
 // splitTest splits a test at its operator. It also knows the operators of other languages.

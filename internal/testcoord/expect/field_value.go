@@ -16,6 +16,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file validates and normalizes the value in a field test, such as level>=warn or ok=yes.
+
 var (
 	levels       = []string{"trace", "debug", "info", "warn", "error"}
 	booleans     = []string{"true", "false"}
@@ -24,7 +26,8 @@ var (
 	networkKinds = network.FaultKinds()
 )
 
-// enumValues has all values of the fields and labels that have few, by the kind of event or the metric.
+// enumValues lists the possible values of enumerated fields and labels, by event kind or metric
+// name.
 var enumValues = map[string]map[string][]string{
 	"sent": {"via": vias}, "message": {"via": vias}, "dropped": {"via": vias},
 	"net_trace": {
@@ -47,17 +50,17 @@ var enumValues = map[string]map[string][]string{
 	"fault_hits": {"kind": networkKinds}, "fault_lost": {"kind": networkKinds},
 }
 
-// enumAliases has other words for some of the fewValues.
+// enumAliases lists alternative spellings of some enumValues.
 var enumAliases = map[string][]string{
 	"trace": {"trc"}, "debug": {"dbg"}, "info": {"inf"}, "warn": {"warning", "wrn"}, "error": {"err"},
 	"true": {"yes", "1"}, "false": {"no", "0"}, event.ViaSend: {"post"},
 }
 
-// integerFields are the fields of peerlab's events that have whole integerFields.
+// integerFields are the fields of peerlab's events that have whole numbers.
 var integerFields = []string{"seq", "hop", "size", "port", "count", "duration_ns", "revision", "max_peers"}
 
-// normalize rewrites the value of a test in the way of its field. It returns an error if the field can never
-// have the value.
+// normalize converts the value of a test to the format of its field. It returns an error if the
+// field can never have that value.
 func (t *Test) normalize(s testSubject, col int) error {
 	if values := enumValues[s.name][t.Field]; values != nil && s.fields != nil {
 		return t.matchEnum(values, col)
@@ -87,7 +90,8 @@ func (t *Test) normalize(s testSubject, col int) error {
 	return nil
 }
 
-// matchEnum finds out which of a few values a test means. Capitals and other spellings make no difference.
+// matchEnum resolves a test against the possible values of its field. It ignores case, and accepts
+// aliases.
 func (t *Test) matchEnum(values []string, col int) error {
 	all := strings.Join(phrase.Each(values, command.Quote), ", ")
 	is := func(word string) bool { return strings.EqualFold(word, t.Want) }

@@ -79,7 +79,8 @@ func decodeAll(answers map[string]json.RawMessage) (map[string]any, error) {
 func checkResults(results gojq.Iter) error {
 	outcome := ErrNoResult
 	for result, ok := results.Next(); ok; result, ok = results.Next() {
-		if outcome = checkResult(result); outcome != nil {
+		outcome = checkResult(result)
+		if outcome != nil {
 			break
 		}
 	}

@@ -6,15 +6,18 @@ import (
 	"reflect"
 )
 
-// These limits are counted, and not measured. So they are the same in each run, whatever else the process does.
+// These limits count steps and bytes instead of measuring time and memory. So an expression has the
+// same result in every run, whatever else the process does.
 const (
 	// maxJQSteps limits the work of an expression. A limit of time would not do, because virtual time stands
 	// still while the coordinator computes.
 	maxJQSteps = 10_000_000
-	// minValueBytes limits the bytes of each of its values. Each byte of the answers adds roomPerByte.
+	// minValueBytes limits the size of each value that an expression builds. The limit grows by
+	// valueBytesPerInputByte for each byte of the answers.
 	minValueBytes          = 64 << 20
 	valueBytesPerInputByte = 16
-	// keptFactor limits all that it collects in arrays, as a multiple of its room.
+	// keptFactor limits the total size of the values that it collects in arrays, as a multiple of
+	// that limit.
 	keptFactor = 4
 )
 
@@ -24,7 +27,8 @@ const (
 	fieldSize   = 48
 )
 
-// jqBudget is a context that ends when an expression has had its steps or its room. gojq calls Done before each step.
+// jqBudget is a context that is cancelled when an expression exceeds its limit of steps or memory.
+// It can count steps because gojq calls Done before each one.
 type jqBudget struct {
 	context.Context //nolint:containedctx // it is a context
 
@@ -45,7 +49,8 @@ type valueAddress struct {
 func (b *jqBudget) spent() bool { return b.steps-b.extra > maxJQSteps || b.full }
 
 func (b *jqBudget) Done() <-chan struct{} {
-	if b.steps++; !b.spent() {
+	b.steps++
+	if !b.spent() {
 		return b.Context.Done()
 	}
 	done := make(chan struct{})
@@ -84,8 +89,8 @@ func ownSize(v any) int {
 	return 0
 }
 
-// wholeSize returns the bytes of a value with all that is in it. It stops when they exceed a limit. If counted is
-// not nil, a part that it has counts no more.
+// wholeSize returns the size of a value in bytes, including nested values. It stops once the size
+// exceeds limit. If counted is not nil, values in it are skipped, and new ones are added to it.
 func wholeSize(v any, limit int, counted map[valueAddress]any) int {
 	size := ownSize(v)
 	if counted != nil && size > fieldSize { // to remember a smaller one costs more than it has

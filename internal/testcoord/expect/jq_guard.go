@@ -7,8 +7,9 @@ import (
 	"github.com/itchyny/gojq"
 )
 
-// gojq has no limit for memory, and one of its steps can take gigabytes. So this file puts guards into an
-// expression, at the places where values grow. A guard passes its input on, or ends the budget.
+// gojq has no memory limit, and a single step can allocate gigabytes. So this file rewrites the
+// syntax tree of an expression, and inserts calls to guard functions wherever values can grow. A
+// guard returns its input unchanged, and cancels the jqBudget if the value is too large.
 
 // guardedDefinitions replace operators and functions.
 const guardedDefinitions = `

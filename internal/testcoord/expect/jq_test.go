@@ -79,7 +79,7 @@ func TestGuardsChangeNoResult(t *testing.T) {
 
 func TestRoomGrowsWithAnswers(t *testing.T) {
 	t.Parallel()
-	// The array has 80 MiB when it is written out, which is more than leastRoom.
+	// The array has 80 MiB when it is written out, which is more than minValueBytes.
 	e, err := ParseJQ(`.alice as $s | [range(40) | $s] | try flatten(-1) catch true`)
 	if err != nil {
 		t.Fatal(err)

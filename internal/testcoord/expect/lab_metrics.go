@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// trafficMetrics are those that the lab counts for every program, in the order of Metric.In.
+// trafficMetrics are those that peerlab counts for every program, in the order of Metric.In.
 var trafficMetrics = []app.Metric{
 	{Name: "net_sent_bytes_total", Help: "bytes that the peer has sent, with headers"},
 	{Name: "net_sent_packets_total", Help: "packets that the peer has sent"},
@@ -20,7 +20,7 @@ var trafficMetrics = []app.Metric{
 	{Name: "net_received_packets_total", Help: "packets that the peer has received"},
 }
 
-// gaugeMetrics are those that the lab reads from the process of every program, in the order of gauges.
+// gaugeMetrics are those that peerlab reads from the process of every program, in the order of gauges.
 var (
 	gaugeMetrics = []app.Metric{
 		{Name: "process_open_sockets", Help: "sockets that the peer's program has open"},
@@ -30,7 +30,7 @@ var (
 	gauges = []crew.Gauge{crew.Sockets, crew.Memory, crew.Goroutines}
 )
 
-// Metrics returns the metrics of peers with these commands, and then those that the lab counts. A metric of
+// Metrics returns the metrics of peers with these commands, and then those that peerlab counts. A metric of
 // an application hides the lab's one of the same name.
 func Metrics(of *command.Table) []app.Metric {
 	all := slices.Clone(of.Metrics)
@@ -48,10 +48,10 @@ func metricNames(all []app.Metric) []string {
 	return phrase.Each(all, func(m app.Metric) string { return m.Name })
 }
 
-// IsTraffic reports whether the metric is the traffic that the lab counts.
+// IsTraffic reports whether the metric is the traffic that peerlab counts.
 func (m Metric) IsTraffic() bool { return m.ofLab && m.Gauge() == "" }
 
-// Gauge returns the gauge that the lab reads for the metric, or "".
+// Gauge returns the gauge that peerlab reads for the metric, or "".
 func (m Metric) Gauge() crew.Gauge {
 	if i := slices.IndexFunc(gaugeMetrics, func(g app.Metric) bool { return g.Name == m.Name }); m.ofLab && i >= 0 {
 		return gauges[i]

@@ -12,7 +12,7 @@ import (
 
 // ofMessages reports whether the measure is a duration between messages, whose receivers peerlab knows.
 func (m *Measure) ofMessages() bool {
-	return m.From.Kind == "sent" && m.To.Kind == "message" && m.Window == 0
+	return m.Kind == DurationMeasure && m.From.Kind == "sent" && m.To.Kind == "message"
 }
 
 // isDrop reports whether an event may tell of the loss of a measured message.
@@ -36,14 +36,16 @@ func (m *Measure) messageMarks(events []record.Event) (all messageMarks) {
 		if m.From.Matches(e.Event) {
 			for _, name := range m.receivers(e.GetSent()) {
 				start := mark(e.GetSent().GetId(), name)
-				if all.sent = append(all.sent, start); m.Due != measure.AtOrigin && m.awaits(e.GetSent(), name) {
+				all.sent = append(all.sent, start)
+				if m.Due != measure.AtOrigin && m.awaits(e.GetSent(), name) {
 					all.awaited = append(all.awaited, start)
 				}
 			}
 		}
 		if id := e.GetMessage().GetId(); m.To.Matches(e.Event) && !seen[[2]string{e.GetNode(), id}] {
 			seen[[2]string{e.GetNode(), id}] = id != ""
-			if all.arrived = append(all.arrived, mark(id, e.GetMessage().GetFrom())); m.Due == measure.AtOrigin {
+			all.arrived = append(all.arrived, mark(id, e.GetMessage().GetFrom()))
+			if m.Due == measure.AtOrigin {
 				all.arrived[len(all.arrived)-1].Text = "" // a reply does not have the ID of its request
 			}
 		}

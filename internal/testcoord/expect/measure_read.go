@@ -42,16 +42,19 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	if to+1 >= end {
 		return nil, words.ErrorAt(l.Col(from), "", "expected a start and an end event; example: measure delay from sent to message")
 	}
-	m := &Measure{Name: l.Words[1].Text, Unit: record.Nanoseconds}
+	m := &Measure{Kind: DurationMeasure, Name: l.Words[1].Text, Unit: record.Nanoseconds}
 	var errFrom, errTo error
 	m.From, errFrom = ReadEach(env, l.Part(from+1, to))
 	m.To, errTo = ReadEach(env, l.Part(to+1, end))
 	if err := cmp.Or(errFrom, errTo, m.readOptions(env, l.After(end), DurationOptions)); err != nil {
 		return nil, err
 	}
-	if m.Field == "" {
+	switch {
+	case m.Field == "":
 		m.Within, m.Window = m.Window, 0
-	} else if m.Window == 0 {
+	case m.Window > 0:
+		m.Kind = SpreadMeasure
+	default:
 		return nil, words.ErrorAt(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive; example: %s", spreadUsage)
 	}
 	if m.ofMessages() && m.Due == measure.AtOrigin && m.Within == 0 { // only a deadline shows that a reply is lost
@@ -78,7 +81,7 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 	if len(fields) != 1 {
 		return nil, words.ErrorAt(l.Col(min(1, end)), "", "expected an event and a field name; example: measure hops of event deliver hops")
 	}
-	m := &Measure{Name: name, Field: fields[0].Text}
+	m := &Measure{Kind: FieldMeasure, Name: name, Field: fields[0].Text}
 	var err error
 	m.From, err = ReadEach(env, event)
 	return m, cmp.Or(err, m.From.checkFields(fields), m.readOptions(env, l.After(end), valueOptions))

@@ -8,9 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Extras are the events that cost time and memory, so that a run has them only if a line needs them.
+// Extras says which expensive events a run must collect. They are collected only if a line needs
+// them.
 type Extras struct {
-	// LogLines stands for log lines and the fate of sockets, and Traced for traced messages.
+	// LogLines is set for the events log_line and net_trace, and Traced for traced messages.
 	LogLines, Traced bool
 	// CountsTraced is set if traced messages decide a verdict, and do not only explain it.
 	CountsTraced bool

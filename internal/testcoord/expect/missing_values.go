@@ -9,14 +9,16 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// This file decides what is no real value. Checks report its lack as a gap, which fails a strict suite.
+// This file decides which answers count as missing values: empty, null or incomplete ones. The code
+// calls them void, and all others real. A check that passes on a void answer gets a warning, and
+// fails in a strict suite.
 
 // isVoid reports whether a text is empty or null, or shows only a part of its value.
 func isVoid(text string) bool {
 	return strings.TrimSpace(text) == "" || text == "null" || valuetext.Incomplete(text)
 }
 
-// lacksValue reports whether a text is no real value, and the comparison does not spell it out.
+// lacksValue reports whether a text is void, unless the comparison explicitly asks for such a text.
 func (t Comparison) lacksValue(got string) bool {
 	switch {
 	case !isVoid(got):
@@ -80,7 +82,7 @@ func (w *Watch) LacksValue(i int) bool {
 	return runs && (p.satisfied || w.mustHoldThroughout()) && p.lacksValue() // "within" has its own rules for the others
 }
 
-// NoValueWarnings returns one gap for the peers that have given no real value, if there are any.
+// NoValueWarnings returns one warning for the peers that have given no real value, if there are any.
 func NoValueWarnings(lacking []Sample) []record.Warning {
 	if len(lacking) == 0 {
 		return nil
@@ -94,8 +96,9 @@ func NoValueWarnings(lacking []Sample) []record.Warning {
 	return []record.Warning{gap.FailsStrict(NoValue)}
 }
 
-// NoteValueless adds to a verdict that peers lack a real value at the end of the check, unless it has
-// failed anyway. If a gap already says so in other words, that one fails a strict suite.
+// NoteValueless adds a warning about peers that have no value at the end of a check, unless the
+// check has failed anyway. The warning fails a strict suite. If an existing warning already names
+// the same peers, that one is marked instead.
 func NoteValueless(v *record.Verdict, lacking []Sample) {
 	if len(lacking) == 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return

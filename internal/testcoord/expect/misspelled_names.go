@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// Programs choose their own event kinds, so the parser cannot catch a typo in one. This file
+// compares the names in a suite with the events of the finished run, and finds those that look
+// misspelled.
+
 // Source identifies a line of a suite.
 type Source struct {
 	No  int
@@ -21,14 +25,14 @@ type Source struct {
 // Text returns the line without its comment.
 func (s Source) Text() string { return strings.Join(strings.Fields(command.CutComment(s.Src)), " ") }
 
-// eventNameUse is a kind of events in a line, or a field of log_line. Programs choose such names, so only a run
-// shows whether one is misspelled.
+// eventNameUse is an event kind, or a field of log_line, that a suite line uses. Programs choose
+// these names, so only a run shows whether one is misspelled.
 type eventNameUse struct {
 	Source
 	kind, field string
 }
 
-// SuspectName is a name in a line that may not mean what its author wants.
+// SuspectName is a name in a suite line that may be misspelled or ambiguous.
 type SuspectName struct {
 	Source
 	Name string
@@ -38,7 +42,8 @@ type SuspectName struct {
 	Likely bool
 }
 
-// nameUses returns the names in the predicate that Doubts checks. "custom kind=NAME" is beyond doubt.
+// nameUses returns the names that SuspectNames must check. "custom kind=NAME" is explicit, so it is
+// never checked.
 func (e Event) nameUses(at Source) (out []eventNameUse) {
 	if e.Kind != "" && e.Kind != "custom" {
 		out = append(out, eventNameUse{Source: at, kind: e.Kind})
@@ -57,8 +62,8 @@ func NearestKind(name string) string { return phrase.Nearest(name, Values("KIND"
 // nearestLineField returns the field of every log line that a name resembles, or "".
 func nearestLineField(name string) string { return phrase.Nearest(name, lineFields) }
 
-// SuspectNames returns the doubtful names in the lines, given the events of a whole run. onlyLines is set if the
-// program has no other way to log its own events than its output.
+// SuspectNames returns the names that look wrong, given the events of a whole run. onlyLines is set
+// if the program can report its own events only through its log.
 func (m *Mentions) SuspectNames(events []record.Event, onlyLines bool) (doubts []SuspectName) {
 	if m == nil {
 		return nil
@@ -76,14 +81,15 @@ func (m *Mentions) SuspectNames(events []record.Event, onlyLines bool) (doubts [
 		default:
 			d = seen.checkProgramKind(n.kind, onlyLines)
 		}
-		if d.Source = n.Source; d.Why != "" {
+		d.Source = n.Source
+		if d.Why != "" {
 			doubts = append(doubts, d)
 		}
 	}
 	return doubts
 }
 
-// programEventKinds has the kinds of a run that the program has chosen.
+// programEventKinds lists the program's own event kinds that occurred in a run.
 type programEventKinds struct {
 	emitted, logged map[string]bool
 	all             []string // sorted
@@ -104,7 +110,7 @@ func programEventKindsOf(events []record.Event) programEventKinds {
 	return k
 }
 
-// checkBuiltInKind doubts a kind of peerlab if log lines have used its name.
+// checkBuiltInKind reports a built-in event kind if the program's log lines used the same name.
 func (k programEventKinds) checkBuiltInKind(kind string) SuspectName {
 	if !k.logged[kind] {
 		return SuspectName{}
@@ -115,7 +121,8 @@ func (k programEventKinds) checkBuiltInKind(kind string) SuspectName {
 	}
 }
 
-// checkProgramKind doubts a kind of the program. It may rightly never occur, because suites forbid events.
+// checkProgramKind checks one of the program's own event kinds. That it never occurred is not
+// enough for a report, because suites also name events in order to forbid them.
 func (k programEventKinds) checkProgramKind(kind string, onlyLines bool) SuspectName {
 	if k.emitted[kind] && k.logged[kind] {
 		return SuspectName{
@@ -142,7 +149,7 @@ func (k programEventKinds) checkProgramKind(kind string, onlyLines bool) Suspect
 	return d
 }
 
-// checkFieldName doubts a field that resembles "level" or "text" if no log line had it.
+// checkFieldName reports a field that resembles "level" or "text", if no log line had it.
 func checkFieldName(field string, events []record.Event) SuspectName {
 	if slices.ContainsFunc(events, func(e record.Event) bool { return hasLineField(e, field) }) {
 		return SuspectName{}

@@ -117,7 +117,8 @@ func (r ProbeReader) checkSpelling(l words.Line) error {
 // answer parses "[answer] COMMAND … [output|json PATH]". The command may be in quotes.
 func (r ProbeReader) answer(l words.Line) (question string, path Path, err error) {
 	if (l.Is(0, "answer") || l.Is(0, "result") || l.Is(0, "command")) && !r.beginsCommand(l) {
-		if l = l.After(1); (l.Is(0, "of") || l.Is(0, "to")) && !r.beginsCommand(l) {
+		l = l.After(1)
+		if (l.Is(0, "of") || l.Is(0, "to")) && !r.beginsCommand(l) {
 			l = l.After(1)
 		}
 	}
@@ -160,7 +161,7 @@ func cutPath(l words.Line) (rest words.Line, path Path, err error) {
 	return l.Part(0, n), path, err
 }
 
-// events parses "KIND [TEST…] [per FIELD]". If agree is set, the names of fields stand among the tests.
+// events parses "KIND [TEST…] [per FIELD]". If agree is set, the names of fields appear among the tests.
 func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	out, end := Probe{Basis: Log}, l.Col(len(l.Words))
 	l = joinTests(l)
@@ -190,7 +191,8 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	if err != nil {
 		return out, err
 	}
-	if out.Event, _ = want.(Event); agree && len(out.Fields) == 0 {
+	out.Event, _ = want.(Event)
+	if agree && len(out.Fields) == 0 {
 		return out, words.ErrorAt(end, "",
 			"missing field to agree on; example: agree on event committed value per index")
 	}

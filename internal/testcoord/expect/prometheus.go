@@ -43,7 +43,8 @@ func (m Metric) readPage(page string) (all []metricSample, err error) {
 		if !ok {
 			return nil, fmt.Errorf("line %d is not in the Prometheus text format: %q", i+1, phrase.Shorten(line))
 		}
-		if names = append(names, s.Name); s.Name == m.Name {
+		names = append(names, s.Name)
+		if s.Name == m.Name {
 			all = append(all, s)
 		}
 	}

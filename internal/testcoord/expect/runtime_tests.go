@@ -12,13 +12,18 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// runtimeTest is a test that no parser can check, because programs choose their fields, views and logs.
+// Programs choose their own event fields, so the parser cannot catch a typo in one. This file
+// checks such tests after the run, and warns about those that could never have matched. Otherwise,
+// a typo would make "never" pass.
+
+// runtimeTest is a test that can be validated only after the run, because programs choose their own
+// fields, views and log formats.
 type runtimeTest struct {
 	// kind is "custom" for the events of applications. own is then their kind, or "" for any.
 	kind, own string
 	field     string
-	// like is the name of a view, or the text of a log line. For a comparison such as term>=3, it is
-	// a value of the same sort.
+	// like is the name of a view, or the text of a log line. For a comparison such as term>=3, it
+	// is an example value of the same type.
 	like string
 }
 
@@ -49,8 +54,9 @@ func (e Event) runtimeTests() (out []runtimeTest) {
 	return out
 }
 
-// exampleValue returns a value that compares with the same values as that of the test, or "" if it compares texts.
-// That keeps the open tests few, even if each round of a loop has another number.
+// exampleValue returns a fixed value of the same type as the test's, or "" if the test compares
+// texts. That keeps the number of runtime tests small, even if each iteration of a loop uses
+// another number.
 func (t Test) exampleValue() string {
 	switch {
 	case !t.isOrdering():

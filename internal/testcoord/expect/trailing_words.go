@@ -12,10 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// A text without quotes takes the rest of its line. This file finds its tail: words such as "within 5s",
-// which the writer probably did not mean as text.
+// Unquoted text extends to the end of its line. So in "output = done within 5s", the expected text
+// is "done within 5s". This file finds such trailing words, which the author probably meant as
+// syntax. The comments call them the tail of the text.
 
-// likelihood says how likely it is that a tail is not text.
+// likelihood says how likely it is that a tail was meant as syntax and not as text.
 type likelihood int
 
 const (
@@ -82,7 +83,7 @@ func findWords(op string, value words.Line) (found trailingWords) {
 	return found
 }
 
-// afterSlashes returns the tail of /RE/. What stands between the slashes is text.
+// afterSlashes returns the tail of /RE/. What appears between the slashes is text.
 func afterSlashes(value words.Line) trailingWords {
 	for i, w := range value.Words[:len(value.Words)-1] {
 		closes := (strings.HasSuffix(w.Raw, "/") || strings.HasSuffix(w.Raw, "/i")) && (i > 0 || len(w.Raw) > 2)
@@ -103,7 +104,8 @@ const (
 	timeFirst    = "the duration must follow the peers; example: expect alice within 5s …, or never 5s, or always 5s"
 )
 
-// tailAt judges the words from i on. What stands before them may show that the text is over.
+// tailAt classifies the words from index i on as a possible tail. The preceding words can make it
+// more likely that the text has ended.
 func tailAt(l words.Line, i int) trailingWords {
 	t := trailingWords{Line: l.After(i)}
 	if t.Words[0].Quoted {
@@ -137,7 +139,7 @@ func tailAt(l words.Line, i int) trailingWords {
 // isQuoted reports whether a word begins with a quote, and not with a variable.
 func isQuoted(w command.Word) bool { return w.Quoted && w.Raw[0] != '$' }
 
-// joins judges a word such as "and" or "or" by the words after it.
+// joins classifies a conjunction such as "and" or "or" by the words after it, and returns advice.
 func joins(word string, next words.Line) (likelihood, string) {
 	switch {
 	case isCondition(next):
@@ -168,7 +170,7 @@ func isCondition(l words.Line) bool {
 // isComparison reports whether a word has an operator outside of quotes and variables.
 func isComparison(w command.Word) bool { return !w.Quoted && strings.ContainsAny(w.Raw, "=~<>") }
 
-// isTime reports whether two words are a time limit. In "waits for 3", the number counts something else.
+// isTime reports whether two words are a timeout. In "waits for 3", the number counts something else.
 func isTime(word, limit string) bool {
 	_, err := app.ParseDuration(limit)
 	return err == nil && (word == "within" || slices.Contains([]string{"for", "always", "never"}, word) && !isNumber(limit))

@@ -32,7 +32,8 @@ func (w *Watch) Explain() []string {
 		if good := p.want.verdict(p) == yes; good != (w.When == Never) && len(w.peers) > peersShown {
 			continue // of many peers, show only those that failed
 		}
-		if shown++; shown > peersShown {
+		shown++
+		if shown > peersShown {
 			unshown = append(unshown, p.Name)
 			continue
 		}

@@ -6,11 +6,12 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// State returns the verdict, which has no result while the expectation is open. At the end of its time, set
-// late to decide it in any case. If wait is not 0, the expectation will be decided after that time unless
-// something changes.
+// State returns the verdict, whose Result is empty while the expectation is undecided. Set late at
+// the deadline, to force a decision. If wait is not 0, the expectation will be decided after that
+// time, unless something changes.
 func (w *Watch) State(late bool) (v record.Verdict, wait time.Duration) {
-	if v, wait = w.state(late); v.Result == "" {
+	v, wait = w.state(late)
+	if v.Result == "" {
 		return v, wait
 	}
 	if !w.mustHoldThroughout() { // only the last answers count
@@ -68,7 +69,8 @@ func (w *Watch) expire() record.Verdict {
 	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
 }
 
-// downPeersIfOthersPass returns the peers that a fault has ended, if the predicate is true at all others. One must remain.
+// downPeersIfOthersPass returns the peers that are down because of a fault, provided that the
+// predicate is true at all other peers, and that at least one of those is running.
 func (w *Watch) downPeersIfOthersPass() (names []string) {
 	if w.mustHoldThroughout() || !w.OfAll {
 		return nil
@@ -91,7 +93,8 @@ func (w *Watch) downPeersIfOthersPass() (names []string) {
 	return names
 }
 
-// basis names the peers on which "never" or "always" rests little. It is "" without any.
+// basis names the peers that "never" or "always" checked for only a part of its time, or returns
+// "".
 func (w *Watch) basis() string {
 	var ended []string
 	for _, p := range w.peers {

@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// TestNothingHangs runs suites whose parts wait for each other. A failure, a time limit or Ctrl-C
+// TestNothingHangs runs suites whose parts wait for each other. A failure, a timeout or Ctrl-C
 // interrupts most of them. Each run must end soon, and run its cleanup.
 func TestNothingHangs(t *testing.T) {
 	t.Parallel()

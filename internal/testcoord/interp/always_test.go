@@ -2,7 +2,7 @@ package interp
 
 import "testing"
 
-// In these suites, "lab sleep 1ms" lets all events reach the coordinator before "always" judges them.
+// In these suites, "lab sleep 1ms" lets all events reach the coordinator before "always" evaluates them.
 func TestAlways(t *testing.T) {
 	t.Parallel()
 	l, r, err := runSuite(t, `peers alice bob carol
@@ -34,9 +34,9 @@ func TestAlwaysFails(t *testing.T) {
 	}
 }
 
-// TestEndedPeersAreNotJudged checks that a running expectation continues when the suite ends some
+// TestEndedPeersAreNotChecked checks that a running expectation continues when the suite ends some
 // of its peers.
-func TestEndedPeersAreNotJudged(t *testing.T) {
+func TestEndedPeersAreNotChecked(t *testing.T) {
 	t.Parallel()
 	l, r, err := runSuite(t, `peers alice bob carol
 group some = bob carol
@@ -56,8 +56,8 @@ expect all never 100ms event message
 	}
 }
 
-// TestOtherPeersAreJudged checks which expectations fail even if the suite itself has ended a peer.
-func TestOtherPeersAreJudged(t *testing.T) {
+// TestOtherPeersAreChecked checks which expectations fail even if the suite itself has ended a peer.
+func TestOtherPeersAreChecked(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]string{
 		"expect all never 2s event lost &\nlab kill bob":                     "event lost became true at alice",

@@ -12,6 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// backgroundStep is a step that was started with "&".
 type backgroundStep struct {
 	line   int
 	cancel context.CancelCauseFunc
@@ -38,8 +39,8 @@ func (f *stepRunner) background(ctx context.Context, ended func()) {
 	}()
 	<-begun.Done()
 	if f.coord.opt.Late != nil {
-		// In the repeatable simulation, our work takes no time. Steps with the same length would end at the same
-		// moment, and Go orders such timers by chance.
+		// In the deterministic simulation, the coordinator's work takes no time. Steps of the same
+		// length would end at the same moment, and Go orders such timers randomly.
 		time.Sleep(time.Nanosecond)
 	}
 	f.lastPeers = in.lastPeers

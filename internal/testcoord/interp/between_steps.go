@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// betweenSteps runs a plan. The methods of a nil one do nothing.
+// betweenSteps injects the faults of "between steps". Its methods do nothing on a nil receiver.
 type betweenSteps struct {
 	*suite.BetweenPlan
 	*fault.Gate

@@ -227,7 +227,7 @@ bob sleep %s
 	l, r, _ := runSuite(t, at("1s"), testOptions{}, nil)
 	wantStatuses(t, l, r, append([]string{"3 ok", "13 ok"}, want...)...)
 	wantOutput(t, l, "the cleanup timed out after 3s")
-	l, r, _ = runSuite(t, at("1m"), testOptions{}, nil) // the time limit of the suite is over
+	l, r, _ = runSuite(t, at("1m"), testOptions{}, nil) // the timeout of the suite is over
 	wantStatuses(t, l, r, append([]string{"3 ok", "13 FAIL"}, want...)...)
 	l, r, err := runSuite(t, at("3s"), testOptions{}, func(_ *fakeLab, cancel context.CancelFunc) {
 		time.Sleep(time.Second)
@@ -252,7 +252,7 @@ func TestCleanupTriesAll(t *testing.T) {
 	wantStatuses(t, l, r, "2 ok", "3 FAIL", "5 ok")
 }
 
-// TestPausesInCleanup checks that a person can pause in a cleanup for longer than its time limit,
+// TestPausesInCleanup checks that a person can pause in a cleanup for longer than its timeout,
 // and that an interruption ends the pause, but not the cleanup.
 func TestPausesInCleanup(t *testing.T) {
 	t.Parallel()

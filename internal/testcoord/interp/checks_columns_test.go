@@ -79,7 +79,7 @@ func earlyAndLate(f fate) []scenario {
 	return []scenario{{first: f, second: f}, {first: isRight, second: f}}
 }
 
-// goodRuns must pass, unless the parser refuses the check in the bad run, too. So no cell fails merely because
+// goodRuns must pass, unless the parser rejects the check in the bad run, too. So no cell fails merely because
 // of its suite.
 var goodRuns = []scenario{
 	{first: isRight, second: isRight},
@@ -96,9 +96,9 @@ type play struct {
 	check
 	scenario
 	lines []string
-	// judged has the numbers of the lines of the check, for each use that the cell is about.
-	judged [][]int
-	cues   map[string]func(*stage) // by the title of their section
+	// evaluated has the numbers of the lines of the check, for each use that the cell is about.
+	checked [][]int
+	cues    map[string]func(*stage) // by the title of their section
 }
 
 var marked = regexp.MustCompile(`\[(.+?)\]`)
@@ -137,7 +137,7 @@ func newPlay(c check, s scenario, variables []int) *play {
 	})
 	if c.span == theRun {
 		for range pick(s.twice, 2, 1) {
-			p.judged = append(p.judged, p.use(""))
+			p.checked = append(p.checked, p.use(""))
 		}
 	}
 	p.round(1, s.first)
@@ -150,12 +150,12 @@ func newPlay(c check, s scenario, variables []int) *play {
 		p.round(2, s.second)
 		p.add("lab sleep 400ms")
 	case c.span == aSecond:
-		p.judged = append(p.judged, p.use(" &"))
+		p.checked = append(p.checked, p.use(" &"))
 		p.add("lab sleep 300ms")
 		p.round(2, s.second)
 	default:
 		p.round(2, s.second)
-		p.judged = append(p.judged, p.use(""))
+		p.checked = append(p.checked, p.use(""))
 	}
 	return p
 }

@@ -135,7 +135,7 @@ func predicateChecks() (all []check) {
 	return all
 }
 
-// stepChecks returns the other steps that judge something, apart from rules and workloads.
+// stepChecks returns the other steps that evaluate something, apart from rules and workloads.
 func stepChecks() []check {
 	const (
 		until     = "retry WHO [within D] COMMAND … until PREDICATE"

@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// gapsOfSteps returns the texts of the gaps of all steps.
+// gapsOfSteps returns the texts of the warnings of all steps.
 func gapsOfSteps(r *result) (texts []string) {
 	for _, s := range r.Steps {
 		for _, g := range s.Warnings {

@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// syncFaults has the lines that have made disks fail or slow. Later steps cause the syncs, so only the end of the
-// run tells whether such a line has reached any.
+// syncFaults tracks the lines that made disks fail or slow. They affect only syncs, which later
+// steps cause, so only the end of the run shows whether a line had any effect.
 type syncFaults struct {
 	mu    sync.Mutex
 	lines []*syncFaultLine // guarded by mu

@@ -12,18 +12,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// endCheckQueue has the lines that wait for the end of the steps: first those of the suite, and then those that
-// people type.
+// endCheckQueue holds the invariants, measures and cleanup blocks that are handled after the last
+// step. They come from the suite, and then from the prompt.
 type endCheckQueue struct {
 	mu      sync.Mutex
 	due     pendingChecks // guarded by mu
 	cleanup []*suite.Step // guarded by mu
 	closed  bool          // guarded by mu; whether it takes no more lines
-	// questions are the commands of the checks that had nothing to judge. They are guarded by mu.
+	// questions are the commands of inconclusive checks. They are guarded by mu.
 	questions []string
 }
 
-// pendingChecks has the lines that are not judged yet.
+// pendingChecks lists the invariants and measures that have not been evaluated yet.
 type pendingChecks struct {
 	invariants []*invariant.Invariant
 	measures   []*expect.Measure
@@ -46,8 +46,9 @@ type ruleVerdict struct {
 // countEndChecks returns the number of invariants and cleanup blocks.
 func countEndChecks(s *suite.Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
 
-// addEndChecks takes the lines that a suite has gained since before. Rules watch the peers from now on. They
-// call abort if they have a mistake that only the peers can find.
+// addEndChecks queues the invariants, measures and cleanup blocks that are in now but not in
+// before. Invariant rules start to watch the peers at once. They call abort if they cannot be
+// evaluated, for example because the peers reject their command.
 func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite, abort func()) {
 	e := &c.endChecks
 	e.mu.Lock()
@@ -62,7 +63,7 @@ func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite
 	for _, r := range now.Rules[len(before.Rules):] {
 		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
 		e.due.rules = append(e.due.rules, held)
-		go func() { // reachEnd waits for this goroutine
+		go func() { // runEndChecks waits for this goroutine
 			v := c.holdInvariant(ctx, r, held.stop)
 			held.verdict <- ruleVerdict{v, context.Cause(ctx)}
 			if v.Result == record.Undecided {
@@ -72,8 +73,9 @@ func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite
 	}
 }
 
-// runEndChecks judges the invariants so far and takes the measures, even after a failure. It returns the
-// cleanup blocks. After the last call, typed lines are ignored.
+// runEndChecks checks the queued invariants and computes the measures, even after a failure. It
+// returns the cleanup blocks. After a call with last set, lines from the prompt are no longer
+// queued.
 func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*suite.Step) {
 	e := &c.endChecks
 	e.mu.Lock()
@@ -111,8 +113,9 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 	return cleanup
 }
 
-// checkInvariant judges the run so far. In a strict suite, a history first gets its final reads. A run that
-// has failed or was interrupted owes none. Other suites get none, because their checks could notice.
+// checkInvariant checks an invariant against the run so far. In a strict suite, a linearizability
+// check first reads every key once more, unless the run has failed or was interrupted. Other suites
+// get no final reads, because the extra commands could affect their checks.
 func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant) record.Verdict {
 	complete := c.nothingFailed()
 	var silent []record.Warning
@@ -122,7 +125,7 @@ func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
 	v := i.Check(run)
-	if silent != nil { // the other gaps follow from it
+	if silent != nil { // the other warnings follow from it
 		v.Warnings = silent
 	}
 	if !complete || ctx.Err() != nil {
@@ -131,7 +134,7 @@ func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant
 	return v
 }
 
-// noteQuestion keeps the command of a check that had nothing to judge, for askAgain.
+// noteQuestion remembers the command of an inconclusive check, for checkPeersStillAnswer.
 func (e *endCheckQueue) noteQuestion(v record.Verdict) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -140,7 +143,8 @@ func (e *endCheckQueue) noteQuestion(v record.Verdict) {
 	}
 }
 
-// checkPeersStillAnswer records a problem if a check had nothing to judge because the peers are dead. A search would pass that.
+// checkPeersStillAnswer repeats the commands of inconclusive checks, and fails the run if the peers
+// are dead. Otherwise a search, which tolerates inconclusive runs, would miss that.
 func (c *Coordinator) checkPeersStillAnswer(ctx context.Context) {
 	c.endChecks.mu.Lock()
 	questions := c.endChecks.questions

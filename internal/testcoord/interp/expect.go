@@ -23,7 +23,7 @@ func (f *stepRunner) runExpect(ctx context.Context, e *suite.Expect) error {
 	return f.applyVerdict(v)
 }
 
-// watch judges the expectation at some peers.
+// watch evaluates the expectation at some peers.
 func (f *stepRunner) watch(ctx context.Context, e *suite.Expect, names []string) (v record.Verdict, unmet []expect.Unmet, err error) {
 	want := expect.Expectation{When: e.When, Limit: e.Limit.V, Every: f.step.Every, Text: e.Text.V}
 	want.OfAll = f.step.Peers.V.All

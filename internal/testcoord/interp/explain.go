@@ -15,13 +15,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// failureInfo is what the explanation of a failed step or invariant starts from.
+// failureInfo is the input for explaining a failed step or invariant.
 type failureInfo struct {
 	topic      checkTopic
 	violatedAt time.Duration    // 0 if only the end of the check has shown the failure
 	evidence   *record.Evidence // may be nil
 	unmet      []expect.Unmet   // the expectations that have failed
-	final      bool             // it ends the run even if it had nothing to judge, because later steps need its result
+	final      bool             // whether to stop even if the step was inconclusive, because later steps need its result
 }
 
 // checkTopic is what a line is about.
@@ -146,7 +146,7 @@ func (c *Coordinator) isRecoveredPanic(e record.Event) bool {
 	return c.opt.Program.Attaches() && event.LineFields(e.GetLogLine())["panic"] != ""
 }
 
-// addTimeline adds how the states that a rule has judged changed over time.
+// addTimeline adds how the states that a rule has evaluated changed over time.
 func (c *Coordinator) addTimeline(out *record.Explanation, run *record.Run) {
 	timeline := run.Timeline(*out)
 	out.Timeline = timeline.Lines()

@@ -6,7 +6,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// TestKindsOfFailures checks the kinds of commands, and of the time limit.
+// TestKindsOfFailures checks the kinds of commands, and of the timeout.
 func TestKindsOfFailures(t *testing.T) {
 	t.Parallel()
 	for src, want := range map[string]record.FailureKind{

@@ -48,11 +48,11 @@ invariant no-false-death
 	}
 	// The verdicts count fewer events than r.Missed if alice still notices that bob leaves.
 	const missed = " events were lost on the way to the coordinator"
-	var judged int
-	if _, err := fmt.Sscanf(r.Invariants[0].Err, "%d", &judged); err != nil || judged < 2*flood-keep {
+	var checked int
+	if _, err := fmt.Sscanf(r.Invariants[0].Err, "%d", &checked); err != nil || checked < 2*flood-keep {
 		t.Errorf("got %q, want at least %d lost events", r.Invariants[0].Err, 2*flood-keep)
 	}
-	wantOutput(t, l, "events of alice were lost in transit, so this cannot be checked", fmt.Sprint("warning: ", judged, missed),
+	wantOutput(t, l, "events of alice were lost in transit, so this cannot be checked", fmt.Sprint("warning: ", checked, missed),
 		"fault   this fault list may be incomplete",
 		fmt.Sprintf("alice exceeded the event limit by %d (limit 100)", r.Missed))
 }

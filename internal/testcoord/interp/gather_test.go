@@ -41,7 +41,7 @@ func comes(l *fakeLab, name string) (goes context.CancelFunc, ended <-chan error
 }
 
 // TestWaitForPeers checks the messages while peers attach, leave and return. Events from before the
-// start of the run must not be recorded. The wait may be longer than the time limit of the suite,
+// start of the run must not be recorded. The wait may be longer than the timeout of the suite,
 // because the limit applies only after the wait.
 func TestWaitForPeers(t *testing.T) {
 	t.Parallel()

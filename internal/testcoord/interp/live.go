@@ -11,7 +11,7 @@ import (
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
 // goroutine may use it.
 type Live struct {
-	// Visiting refuses invariants and cleanup blocks, because the user leaves before the run ends.
+	// Visiting rejects invariants and cleanup blocks, because the user leaves before the run ends.
 	Visiting bool
 
 	runner *stepRunner

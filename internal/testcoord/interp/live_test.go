@@ -88,7 +88,7 @@ func typing(t *testing.T, src string, opt testOptions, lines func(live Live, run
 	return l, r
 }
 
-func TestTypedLinesAreJudgedAtTheEnd(t *testing.T) {
+func TestTypedLinesAreCheckedAtTheEnd(t *testing.T) {
 	t.Parallel()
 	l, r := typing(t, "peers alice bob\n", testOptions{}, func(_ Live, run func(string) error) {
 		for _, text := range []string{

@@ -1,7 +1,8 @@
 package interp
 
-// enableLogEvents lets expectations see log lines and the fate of sockets, if a line asks for these events. In all
-// other runs, they cannot change a verdict. It also tells the crew which events of log lines it must keep.
+// enableLogEvents makes log_line and net_trace events visible to expectations, if a line uses them.
+// In other runs they stay hidden, so that they cannot change a verdict. It also tells the crew
+// which events to keep from log lines.
 func (c *Coordinator) enableLogEvents() {
 	c.AskFor(c.suite.Mentions.Asks)
 	if !c.suite.Mentions.Extras().LogLines {

@@ -120,7 +120,7 @@ func TestNoNoteWithoutEvents(t *testing.T) {
 	}
 }
 
-// TestTailsThatWouldPass checks that each form refuses a tail with which it could never fail.
+// TestTailsThatWouldPass checks that each form rejects a tail with which it could never fail.
 func TestTailsThatWouldPass(t *testing.T) {
 	t.Parallel()
 	for _, line := range []string{

@@ -120,15 +120,17 @@ func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) 
 	return len(phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })))
 }
 
-// accountForRestarts amends a pass, because a restart ends a leak. There is nothing to judge unless some process has
-// run for a tenth of the time between its two values.
+// accountForRestarts adjusts a passed leak check, because a restart hides a leak. The check is
+// inconclusive unless some process has been running for at least a tenth of the time between the
+// two measurements.
 func (c *Coordinator) accountForRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
 	var restarted []string
 	latest, aged := byPeer(before.Samples), false
 	for _, s := range now.Samples {
 		up, since := c.Uptime(s.Peer), c.Now()-latest[s.Peer].To
 		age := up.Total - up.Earlier
-		if aged = aged || 10*age >= since; up.Starts > 1 && age < since {
+		aged = aged || 10*age >= since
+		if up.Starts > 1 && age < since {
 			restarted = append(restarted, s.Peer)
 		}
 	}

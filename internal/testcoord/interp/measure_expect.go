@@ -35,7 +35,7 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 	if err != nil {
 		return err
 	}
-	if !limitsDelay && a.Measure.To.Kind != "" && a.Measure.Window == 0 && m.Missed > 0 { // a lost request must not help
+	if !limitsDelay && a.Measure.Kind == expect.DurationMeasure && m.Missed > 0 { // a lost request must not help
 		m.Samples = slices.DeleteFunc(slices.Clone(m.Samples), func(s record.Sample) bool { return s.Value == record.Never })
 		m = measure.Summed(m)
 	}

@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// warningPeers is the number of peers that the text of a gap names.
+// warningPeers is the number of peers that the text of a warning names.
 const warningPeers = 10
 
 func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
@@ -76,14 +76,15 @@ type viewReader struct {
 	lacking []expect.Sample
 }
 
-// peerProblems are peers that have the same trouble. example describes it at the first of them.
+// peerProblems lists peers that have the same problem. example describes it for the first of them.
 type peerProblems struct {
 	peers   []string
 	example string
 }
 
 func (f *peerProblems) add(peer, trouble string) {
-	if f.peers = append(f.peers, peer); len(f.peers) == 1 {
+	f.peers = append(f.peers, peer)
+	if len(f.peers) == 1 {
 		f.example = peer + ": " + phrase.Clean(trouble)
 	}
 }

@@ -76,7 +76,7 @@ func (f *stepRunner) ratePeers() ([]string, error) {
 	return f.rulePeers()
 }
 
-// counterSampler follows a metric at one peer.
+// counterSampler samples a counter at one peer, to compute its rate.
 type counterSampler struct {
 	coord  *Coordinator
 	peer   string
@@ -117,8 +117,9 @@ func (c *counterSampler) follow(ctx context.Context) error {
 	return nil
 }
 
-// pause returns the time until the next reading. A reading just before a kill would delay the kill, so a life loses
-// what follows its last reading. Pauses grow with the life, so that a long measurement stays cheap.
+// pause returns the time until the next reading. Reading the counter just before a kill would delay
+// the kill, so whatever a process counts after its last reading is lost. The pause grows with the
+// age of the process, so that long measurements stay cheap.
 func (c *counterSampler) pause() time.Duration {
 	switch {
 	case c.metered():

@@ -8,13 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// peersDownByFault returns those of some peers that churn or chaos has taken for the moment. Only such peers excuse a step
-// that has measured nothing.
+// peersDownByFault returns those of the peers that churn or chaos has temporarily taken down. A
+// step that measures nothing may pass only if there are such peers.
 func (c *Coordinator) peersDownByFault(names []string) []string {
 	return c.Select(names, func(s record.PeerStatus) bool { return s.Away })
 }
 
-// activeMeasures has the steps that are taking a measure, so that an expectation can wait for them.
+// activeMeasures tracks the measure steps in progress, so that an expectation can wait for them.
 type activeMeasures struct {
 	mu    sync.Mutex
 	steps map[string][]chan struct{} // guarded by mu; by measure; closed when the step has ended

@@ -13,16 +13,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// retainEvents makes sure that the limits of the record take no events from some measures.
+// This file computes the measures that are based on events, both for checks and for the record.
+
+// retainEvents keeps the events that these measures need, even beyond the limit of recorded events.
 func (c *Coordinator) retainEvents(measures []*expect.Measure) {
 	for _, m := range measures {
-		if !m.Step && m.Whole == nil {
+		if m.Kind != expect.StepMeasure && m.Kind != expect.SpreadPart {
 			c.retained.Store(m.Name, c.RetainEvents(m.Uses, m.UsesTraced()))
 		}
 	}
 }
 
-// closedMeasure is a measure of the first events of a run, which later ones cannot change.
+// closedMeasure caches the result for a prefix of the run's events, if later events cannot change
+// it.
 type closedMeasure struct {
 	measure.Measurement
 	events int
@@ -34,7 +37,7 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	run.Lives = c.UpLives(run.Duration)
 	var more []record.Event
 	if spared, ok := c.retained.Load(m.Name); ok {
-		more, lost = spared.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see spareEvents
+		more, lost = spared.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
 	}
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]
@@ -43,21 +46,23 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 		run.Events = slices.Concat(run.Events, more)
 	}
 	// Real clocks are aligned by all events of a run, and traced messages are paired by them.
-	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Window > 0 {
+	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure {
 		return m.Compute(run, c.began, check), lost
 	}
 	return c.measureNew(m, run, check), lost
 }
 
-// measureNew reads only the events since the previous check, if it can. So checks in a repeat cost linear time.
-// While answers are not due yet, the result may have only its Due.
+// measureNew processes only the events since the previous check if it can, so that checks in a loop
+// take linear time. While replies are still pending, only Due may be set in the result.
 func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Measurement) {
 	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
 	earlier, ok := stored.(closedMeasure)
-	if ok = ok && earlier.events <= len(run.Events); ok {
+	ok = ok && earlier.events <= len(run.Events)
+	if ok {
 		rest := *run
 		rest.Events = run.Events[earlier.events:]
-		if t = m.Compute(&rest, c.began, check); t.Due > 0 && run.Duration == check.Until {
+		t = m.Compute(&rest, c.began, check)
+		if t.Due > 0 && run.Duration == check.Until {
 			c.closedMeasures.Store(m.Name, earlier)
 			return measure.Measurement{Due: t.Due}
 		}
@@ -72,8 +77,8 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 	return t
 }
 
-// measureAfterReplies waits until the answers that peers owe now have come or are due, and then measures the events.
-// It calls waiting before it waits.
+// measureAfterReplies waits until the outstanding requests are answered or overdue, and then
+// computes the measure. It calls waiting before each wait.
 func (c *Coordinator) measureAfterReplies(
 	ctx context.Context, m *expect.Measure, bound time.Duration, waiting func(),
 ) ([]record.Measure, uint64, error) {
@@ -85,14 +90,15 @@ func (c *Coordinator) measureAfterReplies(
 		if err := sleep.For(ctx, min(pause, t.Due-c.Now())); err != nil {
 			return nil, 0, err
 		}
-		if t, lost = c.measureEvents(m, check); m.Window > 0 {
+		t, lost = c.measureEvents(m, check)
+		if m.Kind == expect.SpreadMeasure {
 			break // later keys are not owed yet
 		}
 	}
 	return c.withWarnings(t, lost), lost, nil
 }
 
-// withWarnings returns the parts of a measure with the gaps that the lab has caused.
+// withWarnings returns the parts of a measure with the warnings that the lab has caused.
 func (c *Coordinator) withWarnings(t measure.Measurement, lost uint64) []record.Measure {
 	parts := c.withOverload(slices.Clone(t.Parts)...)
 	if lost > 0 {
@@ -102,7 +108,8 @@ func (c *Coordinator) withWarnings(t measure.Measurement, lost uint64) []record.
 	return parts
 }
 
-// awaitPendingReplies waits for the answers that peers owe after the last step, if the suite has the time for that.
+// awaitPendingReplies waits for the replies that measures still expect after the last step, as far
+// as the suite's timeout allows.
 func (c *Coordinator) awaitPendingReplies(ctx context.Context) {
 	if end, ok := ctx.Deadline(); ok {
 		var cancel context.CancelFunc
@@ -110,18 +117,18 @@ func (c *Coordinator) awaitPendingReplies(ctx context.Context) {
 		defer cancel()
 	}
 	for _, m := range c.suite.Measures {
-		if m.To.Kind != "" {
+		if m.Kind == expect.DurationMeasure || m.Kind == expect.SpreadMeasure {
 			_, _, _ = c.measureAfterReplies(ctx, m, 0, func() {}) // the measure counts what stays open
 		}
 	}
 }
 
-// measureForCheck returns a measure for a check. A part also has the gaps of the whole.
+// measureForCheck returns a measure for a check. A part also has the warnings of the whole.
 func (f *stepRunner) measureForCheck(
 	ctx context.Context, m *expect.Measure, bound time.Duration,
 ) (got record.Measure, lost uint64, err error) {
 	c := f.coord
-	if m.Step {
+	if m.Kind == expect.StepMeasure {
 		err = c.measuring.await(ctx, m.Name)
 		return c.rounds.joined(m.Name), 0, err
 	}
@@ -147,9 +154,9 @@ const mostDetails = 10_000
 // takeMeasure records a measure at the end of the steps.
 func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	switch {
-	case m.Step:
+	case m.Kind == expect.StepMeasure:
 		c.rounds.complete(m, c.opt.Book)
-	case m.Whole == nil:
+	case m.Kind != expect.SpreadPart:
 		for _, part := range c.withWarnings(c.measureEvents(m, measure.Requests{Until: -1})) {
 			if part.Role == record.Detail && part.Count > mostDetails {
 				part.Samples = nil

@@ -9,8 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// reportUnmatchedTests points out tests of events that could never hold, such as those of a misspelled field. A line with a
-// name that is likely misspelled had nothing to judge. That fails the run, unless it is incomplete or has failed.
+// reportUnmatchedTests warns about event tests that could never have matched, such as those of a
+// misspelled field. If a name is probably misspelled, its line is inconclusive. That fails the run,
+// unless the run is incomplete or has already failed.
 func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
@@ -30,7 +31,7 @@ func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	}
 }
 
-// failSpelling records that a line had nothing to judge. A search fails only if that is so in all its runs.
+// failSpelling records a line as inconclusive. A search fails only if that happens in all its runs.
 func (c *Coordinator) failSpelling(s *suite.Step, d expect.SuspectName) {
 	v := record.InconclusiveVerdict(d.Why)
 	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}

@@ -14,7 +14,7 @@ import (
 // readLoadEvery is the time between two readings of RunOptions.CPUWait.
 const readLoadEvery = 100 * time.Millisecond
 
-// cpuOverload knows when the coordinator's machine lacked CPU.
+// cpuOverload records when the coordinator's machine was short of CPU.
 type cpuOverload struct {
 	mu    sync.Mutex
 	times measure.Overload // guarded by mu
@@ -50,7 +50,7 @@ func (c *Coordinator) readLoad(use func(*measure.Overload)) {
 	use(&c.overload.times)
 }
 
-// withOverload adds a gap to the parts of a measure that are about time, if the first lacked CPU.
+// withOverload adds a warning to the parts of a measure that are about time, if the first lacked CPU.
 func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	c.readLoad(func(o *measure.Overload) {
 		gaps := o.Gaps(parts[0])
@@ -63,7 +63,7 @@ func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	return parts
 }
 
-// noteOverload gives the run a gap if its steps or one of its measures have lacked CPU. Peers that start together
+// noteOverload gives the run a warning if its steps or one of its measures have lacked CPU. Peers that start together
 // often do, so their start counts only if they did not get ready.
 func (c *Coordinator) noteOverload(ready bool) {
 	var since time.Duration

@@ -58,7 +58,7 @@ type barrierGroup struct {
 	branches []*parallelBranch // guarded by mu; those that have not ended
 }
 
-// parallelBranch is a parallelBranch of a parallel block. The lock of the meeting guards the barrier.
+// parallelBranch is a branch of a parallel block. The lock of the barrierGroup guards the barrier.
 type parallelBranch struct {
 	*barrierGroup
 	line int

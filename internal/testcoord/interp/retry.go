@@ -75,7 +75,7 @@ func (f *stepRunner) retry(
 		start := f.coord.Now()
 		trace, err := sent.Wait(crew.MustPass)
 		got, took := sent.Answer(0), f.coord.Now()-start
-		// The time limit often cuts an attempt that would have ended like the others.
+		// The timeout often cuts an attempt that would have ended like the others.
 		cut := ctx.Err() != nil && n > 1 && took <= 2*slowest+retryPause
 		if lines := record.Stack(trace.Details); len(lines) > 0 && stack == nil && !cut {
 			stack = append([]string{fmt.Sprintf("%s, attempt %d: %v", got.Name, n, err)}, lines...)

@@ -31,7 +31,7 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 	out := &rule.Rule{
 		Bounds: r.Bounds(), Peers: names, Probes: probes, Limit: r.Limit.V, Line: line, Condition: r.Condition,
 	}
-	if out.Each { // the judge looks for a peer at which the condition is false
+	if out.Each { // the evaluator looks for a peer at which the condition is false
 		for name, probe := range probes {
 			probes[name] = probe.Not()
 		}
@@ -39,7 +39,7 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 	return out, nil
 }
 
-// hold judges a rule that must stay true.
+// hold evaluates a rule that must stay true.
 func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
 	v := c.evaluator.Hold(ctx, r)
 	if len(v.Violations) > 0 { // in virtual time, a rule can break at 0, which in a verdict means no time

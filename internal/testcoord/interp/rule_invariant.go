@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// holdInvariant judges the rule until stop is closed.
+// holdInvariant evaluates the rule until stop is closed.
 func (c *Coordinator) holdInvariant(ctx context.Context, r *suite.InvariantRule, stop <-chan struct{}) record.Verdict {
 	bound, err := c.bindRule(&r.Rule, r.Line, r.Peers, c.variable, true)
 	if err != nil {

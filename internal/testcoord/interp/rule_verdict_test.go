@@ -12,11 +12,11 @@ import (
 // verdictCase is a suite for alice, bob and carol with one rule, and " / " between its lines.
 type verdictCase struct {
 	src string
-	// want is the result of the rule, its kind of failure, and the kind and peers of each gap.
+	// want is the result of the rule, its kind of failure, and the kind and peers of each warning.
 	want string
 }
 
-// valueless matches the gap for peers that were never given a role. TestStrictNeedsValues is about those.
+// valueless matches the warning for peers that were never given a role. TestStrictNeedsValues is about those.
 var valueless = regexp.MustCompile(` valueless:\S*`)
 
 func runVerdicts(t *testing.T, cases map[string]verdictCase) {

@@ -347,7 +347,7 @@ func TestInterrupt(t *testing.T) {
 	wantOutput(t, l, "interrupted", "FAIL test")
 }
 
-// TestTimeoutAtTheStart checks a time limit that ends before the peers have started. The suite
+// TestTimeoutAtTheStart checks a timeout that ends before the peers have started. The suite
 // fails, but Run returns no error.
 func TestTimeoutAtTheStart(t *testing.T) {
 	t.Parallel()

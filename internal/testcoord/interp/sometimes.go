@@ -24,7 +24,7 @@ func (f *stepRunner) runSometimes(ctx context.Context, s *suite.Sometimes) error
 	return err
 }
 
-// noteSeen records whether a line "sometimes" was true, which takes one verdict that has held.
+// noteSeen records whether a "sometimes" line was true, which takes one verdict that has held.
 func (f *stepRunner) noteSeen(verdicts ...record.Verdict) {
 	verdicts = phrase.Each(verdicts, f.coord.applyStrict)
 	if i := slices.IndexFunc(verdicts, func(v record.Verdict) bool { return v.Result == record.CheckPassed }); i >= 0 {

@@ -24,11 +24,12 @@ func (f *stepRunner) begin(s *suite.Step) {
 	}
 }
 
-// timeLimit is the kind of a step that the time limit of the suite, or of its cleanup, has cut off.
+// timeLimit is the kind of a step that the timeout of the suite, or of its cleanup, has cut off.
 const timeLimit record.FailureKind = "time-limit"
 
-// end records the end of the current step, and reports whether the run can go on. That is also so after a step
-// with nothing to judge, because later ones may find what is wrong. A typed line must pass.
+// end records the end of the current step, and reports whether the run can continue. It can after
+// an inconclusive step, because later steps may find what is wrong. A line typed at the prompt must
+// pass.
 func (f *stepRunner) end(ctx context.Context, err error) bool {
 	s := &f.rec
 	s.Duration = f.coord.Now() - s.Start

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// stepRunner runs steps in sequence. Each parallel branch and each background step has its own stepRunner.
+// stepRunner runs steps in sequence. Each parallel branch and each background step has its own.
 type stepRunner struct {
 	coord        *Coordinator
 	vars         words.Vars         // the variables, with those of the enclosing blocks
@@ -41,7 +41,7 @@ func (c *Coordinator) newStepRunner(keepGoing bool) *stepRunner {
 	return &stepRunner{coord: c, vars: c.variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, begun: func() {}}
 }
 
-// nested returns a flow for the steps of a block.
+// nested returns a stepRunner for the steps of a block.
 func (f *stepRunner) nested() *stepRunner {
 	in := *f
 	in.depth++
@@ -49,8 +49,8 @@ func (f *stepRunner) nested() *stepRunner {
 	return &in
 }
 
-// steps runs steps, until the first failure unless KeepGoing is set. It reports whether all passed. Here and
-// in blocks, a step with nothing to judge counts as passed; see end.
+// steps runs steps until the first failure, or all of them with KeepGoing. It reports whether all
+// passed. Here and in blocks, an inconclusive step counts as passed; see end.
 func (f *stepRunner) steps(ctx context.Context, steps []*suite.Step) bool {
 	good := true
 	for i, s := range steps {
@@ -78,7 +78,7 @@ func (c *Coordinator) maxRuns() int64 { return int64(suite.MaxRuns * words.Scale
 // skipsRemaining reports whether to skip the next steps, because ctx has ended.
 func skipsRemaining(ctx context.Context, passed bool) bool {
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		return !passed // if all steps so far have passed, the next one must fail with the time limit
+		return !passed // if all steps so far have passed, the next one must fail with the timeout
 	}
 	return ctx.Err() != nil
 }
@@ -188,7 +188,7 @@ func (f *stepRunner) pause(ctx context.Context) error {
 	return f.coord.opt.Before(ctx, f.rec)
 }
 
-// forEachPeer calls a function once for forEachPeer peer of the step, all at the same time. Each call gets its
+// forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets its
 // own flow. It returns the first error.
 func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
 	flows, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))

@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// applyStrict is the only place where the line "strict" changes a verdict. In a strict suite, the first
-// gap with a record.Gap.Strict fails a check that has held or was inconclusive. Otherwise such gaps
+// applyStrict is the only place where the "strict" line changes a verdict. In a strict suite, the first
+// warning with a record.Gap.Strict fails a check that has held or was inconclusive. Otherwise such warnings
 // stay warnings.
 func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 	i := slices.IndexFunc(v.Warnings, record.Warning.IsStrict)
@@ -26,7 +26,7 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 	return v
 }
 
-// warnOrFail is like warn, but one of the gaps may fail a strict suite.
+// warnOrFail is like warn, but one of the warnings may fail a strict suite.
 func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: gaps}); v.Result != record.CheckPassed {
 		return f.applyVerdict(v)
@@ -35,8 +35,8 @@ func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 	return nil
 }
 
-// withValueless adds to the gaps of a measure that some of the asked peers lack a value, unless faults excuse
-// them. If a gap already says so in other words, that one fails a strict suite.
+// withValueless adds to the warnings of a measure that some of the asked peers lack a value, unless faults excuse
+// them. If a warning already says so in other words, that one fails a strict suite.
 func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
 	owing := c.evaluator.UnexcusedMissing(lacking, asked)
 	for i, gap := range gaps {

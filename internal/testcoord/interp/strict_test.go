@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestStrictNeedsValues runs each suite without and with the line "strict".
+// TestStrictNeedsValues runs each suite without and with the "strict" line.
 func TestStrictNeedsValues(t *testing.T) {
 	t.Parallel()
 	const (
@@ -70,7 +70,7 @@ func TestStrictNeedsValues(t *testing.T) {
 		roles + "carol become '' / carol become x 3s / expect 1 of all role = leader":           {carol, "held"},
 		roles + "carol become '' / carol become x 3s / expect 1 of all always 1s role = leader": {carol, "held"},
 
-		// The peer does not run, or a fault excuses it, unless the result rests on it.
+		// The peer does not run, or a fault excuses it, unless the result is based on it.
 		broken + cutOff + "measure m of fussy":                                                              {"held silent:carol", "held silent:carol"},
 		cutOff + "measure m rate unlisted_total for 1s by carol":                                            {"held", "held"},
 		cutOff + "measure m of metric unlisted_total by carol":                                              {"held", "held"},

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// The result must be the same at all peers.
+// runCapture sets a variable to the result of a command, which must be the same at all peers.
 func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 	sent, err := f.send(ctx, &a.Command)
 	if err != nil {

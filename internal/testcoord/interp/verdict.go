@@ -28,14 +28,14 @@ func (f *stepRunner) applyVerdict(v record.Verdict) error {
 	return &v
 }
 
-// warn adds gaps to the step, apart from those of its verdict.
+// warn adds warnings to the step, apart from those of its verdict.
 func (f *stepRunner) warn(gaps []record.Warning) {
 	f.rec.Warnings = append(f.rec.Warnings, gaps...)
 	f.trace.Details = append(f.trace.Details, record.WarningLines(gaps)...)
 }
 
-// inconclusiveIfNoEffect replaces a failure for missing events if earlier faults or a workload have done nothing. The peers may
-// have had no cause for these events, so there is nothing to judge.
+// inconclusiveIfNoEffect turns a failure for a missing event into an inconclusive result, if an
+// earlier fault or workload had no effect. The peers may then have had no reason to log the event.
 func (f *stepRunner) inconclusiveIfNoEffect(v record.Verdict) record.Verdict {
 	idle := f.coord.noEffectStep.Load()
 	if idle == nil || v.Kind != expect.MissingEvent {
@@ -46,7 +46,8 @@ func (f *stepRunner) inconclusiveIfNoEffect(v record.Verdict) record.Verdict {
 	return v
 }
 
-// nothingFailed reports whether nothing has failed so far, except for checks with nothing to judge.
+// nothingFailed reports whether no step or invariant has failed so far. Inconclusive checks do not
+// count.
 func (c *Coordinator) nothingFailed() bool {
 	return !slices.ContainsFunc(c.Record().Failures(), func(s record.Step) bool { return !s.OnlyInconclusive })
 }

@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// refusing refuses all requests between two times, which count from the first request.
+// refusing rejects all requests between two times, which count from the first request.
 func refusing(from, to time.Duration) quirk {
 	began := sync.OnceValue(time.Now)
 	return func(r request) (any, error) {
@@ -37,8 +37,8 @@ func TestWritesThatHangGetAWarning(t *testing.T) {
 	}
 }
 
-// TestDeadStoreIsMoreThanNothingToJudge uses checks whose commands all fail. Only a dead store gets a problem.
-func TestDeadStoreIsMoreThanNothingToJudge(t *testing.T) {
+// TestDeadStoreIsMoreThanInconclusive uses checks whose commands all fail. Only a dead store gets a problem.
+func TestDeadStoreIsMoreThanInconclusive(t *testing.T) {
 	t.Parallel()
 	const never = "expect all never 1s answer get k = x"
 	dead := func(request) (any, error) { return nil, errBusy }
@@ -91,7 +91,7 @@ func TestOnlyFaultsThatMatterExcuseAWorkload(t *testing.T) {
 	for name, c := range map[string]struct {
 		steps string
 		quirk quirk
-		want  string // the result, with the kind of its failure, or "silent" for such a gap
+		want  string // the result, with the kind of its failure, or "silent" for such a warning
 	}{
 		"dead before":            {"lab kill bob / lab restart bob / " + set, dead(), "broken no-recovery"},
 		"dead before, register":  {"lab kill bob / lab restart bob / " + register, dead(), "broken no-recovery"},

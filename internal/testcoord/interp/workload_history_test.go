@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// failingFrom refuses the requests that match, from the hundredth on.
+// failingFrom rejects the requests that match, from the hundredth on.
 func failingFrom(match func(r request) bool) quirk {
 	return func(r request) (any, error) {
 		if r.n >= 100 && match(r) {

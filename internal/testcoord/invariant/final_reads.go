@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file is about the end of a history. A write that nobody reads afterwards was not checked.
+// This file makes sure that the last writes of a history are read. Otherwise, losing them would go
+// unnoticed.
 
 // FinalReads returns a read for each key with an acknowledged write. It returns none for a model, which
 // does not say how to read.
@@ -68,7 +69,7 @@ func usersOf(run *record.Run, keys map[string][]Operation) []string {
 	return slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool { return !used[peer] })
 }
 
-// unreadWarning returns a gap if some key has had no result since its last write, or since the last restart of a
+// unreadWarning returns a warning if some key has had no result since its last write, or since the last restart of a
 // peer that uses the data.
 func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()

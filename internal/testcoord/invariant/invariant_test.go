@@ -47,7 +47,7 @@ func (r *run) ended(peer string, to float64, again ...float64) {
 	}
 }
 
-// check returns the violations of an invariant with its default time limit.
+// check returns the violations of an invariant with its default timeout.
 func (r *run) check(t *testing.T, name string) []record.Violation {
 	t.Helper()
 	return parse(t, "invariant "+name).Check(&r.Run).Violations
@@ -190,7 +190,7 @@ func TestChecks(t *testing.T) {
 			r.joined(6.5, "alice", "bob", 2)
 			r.lost(7, "alice", "bob", 2)
 		}, []string{"alice declared bob lost"}},
-		{"a peer left, but others did not receive its goodbye", "no-false-death", func(r *run) {
+		{"a peer left, but others did not receive its leave message", "no-false-death", func(r *run) {
 			r.all(1, "alice", "bob")
 			r.left(5, "bob", "bob", 1)
 			r.joined(6, "bob", "bob", 2)

@@ -17,12 +17,13 @@ const exitNoticeDelay = 2 * time.Second
 
 // noFalseDeath checks that only peers whose process has ended are declared lost. Frozen and
 // partitioned peers are still running.
-func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
+func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, checked int) {
 	joined, left := map[string]time.Duration{}, map[string]time.Duration{} // by member ID
 	for _, e := range slices.Backward(h.Events) {
 		if m := e.GetJoined(); m != nil {
-			if joined[m.GetId()] = e.At; m.GetPeer() != e.GetNode() {
-				judged++
+			joined[m.GetId()] = e.At
+			if m.GetPeer() != e.GetNode() {
+				checked++
 			}
 		}
 		if m := e.GetLeft(); m.GetPeer() == e.GetNode() {
@@ -39,26 +40,26 @@ func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, j
 			continue // the lost member is an earlier process of the peer
 		}
 		if at, gone := left[m.GetId()]; gone && at < e.At+exitNoticeDelay {
-			continue // others did not receive its goodbye
+			continue // others did not receive its leave message
 		}
 		out = append(out, violation(e.At, append([]record.Event{e}, newestEvents(h, m.GetPeer(), 1)...),
 			"%s declared %s lost at %.3fs, but %[2]s was running", e.GetNode(), m.GetPeer(), e.At.Seconds()))
 	}
-	return out, judged
+	return out, checked
 }
 
 // viewsAgree checks that all members see the same members as alive at the end of each period
 // without changes.
-func viewsAgree(h *record.History, within time.Duration) (out []record.Violation, judged int) {
+func viewsAgree(h *record.History, within time.Duration) (out []record.Violation, checked int) {
 	faults := h.Episodes()
 	times := changes(h, faults)
 	for i, next := range times[1:] {
 		if before := next - 1; next-times[i] > within && !faultExplainsSilence(faults, before, h.Peers...) {
 			found, members := disagreement(h, before)
-			out, judged = append(out, found...), judged+min(members, 1)
+			out, checked = append(out, found...), checked+min(members, 1)
 		}
 	}
-	return out, judged
+	return out, checked
 }
 
 // changesMembers matches commands that can change the members.
@@ -81,7 +82,7 @@ func changes(h *record.History, faults record.Faults) []time.Duration {
 	}
 	for _, e := range h.Events {
 		switch c := e.GetCommand(); {
-		case e.GetLeft() != nil: // others notice a goodbye before the process ends
+		case e.GetLeft() != nil: // others notice a graceful leave before the process ends
 			out = append(out, e.At)
 		case changesMembers().MatchString(c.GetLine()): // others may see the effect before the command ends
 			out = append(out, e.At-time.Duration(c.GetDurationNs()), e.At)

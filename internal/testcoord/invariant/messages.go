@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// guaranteedBy lists, for each invariant about messages, the ways of traced messages that promise it. All
-// of them judge the messages that an application logs itself.
+// guaranteedBy lists, for each invariant about messages, the sending methods that guarantee it.
+// Other traced messages are ignored. Messages that an application logs itself are always checked.
 var guaranteedBy = map[string][]string{
 	"per-sender-order": {event.ViaSend},
 	"no-duplicates":    {event.ViaSend, event.ViaBroadcast},
@@ -21,7 +21,7 @@ var guaranteedBy = map[string][]string{
 // ChecksMessages reports whether the invariant is about messages, which includes traced ones.
 func (i *Invariant) ChecksMessages() bool { return guaranteedBy[i.Name] != nil }
 
-// messages returns the events about messages that the invariant can judge. gaps says what it cannot judge,
+// messages returns the events about messages that the invariant can evaluate. warnings says what it cannot evaluate,
 // because the trace had no room for it, or is "".
 func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, gaps string) {
 	leftOut := run.LeftOut[record.MessageEvents]
@@ -41,7 +41,7 @@ func (i *Invariant) messages(run *record.Run, events []record.Event) (out []reco
 
 // perSenderOrder checks that each receiver gets the messages of a sender in order. When a sender
 // restarts, its numbers begin again, and its message IDs get a new prefix.
-func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
+func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation, checked int) {
 	last := map[delivery]record.Event{}
 	for _, e := range h.Events {
 		m := e.GetMessage()
@@ -49,7 +49,7 @@ func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation,
 		if slash < 1 {
 			continue
 		}
-		judged++
+		checked++
 		f := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
 		if before := last[f]; before.GetMessage().GetSeq() > m.GetSeq() {
 			out = append(out, violation(e.At, []record.Event{before, e}, "%s received message %d from %s after message %d",
@@ -58,7 +58,7 @@ func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation,
 		}
 		last[f] = e
 	}
-	return out, judged
+	return out, checked
 }
 
 // delivery is a message at one of its receivers. life distinguishes the starts of the receiver.
@@ -68,14 +68,14 @@ type delivery struct {
 	app, id string
 }
 
-func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, judged int) {
+func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, checked int) {
 	seen := map[delivery]record.Event{}
 	for _, e := range h.Events {
 		m := e.GetMessage()
 		if m.GetId() == "" {
 			continue
 		}
-		judged++
+		checked++
 		d := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()}
 		if first, twice := seen[d]; twice {
 			out = append(out, violation(e.At, []record.Event{first, e}, "%s received message %d from %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
@@ -83,13 +83,13 @@ func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, j
 		}
 		seen[d] = e
 	}
-	return out, judged
+	return out, checked
 }
 
 // noSilentLoss checks that every receiver gets each message, unless the sender counts the message
 // as dropped. It ignores a message if the sender or the receiver ended soon afterwards, or ended
 // during a fault that could still delay the message.
-func noSilentLoss(h *record.History, within time.Duration) (out []record.Violation, judged int) {
+func noSilentLoss(h *record.History, within time.Duration) (out []record.Violation, checked int) {
 	settled := map[delivery]bool{}
 	for _, e := range h.Events {
 		if m := e.GetMessage(); m != nil {
@@ -112,14 +112,14 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 				continue // the receiver may have a version that does not trace
 			}
 			if settled[delivery{to, 0, m.GetApp(), m.GetId()}] {
-				judged++
+				checked++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newestEvents(h, to, 2)...)
 				out = append(out, violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}
-	return out, judged
+	return out, checked
 }
 
 // tracingLives returns, by peer, the beginnings of the lives in which it has traced a message.

@@ -6,8 +6,9 @@ import (
 	"time"
 )
 
-// Overlap returns the numbers if most reads overlap most writes of their keys, and otherwise "". Almost any
-// results then have an order. A command with a model both reads and writes.
+// Overlap returns a note if most reads overlap most writes of their keys, and otherwise "". Almost
+// any results are then linearizable, so a pass proves little. A command with a model counts as both
+// a read and a write.
 func Overlap(keys ...[]Operation) string {
 	const least = 10 // pairs; people see what fewer are worth
 	pairs, apart := 0, 0

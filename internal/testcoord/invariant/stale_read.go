@@ -34,7 +34,8 @@ func hasStaleRead(ops []Operation) bool {
 	})
 }
 
-// timeMark is a time, with another time that belongs to it.
+// timeMark pairs a time, by which marks are sorted, with a second time of the same write. After
+// accumulate, latest is the maximum over all marks up to this one.
 type timeMark struct{ at, latest time.Duration }
 
 // accumulate sorts marks, and gives each the latest time of all marks so far.

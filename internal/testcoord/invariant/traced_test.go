@@ -24,7 +24,7 @@ func tracedMess(via string) *run {
 	return r
 }
 
-// TestTracedMessages checks that each way of sending is judged only by what it promises.
+// TestTracedMessages checks that each way of sending is evaluated only by what it promises.
 func TestTracedMessages(t *testing.T) {
 	t.Parallel()
 	all := []string{"per-sender-order", "no-duplicates", "no-silent-loss"}

@@ -8,8 +8,11 @@ import (
 	"time"
 )
 
-// This file checks a register without a search. That works if each value is written only once, because a
-// read then names its write. See Gibbons and Korach, "Testing Shared Memories", 1997.
+// This file checks the linearizability of a register without a search. That is possible if each
+// value is written only once, because each read then identifies its write. The operations are
+// grouped into blocks (see opBlock). The history is linearizable if each block has a valid order,
+// and no two blocks must each precede the other. See Gibbons and Korach, "Testing Shared Memories",
+// 1997.
 
 const never = time.Duration(math.MaxInt64)
 
@@ -63,8 +66,9 @@ func inOrder(ops []Operation, writes map[string]Operation) bool {
 	return ok && !interleave(blocks)
 }
 
-// withoutFirstValue makes a history easier to explain. The first value of a register may be any, even one
-// that is written later. So it drops the reads that may have found it, and the conditions of such writes.
+// withoutFirstValue relaxes a history. The initial value of a register is unknown, and may equal
+// one that is written later. So it drops the reads that may have seen the initial value, and the
+// conditions of compare-and-sets that may have seen it.
 func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
 	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.noResult && !o.Write })
 	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
@@ -88,8 +92,9 @@ func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Ope
 	return rest
 }
 
-// opBlock sums up operations that follow each other directly in any valid order: a write, its reads, the
-// compare-and-set that replaces its value, the reads of that, and so on.
+// opBlock summarizes operations that are adjacent in every valid order: a write, its reads, the
+// compare-and-set that replaces its value, the reads of that value, and so on. It keeps their
+// earliest end and their latest start.
 type opBlock struct{ firstEnd, lastStart time.Duration }
 
 // extend adds operations that come after all others of the block. It reports whether their times allow that.

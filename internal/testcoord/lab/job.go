@@ -58,7 +58,7 @@ type Job struct {
 	Seed  uint64
 	// Book collects the record of the run.
 	Book *record.Book
-	// Logs is an existing folder for the output of the peers, or "" if it is not saved.
+	// Logs is an existing directory for the output of the peers, or "" if it is not saved.
 	Logs string
 	// Out receives messages for the user, such as the addresses of servers.
 	Out io.Writer

@@ -26,7 +26,8 @@ func (i Image) Command(args []string) []string {
 	return slices.Concat(i.Entrypoint, args)
 }
 
-// applyImageDefaults gives the spec of a peer what its suite leaves to the image.
+// applyImageDefaults takes the command and the readiness probe from the image, unless the suite
+// sets them.
 func (s *Spec) applyImageDefaults(i Image) {
 	if len(s.Start) == 0 {
 		s.Start = i.Command(s.ImageArgs)

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Part is what a block "for" says about some peers.
+// Part is what a "for" block says about some peers.
 type Part struct {
 	Peers []string
 	Spec  *Spec
@@ -57,7 +57,7 @@ func (s *Spec) Inherits(peer, version string) bool {
 	return false
 }
 
-// replaceByName returns the new things, after the old ones that have other names.
+// replaceByName returns the elements of old whose names are not in new, followed by new.
 func replaceByName[T any](old, new []T, name func(T) string) []T {
 	kept := slices.DeleteFunc(slices.Clone(old), func(o T) bool {
 		return slices.ContainsFunc(new, func(n T) bool { return name(n) == name(o) })
@@ -93,10 +93,10 @@ func (s *Spec) AllEnv() (all Line) {
 	return all
 }
 
-// NamesProgram reports whether the spec itself has a line "program" or "image".
+// NamesProgram reports whether the spec itself has a "program" line or "image".
 func (s *Spec) NamesProgram() bool { return len(s.Start) > 0 || s.HasImage() }
 
-// HasImage reports whether the spec itself has a line "image".
+// HasImage reports whether the spec itself has a "image" line.
 func (s *Spec) HasImage() bool { return s.Image != "" }
 
 // HasCommand reports whether the spec itself defines a command.

@@ -23,7 +23,7 @@ const (
 	firstProbeWait = 2 * time.Second
 )
 
-// Within returns the time limit that the spec itself gives a start, or 0 if no line "ready" sets one.
+// Within returns the timeout that the spec itself gives a start, or 0 if no "ready" line sets one.
 func (s *Spec) Within() (sum time.Duration) {
 	if !slices.ContainsFunc(s.Ready, func(p Probe) bool { return p.Within > 0 }) {
 		return 0
@@ -34,7 +34,7 @@ func (s *Spec) Within() (sum time.Duration) {
 	return sum
 }
 
-// Ready waits until each line "ready" has passed. The time limit of a line begins after the line before it.
+// Ready waits until each "ready" line has passed. The timeout of a line begins after the line before it.
 func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) error {
 	probes := b.specOf(name).Ready
 	for _, p := range probes {

@@ -20,7 +20,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// escapedVars returns the variables of a command. Its arguments pass through escape.
+// escapedVars returns the variables of a command, with escape applied to the command's arguments.
 type escapedVars func(escape func(string) string) words.Vars
 
 // newRequest returns the request for an action. rest follows at the end of its line: in the body, or in
@@ -106,7 +106,8 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escapedVars, re
 			return m.Dial(ctx, addr)
 		}},
 		CheckRedirect: func(_ *http.Request, before []*http.Request) error {
-			if redirected = true; len(before) >= 10 {
+			redirected = true
+			if len(before) >= 10 {
 				return errors.New("stopped after 10 redirects")
 			}
 			return nil

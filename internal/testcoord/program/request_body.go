@@ -31,13 +31,15 @@ func bindBody(l Line, vars escapedVars, rest []string) (string, error) {
 	return text + more, err
 }
 
-// withSampleValues returns a text with 1 for each variable, which fits into URLs and JSON.
+// withSampleValues replaces each variable with 1, which is valid in both URLs and JSON. That lets
+// the caller check the syntax of a template.
 func withSampleValues(text string) string {
 	text, _ = words.Expand(text, func(string) (command.Variable, error) { return command.Variable{Text: "1"}, nil })
 	return text
 }
 
-// bindJSON returns JSON with its variables. No argument can end the string or the value in which it stands.
+// bindJSON substitutes the variables in a JSON template. It escapes each argument, so that it
+// cannot break out of its string or value.
 func bindJSON(text string, vars escapedVars) (string, error) {
 	var at jsonPosition
 	rest := text
@@ -51,13 +53,13 @@ func bindJSON(text string, vars escapedVars) (string, error) {
 	})
 }
 
-// jsonPosition is a place in JSON.
+// jsonPosition tracks the position of a scanner in a JSON template.
 type jsonPosition struct {
 	inString bool
 	last     byte // the character before it that is no blank, or 0
 }
 
-// advance moves the place behind a text.
+// advance moves the position past a text.
 func (p *jsonPosition) advance(text string) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {

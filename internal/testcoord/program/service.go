@@ -34,7 +34,7 @@ func (s serviceProgram) Start(ctx context.Context, name string, m crew.Machine) 
 	return s.start(ctx, name, m, crew.Command{Env: []string{agent.MachineEnv + "=" + string(text)}})
 }
 
-// secrets returns the files with secrets for a service, which runs in another folder than the coordinator.
+// secrets returns the files with secrets for a service, which runs in another directory than the coordinator.
 func (s serviceProgram) secrets(at crew.Addresses) (daemon.SecurityConfig, error) {
 	if at.Secrets != nil {
 		return *at.Secrets, nil

@@ -13,21 +13,23 @@ import (
 // peersShown limits the peers in a message.
 const peersShown = 10
 
-// Bounds are what a rule asks of its peers. A condition must be true at Least to Most of them, unless
-// Agree or Named is set.
+// Bounds say what a rule requires. Unless Agree or Named is set, the condition must be true at no
+// fewer than Least and no more than Most peers.
 type Bounds struct {
 	Least, Most int
-	// Agree is set if they must have the same value, and Named if the Check of the probe judges their answers.
+	// Agree is set if the peers must have the same value. Named is set if the function of a named
+	// rule (Probe.Check) evaluates their answers together.
 	Agree, Named bool
-	// Each is set if the suite has the opposite condition, which must be true at each peer. Most is then 0.
+	// Each is set if a condition must be true at every peer. The probes then evaluate its negation,
+	// and Most is 0, so a true sample is a violation.
 	Each bool
 }
 
 // countsPeers reports whether the rule is about a condition, and not about values.
 func (r Bounds) countsPeers() bool { return !r.Agree && !r.Named }
 
-// sameState reports whether a peer is in the sameState state in two samples. A peer that is dead or frozen is
-// the sameState as one at which the condition is false. With Each, an error is the sameState as a wrong answer.
+// sameState reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
+// the same as one at which the condition is false. With Each, an error is the same as a wrong answer.
 func (r Bounds) sameState(a, b expect.Sample) bool {
 	switch {
 	case a.Presence == expect.Silent || b.Presence == expect.Silent:
@@ -63,7 +65,7 @@ func peersOf(samples []expect.Sample) []string {
 	return phrase.Each(samples, func(s expect.Sample) string { return s.Peer })
 }
 
-// dependsOnSilent reports whether the answers of the silent peers decide if the rule is met.
+// dependsOnSilent reports whether the result depends on peers that have not answered yet.
 func (r Bounds) dependsOnSilent(samples []expect.Sample) bool {
 	yes, silent := len(filter(samples, isTrue)), len(filter(samples, isSilent))
 	return silent > 0 && (!r.countsPeers() || yes < r.Least || yes+silent > r.Most)
@@ -89,14 +91,14 @@ func (r Bounds) met(samples []expect.Sample) (result []string, met bool) {
 	return at, len(at) >= r.Least && len(at) <= r.Most && !r.dependsOnSilent(samples) && r.answered(samples)
 }
 
-// answered reports whether enough peers have answered to judge the rule.
+// answered reports whether enough peers have answered to evaluate the rule.
 func (r Bounds) answered(samples []expect.Sample) bool {
 	n := len(filter(samples, hasAnswered))
 	return n > 1 || n == 1 && !r.Agree
 }
 
-// isExercised reports whether the samples put an invariant to the test: two peers have a value, or the
-// condition is true at enough peers.
+// isExercised reports whether the samples really test an invariant: two peers have a value, or the
+// condition is true at enough peers. An invariant that is never exercised is inconclusive.
 func (r Bounds) isExercised(samples []expect.Sample) bool {
 	switch {
 	case r.Agree:
@@ -126,7 +128,7 @@ func (r Bounds) counterexample(samples []expect.Sample, since time.Duration) []e
 	return nil
 }
 
-// describe says how the result of against contradicts the rule at a moment.
+// describe explains how a counterexample violates the rule at a given time.
 func (r *Rule) describe(against []expect.Sample, when time.Duration) string {
 	at := "at " + record.Seconds(when)
 	if r.Agree {

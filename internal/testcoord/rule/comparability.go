@@ -8,17 +8,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// comparabilityLog follows how the answers or events of a rule fit its test.
+// comparabilityLog records which answers or events of a rule could be compared.
 type comparabilityLog struct {
 	expect.ComparabilityLog
-	// latestOnly is set if the verdict rests on the last round alone.
+	// latestOnly is set if the verdict is based on the last round alone.
 	latestOnly bool
 	// answered is set once a peer has answered. unseen are the fields of Probe.Reads that no answer has had.
 	answered bool
 	unseen   []string
 }
 
-// addRound notes the samples of a round. If a function judges them together, one that is cut spoils all.
+// addRound records the samples of a round. If a named rule evaluates them together, one truncated
+// answer makes the whole round uncomparable.
 func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	if f.latestOnly {
 		f.ComparabilityLog = expect.ComparabilityLog{}
@@ -26,7 +27,7 @@ func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	spoiled := together && slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Fit == expect.Unfit })
 	for _, s := range samples {
 		switch {
-		case together && s.Fit == expect.Lacking: // a function also judges empty answers
+		case together && s.Fit == expect.Lacking: // a function also evaluates empty answers
 		case !spoiled || s.Fit == expect.Unfit:
 			f.Add(s.Peer, s.Fit, s.Seen)
 		}
@@ -37,7 +38,8 @@ func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	}
 }
 
-// addWarnings adds to a verdict what could not be compared. A field that no answer has may be optional, so it fails nothing.
+// addWarnings adds warnings about values that could not be compared. A field that is missing from
+// every answer may be optional, so it only gets a warning.
 func (f *comparabilityLog) addWarnings(v *record.Verdict) {
 	if f.Amend(v); f.answered && len(f.unseen) > 0 {
 		fields := phrase.Each(f.unseen, record.Quoted)

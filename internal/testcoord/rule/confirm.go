@@ -13,9 +13,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// A suspicion is confirmed at once if it survives mostChecks, or enoughChecks if they take longer than checkTime.
-// A slow client may not have the time for those. A suspicion that lasts for slowCheckTime and survives fewestChecks
-// is then decided at the end of the rule.
+// This file confirms apparent violations, which the comments call suspicions. Peers answer at
+// different moments, so one round of samples is no snapshot. For example, if leadership moves from
+// alice to bob between their two answers, both appear to be leader. To avoid such false alarms, the
+// peers involved (the suspects) are asked again, many times. Each repetition is called a check.
+
+// A suspicion is confirmed once it has survived mostChecks checks, or at least enoughChecks checks
+// that took checkTime together. A slow client may not get that far. If a suspicion has survived
+// fewestChecks and lasted for slowCheckTime, it is decided at the end of the rule; see lasted.
 const (
 	mostChecks    = 100
 	enoughChecks  = 24
@@ -25,15 +30,16 @@ const (
 )
 
 const (
-	// mostTries is how often one check asks a peer that misses its answer.
+	// mostTries limits how often one check retries a peer that does not answer.
 	mostTries = 5
-	// missTime is how long a command must fail until its peer no longer takes part in a violation.
+	// missTime is how long a peer's command must keep failing before the peer is no longer a
+	// suspect.
 	missTime = time.Second
 	// flushTime is how long the answer to a Flush may take. Rounds do not ask it, so they cannot measure that.
 	flushTime = 500 * time.Millisecond
 )
 
-// unconfirmedViolations are the violations of a rule that further answers have not confirmed.
+// unconfirmedViolations records the apparent violations that further samples did not confirm.
 type unconfirmedViolations struct {
 	// seen counts them, and brief those that did not survive fewestChecks.
 	seen, brief int
@@ -50,7 +56,8 @@ func (s *unconfirmedViolations) drop(n int, what string, suspects []expect.Sampl
 	if n <= fewestChecks {
 		s.brief++
 	}
-	if s.seen++; s.seen == 1 {
+	s.seen++
+	if s.seen == 1 {
 		s.first, s.peers = what, peersOf(suspects)
 	}
 }
@@ -62,8 +69,9 @@ func (s *unconfirmedViolations) survived(n int, took time.Duration, verdict func
 	}
 }
 
-// lasted reports whether the longest suspicion is no chance. A few checks can all meet a token that flies between
-// the peers. But such a token also causes many brief suspicions, so each of those demands two more checks.
+// lasted reports whether the longest suspicion is unlikely to be a coincidence. A token that moves
+// quickly between peers can fool a few checks in a row. But it also causes many brief suspicions,
+// so each of those raises the threshold by two checks.
 func (s *unconfirmedViolations) lasted() bool { return s.checks >= fewestChecks+2*s.brief }
 
 func (s *unconfirmedViolations) warnings() []record.Warning {
@@ -106,7 +114,8 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 				h.updateHistory(got, h.now())
 			}
 		}
-		if against = rule.counterexample(steady, since); against != nil {
+		against = rule.counterexample(steady, since)
+		if against != nil {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict {
 				return h.violationVerdict(against, start, h.rule.describe(against, start))
 			})
@@ -135,7 +144,8 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 		for _, got := range h.recheck(ctx, names, h.rule.Probes) {
 			view[h.peers[got.Peer].index] = got
 		}
-		if found = h.checker.check(ctx, view); found.wrong != "" {
+		found = h.checker.check(ctx, view)
+		if found.wrong != "" {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict { return suspicion })
 		}
 		seen = seen || !found.right
@@ -167,11 +177,13 @@ func (h *stateInvariant) needsMoreChecks(n int, start time.Duration) bool {
 	return n < mostChecks && (n < enoughChecks || h.now()-start < checkTime)
 }
 
-// peersToRecheck returns the suspects to ask in check n since a time.
+// peersToRecheck returns the suspects to ask in check n of a confirmation that began at start.
 //
-// The first check asks all, so that their answers enclose a common moment. Later ones ask a random half. If the
-// rule holds, some suspect is not in its state at any moment, and each check finds it with a chance of a half,
-// however a token moves. A slow client has time for few checks. These ask all, at a random moment.
+// The first check asks all suspects, so that the answers before and after it enclose a common
+// moment. Later checks ask a random half. If the rule holds, then at any moment some suspect is not
+// in its suspected state, and each check finds it with probability 1/2, however a token moves. A
+// slow client has time for only a few checks, so each of those asks all suspects, after a random
+// delay.
 func (h *stateInvariant) peersToRecheck(ctx context.Context, n int, start time.Duration, suspects []expect.Sample) []string {
 	if n == 0 {
 		return peersOf(suspects)

@@ -11,8 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file judges agreement on values that keep changing. A peer that lags has the values of the others
-// a little later. A peer that has forked or is stuck has no value in common with them.
+// This file checks agreement on values that keep changing. A peer that lags has the same values as
+// the others, a little later. A peer that has diverged or is stuck has no value in common with them
+// during the rule's grace period.
 
 const (
 	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
@@ -22,17 +23,19 @@ const (
 		"agree on event committed value per index"
 )
 
-// historyComparison is what the values of the peers show over the grace of a rule.
+// historyComparison is the result of comparing the peers' values over the grace period.
 type historyComparison struct {
 	from    time.Duration
 	windows []valueWindow // of the peers that have a value
-	// together is set if common values link all of them.
+	// together is set if all peers are linked, directly or through others, by values that they have
+	// had in common.
 	together bool
-	// apart is nil, or has one peer and then those that had no link to it for all of the grace.
+	// apart is nil, or lists one peer followed by those that had no link to it during the whole
+	// grace period.
 	apart []valueWindow
 }
 
-// compare compares the peers over the grace before their latest answers.
+// compare compares the peers' values over the grace period before their latest answers.
 func (s *sampler) compare() (c historyComparison) {
 	valued, until := filter(s.samples(), hasValue), s.now()
 	for _, got := range valued {
@@ -46,13 +49,15 @@ func (s *sampler) compare() (c historyComparison) {
 	}
 	c.from = min(until-s.rule.grace(), s.deadline)
 	c.windows = phrase.Each(valued, func(got expect.Sample) valueWindow { return s.peers[got.Peer].history.window(got, c.from) })
-	if c.together = !differ(valued); c.together {
+	c.together = !differ(valued)
+	if c.together {
 		return c
 	}
 	first := c.windows[max(0, slices.IndexFunc(c.windows, func(one valueWindow) bool { return one.whole }))]
 	rest := unlinked(first, c.windows)
 	c.together = len(rest) == 0
-	if rest = slices.DeleteFunc(rest, func(one valueWindow) bool { return !one.whole }); len(rest) > 0 {
+	rest = slices.DeleteFunc(rest, func(one valueWindow) bool { return !one.whole })
+	if len(rest) > 0 {
 		c.apart = append([]valueWindow{first}, rest...)
 	}
 	return c
@@ -99,7 +104,8 @@ func peersOfWindows(all []valueWindow) []string {
 	return phrase.Each(all, func(one valueWindow) string { return one.Peer })
 }
 
-// checkDivergence looks for a fork in the latest values. It reports whether they show that there is none.
+// checkDivergence looks for divergence in the recent values. It reports whether they show that
+// there is none.
 func (h *stateInvariant) checkDivergence() (together bool) {
 	c := h.compare()
 	h.differed = h.differed || !c.together
@@ -127,7 +133,7 @@ func (s *sampler) mayHang(got expect.Sample) bool {
 	return p.isWatching(s.now()) && !p.inFlight && p.heardIn < s.rounds
 }
 
-// tooFastWarnings returns the gap for the rounds in which the values were apart, but changed too fast to judge.
+// tooFastWarnings returns the warning for the rounds in which the values were apart, but changed too fast to evaluate.
 func (h *stateInvariant) tooFastWarnings() []record.Warning {
 	if h.tooFast == 0 {
 		return nil
@@ -142,7 +148,7 @@ func (h *stateInvariant) tooFastWarnings() []record.Warning {
 	return []record.Warning{gap}
 }
 
-// explainMoving adds to the verdict on peers that were never seen to agree that they may only lag.
+// explainMoving adds a warning and advice if the peers that did not agree may only be lagging.
 func (s *sampler) explainMoving(v *record.Verdict) {
 	c := s.compare()
 	moving := peersOfWindows(slices.DeleteFunc(slices.Clone(c.windows), func(one valueWindow) bool { return !one.moves() }))

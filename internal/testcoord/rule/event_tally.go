@@ -14,12 +14,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// eventTally has the events of a rule. Its work is linear in their number, because it looks again only at the
-// groups that have changed.
+// eventTally evaluates a rule about events incrementally. It groups the events by the field after
+// "per". Its cost is linear in the number of events, because it rechecks only the groups that have
+// changed.
 type eventTally struct {
 	*Rule
 	probe  expect.Probe   // of any peer
-	events int            // the number of events that the rule rests on
+	events int            // the number of events that the rule is based on
 	peers  []string       // those that count
 	read   map[string]int // the number of events that take has seen, by peer
 	groups []*eventGroup
@@ -36,16 +37,18 @@ type eventGroup struct {
 	key   string
 	first time.Duration
 	of    map[string]*peerEvents
-	// open and fresh say whether it is in these lists of the tally. violated is set once it has a violation.
+	// open and fresh say whether the group is in the eventTally's lists of these names. violated is
+	// set once it has a violation.
 	open, fresh, violated bool
 }
 
-// peerEvents is what one peer has peerEvents in a group.
+// peerEvents is what one peer has logged in a group.
 type peerEvents struct {
 	n int
 	// reached is the event with which the predicate first became true.
 	reached record.Event
-	// values has the first two different values. If a peer has more, another peer contradicts one of these.
+	// values holds the peer's first two distinct values. That is enough: any value of another peer
+	// differs from at least one of them.
 	values []eventValue
 	last   eventValue
 }
@@ -112,7 +115,8 @@ func (t *eventTally) add(peer string, e record.Event) {
 	g.of[peer], g.first = l, min(g.first, e.At)
 	t.shared = t.shared || len(g.of) > 1
 	t.changed(g)
-	if l.n++; l.reached.Event == nil && t.probe.Event.Count.Holds(l.n) {
+	l.n++
+	if l.reached.Event == nil && t.probe.Event.Count.Holds(l.n) {
 		l.reached = e
 	}
 	values := phrase.Each(t.probe.Fields, func(name string) string { return fields[name] })
@@ -148,7 +152,8 @@ func (t *eventTally) violations() []record.Violation {
 		}
 		g.fresh, g.violated = false, len(t.found) > n
 	}
-	if t.fresh = nil; len(t.found) > before {
+	t.fresh = nil
+	if len(t.found) > before {
 		slices.SortStableFunc(t.found, func(a, b record.Violation) int { return cmp.Compare(a.At, b.At) })
 	}
 	return t.found

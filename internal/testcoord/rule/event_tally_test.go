@@ -11,8 +11,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// judgeLog lets two peers agree on n entries of a log, and judges the rule after each entry.
-func judgeLog(tb testing.TB, n int) {
+// checkLog lets two peers agree on n entries of a log, and evaluates the rule after each entry.
+func checkLog(tb testing.TB, n int) {
 	tb.Helper()
 	put := expect.Event{Kind: "put", Own: true, Count: expect.Count{Op: ">=", N: 1}}
 	probe := expect.Probe{Basis: expect.Log, Per: "i", Fields: []string{"v"}, Event: put}
@@ -32,7 +32,7 @@ func judgeLog(tb testing.TB, n int) {
 
 // TestTallyIsLinear counts allocations, which each look at a group causes.
 func TestTallyIsLinear(t *testing.T) { //nolint:paralleltest // other tests would allocate, too
-	cost := func(n int) float64 { return testing.AllocsPerRun(1, func() { judgeLog(t, n) }) }
+	cost := func(n int) float64 { return testing.AllocsPerRun(1, func() { checkLog(t, n) }) }
 	if small, large := cost(200), cost(2000); large > 12*small {
 		t.Errorf("ten times the events take %.0f allocations instead of %.0f", large, small)
 	}

@@ -8,19 +8,19 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file judges rules about events.
+// This file evaluates rules about events.
 
-// SeenWithin is enough for the events of earlier steps to arrive.
+// SeenWithin is how long the events of earlier steps may take to reach the coordinator.
 const SeenWithin = 100 * time.Millisecond
 
-// awaitEvents follows the events until the rule is decided or ctx ends. The events of earlier steps get a
-// moment to arrive, if they could change the verdict.
-func (j *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+// awaitEvents waits until a rule about events is decided, or ctx ends. If late events of earlier
+// steps could change the verdict, it waits SeenWithin for them.
+func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	t, why := newTally(r), ""
 	fragile := r.Agree || r.Most < len(r.Peers) || !t.probe.Event.Count.Lasts()
-	metAt := j.peers.Now()
-	j.followEvents(ctx, t, nil, func() bool {
-		now := j.peers.Now()
+	metAt := ev.peers.Now()
+	ev.followEvents(ctx, t, nil, func() bool {
+		now := ev.peers.Now()
 		if why != "" {
 			metAt = now
 		}
@@ -28,8 +28,8 @@ func (j *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v
 		broken := !r.Agree && t.violations() != nil // peers may come to agree on their latest events
 		return !broken && (why != "" || fragile && now-metAt < SeenWithin)
 	})
-	j.recordEvents(t)
-	switch lost := j.countLostEvents(r); {
+	ev.recordEvents(t)
+	switch lost := ev.countLostEvents(r); {
 	case !r.Agree && t.violations() != nil:
 		return nil, t.violationVerdict()
 	case lost > 0 && (fragile || why != ""):
@@ -42,20 +42,20 @@ func (j *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v
 	return t.result(), record.Verdict{Result: record.CheckPassed}
 }
 
-// holdEvents follows the events until over is closed. If too few peers have logged one by then, the others get
-// their time.
-func (j *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
+// holdEvents checks a rule about events until over is closed. If too few peers have logged the
+// event by then, the others get a grace period.
+func (ev *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
 	t, tooFew := newTally(r), ""
 	if r.isInvariant() { // its violation ends nothing, so it can wait
 		<-over
-	} else if tooFew = j.awaitLeast(ctx, t, SeenWithin); tooFew == "" {
-		j.followEvents(ctx, t, over, func() bool { return t.violations() == nil })
+	} else if tooFew = ev.awaitLeast(ctx, t, SeenWithin); tooFew == "" {
+		ev.followEvents(ctx, t, over, func() bool { return t.violations() == nil })
 	}
 	if tooFew == "" {
-		tooFew = j.awaitLeast(ctx, t, r.grace())
+		tooFew = ev.awaitLeast(ctx, t, r.grace())
 	}
-	j.recordEvents(t)
-	switch lost := j.countLostEvents(r); {
+	ev.recordEvents(t)
+	switch lost := ev.countLostEvents(r); {
 	case t.violations() != nil:
 		return t.violationVerdict()
 	case lost > 0:
@@ -63,17 +63,17 @@ func (j *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{
 	case t.whyInconclusive() != "" && (r.isInvariant() || r.Least == 0):
 		return record.InconclusiveVerdict(t.whyInconclusive())
 	case tooFew != "":
-		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: j.peers.Now()}})
+		return record.Violated([]record.Violation{{Kind: tooFewPeers, Message: "too few peers: " + tooFew, At: ev.peers.Now()}})
 	}
 	return record.Verdict{Result: record.CheckPassed, Basis: "checked " + phrase.Counted(t.events, "event")}
 }
 
 // awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".
-func (j *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Duration) (tooFew string) {
-	until := j.peers.Now()
+func (ev *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Duration) (tooFew string) {
+	until := ev.peers.Now()
 	limited, stop := context.WithTimeout(ctx, limit)
 	defer stop()
-	j.followEvents(limited, t, nil, func() bool {
+	ev.followEvents(limited, t, nil, func() bool {
 		if t.Least > 0 {
 			tooFew = t.whyUnmet(until)
 		}
@@ -84,14 +84,14 @@ func (j *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Du
 
 // followEvents updates a tally, and calls each: now, after new events, from time to time, and at the end. It ends
 // with ctx, with over, or when each returns false.
-func (j *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, each func() bool) {
-	events, stop := j.peers.Listen(func(e record.Event) bool {
+func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, each func() bool) {
+	events, stop := ev.peers.Listen(func(e record.Event) bool {
 		probe, ok := t.Probes[e.GetNode()]
 		return ok && probe.Event.Matches(e.Event)
 	})
 	defer stop()
 	var news burstLimiter
-	for j.updateTally(t); each() && ctx.Err() == nil && !isClosed(over); j.updateTally(t) {
+	for ev.updateTally(t); each() && ctx.Err() == nil && !isClosed(over); ev.updateTally(t) {
 		select {
 		case <-ctx.Done():
 		case <-over:
@@ -106,9 +106,9 @@ func (j *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan
 }
 
 // updateTally adds the new events of the peers.
-func (j *Evaluator) updateTally(t *eventTally) {
+func (ev *Evaluator) updateTally(t *eventTally) {
 	var peers []record.Peer
-	j.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // events are only appended
+	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // events are only appended
 	ended := phrase.In(t.Ended)
 	for _, p := range peers {
 		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {

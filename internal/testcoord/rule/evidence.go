@@ -25,9 +25,9 @@ func (s *sampler) violationVerdict(against []expect.Sample, at time.Duration, me
 }
 
 // latestEvents returns the last few events that the applications of the first few peers had logged.
-func (j *Evaluator) latestEvents(names []string, until time.Duration) (out []record.Event) {
+func (ev *Evaluator) latestEvents(names []string, until time.Duration) (out []record.Event) {
 	const maxPeers, perPeer = 4, 2
-	j.peers.Inspect(names[:min(len(names), maxPeers)], func(p *record.Peer) {
+	ev.peers.Inspect(names[:min(len(names), maxPeers)], func(p *record.Peer) {
 		most := len(out) + perPeer
 		for _, e := range slices.Backward(p.Events) {
 			if len(out) < most && e.At <= until && e.GetCustom() != nil {

@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// expectationRun is an expectation while it is judged. Unlike a sampler, it sees every change of its peers.
+// expectationRun is an expectation that is being evaluated. Unlike a sampler, it sees every event
+// of its peers.
 type expectationRun struct {
 	*expect.Watch
 	evaluator *Evaluator
@@ -41,12 +42,12 @@ func (w *expectationRun) isExplained(name string, now time.Duration) bool {
 
 // Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
 // to watch them. unmet has the peers at which it failed.
-func (j *Evaluator) Expect(
+func (ev *Evaluator) Expect(
 	ctx context.Context, e expect.Expectation, names []string, begun func(),
 ) (v record.Verdict, unmet []expect.Unmet) {
-	w := &expectationRun{evaluator: j, names: names}
-	e.AwaitsValues = j.Strict
-	locked, stop := j.peers.Observe(names, func(peers []*record.Peer) record.Observer {
+	w := &expectationRun{evaluator: ev, names: names}
+	e.AwaitsValues = ev.Strict
+	locked, stop := ev.peers.Observe(names, func(peers []*record.Peer) record.Observer {
 		w.Watch = expect.NewWatch(e, peers)
 		return w.Watch
 	})
@@ -67,19 +68,20 @@ func (j *Evaluator) Expect(
 	}
 	var news <-chan record.Event
 	if e.When == expect.Within && len(probes) > 0 {
-		j.backoff.reset()
-		events, stop := j.peers.Listen(isNews)
+		ev.backoff.reset()
+		events, stop := ev.peers.Listen(isNews)
 		defer stop()
 		news = events
 	}
 	w.subject = probes.subject(e.Text)
-	defer j.recordWatch(w.subject, j.peers.Now())
+	defer ev.recordWatch(w.subject, ev.peers.Now())
 	for i, name := range names {
 		if probe, ok := probes[name]; ok {
 			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
 		}
 	}
-	if v = w.decide(ctx, limited, news); v.Result != record.CheckPassed {
+	v = w.decide(ctx, limited, news)
+	if v.Result != record.CheckPassed {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	} else if lacking := w.failingPeers(); len(lacking) > 0 {
 		v = noValue(lacking, lacking)
@@ -90,7 +92,7 @@ func (j *Evaluator) Expect(
 		}
 	})
 	w.noteValueless(&v)
-	j.readings.explain(&v, w.subject, probes, names)
+	ev.readings.explain(&v, w.subject, probes, names)
 	v.Question = probes[names[0]].Question
 	return v, unmet
 }
@@ -112,7 +114,8 @@ func (w *expectationRun) decide(ctx, limited context.Context, news <-chan record
 		case <-news:
 			w.evaluator.backoff.reset()
 		case <-limited.Done():
-			if late = true; w.When != expect.Within {
+			late = true
+			if w.When != expect.Within {
 				w.asking.Wait() // an open question may be the sign of a peer that hangs
 			}
 			if ctx.Err() != nil {
@@ -132,7 +135,8 @@ func (w *expectationRun) unexplainedError(i int) (why string) {
 	return why
 }
 
-// noteValueless adds to a verdict the peers that lack a real value. With "within", no fault excuses that.
+// noteValueless adds a warning about peers that have no value. With "within", active faults are no
+// excuse for that.
 func (w *expectationRun) noteValueless(v *record.Verdict) {
 	var lacking []expect.Sample
 	w.locked(func() { lacking = w.Valueless() })
@@ -203,8 +207,9 @@ func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, p
 	}
 }
 
-// pause waits until the next question. If it rests in a lull, the latest answer grows too old to be judged with
-// those of other peers. It then suspends the Watch, which the caller resumes after the next question.
+// pause waits until the next question is due. If it backs off, the peer's latest answer becomes too
+// old to be combined with those of other peers. It then suspends the Watch and returns true, and
+// the caller must resume the Watch after the next question.
 func (w *expectationRun) pause(ctx context.Context) (rested bool) {
 	if sleep.For(ctx, samplePause) != nil || w.When != expect.Within {
 		return false

@@ -20,7 +20,7 @@ const (
 	noAnswer = expect.NoAnswer
 )
 
-// kindOf returns how the result of against breaks the rule.
+// kindOf returns the kind of failure for a counterexample.
 func (r Bounds) kindOf(against []expect.Sample) record.FailureKind {
 	switch {
 	case r.Agree:

@@ -8,15 +8,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// hangState is a long silence in the middle of a rule. It fails nothing if it ends in time, but a restart also ends
-// a deadlock.
+// hangState detects peers that stop answering for a long time while a rule is checked. If they
+// recover in time, the rule passes with a warning, because a restart may have hidden a deadlock.
 type hangState struct {
 	// checked is when the faults were last looked at, and explained when they last explained the silence.
 	checked, explained time.Duration
 	warning            *record.Warning // for the first such silence, or nil
 }
 
-// noteHang notes if silent peers have kept the rule from being judged for long, although no fault explains that.
+// noteHang prepares a warning if unresponsive peers have blocked the check for long, and no fault
+// explains that.
 func (h *stateInvariant) noteHang(samples []expect.Sample) {
 	const pause = time.Second // explaining is costly with many peers
 	now := h.now()
@@ -41,8 +42,8 @@ func hangWarning(peers []string, at time.Duration) *record.Warning {
 }
 
 // silenceExplainer returns a function that reports whether faults explain the silence of one of the peers of a check.
-func (j *Evaluator) silenceExplainer(faults record.Faults, peers []string) func(peer string) bool {
-	all := j.peers.Present()
+func (ev *Evaluator) silenceExplainer(faults record.Faults, peers []string) func(peer string) bool {
+	all := ev.peers.Present()
 	explain := faults.Explainer(record.Silence{Asked: phrase.Only(all, peers), All: all})
 	return func(peer string) bool {
 		_, explained := explain(peer)

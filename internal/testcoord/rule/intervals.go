@@ -14,22 +14,22 @@ import (
 const maxIntervals = 20_000
 
 // recordInterval records one interval. breaks is set if it has broken the rule.
-func (j *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
-	if j.intervals.Add(1) > maxIntervals && !breaks {
-		j.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
+func (ev *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
+	if ev.intervals.Add(1) > maxIntervals && !breaks {
+		ev.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
 		return
 	}
-	j.book.Write(record.Change{Truth: &record.ConditionSpan{Line: r.Line, Text: r.probedCondition(), Peer: peer, From: from, To: to}})
+	ev.book.Write(record.Change{Truth: &record.ConditionSpan{Line: r.Line, Text: r.probedCondition(), Peer: peer, From: from, To: to}})
 }
 
 // recordEvents records an interval without length for each event that made the condition true.
-func (j *Evaluator) recordEvents(t *eventTally) {
+func (ev *Evaluator) recordEvents(t *eventTally) {
 	var proof []record.Event
 	if all := t.violations(); all != nil {
 		proof = all[0].Proof
 	}
 	for _, e := range t.reached() {
-		j.recordInterval(t.Rule, e.GetNode(), e.At, e.At, slices.Contains(proof, e))
+		ev.recordInterval(t.Rule, e.GetNode(), e.At, e.At, slices.Contains(proof, e))
 	}
 }
 

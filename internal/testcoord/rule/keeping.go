@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// KeepingChecker judges the rule after "keeping" for one step. It is safe for concurrent use.
+// KeepingChecker evaluates the rule of the option "keeping RULE" for one step that injects faults.
+// It is safe for concurrent use.
 type KeepingChecker struct {
 	evaluator *Evaluator
 
@@ -25,13 +26,14 @@ type KeepingChecker struct {
 	best map[string]expect.Sample // guarded by mu
 }
 
-// NewKeepingChecker returns a Surveyor that has asked nobody yet.
-func (j *Evaluator) NewKeepingChecker() *KeepingChecker {
-	return &KeepingChecker{evaluator: j, lacking: Probes{}, best: map[string]expect.Sample{}}
+// NewKeepingChecker returns a KeepingChecker for one step.
+func (ev *Evaluator) NewKeepingChecker() *KeepingChecker {
+	return &KeepingChecker{evaluator: ev, lacking: Probes{}, best: map[string]expect.Sample{}}
 }
 
-// Survey asks each peer once. The function that it returns judges a named rule by the answers of all but some
-// peers. It returns why the rule does not hold, or "". Its errors are of the type *CheckError.
+// Survey asks each peer once. The returned function tells whether the rule would still hold without
+// some of the peers: it returns the reason if not, and otherwise "". Its errors have the type
+// *CheckError.
 func (s *KeepingChecker) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
 	samples, c := s.evaluator.SampleAll(ctx, time.Second, names, probes), &namedRuleChecker{}
 	if len(names) > 0 {
@@ -73,8 +75,8 @@ func (s *KeepingChecker) note(probes Probes, samples []expect.Sample) {
 	}
 }
 
-// Warnings returns what the surveys could not compare, and the peers that still owe a value. Call it after the
-// last survey.
+// Warnings returns warnings about answers that could not be compared, and about peers without a
+// value. Call it after the last Survey.
 func (s *KeepingChecker) Warnings(ctx context.Context) []record.Warning {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -88,21 +90,23 @@ func (s *KeepingChecker) Warnings(ctx context.Context) []record.Warning {
 	return v.Warnings
 }
 
-// missingValues returns the peers that owe a value. A strict suite asks the lacking peers again, and waits, because a
-// fault may have been the reason. Other suites could notice that, so they name the peers that never gave one.
+// missingValues returns the running peers that have no value and no excuse. In a strict suite it
+// asks them again for a while, because a fault may have been the cause. In other suites the extra
+// commands could affect later checks, so it only returns the peers that never gave a value.
 func (s *KeepingChecker) missingValues(ctx context.Context) []expect.Sample {
-	j, names := s.evaluator, slices.Sorted(maps.Keys(s.lacking))
+	ev, names := s.evaluator, slices.Sorted(maps.Keys(s.lacking))
 	owingAmong := func(samples []expect.Sample) []expect.Sample {
 		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
-		return j.UnexcusedMissing(lacking, j.peers.Present())
+		return ev.UnexcusedMissing(lacking, ev.peers.Present())
 	}
 	owing := owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
-	for end := j.peers.Now() + questionTimeout; j.Strict; names = peersOf(owing) {
-		samples := j.SampleAll(ctx, time.Second, names, s.lacking)
+	for end := ev.peers.Now() + questionTimeout; ev.Strict; names = peersOf(owing) {
+		samples := ev.SampleAll(ctx, time.Second, names, s.lacking)
 		if ctx.Err() != nil { // the timeout of the suite is no excuse
 			break
 		}
-		if owing = owingAmong(samples); len(owing) == 0 || j.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
+		owing = owingAmong(samples)
+		if len(owing) == 0 || ev.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
 			break
 		}
 	}

@@ -12,13 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file judges named rules, whose function sees the answers of all peers together.
+// This file evaluates named rules, whose function sees the answers of all peers together.
 
 const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
 // awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
-func (j *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
-	s, c := j.newSampler(r), &namedRuleChecker{probe: r.probe()}
+func (ev *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
+	s, c := ev.newSampler(r), &namedRuleChecker{probe: r.probe()}
 	var found checkResult
 	var lacking []expect.Sample
 	err := s.await(ctx, func() bool {
@@ -35,7 +35,8 @@ func (j *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdi
 		return undecided(cmp.Or(c.err, err))
 	case len(lacking) > 0:
 		v = noAnswer.Verdict("timed out after %s; there is no answer from %s", r.Limit, shortList(peersOf(lacking)))
-		if v.Details = describeAll(lacking); found.wrong != "" {
+		v.Details = describeAll(lacking)
+		if found.wrong != "" {
 			v.Summary += ", and " + found.wrong
 		}
 	case found.right:
@@ -49,7 +50,7 @@ func (j *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdi
 	return v
 }
 
-// inconclusiveVerdict says why the function has judged nothing.
+// inconclusiveVerdict returns the verdict for a function that never gave a result.
 func (c *namedRuleChecker) inconclusiveVerdict() record.Verdict {
 	if !c.resultless {
 		return record.InconclusiveVerdict("no peer answered")
@@ -71,7 +72,8 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	}
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerance, h.deadline) {
 		suspicion := h.namedRuleViolation(found)
-		if found = h.confirmNamedRule(ctx, suspicion); found.wrong != "" {
+		found = h.confirmNamedRule(ctx, suspicion)
+		if found.wrong != "" {
 			h.verdict = suspicion
 			return
 		}
@@ -79,13 +81,15 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	if found.right {
 		h.testedRounds++
 	}
-	if samples = h.samples(); !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
+	samples = h.samples()
+	if !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
 		h.wrongSince = -1
 	}
 }
 
-// violationStart returns since when the function rejects the answers. A silent peer may have delayed the judgement
-// beyond the rule's time. Answers with a clock are always new, so those from the end of that time then decide.
+// violationStart returns the time since which the function has rejected the answers. A slow peer
+// may delay the evaluation beyond the rule's deadline. Answers that contain a timestamp always look
+// new, so in that case the answers from before the deadline decide.
 func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	since := latest(h.samples()).Since
 	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })

@@ -39,7 +39,7 @@ func (e *CheckError) Details() []string {
 	return phrase.Each(e.Stack, func(line string) string { return record.StackLabel + line })
 }
 
-// undecided returns the verdict for an error that keeps a rule from being judged.
+// undecided returns the verdict for an error that keeps a rule from being evaluated.
 func undecided(err error) record.Verdict {
 	v := record.Undecided.Verdict("%v", err)
 	if failed, ok := errors.AsType[*CheckError](err); ok {
@@ -48,8 +48,8 @@ func undecided(err error) record.Verdict {
 	return v
 }
 
-// checkResult is what the function of a rule says about some samples. If it has not judged them, they are
-// neither right nor wrong.
+// checkResult is the result of a named rule's function. If right is false and wrong is empty, the
+// samples were not evaluated.
 type checkResult struct {
 	right bool
 	wrong string
@@ -59,7 +59,8 @@ type checkResult struct {
 // namedRuleChecker calls the function of a rule. It is not safe for concurrent use.
 type namedRuleChecker struct {
 	probe expect.Probe
-	// err is set when the function has failed. The checker then judges nothing more.
+	// err is set if the function panicked, hung or exceeded its budget. It is then not called
+	// again.
 	err error
 	// resultless is set once an expression has given no result.
 	resultless bool
@@ -68,8 +69,8 @@ type namedRuleChecker struct {
 	found   checkResult
 }
 
-// check judges the answers among some samples. It judges nothing while a peer is silent, because the function
-// would take that peer for dead.
+// check evaluates the answers in the samples. It evaluates nothing while a peer has not answered,
+// because the function would assume that this peer is down.
 func (c *namedRuleChecker) check(ctx context.Context, samples []expect.Sample) checkResult {
 	answers := map[string]string{}
 	for _, s := range filter(samples, hasAnswered) {

@@ -11,15 +11,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// pollBackoff is the time since the latest step, news or changed answer. Waits with "every" ask less often in it.
-// It is safe for concurrent use.
+// pollBackoff slows down the polling of steps with "every D" while nothing happens. The interval
+// grows with the time since the last step, fault, application event or changed answer. It is safe
+// for concurrent use.
 type pollBackoff struct {
 	mu    sync.Mutex
 	since time.Time     // guarded by mu
 	wake  chan struct{} // guarded by mu; nil unless a wait rests
 }
 
-// reset begins a new lull, and wakes the waits that rest.
+// reset returns to fast polling, and wakes the steps that have backed off.
 func (l *pollBackoff) reset() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -29,8 +30,8 @@ func (l *pollBackoff) reset() {
 	l.since, l.wake = time.Now(), nil
 }
 
-// resetIfChanged ends the lull if a peer's answer has changed. All errors count as one answer, because their texts often
-// have a port or a time.
+// resetIfChanged resets the backoff if a peer's answer has changed. All errors count as the same
+// answer, because their texts often contain a port or a time.
 func (l *pollBackoff) resetIfChanged(before, got expect.Sample) {
 	same := before.Presence == got.Presence && before.Life == got.Life && before.True == got.True &&
 		before.Value == got.Value && (before.Seen == got.Seen || !hasAnswered(got))
@@ -39,11 +40,13 @@ func (l *pollBackoff) resetIfChanged(before, got expect.Sample) {
 	}
 }
 
-// extraPause returns how much longer than samplePause a wait may pause, unless ended is closed before.
+// extraPause returns how much longer than samplePause a step may pause. A reset closes the channel,
+// which must end the pause early.
 func (l *pollBackoff) extraPause(ctx context.Context, every time.Duration) (extra time.Duration, ended <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if extra = sleep.Slowed(ctx, samplePause, every, time.Since(l.since)) - samplePause; extra == 0 {
+	extra = sleep.Slowed(ctx, samplePause, every, time.Since(l.since)) - samplePause
+	if extra == 0 {
 		return 0, nil
 	}
 	if l.wake == nil {
@@ -52,7 +55,8 @@ func (l *pollBackoff) extraPause(ctx context.Context, every time.Duration) (extr
 	return extra, l.wake
 }
 
-// isNews reports whether an event is a fault or comes from app.Emit. States often begin with those.
+// isNews reports whether an event is a fault or comes from app.Emit. Such events often accompany a
+// change of state.
 func isNews(e record.Event) bool {
 	emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // many servers log each question as an event
 	return emitted || e.GetFault() != nil

@@ -12,23 +12,24 @@ import (
 )
 
 const (
-	// longestReading limits the bytes of one reading, and readingsRoom those of all. A reading needs
-	// readingOverhead besides its value.
+	// longestReading limits the size of one reading in bytes, and readingsBudget the total size.
+	// Each reading costs readingOverhead in addition to its value.
 	longestReading  = 16 << 10
 	readingsBudget  = 8 << 20
 	readingOverhead = 100
-	// lastReadings is how many readings of each peer a failure still gets when the room is used up.
+	// lastReadings is how many readings per peer are kept for a failure once the budget is used up.
 	lastReadings = 20
 	// longPause is longer than the time between two samples of a rule.
 	longPause = maxWatchAge + time.Second
 )
 
-// readingLog writes to a book how the answers of peers change. It is safe for concurrent use.
+// readingLog records how the answers of peers change over time, for the timeline of a failure. It
+// is safe for concurrent use.
 type readingLog struct {
 	book *record.Book
 
 	mu     sync.Mutex
-	used   int                         // guarded by mu; the part of readingsRoom
+	used   int                         // guarded by mu; the part of readingsBudget
 	series map[seriesID]*readingSeries // guarded by mu
 }
 
@@ -59,15 +60,18 @@ func (r *readingLog) add(subject string, got expect.Sample, at time.Duration) {
 	if pause := now.At - s.read; s.latest.Peer != "" && pause > longPause {
 		now.Unread = pause
 	}
-	if s.number, s.read = got.Number, now.At; now.Value == s.latest.Value && now.Lack == s.latest.Lack {
+	s.number, s.read = got.Number, now.At
+	if now.Value == s.latest.Value && now.Lack == s.latest.Lack {
 		return
 	}
 	s.latest = now
-	if r.used += len(now.Value) + readingOverhead; r.used <= readingsBudget {
+	r.used += len(now.Value) + readingOverhead
+	if r.used <= readingsBudget {
 		r.book.Write(record.Change{Reading: &now})
 		return
 	}
-	if s.held = append(s.held, now); len(s.held) > lastReadings {
+	s.held = append(s.held, now)
+	if len(s.held) > lastReadings {
 		s.held = s.held[1:]
 		r.book.Write(record.Change{LeftOut: map[string]uint64{"changes of states": 1}})
 	}
@@ -87,9 +91,9 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 }
 
 // recordWatch records that a rule has read a subject from a time until now.
-func (j *Evaluator) recordWatch(subject string, from time.Duration) {
+func (ev *Evaluator) recordWatch(subject string, from time.Duration) {
 	if subject != "" {
-		j.book.Write(record.Change{Watch: &record.Watch{Subject: subject, From: from, To: j.peers.Now()}})
+		ev.book.Write(record.Change{Watch: &record.Watch{Subject: subject, From: from, To: ev.peers.Now()}})
 	}
 }
 
@@ -105,7 +109,7 @@ func (r *readingLog) explain(v *record.Verdict, subject string, probes Probes, p
 	v.Evidence.Described = len(v.Details) > 0 && probe.Check == nil && !probe.Partial
 }
 
-// flush writes the readings that had no room.
+// flush writes the readings that were held back because the budget was used up.
 func (r *readingLog) flush(subject string, peers []string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -1,9 +1,13 @@
-// Package rule follows the peers of a run until a rule or an expectation is decided.
+// Package rule evaluates rules and expectations against the running peers.
 //
-//	judge := rule.NewJudge(crew, book, seed)
-//	leaders, verdict := judge.Await(ctx, &rule.Rule{Bounds: rule.Bounds{Least: 1, Most: 1}, …})
+// Rules about events see every event, so they are exact (events.go, event_tally.go). Rules about
+// states are based on samples: a sampler polls the peers in rounds (sampler.go), and states.go
+// evaluates each round. Peers answer at different moments, so a round can show a violation that
+// never existed. An apparent violation therefore counts only if further samples confirm it
+// (confirm.go).
 //
-// Rules about events see every event, so they are exact. Rules about states rest on samples.
+// An [Evaluator] is the entry point: [Evaluator.Await] waits until a rule is true, [Evaluator.Hold]
+// checks that it stays true, and [Evaluator.Expect] does either for a predicate at single peers.
 package rule
 
 import (
@@ -17,7 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// Peers is what a Judge needs of the crew. Package crew describes the methods.
+// Peers is the part of crew.Crew that an Evaluator uses. Package crew documents the methods.
 type Peers interface {
 	Now() time.Duration
 	EndOf(name string, life int) time.Duration
@@ -37,7 +41,7 @@ type Rule struct {
 	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
 	// broken.
 	Limit time.Duration
-	// Every is as in sleep.Slowed.
+	// Every is the polling interval that "every D" sets, or 0. See sleep.Slowed.
 	Every time.Duration
 	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
 	Until <-chan struct{}
@@ -81,7 +85,7 @@ func (r *Rule) probe() expect.Probe { return r.Probes[r.Peers[0]] }
 
 func (r *Rule) isInvariant() bool { return r.Until != nil }
 
-// addWarnings adds to a verdict which answers could not be compared, or were no real values.
+// addWarnings adds warnings to a verdict about answers that could not be compared, or had no value.
 func (r *Rule) addWarnings(v *record.Verdict) {
 	r.comparability.addWarnings(v)
 	expect.NoteValueless(v, r.missingValues)
@@ -98,10 +102,10 @@ func (r *Rule) grace() time.Duration {
 	return spreadTime
 }
 
-// Evaluator judges the rules and expectations of one run. It is safe for concurrent use.
+// Evaluator evaluates the rules and expectations of one run. It is safe for concurrent use.
 type Evaluator struct {
 	// Strict lets checks wait until each running peer has given a real value. It may be set before the first
-	// check. In any case, verdicts have a gap for the peers that lack one.
+	// check. In any case, verdicts have a warning for the peers that lack one.
 	Strict bool
 
 	peers     Peers
@@ -116,35 +120,36 @@ type Evaluator struct {
 	wakes []chan struct{} // guarded by mu; of the invariants about states
 }
 
-// NewEvaluator returns a judge that writes to a book when the conditions of rules were true. The seed varies the
-// moments of its samples.
+// NewEvaluator returns an Evaluator that records in book when the conditions of rules were true.
+// The seed randomizes the times of its samples.
 func NewEvaluator(peers Peers, book *record.Book, seed uint64) *Evaluator {
 	return &Evaluator{peers: peers, book: book, seed: seed, readings: &readingLog{book: book, series: map[seriesID]*readingSeries{}}}
 }
 
 // Await waits until a rule is met. found is the common value, or the peers at which the condition is true.
-func (j *Evaluator) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+func (ev *Evaluator) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()
-	j.backoff.reset()
+	ev.backoff.reset()
 	r.comparability = comparabilityLog{latestOnly: true, unseen: slices.Clone(r.probe().Reads)}
 	defer r.addWarnings(&v)
-	defer j.recordWatch(r.subject(), j.peers.Now())
+	defer ev.recordWatch(r.subject(), ev.peers.Now())
 	switch {
 	case r.probe().Basis == expect.Log:
-		return j.awaitEvents(ctx, r)
+		return ev.awaitEvents(ctx, r)
 	case r.Named:
-		v = j.awaitSatisfied(ctx, r)
+		v = ev.awaitSatisfied(ctx, r)
 	default:
-		found, v = j.awaitSamples(ctx, r)
+		found, v = ev.awaitSamples(ctx, r)
 	}
-	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
+	ev.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	v.Question = r.probe().Question
 	return found, v
 }
 
-// Hold judges a rule that must stay true. If ctx ends early, the verdict rests on the time so far.
-func (j *Evaluator) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
+// Hold checks a rule that must stay true. If ctx ends early, the verdict is based on the time so
+// far.
+func (ev *Evaluator) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 	r.comparability = comparabilityLog{unseen: slices.Clone(r.probe().Reads)}
 	defer r.addWarnings(&v)
 	over := r.Until
@@ -154,21 +159,22 @@ func (j *Evaluator) Hold(ctx context.Context, r *Rule) (v record.Verdict) {
 		over = limited.Done()
 	}
 	if r.probe().Basis == expect.Log {
-		return j.holdEvents(ctx, r, over)
+		return ev.holdEvents(ctx, r, over)
 	}
-	defer j.recordWatch(r.subject(), j.peers.Now())
-	v = j.holdSamples(ctx, r, over)
-	j.readings.explain(&v, r.subject(), r.Probes, r.Peers)
+	defer ev.recordWatch(r.subject(), ev.peers.Now())
+	v = ev.holdSamples(ctx, r, over)
+	ev.readings.explain(&v, r.subject(), r.Probes, r.Peers)
 	v.Question = r.probe().Question
 	return v
 }
 
-// Wake makes the invariants take a sample and the waits ask often, because a step may have changed a state.
-func (j *Evaluator) Wake() {
-	j.backoff.reset()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	for _, wake := range j.wakes {
+// Wake makes invariants take a sample now, and resets the polling backoff of waiting steps. Call it
+// after each step, which may have changed a peer's state.
+func (ev *Evaluator) Wake() {
+	ev.backoff.reset()
+	ev.mu.Lock()
+	defer ev.mu.Unlock()
+	for _, wake := range ev.wakes {
 		select {
 		case wake <- struct{}{}:
 		default:
@@ -177,17 +183,17 @@ func (j *Evaluator) Wake() {
 }
 
 // newWake returns a channel that Wake sends to.
-func (j *Evaluator) newWake() <-chan struct{} {
-	j.mu.Lock()
-	defer j.mu.Unlock()
+func (ev *Evaluator) newWake() <-chan struct{} {
+	ev.mu.Lock()
+	defer ev.mu.Unlock()
 	wake := make(chan struct{}, 1)
-	j.wakes = append(j.wakes, wake)
+	ev.wakes = append(ev.wakes, wake)
 	return wake
 }
 
-// countLostEvents returns the number of events that a rule would have needed, but that were countLostEvents.
-func (j *Evaluator) countLostEvents(r *Rule) (n uint64) {
-	j.peers.Inspect(r.Peers, func(p *record.Peer) { n += r.Probes[p.Name].Lost(p) })
+// countLostEvents returns the number of events that a rule would have needed, but that were lost.
+func (ev *Evaluator) countLostEvents(r *Rule) (n uint64) {
+	ev.peers.Inspect(r.Peers, func(p *record.Peer) { n += r.Probes[p.Name].Lost(p) })
 	return n
 }
 

@@ -11,22 +11,23 @@ import (
 
 // sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless
 // is the Result of an earlier sample, the peer may wait until it has another.
-func (j *Evaluator) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
-	number := j.samples.Add(1)
+func (ev *Evaluator) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
+	number := ev.samples.Add(1)
 	reply, answered := record.Reply{}, probe.Question == ""
 	if !answered {
-		reply, answered = j.peers.Query(ctx, name, probe.Question, unless)
+		reply, answered = ev.peers.Query(ctx, name, probe.Question, unless)
 	}
-	s := j.sampleOf(name, probe, reply, answered)
+	s := ev.sampleOf(name, probe, reply, answered)
 	s.Number = number
 	return s
 }
 
 // sampleOf evaluates a probe with the reply of a peer, if that has answered.
-func (j *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
-	j.peers.Inspect([]string{name}, func(p *record.Peer) {
+func (ev *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
+	ev.peers.Inspect([]string{name}, func(p *record.Peer) {
 		outdated := probe.Question != "" && reply.Life != p.Starts
-		if s = withoutAnswer(p); s.Presence != expect.Silent || !answered || outdated {
+		s = withoutAnswer(p)
+		if s.Presence != expect.Silent || !answered || outdated {
 			return
 		}
 		s = probe.Evaluate(p, reply)
@@ -39,9 +40,9 @@ func (j *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply
 }
 
 // sampleWithoutAnswer returns what is known about a peer without its answer.
-func (j *Evaluator) sampleWithoutAnswer(name string) (s expect.Sample) {
-	j.peers.Inspect([]string{name}, func(p *record.Peer) { s = withoutAnswer(p) })
-	s.Number = j.samples.Add(1)
+func (ev *Evaluator) sampleWithoutAnswer(name string) (s expect.Sample) {
+	ev.peers.Inspect([]string{name}, func(p *record.Peer) { s = withoutAnswer(p) })
+	s.Number = ev.samples.Add(1)
 	return s
 }
 
@@ -58,20 +59,21 @@ func withoutAnswer(p *record.Peer) expect.Sample {
 }
 
 // isRunning reports whether a peer takes commands, and nothing is about to end it.
-func (j *Evaluator) isRunning(name string) (runs bool) {
-	j.peers.Inspect([]string{name}, func(p *record.Peer) { runs = p.Status.Up && p.Status.Wanted && !p.Status.Away })
+func (ev *Evaluator) isRunning(name string) (runs bool) {
+	ev.peers.Inspect([]string{name}, func(p *record.Peer) { runs = p.Status.Up && p.Status.Wanted && !p.Status.Away })
 	return runs
 }
 
 // SampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
-func (j *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
+func (ev *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	out := make([]expect.Sample, len(names))
 	var asking sync.WaitGroup
 	for i, name := range names {
-		if out[i] = j.sampleWithoutAnswer(name); isSilent(out[i]) {
-			asking.Go(func() { out[i] = j.sample(ctx, name, probes[name], "") })
+		out[i] = ev.sampleWithoutAnswer(name)
+		if isSilent(out[i]) {
+			asking.Go(func() { out[i] = ev.sample(ctx, name, probes[name], "") })
 		}
 	}
 	asking.Wait()
@@ -80,6 +82,6 @@ func (j *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names []
 
 // WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out peers that
 // need more than a second to answer.
-func (j *Evaluator) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
-	return peersOf(filter(j.SampleAll(ctx, time.Second, names, probes), isTrue))
+func (ev *Evaluator) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
+	return peersOf(filter(ev.SampleAll(ctx, time.Second, names, probes), isTrue))
 }

@@ -17,25 +17,32 @@ import (
 )
 
 const (
-	// samplePause is the usual pause between two rounds. News ends it early, but after a burst of
-	// rounds only once in newsPause.
+	// samplePause is the usual pause between two rounds. A relevant event starts the next round
+	// early: newsBurst times in a row at once, and after that at most once per newsPause.
 	samplePause = 100 * time.Millisecond
 	newsPause   = 20 * time.Millisecond
 	newsBurst   = 10
-	// questionTimeout is when a question without an answer is cancelled.
+	// questionTimeout is how long a peer has to answer before the question is cancelled and sent
+	// again.
 	questionTimeout = 5 * time.Second
-	// maxWatchAge is how long a peer that watches its state is not asked. It may hang meanwhile.
+	// maxWatchAge is how long a peer that watches its own state is not polled. Only polling notices
+	// a hang.
 	maxWatchAge = 3 * time.Second
-	// watchPause is the time without a watch after one has ended for nothing. Such a result changes
-	// all the time, or the peer cannot watch.
+	// watchPause delays the next watch after one has ended without a relevant change. In that case
+	// the result changes all the time, or the peer does not support watches.
 	watchPause = time.Second
 
 	forever = time.Duration(1<<63 - 1)
 )
 
-// sampler follows the state of the peers of a rule. A slow peer does not delay the others: it has one
-// open question at a time, and its answer counts from the next round. If the rule must stay true, peers
-// that attach watch their own state and report a change, so they are rarely asked.
+// sampler polls the peers of a rule in rounds.
+//
+// Each peer has at most one question in flight. A slow peer does not delay the others: its answer
+// is used in a later round. If the rule must stay true, peers with peerlab inside are told to watch
+// their own state and report changes, so they are rarely polled.
+//
+// Only the goroutine that calls run changes the sampler. Other goroutines send it their results
+// through channels.
 type sampler struct {
 	evaluator *Evaluator
 	rule      *Rule
@@ -44,17 +51,19 @@ type sampler struct {
 	subject   string // of the readings
 
 	rounds int
-	// answered is set once enough peers have answered to judge the rule.
+	// answered is set once enough peers have answered to evaluate the rule.
 	answered bool
 	limiter  burstLimiter
 	wake     <-chan struct{} // asks for a round at once; may be nil
-	// deadline is the end of the rule's time. Later states do not count.
+	// deadline is the end of the rule's period. States that begin later are ignored.
 	deadline time.Duration
-	// over is set when the time of the rule is over. end is when, and lastRound the round before.
+	// over is set once the rule's period has ended. end is the time at which that was noticed, and
+	// lastRound is the last round before it.
 	over      bool
 	end       time.Duration
 	lastRound int
-	// mayBackOff is set if the sampler may rest in a lull. backedOff is set once it has done so.
+	// mayBackOff is set if the sampler may slow down (see pollBackoff), and backedOff once it has
+	// done so.
 	mayBackOff, backedOff bool
 
 	answers chan sampleAnswer
@@ -63,7 +72,7 @@ type sampler struct {
 	asking  sync.WaitGroup
 }
 
-// peerState is what a sampler knows about a peer.
+// peerState is what a sampler knows about one peer.
 type peerState struct {
 	index        int // in the peers of the rule
 	latest       expect.Sample
@@ -102,14 +111,14 @@ type sampleAnswer struct {
 	at time.Duration
 }
 
-func (j *Evaluator) newSampler(r *Rule) *sampler {
+func (ev *Evaluator) newSampler(r *Rule) *sampler {
 	s := &sampler{
-		evaluator: j, rule: r, peers: map[string]*peerState{}, random: rand.New(rand.NewPCG(j.seed, 0)), deadline: forever,
+		evaluator: ev, rule: r, peers: map[string]*peerState{}, random: rand.New(rand.NewPCG(ev.seed, 0)), deadline: forever,
 		subject: r.subject(), limiter: burstLimiter{pause: newsPause},
 		answers: make(chan sampleAnswer, len(r.Peers)), changes: make(chan expect.Sample, len(r.Peers)),
 	}
 	for i, name := range r.Peers {
-		s.peers[name] = &peerState{index: i, latest: j.sampleWithoutAnswer(name)}
+		s.peers[name] = &peerState{index: i, latest: ev.sampleWithoutAnswer(name)}
 	}
 	return s
 }
@@ -147,8 +156,8 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 	}
 }
 
-// await is run for a rule that has to become true. It polls as often as an expectation does, and
-// less often in a lull.
+// await is like run, for a rule that must become true. It polls as often as an expectation does,
+// and backs off while nothing happens.
 func (s *sampler) await(ctx context.Context, each func() bool) error {
 	s.mayBackOff = true
 	if s.rule.probe().Question != "" {
@@ -157,8 +166,8 @@ func (s *sampler) await(ctx context.Context, each func() bool) error {
 	return s.run(ctx, nil, func() bool { return s.hasStaleAnswer() || each() })
 }
 
-// hasStaleAnswer reports whether the latest answer of a slow peer is from before a rest, and so too old to be judged
-// with the others.
+// hasStaleAnswer reports whether a slow peer's latest answer dates from before a backoff pause. It
+// is then too old to be combined with the other answers.
 func (s *sampler) hasStaleAnswer() bool {
 	return s.backedOff && slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
@@ -248,14 +257,16 @@ func (s *sampler) watch(ctx context.Context, name string) {
 	}
 }
 
-// watchEnded takes the end of a watch. The next round asks the peer, because it may have watchEnded again.
+// watchEnded handles the result of a watch. The next round polls the peer, because its state may
+// have changed again.
 func (s *sampler) watchEnded(got expect.Sample) {
 	p := s.peers[got.Peer]
 	if !s.rule.countsPeers() || got.Result != "" && s.rule.sameState(p.watched, got) {
 		p.noWatch = s.now() + watchPause
 	}
 	p.watched = expect.Sample{}
-	if p.caught = s.rule.Each && got.True; p.caught {
+	p.caught = s.rule.Each && got.True
+	if p.caught {
 		s.setLatest(got, s.now())
 	}
 }
@@ -295,12 +306,14 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	if s.mayBackOff {
 		s.evaluator.backoff.resetIfChanged(p.latest, got)
 	}
-	if got.Since = at; s.rule.sameState(p.known, got) {
+	got.Since = at
+	if s.rule.sameState(p.known, got) {
 		got.Since = p.known.Since
 	} else if got.Presence != expect.Silent {
 		s.endInterval(p, at-p.latency) // the state had ended when the peer was asked
 	}
-	if got.SeenSince = at; got.Seen == p.known.Seen && got.Life == p.known.Life {
+	got.SeenSince = at
+	if got.Seen == p.known.Seen && got.Life == p.known.Life {
 		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
 	}
 	if got.Since <= s.deadline {
@@ -309,7 +322,8 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	p.everAnswered = p.everAnswered || got.Presence == expect.Answered
 	p.hadValue = p.hadValue || hasValue(got)
 	p.ran = p.ran || got.Presence != expect.Absent
-	if p.latest = got; got.Presence != expect.Silent {
+	p.latest = got
+	if got.Presence != expect.Silent {
 		p.known, p.heardAt = got, at
 	}
 }
@@ -364,13 +378,13 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	}
 }
 
-// burstLimiter limits the work that a flood of news causes.
+// burstLimiter limits how often a flood of events can start a round.
 type burstLimiter struct {
 	pause time.Duration
 	spent time.Time
 }
 
-// wait returns at once for a burst of calls, and then once in each pause.
+// wait returns immediately for the first newsBurst calls of a burst, and after that once per pause.
 func (p *burstLimiter) wait(ctx context.Context) {
 	if oldest := time.Now().Add(-newsBurst * p.pause); p.spent.Before(oldest) {
 		p.spent = oldest

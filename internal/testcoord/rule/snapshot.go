@@ -12,8 +12,8 @@ import (
 const snapshotTimeout = 100 * time.Millisecond
 
 // Snapshot asks each peer once, and returns readings without a time. Silent peers have none.
-func (j *Evaluator) Snapshot(ctx context.Context, names []string, probes Probes) (out []record.Reading) {
-	for _, got := range j.SampleAll(ctx, snapshotTimeout, names, probes) {
+func (ev *Evaluator) Snapshot(ctx context.Context, names []string, probes Probes) (out []record.Reading) {
+	for _, got := range ev.SampleAll(ctx, snapshotTimeout, names, probes) {
 		if got.Presence != expect.Silent {
 			out = append(out, readingOf(probes[got.Peer].Subject, got, 0))
 		}

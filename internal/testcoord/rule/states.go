@@ -13,11 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// This file judges rules about states.
+// This file evaluates rules about states.
 
 // awaitSamples samples the peers until the rule is met or ctx ends.
-func (j *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
-	s, met := j.newSampler(r), false
+func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
+	s, met := ev.newSampler(r), false
 	err := s.await(ctx, func() bool {
 		found, met = r.met(s.samples())
 		return !met || s.awaitsValues()
@@ -31,7 +31,7 @@ func (j *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, 
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
 	kind := r.kindOfUnmet(samples)
-	switch lost := j.countLostEvents(r); {
+	switch lost := ev.countLostEvents(r); {
 	case err != nil:
 		return nil, record.Undecided.Verdict("%v", err)
 	case lost > 0:
@@ -60,28 +60,36 @@ func (j *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, 
 	return nil, v
 }
 
-// stateInvariant is a rule about states that must stay true.
+// stateInvariant checks a sampled rule that must stay true, as in "invariant RULE" and "expect …
+// always D".
+//
+// It fails the rule for a confirmed violation (see confirm.go), for diverged values (see
+// divergence.go), or because running peers stop giving values. It passes only if at least one round
+// has really tested the rule. Otherwise a system that never answers would pass.
 type stateInvariant struct {
 	*sampler
 	bounds       Bounds        // those that apply now
 	tolerance    time.Duration // how long the rule may be broken
 	testedRounds int           // the number of rounds that have put the rule to the test
-	// blockedSince is since when silent peers decide whether the rule holds. It is negative while they do not.
+	// blockedSince is the time since which the result has depended on peers that do not answer. It
+	// is negative while that is not so.
 	blockedSince time.Duration
 	verdict      record.Verdict // has no result while the rule holds
 
-	// allAnswered is set once all peers have answered in one round. So not only a leader answers.
+	// allAnswered is set once all peers have answered in the same round. That rules out a command
+	// that only the leader answers.
 	allAnswered bool
 
 	suspicions unconfirmedViolations
 	hang       hangState
 
-	// Only agreement uses these. differed is set once peers had no value in common. In tooFast rounds, the values
-	// at some peers changed too fast to judge.
+	// These fields are only for "agree on". differed is set once the peers had no value in common.
+	// tooFast counts the rounds in which values changed too fast to compare, and tooFastAt lists
+	// the peers concerned.
 	differed  bool
 	tooFast   int
 	tooFastAt []string
-	// tooFastSince is when the first such round after their last agreement ended, or 0.
+	// tooFastSince is the time of the first such round since the peers last agreed, or 0.
 	tooFastSince time.Duration
 
 	// Only named rules use these. wrongSince is negative unless the function rejects the answers.
@@ -90,11 +98,11 @@ type stateInvariant struct {
 }
 
 // holdSamples samples the peers until over is closed, and then once more.
-func (j *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
-	h := &stateInvariant{sampler: j.newSampler(r), bounds: r.Bounds, blockedSince: -1, checker: &namedRuleChecker{probe: r.probe()}, wrongSince: -1}
-	h.deadline = j.peers.Now() + r.Limit - 1
+func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
+	h := &stateInvariant{sampler: ev.newSampler(r), bounds: r.Bounds, blockedSince: -1, checker: &namedRuleChecker{probe: r.probe()}, wrongSince: -1}
+	h.deadline = ev.peers.Now() + r.Limit - 1
 	if r.isInvariant() {
-		h.wake, h.tolerance, h.deadline = j.newWake(), r.Limit, forever
+		h.wake, h.tolerance, h.deadline = ev.newWake(), r.Limit, forever
 		h.bounds.Least = 0 // until it has been reached
 		if r.Agree {
 			h.tolerance = r.grace()
@@ -146,7 +154,7 @@ func (h *stateInvariant) conclude(err error) record.Verdict {
 		return h.inconclusiveVerdict()
 	}
 	basis := fmt.Sprintf("based on %d of %s", h.testedRounds, phrase.Counted(h.rounds, "sample"))
-	if lacking := phrase.Without(h.peersWithoutValue(), peersOf(r.missingValues)); len(lacking) > 0 { // a gap names the others
+	if lacking := phrase.Without(h.peersWithoutValue(), peersOf(r.missingValues)); len(lacking) > 0 { // a warning names the others
 		basis += "; no value at " + shortList(lacking)
 	}
 	return record.Verdict{Result: record.CheckPassed, Basis: basis, Warnings: h.hangWarnings()}
@@ -172,13 +180,15 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 	if tested {
 		h.testedRounds++
 	}
-	// Silence is no answer to "at least". Other rules only lose some samples by it.
+	// Peers that stay silent cannot satisfy "at least". For other rules, silence only means fewer
+	// tested rounds.
 	if h.verdict.Result == "" && h.blockedSince >= 0 && h.bounds.lacksAnswers(samples) && now > h.blockedSince+h.tolerance+questionTimeout {
 		h.verdict = h.noAnswerVerdict()
 	}
 }
 
-// noteBlocked reports whether silent peers decide if the rule holds, and notes since when.
+// noteBlocked updates blockedSince, and reports whether the result depends on peers that have not
+// answered.
 func (h *stateInvariant) noteBlocked(samples []expect.Sample) bool {
 	switch {
 	case !h.bounds.dependsOnSilent(samples):
@@ -191,7 +201,7 @@ func (h *stateInvariant) noteBlocked(samples []expect.Sample) bool {
 	return h.blockedSince >= 0
 }
 
-// followViolation is how long the end of a step or a run waits to see for how long a rule stays broken.
+// followViolation is how long sampling continues after a violation, to record how long it lasts.
 const followViolation = 250 * time.Millisecond
 
 // needsAnotherRound reports whether another round is needed.
@@ -230,8 +240,8 @@ func (h *stateInvariant) lostValue(s expect.Sample) bool {
 	return h.rule.Agree && s.Fit == expect.Lacking && h.peers[s.Peer].hadValue
 }
 
-// silenceIsExcused reports whether the rule holds although peers are silent at its end. If faults explain that, these
-// peers count as little as frozen ones do.
+// silenceIsExcused reports whether the rule may pass although some peers do not answer at its end.
+// If faults explain their silence, they are ignored like frozen peers.
 func (h *stateInvariant) silenceIsExcused() bool {
 	if h.testedRounds == 0 || h.bounds.lacksAnswers(h.samples()) {
 		return false
@@ -300,7 +310,8 @@ func (h *stateInvariant) noAnswerVerdict() record.Verdict {
 	return v
 }
 
-// inconclusiveVerdict says why no sample has put the rule to the test.
+// inconclusiveVerdict returns the verdict for a rule that no round has tested. That is a failure if
+// a step required the condition at some peers, and otherwise inconclusive.
 func (h *stateInvariant) inconclusiveVerdict() record.Verdict {
 	r := h.rule
 	why, help := "no peer ever had "+r.probedCondition(), ""
@@ -334,7 +345,7 @@ func (h *stateInvariant) peersWithoutValue() []string {
 	})
 }
 
-// hangWarnings returns the gap for peers that hang at the end, or did so before.
+// hangWarnings returns the warning for peers that hang at the end, or did so before.
 func (h *stateInvariant) hangWarnings() []record.Warning {
 	if silent := peersOf(filter(h.samples(), isSilent)); len(silent) > 0 && h.blockedSince >= 0 {
 		const text = "no answer from %s since %s; check the log for a hang"

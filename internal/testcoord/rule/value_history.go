@@ -10,21 +10,26 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// historySlack is how much longer than the grace of a rule a trail is. The latest answers may be that old.
+// This file keeps the recent values of a peer, so that divergence.go can tell a peer that lags from
+// one that has diverged.
+
+// historySlack is how much history is kept beyond the rule's grace period, because the latest
+// answers may be that old.
 const historySlack = 3 * questionTimeout
 
-// valueHistory has the latest values of a peer, the oldest first.
+// valueHistory lists the recent values of a peer, oldest first.
 type valueHistory []valueSpan
 
-// valueSpan is a time in which all samples of a peer had one value.
+// valueSpan is a period during which all samples of a peer had the same value.
 type valueSpan struct {
 	hash        uint64  // of the value, which may be large
 	number      float64 // NaN unless the value is a number
 	first, last time.Duration
 }
 
-// updateHistory updates the trail of a peer with a sample, before that becomes its latest one. The trail ends if the
-// peer is away or has no value for long, so that it gets all of the grace to catch up.
+// updateHistory adds a sample to a peer's history. Call it before the sample becomes the peer's
+// latest. The history is cleared if the peer is down, has restarted or has had no value for a
+// while, so that the peer gets a full grace period to catch up.
 func (s *sampler) updateHistory(got expect.Sample, at time.Duration) {
 	p, grace := s.peers[got.Peer], s.rule.grace()
 	lapsed := !hasValue(got) && len(p.history) > 0 && at-p.history[len(p.history)-1].last > grace/2
@@ -36,7 +41,7 @@ func (s *sampler) updateHistory(got expect.Sample, at time.Duration) {
 	}
 }
 
-// add returns the trail with one more sample of a value.
+// add returns the history with one more sample.
 func (t valueHistory) add(value string, at time.Duration) valueHistory {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte(value)) // it never fails
@@ -79,13 +84,14 @@ func (t valueHistory) missedNoValue(longestPause time.Duration) bool {
 	return true
 }
 
-// valueWindow is the part of a trail that a comparison looks at.
+// valueWindow is the part of a peer's history that is compared with other peers.
 type valueWindow struct {
 	expect.Sample // the latest one
 	valueHistory
-	// whole is set if the peer had a value when that part began.
+	// whole is set if the peer already had a value at the start of the window.
 	whole bool
-	// steps is the growth of all of the trail. It is 0 if that part has any other change.
+	// steps is how many times in a row the value has increased, over the whole history. It is 0 if
+	// the value changed in any other way within the window.
 	steps int
 }
 

@@ -11,26 +11,27 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// This file has "between steps": faults for a suite that was not written for them. They go on from the
-// first init to the last of several sections. None begins during a step that has a time limit, and the
-// next step waits until all peers are back. The parser plans them here, and fault.Gate keeps to the plan.
+// This file plans "between steps", which adds faults to a suite that was not written for them.
+// Faults are injected from the first "init" until the last section, or until the end if there are
+// not several sections. No fault begins during a step that has a timeout, and the next step waits
+// until all peers are up again. At run time, fault.Gate enforces the plan.
 
-// Exposure is how a step takes part in faults between steps.
+// Exposure says whether faults may be injected around a step.
 type Exposure byte
 
 // The exposures.
 const (
-	Sheltered Exposure = iota // it comes before or after them
-	Exposed
-	Guarded // a later step expects an event that this step may cause; a killed peer would miss it
+	Sheltered Exposure = iota // the step runs before the first fault or after the last
+	Exposed                   // faults may be injected around the step
+	Guarded                   // a later step expects an event that this step may cause; a killed peer would miss it
 )
 
 // BetweenPlan is what the parser knows about faults between steps.
 type BetweenPlan struct {
-	Step   *Step    // the line "lab chaos" or the block "faults"
+	Step   *Step    // the line "lab chaos" or the "faults" block
 	Last   *Step    // the section at which the faults end, or nil
 	Steps  int      // how often exposed steps run
-	Spared []string // peers whose state a restart or a fault would change: the suite has stopped or broken a part
+	Spared []string // peers that get no faults, because that would undo what the suite has done to them
 }
 
 // errNoExposedSteps is the mistake of a suite without steps for "between steps".
@@ -73,14 +74,16 @@ func eachStep(steps []*Step, times int, visit func(s *Step, times int)) {
 	}
 }
 
-// expose sets the exposure of the steps.
+// expose sets the Exposure of each step. If a step waits for an event, the steps since the command
+// that may cause this event become Guarded.
 func (b *BetweenPlan) expose(s *Suite, peers []string) {
 	b.Last = lastSection(s.Steps)
 	var group []*Step // the steps since the first command after the latest expectation
-	open, judged := !s.NeedsInit(), true
+	open, afterExpect := !s.NeedsInit(), true
 	over := false
 	eachStep(s.Steps, 1, func(step *Step, times int) {
-		if over = over || step == b.Last; over || len(step.Body) > 0 || step.Is(Heading) {
+		over = over || step == b.Last
+		if over || len(step.Body) > 0 || step.Is(Heading) {
 			return
 		}
 		if open && step.Filter == "" {
@@ -89,11 +92,13 @@ func (b *BetweenPlan) expose(s *Suite, peers []string) {
 		}
 		switch a := step.Action.(type) {
 		case HasCommand:
-			if open = open || a.Sends().Name == "init"; judged {
-				group, judged = nil, false
+			open = open || a.Sends().Name == "init"
+			if afterExpect {
+				group, afterExpect = nil, false
 			}
 		case *Expect:
-			if judged = true; expect.BasisOf(a.Predicate.V) == expect.Log && a.When == expect.Within {
+			afterExpect = true
+			if expect.BasisOf(a.Predicate.V) == expect.Log && a.When == expect.Within {
 				for _, earlier := range group {
 					earlier.Exposure = Guarded
 				}
@@ -112,7 +117,8 @@ func lastSection(steps []*Step) (last *Step) {
 		if !s.Is(Heading) || s.File != "" {
 			return
 		}
-		if sections++; sections > 1 && slices.Contains(steps, s) {
+		sections++
+		if sections > 1 && slices.Contains(steps, s) {
 			last = s
 		}
 	})

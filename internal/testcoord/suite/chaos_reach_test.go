@@ -38,8 +38,8 @@ func TestChaosOfOnePeer(t *testing.T) {
 	}
 }
 
-// TestJudgedEvents checks which invariants tell chaos what work is.
-func TestJudgedEvents(t *testing.T) {
+// TestInvariantEvents checks which invariants tell chaos what work is.
+func TestInvariantEvents(t *testing.T) {
 	t.Parallel()
 	for rule, want := range map[string]int{
 		"all agree on event message text per seq": 1,

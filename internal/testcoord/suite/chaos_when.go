@@ -11,11 +11,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// cutWhen separates "when PREDICATE" from the other words of chaos.
+// The predicate in "lab chaos … when PREDICATE" can end in unquoted text, and options can follow
+// it. This file decides where the predicate ends and the options begin.
+
+// cutWhen separates "when PREDICATE" from the other words of the line.
 //
-// A text without quotes can end like an option: answer x = look at alice. "every", "longest", "for",
-// "at most N down" and "keeping RULE" always end it. "at WHO" and "recovery D" do that only if the line has
-// one of the last two.
+// Unquoted text can end in words that look like an option, as in: answer x = look at alice.
+// "every", "longest", "for", "at most N down" and "keeping RULE" are always read as options. "at
+// WHO" and "recovery D" are options only if the line also has "at most N down" or "keeping RULE".
 func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 	start := 0
 	for start < len(l.Words) && !l.Is(start, "when") {

@@ -16,13 +16,13 @@ var (
 	// stateFiles are extensions of files that only a server itself writes. dataFiles may also be its input.
 	stateFiles = []string{".aof", ".lock", ".pid", ".rdb", ".wal"}
 	dataFiles  = append([]string{".db", ".log"}, stateFiles...)
-	// dataWords are names of a folder for data. They also appear in the name of the setting for it.
+	// dataWords are names of a directory for data. They also appear in the name of the setting for it.
 	dataWords = []string{"data", "datadir", "db", "dbpath", "state", "storage", "store"}
 )
 
-// isOwnData reports whether a setting of the program gives a name to its data, as in "--dir ./data" and
-// "--dbfilename dump.rdb". The name then means a path in the peer's folder, in all lines. local is the file
-// or folder of that name next to the suite.
+// isOwnData reports whether name is where the program is configured to store its data, as in "--dir
+// ./data" or "--dbfilename dump.rdb". In all lines, the name then refers to a path in the peer's
+// directory. local is the file or directory of that name next to the suite.
 func (p *parser) isOwnData(name, local string) bool {
 	base := strings.Trim(path.Base(words.BeforeVariables(name)), "-_.0123456789") // of ./data1 and ./data/$SELF
 	var settings []string
@@ -53,5 +53,5 @@ func hasDataWord(text string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return slices.Contains(dataWords, part) })
 }
 
-// isData reports whether a copy looks like the work of a server.
+// isData reports whether a file looks like data that a server has written.
 func isData(e Entry) bool { return slices.Contains(dataFiles, path.Ext(e.Name)) }

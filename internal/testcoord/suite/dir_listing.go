@@ -10,21 +10,21 @@ import (
 	"slices"
 )
 
-// Limits of a folder that is copied to machines.
+// Limits of a directory that is copied to machines.
 const (
 	maxEntries  = 10_000
 	maxDirBytes = 256 << 20
 )
 
-// Entry is a file or a folder for a machine.
+// Entry is a file or a directory for a machine.
 type Entry struct {
 	// Name is its path there, with slashes. From is its path on this computer.
 	Name, From string
-	// Mode has its permissions, and fs.ModeDir for a folder.
+	// Mode has its permissions, and fs.ModeDir for a directory.
 	Mode fs.FileMode
 }
 
-// List returns a file, or a folder and then all that it has, under a new name. It follows symbolic links,
+// List returns a file, or a directory and then all that it has, under a new name. It follows symbolic links,
 // so that no copy leads back to the original. It leaves out sockets, broken links and loops of links.
 func List(from, name string) ([]Entry, error) {
 	var l dirListing
@@ -37,7 +37,7 @@ type dirListing struct {
 	bytes   int64
 }
 
-// add adds a file or a folder. above has the folders around it.
+// add adds a file or a directory. above has the directories around it.
 func (l *dirListing) add(from, name string, above []fs.FileInfo) error {
 	if len(above) > 0 && isAbsent(from) {
 		return nil
@@ -51,7 +51,8 @@ func (l *dirListing) add(from, name string, above []fs.FileInfo) error {
 	if err != nil || slices.ContainsFunc(above, func(o fs.FileInfo) bool { return os.SameFile(o, info) }) {
 		return err
 	}
-	if l.bytes += info.Size(); len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxDirBytes) {
+	l.bytes += info.Size()
+	if len(above) > 0 && (len(l.entries) > maxEntries || l.bytes > maxDirBytes) {
 		return fmt.Errorf("the directory has more than %d files or %d MiB", maxEntries, maxDirBytes>>20)
 	}
 	if !info.IsDir() {
@@ -67,7 +68,7 @@ func (l *dirListing) add(from, name string, above []fs.FileInfo) error {
 	return err
 }
 
-// includeLine matches a line such as "includeLine auth.conf;" or "import conf.d/*.conf".
+// includeLine matches a line such as "include auth.conf;" or "import conf.d/*.conf".
 var includeLine = regexp.MustCompile(`(?im)^[ \t]*[!.@]?(?:include\w*|import)[ \t=:]+["']?([-\w.*][-\w.*/]*)`)
 
 // includedBy returns the files that a configuration includes. Programs look for them next to it.
@@ -91,6 +92,6 @@ func textOf(file string) []byte {
 	if info, err := os.Stat(file); err != nil || info.Size() > most {
 		return nil
 	}
-	text, _ := os.ReadFile(file) // a folder has none
+	text, _ := os.ReadFile(file) // a directory has none
 	return text
 }

@@ -42,7 +42,7 @@ func (p *parser) faults(l words.Line) (any, error) {
 	return a, cmp.Or(err, p.span(given, "faults", &a.Span))
 }
 
-// timedFault parses a line of a block "faults", and adds it to the block.
+// timedFault parses a line of a "faults" block, and adds it to the block.
 func (p *parser) timedFault(l words.Line) error {
 	block, ok := p.blocks[len(p.blocks)-1].Action.(*Faults)
 	if !ok { // its first line is wrong

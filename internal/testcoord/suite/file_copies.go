@@ -13,7 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// ProgramDir returns the folder from which the main file finds programs and their files.
+// This file handles arguments that name a file next to the suite. "./NAME" refers to the original,
+// and a plain "NAME" gives each peer a private copy in its own directory.
+
+// ProgramDir returns the directory from which the main file finds programs and their files.
 func (s *Suite) ProgramDir() string { return cmp.Or(s.near, s.Dir) }
 
 // currentDir is like Suite.Near, for the current file.
@@ -24,18 +27,18 @@ func (p *parser) currentDir() string {
 	return filepath.Dir(p.file)
 }
 
-// Copy is a file or folder next to the suite that a line names without "./". Peers get copies of it.
+// Copy is a file or directory next to the suite that a line names without "./". Peers get copies of it.
 type Copy struct {
 	// Peer is the only peer that gets it, or "" for all.
 	Peer string
-	// Entries are the file, or the folder and then all that it has. Their names are relative to the
-	// folder of a peer.
+	// Entries are the file, or the directory and then all that it has. Their names are relative to the
+	// directory of a peer.
 	Entries []Entry
 }
 
-// CopiesOf returns what the folder of a peer has at its first start.
+// CopiesOf returns what the directory of a peer has at its first start.
 func (s *Suite) CopiesOf(peer string) (entries []Entry) {
-	seen := map[string]bool{} // a suite can name both a folder and a file in it
+	seen := map[string]bool{} // a suite can name both a directory and a file in it
 	for _, c := range s.Copies {
 		for _, e := range c.Entries {
 			if (c.Peer == "" || c.Peer == peer) && !seen[e.Name] {
@@ -46,11 +49,12 @@ func (s *Suite) CopiesOf(peer string) (entries []Entry) {
 	return entries
 }
 
-// resolveFileArg returns word i as a program gets it. The word, or the value of --flag=value, may name a file
-// or folder next to the suite. ./NAME and ../NAME then become whole paths. Other names become copies. They
-// need a dot or a slash, so that "--dir data" never brings old data. folder leads to the copies if the
-// program works elsewhere.
-func (p *parser) resolveFileArg(l words.Line, i int, folder string) string {
+// resolveFileArg returns word i as the program will receive it. The word, or the value in
+// --flag=value, may name a file or directory next to the suite. ./NAME and ../NAME then become
+// absolute paths, and other names are copied to the peers. A name must contain a dot or a slash to
+// be copied, so that "--dir data" never picks up old data. dir is the prefix for copies if the
+// program has another working directory.
+func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 	text := l.Words[i].Text
 	flag, name := "", filepath.ToSlash(text)
 	if before, value, ok := strings.Cut(text, "="); ok && strings.HasPrefix(text, "-") {
@@ -60,7 +64,7 @@ func (p *parser) resolveFileArg(l words.Line, i int, folder string) string {
 	if !isName || !strings.ContainsAny(name, "./") {
 		return text
 	}
-	whole, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working folder, nothing is found
+	whole, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
 	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers, p.scope.has), isAbsent)
 	if len(paths) == 0 {
 		return text
@@ -88,7 +92,7 @@ func (p *parser) resolveFileArg(l words.Line, i int, folder string) string {
 	if len(copies) > 0 {
 		p.scope.spec.Copied = append(p.scope.spec.Copied, written)
 	}
-	return flag + folder + name
+	return flag + dir + name
 }
 
 // addCopy adds a copy once. The files that it includes come with it.
@@ -119,8 +123,8 @@ func isExplicit(name string) bool {
 	return strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../")
 }
 
-// copies returns the copies for a path and a name, which may both have $SELF and $I. What cannot be
-// copied gets a note, because the word may only happen to be the name of a file.
+// copies returns the copies to make of a path, under a name. Both may contain $SELF and $I. A file
+// that cannot be copied gets only a note, because the word may match a file name by coincidence.
 func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	peers := p.Names.Peers
 	if words.BeforeVariables(whole) == whole && !p.scope.isForBlock() {
@@ -145,7 +149,7 @@ func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	return all
 }
 
-// clashes reports whether another file has the name of a copy. An included file can have its own folder.
+// clashes reports whether another file has the name of a copy. An included file can have its own directory.
 func (s *Suite) clashes(c Copy) bool {
 	top := c.Entries[0]
 	return slices.ContainsFunc(s.Copies, func(old Copy) bool {
@@ -153,13 +157,13 @@ func (s *Suite) clashes(c Copy) bool {
 	})
 }
 
-// isAbsent reports whether a path leads to neither a file nor a folder.
+// isAbsent reports whether a path leads to neither a file nor a directory.
 func isAbsent(file string) bool {
 	info, err := os.Stat(file)
 	return err != nil || !info.IsDir() && !info.Mode().IsRegular()
 }
 
-// note adds a remark about a line that is no mistake, unless an earlier line has the same.
+// note adds a warning about a valid line, unless an earlier line got the same one.
 func (p *parser) note(l words.Line, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	if !slices.ContainsFunc(p.suite.Notes, func(old string) bool { return strings.HasSuffix(old, text) }) {

@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// folderWith returns a folder with files. Each has its name as its content.
-func folderWith(t *testing.T, names string) string {
+// dirWith returns a directory with files. Each has its name as its content.
+func dirWith(t *testing.T, names string) string {
 	t.Helper()
 	dir := t.TempDir()
 	for name := range strings.FieldsSeq(names) {
@@ -27,7 +27,7 @@ func folderWith(t *testing.T, names string) string {
 // TestModulesOfScript checks that a copied script brings its code, and no data.
 func TestModulesOfScript(t *testing.T) {
 	t.Parallel()
-	dir := folderWith(t, "deep.py pkg/schema.sql unused.py values.log data/old words.js pre.js package.json node_modules/x/index.js "+
+	dir := dirWith(t, "deep.py pkg/schema.sql unused.py values.log data/old words.js pre.js package.json node_modules/x/index.js "+
 		"out/make.py out/old.json conf.json state.json lib/shared.js Words.pm vars.env")
 	for name, text := range map[string]string{
 		"main.py":         "import os, words\nopen('values.log'); os.mkdir('data')",
@@ -69,7 +69,7 @@ func TestModulesOfScript(t *testing.T) {
 // TestFilesNextToSuite checks what words become, and which copies alice gets.
 func TestFilesNextToSuite(t *testing.T) {
 	t.Parallel()
-	dir := folderWith(t, "ping data/old data/alice/old db/schema/1.sql dump.rdb app.log a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
+	dir := dirWith(t, "ping data/old data/alice/old db/schema/1.sql dump.rdb app.log a.conf alice.conf bob.conf main.py conf.d/x sub/a.conf big.d/file")
 	err := cmp.Or(
 		os.WriteFile(dir+"/empty.conf", nil, 0o600),
 		os.WriteFile(dir+"/main.conf", []byte("log app.log\ninclude ./main.conf;\ninclude \"sub/*.conf\"\ninclude ../*"), 0o600),

@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// This file has the block "for", which gives some peers their own program.
+// This file has the "for" block, which gives some peers their own program.
 
 func init() {
 	kinds["for"] = &lineKind{
@@ -17,12 +17,13 @@ func init() {
 	}
 }
 
-// programScope has the general lines about programs, or those of one block "for".
+// programScope collects the header lines that describe programs: either the top-level ones, or
+// those of one "for" block.
 type programScope struct {
 	spec      *program.Spec
 	lines     map[string]int // of the keywords that it may have once
 	used      bool           // whether it has a line
-	lastReady sourcePos      // the latest line "ready"
+	lastReady sourcePos      // the latest "ready" line
 
 	at    sourcePos  // the first line of a block
 	who   words.Line // the peers of a block; empty for the general lines
@@ -49,7 +50,7 @@ func (s *programScope) rejectDuplicate(l words.Line) error {
 	return nil
 }
 
-// parseForBlock parses a block "for" up to its end.
+// parseForBlock parses a "for" block up to its end.
 func (p *parser) parseForBlock(l words.Line) (any, error) {
 	if len(p.blocks) > 0 {
 		return nil, words.ErrorAt(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
@@ -98,7 +99,7 @@ func (p *parser) resolvePeers(l words.Line) (peers []string, err error) {
 	return peers, nil
 }
 
-// checkInForBlock returns an error for a line that a block "for" cannot have.
+// checkInForBlock returns an error for a line that a "for" block cannot have.
 func (p *parser) checkInForBlock(l words.Line) error {
 	if k := kinds[l.First()]; !p.scope.isForBlock() || l.Is(0, "end") || k != nil && k.program && !l.Words[0].Quoted {
 		return nil

@@ -10,10 +10,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// This file finds the lines that would give a peer the program of others.
+// This file detects "for" blocks that overlap, so that a peer would get settings meant for other
+// peers.
 
-// checkOverlap compares a block "for" with an earlier one. A block may replace lines of a block that has
-// all its peers. If it is the other way round, a line about the program could never count.
+// checkOverlap compares a "for" block with an earlier one. A block may override an earlier block
+// that covers all its peers. If the later block covers all peers of the earlier one and more, the
+// earlier "program" or "image" line could never take effect, which is an error. Other overrides get
+// a note.
 func (p *parser) checkOverlap(l words.Line, part, earlier *programScope) error {
 	shared := slices.DeleteFunc(slices.Clone(part.peers), func(peer string) bool { return !earlier.has(peer) })
 	if len(shared) == 0 || len(shared) == len(part.peers) {
@@ -65,7 +68,8 @@ func settingsOf(s *program.Spec) map[string]blockSetting {
 	return all
 }
 
-// PeersInheriting returns the peers whose block has a program, but leaves a version to earlier lines.
+// PeersInheriting returns the peers whose "for" block sets a program, but that inherit this version
+// from earlier lines.
 func (s *Suite) PeersInheriting(peers []string, version string) []string {
 	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
 }

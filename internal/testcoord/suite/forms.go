@@ -35,7 +35,7 @@ func Forms() []Form {
 	return out
 }
 
-// markdownLink matches a markdownLink of the manual, and its text.
+// markdownLink matches a link of the manual, and its text.
 var markdownLink = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`\[([^\[\]]+)\]\([^()]+\)`) })
 
 // RuleForms returns the forms of the placeholder RULE.

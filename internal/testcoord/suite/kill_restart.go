@@ -114,7 +114,8 @@ func (p *parser) kill(l words.Line) (any, error) {
 		}
 		f.Interruption = chaos.Interruption{Into: chaos.Phase(into.Words[2].Text), After: after.V}
 	}
-	if f.Writing = given.Has(optWriting); f.Writing && f.Into == "" {
+	f.Writing = given.Has(optWriting)
+	if f.Writing && f.Into == "" {
 		return nil, words.ErrorAt(given[optWriting].Col(0), "", `"writing" needs "into start" or "into stop"; example: lab kill alice 20ms into start writing`)
 	}
 	length, err := lengthOf(given)
@@ -129,7 +130,7 @@ func (p *parser) kill(l words.Line) (any, error) {
 	return &Fault{words.Known(f), length}, cmp.Or(p.parseLabPeers(who), err)
 }
 
-// isName reports whether a word names a peer or a group. Without a line "peers", a later line may be the
+// isName reports whether a word names a peer or a group. Without a "peers" line, a later line may be the
 // first to tell that.
 func (p *parser) isName(word string) bool {
 	usesAsPeer := func(l words.Line) bool {

@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Limits are "at most N down", "recovery D" and "keeping RULE", of chaos or of a block "faults".
+// Limits are "at most N down", "recovery D" and "keeping RULE", of chaos or of a "faults" block.
 type Limits struct {
 	Most     words.Value[int]
 	Recovery words.Value[time.Duration]

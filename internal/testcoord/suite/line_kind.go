@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// lineKind describes the lines that begin with a keyword.
+// lineKind describes the lines that begin with one keyword: how to parse them, where they may
+// appear, and their rows in the manual.
 type lineKind struct {
 	header     bool    // whether the lines must come before the first step
 	program    bool    // whether a header line describes the program, and has its variables
@@ -19,8 +20,8 @@ type lineKind struct {
 	args       int     // the smallest number of words after the keyword
 	example    string  // a correct line, for the error if args are missing
 	parse      func(p *parser, l words.Line) (any, error)
-	// matchesForm reports whether a line has the keyword's own form, although it could also be a command of a
-	// service. It may be nil. See parser.mayBeStep.
+	// matchesForm reports whether a line clearly has this keyword's syntax, although it could also
+	// be a command for a service. It may be nil. See parser.mayBeStep.
 	matchesForm func(p *parser, l words.Line) bool
 
 	table   string // the table of docs/reference/suites.md that has the rows; "task generate" writes it
@@ -28,7 +29,7 @@ type lineKind struct {
 	options words.Options // what OPTIONS stands for in the rows
 }
 
-// docRow describes one form of a line for users.
+// docRow is a row of the reference manual: one form of a line, and its meaning.
 type docRow struct{ line, meaning string }
 
 // kinds maps the first word of a line to its kind. If that word is "lab", labKinds maps the second

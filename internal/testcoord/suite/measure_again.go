@@ -37,7 +37,8 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 		return nil, words.ErrorAt(l.Col(0), "", "%s cannot be measured again; that needs a line such as: "+
 			"measure %[1]s of metric NAME, or measure %[1]s rate NAME for 10s", m.Name)
 	}
-	if l = l.After(1); l.Is(0, "within") {
+	l = l.After(1)
+	if l.Is(0, "within") {
 		if e.Limit, err = l.Duration(1); err != nil {
 			return nil, err
 		}
@@ -49,7 +50,8 @@ func (p *parser) expectAgain(l words.Line, m *expect.Measure, shown words.Value[
 	if e.Factor, err = words.Word(l, 2, "a multiple such as 2x or 1.5x", readFactor); err != nil {
 		return nil, err
 	}
-	if l = l.After(3); l.Is(0, "+") {
+	l = l.After(3)
+	if l.Is(0, "+") {
 		l = l.JoinUnit(1)
 		e.Slack, err = p.amount(l.After(1), m.Unit)
 		l = l.After(2)

@@ -16,12 +16,13 @@ type Graph struct {
 func (p *parser) graph(l words.Line) (_ any, err error) {
 	g := &Graph{Name: l.Words[1].Text}
 	parts := phrase.Each(measure.GraphParts, func(part measure.Part) *expect.Measure {
-		return &expect.Measure{Name: g.Name + part.Suffix, Unit: part.Unit, Step: true}
+		return &expect.Measure{Kind: expect.StepMeasure, Name: g.Name + part.Suffix, Unit: part.Unit}
 	})
 	if err := p.addMeasures(l, parts...); err != nil { // first, so that later lines find the names after a mistake
 		return nil, err
 	}
-	if l = l.After(3); len(l.Words) == 0 || l.Is(0, "json") && len(l.Words) == 2 {
+	l = l.After(3)
+	if len(l.Words) == 0 || l.Is(0, "json") && len(l.Words) == 2 {
 		return nil, words.ErrorAt(l.Col(0), "", "missing command that lists the neighbours; example: measure shape graph overlay view")
 	}
 	everyone := words.Known(words.Peers{All: true})

@@ -42,7 +42,8 @@ func (p *parser) rate(l words.Line) (any, error) {
 		return nil, err
 	}
 	p.repeatable[r.Name] = p.step
-	return r, p.addMeasures(l, &expect.Measure{Name: r.Name, Unit: record.PerSecond, Step: true, Metric: r.Metric.V.Name})
+	m := &expect.Measure{Kind: expect.StepMeasure, Name: r.Name, Unit: record.PerSecond, Metric: r.Metric.V.Name}
+	return r, p.addMeasures(l, m)
 }
 
 // ChangesLab reports whether the suite has a line that may end or freeze a peer.

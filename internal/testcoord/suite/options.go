@@ -62,7 +62,8 @@ func (p *parser) cutFor(l words.Line) (words.Line, *words.Value[time.Duration], 
 	return l, length, cmp.Or(errCut, err)
 }
 
-// wordsBeforeDurations has the words that a duration follows, by the first word of a line. "" stands for commands.
+// wordsBeforeDurations lists the words that are followed by a duration, by the first word of the
+// line. The key "" is for commands.
 var wordsBeforeDurations = map[string]string{
 	"lab":    "for at every longest recovery up down sleep slow latency",
 	"faults": "for recovery", "workload": "for", "measure": "for within after", "timeout": "timeout",

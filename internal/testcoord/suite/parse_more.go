@@ -9,6 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
+// This file parses further lines after Parse has returned, such as those typed at a prompt.
+
 // IsIncomplete reports whether a word is missing at the end of a line.
 func (s *Suite) IsIncomplete(line string) bool {
 	forget, err := s.ParseMore(line)
@@ -20,16 +22,18 @@ func (s *Suite) IsIncomplete(line string) bool {
 // Current returns the suite with the lines that ParseMore has added. Its steps are those of the latest text.
 func (s *Suite) Current() *Suite { return s.parser.suite }
 
-// StepAt returns a line of the suite's files. One that is no step has no action.
+// StepAt returns the step for a line in the suite's files. If the line is not a step, its Action is
+// nil.
 func (s *Suite) StepAt(source expect.Source) (*Step, bool) {
 	step, found := s.parser.stepsBySource[source]
 	return step, found
 }
 
-// atPrompt reports whether the parser reads lines of Live, and not the file of the suite.
+// atPrompt reports whether the parser is reading lines for ParseMore, and not the suite's file.
 func (p *parser) atPrompt() bool { return p.suite.parser != nil }
 
-// ParseMore parses more lines. forget undoes what they have set.
+// ParseMore parses more lines as if the suite continued with them. Calling forget undoes their
+// declarations.
 func (s *Suite) ParseMore(text string) (forget func(), err error) {
 	p := s.parser
 	before, names, vars := *p.suite, p.Names.Clone(), maps.Clone(p.vars)

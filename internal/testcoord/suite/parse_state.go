@@ -6,6 +6,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// parser reads a suite line by line. Checks that need the whole suite, such as those of peer names,
+// are deferred with atEnd.
 type parser struct {
 	Options
 	expect.Env
@@ -19,7 +21,7 @@ type parser struct {
 	errs    Errors
 }
 
-// parserInput is the text that remains.
+// parserInput is the text that has not been parsed yet.
 type parserInput struct {
 	file    string       // the current file
 	lines   []words.Line // the remaining lines of the current file
@@ -48,7 +50,7 @@ type symbolTable struct {
 	scripts    map[string][]ScriptLine // the commands of executed files, by the name of the file
 	repeatable map[string]*Step        // by the name of their measure
 	sections   []string                // their titles
-	parts      []*programScope         // of all blocks "for"
+	parts      []*programScope         // of all "for" blocks
 }
 
 // parsedSoFar describes the lines so far.
@@ -63,10 +65,10 @@ type parsedSoFar struct {
 	namesPeers      bool                    // whether a step names peers
 }
 
-// deferredChecks is the work that needs the whole suite.
+// deferredChecks is the work that must wait until all lines have been read.
 type deferredChecks struct {
-	resolveForBlocks []func() // find the peers of blocks "for"
+	resolveForBlocks []func() // find the peers of "for" blocks
 	endChecks        []func() // checks
-	kindCheckQueued  bool     // whether settleAtEnd was called
+	kindCheckQueued  bool     // whether checkProgramsAtEnd was called
 	finished         bool     // whether Parse has returned
 }

@@ -22,7 +22,8 @@ func (p *parser) paths(l words.Line) (any, error) {
 	case len(p.texts) > 1: // earlier lines have already looked for their files
 		return nil, words.ErrorAt(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}
-	if p.suite.PathsLine = l.No; p.Dir == "" {
+	p.suite.PathsLine = l.No
+	if p.Dir == "" {
 		p.suite.Dir = p.relativeToFile(l.Words[2].Text)
 	}
 	return nil, l.MustEndAt(3)
@@ -33,16 +34,16 @@ func (s *Suite) PathsFrom(dir string) string {
 	if len(s.Sources) == 1 && len(s.Files())+len(s.Copies) == 0 {
 		return ""
 	}
-	folder, _ := filepath.Abs(s.Dir) // without a working folder, the suite could not be read
+	suiteDir, _ := filepath.Abs(s.Dir) // without a working directory, the suite could not be read
 	dir, _ = filepath.Abs(dir)
-	if withoutLinks(dir) == withoutLinks(folder) {
+	if withoutLinks(dir) == withoutLinks(suiteDir) {
 		return ""
 	}
-	// After a symbolic link, ".." may lead to another folder.
-	if rel, err := filepath.Rel(dir, folder); err == nil && filepath.Join(withoutLinks(dir), rel) == withoutLinks(folder) {
-		folder = rel
+	// After a symbolic link, ".." may lead to another directory.
+	if rel, err := filepath.Rel(dir, suiteDir); err == nil && filepath.Join(withoutLinks(dir), rel) == withoutLinks(suiteDir) {
+		suiteDir = rel
 	}
-	return "paths from " + command.Quote(filepath.ToSlash(folder))
+	return "paths from " + command.Quote(filepath.ToSlash(suiteDir))
 }
 
 // withoutLinks resolves the symbolic links of a path, if it exists.

@@ -76,8 +76,8 @@ func withoutPeer(s *program.Spec) map[string]string {
 	return blind
 }
 
-// mergeCommands returns the commands of a suite together with those of a peer. The suite's hide all others
-// that begin with the same word.
+// mergeCommands combines the commands that a suite defines with the built-in ones. A command of the
+// suite hides all others that begin with the same word.
 func mergeCommands(own, others *command.Table) *command.Table {
 	specs := phrase.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
 	hidden := func(name string) bool {
@@ -141,8 +141,9 @@ func isAlwaysService(s *program.Spec) bool {
 	return s.Env.Has(v) || (s.Start.Has(v) || s.ImageArgs.Has(v)) && !slices.ContainsFunc(s.Versions, lacks)
 }
 
-// finalizeProgramKind makes a program without ready and commands a server, if the suite asks nothing of it and
-// the runner can run it as one. Nothing then says that it speaks Maelstrom's protocol.
+// finalizeProgramKind decides whether a program without "ready" and "command" lines is a Maelstrom
+// node or a server. It is a server if the suite never queries it and the runner can run it as one,
+// because then nothing suggests that it speaks Maelstrom's protocol.
 func (p *parser) finalizeProgramKind() {
 	r, _ := p.runner()
 	s := p.suite.Program

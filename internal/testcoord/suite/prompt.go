@@ -84,7 +84,8 @@ func (s *Suite) TakesPipe(line string) bool {
 	if l.Is(0, "!") || l.Is(0, "?") {
 		l = l.After(1)
 	}
-	if _, l = words.CutPeers(l); l.Is(0, "within") {
+	_, l = words.CutPeers(l)
+	if l.Is(0, "within") {
 		l = l.After(2)
 	}
 	free, _, known := s.parser.Table.FindFreeText(l.Words)

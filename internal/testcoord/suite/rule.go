@@ -54,7 +54,7 @@ func (r *Rule) CheckSize(col, peers int) error {
 	return nil
 }
 
-// CheckLasting returns an error if a rule cannot judge a probe over a stretch of time.
+// CheckLasting returns an error if a probe cannot be used in a rule that must stay true.
 func CheckLasting(col int, probe expect.Probe) error {
 	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
 		return words.ErrorAt(col, "", `unsupported event count in this rule, because counts only grow; use "x >= N" with N at least 1`)
@@ -62,7 +62,7 @@ func CheckLasting(col int, probe expect.Probe) error {
 	return nil
 }
 
-// Bounds returns the form and the count of the rule in the terms of the judge.
+// Bounds converts the form and count of the rule for package rule.
 func (r *Rule) Bounds() rule.Bounds {
 	switch r.Form {
 	case atMost:

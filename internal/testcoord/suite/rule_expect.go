@@ -25,7 +25,8 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 		if err := p.checkAssignable(l, n-1); err != nil {
 			return nil, err
 		}
-		if e.As = l.Words[n-1].Text; p.vars[e.As] != nil && p.vars[e.As].round {
+		e.As = l.Words[n-1].Text
+		if p.vars[e.As] != nil && p.vars[e.As].round {
 			return nil, words.ErrorAt(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
 		}
 		p.vars[e.As], l = &parsedVariable{}, l.Part(0, n-2)

@@ -141,7 +141,7 @@ func readBound(l words.Line) (ruleForm, error) {
 		"invalid quantifier %q; examples: at most 1 of all, at least 1 of all, or 1 of all", l.Text())
 }
 
-// checkHasWho returns an error if the claim stands in the place of the peers.
+// checkHasWho returns an error if the claim appears in the place of the peers.
 func (p *parser) checkHasWho(parts ruleParts) error {
 	switch l := parts.afterCount; {
 	case isAgreeOn(l) && !parts.hasCount():

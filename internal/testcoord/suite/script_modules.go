@@ -9,23 +9,26 @@ import (
 	"strings"
 )
 
-// A line does not always tell which word is a script: "node -r ./pre.js main.js" runs main.js, and
-// "node --trace-warnings ./gen.js main.js" may overwrite it. So such a file is copied, with its modules.
+// This file finds the modules that must be copied together with a script. A command line does not
+// always reveal which argument is the script: "node -r ./pre.js main.js" runs main.js, but "node
+// --trace-warnings ./gen.js main.js" may overwrite it. So such a file is copied, and then needs its
+// modules.
 
 // nodeFiles are what JavaScript finds near a script without naming it.
 var nodeFiles = []string{"package.json", "node_modules"}
 
 var (
 	// moduleName matches a word of a script that may name a module. It takes a line "#!/usr/bin/env …" as one
-	// word, because a folder "env" may have thousands of files.
+	// word, because a directory "env" may have thousands of files.
 	moduleName = regexp.MustCompile(`^#!.*|[\pL\d_-]+`)
 	fileName   = regexp.MustCompile(`[\pL\d_.-]+`)
 	// importStatement matches a statement that loads a module, such as "import app" or "require('./conf.json')".
 	importStatement = regexp.MustCompile(`(?m)^[ \t]*(import|from \S+ import|source|\.) [^;#\n]*|\brequire\w*[ (]+["'][^"'\n]*`)
 )
 
-// modulesOf returns the code in a script's language that is near it, and that the script or another module
-// names. Other files may be the data of an earlier run, so they come only with an import.
+// modulesOf returns the nearby source files, in the script's language, whose names appear in the
+// script or in another such module. Other files may be data from an earlier run, so they are
+// included only if an import statement names them.
 func modulesOf(script Entry) (found [][]Entry) {
 	if !IsCode(script.From) || script.Mode.IsDir() {
 		return nil
@@ -68,7 +71,7 @@ func modulesOf(script Entry) (found [][]Entry) {
 	return found
 }
 
-// importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in the folder "app".
+// importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in the directory "app".
 func importedBy(text string) (names []string) {
 	for _, name := range fileName.FindAllString(strings.Join(importStatement.FindAllString(text, -1), " "), -1) {
 		stem, _, _ := strings.Cut(name, ".")
@@ -77,12 +80,12 @@ func importedBy(text string) (names []string) {
 	return names
 }
 
-// filesNextTo returns the files and folders next to a script. For "src/main.py", it adds those next to "src".
+// filesNextTo returns the files and directories next to a script. For "src/main.py", it adds those next to "src".
 // They have no mode.
 func filesNextTo(script Entry) (all []Entry) {
 	for name, from := script.Name, script.From; path.Base(name) == filepath.Base(from) && name != "."; {
 		name, from = path.Dir(name), filepath.Dir(from)
-		inside, _ := os.ReadDir(from) // an unreadable folder has no modules
+		inside, _ := os.ReadDir(from) // an unreadable directory has no modules
 		for _, e := range inside {
 			all = append(all, Entry{Name: path.Join(name, e.Name()), From: filepath.Join(from, e.Name())})
 		}

@@ -21,9 +21,10 @@ var (
 	launchers = []string{"env", "timeout", "nice", "stdbuf", "taskset", "uv", "poetry", "npx", "bundle"}
 )
 
-// isScript reports whether word i is the script in a line such as "python3 -u main.py". Like any program,
-// it runs where it is, because it looks for its files there. Any other word must not reach the user's file.
-// The lists need not grow: other scripts get their modules from modulesOf.
+// isScript reports whether word i is the script in a line such as "python3 -u main.py". A script
+// runs in place, like any program, because it looks for its files there. Other arguments are
+// copied, so that the program cannot change the user's files. The lists above need not be complete:
+// an unrecognized script is copied together with its modules (see modulesOf).
 func isScript(l words.Line, i int) bool {
 	script := l.Words[i].Text
 	for at, w := range slices.Backward(l.Words[:i]) {

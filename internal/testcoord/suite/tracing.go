@@ -6,8 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// NeedsTrace reports whether a line looks at traced messages. Chaos aims its faults at them, and a
-// block "faults" must give the same events as the chaos from which it was written.
+// NeedsTrace reports whether the run must trace messages. Besides checks, chaos needs them to time
+// its faults. A "faults" block needs them too, so that it produces the same events as the chaos run
+// from which it was generated.
 func (s *Suite) NeedsTrace() bool {
 	isChaos := func(s *Step) bool {
 		_, ok := s.Action.(*Chaos)

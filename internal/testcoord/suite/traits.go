@@ -5,21 +5,21 @@ type Traits uint16
 
 // The traits of steps and blocks.
 const (
-	UsesPeers   Traits = 1 << iota // it fails if its peers are away, so it takes turns with chaos
-	SparesPeers                    // it leaves its peers in a state that a restart or another fault would change
-	OnlyWaits                      // it mainly lets time pass, so faults between steps may begin during it
-	ChangesLab                     // it belongs to the steps that break and repair the lab
+	UsesPeers   Traits = 1 << iota // the step fails if its peers are down, so chaos avoids them meanwhile
+	SparesPeers                    // a restart or fault would undo the step, so "between steps" spares its peers
+	OnlyWaits                      // the step mostly waits, so faults between steps can start during it
+	ChangesLab                     // the step injects or heals faults, or is another "lab" line
 	Waits                          // it waits for other steps
 	OfRouters                      // its peers must have routers
 	SendsLoad                      // it is a workload
-	ReadsLab                       // it judges only what the lab counts or reads, so it asks nothing of its peers
+	ReadsLab                       // the step only checks metrics that peerlab samples, and sends no command
 	NeverFails                     // it only records whether something was true
 	Heading                        // it begins a section, and does nothing
 
 	HasBody     // it begins a block
 	Repeats     // its block has rounds
 	Concurrent  // the lines of its block run at the same time
-	ListsFaults // the lines of its block are timed faults, and no steps
+	ListsFaults // the lines of its block are timed faults, not steps
 	RunsLast    // its block runs at the end of the run
 )
 

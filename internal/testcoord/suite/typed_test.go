@@ -43,7 +43,7 @@ func TestNamesInCommands(t *testing.T) {
 		"alice member info --help":            "",
 		"alice fault partition alice | BOB":   `unknown peer "BOB"; did you mean "bob"?`,
 		"alice fault heal Bob":                `unknown peer "Bob"; did you mean "bob"?`,
-		"alice fault loss 0%":                 "", // the peer refuses it
+		"alice fault loss 0%":                 "", // the peer rejects it
 		"! alice tell Bob hi":                 "",
 		"alice tell zoe hi":                   "",
 		"? alice fault partition alice | BOB": "",

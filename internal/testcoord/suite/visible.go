@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Visible is a word of the line "visible".
+// Visible is a word of the "visible" line.
 type Visible struct {
 	// Name is an absolute path, or the name of a program in PATH.
 	Name string
@@ -55,7 +55,7 @@ func (p *parser) visible(l words.Line) (any, error) {
 			home, _ := os.UserHomeDir() // without one, FindVisible reports the path
 			v.Name = filepath.Join(cmp.Or(home, "~"), w.Text[1:])
 		case strings.Contains(w.Text, "/") || clean == "." || clean == "..":
-			v.Name, _ = filepath.Abs(filepath.Join(p.currentDir(), w.Text)) // without a working folder, nothing is found
+			v.Name, _ = filepath.Abs(filepath.Join(p.currentDir(), w.Text)) // without a working directory, nothing is found
 			v.Near = true
 		}
 		p.suite.Visible = append(p.suite.Visible, v)
@@ -78,10 +78,10 @@ func (s *Suite) FindVisible(find func(Visible) error) error {
 	return nil
 }
 
-// Modules returns the files and folders near a script that it loads, as for a copy of that script. It
-// looks no higher than the suite's folder.
+// Modules returns the files and directories near a script that it loads, as for a copy of that script. It
+// looks no higher than the suite's directory.
 func (s *Suite) Modules(script string) (files []string) {
-	home, _ := filepath.Abs(s.ProgramDir()) // without a working folder, the suite could not be read
+	home, _ := filepath.Abs(s.ProgramDir()) // without a working directory, the suite could not be read
 	name, err := filepath.Rel(home, script)
 	if err != nil || !filepath.IsLocal(name) {
 		name = filepath.Base(script)

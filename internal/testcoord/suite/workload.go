@@ -90,7 +90,8 @@ func (p *parser) checkRepeats(l words.Line) error {
 	for i := 2; i+1 < len(l.Words); i += 2 {
 		name := settingAt(l, i)
 		before, twice := latest[name]
-		if latest[name] = i; !twice || l.Words[before+1].Text == l.Words[i+1].Text {
+		latest[name] = i
+		if !twice || l.Words[before+1].Text == l.Words[i+1].Text {
 			continue
 		}
 		first := l.Words[before].Raw + " " + l.Words[before+1].Raw

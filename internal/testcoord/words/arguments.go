@@ -136,7 +136,7 @@ func (l Line) OneOf(what string, values []string) error {
 	return ErrorAt(l.Col(0), phrase.Nearest(got, values), "%q is not %s: use one of %s", got, what, strings.Join(values, ", "))
 }
 
-// MustEndAt returns an error if the line has a word i.
+// MustEndAt returns an error if the line has more than i words.
 func (l Line) MustEndAt(i int) error {
 	if i < len(l.Words) {
 		return ErrorAt(l.Col(i), "", "unexpected %q", strings.TrimSpace(l.Words[i].Raw))

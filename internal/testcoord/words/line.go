@@ -19,7 +19,7 @@ type Line struct {
 	Src string
 	// Words are the words of this part of the line.
 	Words []command.Word
-	// Bound is set by Bind: the line is parsed again while it runs.
+	// Bound is set by Bind. It means that the line is being parsed again at run time.
 	Bound bool
 }
 
@@ -187,7 +187,7 @@ func (l Line) Shown() Value[string] {
 // the step fails.
 type Mistake = command.UsageError
 
-// ErrorAt returns a Mistake. hint may be empty.
+// ErrorAt returns a Mistake at a column. hint is a suggested replacement, and may be empty.
 func ErrorAt(col int, hint, format string, args ...any) error {
 	return &Mistake{Col: col, Msg: fmt.Sprintf(format, args...), Hint: hint}
 }

@@ -9,18 +9,19 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Option is a part of a line that may stand anywhere after its keyword, such as "at most N down". In
-// its form, a word in capitals stands for a value, and a|b for one of some words. WHO may be several words.
+// Option is a phrase that may appear anywhere after a line's keyword, such as "at most N down". In
+// Form, a word in capitals is a placeholder for a value, and a|b means either word. WHO may match
+// several words.
 type Option struct{ Form, Meaning string }
 
-// Options is the table of a keyword. If several options fit, the first counts.
+// Options lists the options of a keyword. If several match, the first one wins.
 type Options []Option
 
-// GivenOptions has the words of the options that a line has.
+// GivenOptions maps each option that appears in a line to its words.
 type GivenOptions map[Option]Line
 
-// Cut returns the options of a line, and its other words. isName reports whether a word names a peer, and
-// so begins no option that could be a list of peers. It may be nil.
+// Cut separates the options of a line from its other words. isName reports whether a word names a
+// peer; such a word usually counts as a peer and not as the start of an option. isName may be nil.
 func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given GivenOptions, err error) {
 	rest, given = l, GivenOptions{}
 	rest.Words = nil
@@ -126,7 +127,7 @@ func (all Options) String() string {
 // Has reports whether the line has an option.
 func (g GivenOptions) Has(o Option) bool { return len(g[o].Words) > 0 }
 
-// Spelled returns those of some options that the line has, as they were typed.
+// Spelled returns the text of the given options as the line spells them. It skips absent ones.
 func (g GivenOptions) Spelled(options ...Option) string {
 	var typed []command.Word
 	for _, o := range options {

@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// TestRunGoesOnAfterNothingToJudge lists the failures of runs: E for nothing to judge, and F for the others.
-func TestRunGoesOnAfterNothingToJudge(t *testing.T) {
+// TestRunGoesOnAfterInconclusive lists the failures of runs: E for inconclusive, and F for the others.
+func TestRunGoesOnAfterInconclusive(t *testing.T) {
 	t.Parallel()
 	const (
 		empty = "expect at most 1 of all within 1s event won per term"
