@@ -172,7 +172,7 @@ type DeliverResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The application has received all messages up to this number.
 	Received uint64 `protobuf:"varint,1,opt,name=received,proto3" json:"received,omitempty"`
-	// The numbers of those for which the application panicked.
+	// The numbers of the messages for which the application panicked.
 	Failed []uint64 `protobuf:"varint,2,rep,packed,name=failed,proto3" json:"failed,omitempty"`
 	// The error that ends a plain connection: the code of gRPC, and its text.
 	Code          uint32 `protobuf:"varint,3,opt,name=code,proto3" json:"code,omitempty"`

@@ -32,18 +32,18 @@ const (
 // AppService is served by each peer, for all of its applications.
 type AppServiceClient interface {
 	// Deliver carries the messages of one application to the same application of another member. The
-	// sender opens a stream when it has something to say. It keeps each message until the receiver has
+	// sender opens a stream when it has messages. It keeps each message until the receiver has
 	// acknowledged it, and sends the others again on the next stream.
 	//
-	// Members prefer a plain connection with the same requests and responses: see internal/peer/mail.go.
+	// Members prefer a plain connection with the same requests and responses: see
+	// internal/peer/message_stream.go.
 	//
 	// Errors: NOT_FOUND when another member than `to` answers; FAILED_PRECONDITION when the application
 	// does not run; UNIMPLEMENTED when it does not receive messages; INVALID_ARGUMENT when a message is
 	// too large; UNAVAILABLE when another attempt may succeed.
 	Deliver(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DeliverRequest, DeliverResponse], error)
-	// Confirm says whether this peer sends messages in an epoch. A receiver asks the sender when it hears
-	// of an epoch for the first time, at the address that membership knows. So nobody can speak for
-	// another member.
+	// Confirm reports whether this peer uses an epoch. When a receiver first sees an epoch, it calls the
+	// sender at the address that membership knows. So nobody can impersonate another member.
 	Confirm(ctx context.Context, in *ConfirmRequest, opts ...grpc.CallOption) (*ConfirmResponse, error)
 }
 
@@ -85,18 +85,18 @@ func (c *appServiceClient) Confirm(ctx context.Context, in *ConfirmRequest, opts
 // AppService is served by each peer, for all of its applications.
 type AppServiceServer interface {
 	// Deliver carries the messages of one application to the same application of another member. The
-	// sender opens a stream when it has something to say. It keeps each message until the receiver has
+	// sender opens a stream when it has messages. It keeps each message until the receiver has
 	// acknowledged it, and sends the others again on the next stream.
 	//
-	// Members prefer a plain connection with the same requests and responses: see internal/peer/mail.go.
+	// Members prefer a plain connection with the same requests and responses: see
+	// internal/peer/message_stream.go.
 	//
 	// Errors: NOT_FOUND when another member than `to` answers; FAILED_PRECONDITION when the application
 	// does not run; UNIMPLEMENTED when it does not receive messages; INVALID_ARGUMENT when a message is
 	// too large; UNAVAILABLE when another attempt may succeed.
 	Deliver(grpc.BidiStreamingServer[DeliverRequest, DeliverResponse]) error
-	// Confirm says whether this peer sends messages in an epoch. A receiver asks the sender when it hears
-	// of an epoch for the first time, at the address that membership knows. So nobody can speak for
-	// another member.
+	// Confirm reports whether this peer uses an epoch. When a receiver first sees an epoch, it calls the
+	// sender at the address that membership knows. So nobody can impersonate another member.
 	Confirm(context.Context, *ConfirmRequest) (*ConfirmResponse, error)
 	mustEmbedUnimplementedAppServiceServer()
 }

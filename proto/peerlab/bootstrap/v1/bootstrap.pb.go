@@ -35,7 +35,7 @@ type Peer struct {
 	// The gossip address, or with the protocol "peerlab" the address of gRPC.
 	Host string `protobuf:"bytes,3,opt,name=host,proto3" json:"host,omitempty"`
 	Port uint32 `protobuf:"varint,4,opt,name=port,proto3" json:"port,omitempty"`
-	// How the peer is spoken to: "memberlist", or "peerlab" for a peer without membership.
+	// The peer's protocol: "memberlist", or "peerlab" for a peer without membership.
 	Protocol string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	JoinedAt *timestamppb.Timestamp `protobuf:"bytes,6,opt,name=joined_at,json=joinedAt,proto3" json:"joined_at,omitempty"`
 	// When the entry is dropped unless it is renewed. Set by the service.
@@ -762,7 +762,7 @@ func (x *RenewResponse) GetHeld() bool {
 type ListRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Group string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
-	// The revision that the caller has, if any: who polls need not be sent again what did not change.
+	// The revision that the caller has, if any, so that polling does not resend an unchanged roster.
 	KnownRevision uint64 `protobuf:"varint,2,opt,name=known_revision,json=knownRevision,proto3" json:"known_revision,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -45,8 +45,8 @@ type BootstrapServiceClient interface {
 	Join(ctx context.Context, in *JoinRequest, opts ...grpc.CallOption) (*JoinResponse, error)
 	// Leave removes a peer by id. An unknown id is no error.
 	Leave(ctx context.Context, in *LeaveRequest, opts ...grpc.CallOption) (*LeaveResponse, error)
-	// Refill is Join for a peer that is a live member already. It replaces nobody: joined_at is
-	// only what a caller says.
+	// Refill is Join for a peer that is a live member already. It replaces nobody: the service
+	// cannot verify joined_at.
 	Refill(ctx context.Context, in *RefillRequest, opts ...grpc.CallOption) (*RefillResponse, error)
 	// Renew extends the lease of a held peer. The answer says whether the id is held.
 	Renew(ctx context.Context, in *RenewRequest, opts ...grpc.CallOption) (*RenewResponse, error)
@@ -191,8 +191,8 @@ type BootstrapServiceServer interface {
 	Join(context.Context, *JoinRequest) (*JoinResponse, error)
 	// Leave removes a peer by id. An unknown id is no error.
 	Leave(context.Context, *LeaveRequest) (*LeaveResponse, error)
-	// Refill is Join for a peer that is a live member already. It replaces nobody: joined_at is
-	// only what a caller says.
+	// Refill is Join for a peer that is a live member already. It replaces nobody: the service
+	// cannot verify joined_at.
 	Refill(context.Context, *RefillRequest) (*RefillResponse, error)
 	// Renew extends the lease of a held peer. The answer says whether the id is held.
 	Renew(context.Context, *RenewRequest) (*RenewResponse, error)

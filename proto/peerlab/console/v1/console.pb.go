@@ -84,7 +84,7 @@ type ExecRequest struct {
 	Line  string                 `protobuf:"bytes,1,opt,name=line,proto3" json:"line,omitempty"`
 	// How the result is written: table (the default), json, jsonl or yaml.
 	Format string `protobuf:"bytes,2,opt,name=format,proto3" json:"format,omitempty"`
-	// Whether the progress of the command comes as notes where the result is a table, too.
+	// Whether progress is sent as notes even if the format is table.
 	NotesApart bool `protobuf:"varint,3,opt,name=notes_apart,json=notesApart,proto3" json:"notes_apart,omitempty"`
 	// The width in columns of the terminal that shows the result. Wide tables are shortened for it, and JSON is indented.
 	// 0 means that the result goes elsewhere.
@@ -160,7 +160,7 @@ func (x *ExecRequest) GetPrompt() bool {
 	return false
 }
 
-// ExecResponse is a chunk of output, or, last and once, the end.
+// ExecResponse is a chunk of output. The last response is an ExecEnd.
 type ExecResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Types that are valid to be assigned to Part:
@@ -251,7 +251,7 @@ type ExecResponse_End struct {
 }
 
 type ExecResponse_Note struct {
-	// The progress of the command, where the result is for machines, or notes_apart is set.
+	// The progress of the command, if the format is not table or notes_apart is set.
 	Note string `protobuf:"bytes,3,opt,name=note,proto3,oneof"`
 }
 

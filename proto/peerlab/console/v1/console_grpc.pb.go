@@ -32,7 +32,7 @@ const (
 type ConsoleServiceClient interface {
 	// Exec runs one line. Cancelling the call cancels the command.
 	Exec(ctx context.Context, in *ExecRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ExecResponse], error)
-	// Complete offers what could stand at the cursor.
+	// Complete returns completions for the word at the cursor.
 	Complete(ctx context.Context, in *CompleteRequest, opts ...grpc.CallOption) (*CompleteResponse, error)
 	// Commands lists the table.
 	Commands(ctx context.Context, in *CommandsRequest, opts ...grpc.CallOption) (*CommandsResponse, error)
@@ -91,7 +91,7 @@ func (c *consoleServiceClient) Commands(ctx context.Context, in *CommandsRequest
 type ConsoleServiceServer interface {
 	// Exec runs one line. Cancelling the call cancels the command.
 	Exec(*ExecRequest, grpc.ServerStreamingServer[ExecResponse]) error
-	// Complete offers what could stand at the cursor.
+	// Complete returns completions for the word at the cursor.
 	Complete(context.Context, *CompleteRequest) (*CompleteResponse, error)
 	// Commands lists the table.
 	Commands(context.Context, *CommandsRequest) (*CommandsResponse, error)

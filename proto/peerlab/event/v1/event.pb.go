@@ -32,7 +32,7 @@ type WatchEventsRequest struct {
 	Kinds []string `protobuf:"bytes,2,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	// End the stream after the kept events instead of following.
 	NoFollow bool `protobuf:"varint,3,opt,name=no_follow,json=noFollow,proto3" json:"no_follow,omitempty"`
-	// Only events that happen from now on; after_seq is not looked at.
+	// Only events that happen from now on; after_seq is ignored.
 	NewOnly       bool `protobuf:"varint,4,opt,name=new_only,json=newOnly,proto3" json:"new_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -480,12 +480,12 @@ type Event_Data struct {
 }
 
 type Event_Fault struct {
-	// A fault was set or lifted.
+	// A fault was injected or healed.
 	Fault *Fault `protobuf:"bytes,50,opt,name=fault,proto3,oneof"`
 }
 
 type Event_Custom struct {
-	// Anything an application wants to tell.
+	// An event that an application defines.
 	Custom *Custom `protobuf:"bytes,60,opt,name=custom,proto3,oneof"`
 }
 
@@ -596,11 +596,11 @@ type Message struct {
 	Hop  uint32 `protobuf:"varint,7,opt,name=hop,proto3" json:"hop,omitempty"`
 	// Why it was dropped.
 	Reason string `protobuf:"bytes,8,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Of a sent one: the names of those for whom it was queued.
+	// For a sent message: the names of the members for which it was queued.
 	Receivers []string `protobuf:"bytes,9,rep,name=receivers,proto3" json:"receivers,omitempty"`
 	// The size of the content in bytes. The text may show only its beginning.
 	Size uint32 `protobuf:"varint,10,opt,name=size,proto3" json:"size,omitempty"`
-	// Of a dropped one: the fault that dropped it, if that is known.
+	// For a dropped message: the fault that dropped it, if that is known.
 	Fault string `protobuf:"bytes,11,opt,name=fault,proto3" json:"fault,omitempty"`
 	// How it travels, if the lab has traced it: "send", "broadcast", "packet" or "node".
 	Via           string `protobuf:"bytes,12,opt,name=via,proto3" json:"via,omitempty"`
@@ -736,9 +736,9 @@ type NetTrace struct {
 	Fault string `protobuf:"bytes,6,opt,name=fault,proto3" json:"fault,omitempty"`
 	// How many such packets or connections the event stands for.
 	Count uint32 `protobuf:"varint,7,opt,name=count,proto3" json:"count,omitempty"`
-	// Of a packet that a router has dropped: the peer behind that router, the reason, and the address
-	// to which the packet was sent. The reason is "private", "moved", "incoming", "ended", "other-port"
-	// or "unasked".
+	// For a packet that a router has dropped: the peer behind that router, the reason, and the
+	// address to which the packet was sent. The reason is "private", "moved", "incoming",
+	// "ended", "other-port" or "unasked".
 	Router        string `protobuf:"bytes,8,opt,name=router,proto3" json:"router,omitempty"`
 	Reason        string `protobuf:"bytes,9,opt,name=reason,proto3" json:"reason,omitempty"`
 	Address       string `protobuf:"bytes,10,opt,name=address,proto3" json:"address,omitempty"`
@@ -1035,7 +1035,7 @@ type Roster struct {
 	Revision uint64                 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
 	Size     uint32                 `protobuf:"varint,3,opt,name=size,proto3" json:"size,omitempty"`
 	Peers    []string               `protobuf:"bytes,4,rep,name=peers,proto3" json:"peers,omitempty"`
-	// How many places there are.
+	// The capacity of the roster.
 	MaxPeers      uint32 `protobuf:"varint,5,opt,name=max_peers,json=maxPeers,proto3" json:"max_peers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1108,7 +1108,7 @@ func (x *Roster) GetMaxPeers() uint32 {
 
 type Data struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whose data: an application, or "broadcast" for those of the console.
+	// The application that owns the key, or "broadcast" for keys set at the console.
 	App string `protobuf:"bytes,1,opt,name=app,proto3" json:"app,omitempty"`
 	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
 	// Bytes that are not text are replaced. Empty when the key was deleted.

@@ -432,7 +432,7 @@ type HealFaultsRequest_Id struct {
 }
 
 type HealFaultsRequest_Link struct {
-	// All that is wrong between two, by name; rules for other links as well except this one from then on.
+	// All faults between two peers. A rule that also covers other links stays active on those.
 	Link *Link `protobuf:"bytes,2,opt,name=link,proto3,oneof"`
 }
 
@@ -442,7 +442,7 @@ func (*HealFaultsRequest_Link) isHealFaultsRequest_Which() {}
 
 type HealFaultsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// How many rules were lifted or changed.
+	// How many rules were removed or changed.
 	Changed       uint32 `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -542,12 +542,13 @@ type Rule struct {
 	// Empty in a request: the peer chooses a number.
 	Id   string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Kind Kind   `protobuf:"varint,2,opt,name=kind,proto3,enum=peerlab.fault.v1.Kind" json:"kind,omitempty"`
-	// Of a latency; the jitter is at most the delay.
+	// For latency. The jitter is at most the delay.
 	DelayNs  int64 `protobuf:"varint,3,opt,name=delay_ns,json=delayNs,proto3" json:"delay_ns,omitempty"`
 	JitterNs int64 `protobuf:"varint,4,opt,name=jitter_ns,json=jitterNs,proto3" json:"jitter_ns,omitempty"`
-	// Of loss, duplicate and reorder: above 0, at most 100. Of latency: the share that is late, or 0 for all.
+	// For loss, duplicate and reorder: above 0, at most 100. For latency: the percentage of
+	// traffic that is delayed, or 0 for all.
 	Percent float64 `protobuf:"fixed64,5,opt,name=percent,proto3" json:"percent,omitempty"`
-	// Of a bandwidth.
+	// For bandwidth.
 	BytesPerSecond int64 `protobuf:"varint,6,opt,name=bytes_per_second,json=bytesPerSecond,proto3" json:"bytes_per_second,omitempty"`
 	// All links between members of different groups; without groups, all links of the peer. "*" is a group of all other peers,
 	// and "bootstrap" is the bootstrap service.
@@ -558,7 +559,7 @@ type Rule struct {
 	Except []*Link `protobuf:"bytes,9,rep,name=except,proto3" json:"except,omitempty"`
 	// Empty means all.
 	Channels []Channel `protobuf:"varint,10,rep,packed,name=channels,proto3,enum=peerlab.fault.v1.Channel" json:"channels,omitempty"`
-	// After what time the rule ends by itself; 0 means never.
+	// The duration of the rule; 0 means unlimited.
 	ForNs         int64 `protobuf:"varint,11,opt,name=for_ns,json=forNs,proto3" json:"for_ns,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -719,7 +720,7 @@ type Fault struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Rule  *Rule                  `protobuf:"bytes,1,opt,name=rule,proto3" json:"rule,omitempty"`
 	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
-	// After what time from now it ends by itself; 0 means never.
+	// The remaining duration; 0 means unlimited.
 	LeftNs        int64   `protobuf:"varint,3,opt,name=left_ns,json=leftNs,proto3" json:"left_ns,omitempty"`
 	Hits          []*Hits `protobuf:"bytes,4,rep,name=hits,proto3" json:"hits,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -790,9 +791,9 @@ type Hits struct {
 	// Names, or addresses that have none.
 	From string `protobuf:"bytes,1,opt,name=from,proto3" json:"from,omitempty"`
 	To   string `protobuf:"bytes,2,opt,name=to,proto3" json:"to,omitempty"`
-	// Packets, parts of connections and dialled connections on which it acted.
+	// The packets, stream segments and new connections that the fault affected.
 	Hits uint64 `protobuf:"varint,3,opt,name=hits,proto3" json:"hits,omitempty"`
-	// Packets that were lost to it.
+	// The packets that the fault dropped.
 	Lost          uint64 `protobuf:"varint,4,opt,name=lost,proto3" json:"lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -30,13 +30,13 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// FaultService changes the faults of one peer. Whoever may run commands there may change them.
+// FaultService changes the faults of one peer. It needs the same rights as running commands.
 type FaultServiceClient interface {
 	// SetFault adds a fault, or replaces the one with its id.
 	SetFault(ctx context.Context, in *SetFaultRequest, opts ...grpc.CallOption) (*SetFaultResponse, error)
 	// ListFaults returns the faults that are set, the oldest first, with what they have done.
 	ListFaults(ctx context.Context, in *ListFaultsRequest, opts ...grpc.CallOption) (*ListFaultsResponse, error)
-	// HealFaults lifts faults.
+	// HealFaults removes faults.
 	HealFaults(ctx context.Context, in *HealFaultsRequest, opts ...grpc.CallOption) (*HealFaultsResponse, error)
 }
 
@@ -82,13 +82,13 @@ func (c *faultServiceClient) HealFaults(ctx context.Context, in *HealFaultsReque
 // All implementations must embed UnimplementedFaultServiceServer
 // for forward compatibility.
 //
-// FaultService changes the faults of one peer. Whoever may run commands there may change them.
+// FaultService changes the faults of one peer. It needs the same rights as running commands.
 type FaultServiceServer interface {
 	// SetFault adds a fault, or replaces the one with its id.
 	SetFault(context.Context, *SetFaultRequest) (*SetFaultResponse, error)
 	// ListFaults returns the faults that are set, the oldest first, with what they have done.
 	ListFaults(context.Context, *ListFaultsRequest) (*ListFaultsResponse, error)
-	// HealFaults lifts faults.
+	// HealFaults removes faults.
 	HealFaults(context.Context, *HealFaultsRequest) (*HealFaultsResponse, error)
 	mustEmbedUnimplementedFaultServiceServer()
 }

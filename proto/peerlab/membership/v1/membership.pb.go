@@ -459,7 +459,7 @@ func (*Gossip_Data) isGossip_What() {}
 
 func (*Gossip_Entry) isGossip_What() {}
 
-// Leave is the goodbye of a member. Without it, the member counts as lost.
+// Leave announces that a member leaves gracefully. Without it, the member counts as lost.
 type Leave struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -667,8 +667,8 @@ type Sync struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// All entries and deletions that the member knows.
 	Entries []*Entry `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// At most 1024 goodbyes, the latest first. Members that missed one, such as behind a partition,
-	// count the leaver as lost.
+	// At most 1024 leave messages, the latest first. Members that missed one, such as behind a
+	// partition, count the leaver as lost.
 	Goodbyes      []*Leave `protobuf:"bytes,3,rep,name=goodbyes,proto3" json:"goodbyes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

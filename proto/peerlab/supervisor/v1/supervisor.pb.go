@@ -283,7 +283,7 @@ func (x *ConnectResponse) GetData() []byte {
 // Hello describes a machine.
 type Hello struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Of the peer.
+	// The name of the peer.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// As Go names them, such as linux and arm64.
 	Os   string `protobuf:"bytes,2,opt,name=os,proto3" json:"os,omitempty"`
@@ -295,7 +295,7 @@ type Hello struct {
 	Port   int32  `protobuf:"varint,6,opt,name=port,proto3" json:"port,omitempty"`
 	Listen string `protobuf:"bytes,7,opt,name=listen,proto3" json:"listen,omitempty"`
 	Gossip string `protobuf:"bytes,8,opt,name=gossip,proto3" json:"gossip,omitempty"`
-	// The peer's folder, and the one for PutFile.
+	// The peer's directory, and the one for PutFile.
 	Folder  string   `protobuf:"bytes,9,opt,name=folder,proto3" json:"folder,omitempty"`
 	Files   string   `protobuf:"bytes,10,opt,name=files,proto3" json:"files,omitempty"`
 	Secrets *Secrets `protobuf:"bytes,11,opt,name=secrets,proto3" json:"secrets,omitempty"`
@@ -1067,7 +1067,7 @@ type PutFileRequest struct {
 	Data []byte `protobuf:"bytes,2,opt,name=data,proto3" json:"data,omitempty"`
 	// The permissions to set after the data is written. 0 keeps them; they begin as 0755.
 	Mode uint32 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`
-	// Whether the name is that of a folder.
+	// Whether the name is that of a directory.
 	Folder bool `protobuf:"varint,4,opt,name=folder,proto3" json:"folder,omitempty"`
 	// Whether the name is relative to Hello.folder instead.
 	ForPeer       bool `protobuf:"varint,5,opt,name=for_peer,json=forPeer,proto3" json:"for_peer,omitempty"`
@@ -1547,8 +1547,8 @@ type SetPeersRequest struct {
 	Peers map[string]string `protobuf:"bytes,1,rep,name=peers,proto3" json:"peers,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// host:port of the bootstrap service, or empty if the programs do not use it.
 	Bootstrap string `protobuf:"bytes,2,opt,name=bootstrap,proto3" json:"bootstrap,omitempty"`
-	// Whether the kernel will make faults, and all programs must be able to look up the names. That needs
-	// a container with root and NET_ADMIN.
+	// Whether the kernel will inject faults, and all programs must be able to look up the
+	// names. That needs a container with root and NET_ADMIN.
 	Kernel bool `protobuf:"varint,3,opt,name=kernel,proto3" json:"kernel,omitempty"`
 	// The peer of each address in Hello.other_hosts, and of each host name that is not the name of its peer.
 	OtherHosts map[string]string `protobuf:"bytes,4,rep,name=other_hosts,json=otherHosts,proto3" json:"other_hosts,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
@@ -1653,7 +1653,7 @@ type SetPeersResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Why the kernel cannot delay packets, or empty. Older supervisors set only this field.
 	CannotDelay string `protobuf:"bytes,1,opt,name=cannot_delay,json=cannotDelay,proto3" json:"cannot_delay,omitempty"`
-	// The reason for each kind of fault that the kernel cannot make, such as "loss".
+	// The reason for each kind of fault that the kernel cannot inject, such as "loss".
 	Lacks map[string]string `protobuf:"bytes,2,rep,name=lacks,proto3" json:"lacks,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// Whether it has used SetPeersRequest.image.
 	RunsImage bool `protobuf:"varint,3,opt,name=runs_image,json=runsImage,proto3" json:"runs_image,omitempty"`

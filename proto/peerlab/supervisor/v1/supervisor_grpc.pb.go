@@ -153,18 +153,19 @@ type MachineServiceClient interface {
 	ReadGauge(ctx context.Context, in *ReadGaugeRequest, opts ...grpc.CallOption) (*ReadGaugeResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[DialRequest, DialResponse], error)
-	// PutFile appends to a file, or makes a folder.
+	// PutFile appends to a file, or creates a directory.
 	PutFile(ctx context.Context, in *PutFileRequest, opts ...grpc.CallOption) (*PutFileResponse, error)
 	// Wipe deletes the files of the peer.
 	Wipe(ctx context.Context, in *WipeRequest, opts ...grpc.CallOption) (*WipeResponse, error)
 	// SetPeers tells the addresses of all peers.
 	SetPeers(ctx context.Context, in *SetPeersRequest, opts ...grpc.CallOption) (*SetPeersResponse, error)
-	// SetFaults replaces the faults that the kernel makes. It needs SetPeers with kernel before.
+	// SetFaults replaces the faults that the kernel injects. It needs SetPeers with kernel before.
 	SetFaults(ctx context.Context, in *SetFaultsRequest, opts ...grpc.CallOption) (*SetFaultsResponse, error)
 	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
 	CountTraffic(ctx context.Context, in *CountTrafficRequest, opts ...grpc.CallOption) (*CountTrafficResponse, error)
-	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
-	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
+	// SetPlug disconnects the machine from the other peers and the bootstrap service, or
+	// reconnects it. It has then forgotten its connections with them. SetPlug needs SetPeers
+	// with kernel before.
 	SetPlug(ctx context.Context, in *SetPlugRequest, opts ...grpc.CallOption) (*SetPlugResponse, error)
 	// ResetConnection resets one connection of the machine. It needs SetPeers with kernel before.
 	ResetConnection(ctx context.Context, in *ResetConnectionRequest, opts ...grpc.CallOption) (*ResetConnectionResponse, error)
@@ -309,18 +310,19 @@ type MachineServiceServer interface {
 	ReadGauge(context.Context, *ReadGaugeRequest) (*ReadGaugeResponse, error)
 	// Dial opens a TCP connection. The first request has the address, and the first response is empty.
 	Dial(grpc.BidiStreamingServer[DialRequest, DialResponse]) error
-	// PutFile appends to a file, or makes a folder.
+	// PutFile appends to a file, or creates a directory.
 	PutFile(context.Context, *PutFileRequest) (*PutFileResponse, error)
 	// Wipe deletes the files of the peer.
 	Wipe(context.Context, *WipeRequest) (*WipeResponse, error)
 	// SetPeers tells the addresses of all peers.
 	SetPeers(context.Context, *SetPeersRequest) (*SetPeersResponse, error)
-	// SetFaults replaces the faults that the kernel makes. It needs SetPeers with kernel before.
+	// SetFaults replaces the faults that the kernel injects. It needs SetPeers with kernel before.
 	SetFaults(context.Context, *SetFaultsRequest) (*SetFaultsResponse, error)
 	// CountTraffic returns what the kernel has counted since the first call. It needs SetPeers with kernel before.
 	CountTraffic(context.Context, *CountTrafficRequest) (*CountTrafficResponse, error)
-	// SetPlug makes the machine silent for the other peers and the bootstrap service, or ends that. It has
-	// then forgotten its connections with them. SetPlug needs SetPeers with kernel before.
+	// SetPlug disconnects the machine from the other peers and the bootstrap service, or
+	// reconnects it. It has then forgotten its connections with them. SetPlug needs SetPeers
+	// with kernel before.
 	SetPlug(context.Context, *SetPlugRequest) (*SetPlugResponse, error)
 	// ResetConnection resets one connection of the machine. It needs SetPeers with kernel before.
 	ResetConnection(context.Context, *ResetConnectionRequest) (*ResetConnectionResponse, error)

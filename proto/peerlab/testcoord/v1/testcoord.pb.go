@@ -382,7 +382,7 @@ type Done struct {
 	ResultJson string                 `protobuf:"bytes,3,opt,name=result_json,json=resultJson,proto3" json:"result_json,omitempty"`
 	// The line could not be understood.
 	Usage bool `protobuf:"varint,4,opt,name=usage,proto3" json:"usage,omitempty"`
-	// The command asked the peer to end, and it does.
+	// The command told the peer to exit.
 	Quit bool `protobuf:"varint,5,opt,name=quit,proto3" json:"quit,omitempty"`
 	// The seq of the last event that the peer had logged when the command ended.
 	EventSeq uint64 `protobuf:"varint,6,opt,name=event_seq,json=eventSeq,proto3" json:"event_seq,omitempty"`
@@ -674,7 +674,8 @@ type Run struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Step  uint64                 `protobuf:"varint,1,opt,name=step,proto3" json:"step,omitempty"`
 	Line  string                 `protobuf:"bytes,2,opt,name=line,proto3" json:"line,omitempty"`
-	// The coordinator only looks: the result is not repeated as output, and the event log does not tell of the command.
+	// The coordinator only inspects the peer: the result is not printed, and the command is not
+	// logged as an event.
 	Quiet bool `protobuf:"varint,3,opt,name=quiet,proto3" json:"quiet,omitempty"`
 	// The peer may repeat a quiet command, and hold back its answer, for as long as this is its result_json.
 	Unless string `protobuf:"bytes,4,opt,name=unless,proto3" json:"unless,omitempty"`
@@ -795,7 +796,7 @@ func (x *Cancel) GetStep() uint64 {
 	return 0
 }
 
-// End says that the run is over: the peer leaves and ends.
+// End says that the run is over: the peer leaves and exits.
 type End struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
