@@ -13,5 +13,5 @@
 //
 //  1. Define a [Word] with its name, parser and rows for the manual. List it in [Words].
 //  2. Implement verdict (is it true at a peer?) and seen (what the peer has).
-//  3. Implement matters and explain to describe failures, or embed apart.
+//  3. Implement matters and explain to describe failures, or embed eventIndependent.
 package expect

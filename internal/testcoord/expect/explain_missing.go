@@ -65,6 +65,7 @@ func (h *runHistory) explainMissingMessage(to string, senders []string, wanted f
 
 func quoted(text string) string { return strconv.Quote(phrase.Shorten(text)) }
 
+// explainUndelivered explains why a message that was sent did not reach a peer.
 func (h *runHistory) explainUndelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()
 	said := fact("%s sent the message at %s", from, runTime(sent.At))

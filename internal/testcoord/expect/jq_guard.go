@@ -71,6 +71,8 @@ func guardRecursion(def *gojq.FuncDef) {
 	def.Body.FuncDefs = []*gojq.FuncDef{&inner}
 }
 
+// guardOperator replaces the operators + and *, which can build large values, with guarded
+// versions.
 func guardOperator(q *gojq.Query) {
 	var safe *gojq.Query
 	switch q.Op { //nolint:exhaustive // other operators make nothing larger
@@ -89,6 +91,7 @@ func guardOperator(q *gojq.Query) {
 	*q = *safe
 }
 
+// guardTerm adds guards to array constructors, string interpolation, setpath and the expanders.
 func guardTerm(t *gojq.Term) {
 	name := ""
 	if t.Func != nil {

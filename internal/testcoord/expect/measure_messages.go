@@ -27,6 +27,7 @@ type messageMarks struct {
 	arrived, dropped []measure.Mark
 }
 
+// messageMarks collects the sends, arrivals and drops of the measured messages.
 func (m *Measure) messageMarks(events []record.Event) (all messageMarks) {
 	seen := map[[2]string]bool{} // a copy is no further reply
 	for _, e := range events {

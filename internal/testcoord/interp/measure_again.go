@@ -143,7 +143,7 @@ func (c *Coordinator) accountForRestarts(v record.Verdict, before, now record.Me
 	return v
 }
 
-// measureAgain repeats a step at the peers of the flow, and records nothing. silent has the peers without an answer.
+// measureAgain repeats a step at the peers of the stepRunner, and records nothing. silent has the peers without an answer.
 func (f *stepRunner) measureAgain(ctx context.Context, s *suite.Step) (m record.Measure, silent []expect.Sample, err error) {
 	switch a := s.Action.(type) {
 	case *suite.Rate:

@@ -35,7 +35,7 @@ func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 	return f.applyVerdict(record.Verdict{Result: record.CheckPassed, Warnings: m.Warnings})
 }
 
-// takeRate measures the rate at the peers of the flow.
+// takeRate measures the rate at the peers of the stepRunner.
 func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, error) {
 	counters, atRisk := make([]*counterSampler, len(f.names)), f.onLiveChange != nil || f.coord.suite.ChangesLab()
 	err := f.forEachPeer(func(_ *stepRunner, i int) error {

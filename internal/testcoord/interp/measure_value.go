@@ -33,7 +33,7 @@ func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue)
 	return f.applyVerdict(verdict)
 }
 
-// takeValue asks the peers of the flow. excused is set if faults have taken all of them away. silent has the running
+// takeValue asks the peers of the stepRunner. excused is set if faults have taken all of them away. silent has the running
 // peers without an answer.
 func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
 	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)

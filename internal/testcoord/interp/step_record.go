@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file records how the steps of a flow begin and end.
+// This file records how the steps of a stepRunner begin and end.
 
 // begin makes s the current step. It counts as skipped until it runs.
 func (f *stepRunner) begin(s *suite.Step) {
@@ -104,7 +104,7 @@ func (f *stepRunner) write(c record.Change) {
 		return
 	}
 	if c.Step != nil {
-		s := *c.Step // a copy, because the flow changes it later
+		s := *c.Step // a copy, because the stepRunner changes it later
 		c.Step = &s
 	}
 	f.onLiveChange(c)

@@ -21,7 +21,7 @@ type stepRunner struct {
 	lastPeers    []string           // the peers of the latest step that named peers
 	depth        int                // the number of enclosing blocks
 	round        string             // the rounds of the enclosing repeats
-	jobs         *[]*backgroundStep // the background steps that the flow has not waited for
+	jobs         *[]*backgroundStep // the background steps that the stepRunner has not waited for
 	branch       *parallelBranch    // the branch of the enclosing parallel block, or nil
 	keepGoing    bool
 	onLiveChange func(record.Change) // receives the steps of Live instead of the record; nil for others
@@ -189,7 +189,7 @@ func (f *stepRunner) pause(ctx context.Context) error {
 }
 
 // forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets its
-// own flow. It returns the first error.
+// own stepRunner. It returns the first error.
 func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
 	flows, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
 	var running sync.WaitGroup

@@ -46,7 +46,7 @@ type Setup struct {
 	// Echo receives what programs write to standard error, and Messages what they send to each other
 	// and to clients. Both may be nil.
 	Echo, Messages io.Writer
-	// Say tells the user about slow preparations, such as building the guest of the simulation.
+	// Say tells the user about slow preparations, such as building the simulation's binary.
 	Say func(format string, args ...any)
 	Log zerolog.Logger
 }

@@ -21,8 +21,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// nodeProgram are programs that speak Maelstrom's protocol. All their messages pass through this process, so
-// it makes the network faults on any machine.
+// nodeProgram runs programs that speak Maelstrom's protocol. All their messages pass through this
+// process, which can therefore inject network faults on any runner.
 type nodeProgram struct {
 	*baseProgram
 	wire    *maelstrom.Wire

@@ -19,7 +19,7 @@ import (
 // ProgramDir returns the directory from which the main file finds programs and their files.
 func (s *Suite) ProgramDir() string { return cmp.Or(s.near, s.Dir) }
 
-// currentDir is like Suite.Near, for the current file.
+// currentDir is like Suite.ProgramDir, for the current file.
 func (p *parser) currentDir() string {
 	if p.file == p.suite.File {
 		return p.suite.ProgramDir()

@@ -44,7 +44,7 @@ func (p *parser) chooseKind(l words.Line) error {
 // noMembership is why a suite with the profile none cannot ask about members.
 const noMembership = `membership is disabled by "profile none"`
 
-// uncheckable returns expect.Env.Blind for the lines so far.
+// uncheckable returns expect.Env.Uncheckable for the lines so far.
 func (p *parser) uncheckable() map[string]string {
 	s := p.suite.Program
 	switch {
@@ -66,7 +66,7 @@ func (p *parser) uncheckable() map[string]string {
 	return all
 }
 
-// withoutPeer returns expect.Env.Blind for a program that has no peer of peerlab inside.
+// withoutPeer returns expect.Env.Uncheckable for a program that has no peer of peerlab inside.
 func withoutPeer(s *program.Spec) map[string]string {
 	const noMembers, noRoster = "only peerlab's own program and services support membership", "the program is not passed $BOOTSTRAP"
 	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
