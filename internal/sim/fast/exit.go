@@ -129,8 +129,8 @@ func (p *process) Discards(path string) bool {
 	return p.ended.Load() || !strings.HasPrefix(path, p.addrs.Dir+string(filepath.Separator))
 }
 
-// Own implements seeded.System.
-func (p *process) Own(release func() error) {
+// AtExit implements seeded.System.
+func (p *process) AtExit(release func() error) {
 	p.mu.Lock()
 	p.atExit = append(p.atExit, release)
 	p.mu.Unlock()

@@ -211,7 +211,7 @@ var Replaced = map[string]string{
 // Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
 //
 // Turns with --fast. A goroutine of a bubble blocks only in park_m, and becomes runnable through runqput.
-// seededPark lists the reasons for which it waits for another one. The runtime's own calls of Gosched must
+// seededOnPark lists the reasons for which it waits for another one. The runtime's own calls of Gosched must
 // keep the turn. Check: runtime/proc.go and synctest.go, waitReason in runtime2.go, and all calls of Gosched.
 //
 // The whole program with --fast. seededClockLoop runs timers as synctestRun does. A system call passes through

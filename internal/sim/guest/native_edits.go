@@ -40,14 +40,14 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/os_linux.go", "func osinit() {", "nativeOpen(); numCPUStartup = 1; return;"), // the rest asks the real kernel
 	before(proc, "\tlast := lastmoduledatap", "nativeStart();"),
 	before(proc, "\tfn := main_main", "nativeMain();"),
-	after("runtime/seeded_turn.go", "func seededChoose() seededEntry {",
+	after("runtime/seeded_turn.go", "func seededPickNext() seededEntry {",
 		"if nativeBusy() { return seededEntry{g: seededBubble.root.guintptr()} }"),
-	before("sync/seeded_lock.go", "runtime.SeededLock(", "runtime.NativeVisit(0);"),
+	before("sync/seeded_lock.go", "runtime.SeededBeforeLock(", "runtime.NativeStallSite(0);"),
 
 	// The clock and random numbers. The garbage collector has them too, so even addresses repeat.
 	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"),
 	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
-	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "nativeAux(tag, val); return;"),
+	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "nativeReadAuxv(tag, val); return;"),
 	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
 
 	// The poller.
@@ -62,14 +62,14 @@ var nativeEdits = []stdlib.Edit{
 	// System calls. golang.org/x/sys/unix jumps to these functions. All other calls raise SIGSYS.
 	change(syscalls, "r1, r2, errno = linux.Syscall6(", "_ = linux.Syscall6; r1, r2, errno = runtime.NativeSyscall("),
 	change(syscalls, "= runtime_doAllThreadsSyscall(", "= runtime.NativeSyscall(").Times(2),
-	after("runtime/os_linux.go", "func fcntl(fd, cmd, arg int32) (ret int32, errno int32) {", "if getg().seeded.member { "+
+	after("runtime/os_linux.go", "func fcntl(fd, cmd, arg int32) (ret int32, errno int32) {", "if getg().seeded.simulated { "+
 		"r, _, e := NativeSyscall(linux.SYS_FCNTL, uintptr(fd), uintptr(cmd), uintptr(arg), 0, 0, 0); return int32(r), int32(e) }"),
 	change(syscalls, "\truntime_entersyscall()\n", "\n").Times(2),
 	change(syscalls, "\truntime_exitsyscall()\n", "\n").Times(2),
 	after("runtime/signal_unix.go", "\tmp := gsignal.m\n\tc := &sigctxt{info, ctxt}", "; if nativeSignal(sig, c, gp) { return }"),
 	after("runtime/os_linux.go", "\tsigfillset(&sa.sa_mask)", "; sa.sa_mask &^= 1 << (_SIGSYS - 1)"),
 	before("runtime/time_nofake.go", "\treturn write1(fd, p, n)",
-		"if nativeShared != 0 { return int32(nativeAsk(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
+		"if nativeHeaderAddr != 0 { return int32(nativeCallHost(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
 	after("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
 		"_, _, err = RawSyscall(SYS_EXECVE, 0, 0, 0); return 0, err;"),
 	change("os/exec/lp_unix.go", "not found in $PATH", cannotStart),
@@ -78,19 +78,19 @@ var nativeEdits = []stdlib.Edit{
 	change(interfaces, "var own hostAddr", "var own [4]byte"),
 	change(interfaces, "own.ip()", "own[:]"),
 	after(signals, "func hostSignal() int32", hostCall(wire.SysSignal, "0", "0")),
-	after(signals, "func hostWant(signal, how int32) int32", hostCall(wire.SysWant, "signal", "how")),
+	after(signals, "func hostWant(signal, how int32) int32", hostCall(wire.SysSignalAction, "signal", "how")),
 
 	// A quick start, also in a slot.
 	change(proc, "\tmoduledataverify()", ""),
-	after("runtime/signal_unix.go", "if t.flags == 0 || t.flags&_SigDefault != 0", " || nativeNeverGets(i)"),
+	after("runtime/signal_unix.go", "if t.flags == 0 || t.flags&_SigDefault != 0", " || nativeNeedsNoHandler(i)"),
 	after("runtime/set_vma_name_linux.go", "length uintptr, name string) {", "return;"),
 
 	// The heap, stacks and coverage.
 	before("runtime/malloc.go", "\t\t\thintList := &mheap_.arenaHints", "if i == 0 { p = nativeHeapHint(p) };"),
 	after("runtime/mgcpacer.go", "\tc.setGCPercent(gcPercent)", "; c.heapMinimum = nativeHeapMinimum(c.heapMinimum)"),
 	change(proc, "malg(stackMin)", "malg(nativeStackSize())"),
-	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeGrown(v, n) }`),
-	change("sync/pool.go", "seeded [3]poolChain", "native *poolChain"),
+	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeHeapGrew(v, n) }`),
+	change("sync/pool.go", "seeded [runtime.SeededRoleCount]poolChain", "native *poolChain"),
 	change("sync/seeded_pool.go", "return &p.seeded[runtime.SeededRole()]", "_ = runtime.SeededRole; return p.nativeStack()"),
 	change(coverage, "capturedOsArgs = captureOsArgs()", ""), // at a kill, reading them can be a data race
 	after(coverage, "func emitMetaData() {", "return;"),

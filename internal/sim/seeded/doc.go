@@ -8,8 +8,8 @@
 // The whole program takes part, from its first init function on. Code that needs real time calls Suspend.
 //
 // Go's scheduler and garbage collector stay nondeterministic, but the program cannot see them. Read
-// overlay/runtime/seeded_turn.go first, and then edits.go. testdata/probe tries each known source of
-// nondeterminism.
+// the design at the top of overlay/runtime/seeded_turn.go first, and then edits.go. testdata/probe
+// tries each known source of nondeterminism.
 //
 // A process has only one run, because packages fill their caches on first use.
 //
@@ -48,9 +48,10 @@ type System interface {
 	Print(text string)
 	// Exit is called by os.Exit. If it returns, the whole program exits.
 	Exit(code int)
-	// Own gets a function that closes a new real socket, or kills a new subprocess.
-	Own(release func() error)
-	// Dead reports whether a panic stops only its goroutine.
+	// AtExit registers a function to call when the process dies. It closes a real socket, or kills a
+	// subprocess.
+	AtExit(release func() error)
+	// Dead reports whether the process has died. A panic then stops only its goroutine.
 	Dead() bool
 	// Discards reports whether package os must not change a file.
 	Discards(path string) bool
@@ -69,7 +70,7 @@ type Goroutine struct {
 // Order describes the order in which the goroutines of a run have taken turns.
 type Order struct {
 	Turns uint64
-	// Sum is a checksum of who had each turn, and when.
+	// Sum is a checksum of which goroutine had each turn, and when.
 	Sum uint64
 	// Disturbed is set if the run has opened a real socket, has blocked in a system call, or if
 	// something outside of it has woken one of its goroutines. Such a run is not deterministic.

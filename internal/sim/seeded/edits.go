@@ -15,86 +15,88 @@ const (
 	mapsDir  = "internal/runtime/maps/"
 )
 
-// edits connect the standard library to the files in the directory overlay.
+// edits connect the standard library to the files in the directory overlay. Each one inserts code
+// before or after a text of a file, or changes that text. The inserted code stays on the same line,
+// so that line numbers in stack traces remain right. The overlay explains each function.
 var edits = []stdlib.Edit{
 	// One bubble for the whole program.
 	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
 	after(bubble, "changegstatus(gp *g, oldval, newval uint32) {", notOurBubble),
 	after(bubble, "incActive() {", notOurBubble),
 	after(bubble, "decActive() {", notOurBubble),
-	after(bubble, "func synctest_isInBubble() bool {", "if getg().seeded.member { return false }"),
-	after(bubble, "func synctestWait() {", "if SeededInside() { seededSettle(); return }"),
+	after(bubble, "func synctest_isInBubble() bool {", "if getg().seeded.simulated { return false }"),
+	after(bubble, "func synctestWait() {", "if SeededInRun() { seededSynctestWait(); return }"),
 	after(bubble, "func synctestRun(f func()) {", "defer SeededSuspend().Resume()"),
 	change(chans, "if b := getg().bubble; b != nil {", "if b := getg().bubble; b == &seededBubble { seededMakeChan(c) } else {"),
 	change(timers, "c.bubble", "c.timerBubble()").Times(3),
-	after("runtime/sema.go", "if s.g.bubble != nil", " && !s.g.seeded.member").Times(2),
+	after("runtime/sema.go", "if s.g.bubble != nil", " && !s.g.seeded.simulated").Times(2),
 
 	// Turns.
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
-	before(proc, "\tnewg.trackingSeq = uint8(", "seededBirth(newg, callergp, parked);"),
-	after(proc, "func runqput(pp *p, gp *g, next bool) {", "if gp.seeded.waits && seededReady(gp) { return }"),
-	after(proc, "func park_m(gp *g) {", "passes := seededPark(gp)"),
-	before(proc, "execute(gp, true) // Schedule it back", "gp.seeded.waits = false;"),
-	after(proc, "\n\tif bubble != nil {\n\t\tbubble.decActive()\n\t}", "; if passes { seededPass(nil, true) }"),
-	after(proc, "\tmcall(park_m)", "; seededWoken(gp)"),
-	after(proc, "func goexit0(gp *g) {", "if gp.seeded.member { seededPass(nil, true) }"),
-	after(proc, "func Gosched() {", "if SeededInside() { seededPoll(seededYieldCost); mcall(seededYield); return }"),
+	before(proc, "\tnewg.trackingSeq = uint8(", "seededInitGoroutine(newg, callergp, parked);"),
+	after(proc, "func runqput(pp *p, gp *g, next bool) {", "if gp.seeded.needsTurn && seededOnReady(gp) { return }"),
+	after(proc, "func park_m(gp *g) {", "passes := seededOnPark(gp)"),
+	before(proc, "execute(gp, true) // Schedule it back", "gp.seeded.needsTurn = false;"),
+	after(proc, "\n\tif bubble != nil {\n\t\tbubble.decActive()\n\t}", "; if passes { seededQueueAndPass(nil, true) }"),
+	after(proc, "\tmcall(park_m)", "; seededAfterPark(gp)"),
+	after(proc, "func goexit0(gp *g) {", "if gp.seeded.simulated { seededQueueAndPass(nil, true) }"),
+	after(proc, "func Gosched() {", "if SeededInRun() { seededPoll(seededYieldCost); mcall(seededYield); return }"),
 	change(proc, "\tGosched()", "\tmcall(gosched_m)").Times(2), // the runtime's own calls keep the turn
 	change("runtime/mgc.go", "\tGosched()", "\tmcall(gosched_m)").Times(4),
 	change("runtime/sigqueue.go", "\tGosched()", "\tmcall(gosched_m)").Times(2),
 	after("runtime/sema.go", "func poll_runtime_Semacquire(addr *uint32) {", // it waits for another user of the file
-		"if SeededInside() { semacquire1(addr, false, semaBlockProfile, 0, waitReasonIOWait); return }"),
+		"if SeededInRun() { semacquire1(addr, false, semaBlockProfile, 0, waitReasonIOWait); return }"),
 
 	// Locks.
-	after("sync/mutex.go", "func (m *Mutex) Lock() {", "m.seededLock()"), // RWMutex.Lock calls it, too
-	after("sync/once.go", "func (o *Once) doSlow(f func()) {", "defer o.seededBegin().End()"),
+	after("sync/mutex.go", "func (m *Mutex) Lock() {", "m.beforeLock()"), // RWMutex.Lock calls it, too
+	after("sync/once.go", "func (o *Once) doSlow(f func()) {", "defer o.beforeOnce().End()"),
 	after("sync/once.go", "\tm    Mutex", "; shared bool"),
-	after("sync/oncefunc.go", "\tf: f,", "once: Once{shared: seededShares()},").Times(3),
-	change("sync/mutex.go", "m.mu.TryLock()", "seededLocked(m.mu.TryLock())"),
-	after("sync/mutex.go", "\tm.mu.Unlock()", "; seededUnlock()"),
-	after("sync/rwmutex.go", "if rw.readerCount.CompareAndSwap(c, c+1) {", "seededLocked(true)"),
-	after("sync/rwmutex.go", "\t\trw.rUnlockSlow(r)\n\t}", "; seededUnlock()"),
-	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "rw.w.seededLock()"),
+	after("sync/oncefunc.go", "\tf: f,", "once: Once{shared: inSharedGroup()},").Times(3),
+	change("sync/mutex.go", "m.mu.TryLock()", "afterTryLock(m.mu.TryLock())"),
+	after("sync/mutex.go", "\tm.mu.Unlock()", "; afterUnlock()"),
+	after("sync/rwmutex.go", "if rw.readerCount.CompareAndSwap(c, c+1) {", "afterTryLock(true)"),
+	after("sync/rwmutex.go", "\t\trw.rUnlockSlow(r)\n\t}", "; afterUnlock()"),
+	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "rw.w.beforeLock()"),
 	after("runtime/sema.go", "func internal_sync_nanotime() int64 {", "if gp := getg(); gp.inRun() { return gp.bubble.now }"),
 
 	// Channels, contexts and atomic variables: who holds a semaphore, and who polls.
 	after(chans, "\telemsize uint16", "; shared, semaphore bool"),
-	before(chans, "\t\tif sgp.isSelect {", "if seededSkips(sgp) { continue };"),
-	after(chans, "block bool, callerpc uintptr) bool {", "seededChannel()"),
-	after(chans, "block bool) (selected, received bool) {", "seededChannel()"),
-	after("runtime/select.go", "block bool) (int, bool) {", "seededChannel()"),
-	after(chans, "func chansend1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, 1)"),
-	after(chans, "func chanrecv1(c *hchan, elem unsafe.Pointer) {", "seededSlot(c, -1)"),
-	after(chans, "\tchansend(c, elem, true, sys.GetCallerPC())", "; seededSlotDone(c)"),
-	after(chans, "\tchanrecv(c, elem, true)", "; seededSlotDone(c)"),
-	after(chans, "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {", "seededAdopt(c, sg.g)"),
-	change(chans, "chansend(c, elem, false, sys.GetCallerPC())", "seededTried(c, 1, chansend(c, elem, false, sys.GetCallerPC()))"),
-	change(chans, "return chanrecv(c, elem, false)", "ok, received := chanrecv(c, elem, false); return seededTried(c, -1, ok), received"),
-	before("runtime/select.go", "\tgopark(selparkcommit,", "gp.seeded.selects = true;"),
-	before("runtime/select.go", "\treturn casi, recvOK", "seededSelected(scases, casi, nsends);"),
+	before(chans, "\t\tif sgp.isSelect {", "if seededSkipsWaiter(sgp) { continue };"),
+	after(chans, "block bool, callerpc uintptr) bool {", "seededCountChanOp()"),
+	after(chans, "block bool) (selected, received bool) {", "seededCountChanOp()"),
+	after("runtime/select.go", "block bool) (int, bool) {", "seededCountChanOp()"),
+	after(chans, "func chansend1(c *hchan, elem unsafe.Pointer) {", "seededBeforeChanOp(c, 1)"),
+	after(chans, "func chanrecv1(c *hchan, elem unsafe.Pointer) {", "seededBeforeChanOp(c, -1)"),
+	after(chans, "\tchansend(c, elem, true, sys.GetCallerPC())", "; seededAfterChanOp(c)"),
+	after(chans, "\tchanrecv(c, elem, true)", "; seededAfterChanOp(c)"),
+	after(chans, "func send(c *hchan, sg *sudog, ep unsafe.Pointer, unlockf func(), skip int) {", "seededAdoptWorker(c, sg.g)"),
+	change(chans, "chansend(c, elem, false, sys.GetCallerPC())", "seededAfterTryChanOp(c, 1, chansend(c, elem, false, sys.GetCallerPC()))"),
+	change(chans, "return chanrecv(c, elem, false)", "ok, received := chanrecv(c, elem, false); return seededAfterTryChanOp(c, -1, ok), received"),
+	before("runtime/select.go", "\tgopark(selparkcommit,", "gp.seeded.inSelect = true;"),
+	before("runtime/select.go", "\treturn casi, recvOK", "seededAfterSelect(scases, casi, nsends);"),
 	importRuntime(contexts, "context"),
 	after(contexts, "func (c *cancelCtx) Err() error {", "runtime.SeededPoll()"),
 	after(contexts, "type afterFuncCtx struct {", "group *runtime.SeededGroup"),
 	after(contexts, "a := &afterFuncCtx{", "group: runtime.SeededOwner(),"),
-	change(contexts, "go a.f()", "runtime.SeededIn(a.group, func() { go a.f() })"),
+	change(contexts, "go a.f()", "runtime.SeededDoInGroup(a.group, func() { go a.f() })"),
 	change("sync/atomic/type.go", "{ return Load", "{ seededLoad(); return Load").Times(6),
 
 	// Timers and the clock.
 	after(timers, "\trand    uint32", "; group *SeededGroup"),
-	after(timers, "\tt := new(timeTimer)", "; if gp := getg(); gp.inRun() { t.group, t.rand = gp.owner(), seededTie() }"),
-	change(timers, "t.rand = cheaprand()", "if t.group == nil { t.rand = seededTie() }"), // for Sleep
+	after(timers, "\tt := new(timeTimer)", "; if gp := getg(); gp.inRun() { t.group, t.rand = gp.owner(), seededTimerRank() }"),
+	change(timers, "t.rand = cheaprand()", "if t.group == nil { t.rand = seededTimerRank() }"), // for Sleep
 	change(timers, "tw.timer.rand < other.timer.rand", "tw.rank() < other.rank()"),
-	after(timers, "\t\tgp.bubble = bubble", "; seededFire(gp, t)"),
-	after(timers, "\t\tgp.bubble = nil", "; gp.seeded.member = false"),
-	change(timers, "if gp.preemptStop {", "if gp.preemptStop && !gp.seeded.member {"),
-	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().seeded.member { return seededNow() }"),
+	after(timers, "\t\tgp.bubble = bubble", "; seededBeforeTimer(gp, t)"),
+	after(timers, "\t\tgp.bubble = nil", "; gp.seeded.simulated = false"),
+	change(timers, "if gp.preemptStop {", "if gp.preemptStop && !gp.seeded.simulated {"),
+	after(timers, "func time_runtimeNow() (sec int64, nsec int32, mono int64) {", "if getg().seeded.simulated { return seededNow() }"),
 	after(timers, "next = t.when + t.period*(1+delay/t.period)", "; next = t.group.hurried(next)"),
 	change(timers, "gp.sleepWhen = when", "gp.sleepWhen = seededDeadline(when)"),
 	change(timers, "t.modify(when, period, f, arg, 0)", "t.modify(seededDeadline(when), period, f, arg, 0)"),
 	change(timers, "return t.reset(when, period)", "seededAdoptTimer(&t.timer); return t.reset(seededDeadline(when), period)"),
 
 	// Random numbers.
-	change("runtime/select.go", "cheaprandn(uint32(norder + 1))", "seededSelect() % uint32(norder+1)"),
+	change("runtime/select.go", "cheaprandn(uint32(norder + 1))", "seededSelectRand() % uint32(norder+1)"),
 	after("runtime/rand.go", "\nfunc rand() uint64 {", "if getg().seedsMap() { return seededMapRand() }"),
 	change("runtime/rand.go", "func maps_rand() uint64 {\n\treturn rand()", "func maps_rand() uint64 {\n\treturn seededMapRand()"),
 	change("internal/sync/hashtriemap.go", " runtime.rand\n", " runtime.seededMapRand\n"),
@@ -128,12 +130,12 @@ var edits = []stdlib.Edit{
 	after("runtime/mheap.go", "case _KindSpecialBubble", ", _KindSpecialIdentity"),
 
 	// What else shows the garbage collector to a program.
-	after("sync/pool.go", "\tnoCopy noCopy", "; seeded [3]poolChain"),
-	after("sync/pool.go", "func (p *Pool) Put(x any) {", "if runtime.SeededInside() { p.seededPut(x); return }"),
-	after("sync/pool.go", "func (p *Pool) Get() any {", "if runtime.SeededInside() { return p.seededGet() }"),
-	after("runtime/mfinal.go", "func SetFinalizer(obj any, finalizer any) {", "if finalizer != nil && SeededInside() { return }"),
-	after("runtime/mcleanup.go", "cleanup func(S), arg S) Cleanup {", "if SeededInside() { return Cleanup{} }"),
-	before("runtime/mheap.go", "\treturn unsafe.Pointer(getOrAddWeakHandle(p))", "seededKeep(p);"),
+	after("sync/pool.go", "\tnoCopy noCopy", "; seeded [runtime.SeededRoleCount]poolChain"),
+	after("sync/pool.go", "func (p *Pool) Put(x any) {", "if runtime.SeededInRun() { p.seededPut(x); return }"),
+	after("sync/pool.go", "func (p *Pool) Get() any {", "if runtime.SeededInRun() { return p.seededGet() }"),
+	after("runtime/mfinal.go", "func SetFinalizer(obj any, finalizer any) {", "if finalizer != nil && SeededInRun() { return }"),
+	after("runtime/mcleanup.go", "cleanup func(S), arg S) Cleanup {", "if SeededInRun() { return Cleanup{} }"),
+	before("runtime/mheap.go", "\treturn unsafe.Pointer(getOrAddWeakHandle(p))", "seededKeepAlive(p);"),
 }
 
 // workerEdits are for a process that has many groups, and the real kernel.
@@ -159,7 +161,7 @@ var workerEdits = []stdlib.Edit{
 	// What a group does as a process.
 	after("os/proc.go", "func Exit(code int) {", "if s := runtime.SeededSystemOfCaller(); s != nil { s.Exit(code) }"),
 	before("runtime/panic.go", "\tpreprintpanics(&p)", "seededPanic();"),
-	change("runtime/traceback.go", "bubble.id)", "seededShownID(gp))"),
+	change("runtime/traceback.go", "bubble.id)", "seededShownBubbleID(gp))"),
 	after("os/file.go", "func (f *File) Write(b []byte) (n int, err error) {", "if f.seededWrite(b) { return len(b), nil }"),
 	after("os/file.go", "func (f *File) WriteAt(b []byte, off int64) (n int, err error) {", "if f.seededWriteAt() { return len(b), nil }"),
 	after("os/file.go", "func (f *File) ReadFrom(r io.Reader) (n int64, err error) {", "if f.seededDiscards() { return genericReadFrom(f, r) }"),
@@ -177,8 +179,8 @@ var workerEdits = []stdlib.Edit{
 	after("os/file_unix.go", "func Truncate(name string, size int64) error {", discardName),
 	after("os/file_windows.go", "func Remove(name string) error {", discardName),
 	after("runtime/print.go", "\t\"unsafe\"", `; "internal/runtime/sys"`),
-	after("runtime/print.go", "func printlock() {", "if gp := getg(); gp.inRun() { seededBuiltin.begin(sys.GetCallerPC()) }"),
-	after("runtime/print.go", "\t\tunlock(&debuglock)", "; if getg().seeded.prints { seededBuiltin.end() }"),
+	after("runtime/print.go", "func printlock() {", "if gp := getg(); gp.inRun() { seededBuiltinPrint.begin(sys.GetCallerPC()) }"),
+	after("runtime/print.go", "\t\tunlock(&debuglock)", "; if getg().seeded.inPrint { seededBuiltinPrint.end() }"),
 
 	// The time of a sync. Databases also use the system calls that package os lacks.
 	after("os/file_posix.go", "func (f *File) Sync() error {", "runtime.SeededSync()"),
@@ -187,18 +189,18 @@ var workerEdits = []stdlib.Edit{
 		"if trap == SYS_FDATASYNC || trap == SYS_MSYNC { runtime.SeededSync() }"),
 
 	// Real sockets, pipes and subprocesses.
-	after(proc, "func reentersyscall(pc, sp, bp uintptr) {", "seededEnterCall()"),
-	after(proc, "\t\tgp.throwsplit = false", "; seededExitCall(gp)"),
-	after(proc, "syscalltick++\n\tgp.throwsplit = false", "; seededExitCall(gp)"),
-	after("runtime/netpoll.go", "func poll_runtime_pollReset(pd *pollDesc, mode int) int {", "if mode == 'w' { seededRequest() }"),
+	after(proc, "func reentersyscall(pc, sp, bp uintptr) {", "seededEnterSyscall()"),
+	after(proc, "\t\tgp.throwsplit = false", "; seededExitSyscall(gp)"),
+	after(proc, "syscalltick++\n\tgp.throwsplit = false", "; seededExitSyscall(gp)"),
+	after("runtime/netpoll.go", "func poll_runtime_pollReset(pd *pollDesc, mode int) int {", "if mode == 'w' { seededBeforeRealWrite() }"),
 	before("runtime/netpoll.go", "\t\tgopark(netpollblockcommit,", "seededAwaitIO(pd);"),
 	before("runtime/netpoll.go", "\told := gpp.Swap(pdNil)", "getg().seeded.idleAt = 0;"),
-	change("os/exec.go", "return startProcess(name, argv, attr)", "return seededStarted(startProcess(name, argv, attr))"),
-	before("os/exec.go", "\treturn p.wait()", "defer runtime.SeededChildren(-1);"),
+	change("os/exec.go", "return startProcess(name, argv, attr)", "return seededTrackProcess(startProcess(name, argv, attr))"),
+	before("os/exec.go", "\treturn p.wait()", "defer runtime.SeededAddChildren(-1);"),
 	after("os/exec/exec.go", "func (c *Cmd) Wait() error {", // the subprocess waits for the goroutine that copies its input
 		"if _, direct := c.Stdin.(*os.File); c.Stdin != nil && !direct { runtime.SeededDisturb() }"),
 	after("net/fd_posix.go", "func (fd *netFD) setAddr(laddr, raddr Addr) {",
-		"if s := runtime.SeededSystemOfCaller(); s != nil && !runtime.SeededShares() { s.Own(fd.pfd.Close) }"),
+		"if s := runtime.SeededSystemOfCaller(); s != nil && !runtime.SeededInSharedGroup() { s.AtExit(fd.pfd.Close) }"),
 	after("net/sock_posix.go", "\t\"os\"", `; "runtime"`),
 	before("net/sock_posix.go", "\ts, err := sysSocket(", "runtime.SeededSocket();"),
 }

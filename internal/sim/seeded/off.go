@@ -16,7 +16,7 @@ func Run(_ Group, f func()) Order {
 	return Order{}
 }
 
-// Holder knows no goroutine.
+// Holder returns zero values.
 func Holder() (goroutine uint64, peer string) { return 0, "" }
 
 // Outside calls f.
@@ -52,7 +52,7 @@ func (Group) Hurry(int64) {}
 // SkipDiskAfter does nothing.
 func (Group) SkipDiskAfter(int) {}
 
-// Goroutines knows none.
+// Goroutines returns nil.
 func (Group) Goroutines() []Goroutine { return nil }
 
 // End does nothing.

@@ -39,8 +39,8 @@ var startingStackSize uint32
 // StartStacksAt sets the stack size of new goroutines, a power of two, until the next garbage collection.
 func StartStacksAt(bytes uint32) { startingStackSize = bytes }
 
-// period is how long a peer draws from the same streams, as in package machine. So if a fault is removed
-// from a run, the later random timeouts stay the same.
+// period is the interval at which a peer's random streams are reseeded, as in package machine. So
+// if a fault is removed from a run, the later random timeouts stay the same.
 const period = 100 * time.Millisecond
 
 // Group stands for a process. Its random numbers do not depend on what other groups draw.
@@ -57,15 +57,15 @@ func Peer(seed uint64, name string) Group {
 // Coordinator returns a group whose goroutines run before those of peers, in the order in which they
 // became runnable. So peers cannot tell whether chaos or a block "faults" injects a fault.
 func Coordinator(seed uint64) Group {
-	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, Coordinates: true, Exact: true}}
+	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, IsCoordinator: true, ExactClock: true}}
 }
 
 // Network returns a group for the timers of the network, which must outlive the peer that has set them.
 func Network(seed uint64) Group {
-	return Group{&runtime.SeededGroup{Seed: seed, Period: int64(period), Exact: true}}
+	return Group{&runtime.SeededGroup{Seed: seed, Period: int64(period), ExactClock: true}}
 }
 
-// Next returns the group for the next life of a peer, which continues its random numbers.
+// Next returns the group for a peer that starts again. It continues the random streams of g.
 func (g Group) Next(s System) Group { return Group{g.state.Next(s)} }
 
 // SetSkew sets how far time.Now is ahead. Timers and the monotonic clock do not change.
@@ -96,4 +96,4 @@ func (g Group) End() { g.state.End() }
 
 // Do calls f with the random numbers of the group. The goroutines that f starts belong to the group, and
 // so do theirs. What a peer does in the coordinator's group does not change its later random numbers.
-func (g Group) Do(f func()) { runtime.SeededIn(g.state, f) }
+func (g Group) Do(f func()) { runtime.SeededDoInGroup(g.state, f) }

@@ -21,20 +21,20 @@ import (
 
 // hostCalls has the system calls that Linux does not have.
 var hostCalls = native.Table{
-	wire.SysBegin:     supported((*instance).sysBegin),
-	wire.SysWait:      supported((*instance).sysWait),
-	wire.SysSleep:     supported((*instance).sysSleep),
-	wire.SysNothing:   native.Supported(native.Always(0)),
-	wire.SysStall:     supported((*instance).sysStall),
-	wire.SysSyncDelay: supported((*instance).sysSyncDelay),
-	wire.SysSyncWrite: supported((*instance).sysSyncWrite),
-	wire.SysFault:     supported((*instance).sysFault),
-	wire.SysCover:     supported((*instance).sysCover),
-	wire.SysDroppedBy: supported((*instance).sysDroppedBy),
-	wire.SysControl:   supported((*instance).sysControl),
-	wire.SysSignal:    supported(func(p *instance, _ args) int64 { return int64(p.NextSignal().Number) }),
-	wire.SysWant:      supported((*instance).sysWant),
-	wire.SysAddress:   supported((*instance).sysAddress),
+	wire.SysBegin:        supported((*instance).sysBegin),
+	wire.SysWait:         supported((*instance).sysWait),
+	wire.SysSleep:        supported((*instance).sysSleep),
+	wire.SysFlushWaits:   native.Supported(native.Always(0)),
+	wire.SysStall:        supported((*instance).sysStall),
+	wire.SysSyncDelay:    supported((*instance).sysSyncDelay),
+	wire.SysSyncWrite:    supported((*instance).sysSyncWrite),
+	wire.SysFault:        supported((*instance).sysFault),
+	wire.SysCover:        supported((*instance).sysCover),
+	wire.SysDroppedBy:    supported((*instance).sysDroppedBy),
+	wire.SysControl:      supported((*instance).sysControl),
+	wire.SysSignal:       supported(func(p *instance, _ args) int64 { return int64(p.NextSignal().Number) }),
+	wire.SysSignalAction: supported((*instance).sysWant),
+	wire.SysAddress:      supported((*instance).sysAddress),
 }
 
 func (p *instance) sysBegin(a args) int64 {
@@ -123,7 +123,7 @@ func (p *instance) order(order uint64) {
 		}
 		result = native.Status(unix.EIO)
 		switch h.Trap {
-		case wire.SysWeighed:
+		case wire.SysLiveHeap:
 			p.Usage.Heap = h.Arg[0]
 		case wire.SysCover, wire.SysFault:
 			result = p.call(h.Trap, h.Arg)

@@ -1,6 +1,7 @@
 //go:build js || wasip1
 
-// This file is added to Go's package net. It has the ways to read and write with an address.
+// This file is added to Go's package net. It implements the reads and writes that take an address,
+// such as those of UDP.
 
 package net
 

@@ -1,7 +1,7 @@
 //go:build js || wasip1
 
-// This file is added to Go's package net. It has Unix sockets for streams. The host knows only
-// addresses with ports, so a listener creates a file, and the number of that file is its
+// This file is added to Go's package net. It implements Unix stream sockets. The host knows only IP
+// addresses with ports. So a listener creates a file, and its inode number is encoded as a loopback
 // address.
 
 package net
@@ -58,7 +58,8 @@ func unixHostAddr(name string, create bool) (hostAddr, error) {
 	return numberedHostAddr(stat.Ino), err
 }
 
-// numberedHostAddr returns a loopback address whose port is neither 0 nor one that the host picks.
+// numberedHostAddr encodes a number as a loopback address. Bits 15 to 38 follow the 127. The low 15
+// bits, plus 1, are the port, which is thus neither 0 nor one that the host picks.
 func numberedHostAddr(n uint64) hostAddr {
 	return toHost(IPv4(127, byte(n>>31), byte(n>>23), byte(n>>15)), int(n&(1<<15-1))+1)
 }

@@ -1,7 +1,8 @@
 //go:build wasip1
 
-// This file is added to Go's package runtime. It tells the host where the runtime keeps its random
-// numbers, so that copies of a machine can get different ones. It also has those of math/rand.
+// This file is added to Go's package runtime. It tells the host where the runtime keeps the state
+// of its random number generators, so that the host can reseed a copy of a machine. It also
+// provides the numbers of math/rand.
 
 package runtime
 
@@ -29,7 +30,7 @@ func init() {
 var streams [256]uint64
 
 // machineRand replaces rand in math/rand. The runtime draws from rand for each new map, so one more
-// command or message would change all later time-outs of a program, and a fault could hardly be removed
+// command or message would change all later timeouts of a program, and a fault could hardly be removed
 // from a failure. Here, goroutines share a stream only if the same function has started them. Its name
 // selects the stream, because that survives most edits. The algorithm is SplitMix64.
 //

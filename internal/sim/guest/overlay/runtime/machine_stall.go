@@ -1,7 +1,8 @@
 //go:build wasip1
 
-// This file is added to Go's package runtime. It lets the host pause a goroutine before a lock, a
-// sync or a change of a file. The host decides everything; see stall.go in package machine.
+// This file is added to Go's package runtime. It implements the guest's side of the fault "stall",
+// which pauses a goroutine at a site: before a lock, a sync or a change of a file. The host decides
+// where and for how long; see machine.Stalls.
 
 package runtime
 
@@ -14,20 +15,20 @@ import (
 //go:noescape
 func hostStall(goroutine, visits uint64, call int32, calls unsafe.Pointer, count int32, out unsafe.Pointer) int32
 
-// visits counts how often goroutines have come to each place. To be cheap, it tells places apart only
-// by the goroutine's first function and the depth of its stack.
+// visits counts how often goroutines have reached each site. A stack trace would be too slow, so a
+// site is identified by the goroutine's first function and the depth of its stack.
 var visits [1 << 12]uint32
 
 // machineLock is called before a goroutine takes a lock.
 //
 //go:linkname machineLock
-func machineLock() { machinePlace(0) }
+func machineLock() { machineStallSite(0) }
 
-// machinePlace is called at each place where a goroutine can stall. call is an index of calls in
-// package machine.
+// machineStallSite is called wherever a goroutine can stall. call is an index of
+// machine.StallCalls.
 //
-//go:linkname machinePlace
-func machinePlace(call int32) {
+//go:linkname machineStallSite
+func machineStallSite(call int32) {
 	gp := getg()
 	depth := gp.stack.hi - sys.GetCallerSP()
 	count := &visits[uint64(gp.startpc+depth)*golden>>52]

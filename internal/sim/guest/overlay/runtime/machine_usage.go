@@ -1,7 +1,7 @@
 //go:build wasip1
 
-// This file is added to Go's package runtime. It lets the host count the goroutines of a program and
-// weigh its heap. See usage.go in package machine, and edits.go for the callers.
+// This file is added to Go's package runtime. It lets the host count the goroutines of a program,
+// and measure its live heap. See edits.go in package guest for the callers.
 
 package runtime
 
@@ -15,8 +15,8 @@ func hostUsage(usage unsafe.Pointer) int32
 func hostWeighed(heap uint64) int32
 
 var usage struct {
-	goroutines uint64 // at the latest poll
-	weigh      uint64 // the host sets it in a copy of the program, which it then throws away
+	goroutines  uint64 // at the latest poll
+	measureHeap uint64 // the host sets it in a copy of the program, which it then throws away
 }
 
 func init() { hostUsage(unsafe.Pointer(&usage)) }
@@ -24,17 +24,19 @@ func init() { hostUsage(unsafe.Pointer(&usage)) }
 // machinePoll is called before the program waits.
 func machinePoll() { usage.goroutines = uint64(NumGoroutine()) }
 
-// machineWeigh is called whenever the scheduler looks for a goroutine. In a copy, it stops the goroutines of
-// the program for good, and starts a garbage collection.
+// machineMeasureHeap is called whenever the scheduler looks for a goroutine. If the host asks for
+// the size of the heap, it stops the program's goroutines for good, and starts a garbage
+// collection.
 //
 //go:yeswritebarrierrec
-func machineWeigh() {
-	if usage.weigh != 0 && !sched.disable.user {
+func machineMeasureHeap() {
+	if usage.measureHeap != 0 && !sched.disable.user {
 		schedEnableUser(false)
 		go machineCollect()
 	}
 }
 
+// machineCollect collects the garbage, and reports the live heap to the host.
 func machineCollect() {
 	clearpools() // a sync.Pool keeps its items for one more collection
 	GC()

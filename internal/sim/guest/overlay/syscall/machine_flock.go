@@ -18,7 +18,7 @@ const (
 // Linux's commands for locks that belong to an open file. Package syscall has no names for them.
 const ofdGetLock, ofdSetLock, ofdSetLockWait = 36, 37, 38
 
-// The families of locks, for the host.
+// These tell the host the kind of a lock: flock, a POSIX lock of a process, or a lock of an open file.
 const (
 	ofFlock = iota
 	ofProcess

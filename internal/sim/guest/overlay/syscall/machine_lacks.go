@@ -1,7 +1,7 @@
 //go:build wasip1
 
-// This file is added to Go's package syscall. It records what a program asks for in vain, so that a failed
-// run can name it.
+// This file is added to Go's package syscall. It records the unsupported features that a program
+// asks for, so that a failed run can name them.
 
 package syscall
 
@@ -11,7 +11,8 @@ import "internal/strconv"
 //go:noescape
 func hostLacks(call, errno string) int32
 
-// MachineIgnores records a call that goes on without a feature, such as "sendmsg with a control message".
+// MachineIgnores records that a call succeeds, but ignores a feature, such as "sendmsg with a
+// control message".
 func MachineIgnores(call string) { hostLacks(call, "") }
 
 // optionResult returns the error of setsockopt or getsockopt, and records an option that machines lack.

@@ -83,7 +83,8 @@ func Mmap(fd int, offset int64, length, prot, flags int) ([]byte, error) {
 	if writable { // a private copy
 		hostMunmap(unsafe.Pointer(first))
 	}
-	// What the slice has behind the memory is behind the end of the file, which no program may read.
+	// The slice may be longer than the memory. That part is beyond the end of the file, which no program
+	// may read.
 	return unsafe.Slice(first, length), nil
 }
 

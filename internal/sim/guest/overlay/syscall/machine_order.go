@@ -1,6 +1,7 @@
 //go:build wasip1
 
-// This file is added to Go's package syscall. See machine_order.go in package runtime.
+// This file is added to Go's package syscall. It lets syncs take time, and lets a goroutine stall
+// before it changes a file. See machine_order.go and machine_stall.go in package runtime.
 
 package syscall
 
@@ -22,7 +23,8 @@ func hostPendingSync(fd int32, fromAndTo unsafe.Pointer) Errno
 //go:wasmimport machine sync_range
 func hostSyncRange(fd int32, from, to int64) Errno
 
-// finishWrite gets the results of a write. If the file has O_SYNC, it syncs those bytes first.
+// finishWrite takes the results of a write, and returns them. If the file has O_SYNC, it first
+// syncs the written bytes.
 func finishWrite(fd int, written size, errno Errno) (size, Errno) {
 	var pending [2]int64
 	if hostPendingSync(int32(fd), unsafe.Pointer(&pending)); pending[1] == 0 {
@@ -36,10 +38,10 @@ func finishWrite(fd int, written size, errno Errno) (size, Errno) {
 	return written, 0
 }
 
-//go:linkname machinePlace runtime.machinePlace
-func machinePlace(call int32)
+//go:linkname machineStallSite runtime.machineStallSite
+func machineStallSite(call int32)
 
-// The calls that change files. See calls in package machine.
+// These are the calls that change files, as indexes of machine.StallCalls.
 const (
 	MachineOpen = iota + 2
 	MachineWrite
@@ -52,4 +54,4 @@ const (
 )
 
 // MachineChange is called before each of them.
-func MachineChange(call int32) { machinePlace(call) }
+func MachineChange(call int32) { machineStallSite(call) }

@@ -1,11 +1,14 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package os. It passes calls on to the seeded.System of the caller's group.
+// This file is added to Go's package os. All peers of a --fast run share one process, so their
+// output, file changes and subprocesses go through the seeded.System of the caller's group.
 
 package os
 
 import "runtime"
 
+// seededDiscards reports whether the caller's changes of a file must be discarded, as they are
+// after its peer was killed.
 func seededDiscards(path string) bool {
 	system := runtime.SeededSystemOfCaller()
 	return system != nil && system.Discards(path)
@@ -13,7 +16,8 @@ func seededDiscards(path string) bool {
 
 func (f *File) seededDiscards() bool { return f != nil && f.file != nil && seededDiscards(f.name) }
 
-// seededWrite reports whether it has handled a write.
+// seededWrite is called before a write. It reports whether it has handled the write, by passing it
+// to the peer's log or by discarding it.
 func (f *File) seededWrite(b []byte) bool {
 	if f != nil && f.file != nil && (f.name == "/dev/stdout" || f.name == "/dev/stderr") {
 		return runtime.SeededPrint(b)
@@ -31,11 +35,13 @@ func (f *File) seededWriteAt() bool {
 	return f.seededDiscards()
 }
 
-func seededStarted(p *Process, err error) (*Process, error) {
+// seededTrackProcess gets the results of startProcess, and returns them. It arranges to kill the
+// subprocess when its peer dies, unless all peers share it.
+func seededTrackProcess(p *Process, err error) (*Process, error) {
 	if err == nil {
-		runtime.SeededChildren(1)
-		if system := runtime.SeededSystemOfCaller(); system != nil && !runtime.SeededShares() {
-			system.Own(p.Kill)
+		runtime.SeededAddChildren(1)
+		if system := runtime.SeededSystemOfCaller(); system != nil && !runtime.SeededInSharedGroup() {
+			system.AtExit(p.Kill)
 		}
 	}
 	return p, err

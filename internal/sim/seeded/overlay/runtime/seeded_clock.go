@@ -1,50 +1,59 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It has the virtual time.
+// This file is added to Go's package runtime. It implements virtual time.
 //
-// The bubble's time moves only when all goroutines wait. Peers see it with a lead of one nanosecond for
-// each read, so no two timestamps are equal. A goroutine that polls for long is made to sleep.
+// The time of the synctest bubble moves only when all goroutines are blocked. That alone would
+// cause two problems:
+//
+//   - Timestamps would be equal, which breaks programs that use them as IDs. So peers see the time
+//     plus a "lead", which grows by one nanosecond with each read of the clock.
+//   - A busy-wait loop, such as "for time.Now().Before(deadline) {}", would stop the time forever.
+//     So each operation that such a loop may repeat counts as a "poll", and has a cost. When the
+//     costs add up to seededShortPause, the goroutine sleeps.
 
 package runtime
 
 import _ "unsafe" // for go:linkname
 
 var seededClock struct {
-	lead   int64
-	toWall int64 // what the wall clock is ahead of the bubble's time
+	lead   int64 // how far the clock of peers is ahead of the bubble's time
+	toWall int64 // how far the wall clock is ahead of the bubble's time
 }
 
-// These are the nanoseconds that a poll counts for. An atomic load counts for one.
+// These are the costs of polls, in nanoseconds: a read of the clock, a channel operation, Gosched,
+// and a lock or a check of a context. An atomic load costs one.
 const seededReadCost, seededChannelCost, seededYieldCost, seededCheckCost = 50, 50, 200, 10
 
-// A loop that works looks the same as one that waits. So the first pauses are as long as the polls
-// before them. After 5 s they grow, so that a long wait needs few rounds. Package guest does the same.
+// A loop that computes looks the same as one that waits. So the first seededShortPauses pauses are
+// only as long as the polls before them. After these 5 s, pauses grow by seededPauseGrowth each, so
+// that a long wait needs few rounds. Package guest does the same.
 const seededShortPause, seededShortPauses, seededPauseGrowth = 50_000, 100_000, 250
 
-// seededPolls counts what a goroutine has done since it last waited by itself.
+// seededPolls counts the polls of a goroutine since it last blocked.
 type seededPolls struct {
-	cost, loads int32
+	cost, loads int32 // the sum of the costs; the atomic loads since the latest other poll
 
-	// These also outlast a wait that takes no time. Otherwise two goroutines that keep waking each other
-	// would stop the time.
+	// These are reset only if time has passed while it was blocked. Otherwise two goroutines that
+	// keep waking each other would stop the time.
 	chans  int32 // channel operations and selects
-	pauses int64
+	pauses int64 // how often it was made to sleep
 	since  int64 // the bubble's time at the latest wake-up
 }
 
-// wake is called when the goroutine is new, or was woken.
+// wake resets the counters of a goroutine that is new, or was woken.
 func (p *seededPolls) wake() {
 	if p.cost, p.loads = 0, 0; p.since != seededBubble.now {
 		*p = seededPolls{since: seededBubble.now}
 	}
 }
 
-// seededClockLoop gets the turn when all other goroutines wait. It moves the time, and runs timers.
+// seededClockLoop gets the turn when no other goroutine may run. It advances the time to the next
+// timer, and fires the timers that are due.
 func seededClockLoop() {
 	gp, b := getg(), &seededBubble
 	for {
 		if next := b.timers.wakeTime(); next == 0 || next > b.now {
-			step := seededPace(max(0, next-b.now))
+			step := seededAllowedStep(max(0, next-b.now))
 			b.now, seededClock.lead = b.now+step, max(0, seededClock.lead-step)
 		}
 		systemstack(func() { // as in synctestRun
@@ -61,9 +70,10 @@ func seededTimerDue() bool {
 	return next != 0 && next <= seededBubble.now
 }
 
-// takesTime reports whether the polls of gp take virtual time.
+// takesTime reports whether the polls of gp take virtual time. Those of the coordinator and the
+// network do not, and a goroutine cannot sleep on the system stack or with a lock of the runtime.
 func (gp *g) takesTime() bool {
-	return gp.inRun() && !gp.seeded.coordinates && !gp.seeded.group.Exact && gp == gp.m.curg && gp.m.locks == 0
+	return gp.inRun() && !gp.seeded.isCoordinator && !gp.seeded.group.ExactClock && gp == gp.m.curg && gp.m.locks == 0
 }
 
 // seededNow is time.Now. As in a real process, a skew does not move the monotonic clock.
@@ -74,7 +84,7 @@ func seededNow() (sec int64, nsec int32, mono int64) {
 		seededClock.lead++
 	}
 	mono = seededBubble.now
-	if gp.inRun() && !gp.seeded.group.Exact {
+	if gp.inRun() && !gp.seeded.group.ExactClock {
 		mono += seededClock.lead
 	}
 	wall := mono + seededClock.toWall + gp.seeded.group.skew
@@ -93,7 +103,8 @@ func seededDeadline(when int64) int64 {
 	return max(when, now+((when-now+seededClock.lead)/grid+1)*grid) // the sum may overflow
 }
 
-// seededPoll is called where a goroutine may be in a loop that waits for a timer or for another goroutine.
+// seededPoll adds to the cost of the caller's polls, and pauses it when that reaches the limit. It
+// is called wherever a goroutine may be in a busy-wait loop.
 func seededPoll(cost int32) {
 	if gp := getg(); gp.takesTime() {
 		p := &gp.seeded.polls
@@ -108,8 +119,8 @@ func seededPoll(cost int32) {
 //go:noinline
 func SeededPoll() { seededPoll(seededCheckCost) }
 
-// seededLoad is called before an atomic load. Loads count only while nothing else does, because their
-// number depends on who has filled which cache.
+// seededLoad is called before an atomic load. Only a long series of loads without another poll
+// counts, because the number of loads depends on which goroutine has filled which cache.
 //
 //go:linkname seededLoad
 func seededLoad() {
@@ -120,17 +131,18 @@ func seededLoad() {
 	}
 }
 
-// seededChannel is called before each channel operation and select. Even if they succeed, the goroutine may
+// seededCountChanOp is called before each channel operation and select. Even if they succeed, the goroutine may
 // be in a loop that waits, for example on a closed channel.
-func seededChannel() {
-	const most = seededShortPause / seededChannelCost
+func seededCountChanOp() {
+	const maxOps = seededShortPause / seededChannelCost
 	if gp := getg(); gp.inRun() {
-		if gp.seeded.polls.chans++; gp.seeded.polls.chans >= most {
+		if gp.seeded.polls.chans++; gp.seeded.polls.chans >= maxOps {
 			seededPoll(seededShortPause)
 		}
 	}
 }
 
+// seededPause makes a goroutine sleep that has polled for long.
 func seededPause(gp *g) {
 	r := &gp.seeded
 	pauses := r.polls.pauses + 1

@@ -16,8 +16,8 @@ var (
 	Seconds float64 // the virtual time of the run
 )
 
-// seededShow sets Peer and Seconds for a goroutine that has the turn.
-func seededShow(gp *g) {
+// seededSetDebugVars sets Peer and Seconds for a goroutine that has the turn.
+func seededSetDebugVars(gp *g) {
 	if !gp.inRun() {
 		return
 	}
@@ -26,7 +26,7 @@ func seededShow(gp *g) {
 	Seconds = float64(gp.bubble.now-max(seededRun.start, seededEpoch)) / 1e9
 }
 
-// SeededPrint gives output to the group of the caller. It returns false if the group takes none.
+// SeededPrint passes output to the system of the caller's group. It returns false if there is none.
 //
 //go:noinline
 func SeededPrint(b []byte) bool {
@@ -66,13 +66,14 @@ func (group *SeededGroup) Goroutines() (all []SeededGoroutine) {
 		if status := readgstatus(gp); gp.seeded.group == group && (status == _Gwaiting || status == _Grunnable) {
 			calls := make([]uintptr, 32)
 			systemstack(func() { calls = calls[:gcallers(gp, 0, calls)] })
-			all = append(all, SeededGoroutine{calls, gp.seeded.started, gp.waitsInPool()})
+			all = append(all, SeededGoroutine{calls, gp.seeded.startedAt, gp.waitsInPool()})
 		}
 	})
 	return all
 }
 
-// waitsInPool ignores channels without data, because many goroutines wait for the end of one context.
+// waitsInPool reports whether gp and others wait to receive from the same channel, as idle workers
+// do. It ignores channels without data, because many goroutines wait for the same context.
 func (gp *g) waitsInPool() bool {
 	for s := gp.waiting; s != nil; s = s.waitlink {
 		if c := s.c.get(); c != nil && c.elemsize > 0 && c.recvq.first != c.recvq.last {
@@ -82,14 +83,16 @@ func (gp *g) waitsInPool() bool {
 	return false
 }
 
-// seededBuiltin diverts the built-in print and println to SeededPrint. Its functions are variables,
+// seededBuiltinPrint diverts the built-in print and println to SeededPrint. Its functions are variables,
 // because the compiler forbids write barriers in all that the runtime's own prints can call.
-var seededBuiltin struct {
+var seededBuiltinPrint struct {
 	begin  func(caller uintptr)
 	end    func()
 	buffer [64 << 10]byte
 }
 
+// seededBeginPrint redirects a print of the program into the buffer. Prints of the runtime still go
+// to standard error.
 func seededBeginPrint(caller uintptr) {
 	gp := getg()
 	if gp != gp.m.curg || gp.m.printlock > 0 || gp.writebuf != nil || gp.seeded.group.system == nil {
@@ -101,12 +104,13 @@ func seededBeginPrint(caller uintptr) {
 			return
 		}
 	}
-	gp.seeded.prints, gp.writebuf = true, seededBuiltin.buffer[:0]
+	gp.seeded.inPrint, gp.writebuf = true, seededBuiltinPrint.buffer[:0]
 }
 
+// seededEndPrint ends the redirection, and passes the buffer on.
 func seededEndPrint() {
 	gp := getg()
 	text := gp.writebuf
-	gp.seeded.prints, gp.writebuf = false, nil
+	gp.seeded.inPrint, gp.writebuf = false, nil
 	SeededPrint(text)
 }

@@ -10,7 +10,7 @@ package runtime
 //
 //go:noinline
 func SeededWrite() {
-	if gp := getg(); gp.waitsForDisk() && gp.draw(seededOrder)%2 == 0 {
+	if gp := getg(); gp.waitsForDisk() && gp.draw(seededOrderStream)%2 == 0 {
 		seededAwaitDisk(gp, 1)
 	}
 }
@@ -21,7 +21,7 @@ func SeededWrite() {
 func SeededSync() {
 	const least, spread = 100e3, 400e3 // nanoseconds
 	if gp := getg(); gp.waitsForDisk() {
-		seededAwaitDisk(gp, least+int64(gp.draw(seededOrder)%spread))
+		seededAwaitDisk(gp, least+int64(gp.draw(seededOrderStream)%spread))
 		gp.seeded.group.syncsLeft--
 	}
 }
@@ -31,12 +31,14 @@ func SeededSync() {
 //go:noinline
 func (group *SeededGroup) SkipDiskAfter(syncs int) { group.limitsSyncs, group.syncsLeft = true, syncs }
 
-// waitsForDisk is true only for peers. The work of a Once takes no time, because any peer may be the first.
+// waitsForDisk reports whether the writes and syncs of gp take time, as only those of peers do. The
+// work of a sync.Once takes none, because any peer may be the one that does it.
 func (gp *g) waitsForDisk() bool {
-	return gp.takesTime() && gp.seeded.group.system != nil && !gp.seeded.hidden
+	return gp.takesTime() && gp.seeded.group.system != nil && !gp.seeded.noYield
 }
 
-// seededAwaitDisk counts as an interruption, so a goroutine of a frozen group still releases its locks.
+// seededAwaitDisk sleeps for the duration of a write or a sync. That counts as an interruption, so
+// a goroutine of a frozen group still goes on to release its locks.
 func seededAwaitDisk(gp *g, nanoseconds int64) {
 	r := &gp.seeded
 	if r.group.limitsSyncs && r.group.syncsLeft <= 0 {

@@ -1,7 +1,9 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. Addresses depend on when garbage was collected. So maps hash
-// a pointer by its identity: a number that it gets when it first becomes a key, and keeps until it is freed.
+// This file is added to Go's package runtime. It makes the order of maps with pointer keys
+// deterministic. Go hashes the address, which depends on when garbage was collected. Here, maps
+// hash the pointer's "identity": a seeded random number that it gets when it first becomes a key,
+// and keeps until the object is freed.
 
 package runtime
 
@@ -54,6 +56,9 @@ func seededHash(t *_type, p unsafe.Pointer, h uintptr, insert bool) uintptr {
 	return typehash(t, p, h)
 }
 
+// seededIdentity returns the identity of a pointer, or 0 if it has none. With insert, it assigns a
+// missing one. Like a finalizer, the identity is stored as a "special" of the object's span, so the
+// garbage collector frees it with the object.
 func seededIdentity(p unsafe.Pointer, insert bool) (id uint64) {
 	if p == nil {
 		return 0
@@ -74,7 +79,7 @@ func seededIdentity(p unsafe.Pointer, insert bool) (id uint64) {
 		s := (*specialBubble)(mheap_.specialBubbleAlloc.alloc())
 		unlock(&mheap_.speciallock)
 		if gp := getg(); gp.inRun() {
-			id = gp.draw(seededIdentities)
+			id = gp.draw(seededIdentityStream)
 		} else {
 			id = uint64(uintptr(p))
 		}
@@ -87,16 +92,17 @@ func seededIdentity(p unsafe.Pointer, insert bool) (id uint64) {
 	return id
 }
 
-// seededKept has what weak pointers of the run point to, so that they never become nil.
-var seededKept *seededLink
+// seededKeptAlive lists the targets of the run's weak pointers, and keeps them alive. Otherwise the
+// program could see when garbage is collected.
+var seededKeptAlive *seededLink
 
 type seededLink struct {
 	p    unsafe.Pointer
 	next *seededLink
 }
 
-func seededKeep(p unsafe.Pointer) {
+func seededKeepAlive(p unsafe.Pointer) {
 	if getg().inRun() {
-		seededKept = &seededLink{p, seededKept}
+		seededKeptAlive = &seededLink{p, seededKeptAlive}
 	}
 }

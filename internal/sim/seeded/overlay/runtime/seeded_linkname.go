@@ -1,7 +1,9 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. Libraries reach its clock and its random numbers with go:linkname.
-// The runtime itself needs the real ones, so edits.go gives those other symbols, and these functions get theirs.
+// This file is added to Go's package runtime. Some libraries call runtime.nanotime and
+// runtime.cheaprand through go:linkname, and must get virtual time and seeded numbers. The runtime
+// itself needs the real functions. So edits.go renames the symbols of the real ones, and the
+// functions here take over the original symbols.
 
 package runtime
 
@@ -9,7 +11,7 @@ import _ "unsafe" // for go:linkname
 
 //go:linkname seededNanotime runtime.nanotime
 func seededNanotime() int64 {
-	if !getg().seeded.member {
+	if !getg().seeded.simulated {
 		return nanotime()
 	}
 	_, _, mono := seededNow()

@@ -16,38 +16,40 @@ const seededEpoch = 946684800e9
 
 var (
 	seededBubble synctestBubble
-	// seededShared is the group of init and main, and of the goroutines that all peers share.
-	seededShared SeededGroup
+	// seededSharedGroup is the group of init and main, and of the goroutines that all peers share.
+	seededSharedGroup SeededGroup
 )
 
-// seededStart gives the main goroutine the first turn. It is called before packages are initialized.
+// seededStart sets up the bubble and the clock loop, and gives the main goroutine the first turn.
+// It is called before packages are initialized.
 func seededStart() {
 	gp, b, loop := getg(), &seededBubble, seededClockLoop
-	b.id, b.now, seededShared.Period = bubbleGen.Add(1), seededEpoch, 100e6
+	b.id, b.now, seededSharedGroup.Period = bubbleGen.Add(1), seededEpoch, 100e6
 	if date, err := strconv.ParseInt(gogetenv("PEERLAB_WORKER_DATE"), 10, 64); err == nil {
 		seededClock.toWall = date - seededEpoch
 	}
-	seededBuiltin.begin, seededBuiltin.end = seededBeginPrint, seededEndPrint
-	go seededWatchCalls()
+	seededBuiltinPrint.begin, seededBuiltinPrint.end = seededBeginPrint, seededEndPrint
+	go seededWatchSyscalls()
 	systemstack(func() { b.root = newproc1(*(**funcval)(unsafe.Pointer(&loop)), gp, gp.startpc, false, waitReasonZero) })
-	b.root.bubble, b.root.seeded = b, seededG{member: true, coordinates: true, group: &seededShared}
-	gp.bubble, gp.seeded = b, seededG{member: true, group: &seededShared}
-	seededRenew(gp)
+	b.root.bubble, b.root.seeded = b, seededG{simulated: true, isCoordinator: true, group: &seededSharedGroup}
+	gp.bubble, gp.seeded = b, seededG{simulated: true, group: &seededSharedGroup}
+	seededReseed(gp)
 }
 
-// SeededSuspend makes the caller an ordinary goroutine in real time, until it calls Resume. So are the
-// goroutines that it starts. It keeps the turn, so the rest of the program stands still.
+// SeededSuspend makes the caller an ordinary goroutine in real time, until it calls Resume. The
+// goroutines that it starts meanwhile are ordinary, too. It keeps the turn, so the rest of the
+// program stands still.
 //
 //go:noinline
 func SeededSuspend() (s SeededSuspension) {
-	if gp := getg(); gp.seeded.member {
+	if gp := getg(); gp.seeded.simulated {
 		s = SeededSuspension{gp.seeded, gp.timer}
 		gp.bubble, gp.seeded, gp.timer = nil, seededG{}, nil
 	}
 	return s
 }
 
-// SeededSuspension is what SeededSuspend has changed.
+// SeededSuspension is the state that SeededSuspend has saved, and Resume restores.
 type SeededSuspension struct {
 	state seededG
 	timer *timer
@@ -57,7 +59,7 @@ type SeededSuspension struct {
 //
 //go:noinline
 func (s SeededSuspension) Resume() {
-	if gp := getg(); s.state.member {
+	if gp := getg(); s.state.simulated {
 		gp.bubble, gp.seeded, gp.timer = &seededBubble, s.state, s.timer
 	}
 }
@@ -67,15 +69,15 @@ func (s SeededSuspension) Resume() {
 func SeededRun(group *SeededGroup, f func()) (turns, sum uint64, disturbed bool) {
 	const grid = 1e6 // the start of the run must not depend on how often main has read the clock
 	gp, r, b := getg(), &seededRun, &seededBubble
-	gp.bubble, gp.seeded, gp.timer = b, seededG{member: true, coordinates: true, group: group}, nil
+	gp.bubble, gp.seeded, gp.timer = b, seededG{simulated: true, isCoordinator: true, group: group}, nil
 	defer func() { gp.bubble, gp.seeded, gp.timer = nil, seededG{}, nil }()
 	r.disturbed = r.disturbed && b.now >= seededEpoch+grid
 	timeSleep(grid - b.now%grid)
 
 	r.begun, r.start, r.turns, r.sum = true, b.now, 0, 0
-	seededShared.Seed, gp.seeded.coordinates = ^group.Seed, group.Coordinates
-	clear(seededShared.origins[:])
-	seededRenew(gp)
+	seededSharedGroup.Seed, gp.seeded.isCoordinator = ^group.Seed, group.IsCoordinator
+	clear(seededSharedGroup.byOrigin[:])
+	seededReseed(gp)
 	f()
 	return r.turns, r.sum, r.disturbed
 }

@@ -4,30 +4,31 @@
 
 package runtime
 
-// seededQueue is a binary heap. It is static, because the scheduler must not allocate. Unused pages
-// cost nothing.
+// seededQueue is a binary min-heap of the runnable goroutines. Its length is seededRun.queueLen. It
+// is a static array, because the scheduler must not allocate. Unused pages cost nothing.
 var seededQueue [1 << 21]seededEntry
 
 type seededEntry struct {
-	priority uint64
+	priority uint64 // see seededPriority
 	g        guintptr
 }
 
 func seededPush(e seededEntry) {
-	q, i := &seededQueue, seededRun.ready
+	q, i := &seededQueue, seededRun.queueLen
 	if i == len(q) {
 		throw("too many runnable goroutines in the simulation")
 	}
-	seededRun.ready++
+	seededRun.queueLen++
 	for ; i > 0 && e.priority < q[(i-1)/2].priority; i = (i - 1) / 2 {
 		q[i] = q[(i-1)/2]
 	}
 	q[i] = e
 }
 
+// seededPop removes and returns the entry with the lowest priority. The queue must not be empty.
 func seededPop() seededEntry {
-	seededRun.ready--
-	q, n, i := &seededQueue, seededRun.ready, 0
+	seededRun.queueLen--
+	q, n, i := &seededQueue, seededRun.queueLen, 0
 	first, last := q[0], q[n]
 	for child := 1; child < n; i, child = child, 2*child+1 {
 		if child+1 < n && q[child+1].priority < q[child].priority {

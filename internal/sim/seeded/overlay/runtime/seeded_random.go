@@ -1,6 +1,11 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It has the random numbers of a run.
+// This file is added to Go's package runtime. It generates the random numbers of a run.
+//
+// A small change of a run, such as one fault less, must change few of its other random choices.
+// Otherwise shrinking would lose the failure. So there are many independent streams: one for each
+// group, origin (see seededOrigin) and purpose. They are reseeded in each Period of virtual time,
+// so one more draw does not shift the numbers of later periods.
 
 package runtime
 
@@ -8,52 +13,54 @@ import _ "unsafe" // for go:linkname
 
 // Each purpose has its own stream of numbers, so one more map changes no timeout.
 const (
-	// These belong to a goroutine, and begin anew when it is woken. So it matters little who fills a shared cache.
-	seededChoices = iota // select, and timers of equal time
-	seededOrder          // priorities, and whether to yield
-	seededMaps           // hash seeds and iteration
+	// These streams belong to a goroutine, and are reseeded when it is woken. So it matters little
+	// which goroutine fills a shared cache.
+	seededChoiceStream = iota // select, and timers of equal time
+	seededOrderStream         // priorities, and whether to yield
+	seededMapStream           // hash seeds and iteration
 
 	// These belong to its group.
-	seededWakes      // seeds of the streams above
-	seededIdentities // of pointers
-	seededProgram    // math/rand, crypto/rand and hash/maphash
-	seededTemp       // names of temporary files; other runs may have taken some
-	seededStreams
+	seededWakeStream     // seeds of the streams above
+	seededIdentityStream // of pointers
+	seededProgramStream  // math/rand, crypto/rand and hash/maphash
+	seededTempStream     // names of temporary files; other runs may have taken some
+	seededStreamCount
 )
 
-// SeededState is the part of a goroutine that is reset whenever it is woken.
-type SeededState struct {
-	streams [seededWakes]uint64
-	hidden  bool // see SeededOnce
+// SeededWakeState is the part of seededG that is reset whenever the goroutine is woken.
+type SeededWakeState struct {
+	streams [seededWakeStream]uint64
+	noYield bool // it is in a sync.Once or a callback from C, and does not yield at random
 }
 
-// SeededIn calls f with the random numbers of a group. The goroutines and timers that f starts belong to
+// SeededDoInGroup calls f with the random numbers of a group. The goroutines and timers that f starts belong to
 // that group. The caller's own numbers stay as they are.
-func SeededIn(group *SeededGroup, f func()) {
+func SeededDoInGroup(group *SeededGroup, f func()) {
 	gp := getg()
-	if group == nil || !gp.seeded.member {
+	if group == nil || !gp.seeded.simulated {
 		f()
 		return
 	}
 	r, saved := &gp.seeded, gp.seeded
 	defer func() {
 		*r = saved
-		seededShow(gp)
+		seededSetDebugVars(gp)
 	}()
-	r.group, r.origin, r.shares, r.coordinates = group, 0, false, r.coordinates || group.Coordinates
-	seededShow(gp)
+	r.group, r.origin, r.inSharedOnce, r.isCoordinator = group, 0, false, r.isCoordinator || group.IsCoordinator
+	seededSetDebugVars(gp)
 	f()
 }
 
-// seededOrigin hashes the name of the file that has a go statement. Unlike the address or the function,
-// that does not depend on inlining, so a build for a debugger has the same run.
+// seededOrigin returns the origin of a goroutine whose go statement is at pc: a hash of the file's
+// base name. Unlike the address or the function, that does not depend on inlining, so a build for a
+// debugger has the same run.
 func seededOrigin(pc uintptr) uint8 {
 	file, _ := funcline1(findfunc(pc), pc-1, false)
 	var hash uint64
 	for i := len(file) - 1; i >= 0 && file[i] != '/'; i-- {
 		hash = hash*31 + uint64(file[i])
 	}
-	return uint8(seededMix(hash) % uint64(len(SeededGroup{}.origins)))
+	return uint8(seededMix(hash) % uint64(len(SeededGroup{}.byOrigin)))
 }
 
 // seedsMap reports whether runtime.rand must act as seededMapRand. The compiler calls it for maps on
@@ -77,16 +84,19 @@ func seededMix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
+// draw returns the next number of a stream. The coordinator's goroutines use the streams of their
+// group for all purposes.
+//
 //go:nosplit
 func (gp *g) draw(stream int) uint64 {
 	group := gp.seeded.group
-	if stream == seededMaps && (group.Coordinates || !seededRun.begun) {
+	if stream == seededMapStream && (group.IsCoordinator || !seededRun.begun) {
 		return 1
 	}
-	if !gp.seeded.coordinates && uint(stream) < seededWakes {
+	if !gp.seeded.isCoordinator && uint(stream) < seededWakeStream {
 		return seededNext(&gp.seeded.streams[stream])
 	}
-	o := &group.origins[int(gp.seeded.origin)%len(group.origins)]
+	o := &group.byOrigin[int(gp.seeded.origin)%len(group.byOrigin)]
 	if period := gp.bubble.now / group.Period; o.period != period {
 		o.period = period
 		seed := seededMix(seededMix(group.Seed)+uint64(period)) + uint64(gp.seeded.origin)
@@ -97,53 +107,57 @@ func (gp *g) draw(stream int) uint64 {
 	return seededNext(&o.streams[stream])
 }
 
-// seededRenew begins the streams of a goroutine that is new, or was woken.
-func seededRenew(gp *g) {
-	gp.seeded.hidden = false
+// seededReseed resets the streams and the poll counters of a goroutine that is new, or was woken.
+func seededReseed(gp *g) {
+	gp.seeded.noYield = false
 	gp.seeded.polls.wake()
 	var seed uint64
-	if !gp.seeded.coordinates {
-		seed = gp.draw(seededWakes)
+	if !gp.seeded.isCoordinator {
+		seed = gp.draw(seededWakeStream)
 	}
 	for i := range gp.seeded.streams {
 		gp.seeded.streams[i] = seededNext(&seed)
 	}
 }
 
-// seededFire lets the system stack act for a timer, which may start or wake a goroutine.
-func seededFire(g0 *g, t *timer) {
+// seededBeforeTimer is called before a timer fires on the system stack g0. It puts g0 into the
+// timer's group, since the timer may start or wake a goroutine.
+func seededBeforeTimer(g0 *g, t *timer) {
 	root := &g0.bubble.root.seeded
-	g0.seeded.member, g0.seeded.group = root.member, t.group
+	g0.seeded.simulated, g0.seeded.group = root.simulated, t.group
 	if t.group == nil { // it ends a Sleep
 		g0.seeded.group = root.group
 	}
 }
 
-// seededSelect replaces cheaprand for the order of cases, because the runtime's other uses of
+// seededSelectRand replaces cheaprand for the order of cases, because the runtime's other uses of
 // cheaprand depend on real time. The coordinator gets the same sequence after each wake-up. A
 // constant could starve a case.
-func seededSelect() uint32 {
+func seededSelectRand() uint32 {
 	if gp := getg(); gp.inRun() {
-		return uint32(seededNext(&gp.seeded.streams[seededChoices]))
+		return uint32(seededNext(&gp.seeded.streams[seededChoiceStream]))
 	}
 	return cheaprand()
 }
 
-// seededTie returns the rank of a timer among those of equal time. It is drawn when the timer is made.
-// Go draws it when the timer enters the heap. But whether a stopped timer has left the heap depends on all others.
-func seededTie() uint32 {
+// seededTimerRank returns the rank of a new timer among those that fire at the same time. The
+// coordinator's timers come first, in FIFO order. Go draws the rank when a timer enters the heap.
+// That will not do here, because whether a stopped timer has left the heap depends on all other
+// timers.
+func seededTimerRank() uint32 {
 	switch gp := getg(); {
 	case !gp.inRun():
 		return cheaprand()
-	case gp.seeded.coordinates:
-		seededRun.timers++
-		return seededRun.timers
+	case gp.seeded.isCoordinator:
+		seededRun.coordinatorTimers++
+		return seededRun.coordinatorTimers
 	default:
-		return uint32(gp.draw(seededChoices)) | 1<<31
+		return uint32(gp.draw(seededChoiceStream)) | 1<<31
 	}
 }
 
-// rank gives the tickers of peers another order each time.
+// rank orders timers that fire at the same time. For peers, it mixes the time in, so that two
+// tickers do not always fire in the same order.
 func (tw timerWhen) rank() uint64 {
 	rank := uint64(tw.timer.rand)
 	if rank < 1<<31 {
@@ -152,29 +166,34 @@ func (tw timerWhen) rank() uint64 {
 	return seededMix(rank^uint64(tw.when)) | 1<<63
 }
 
-// seededMapRand is constant outside of the run, because the run can iterate over maps that were made before it.
+// seededMapRand returns a hash seed or the start of an iteration for a map. It is constant outside
+// of the run, because the run can iterate over maps that were made before it.
 //
 //go:linkname seededMapRand
 //go:nosplit
 func seededMapRand() uint64 {
 	if gp := getg(); gp.inRun() {
-		return gp.draw(seededMaps)
+		return gp.draw(seededMapStream)
 	}
 	return 1
 }
 
+// seededRand replaces runtime.rand in math/rand and hash/maphash.
+//
 //go:linkname seededRand
 func seededRand() uint64 {
 	if gp := getg(); gp.inRun() {
-		return gp.draw(seededProgram)
+		return gp.draw(seededProgramStream)
 	}
 	return rand()
 }
 
+// seededTempRand replaces runtime.rand for the names of temporary files.
+//
 //go:linkname seededTempRand
 func seededTempRand() uint64 {
 	if gp := getg(); gp.inRun() && seededRun.begun {
-		return gp.draw(seededTemp)
+		return gp.draw(seededTempStream)
 	}
 	return uint64(cheaprand())
 }
@@ -186,7 +205,7 @@ func SeededRead(b []byte) bool {
 		return false
 	}
 	for i := range b {
-		b[i] = byte(gp.draw(seededProgram))
+		b[i] = byte(gp.draw(seededProgramStream))
 	}
 	return true
 }

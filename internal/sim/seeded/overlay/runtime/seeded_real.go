@@ -14,34 +14,36 @@ import (
 // These are the real nanoseconds after which a listener and a connection count as idle.
 const seededListenerIdle, seededConnectionIdle = 100e6, 10e9
 
-// Except for call, seededReal belongs to the goroutine with the turn.
-var seededReal struct {
-	waits     []seededWait
+// seededRealIO tracks real I/O. Only the goroutine with the turn uses it, except that
+// seededWatchSyscalls takes the turn through the field call.
+var seededRealIO struct {
+	waits     []seededIOWait
 	slept     int64 // real time that virtual time has not followed yet
 	busyUntil int64 // the real time until which the latest write can get an answer
 
 	calls, polled uint64        // the number of system calls, now and at the latest netpoll
 	call          atomic.Uint64 // the number of the call that has the turn, or 0
-	caller        guintptr
+	caller        guintptr      // the goroutine that makes this call
 }
 
-// seededWait is a wait for the real world. It is over when its goroutine has another idleAt.
-type seededWait struct {
+// seededIOWait is a goroutine's wait for real I/O. The wait is over when gp.seeded.idleAt differs
+// from idleAt.
+type seededIOWait struct {
 	gp      *g
-	idleAt  int64 // in real time
-	listens bool
-	inRun   bool // it began in the run, and not in init or main
+	idleAt  int64 // the real time from which no answer is expected
+	listens bool  // see seededCallerListens
+	inRun   bool  // it began in the run, and not in init or main
 }
 
 func seededAddWait(gp *g, idleAt int64, listens bool) {
 	gp.seeded.idleAt = idleAt
-	seededReal.waits = append(seededReal.waits, seededWait{gp, idleAt, listens, seededRun.begun})
+	seededRealIO.waits = append(seededRealIO.waits, seededIOWait{gp, idleAt, listens, seededRun.begun})
 }
 
-// seededRequest is called before a write to a socket or a pipe, whose idle reader may now get an answer.
-func seededRequest() {
+// seededBeforeRealWrite is called before a write to a socket or a pipe, whose idle reader may now get an answer.
+func seededBeforeRealWrite() {
 	if getg().inRun() && seededRun.begun {
-		seededReal.busyUntil = nanotime() + seededConnectionIdle
+		seededRealIO.busyUntil = nanotime() + seededConnectionIdle
 	}
 }
 
@@ -52,15 +54,15 @@ func seededAwaitIO(pd *pollDesc) {
 		return
 	}
 	from := max(nanotime(), min(max(pd.rd, pd.wd), maxWhen/2)) // deadlines of sockets are in real time
-	if seededListens() {
+	if seededCallerListens() {
 		seededAddWait(gp, from+seededListenerIdle, true)
 	} else {
 		seededAddWait(gp, from+seededConnectionIdle, false)
 	}
 }
 
-// seededListens reports whether the caller waits for a connection or a packet from anybody.
-func seededListens() bool {
+// seededCallerListens reports whether the caller waits for a connection or a packet from anybody.
+func seededCallerListens() bool {
 	var pcs [8]uintptr
 	for _, pc := range pcs[:callers(2, pcs[:])] {
 		method, _ := stringslite.CutPrefix(funcname(findfunc(pc)), "internal/poll.(*FD).")
@@ -73,17 +75,20 @@ func seededListens() bool {
 	return false
 }
 
-func (w seededWait) expectsAnswer(now int64) bool {
+// expectsAnswer reports whether the I/O may still finish, so that virtual time must not jump. now
+// is the real time.
+func (w seededIOWait) expectsAnswer(now int64) bool {
 	group, status := w.gp.seeded.group, readgstatus(w.gp)&^_Gscan
-	answered := status != _Gwaiting && status != _Gsyscall                         // it is on its way to the queue
-	hasChild := group.children > 0 && (group != &seededShared || !seededRun.begun) // main may have started a server
+	answered := status != _Gwaiting && status != _Gsyscall                              // it is on its way to the queue
+	hasChild := group.children > 0 && (group != &seededSharedGroup || !seededRun.begun) // main may have started a server
 	fresh := now < w.idleAt && w.inRun == seededRun.begun
-	return !group.frozen && !group.ended && (answered || fresh || !w.listens && (hasChild || now < seededReal.busyUntil))
+	return !group.frozen && !group.ended && (answered || fresh || !w.listens && (hasChild || now < seededRealIO.busyUntil))
 }
 
-// seededExpectsAnswer also forgets the waits that are over.
+// seededExpectsAnswer reports whether any wait expects an answer. It also drops the waits that are
+// over.
 func seededExpectsAnswer() (expects bool) {
-	r := &seededReal
+	r := &seededRealIO
 	if len(r.waits) == 0 {
 		return false
 	}
@@ -105,10 +110,11 @@ func seededExpectsAnswer() (expects bool) {
 	return expects
 }
 
-// seededPace returns how far virtual time may move now. want is the time to the next timer, or 0 without one.
-func seededPace(want int64) int64 {
+// seededAllowedStep returns how far virtual time may move now. want is the time to the next timer,
+// or 0 if there is none. While an answer is expected, it first sleeps in real time.
+func seededAllowedStep(want int64) int64 {
 	const nap = 1e6
-	r := &seededReal
+	r := &seededRealIO
 	if !seededExpectsAnswer() && want > 0 {
 		return want
 	}
@@ -122,53 +128,58 @@ func seededPace(want int64) int64 {
 	return step
 }
 
+// seededEnterSyscall numbers the system call that begins, so that seededWatchSyscalls can see
+// whether it blocks.
+//
 //go:nosplit
-func seededEnterCall() {
-	if gp, r := getg(), &seededReal; gp.inRun() && !gp.seeded.coordinates {
+func seededEnterSyscall() {
+	if gp, r := getg(), &seededRealIO; gp.inRun() && !gp.seeded.isCoordinator {
 		r.calls++
-		gp.seeded.call, r.caller = r.calls, gp.guintptr()
+		gp.seeded.syscallID, r.caller = r.calls, gp.guintptr()
 		r.call.Store(r.calls)
 	}
 }
 
-// seededExitCall waits for the turn, if a system call has lost it.
+// seededExitSyscall is called after a system call. If seededWatchSyscalls has taken the turn
+// meanwhile, it waits for a new one. Both swap seededRealIO.call to 0, so exactly one of them wins.
 //
 //go:nosplit
-func seededExitCall(gp *g) {
-	call := gp.seeded.call
-	gp.seeded.call = 0
-	if call != 0 && !seededReal.call.CompareAndSwap(call, 0) {
-		gp.seeded.waits = true
+func seededExitSyscall(gp *g) {
+	call := gp.seeded.syscallID
+	gp.seeded.syscallID = 0
+	if call != 0 && !seededRealIO.call.CompareAndSwap(call, 0) {
+		gp.seeded.needsTurn = true
 		mcall(seededYield)
 		gp.seeded.idleAt = 0
 	}
 }
 
-// seededWatchCalls takes the turn from a system call that blocks, because it may wait for another goroutine.
-// That ends determinism, so the first such call gets 2 s. It counts looks instead of reading the clock,
-// which also moves while a debugger or a busy computer stops this process.
-func seededWatchCalls() {
-	r := &seededReal
-	for last, looks := uint64(0), 0; ; {
-		every, patience := int64(100e6), 20
+// seededWatchSyscalls takes the turn from a system call that blocks. Otherwise a read from a pipe
+// could wait forever for a goroutine that needs the turn to write. That ends determinism, so the
+// first such call gets 2 s. The watchdog counts its checks instead of reading the clock, which also
+// moves while a debugger or a busy computer stops this process.
+func seededWatchSyscalls() {
+	r := &seededRealIO
+	for last, checks := uint64(0), 0; ; {
+		interval, maxChecks := int64(100e6), 20
 		if seededRun.disturbed {
-			every, patience = 5e6, 1
+			interval, maxChecks = 5e6, 1
 		}
-		timeSleep(every)
-		looks++
+		timeSleep(interval)
+		checks++
 		if call := r.call.Load(); call == 0 || call != last {
-			last, looks = call, 0
+			last, checks = call, 0
 		}
-		if looks < patience || !r.call.CompareAndSwap(last, 0) {
+		if checks < maxChecks || !r.call.CompareAndSwap(last, 0) {
 			continue
 		}
 		gp, idleAt := r.caller.ptr(), int64(maxWhen)
-		if gp.seeded.group == &seededShared { // such as a watcher of files
+		if gp.seeded.group == &seededSharedGroup { // such as a watcher of files
 			idleAt = nanotime() + seededConnectionIdle
 		}
 		seededRun.disturbed = true
 		seededAddWait(gp, idleAt, false)
-		systemstack(func() { seededPass(nil, true) })
+		systemstack(func() { seededQueueAndPass(nil, true) })
 	}
 }
 
@@ -181,19 +192,20 @@ func SeededDisturb() {
 	}
 }
 
-// SeededSocket is called before a socket is opened. One of init or main disturbs the run only when it is used.
+// SeededSocket is called before a real socket is opened, which disturbs the run. A socket of init
+// or main does so only when it is used.
 //
 //go:noinline
 func SeededSocket() {
-	if getg().seeded.group != &seededShared {
+	if getg().seeded.group != &seededSharedGroup {
 		SeededDisturb()
 	}
 }
 
-// SeededChildren counts the subprocesses of the caller's group.
+// SeededAddChildren adds to the number of subprocesses of the caller's group. more may be negative.
 //
 //go:noinline
-func SeededChildren(more int) {
+func SeededAddChildren(more int) {
 	if gp := getg(); gp.inRun() {
 		gp.seeded.group.children = max(0, gp.seeded.group.children+more)
 	}

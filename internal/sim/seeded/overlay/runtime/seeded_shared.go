@@ -1,7 +1,14 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. Groups share package variables, which real processes do not.
-// So the end of one group must not take a lock, a semaphore or a background worker away from the others.
+// This file is added to Go's package runtime. All groups share the package variables of the
+// program, which real processes do not. So when a peer is killed, the others must not lose anything
+// that they share with it:
+//
+//   - A mutex. The goroutine that holds it runs until it has unlocked it.
+//   - A slot of a semaphore, that is, of a shared buffered channel without data. The goroutine runs
+//     until it has given the slot back.
+//   - A background worker that a library starts on first use. It belongs to seededSharedGroup if a
+//     shared sync.Once has started it. Otherwise see startsServices and seededAdoptWorker.
 
 package runtime
 
@@ -9,8 +16,8 @@ import "unsafe"
 
 // owner returns the group for the goroutines, timers and channels that gp makes.
 func (gp *g) owner() *SeededGroup {
-	if gp.seeded.shares {
-		return &seededShared
+	if gp.seeded.inSharedOnce {
+		return &seededSharedGroup
 	}
 	return gp.seeded.group
 }
@@ -20,64 +27,66 @@ func (gp *g) owner() *SeededGroup {
 //go:noinline
 func SeededOwner() *SeededGroup { return getg().owner() }
 
-// SeededShares reports whether all groups share what the caller makes.
+// SeededInSharedGroup reports whether all groups share what the caller makes.
 //
 //go:noinline
-func SeededShares() bool { return getg().owner() == &seededShared }
+func SeededInSharedGroup() bool { return getg().owner() == &seededSharedGroup }
 
-// SeededOnce hides the work of a sync.Once from the run, until End is called: the caller does not yield at
-// locks, and gets its random numbers back. So it does not matter who is the first to fill a cache. If the
-// Once is shared or in a package variable, all groups share what it starts.
+// SeededBeginOnce hides the work of a sync.Once from the run, until End is called. The caller does
+// not yield at locks meanwhile, and End restores its random streams. So it does not matter which
+// goroutine is the first to fill a cache. If the Once is shared or in a package variable, what it
+// starts belongs to seededSharedGroup.
 //
 //go:noinline
-func SeededOnce(once unsafe.Pointer, shared bool) (saved SeededOnceState) {
+func SeededBeginOnce(once unsafe.Pointer, shared bool) (saved SeededOnceState) {
 	r := &getg().seeded
-	saved = SeededOnceState{r.SeededState, r.polls, r.shares}
-	r.hidden, r.shares = true, r.shares || shared || isGoPointerWithoutSpan(once)
+	saved = SeededOnceState{r.SeededWakeState, r.polls, r.inSharedOnce}
+	r.noYield, r.inSharedOnce = true, r.inSharedOnce || shared || isGoPointerWithoutSpan(once)
 	return saved
 }
 
-// SeededOnceState is what SeededOnce has changed.
+// SeededOnceState is the state that SeededBeginOnce has saved.
 type SeededOnceState struct {
-	state  SeededState
-	polls  seededPolls
-	shares bool
+	state        SeededWakeState
+	polls        seededPolls
+	inSharedOnce bool
 }
 
-// End follows the work of the Once.
+// End restores the saved state, after the function of the Once has returned.
 //
 //go:noinline
 func (s SeededOnceState) End() {
 	r := &getg().seeded
-	r.SeededState, r.polls, r.shares = s.state, s.polls, s.shares
+	r.SeededWakeState, r.polls, r.inSharedOnce = s.state, s.polls, s.inSharedOnce
 }
 
 func (r *seededG) addLock(mutex uintptr) {
-	if int(r.locks) < len(r.mutexes) {
-		r.mutexes[r.locks] = mutex
+	if int(r.lockCount) < len(r.mutexes) {
+		r.mutexes[r.lockCount] = mutex
 	}
-	r.locks++
+	r.lockCount++
 }
 
-// startsServices reports whether a goroutine holds a mutex in a package variable, as a library does when it
-// starts its only worker on first use. Nobody would start that worker again, so it outlives its group.
-// It stays in the group, whose output, packets and file changes are discarded.
+// startsServices reports whether the goroutines that r starts now are services, which outlive their
+// group. They are if r is one itself, or holds a mutex in a package variable, as a library does
+// when it starts its only worker on first use. Nobody would start that worker again. A service
+// stays in its group, whose output, packets and file changes are discarded after its end.
 func (r *seededG) startsServices() bool {
-	for _, mutex := range r.mutexes[:min(int(r.locks), len(r.mutexes))] {
+	for _, mutex := range r.mutexes[:min(int(r.lockCount), len(r.mutexes))] {
 		if mutex != 0 && isGoPointerWithoutSpan(unsafe.Pointer(mutex)) {
 			return true
 		}
 	}
-	return r.service
+	return r.isService
 }
 
 // isNeeded reports whether other groups may depend on a goroutine.
-func (r *seededG) isNeeded() bool { return r.locks > 0 || r.holdsSlot() || r.service }
+func (r *seededG) isNeeded() bool { return r.lockCount > 0 || r.holdsSlot() || r.isService }
 
-// SeededLocked is called with the result of TryLock, and returns it.
+// SeededAfterTryLock is called with the result of TryLock, and returns it.
 //
 //go:noinline
-func SeededLocked(ok bool) bool {
+func SeededAfterTryLock(ok bool) bool {
 	if gp := getg(); ok && gp.inRun() {
 		gp.seeded.addLock(0)
 	}
@@ -85,95 +94,103 @@ func SeededLocked(ok bool) bool {
 	return ok
 }
 
-// SeededUnlock is called after a mutex is unlocked.
+// SeededAfterUnlock is called after a mutex is unlocked.
 //
 //go:noinline
-func SeededUnlock() {
-	if gp := getg(); gp.inRun() && gp.seeded.locks > 0 {
-		gp.seeded.locks--
-		seededCheck(gp)
+func SeededAfterUnlock() {
+	if gp := getg(); gp.inRun() && gp.seeded.lockCount > 0 {
+		gp.seeded.lockCount--
+		seededYieldIfStopped(gp)
 	}
 }
 
 // seededMakeChan notes whether all groups share a channel. With a buffer and no data, it can be a semaphore.
 func seededMakeChan(c *hchan) {
-	c.shared = SeededShares()
+	c.shared = SeededInSharedGroup()
 	c.semaphore = c.shared && c.dataqsiz > 0 && c.elemsize <= 1
 }
 
-// seededSkips reports whether a shared channel must ignore a waiting goroutine, because its group has
-// ended. Otherwise the worker of a peer's last life would take a job from that of the next.
-func seededSkips(s *sudog) bool {
+// seededSkipsWaiter reports whether a shared channel must ignore a waiting goroutine, because its
+// group has ended. Otherwise, after a restart, a worker of the killed peer would take a job that is
+// meant for the new one.
+func seededSkipsWaiter(s *sudog) bool {
 	r := &s.g.seeded
-	return r.member && r.group.ended && s.c.get().shared && !r.isNeeded() && !r.lazy
+	return r.simulated && r.group.ended && s.c.get().shared && !r.isNeeded() && !r.startedInOnce
 }
 
+// countSlot records a send (1) or a receive (-1) on a semaphore channel.
 func (r *seededG) countSlot(c *hchan, change int32) {
-	if r.slots == 0 {
+	if r.heldSlots == 0 {
 		r.semaphore = c
 	}
-	r.slots += change
+	r.heldSlots += change
 }
 
-// holdsSlot is false if another goroutine has undone the sends or receives: they were only notifications.
+// holdsSlot reports whether the goroutine holds a slot of a semaphore. Programs acquire one by
+// sending, or by receiving a token. If another goroutine has undone those sends or receives, they
+// were only notifications, and the result is false.
 func (r *seededG) holdsSlot() bool {
 	c := r.semaphore
-	return r.slots > 0 && c.qcount > 0 || r.slots < 0 && c.qcount < c.dataqsiz
+	return r.heldSlots > 0 && c.qcount > 0 || r.heldSlots < 0 && c.qcount < c.dataqsiz
 }
 
-// seededSlot is called with 1 before a send, and with -1 before a receive.
-func seededSlot(c *hchan, change int32) {
+// seededBeforeChanOp counts the slots of a semaphore. change is 1 before a send, and -1 before a
+// receive.
+func seededBeforeChanOp(c *hchan, change int32) {
 	if gp := getg(); c != nil && c.semaphore && gp.inRun() {
 		gp.seeded.countSlot(c, change)
 	}
 }
 
-// seededSlotDone is called after that send or receive.
-func seededSlotDone(c *hchan) {
+// seededAfterChanOp is called after that send or receive. A goroutine of an ended group stops here
+// once it has given back its slot.
+func seededAfterChanOp(c *hchan) {
 	if gp := getg(); c.semaphore && gp.inRun() {
-		seededCheck(gp)
+		seededYieldIfStopped(gp)
 	}
 }
 
-// seededTried is seededSlot after an operation that cannot block. It returns ok.
-func seededTried(c *hchan, change int32, ok bool) bool {
+// seededAfterTryChanOp is called with the result of a non-blocking send or receive, and returns it.
+// A failed attempt counts as a poll.
+func seededAfterTryChanOp(c *hchan, change int32, ok bool) bool {
 	if !ok {
 		SeededPoll()
 	} else if c.semaphore {
-		seededSlot(c, change)
-		seededSlotDone(c)
+		seededBeforeChanOp(c, change)
+		seededAfterChanOp(c)
 	}
 	return ok
 }
 
-// seededSelected is called at the end of a select. Only then is it known whether it has taken a slot.
-func seededSelected(cases []scase, chosen, sends int) {
+// seededAfterSelect is called at the end of a select. Only then is it known whether it has taken a slot.
+func seededAfterSelect(cases []scase, chosen, sends int) {
 	gp := getg()
-	gp.seeded.selects = false
+	gp.seeded.inSelect = false
 	switch {
 	case !gp.inRun():
 		return
 	case chosen < 0:
 		SeededPoll()
 	case chosen < sends:
-		seededTried(cases[chosen].c, 1, true)
+		seededAfterTryChanOp(cases[chosen].c, 1, true)
 	default:
-		seededTried(cases[chosen].c, -1, true)
+		seededAfterTryChanOp(cases[chosen].c, -1, true)
 	}
-	seededCheck(gp)
+	seededYieldIfStopped(gp)
 }
 
-// seededAdoptTimer is called when a timer is reset. If it is another peer's, it comes from a shared pool.
+// seededAdoptTimer moves a timer that is reset into the caller's group. A timer of another peer can
+// only have come from a shared pool.
 func seededAdoptTimer(t *timer) {
-	if gp := getg(); gp.takesTime() && t.group != nil && t.group != &seededShared && !t.group.Exact {
+	if gp := getg(); gp.takesTime() && t.group != nil && t.group != &seededSharedGroup && !t.group.ExactClock {
 		t.group = gp.owner()
 	}
 }
 
-// seededAdopt is called when a waiting goroutine gets a value. If its group has ended, it is the idle
-// worker of a shared pool, and now works for the sending peer.
-func seededAdopt(c *hchan, receiver *g) {
-	if r, gp := &receiver.seeded, getg(); r.member && r.group.ended && (c.elemsize > 1 || r.lazy && c.shared) {
+// seededAdoptWorker is called when a waiting goroutine receives a value. If its group has ended, it
+// must be an idle worker of a shared pool, so it moves into the group of the sending peer.
+func seededAdoptWorker(c *hchan, receiver *g) {
+	if r, gp := &receiver.seeded, getg(); r.simulated && r.group.ended && (c.elemsize > 1 || r.startedInOnce && c.shared) {
 		if gp.inRun() && gp == gp.m.curg && gp.seeded.group.system != nil {
 			r.group = gp.seeded.group
 		}

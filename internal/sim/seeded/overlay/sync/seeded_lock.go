@@ -1,6 +1,8 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package sync. See runtime/seeded_shared.go.
+// This file is added to Go's package sync. It tells the runtime which locks a goroutine holds, so
+// that a killed peer releases them first. See runtime/seeded_shared.go. The wrappers exist because
+// mutex.go and its neighbors do not import package runtime.
 
 package sync
 
@@ -9,12 +11,19 @@ import (
 	"unsafe"
 )
 
-func (m *Mutex) seededLock() { runtime.SeededLock(uintptr(unsafe.Pointer(m))) }
+// beforeLock may let other goroutines run, and then counts m as held.
+func (m *Mutex) beforeLock() { runtime.SeededBeforeLock(uintptr(unsafe.Pointer(m))) }
 
-func seededLocked(ok bool) bool { return runtime.SeededLocked(ok) }
-func seededUnlock()             { runtime.SeededUnlock() }
-func seededShares() bool        { return runtime.SeededShares() }
+// afterTryLock counts a lock as held if ok is set, and returns ok.
+func afterTryLock(ok bool) bool { return runtime.SeededAfterTryLock(ok) }
 
-func (o *Once) seededBegin() runtime.SeededOnceState {
-	return runtime.SeededOnce(unsafe.Pointer(o), o.shared)
+// afterUnlock counts a lock as released. The goroutine of a killed peer may stop here.
+func afterUnlock() { runtime.SeededAfterUnlock() }
+
+// inSharedGroup reports whether all peers share what the caller creates, as during init.
+func inSharedGroup() bool { return runtime.SeededInSharedGroup() }
+
+// beforeOnce hides the work of o from the run, until End is called on the result.
+func (o *Once) beforeOnce() runtime.SeededOnceState {
+	return runtime.SeededBeginOnce(unsafe.Pointer(o), o.shared)
 }

@@ -10,7 +10,8 @@ import (
 	"runtime"
 )
 
-// seededStack keeps main and the coordinator from changing what peers find in a pool.
+// seededStack returns the stack for the caller's role. Each role has its own, so that main and the
+// coordinator do not change what peers find in a pool.
 func (p *Pool) seededStack() *poolChain { return &p.seeded[runtime.SeededRole()] }
 
 func (p *Pool) seededPut(x any) {

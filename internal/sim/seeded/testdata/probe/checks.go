@@ -90,7 +90,7 @@ func newProcess(seed uint64) *process {
 
 func (p *process) Print(text string)    { p.printed += text }
 func (p *process) Exit(code int)        { p.code = code; runtime.Goexit() }
-func (p *process) Own(func() error)     {}
+func (p *process) AtExit(func() error)  {}
 func (p *process) Dead() bool           { return p.dead }
 func (p *process) Discards(string) bool { return p.dead }
 

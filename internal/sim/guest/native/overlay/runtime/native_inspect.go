@@ -1,7 +1,7 @@
 //go:build peerlab_native
 
-// This file is added to Go's package runtime. It shows the program to the host and to Go's tools,
-// without any effect on the run.
+// This file is added to Go's package runtime. It reports the program's goroutines, heap size, stack
+// and coverage to the host, without any effect on the run.
 
 package runtime
 
@@ -10,8 +10,9 @@ import (
 	"unsafe"
 )
 
-// nativeObey carries out Header.Order, if there is one. The program then exits.
-func nativeObey() {
+// nativeRunOrder carries out Header.Order, if there is one, and then exits. The host sends
+// OrderMeasureHeap only to a copy of the process.
+func nativeRunOrder() {
 	gp, h := getg(), nativeHeader()
 	order := h.Order
 	if order == 0 {
@@ -25,7 +26,7 @@ func nativeObey() {
 	if order == OrderExit {
 		runExitHooks(0)
 	} else {
-		nativeAsk(SysWeighed, &[6]uint64{nativeWeigh()})
+		nativeCallHost(SysLiveHeap, &[6]uint64{nativeLiveHeap()})
 	}
 	exit(0)
 }
@@ -38,13 +39,13 @@ func nativeListGoroutines() {
 	forEachGRace(func(gp *g) {
 		if status := readgstatus(gp); (status == _Gwaiting || status == _Grunnable) && !gp.waitsInPool() {
 			var calls [32]uintptr
-			nativeDescribe(h.Text[:], calls[:gcallers(gp, 0, calls[:])])
-			nativeAsk(SysGoroutine, &[6]uint64{uint64(gp.seeded.started)})
+			nativeFormatStack(h.Text[:], calls[:gcallers(gp, 0, calls[:])])
+			nativeCallHost(SysGoroutine, &[6]uint64{uint64(gp.seeded.startedAt)})
 		}
 	})
 }
 
-// nativePools lists the stack of each sync.Pool.
+// nativePools lists the stack of each sync.Pool, so that nativeLiveHeap can empty them.
 var nativePools *nativePool
 
 type nativePool struct {
@@ -60,9 +61,10 @@ func NativeAddPool(stack unsafe.Pointer, empty func(unsafe.Pointer)) {
 	nativePools = &nativePool{unsafe.Pointer(getOrAddWeakHandle(abi.Escape(stack))), empty, nativePools}
 }
 
-// nativeWeigh returns the live heap, without what only the seeded runtime keeps alive.
-func nativeWeigh() uint64 {
-	for seededKept = nil; nativePools != nil; nativePools = nativePools.next {
+// nativeLiveHeap collects the garbage, and returns the size of the live heap. It first drops what
+// only the seeded runtime keeps alive: the items of pools, and the targets of weak pointers.
+func nativeLiveHeap() uint64 {
+	for seededKeptAlive = nil; nativePools != nil; nativePools = nativePools.next {
 		if stack := internal_weak_runtime_makeStrongFromWeak(nativePools.stack); stack != nil {
 			nativePools.empty(stack)
 		}
@@ -71,12 +73,12 @@ func nativeWeigh() uint64 {
 	return gcController.heapMarked
 }
 
-// NativeCover gives the host the content of the two files of coverage.
+// NativeCover passes the contents of the two coverage files to the host.
 //
 //go:noinline
 func NativeCover(hash, meta, counters []byte) {
 	at := func(b []byte) uint64 { return uint64(uintptr(unsafe.Pointer(unsafe.SliceData(b)))) }
-	nativeAsk(SysCover, &[6]uint64{at(hash), at(meta), uint64(len(meta)), at(counters), uint64(len(counters))})
+	nativeCallHost(SysCover, &[6]uint64{at(hash), at(meta), uint64(len(meta)), at(counters), uint64(len(counters))})
 }
 
 // nativeShowStack describes the goroutine that a signal has interrupted, as sigprof would find it.
@@ -89,6 +91,6 @@ func nativeShowStack(c *sigctxt, gp *g) {
 		u.initAt(c.sigpc(), c.sigsp(), 0, gp, unwindSilentErrors|unwindTrap|unwindJumpStack)
 	}
 	if n := tracebackPCs(&u, 0, pcs[:]); n > 0 {
-		nativeDescribe(nativeHeader().Stack[:], pcs[:n])
+		nativeFormatStack(nativeHeader().Stack[:], pcs[:n])
 	}
 }

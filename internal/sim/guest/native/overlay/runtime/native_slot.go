@@ -1,27 +1,28 @@
 //go:build peerlab_native
 
-// This file is added to Go's package runtime. It lets one program run as a process or in a slot of the
-// host, with the same heap at the same addresses. See package slot.
+// This file is added to Go's package runtime. It lets the same program run as a process of its own,
+// or in a slot inside the host's process, with its heap at the same addresses. See package slot.
 
 package runtime
 
 // nativeInSlot is set if the program runs inside the host.
 var nativeInSlot bool
 
-// nativeAux is called with each entry of the auxiliary vector, before anything else runs.
-func nativeAux(tag, value uintptr) {
+// nativeReadAuxv is called with each entry of the auxiliary vector, before anything else runs.
+func nativeReadAuxv(tag, value uintptr) {
 	if tag == SlotTag {
-		nativeInSlot, nativeShared = true, value
+		nativeInSlot, nativeHeaderAddr = true, value
 	}
 }
 
 // nativeLeave calls Header.Leave, which returns at the next turn of the program.
 func nativeLeave(leave uint64)
 
-// nativeNeverGets reports whether a signal needs no handler. In a slot, each one costs two traps at the start.
+// nativeNeedsNoHandler reports whether the program can never get a signal. Skipping its handler
+// speeds up the start in a slot, where installing one costs two trapped system calls.
 //
 //go:nosplit
-func nativeNeverGets(sig uint32) bool {
+func nativeNeedsNoHandler(sig uint32) bool {
 	return nativeInSlot && uint64(SlotSignals)>>sig&1 == 0
 }
 
@@ -50,6 +51,6 @@ func nativeStackSize() int32 {
 	if size == 0 || allglen >= many {
 		return stackMin
 	}
-	startingStackSize = size // or the stack would not be used again
+	startingStackSize = size // the runtime reuses only stacks of this size
 	return int32(size)
 }

@@ -1,15 +1,16 @@
 //go:build peerlab_native
 
-// This file is added to Go's package runtime. It lets the host pause a goroutine before a lock, a
-// sync or a change of a file. The host decides everything; see stall.go in package machine.
+// This file is added to Go's package runtime. It implements the guest's side of the fault "stall",
+// which pauses a goroutine at a site: before a lock, a sync or a change of a file. The host decides
+// where and for how long; see machine.Stalls.
 
 package runtime
 
 import "unsafe"
 
-// nativeVisits counts how often goroutines have come to each site. To be cheap, it tells sites apart
-// only by the go statement, and by the work since the goroutine woke up. It uses no address, so that a
-// build for a debugger has the same run.
+// nativeVisits counts how often goroutines have reached each site, in a hash table without keys. A
+// stack trace would be too slow, so a site is identified by the goroutine's go statement, and by
+// its work since it woke up. No address is used, so that a build for a debugger has the same run.
 var nativeVisits [1 << 12]uint32
 
 // nativeGoLines caches the lines of go statements.
@@ -18,18 +19,20 @@ var nativeGoLines [251]struct {
 	line int32
 }
 
-// nativePassed remembers where the host has let goroutines pass. It only saves questions.
-var nativePassed [1 << 10]struct {
+// nativePassCache remembers the stacks at which the host has not stalled a goroutine. It only saves
+// calls of the host.
+var nativePassCache [1 << 10]struct {
 	stack, version uint64
 	visits         uint32
 	until          int64
 }
 
-// NativeVisit is called at each site. call is an index of machine.StallCalls.
+// NativeStallSite is called wherever a goroutine can stall. call is an index of machine.StallCalls;
+// 0 is a lock.
 //
 //go:noinline
-func NativeVisit(call uint8) {
-	const workMost = 64 * seededCheckCost
+func NativeStallSite(call uint8) {
+	const maxWork = 64 * seededCheckCost
 	gp := getg()
 	if !gp.takesTime() || call == 0 && !seededRun.begun {
 		return
@@ -39,14 +42,14 @@ func NativeVisit(call uint8) {
 		from.pc = gp.gopc
 		_, from.line = funcline1(findfunc(gp.gopc), gp.gopc-1, false)
 	}
-	site := uint64(from.line)<<32 | uint64(min(gp.seeded.polls.cost, workMost))<<16 | uint64(gp.seeded.origin)<<8 | uint64(call)
+	site := uint64(from.line)<<32 | uint64(min(gp.seeded.polls.cost, maxWork))<<16 | uint64(gp.seeded.origin)<<8 | uint64(call)
 	count := &nativeVisits[seededMix(site)%uint64(len(nativeVisits))]
 	if *count++; nativeHeader().Stalls.Count != 0 && gp.callbacks == 0 { // C has no frame pointers
 		nativeStall(gp, *count, call)
 	}
 }
 
-// nativeStall sleeps for as long as the host says.
+// nativeStall asks the host whether the caller must stall here, and sleeps for as long as it says.
 //
 //go:noinline
 func nativeStall(gp *g, visits uint32, call uint8) {
@@ -56,18 +59,18 @@ func nativeStall(gp *g, visits uint32, call uint8) {
 	for _, pc := range pcs[:fpTracebackPCs(unsafe.Pointer(getfp()), pcs[:])] {
 		stack = seededMix(stack + uint64(pc))
 	}
-	passed := &nativePassed[stack%uint64(len(nativePassed))]
+	passed := &nativePassCache[stack%uint64(len(nativePassCache))]
 	if passed.stack == stack && passed.version == h.Stalls.Version && visits >= passed.visits &&
 		seededBubble.now-seededEpoch < passed.until {
 		return
 	}
 	for described := false; ; {
-		pause := nativeAsk(SysStall, &[6]uint64{gp.goid, uint64(visits), uint64(call), stack, uint64(bool2int(described))})
+		pause := nativeCallHost(SysStall, &[6]uint64{gp.goid, uint64(visits), uint64(call), stack, uint64(bool2int(described))})
 		if pause == 0 {
 			break
 		}
 		if described = pause < 0; described { // the host needs that once for each stack
-			nativeDescribe(h.Text[:], pcs[:callers(2, pcs[:shown])])
+			nativeFormatStack(h.Text[:], pcs[:callers(2, pcs[:shown])])
 		} else {
 			timeSleep(pause)
 		}
@@ -75,8 +78,8 @@ func nativeStall(gp *g, visits uint32, call uint8) {
 	passed.stack, passed.version, passed.visits, passed.until = stack, h.Stalls.Version, visits, h.Stalls.Until
 }
 
-// nativeDescribe writes a line such as "main.f at main.go:7" for each call. It must not allocate.
-func nativeDescribe(to []byte, pcs []uintptr) {
+// nativeFormatStack writes a line such as "main.f at main.go:7" for each call. It must not allocate.
+func nativeFormatStack(to []byte, pcs []uintptr) {
 	for _, pc := range pcs {
 		f := findfunc(pc - 1)
 		if !f.valid() {

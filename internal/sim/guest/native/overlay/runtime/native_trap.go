@@ -1,7 +1,7 @@
 //go:build peerlab_native
 
-// This file is added to Go's package runtime. It handles the system calls of C and of assembly, which
-// seccomp turns into signals.
+// This file is added to Go's package runtime. C and assembly make system calls without package
+// syscall. A seccomp filter turns these into SIGSYS, and this file passes them on to the host.
 
 package runtime
 
@@ -14,9 +14,9 @@ import (
 func nativeSignal(sig uint32, c *sigctxt, gp *g) bool {
 	switch sig {
 	case _SIGSYS:
-		nativeTrapped(c.regs(), gp.m)
+		nativeTrappedSyscall(c.regs(), gp.m)
 	case _SIGSEGV: // perhaps the first write to a page of a mapped file
-		return c.sigaddr() >= nativeHeader().FilesAt && nativeAsk(SysFault, &[6]uint64{c.sigaddr()}) == 0
+		return c.sigaddr() >= nativeHeader().FilesAt && nativeCallHost(SysFault, &[6]uint64{c.sigaddr()}) == 0
 	case StackSignal:
 		nativeShowStack(c, gp)
 	default:
@@ -25,12 +25,13 @@ func nativeSignal(sig uint32, c *sigctxt, gp *g) bool {
 	return true
 }
 
-// nativeTrapped does a system call. Only those of C take time, because the others may come from the garbage
-// collector or the race detector, which must not change the run.
+// nativeTrappedSyscall makes the system call that is in the saved registers r, and stores the
+// result there. Only calls from C take virtual time. The others may come from the garbage collector
+// or the race detector, which must not change the run.
 //
-// C may hold a lock during a sync, so a sync stops the whole process. While C sleeps or blocks, other
-// goroutines run, because it may be waiting for them.
-func nativeTrapped(r *sigcontext, mp *m) {
+// C may hold a lock during a sync, so a sync stops the whole process. While C sleeps or blocks,
+// other goroutines run, because it may be waiting for them.
+func nativeTrappedSyscall(r *sigcontext, mp *m) {
 	const instructionSize = 2
 	h, trap, arg := nativeHeader(), r.rax, &[6]uint64{r.rdi, r.rsi, r.rdx, r.r10, r.r8, r.r9}
 	inC := mp.incgo && h.CallTime != 0 && mp.curg.inRun()
@@ -38,13 +39,13 @@ func nativeTrapped(r *sigcontext, mp *m) {
 		nativeAdvance(h.CallTime)
 		nativeBurst++
 		if kind&KindStall == nativeSyncCall {
-			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg))})
+			nativeCallHost(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg))})
 		}
 		if delay := nativeSyncDelay(trap, arg); delay > 0 {
-			nativeAsk(SysSleep, &[6]uint64{uint64(delay)})
+			nativeCallHost(SysSleep, &[6]uint64{uint64(delay)})
 		}
 	}
-	result := uint64(nativeAsk(trap, arg))
+	result := uint64(nativeCallHost(trap, arg))
 	switch h.Next {
 	case DoReturn:
 		r.rax = result
@@ -52,9 +53,9 @@ func nativeTrapped(r *sigcontext, mp *m) {
 	case DoSyncWrite:
 		pending := h.Arg
 		if inC {
-			nativeAsk(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg)) + pending[0]})
+			nativeCallHost(SysSleep, &[6]uint64{uint64(nativeSyncTime(mp.curg)) + pending[0]})
 		}
-		r.rax = uint64(nativeAsk(SysSyncWrite, &pending))
+		r.rax = uint64(nativeCallHost(SysSyncWrite, &pending))
 		return
 	case DoAgain:
 		r.rip -= instructionSize
@@ -64,19 +65,20 @@ func nativeTrapped(r *sigcontext, mp *m) {
 	if inC && !mp.curg.nocgocallback {
 		r.rip, r.rcx, r.r11 = uint64(abi.FuncPCABI0(nativeSleepInC)), r.rip, result // SYSCALL may change these two
 	} else {
-		nativeAsk(SysSleep, &[6]uint64{result})
+		nativeCallHost(SysSleep, &[6]uint64{result})
 	}
 }
 
-// nativeSleepInC calls nativeSleep with R11, as C calls Go. Then it jumps to CX.
+// nativeSleepInC lets trapped C code sleep after the signal handler has returned. It calls
+// nativeSleep with the duration in R11, as a cgo callback, and then jumps to the address in CX.
 func nativeSleepInC()
 
 func nativeSleep(length unsafe.Pointer) { timeSleep(*(*int64)(length)) }
 
 // nativeBackFromC is called after each call of C.
 func nativeBackFromC() {
-	nativeObey()
-	if gp := getg(); gp.takesTime() && !gp.seeded.hidden && nativeBurst >= nativeBurstMost {
+	nativeRunOrder()
+	if gp := getg(); gp.takesTime() && !gp.seeded.noYield && nativeBurst >= nativeMaxBurst {
 		mcall(seededYield)
 	}
 }
@@ -97,9 +99,11 @@ func (s *nativeStack) swap() {
 	g0.stackguard0, g0.stackguard1 = g0.stack.lo+stackGuard, g0.stack.lo+stackGuard
 }
 
-// nativeEnterCallback is called when C calls Go. The goroutine keeps the system stack with its frames of C,
-// and the thread gets another one. C may hold a lock, so the goroutine yields only if it must.
-func nativeEnterCallback() (kept *nativeStack, wasHidden bool) {
+// nativeEnterCallback is called when C calls Go. The only thread may run other goroutines before
+// the callback returns, and their calls of C would overwrite the C frames on its system stack. So
+// the goroutine keeps that stack, and the thread gets another one. C may hold a lock, so the
+// goroutine yields only if it must.
+func nativeEnterCallback() (kept *nativeStack, hadNoYield bool) {
 	const size, margin = 8 << 20, 1024
 	if nativeSpareStacks == nil {
 		at, errno := mmap(nil, size, _PROT_READ|_PROT_WRITE, _MAP_ANON|_MAP_PRIVATE, -1, 0)
@@ -111,14 +115,15 @@ func nativeEnterCallback() (kept *nativeStack, wasHidden bool) {
 	kept, nativeSpareStacks = nativeSpareStacks, nativeSpareStacks.next
 	kept.swap()
 	r := &getg().seeded
-	wasHidden, r.hidden = r.hidden, true
+	hadNoYield, r.noYield = r.noYield, true
 	getg().callbacks++
-	return kept, wasHidden
+	return kept, hadNoYield
 }
 
-func nativeLeaveCallback(kept *nativeStack, wasHidden bool) {
+// nativeLeaveCallback undoes nativeEnterCallback.
+func nativeLeaveCallback(kept *nativeStack, hadNoYield bool) {
 	kept.swap()
 	kept.next, nativeSpareStacks = nativeSpareStacks, kept
-	getg().seeded.hidden = wasHidden
+	getg().seeded.noYield = hadNoYield
 	getg().callbacks--
 }

@@ -1,6 +1,6 @@
 //go:build peerlab_native
 
-// This file is added to Go's package sync. See nativeWeigh in package runtime.
+// This file is added to Go's package sync. See nativeLiveHeap in package runtime.
 
 package sync
 

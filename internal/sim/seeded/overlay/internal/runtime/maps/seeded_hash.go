@@ -23,7 +23,7 @@ func hashKey(typ *abi.MapType, key unsafe.Pointer, seed uintptr) uintptr {
 	return typ.Hasher(key, seed)
 }
 
-// identify is called before a key is inserted.
+// identify gives the pointers in a key their identities. It is called before the key is inserted.
 func identify(typ *abi.MapType, key unsafe.Pointer) {
 	if mayHaveAddress(typ.Key) {
 		seededHash(typ.Key, key, 0, true)
