@@ -105,8 +105,8 @@ func (c *childProcess) start() (printed []byte, err error) {
 	return printed[:len(printed)-1], nil
 }
 
-func (c *childProcess) Header() *wire.Header  { return c.header }
-func (c *childProcess) MoveIn() (bool, error) { return false, nil }
+func (c *childProcess) Header() *wire.Header    { return c.header }
+func (c *childProcess) Activate() (bool, error) { return false, nil }
 
 func (c *childProcess) fork(_ *machine.Process, shared *native.SharedFile) (guestRuntime, error) {
 	copied := &childProcess{shared: shared}
@@ -127,7 +127,7 @@ func (c *childProcess) copyOf(original *childProcess) error {
 	for i, fd := range c.guestFiles() {
 		copy(original.header.Paths[i][:], fmt.Sprintf("/proc/%d/fd/%d\x00", os.Getpid(), fd))
 	}
-	pid := original.do(wire.DoFork)
+	pid := original.runJob(wire.DoFork)
 	if pid < 0 {
 		return unix.Errno(-pid)
 	}
@@ -160,8 +160,8 @@ func transferByte(trap uintptr, fd int) bool {
 	}
 }
 
-// do gives a waiting guest a job such as wire.DoFork, and returns the result.
-func (c *childProcess) do(next uint64) int64 {
+// runJob gives a waiting guest a job such as wire.DoFork, and returns the result.
+func (c *childProcess) runJob(next uint64) int64 {
 	if c.header.Next = next; !c.Turn() {
 		return -int64(unix.ESRCH)
 	}
@@ -176,7 +176,7 @@ func (c *childProcess) RealSyscall(trap uint64, a args) int64 {
 	}
 	next, arg := c.header.Next, c.header.Arg
 	c.header.Trap, c.header.Arg = trap, a
-	r := c.do(wire.DoKernel)
+	r := c.runJob(wire.DoKernel)
 	c.header.Next, c.header.Arg = next, arg
 	return r
 }

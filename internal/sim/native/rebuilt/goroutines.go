@@ -19,7 +19,7 @@ func (p *instance) Goroutines() (all []sim.Goroutine) {
 	if p.wholeProcessSleeps {
 		return nil
 	}
-	if p.moveIn(); p.Ended() {
+	if p.activate(); p.Ended() {
 		return nil
 	}
 	h := p.header

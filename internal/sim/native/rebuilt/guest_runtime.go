@@ -19,7 +19,7 @@ import (
 type guestRuntime interface {
 	native.Guest
 	Header() *wire.Header
-	MoveIn() (lostFiles bool, err error)
+	Activate() (lostFiles bool, err error)
 	Turn() bool
 	Stack() string
 	CheckMemory(machine.MemoryLimits)
@@ -47,8 +47,8 @@ const heapMinimum, stackSize = 32 << 20, 16 << 10
 // the pages that an earlier guest has left count as memory.
 func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
 
-// newBody chooses a slot if everything allows that.
-func (p *Program) newBody(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
+// newRuntime chooses a slot if everything allows that.
+func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
 	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
 	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {

@@ -33,7 +33,7 @@ var hostCalls = native.Table{
 	wire.SysDroppedBy:    supported((*instance).sysDroppedBy),
 	wire.SysControl:      supported((*instance).sysControl),
 	wire.SysSignal:       supported(func(p *instance, _ args) int64 { return int64(p.NextSignal().Number) }),
-	wire.SysSignalAction: supported((*instance).sysWant),
+	wire.SysSignalAction: supported((*instance).sysSignalAction),
 	wire.SysAddress:      supported((*instance).sysAddress),
 }
 
@@ -45,7 +45,7 @@ func (p *instance) sysBegin(a args) int64 {
 		return 0
 	}
 	p.AbortOnError("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
-	p.AbortOnError("install a seccomp filter", c.confine(trusted))
+	p.AbortOnError("install a seccomp filter", c.installFilter(trusted))
 	if hasC {
 		p.AbortOnError("hide the real clock from C", c.disableVDSO())
 	}
@@ -68,7 +68,7 @@ func (p *instance) sysSyncWrite(a args) int64 {
 	return p.FinishSync(native.SyncWrite{FD: a[1], From: int64(a[2]), To: int64(a[3])})
 }
 
-func (p *instance) sysWant(a args) int64 {
+func (p *instance) sysSignalAction(a args) int64 {
 	signal, how := int32(a[0]), int32(a[1])
 	p.WantSignal(signal, how)
 	return 0
@@ -109,9 +109,9 @@ func (p *instance) sysControl(a args) int64 {
 	return int64(uint32(p.Control(op, name, text)))
 }
 
-// order gives the guest its last job. If it waits in C, it must first get back to Go. All system calls
+// sendFinalOrder gives the guest its last job. If it waits in C, it must first get back to Go. All system calls
 // fail on that way, so the world does not notice it.
-func (p *instance) order(order uint64) {
+func (p *instance) sendFinalOrder(order uint64) {
 	const callsMost = 10_000
 	h := p.header
 	defer p.Reap()

@@ -76,8 +76,8 @@ func restrictThread() error {
 	return nil
 }
 
-// confine lets a guest install guestFilter.
-func (c *childProcess) confine(trusted uint64) error {
+// installFilter lets a guest install guestFilter.
+func (c *childProcess) installFilter(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
 	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)
 	text := append(c.header.Text[:0], native.BytesOf(&[2]uint64{uint64(len(f)), at + unix.SizeofSockFprog})...)

@@ -36,14 +36,14 @@ func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool)
 			return 0, false
 		}
 		if protection&unix.PROT_EXEC != 0 || s.rangeOf(mappingsOffset, filesOffset).contains(at, 0) { // not the runtime
-			return g.Kernel(trap, a), true
+			return g.RealSyscall(trap, a), true
 		}
 		return g.mapForRuntime(at, size, protection), true
 	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
 		if s.rangeOf(filesOffset, slotSize).contains(a[0], 0) {
 			return 0, false
 		}
-		return g.Kernel(trap, a), true
+		return g.RealSyscall(trap, a), true
 	case unix.SYS_RT_SIGACTION:
 		if s.begun && a[0] == uint64(unix.SIGSEGV) {
 			return 0, false
@@ -109,11 +109,11 @@ func (g *Guest) sigaction(a args) int64 {
 	return native.Status(errno)
 }
 
-// Kernel implements native.Guest, for the calls that manage memory and for rt_sigaction.
-func (g *Guest) Kernel(trap uint64, a args) int64 {
+// RealSyscall implements native.Guest, for the calls that manage memory and for rt_sigaction.
+func (g *Guest) RealSyscall(trap uint64, a args) int64 {
 	s, at, size := g.slot, a[0], native.WholePages(a[1])
 	switch {
-	case g.ended || s.filesOwner != g: // MoveIn will ask for all files again
+	case g.ended || s.filesOwner != g: // Activate will ask for all files again
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)

@@ -63,7 +63,7 @@ func NewGuest(r Request) *Guest {
 		return nil
 	}
 	g := &Guest{slot: s, owner: r.Owner, saved: s.initialSnapshot}
-	if _, err := g.MoveIn(); err != nil || s.pushArguments(r.Args, r.Env) != nil {
+	if _, err := g.Activate(); err != nil || s.pushArguments(r.Args, r.Env) != nil {
 		g.Close()
 		return nil
 	}

@@ -109,9 +109,9 @@ func (s *slot) saveOthers(except *Guest) error {
 	return nil
 }
 
-// MoveIn must be called whenever other guests may have run, before any use of the guest's memory or header.
+// Activate must be called whenever other guests may have run, before any use of the guest's memory or header.
 // It reports whether the caller must map the guest's files again.
-func (g *Guest) MoveIn() (lostFiles bool, err error) {
+func (g *Guest) Activate() (lostFiles bool, err error) {
 	s := g.slot
 	if err := s.saveOthers(g); err != nil {
 		return false, err
