@@ -32,7 +32,7 @@ type Crew interface {
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 
 	Kill(ctx context.Context, names []string, how chaos.KillOptions) error
-	Dismiss(names []string) error
+	StopForFault(names []string) error
 	InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.KillOptions) (hit bool, err error)
 	InterruptStop(name string, after time.Duration, how chaos.KillOptions) (hit bool, err error)
 	Wipe(name string) error
@@ -40,8 +40,8 @@ type Crew interface {
 	Freeze(ctx context.Context, names []string) error
 	Stall(name string, key uint64, length time.Duration, paused func(site string)) (end func(), err error)
 	Away(name string) (back func())
-	Resume(ctx context.Context, name string, after time.Duration) error
-	Revive(ctx context.Context, name string, extra time.Duration) error
+	ThawAfter(ctx context.Context, name string, after time.Duration) error
+	RestartAfterFault(ctx context.Context, name string, extra time.Duration) error
 
 	Fault(ctx context.Context, r network.Fault) error
 	NetworkFaults() []network.FaultStatus
@@ -169,10 +169,10 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	switch runs := t.crew.Runs(name); {
 	case !t.latestTakedown.CompareAndDelete(name, after):
 	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
-		err = t.crew.Resume(t.open, name, 0)
+		err = t.crew.ThawAfter(t.open, name, 0)
 	case after.Kind != chaos.Freeze && !runs:
 		defer t.claims.reserve(name)()
-		err = cmp.Or(t.crew.Revive(t.open, name, 0), t.restoreClock(t.open, name))
+		err = cmp.Or(t.crew.RestartAfterFault(t.open, name, 0), t.restoreClock(t.open, name))
 	}
 	if err != nil && t.open.Err() == nil {
 		problem := record.Problem{Text: fmt.Sprintf("%s did not recover: %v", name, err), At: t.crew.Now()}
@@ -217,7 +217,7 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	case chaos.Kill:
 		return nil, t.crew.Kill(ctx, f.Peers, f.KillOptions)
 	case chaos.Stop:
-		return nil, t.crew.Dismiss(f.Peers)
+		return nil, t.crew.StopForFault(f.Peers)
 	case chaos.Freeze:
 		return nil, t.crew.Freeze(ctx, f.Peers)
 	case chaos.Router:

@@ -108,7 +108,7 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 		return err
 	}
 	if f.Kind == chaos.Freeze {
-		return p.crew.Resume(p.stepCtx, name, f.For)
+		return p.crew.ThawAfter(p.stepCtx, name, f.For)
 	}
 	pause := f.For
 	if f.Kind == chaos.Stop || f.Into == chaos.Stopping { // its goodbye is part of the length
@@ -138,7 +138,7 @@ func (p *faultStep) restart(ctx context.Context, f chaos.Fault, name string, ext
 			return err
 		}
 	}
-	return p.crew.Revive(p.stepCtx, name, extra)
+	return p.crew.RestartAfterFault(p.stepCtx, name, extra)
 }
 
 // countDowntime counts a peer that has just come back. Its fault began at a time, and had a length.
