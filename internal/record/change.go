@@ -44,7 +44,8 @@ type Change struct {
 	// Measure replaces an earlier one of its name.
 	Measure *Measure `json:",omitempty"`
 	Graph   *Graph   `json:",omitempty"`
-	// Gap belongs to no step or invariant. People who watch the run get it as a note.
+	// Gap is a warning that belongs to no step or invariant. People who watch the run see it as a
+	// note.
 	Gap *Warning `json:",omitempty"`
 	// KeptUnsynced sets Run.KeptUnsynced.
 	KeptUnsynced bool `json:",omitempty"`
@@ -57,7 +58,7 @@ type Change struct {
 	End *End `json:",omitempty"`
 }
 
-// Noted returns the text of the note or the gap, or "" for other changes.
+// Noted returns the text of the note or the warning, or "" for other changes.
 func (c Change) Noted() string {
 	if c.Gap != nil {
 		return c.Gap.Text
@@ -76,8 +77,9 @@ type End struct {
 type Book struct {
 	// Verbose keeps the output of commands that passed. Set it before the first Write.
 	Verbose bool
-	// Reread may be nil. It gets each failed step before the followers do, may improve its explanation,
-	// and returns readings for Run.AddReadings. Set it before the first Write.
+	// Reread, if it is not nil, is called for each failed step before the followers see that step.
+	// It may improve the step's explanation, and returns readings for Run.AddReadings. Set it
+	// before the first Write.
 	Reread    func(*Run, *Step) []Reading
 	followers []func(Change)
 
@@ -127,6 +129,7 @@ func (b *Book) Write(c Change) {
 	b.notifyFollowers(c)
 }
 
+// reread calls b.Reread for a failed step, and adds its readings to the run.
 func (b *Book) reread(s *Step) {
 	if b.Reread == nil || s.Status != Failed {
 		return
@@ -138,7 +141,7 @@ func (b *Book) reread(s *Step) {
 	}
 }
 
-// SetSimulated sets Run.Simulated, unless the run is over. That is no change for the followers.
+// SetSimulated sets Run.Simulated, unless the run is over. It does not notify the followers.
 func (b *Book) SetSimulated(now time.Duration) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -170,6 +173,7 @@ func (b *Book) ActiveFaults(now time.Duration) Faults {
 	return r.Until(now).Episodes().Active()
 }
 
+// apply adds a change to the run. Lives need an index, so Book.Write handles them.
 func (r *Run) apply(c Change) {
 	switch {
 	case c.Begin != nil:

@@ -22,8 +22,9 @@ type Difference struct {
 	From, To string
 }
 
-// Differences compares two values in compact JSON by field. A list is one field, unless it has objects and
-// keeps its length. In a text of several lines, each line is a field.
+// Differences compares two compact JSON values field by field. A list counts as one field, unless
+// it contains objects and has the same length in both values. In a text of several lines, each line
+// is a field.
 func Differences(from, to string) []Difference { return differences("", from, to, 0) }
 
 func differences(field, from, to string, depth int) (out []Difference) {
@@ -110,8 +111,8 @@ func (d Difference) String() string {
 	return escapeUnprintable(strings.TrimPrefix(text, " "))
 }
 
-// escapeUnprintable writes the characters that a terminal must not get as JSON does. Without them, a change could look
-// like none.
+// escapeUnprintable writes control characters as JSON escapes. If they were dropped instead, two
+// different values could look equal.
 func escapeUnprintable(text string) string {
 	var out strings.Builder
 	for _, r := range text {

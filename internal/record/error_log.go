@@ -24,7 +24,8 @@ func LoggedErrors(events []Event, peers []string, from, to time.Duration) (found
 	return found
 }
 
-// ErrorLines describes the last of some log lines. A noisy peer leaves room for the others.
+// ErrorLines formats the latest few of the logged errors. It limits the lines of each peer, so that
+// a noisy peer cannot crowd out the others.
 func ErrorLines(logged []Event) (lines []string) {
 	const most, mostEach, width = 4, 2, 300
 	shown := map[string]int{} // by peer

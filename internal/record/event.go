@@ -96,11 +96,12 @@ func (r *Run) Aligned() []Event {
 	return out
 }
 
-// OfLine reports whether the event is a line of a log, or named by one.
+// OfLine reports whether the event is a log line, or was derived from the field "event" of one.
 func (e Event) OfLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
 
-// alignLines moves lines to the time at which they were written. If that is known, their MonoNs has it, on the
-// clock of the run. Other lines were written before the next line of their process.
+// alignLines moves log lines to the time at which they were written. If that time is known, MonoNs
+// holds it, relative to the start of the run. Any other line is at least as old as the next line of
+// its process.
 func alignLines(events []Event) {
 	next := map[processKey]Event{}
 	for i, e := range slices.Backward(events) {
@@ -122,7 +123,7 @@ type History struct {
 	// Peers are the names of all peers, in the order of the suite.
 	Peers []string
 	// Events are in the order in which they happened. Of groups them by peer. Neither has the
-	// events that are Overheard.
+	// events that are CapturedOutside.
 	Events []Event
 	Of     map[string][]Event
 	// Lives has the lives of each peer, in order. A life that has not ended lasts until End.

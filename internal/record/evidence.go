@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Evidence is the part of a run on which the explanation of a failure rests.
+// Evidence is the part of a run on which the explanation of a failure is based.
 type Evidence struct {
 	Operations []Operation `json:"operations,omitempty"`
 	// Messages has the IDs of messages.
@@ -17,9 +17,9 @@ type Evidence struct {
 	Events []Event `json:"events,omitempty"`
 	// Peers are those whose states have broken a rule.
 	Peers []string `json:"peers,omitempty"`
-	// Subject names the readings that the rule has judged.
+	// Subject names the readings that the rule checked.
 	Subject string `json:"subject,omitempty"`
-	// Asked has the peers of that rule. The readings of other peers may be out of date.
+	// Asked lists the peers that the rule covers. The readings of other peers may be out of date.
 	Asked []string `json:"asked,omitempty"`
 	// Described is set if the details of the verdict show the latest of these readings in full.
 	Described bool `json:"-"`
@@ -42,7 +42,7 @@ func (v Violation) Evidence() *Evidence {
 	return out
 }
 
-// Involved returns the peers that the evidence has, some perhaps twice. e may be nil.
+// Involved returns the peers that appear in the evidence, possibly with duplicates. e may be nil.
 func (e *Evidence) Involved() []string {
 	if e == nil {
 		return nil
@@ -51,7 +51,8 @@ func (e *Evidence) Involved() []string {
 	return slices.Concat(e.Peers, phrase.Each(e.Events, Event.GetNode), asked)
 }
 
-// Complete returns when the operations had shown the failure, or 0 if there are none. e may be nil.
+// Complete returns the earliest time at which the operations prove the failure, or 0 if there are
+// no operations. e may be nil.
 func (e *Evidence) Complete() (at time.Duration) {
 	if e == nil {
 		return 0

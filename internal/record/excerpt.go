@@ -2,8 +2,8 @@ package record
 
 import "slices"
 
-// CapturedOutside reports whether the lab has recorded the event from outside of its peer: a line of the
-// log, or the fate of a socket.
+// CapturedOutside reports whether peerlab observed the event from outside its peer. Such an event
+// is a log line, or a trace of a connection or packet.
 func (e Event) CapturedOutside() bool { return e.GetLogLine() != nil || e.GetNetTrace() != nil }
 
 // An Excerpt keeps this many events of the beginning and of the end.
@@ -12,8 +12,9 @@ const (
 	excerptLast  = 1000
 )
 
-// Excerpt bounds one kind of events of one peer. The first events go into the record at once, and
-// the latest at the end of the run. It is not safe for concurrent use.
+// Excerpt limits how many events of one kind and one peer are kept. The first events go into the
+// record immediately. The latest ones follow at the end of the run, and those in between are only
+// counted. It is not safe for concurrent use.
 type Excerpt struct {
 	first, last []Event
 	omitted     uint64

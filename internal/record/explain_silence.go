@@ -11,20 +11,21 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// This file alone decides whether faults explain that a right peer does not answer.
+// This file decides whether faults explain why a correct peer does not answer. All checks use it,
+// so that they excuse the same silences.
 
-// Silence is the lack of answers in a check.
+// Silence describes a check in which peers did not answer.
 type Silence struct {
-	// Asked are the peers of the check, and All those of the run. A peer may wait for any of the first, and for
-	// a majority of either. Both may be empty.
+	// Asked are the peers of the check, and All are the peers of the run. A correct peer may block
+	// on any one peer in Asked, and on a majority of either list. Both may be empty.
 	Asked, All []string
 	// Errors is set if errors count as silence, too. A wrong clock, or the death or broken disk of another peer,
 	// lets commands fail, but does not let them hang.
 	Errors bool
 }
 
-// Explainer returns a function that finds one of the faults that explain the silence of a peer. It returns false
-// if they do not. All faults count as active.
+// Explainer returns a function that finds a fault which explains the silence of a peer. That
+// function returns false if no fault does. Explainer treats all faults as active.
 func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	withoutMajority := sync.OnceValues(func() (Episode, bool) {
 		// Exactly half of the asked peers can still have a majority together with others.
@@ -76,8 +77,8 @@ func severe(r network.Fault) bool {
 		r.Kind == network.Loss && r.Percent >= lossy || r.Kind == network.Bandwidth && r.BytesPerSecond < narrow
 }
 
-// haltedPeer returns the peer that the fault keeps from working, or "". A program that has ended by itself and
-// waits for its respawn has no such excuse.
+// haltedPeer returns the peer that the fault keeps from working, or "". A program that exited on
+// its own and waits for its respawn does not count.
 func (e Episode) haltedPeer() string {
 	if e.Kind == event.Freeze || e.Kind == event.Stall || e.Kind == event.Disk {
 		return e.machinePeer()
@@ -85,11 +86,12 @@ func (e Episode) haltedPeer() string {
 	return e.Down
 }
 
-// machinePeer returns the peer of a fault of a machinePeer.
+// machinePeer returns the peer whose machine has the fault.
 func (e Episode) machinePeer() string { return e.At[0].Peer }
 
-// largestGroup returns how many of the peers work and all reach each other, and a fault that keeps out another
-// one. It prefers peers with few broken links, so it may miss a larger group.
+// largestGroup returns the size of the largest group of working peers that can all reach each
+// other, and a fault that excludes some other peer. The search is greedy: it adds the peers with
+// the fewest broken links first, so it may miss a larger group.
 func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 	cuts := all.OfNetwork()
 	broken := map[string]int{} // the number of links, by peer

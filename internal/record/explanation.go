@@ -22,8 +22,9 @@ type Explanation struct {
 	Parts []Part `json:"parts,omitempty"`
 	// Faults are the faults before Moment, as Faults.Lines returns them.
 	Faults []string `json:"faults,omitempty"`
-	// Timeline is set if the states that a rule has judged have changed. It is the result of Timeline.Lines, so
-	// it has the faults, too. States has these states at Moment, unless the details of the step show them.
+	// Timeline is set if the states that a rule checked have changed. It is the result of
+	// Timeline.Lines, so it includes the faults. States shows these states at Moment, unless the
+	// step's details already do.
 	Timeline []string `json:"timeline,omitempty"`
 	States   []string `json:"states,omitempty"`
 	// Blocked are the newest flows of Peers that routers had blocked by then.
@@ -112,8 +113,8 @@ func (all Faults) Latest() Faults {
 	return all.withCorruptions(kept[max(0, len(kept)-faultsListed):])
 }
 
-// withCorruptions returns some of the faults and the latest corruptions, in the order of their starts. Damage stays,
-// so it can cause a failure after any number of other faults.
+// withCorruptions adds the latest corruptions to a selection of faults, and sorts the result by
+// start. Corruption is permanent, so it can cause a failure after any number of other faults.
 func (all Faults) withCorruptions(some Faults) Faults {
 	const most = 8
 	isCorruption := func(e Episode) bool { return e.Kind == event.Corrupt }
@@ -135,8 +136,9 @@ func (all Faults) Lines() (lines []string) {
 	return lines
 }
 
-// LinesAround is like Lines, but prefers the faults during a loss, above all those that took a peer down.
-// The next ones follow, because a value may still have been on its way when a read first missed it.
+// LinesAround is like Lines, but selects the faults that most likely caused a loss. The best
+// candidates took a peer down during the loss. Next are the other faults during it, and then those
+// after it, because a value may still have been in flight when a read first missed it.
 func (all Faults) LinesAround(loss Loss) []string {
 	const down, during, after, before = 0, 1, 2, 3
 	rank := func(e Episode) (class int, distance time.Duration) {

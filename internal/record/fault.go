@@ -23,6 +23,7 @@ type Fault struct {
 	healed bool // whether an event has ended it
 }
 
+// findFaults pairs the start and end events of faults, and stores the result in h.faults.
 func (h *History) findFaults() {
 	type rule struct {
 		processKey
@@ -69,12 +70,14 @@ type Episode struct {
 	How string
 	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
 	Network network.Fault
-	// Sides are the groups of peers that the fault names. With OneWay, it hits only what the first sends.
+	// Sides are the groups of peers that the fault names. With OneWay, the fault affects only the
+	// traffic that the first group sends.
 	Sides  [][]string
 	OneWay bool
-	// Only has the peers with a rule that names no peers, if other running peers lacked it.
+	// Only lists the peers that had the rule, if the rule names no peers and some running peers did
+	// not have it.
 	Only []string
-	// Down is the peer that did not take commands, or "" for other faults.
+	// Down is the peer that was down, or "" for other faults.
 	Down     string
 	From, To time.Duration
 	// Over is set if it has ended. Otherwise, To is the end of the history.
@@ -115,6 +118,7 @@ func (h *History) Episodes() (out Faults) {
 	return out
 }
 
+// episodeOf returns an episode that consists of a single fault.
 func episodeOf(f Fault) Episode {
 	fields := event.CompleteFault(f.fields)
 	e := Episode{
@@ -136,7 +140,7 @@ func episodeOf(f Fault) Episode {
 	return e
 }
 
-// affectedSubset returns the value of e.Only.
+// affectedSubset computes e.Only.
 func (h *History) affectedSubset(e Episode) []string {
 	if len(e.Sides) > 0 {
 		return nil
@@ -167,8 +171,8 @@ func (l Life) readyTime() time.Duration {
 	return max(l.From, l.Ready)
 }
 
-// UpDuring reports whether the process was up from one time until another, and so owed answers. A frozen or
-// cut-off process is up.
+// UpDuring reports whether the process was up for the whole interval, and so was expected to
+// answer. A frozen or partitioned process counts as up.
 func (l Life) UpDuring(from, to time.Duration) bool {
 	ready := l.Ready > 0 || l.From == 0 && l.State != Starting // in virtual time, a start can take no time
 	return ready && l.Ready <= from && to <= l.To
@@ -176,6 +180,7 @@ func (l Life) UpDuring(from, to time.Duration) bool {
 
 func (l Life) neverReady() bool { return l.Interrupted == "start" && l.Ready == 0 }
 
+// outages returns an episode for each time that a peer was down.
 func (h *History) outages() (out []Episode) {
 	kinds := map[string]string{"kill": Kill, "stop": Stop, "quit": Quit, "died": Death}
 	for _, peer := range h.Peers {

@@ -18,10 +18,11 @@ func NamesMembers(line string) bool {
 	return slices.Contains([]string{"init", "member", "members", "bootstrap"}, first)
 }
 
-// LastChange returns the last change of the application up to a moment, or nil. That is an event of its own, or
-// a reading that differs in more than restless fields. With members, the changes of members count instead.
+// LastChange returns the application's last change up to a moment, or nil. A change is an event
+// that the application logged, or a reading that differs in a field that is not restless. If
+// members is set, LastChange looks at membership changes instead.
 func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
-	var certain time.Duration // last has not happened before that
+	var certain time.Duration // the earliest time at which last can have happened
 	take := func(earliest, at time.Duration, text string) {
 		if last == nil || earliest > certain {
 			last, certain = &Part{At: &at, Text: text}, earliest

@@ -19,7 +19,7 @@ type Members map[string]Member
 type Member struct {
 	// State is alive if any process with this name is alive. It is empty for an unknown name.
 	State app.State
-	// Since is when State last changed. Doubted is when it last changed from alive.
+	// Since is when State last changed. Doubted is when the member last stopped being alive.
 	Since, Doubted time.Duration
 
 	stateByID map[string]app.State // by ID

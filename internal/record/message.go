@@ -14,18 +14,20 @@ import (
 // MessageEvents is the key in Run.LeftOut for traced events about messages.
 const MessageEvents = "events about messages"
 
-// OwnMessages has the applications that log their messages themselves.
+// OwnMessages is the set of applications that log their own messages. Tracing would record those
+// messages a second time.
 type OwnMessages map[string]bool
 
-// Take notes the application of an event "sent" or "message" that the lab has not traced.
+// Take adds the application of a "sent" or "message" event to the set, unless the event comes from
+// tracing.
 func (o OwnMessages) Take(e *eventv1.Event) {
 	if m := event.MessageOf(e); m != nil && m.GetVia() == "" && e.GetDropped() == nil {
 		o[m.GetApp()] = true
 	}
 }
 
-// Repeats reports whether an event is traced for such an application. An application that does not
-// name itself in its events may be any.
+// Repeats reports whether e is a traced event of an application in the set. If the set has an
+// application without a name, that is true for all traced events.
 func (o OwnMessages) Repeats(e *eventv1.Event) bool {
 	return event.TracedVia(e) != "" && (o[event.MessageOf(e).GetApp()] || o[""])
 }
@@ -46,7 +48,8 @@ type identicalPackets struct {
 	arrived  Event // the latest
 }
 
-// arrive returns the packet that arrives at a time: the newest that is under way, or else a duplicate.
+// arrive returns the sent packet that matches an arrival. That is the newest packet in flight. If
+// none is in flight, the arrival is a duplicate of the previous one.
 func (p *identicalPackets) arrive(at time.Duration) *eventv1.Message {
 	const skew = time.Millisecond
 	for len(p.unsent) > 0 && p.unsent[0].At <= at+skew {

@@ -123,8 +123,8 @@ func (r *Run) FailedSince(start time.Duration) []string {
 	return slices.DeleteFunc(slices.Clone(r.Peers), func(name string) bool { return !failed[name] })
 }
 
-// Plain returns the result of a command as the value of a variable. A string has no quotes, and
-// other values are JSON. If there is no result, Plain returns the output.
+// Plain returns the result of a command in the form that a variable stores: a string without
+// quotes, and any other value as JSON. If there is no result, Plain returns the output.
 func Plain(result, output string) string {
 	var text string
 	if json.Unmarshal([]byte(result), &text) == nil {

@@ -35,7 +35,7 @@ type PeerStatus struct {
 	Up, Frozen, Gone bool
 	// Wanted is false if the suite has ended the peer, or is ending it.
 	Wanted bool
-	// Away is set while a fault that ends by itself has killed or frozen the peer.
+	// Away is set while a timed fault keeps the peer killed or frozen.
 	Away bool
 	// Why has the reason if the peer is not up, such as "was killed by the suite".
 	Why string
@@ -55,7 +55,8 @@ type Reply struct {
 	WrongCode bool
 }
 
-// Cut says which parts of an answer were too long. The last line of such a text is a notice in place of the rest.
+// Cut says which parts of an answer were truncated. The last line of a truncated text is a notice
+// about that.
 type Cut struct{ Output, Result bool }
 
 // Observer follows peers while a run goes on.

@@ -10,11 +10,12 @@ type Reading struct {
 	Subject string        `json:"subject"`
 	Peer    string        `json:"peer"`
 	At      time.Duration `json:"at_ns"`
-	// Value is compact JSON. If it is empty, Lack says why, such as "it was killed" or the error of a command.
+	// Value is compact JSON. If it is empty, Lack has the reason, such as "it was killed" or the
+	// error of a command.
 	Value string `json:"value,omitempty"`
 	Lack  string `json:"lack,omitempty"`
-	// Unread is for how long no rule had read the state before At, if that was long. The state has changed at
-	// some time in between.
+	// Unread is how long before At the state was last sampled, if that was long ago. The change
+	// happened at an unknown time in between.
 	Unread time.Duration `json:"unread_ns,omitempty"`
 }
 

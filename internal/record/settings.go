@@ -28,10 +28,10 @@ type Settings struct {
 // NativeMachines is Settings.Engine for a suite that needs machines in the mode "fast".
 const NativeMachines = "native machines"
 
-// NotDeterministic is the topic of a gap that clears Settings.Deterministic for its run.
+// NotDeterministic is the topic of a warning that clears Settings.Deterministic for its run.
 const NotDeterministic = "determinism"
 
-// OwnFault is the topic of a gap that shows a bug in peerlab.
+// OwnFault is the topic of a warning that shows a bug in peerlab.
 const OwnFault = "peerlab"
 
 // Setting is a setting as people read it.

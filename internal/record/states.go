@@ -49,8 +49,9 @@ func (r *Run) States(subject string, moment time.Duration) States {
 	return s
 }
 
-// Notable returns the differences of a transition, without those of restless fields. Readers show only the
-// first ones, so fields that come or go are behind the others. Those that may yet turn out to be clocks are last.
+// Notable returns the differences of a transition, without those of restless fields. Reports show
+// only the first few, so the order matters: changed values come first, then fields that appear or
+// disappear, and last growing values, which may be clocks.
 func (s States) Notable(t Transition) []Difference {
 	out := slices.DeleteFunc(slices.Clone(t.Differences), func(d Difference) bool {
 		_, found := slices.BinarySearch(s.Restless, d.Field)
@@ -69,15 +70,17 @@ func (s States) Notable(t Transition) []Difference {
 	return out
 }
 
-// changeRate says when a field is restless: it changes this often at one peer, and its pauses are at most this long
-// for three quarters of the time.
+// changeRate is a threshold above which a field is restless. The field must change at least
+// minChanges times at one peer. For three quarters of the time, its changes must be at most
+// maxPause apart.
 type changeRate struct {
 	minChanges int
 	maxPause   time.Duration
 }
 
-// findRestlessFields returns the fields that change all the time. A field that only grows is a clock or a counter. Other
-// fields must be much faster, because a state also changes often while faults go on.
+// findRestlessFields returns the fields that change all the time, and would bury the interesting
+// changes. A field that only grows is probably a clock or a counter, so a low rate is enough. Other
+// fields need a much higher rate, because real state also changes often during faults.
 func findRestlessFields(all []Transition) (fields []string) {
 	type course struct {
 		times map[string][]time.Duration // of its changes, by peer
@@ -112,7 +115,8 @@ func findRestlessFields(all []Transition) (fields []string) {
 	return fields
 }
 
-// reachedBy reports whether the changes of a field have this pace. answering is how long each peer had a value.
+// reachedBy reports whether a field changes at this rate. changes has the times of its changes at
+// each peer, and answering is how long each peer had a value.
 func (p changeRate) reachedBy(changes map[string][]time.Duration, answering map[string]time.Duration) bool {
 	var busy, total time.Duration
 	most := 0

@@ -8,13 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/chaos"
 )
 
-// TimedFault is a fault that chaos, churn or a block "faults" has caused.
+// TimedFault is a fault that chaos, churn or a "faults" block has injected.
 type TimedFault struct {
 	// File and Line are those of the step.
 	File string `json:"file,omitempty"`
 	Line int    `json:"line"`
-	// Fault has no times. A run.json lacks it, and has only What: its text, such as "kill alice".
-	// With sets both.
+	// Fault describes the fault without its times. run.json stores only its text, What, such as
+	// "kill alice". With sets both fields.
 	Fault chaos.Fault `json:"-"`
 	What  string      `json:"what"`
 	// At is when it was due, counted from the beginning of the step. For is its length, or 0 if it
@@ -23,7 +23,7 @@ type TimedFault struct {
 	For time.Duration `json:"for_ns"`
 }
 
-// With returns another fault with the same step and times.
+// With returns a copy that has the same step and times, but another fault.
 func (f TimedFault) With(other chaos.Fault) TimedFault {
 	other.At, other.For = 0, 0
 	f.Fault, f.What = other, other.String()
@@ -43,8 +43,9 @@ func (f TimedFault) String() string {
 	return fmt.Sprintf("lab %s at %s for %s", f.What, f.At, f.For)
 }
 
-// TypedFaults keep TimedFault.Fault in their JSON. The names in it may change with a release, so
-// use them only where the same build reads them, as in the messages of a simulation or in a shard.
+// TypedFaults is a list of faults whose JSON includes TimedFault.Fault. The names in that JSON may
+// change between releases. So use it only where the same build reads it, such as in the messages of
+// a simulation or in a shard.
 type TypedFaults []TimedFault
 
 type typedFault struct {

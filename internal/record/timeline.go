@@ -12,19 +12,20 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// This file describes readings for people.
+// This file builds the timeline of a failed rule: the latest state changes of the peers,
+// interleaved with the faults.
 
 // These limits keep the description of a failure short.
 const (
 	peersShown   = 10
 	changesShown = 16
-	leastChanges = 6 // if faults take their room, or if all are restless
+	leastChanges = 6 // the limit if there are many faults, or if all fields are restless
 	faultsShown  = 10
 	fieldsShown  = 4   // of one change
 	valueShown   = 300 // characters
 )
 
-// Timeline says how the states that a failed rule has judged came about.
+// Timeline shows how the peers reached the states that violated a rule.
 type Timeline struct {
 	// Changes are the latest changes, in the order of time.
 	Changes []Part
@@ -46,7 +47,7 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	}
 	peers := states.peersToShow(r.Peers, evidence.Peers)
 	changes, most := states.describeChanges(peers, faults), changesShown
-	if len(changes) == 0 { // nothing could drown
+	if len(changes) == 0 { // show the restless fields, since they hide nothing
 		states.Restless, most = nil, leastChanges
 		changes = states.describeChanges(peers, faults)
 	}

@@ -6,7 +6,11 @@ import (
 	"time"
 )
 
-// unreadSince returns when a rule last read the subject of a failed step before that began.
+// A rule samples states only while it runs, so the record lacks the states during earlier faults. A
+// simulation can get them by rerunning the seed. This file chooses the moments for such reruns, and
+// merges their readings into the run.
+
+// unreadSince returns when the subject of a failed step was last sampled before that step began.
 func (r *Run) unreadSince(failed Step) (since time.Duration) {
 	for _, w := range r.Watches {
 		if w.Subject == failed.Evidence.Subject && w.From < failed.Start {
@@ -16,9 +20,9 @@ func (r *Run) unreadSince(failed Step) (since time.Duration) {
 	return max(since, r.Ready)
 }
 
-// UnreadMoments returns the moments around the latest faults at which no rule has read the states that a
-// failed step is about, or nil. The last one is the start of the step, whose own readings lack a state
-// that has changed back.
+// UnreadMoments returns times around the latest faults at which no rule sampled the subject of a
+// failed step, or nil. The last time is the start of the step, because the step's own readings omit
+// a state that changed and then changed back.
 func (r *Run) UnreadMoments(failed Step) (moments []time.Duration) {
 	const most = 9 // each may cost a rerun
 	if failed.Status != Failed || failed.Evidence == nil || failed.Evidence.Subject == "" {

@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/event"
 )
 
-// InjectedFaults returns the faults of a run, without those that its programs have caused.
+// InjectedFaults returns the faults of a run, without the exits and respawns that its programs
+// caused themselves.
 func (r *Run) InjectedFaults() Faults {
 	return slices.DeleteFunc(r.Until(r.Duration).Episodes(), func(e Episode) bool {
 		return e.Kind == Death || e.Kind == Quit || e.Kind == event.Respawn
@@ -38,8 +39,8 @@ func RequestsDuring(faults Faults, operations []Operation) (n RequestCounts) {
 	return n
 }
 
-// fewSucceeded reports whether less than 30% of the requests succeeded. A store that serves only at one of
-// three peers stays above that, and a handful of requests says nothing.
+// fewSucceeded reports whether less than 30% of the requests succeeded. A store that serves at only
+// one of three peers stays above that. Fewer than 20 requests are too few to tell.
 func (n RequestCounts) fewSucceeded() bool {
 	const enough, percent = 20, 30
 	return n.Requests >= enough && 100*n.OK < percent*n.Requests

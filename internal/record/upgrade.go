@@ -30,7 +30,7 @@ func (r *Run) Upgrade() {
 	r.Gossip.upgrade()
 }
 
-// upgrade adds the number that the profile had in the releases that did not store it.
+// upgrade fills in RetransmitMult for the releases that did not store it.
 func (g *Gossip) upgrade() {
 	switch {
 	case g.Fanout == 0 || g.RetransmitMult != 0:

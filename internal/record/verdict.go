@@ -7,14 +7,15 @@ import (
 	"time"
 )
 
-// Result is what a check has found. Only Held passes.
+// Result is what a check has found. Only CheckPassed is a pass.
 type Result string
 
 // The results of a check.
 const (
 	CheckPassed   Result = "held"
 	CheckViolated Result = "broken"
-	// Inconclusive means that nothing has put the check to the test.
+	// Inconclusive means that the run never exercised the check, for example because no matching
+	// event occurred.
 	Inconclusive Result = "empty"
 	// Undecided means that the check gave up, could not run, or lacked events.
 	Undecided Result = "undecided"
@@ -27,34 +28,35 @@ type FailureKind string
 // IsPanic reports whether k is the kind of a problem that is a panic, recovered or not.
 func (k FailureKind) IsPanic() bool { return strings.HasPrefix(string(k), "panic-") }
 
-// Verdict returns the verdict Broken with this kind and a summary.
+// Verdict returns the verdict CheckViolated with this kind and a summary.
 func (k FailureKind) Verdict(format string, args ...any) Verdict {
 	v := CheckViolated.Verdict(format, args...)
 	v.Kind = k
 	return v
 }
 
-// Verdict is the judgement of a rule, an invariant or a workload. A *Verdict is also the error of a
-// step or a peer that has failed. It has no Result if that was not a check.
+// Verdict is the result of checking a rule, an invariant or a workload. A *Verdict also serves as
+// the error of a failed step or peer. In that case it has no Result, unless a check failed.
 type Verdict struct {
 	Result Result
 	Kind   FailureKind
-	// Warnings are what the check did not see or could not judge. The other fields do not repeat their texts.
+	// Warnings describe what the check did not see or could not evaluate. The other fields do not
+	// repeat their texts.
 	Warnings []Warning
 	// Summary is one line, such as "13 of 95 values were lost".
 	Summary string
-	// Basis says with numbers what the verdict rests on, and Help what to change. Both may be empty.
+	// Basis says with numbers what the verdict is based on, and Help what to change. Both may be empty.
 	Basis, Help string
-	// Details show an example of what is wrong, or the figures of a check that held.
+	// Details show an example of what is wrong, or the figures of a check that passed.
 	Details []string
-	// At is when the check was broken. It is 0 if only the end of the check has shown that.
+	// At is when the violation happened. It is 0 if only the end of the check revealed it.
 	At time.Duration
 	// Violations are the cases that have broken a rule or an invariant. Summary describes the first.
 	Violations []Violation
 	// Evidence may be nil.
 	Evidence *Evidence
-	// Question is a command that the check has sent, or "". If the result is Empty, it can show whether the peers
-	// answer at all.
+	// Question is a command that the check has sent, or "". After an inconclusive check, sending it
+	// again shows whether the peers answer at all.
 	Question string
 }
 
@@ -64,18 +66,18 @@ func (v *Verdict) Error() string { return v.Summary }
 type CheckResult struct {
 	// Err is why a step failed or was skipped, or why an invariant could not be checked.
 	Err string `json:"error,omitempty"`
-	// Details are further lines of output. They include a warning for each of the Gaps.
+	// Details are further lines of output. They include a warning for each of the Warnings.
 	Details []string `json:"details,omitempty"`
 	// Result is set if there is a verdict.
 	Result Result `json:"result,omitempty"`
 	// FailureKind is set only for a failure.
 	FailureKind FailureKind `json:"failure_kind,omitempty"`
 	Warnings    []Warning   `json:"gaps,omitempty"`
-	// OnlyInconclusive is set if the check failed only because it had nothing to judge.
+	// OnlyInconclusive is set if the check failed only because it was inconclusive.
 	OnlyInconclusive bool `json:"empty,omitempty"`
 }
 
-// Set records a verdict, and keeps earlier details and gaps. It leaves Err to the caller, who may
+// Set records a verdict, and keeps earlier details and warnings. It leaves Err to the caller, who may
 // know more than the summary says.
 func (c *CheckResult) Set(v Verdict) {
 	c.Result, c.FailureKind, c.OnlyInconclusive = v.Result, v.Kind, v.Result == Inconclusive
@@ -97,7 +99,7 @@ func (r Result) Verdict(format string, args ...any) Verdict {
 // MostViolations limits the violations of a verdict.
 const MostViolations = 20
 
-// Violated returns the verdict Broken for violations, of which the first is the earliest. It keeps only
+// Violated returns the verdict CheckViolated for violations, of which the first is the earliest. It keeps only
 // the first ones.
 func Violated(all []Violation) Verdict {
 	first := all[0]
@@ -107,7 +109,7 @@ func Violated(all []Violation) Verdict {
 	}
 }
 
-// InconclusiveVerdict returns the verdict Empty with a reason.
+// InconclusiveVerdict returns an inconclusive verdict with a reason.
 func InconclusiveVerdict(why string) Verdict { return Inconclusive.Verdict("inconclusive: %s", why) }
 
 // LostEvents returns the verdict of a check that lacks events.

@@ -7,24 +7,27 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Warning is something that peerlab did not see or could not judge. A pass says less with it.
+// Warning describes something that peerlab did not see or could not check. It does not fail the
+// run, but weakens a pass. Stored runs call warnings "gaps".
 type Warning struct {
 	Kind WarningKind `json:"kind"`
-	// Topic tells unrelated gaps of one kind and line apart. It is the same in every run, and may be empty.
+	// Topic distinguishes unrelated warnings of the same kind and line. It is the same in every
+	// run, and may be empty.
 	Topic string `json:"topic,omitempty"`
 	// Peers are the peers that it is about, as far as they are known.
 	Peers []string `json:"peers,omitempty"`
 	// Text describes it with its peers and numbers.
 	Text string `json:"text"`
-	// Strict is the kind of failure that the gap is in a suite with the line "strict", or "" if it is none.
-	// Checks report such gaps in all suites, and leave it to the interpreter to fail them.
+	// Strict is the kind of failure that this warning becomes in a suite with the line "strict", or
+	// "" if it stays a warning. Checks report such warnings in all suites, and the interpreter
+	// turns them into failures.
 	Strict FailureKind `json:"strict_failure_kind,omitempty"`
 }
 
-// WarningKind is the sort of a gap. A search groups the gaps of a line by it.
+// WarningKind is the sort of a warning. A search groups the warnings of a line by it.
 type WarningKind string
 
-// The kinds of gaps.
+// The kinds of warnings.
 const (
 	// Silent means that running peers gave no answer.
 	Silent WarningKind = "silent"
@@ -32,15 +35,15 @@ const (
 	Uncompared WarningKind = "uncompared"
 	// Valueless means that running peers had no real value at the end of a check, such as an error or null.
 	Valueless WarningKind = "valueless"
-	// Unconfirmed means that a violation was seen but could not be proven, or that a measure rests on a guess.
+	// Unconfirmed means that a violation was seen but could not be proven, or that a measure is based on a guess.
 	Unconfirmed WarningKind = "unconfirmed"
 	// Unacknowledged means that the peers stopped taking writes.
 	Unacknowledged WarningKind = "unacknowledged"
-	// Thin means that a verdict rests on few answers. Only older records have it.
+	// Thin means that a verdict is based on few answers. Only older records have it.
 	Thin WarningKind = "thin"
 	// Incomplete means that events did not reach the record, or that traffic was not counted.
 	Incomplete WarningKind = "incomplete"
-	// Respawned means that a program has ended by itself, and was started again.
+	// Respawned means that a program exited on its own, and was restarted.
 	Respawned WarningKind = "respawned"
 	// Tolerated means that something was wrong, but fails no check.
 	Tolerated WarningKind = "tolerated"
@@ -55,36 +58,36 @@ const (
 	Unsupported WarningKind = "unsupported"
 )
 
-// At returns a gap of this kind at some peers.
+// At returns a warning of this kind at some peers.
 func (k WarningKind) At(peers []string, format string, args ...any) Warning {
 	return Warning{Kind: k, Peers: peers, Text: fmt.Sprintf(format, args...)}
 }
 
-// About returns the gap with a topic.
+// About returns the warning with a topic.
 func (g Warning) About(topic string) Warning {
 	g.Topic = topic
 	return g
 }
 
-// StrictInconclusive is the Gap.Strict of a gap that shows no failure, but leaves too little for a pass. The check of
-// a strict suite is then Empty.
+// StrictInconclusive is the Warning.Strict of a warning that proves no failure, but leaves too
+// little evidence for a pass. In a strict suite, the check is then Inconclusive.
 const StrictInconclusive FailureKind = "inconclusive"
 
-// FailsStrict returns the gap as one that fails a strict suite, with this kind.
+// FailsStrict returns a copy of the warning that fails a strict suite with the given kind.
 func (g Warning) FailsStrict(kind FailureKind) Warning {
 	g.Strict = kind
 	return g
 }
 
-// IsStrict reports whether the gap fails a strict suite.
+// IsStrict reports whether the warning fails a strict suite.
 func (g Warning) IsStrict() bool { return g.Strict != "" }
 
-// Unsupported returns the gaps of that kind, the latest first. They may explain any failure of the run.
+// Unsupported returns the warnings of that kind, the latest first. They may explain any failure of the run.
 func (r *Run) Unsupported() []Warning {
 	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Warning) bool { return g.Kind != Unsupported })
 }
 
-// WarningLines returns a line for each gap.
-func WarningLines(gaps []Warning) []string {
-	return phrase.Each(gaps, func(g Warning) string { return "warning: " + g.Text })
+// WarningLines returns a line for each warning.
+func WarningLines(warnings []Warning) []string {
+	return phrase.Each(warnings, func(g Warning) string { return "warning: " + g.Text })
 }

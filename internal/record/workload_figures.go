@@ -22,5 +22,5 @@ type Traffic struct {
 	Received int `json:"received"`
 }
 
-// Quantiles are those of Figures.Latencies.
+// Quantiles lists the quantiles that Figures.Latencies reports.
 var Quantiles = []float64{0, 0.5, 0.95, 0.99, 1}

@@ -17,7 +17,7 @@ func (c *Crew) Names() []string {
 	return c.names
 }
 
-// Number returns the place of a peer in Names, from 1.
+// Number returns the position of a peer in Names, counted from 1.
 func (c *Crew) Number(name string) int { return c.peer(name).number }
 
 // Present is like Names, but leaves out the peers that Add has not started yet.
@@ -34,7 +34,7 @@ func (c *Crew) peer(name string) *peer {
 	return c.peers[name]
 }
 
-// Prepare gets a machine for a peer that New did not know. Add starts the peer.
+// Prepare creates a machine for a peer that was not passed to New. Add then starts the peer.
 func (c *Crew) Prepare(name string) error {
 	if c.opt.Grow == nil {
 		return errors.ErrUnsupported
@@ -73,7 +73,7 @@ func (c *Crew) Add(ctx context.Context, names []string) error {
 	return c.faults.sendTo(ctx, c, names)
 }
 
-// markAdded makes peers present, unless one of them is so already.
+// markAdded marks peers as added. It fails if one of them was added before.
 func (c *Crew) markAdded(names []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,8 +18,8 @@ func (p *peer) noteAliases(e *eventv1.Event) {
 	}
 }
 
-// Moved reports whether an alias of a peer reaches nobody now: an address from before a move, or an ID that it
-// had without membership at another address.
+// Moved reports whether an alias of a peer is stale. That is an address from before a move, or an
+// old ID of the form name@address, which peers without membership have.
 func (c *Crew) Moved(name, alias string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -27,8 +27,9 @@ func (c *Crew) Moved(name, alias string) bool {
 	return slices.Contains(p.formerHosts, alias) || alias != p.id && strings.HasPrefix(alias, name+"@") && slices.Contains(p.aliases, alias)
 }
 
-// Aliases returns what other peers may call a peer: its $HOST:$PORT, the addresses that its router has had, and
-// the IDs and addresses that it has had as a member. After a move, it keeps those that no other peer has inherited.
+// Aliases returns the names by which other peers may know a peer: its $HOST:$PORT, the past and
+// present addresses of its router, and its member IDs and addresses. An old address stays in the
+// list until another peer takes it over.
 func (c *Crew) Aliases(name string) []string {
 	c.mu.Lock()
 	p := c.peers[name]

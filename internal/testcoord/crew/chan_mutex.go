@@ -1,6 +1,7 @@
 package crew
 
-// ChanMutex is a lock that may be held while time passes. Waiting for a sync.Mutex would stop virtual time.
+// ChanMutex is a mutex that may be held while virtual time passes. A goroutine that waits for a
+// sync.Mutex does not count as idle, so virtual time would stop. One that waits for a channel does.
 type ChanMutex chan struct{}
 
 // NewChanMutex returns a free lock.

@@ -12,6 +12,9 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
+// The coordinator runs some commands on behalf of a peer: those of Program.Commands, and the
+// queries for gauges and metered traffic.
+
 // runsAtCoordinator reports whether the coordinator runs this line for a peer.
 func (c *Crew) runsAtCoordinator(p *peer, line string) bool {
 	if line == agent.TrafficQuestion {

@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file tells crashes apart by the output of the program. In doubt it ignores a line, because a line that
-// has nothing to do with the crash would give one bug many kinds.
+// This file derives the failure kind of a crash from the program's output. When in doubt, it
+// ignores a line, because an unrelated line would give one bug many different kinds.
 
 var (
 	// goFrame matches a call in a stack of Go, and goRuntime the calls that lead from a mistake to its panic.
@@ -33,7 +33,7 @@ var (
 // reportWithin is how many lines other threads may log after the report of a crash.
 const reportWithin = 5
 
-// crashKind returns the kind for a process that has ended by itself. The process may be nil.
+// crashKind returns the kind for a process that has exited on its own. The process may be nil.
 func (c *Crew) crashKind(p Process) record.FailureKind {
 	if p == nil || !isClosed(p.Done()) {
 		return streamLost
@@ -57,7 +57,8 @@ func kindOfCrash(status string, output, peers []string) record.FailureKind {
 	return cmp.Or(kind, Symptom(status, peers))
 }
 
-// mayHaveReported reports whether a process with a status has failed, and had the time to say why.
+// mayHaveReported reports whether an exit status belongs to a process that failed, and had time to
+// print why.
 func mayHaveReported(status string) bool {
 	return status != "" && (!abruptEnd().MatchString(status) || abort().MatchString(status))
 }

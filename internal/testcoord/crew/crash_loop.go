@@ -54,8 +54,9 @@ func (c *Crew) NoteVersion(names []string, version string) {
 	}
 }
 
-// historyOf adds up the histories of all instances of a peer. The uptime of one version does not excuse the
-// deaths of a later one. Deaths that corruption has explained do not count.
+// historyOf adds up the respawn histories of all instances of a peer. It tracks uptime for each
+// version, so that a stable old version cannot hide the crash loop of a newer one. Exits that
+// corruption explains do not count.
 func (c *Crew) historyOf(name string) (sum respawnHistory) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -75,7 +76,8 @@ func (c *Crew) historyOf(name string) (sum respawnHistory) {
 	return sum
 }
 
-// awaitSteady returns what keeps the latest instance of a peer from counting as up.
+// awaitSteady waits until an instance has run for steadyUptime and is ready. Otherwise, it returns
+// the reason.
 func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
 	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", phrase.Duration(steadyUptime))
 	r, ok := i.process.(*respawningProcess)

@@ -86,7 +86,7 @@ func TestCrashBeforeClose(t *testing.T) {
 
 // TestLargeEventsAreLimited checks that the stored events have a maximum total size. After the
 // first event that does not fit, even small events are dropped, so that the stored events have no
-// gaps.
+// warnings.
 func TestLargeEventsAreLimited(t *testing.T) {
 	t.Parallel()
 	c := New([]string{"alice"}, Options{Book: record.New(record.Run{})})
@@ -110,7 +110,7 @@ func TestMissedEventsAreAGap(t *testing.T) {
 	c := New([]string{"alice", "bob"}, Options{Book: book})
 	c.peers["bob"].Missed = 3
 	c.Close()
-	if gaps := book.Run().Warnings; len(gaps) != 1 || gaps[0].Kind != record.Incomplete || gaps[0].Peers[0] != "bob" {
-		t.Errorf("got the gaps %v, want only that the events of bob are incomplete", gaps)
+	if warnings := book.Run().Warnings; len(warnings) != 1 || warnings[0].Kind != record.Incomplete || warnings[0].Peers[0] != "bob" {
+		t.Errorf("got the warnings %v, want only that the events of bob are incomplete", warnings)
 	}
 }

@@ -19,7 +19,8 @@ const killGrace = 2 * time.Second
 // endTimeout returns how long a peer may take to leave its group and end.
 func (c *Crew) endTimeout() time.Duration { return time.Duration(c.scale) * 10 * time.Second }
 
-// askToEnd records why a peer is about to end. The caller holds the lock.
+// askToEnd records why a peer is about to exit, so that the exit is not reported as a crash. The
+// caller holds the lock.
 func (i *instance) askToEnd(why string) {
 	if i.endedBy == "" && !isClosed(i.ended) {
 		i.endedBy = why
@@ -27,7 +28,7 @@ func (i *instance) askToEnd(why string) {
 	}
 }
 
-// end asks a peer to leave and end. It returns an error if the peer failed or had to be killed.
+// end shuts a peer down gracefully. It returns an error if the peer failed or had to be killed.
 func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
@@ -103,7 +104,8 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 	return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
 }
 
-// markEnded records the end of a peer whose process belongs to a person.
+// markEnded records the end of a peer that was started by hand, and that the crew therefore cannot
+// kill.
 func (c *Crew) markEnded(i *instance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -131,12 +133,12 @@ func (c *Crew) failedAtEnd(i *instance) error {
 	return nil
 }
 
-// SkipGracefulShutdown makes Close kill the peers instead of asking them to end, unless the run has failed.
-// Before the kills, it calls lastLook.
-func (c *Crew) SkipGracefulShutdown(lastLook func()) {
+// SkipGracefulShutdown makes Close kill the peers instead of shutting them down, unless the run has
+// failed. Close calls beforeKill first.
+func (c *Crew) SkipGracefulShutdown(beforeKill func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.beforeFinalKill = lastLook
+	c.beforeFinalKill = beforeKill
 }
 
 // endAbruptly kills a peer at the end of a run. The record must not take that for a fault.
@@ -148,8 +150,9 @@ func (c *Crew) endAbruptly(i *instance) {
 	<-i.ended
 }
 
-// awaitImminentCrash waits a moment for the end of a server whose last command has failed. A client often notices a crash
-// first, and the crash would go unreported if the server were asked to end.
+// awaitImminentCrash waits briefly for a server to exit if its last command has failed, and reports
+// whether it did. A client often notices a crash before the coordinator does. If Close shut the
+// server down at that moment, the crash would go unreported.
 func (c *Crew) awaitImminentCrash(i *instance) bool {
 	const noticedWithin = 500 * time.Millisecond
 	c.mu.Lock()
@@ -162,12 +165,12 @@ func (c *Crew) awaitImminentCrash(i *instance) bool {
 func (c *Crew) Close() {
 	c.mu.Lock()
 	c.closed = true
-	instances, lastLook := slices.Clone(c.instances), c.beforeFinalKill
+	instances, beforeKill := slices.Clone(c.instances), c.beforeFinalKill
 	c.mu.Unlock()
 	passed := c.opt.Book.Run().OK()
-	abrupt := lastLook != nil && passed
+	abrupt := beforeKill != nil && passed
 	if abrupt {
-		lastLook()
+		beforeKill()
 	}
 	var ending sync.WaitGroup
 	for _, i := range instances {
@@ -203,7 +206,7 @@ func (c *Crew) Close() {
 	c.warnOfRaces()
 }
 
-// warnOfRaces records a gap if real peers have logged a data race. Only a simulation fails at the race itself.
+// warnOfRaces records a warning if real peers have logged a data race. Only a simulation fails at the race itself.
 func (c *Crew) warnOfRaces() {
 	if s := c.opt.Book.Run().Settings; !s.Race || s.Mode != "" {
 		return
@@ -220,7 +223,7 @@ func namesOf(instances []*instance) []string {
 	return phrase.Each(instances, func(i *instance) string { return i.peer.Name })
 }
 
-// warnOfAllMissed records a gap for each of the first peers whose events the record lacks, and one for the others.
+// warnOfAllMissed records a warning for each of the first peers whose events the record lacks, and one for the others.
 func (c *Crew) warnOfAllMissed() {
 	lacking := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return c.peer(name).Missed == 0 })
 	shown := min(len(lacking), FailuresShown)
@@ -232,7 +235,7 @@ func (c *Crew) warnOfAllMissed() {
 	}
 }
 
-// warnOfMissed records a gap for a peer whose events the record lacks.
+// warnOfMissed records a warning for a peer whose events the record lacks.
 func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {

@@ -48,15 +48,15 @@ func TestKindsOfFailedStarts(t *testing.T) {
 
 func TestRaceOfARealPeerIsAWarning(t *testing.T) {
 	t.Parallel()
-	for line, warns := range map[string]bool{"WARNING: DATA RACE": true, "goodbye": false} {
+	for line, warns := range map[string]bool{"WARNING: DATA RACE": true, "shutting down": false} {
 		synctest.Test(t, func(t *testing.T) {
 			names, book := []string{"a"}, record.New(record.Run{Settings: record.Settings{Race: true}})
 			program := talkative{&mortal{lives: []time.Duration{time.Hour}}, line, "signal: terminated"}
 			c := New(names, Options{Book: book, Program: program, Machine: func(string) Machine { return Bare{} }})
 			err := c.Start(t.Context(), names)
 			c.Close()
-			if gaps := fmt.Sprint(book.Run().Warnings); err != nil || !book.Run().OK() || strings.Contains(gaps, "data race") != warns {
-				t.Errorf("after %q: got the error %v and the warnings %s", line, err, gaps)
+			if warnings := fmt.Sprint(book.Run().Warnings); err != nil || !book.Run().OK() || strings.Contains(warnings, "data race") != warns {
+				t.Errorf("after %q: got the error %v and the warnings %s", line, err, warnings)
 			}
 		})
 	}

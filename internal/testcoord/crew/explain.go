@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Facts returns what came before a failure at some peers: the faults, and the flows that routers had
-// blocked. Without peers, it lists the flows of all peers.
+// Facts returns what preceded a failure at some peers: the faults, and the flows that routers had
+// blocked. If peers is empty, it lists the flows of all peers.
 func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
 	out := record.Explanation{Moment: moment, Peers: peers, Faults: run.FaultsBefore(moment).Lines()}
 	if n := c.Missed(); n > 0 {
@@ -53,8 +53,8 @@ func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []
 // Report records a failure at some peers that does not belong to a step, and has happened just now.
 func (c *Crew) Report(f record.Verdict, peers ...string) { c.reportProblem(f, c.Now(), peers...) }
 
-// reportProblems records the failures of some peers: the first ones each by itself, and all others as one. describe
-// returns the failure of peer n, and its time.
+// reportProblems records a problem for each of the first FailuresShown peers, and a single one for
+// all others. describe returns the failure of peer n, and its time.
 func (c *Crew) reportProblems(peers []string, describe func(n int) (record.Verdict, time.Duration)) {
 	for n, peer := range peers {
 		f, at := describe(n)

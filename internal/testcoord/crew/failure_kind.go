@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// The kinds of failures without a message of the program. Symptom makes the others from such a message.
+// These failure kinds are fixed. Symptom derives all others from the program's message.
 const (
 	// Timeout is the kind of a command that did not end in time.
 	Timeout     record.FailureKind = "timeout"
@@ -53,8 +53,9 @@ var (
 // symptomWords limits the words that a kind takes from a message.
 const symptomWords = 12
 
-// Symptom returns a kind for the message of a program. It has the words of the first line that are the same in
-// each run: no peers, numbers, paths or quoted values. It is "" if there are no such words.
+// Symptom derives a failure kind from a program's message. It keeps the words of the first line
+// that are the same in every run, and drops peer names, numbers, paths and quoted values. It
+// returns "" if no word remains.
 func Symptom(message string, peers []string) record.FailureKind {
 	line, _, _ := strings.Cut(message, "\n")
 	line = messageField().ReplaceAllStringFunc(line, func(field string) string {

@@ -21,7 +21,8 @@ func (c *Crew) Freeze(_ context.Context, names []string) error {
 	})
 }
 
-// Thaw resumes the processes of peers. If requests wait for a peer, they first get their head start.
+// Thaw resumes the processes of frozen peers. Requests that wait for a peer are sent shortly before
+// that.
 func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	if err := c.eachRunning(names, c.thaw); err != nil {
 		return err
@@ -29,11 +30,13 @@ func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	return c.faults.sendTo(ctx, c, names)
 }
 
-// thawLeadTime is the time in which requests can reach a frozen peer before it goes on.
+// thawLeadTime is how long before a thaw the queued requests are sent. They are then in the peer's
+// sockets when it resumes.
 const thawLeadTime = 20 * time.Millisecond
 
-// Thawing returns nil unless a peer is frozen. The channel is closed shortly before the peer goes on, or when
-// it ends. Commands that are sent then wait in its sockets, as those of real clients would.
+// Thawing returns nil unless the peer is frozen. The channel is closed shortly before the thaw, or
+// when the peer exits. Commands that are sent at that point wait in the peer's sockets, as those of
+// real clients would.
 func (c *Crew) Thawing(name string) <-chan struct{} {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// Gauge is a number that the lab reads from outside of a peer's program. Its value is also the question for
-// Query. No command can have such a name.
+// Gauge is a number that peerlab samples from outside a peer's program. To read one, pass its name
+// to Query. The parentheses keep it apart from all commands.
 type Gauge string
 
 // The gauges.

@@ -9,10 +9,11 @@ import (
 	"peerlab.example/peerlab/internal/chaos"
 )
 
-// This file has the kills of peers that are starting or stopping.
+// This file kills peers in the middle of their start or their graceful shutdown.
 
-// InterruptStart starts a peer that has ended, and kills it after a time. The start includes init, as in Revive.
-// If it is over before that time, the peer goes on running, and hit is false.
+// InterruptStart starts a peer that is down, and kills it after a delay. The start includes the
+// init command, as in RestartAfterFault. If the start finishes first, the peer keeps running, and
+// hit is false.
 func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Duration, how chaos.KillOptions) (hit bool, err error) {
 	init := c.initOf(name)
 	i, err := c.powerOn(ctx, name)
@@ -30,8 +31,8 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 	})
 }
 
-// InterruptStop asks a peer to leave and end, and kills it after a time.
-// If the stop is over by then, hit is false.
+// InterruptStop begins a graceful shutdown, and kills the peer after a delay. If the shutdown
+// finishes first, hit is false.
 func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.KillOptions) (hit bool, err error) {
 	err = c.eachRunning([]string{name}, func(i *instance) (err error) {
 		hit, err = c.interrupt(i, chaos.Stopping, after, how, func() error { return c.stopForFault(i) })
@@ -40,7 +41,9 @@ func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.KillOpt
 	return hit, err
 }
 
-// interrupt calls run, which lasts for a phase of an instance. It kills the instance if that takes longer than a time.
+// interrupt calls run, which performs a start or a stop, and kills the instance if run has not
+// returned after the delay. With how.Writing, it first stalls a goroutine at a file change. That
+// goroutine's work is unfinished, so the kill then happens even if run has succeeded.
 func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.KillOptions, run func() error) (hit bool, err error) {
 	var failure error
 	var paused atomic.Bool
@@ -65,8 +68,8 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 	return true, err
 }
 
-// markInterrupted announces the kill of an instance, also if it was asked to stop. It reports false if the process
-// has ended.
+// markInterrupted marks an instance as killed, even if it was asked to stop. It returns false if
+// the process has already exited.
 func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,8 +85,8 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 // and must not be taken for that of the next start.
 const lateHelloGrace = 100 * time.Millisecond
 
-// Took returns how long a peer has last needed for a phase, without the lab's waiting between its start and its init.
-// It guesses the time of the first stop.
+// Took returns how long the peer's latest start or stop took. A start includes init, but not the
+// wait before it. If the peer has never stopped, Took guesses a second for that.
 func (c *Crew) Took(name string, phase chaos.Phase) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Kill ends peers without warning. It cuts their power if the machines allow that, unless how spares it.
+// Kill kills peers. If the machines can lose power, the kill is a power cut, unless how.Process is
+// set.
 func (c *Crew) Kill(_ context.Context, names []string, how chaos.KillOptions) error {
 	if c.opt.Machine == nil {
 		return errors.New("the coordinator cannot kill a peer it did not start")
@@ -42,7 +43,8 @@ var (
 	silentKillNames = map[Signal]string{Kill: "silent", CutPower: "silent power cut", Tear: "silent torn power cut"}
 )
 
-// kill ends an instance, even if its machine fails to become silent.
+// kill kills an instance. For a silent kill, it first unplugs the machine, and kills the process
+// even if that fails.
 func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
 	c.mu.Lock()
 	i.askToEnd("kill")
@@ -61,7 +63,7 @@ func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
 	return err
 }
 
-// plugIn ends the silence of a peer's machine, if a kill has begun one.
+// plugIn reconnects a peer's machine if a silent kill has unplugged it.
 func (c *Crew) plugIn(p *peer) error {
 	c.mu.Lock()
 	unplugged := p.unplugged

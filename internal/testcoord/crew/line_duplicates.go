@@ -10,8 +10,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// duplicateFilter finds the events that a process both emits and logs. Either can arrive first, and only that one counts.
-// It has the recent events that are without a twin so far.
+// duplicateFilter detects events that a process both emits and writes to its log. Either copy can
+// arrive first, and only the first one counts. The map holds the events of the last second that
+// have no second copy yet.
 type duplicateFilter map[duplicateKey][]record.Event
 
 type duplicateKey struct {
@@ -19,7 +20,7 @@ type duplicateKey struct {
 	logged bool
 }
 
-// isDuplicate reports whether an event is the second of two twins.
+// isDuplicate reports whether e is the second copy of an event. Otherwise, it remembers e.
 func (t *duplicateFilter) isDuplicate(e *eventv1.Event, now time.Duration) bool {
 	if *t == nil || len(*t) > maxTrackedKinds {
 		*t = duplicateFilter{}

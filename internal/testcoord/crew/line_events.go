@@ -7,14 +7,15 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// This file limits the events that log lines name. Many programs have a field "event" in every line, so these
-// events take no room from others. The kinds that the suite asks for have a room at each peer. All other kinds
-// share one room, and no check misses them.
+// This file limits the events that are derived from log lines. Many programs have a field "event"
+// in every line, so these events have budgets of their own, and cannot crowd out other events. Each
+// peer has a budget for the kinds that the suite needs. All other kinds share one budget, and
+// dropping them affects no check.
 
 // leftOutOfLines is the key in record.Run.LeftOut for events of log lines that no check needs.
 const leftOutOfLines = "events of log lines"
 
-// maxTrackedKinds limits lineEvents.unkept, because some programs have their whole message in the field "event".
+// maxTrackedKinds limits lineEvents.droppedByKind, because some programs have their whole message in the field "event".
 const maxTrackedKinds = 1000
 
 // eventBudget counts events against a limit.
@@ -34,15 +35,16 @@ func (r *eventBudget) admit(e *eventv1.Event, most int) bool {
 	return true
 }
 
-// lineEvents counts the events that the log lines of a peer have named.
+// lineEvents counts the events that were derived from the log lines of one peer.
 type lineEvents struct {
 	neededBudget  eventBudget
 	stored        int               // of all kinds
 	droppedByKind map[string]uint64 // by kind; those that nobody had asked for
 }
 
-// AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when the suite has
-// more lines. asks is called with the lock of the crew.
+// AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when
+// lines are added to the suite. Dropped events of a newly needed kind then count as missed. asks is
+// called with the lock of the crew.
 func (c *Crew) AskFor(asks func(kind string) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

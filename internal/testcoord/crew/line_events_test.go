@@ -55,8 +55,8 @@ func TestTooManyEventsOfLinesAreMissed(t *testing.T) {
 	c, log := logging(10)
 	log(strings.Repeat("event=deliver\n", 12))
 	c.Close()
-	if gaps := c.opt.Book.Run().Warnings; c.Missed() != 2 || len(gaps) != 1 || !strings.Contains(gaps[0].Text, "exceeded the event limit by 2;") {
-		t.Errorf("got %d missed events and the gaps %v, want 2 and a gap for them", c.Missed(), gaps)
+	if warnings := c.opt.Book.Run().Warnings; c.Missed() != 2 || len(warnings) != 1 || !strings.Contains(warnings[0].Text, "exceeded the event limit by 2;") {
+		t.Errorf("got %d missed events and the warnings %v, want 2 and a warning for them", c.Missed(), warnings)
 	}
 }
 
@@ -67,8 +67,8 @@ func TestEventsOfUntidyLines(t *testing.T) {
 		fmt.Fprintf(&nested, `"k%d":1,`, i)
 	}
 	for name, tt := range map[string]struct {
-		line string
-		gap  bool
+		line    string
+		warning bool
 	}{
 		"colours":     {"\x1b[32mINF\x1b[0m got \x1b[36mevent=\x1b[0mdeliver\tid=007\r\n", false},
 		"long":        {`{"body":"` + strings.Repeat("é", 50_000) + `","event":"deliver","id":"007"}` + "\r\n", false},
@@ -83,8 +83,8 @@ func TestEventsOfUntidyLines(t *testing.T) {
 		if countKind(c, "deliver") != 2 || c.peers["alice"].Events[0].GetCustom().GetFields()["id"] != "007" {
 			t.Errorf("%s: got %d events, want 2 with the id 007", name, countKind(c, "deliver"))
 		}
-		if gaps := c.opt.Book.Run().Warnings; len(gaps) > 1 || (len(gaps) == 1) != tt.gap {
-			t.Errorf("%s: got the gaps %v, want one: %t", name, gaps, tt.gap)
+		if warnings := c.opt.Book.Run().Warnings; len(warnings) > 1 || (len(warnings) == 1) != tt.warning {
+			t.Errorf("%s: got the warnings %v, want one: %t", name, warnings, tt.warning)
 		}
 	}
 }

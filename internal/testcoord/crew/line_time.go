@@ -15,7 +15,7 @@ type Clocks int
 
 // The kinds of clocks.
 const (
-	// SimulatedClocks are not needed, because lines arrive at once.
+	// SimulatedClocks need no correction, because log lines arrive without delay.
 	SimulatedClocks Clocks = iota
 	// SeparateClocks may differ from the coordinator's.
 	SeparateClocks
@@ -23,15 +23,17 @@ const (
 	SharedClock
 )
 
-// lineClock finds out when a process has written its lines, which a busy coordinator reads late.
+// lineClock estimates when a process wrote its log lines, from their timestamps. A busy coordinator
+// reads lines late, which would distort measured durations.
 type lineClock struct {
 	trusted bool          // whether the clock of the process is known not to lag
 	latest  time.Duration // the previous result
 }
 
-// written returns the latest time of the run at which a line can have been written, or 0 if the line does not
-// tell. The process began at born. The line was read at now, which is wall by the coordinator's clock. Thus a
-// coarse stamp, or a clock that is ahead, makes nothing worse.
+// written returns the latest time of the run at which a line can have been written, or 0 if the
+// line has no usable timestamp. The process started at born. The line was read at now, which is
+// wall on the coordinator's clock. The result is an upper bound, so a coarse timestamp or a clock
+// that runs ahead never moves a line too early.
 func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall time.Time) time.Duration {
 	stamp, step, ok := stampOf(line)
 	if !ok {
@@ -51,7 +53,7 @@ func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall
 	return c.latest
 }
 
-// stampOf returns the time that a line names, and the value of its last digit.
+// stampOf returns the timestamp of a line, and its resolution.
 func stampOf(line *eventv1.LogLine) (stamp time.Time, step time.Duration, ok bool) {
 	fields := event.LineFields(line)
 	for _, name := range event.TimeFields {

@@ -12,8 +12,8 @@ type listener struct {
 	events chan record.Event
 }
 
-// Listen returns the new events that match, until stop is called. It drops events if too many wait.
-// match is called with the lock of the crew.
+// Listen returns a channel with the new events that match, until stop is called. It drops events
+// while the channel is full. match is called with the lock of the crew.
 func (c *Crew) Listen(match func(record.Event) bool) (events <-chan record.Event, stop func()) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -35,9 +35,9 @@ func (c *Crew) notifyListeners(e record.Event) {
 	}
 }
 
-// notifyCommandEnded tells listeners that a command has ended which the coordinator ran for a peer, so that chaos can
-// follow it. Peers log such an event only for their own commands. The questions of rules do not count. The caller
-// holds the lock.
+// notifyCommandEnded tells listeners about the end of a command that the coordinator ran for a
+// peer, so that chaos can react to it. A peer logs such an event only for commands that it runs
+// itself. The queries of rules are skipped. The caller holds the lock.
 func (c *Crew) notifyCommandEnded(k *call) {
 	if k.line == "" {
 		return

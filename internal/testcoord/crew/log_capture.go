@@ -15,7 +15,7 @@ import (
 // LeftOutTraces is the key in record.Run.LeftOut for events "net_trace".
 const LeftOutTraces = "connections and packets"
 
-// logCapturingMachine is a machine whose program's log goes into the record.
+// logCapturingMachine wraps a Machine, and copies the log of its program into the record.
 type logCapturingMachine struct {
 	Machine
 	crew     *Crew
@@ -51,13 +51,14 @@ func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 		e.MonoNs = int64(written) // see record.Run.Aligned
 		c.capture(i, e, &i.peer.log)
 	}
-	if gap := i.lines.TruncationWarning(i.peer.Name); gap != nil {
-		c.warn(*gap)
+	if warning := i.lines.TruncationWarning(i.peer.Name); warning != nil {
+		c.warn(*warning)
 	}
 }
 
-// capture records an event from outside of a peer. Until Reveal, an excerpt bounds such events, except
-// those that log lines name. The caller holds the lock.
+// capture records an event that was observed outside a peer. Until ExposeLogLines is called, the
+// excerpt x limits such events, except those that are derived from log lines. The caller holds the
+// lock.
 func (c *Crew) capture(i *instance, e *eventv1.Event, x *record.Excerpt) {
 	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
 	if c.logLinesExposed || event.FromLine(e) {
@@ -67,8 +68,9 @@ func (c *Crew) capture(i *instance, e *eventv1.Event, x *record.Excerpt) {
 	}
 }
 
-// ExposeLogLines makes log lines ordinary events, which expectations see and KeepEvents limits. Until
-// then, they are only in the record. earlier are such events that the runner has put in the record.
+// ExposeLogLines turns log lines into ordinary events, which expectations see and KeepEvents
+// limits. Before that, they are only in the record. earlier has the captured events that the runner
+// has put into the record itself.
 func (c *Crew) ExposeLogLines(earlier ...record.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -32,9 +32,9 @@ type LogLines struct {
 	// Own is set for peerlab's own program. Its lines that only repeat events are left out.
 	Own bool
 
-	begun  []byte // a line without its end, up to scanMost
+	begun  []byte // a line without its end, up to maxScanBytes
 	length int    // of that line so far
-	// lossy is set once a line has lost fields, and warned once Gap has said so.
+	// lossy is set once a line has lost fields, and warned once TruncationWarning has said so.
 	lossy, warned bool
 }
 
@@ -81,7 +81,8 @@ func (l *LogLines) End() []*eventv1.Event {
 	return events
 }
 
-// TruncationWarning returns a gap if a line was too long for all its fields, but only once. Otherwise, it returns nil.
+// TruncationWarning returns a warning the first time that a line was too long to keep all its
+// fields. Otherwise, it returns nil.
 func (l *LogLines) TruncationWarning(peer string) *record.Warning {
 	if !l.lossy || l.warned {
 		return nil

@@ -35,10 +35,10 @@ type Machine interface {
 	Move(to Address) error
 }
 
-// Address stands for an address of a run. The runner decides which one that is.
+// Address identifies an address of the run. The runner maps it to a real host and port.
 type Address struct {
-	// Peer is the peer that gets it first, and Round counts that peer's fresh addresses. Each peer begins at
-	// its round 0.
+	// Peer is the first peer to use the address, and Round counts that peer's fresh addresses. Each
+	// peer begins with its round 0.
 	Peer  string
 	Round int
 }
@@ -54,7 +54,7 @@ type Addresses struct {
 	// Listen and Gossip are the addresses for a member's gRPC and gossip. They are empty if free
 	// ports on loopback will do.
 	Listen, Gossip string
-	// Dir is on the disk that SetDisk breaks. Memory is a folder that never breaks. Logs is
+	// Dir is on the disk that SetDisk breaks. Memory is a directory that never breaks. Logs is
 	// where "log on" may write.
 	Dir, Memory, Logs string
 	// Local is set if the machine is simulated, or is the computer of the coordinator.
@@ -121,7 +121,7 @@ const (
 	Tear     // like CutPower, but its disk keeps a random part of that
 )
 
-// Program is what the peers of a run are. See package program.
+// Program is the program that the peers of a run execute. See package program.
 type Program interface {
 	// Start starts a peer on its machine.
 	Start(ctx context.Context, name string, m Machine) (Process, error)

@@ -8,17 +8,18 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// maxRetainedEvents limits the events of one Spared, times words.Scale.
+// maxRetainedEvents limits the events of one RetainedEvents, times words.Scale.
 const maxRetainedEvents = 1_000_000
 
-// RetainedEvents keeps the events that a measure needs, if the record has no room for them.
+// RetainedEvents keeps the events that a measure needs, when the record has reached its limit and
+// drops them.
 type RetainedEvents struct {
 	crew   *Crew
 	match  func(*eventv1.Event) bool
 	traced bool
 
 	events    []record.Event // guarded by the lock of the crew
-	accounted uint64         // guarded by the lock of the crew; the events that were kept, or did not match
+	accounted uint64         // guarded by the lock of the crew; how many offered events were kept or did not match
 }
 
 // RetainEvents keeps matching events from now on. Traced messages match only if traced is set. match is called with

@@ -18,11 +18,12 @@ const (
 	keepMessageBytes = 64 << 20
 )
 
-// messageTrace is the state of the trace of messageTrace.
+// messageTrace is the state of message tracing.
 type messageTrace struct {
 	own          record.OwnMessages
 	count, bytes int
-	// leftOut are not in the record yet, which got the previous ones at written.
+	// leftOut counts the dropped events that the record does not know about yet. written is when
+	// the record was last updated.
 	leftOut uint64
 	written time.Duration
 }

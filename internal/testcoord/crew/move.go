@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// addressState has the addresses of a peer. Crew.moving guards it, except for arriving, which Crew.mu guards.
+// addressState has the present and past addresses of a peer. Crew.moving guards it, except for
+// arriving, which Crew.mu guards.
 type addressState struct {
 	address       Address
 	round         int       // of its latest fresh address
@@ -49,9 +50,10 @@ func (c *Crew) Move(ctx context.Context, names []string, to string) error {
 	})
 }
 
-// Relocate gives a peer that has ended another address for its next start. If to is "", that is a fresh one.
-// Otherwise, it is the latest address of the peer to at which nobody runs. A peer that is down there gets a fresh
-// one. If there is no such address, found is false and nothing changes.
+// Relocate gives a peer that is down another address for its next start. If to is "", it gets a
+// fresh address. Otherwise, it takes over the latest address of the peer named to that is not in
+// use. If a peer that is down holds this address, that peer gets a fresh one. If no such address
+// exists, found is false and nothing changes.
 func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	c.moving.Lock()
 	defer c.moving.Unlock()
@@ -73,7 +75,8 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	return false, nil
 }
 
-// inherit gives a peer an address that a former one had. Its holder, which may be nil, gets a fresh one.
+// inherit moves p to an address that the peer named former once had. The current holder of the
+// address, if there is one, gets a fresh address.
 func (c *Crew) inherit(p *peer, a Address, holder *peer, former string) error {
 	defer c.reserveAddress(p)
 	if holder != nil {

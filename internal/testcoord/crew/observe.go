@@ -10,9 +10,9 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// Query asks a peer a question. That is no operation, and leaves no event and no output. Query returns when
-// ctx ends, even if the peer has not answered. If unless is the Result of an earlier reply, the peer may wait
-// until it has another.
+// Query runs a command that leaves no operation, event or output in the record. It returns when ctx
+// ends, even if the peer has not answered. If unless is the Result of an earlier reply, the peer
+// may delay its answer until the result differs.
 func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool) {
 	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, true)
 	select {
@@ -40,8 +40,9 @@ func (c *Crew) Inspect(names []string, look func(*record.Peer)) {
 	}
 }
 
-// Observe calls begin for some peers, and tells its result about all changes until stop is called. Both have
-// the lock of the crew then. locked calls a function with that lock.
+// Observe calls begin with some peers, and notifies the returned observer of all changes until stop
+// is called. begin and the observer run with the lock of the crew. locked runs any other function
+// with that lock.
 func (c *Crew) Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func()) {
 	locked = func(do func()) {
 		c.mu.Lock()
@@ -68,7 +69,7 @@ func (c *Crew) EndOf(name string, life int) time.Duration {
 
 // Uptime is how long the processes of a peer have run, frozen or not.
 type Uptime struct {
-	// Starts is their number. Earlier leaves out the latest one.
+	// Starts is the number of processes. Earlier is like Total, but without the latest process.
 	Starts         int
 	Earlier, Total time.Duration
 }

@@ -18,8 +18,9 @@ type recoveredPanic struct {
 	at      time.Duration
 }
 
-// recordPanic keeps a panic for ReportDeaths, unless a step waits for the command that panicked. That step
-// decides, because it may expect a failure. The caller holds the lock.
+// recordPanic keeps a recovered panic for ReportDeaths. If a step is waiting for the command that
+// panicked, that step handles the panic instead, because it may expect a failure. The caller holds
+// the lock.
 func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
 	if k := i.calls[m.GetStep()]; k != nil && !k.internal && k.err == nil {
 		k.panicked = true

@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Resetter is network.Rule.ResetOne for the connections of a peer's machine.
+// Resetter resets one of the connections of a peer's machine that the rule selects. It returns the
+// peer at the other end, or "" if there is no such connection.
 type Resetter func(ctx context.Context, name string, r network.Fault, key uint64) (other string, err error)
 
 // ResetConnection resets one of the connections that a rule selects, and returns the names of its ends. It returns

@@ -14,9 +14,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// respawningProcess is a Process that starts its program again when it ends by itself, as a service manager does. The
-// peer counts as up meanwhile, so its commands fail as those of real clients would. It gives up only on corrupted
-// data: see stay_down.go.
+// respawningProcess is a Process that restarts its program whenever that exits on its own, as a
+// service manager does. The peer counts as up in the meantime, so its commands fail as those of
+// real clients would. Only corrupted data ends the restarts; see stay_down.go.
 type respawningProcess struct {
 	crew        *Crew
 	instance    *instance
@@ -85,10 +85,10 @@ func (r *respawningProcess) ended(p Process) {
 		r.requestStop() // cancels the next start
 	default:
 		kind := r.crew.crashKind(p)
-		gap := record.Respawned.At([]string{r.instance.Peer}, "%s exited on its own at %s (%s); restarting after %s",
+		warning := record.Respawned.At([]string{r.instance.Peer}, "%s exited on its own at %s (%s); restarting after %s",
 			r.instance.Peer, record.Seconds(now), kind, phrase.Duration(r.pause))
-		gap.Topic = string(kind) // so that a frequent crash does not hide a rare one
-		r.crew.warn(gap)
+		warning.Topic = string(kind) // so that a frequent crash does not hide a rare one
+		r.crew.warn(warning)
 		r.recordPause(status, true)
 	}
 	r.mu.Lock()

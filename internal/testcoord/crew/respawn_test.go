@@ -110,7 +110,7 @@ func TestRespawn(t *testing.T) {
 			t.Errorf("got the starts %s and the problems %v, want three starts and no problem", starts, run.Problems)
 		}
 		if len(run.Warnings) != 2 || run.Warnings[0].Kind != record.Respawned || run.Warnings[0].Topic == "" {
-			t.Errorf("got the gaps %v, want one for each crash, with its kind", run.Warnings)
+			t.Errorf("got the warnings %v, want one for each crash, with its kind", run.Warnings)
 		}
 	})
 	synctest.Test(t, func(t *testing.T) {

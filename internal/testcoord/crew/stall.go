@@ -14,9 +14,10 @@ type Stall struct {
 	Key uint64
 	// Length is the time until the stall ends. It includes the wait for a goroutine.
 	Length time.Duration
-	// Attached is set for a program with peerlab in it, which must go on.
+	// Attached is set if the program contains peerlab, whose own goroutines must not pause.
 	Attached bool
-	// Writing is set for a start or a stop. Only changes of files pause then, and early ones as likely as late ones.
+	// Writing is set for a stall during a start or a stop. The goroutine then pauses only before a
+	// file change, and early changes are as likely as late ones.
 	Writing bool
 }
 

@@ -28,7 +28,8 @@ func (c *Crew) Start(ctx context.Context, names []string) error {
 	return nil
 }
 
-// withoutDependencies returns those of some peers that wait for none of the others. Options.After must have no circle.
+// withoutDependencies returns the named peers that need not wait for another one of them.
+// Options.After must have no cycle.
 func (c *Crew) withoutDependencies(names []string) []string {
 	if c.opt.After == nil {
 		return names
@@ -170,7 +171,7 @@ func (c *Crew) awaitReady(ctx context.Context, i *instance) error {
 // of memory, does not go on to start thousands.
 const launchesAtOnce = 100
 
-// awaitLaunch takes a place in launching, and reports whether it had to wait.
+// awaitLaunch acquires the semaphore c.launching, and reports whether it had to wait.
 func (c *Crew) awaitLaunch() (waited bool) {
 	select {
 	case c.launching <- struct{}{}:

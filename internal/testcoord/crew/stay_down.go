@@ -16,8 +16,8 @@ import (
 // staysDown is instance.endedBy for such a peer. The record shows that end as a crash.
 const staysDown = "died"
 
-// staysDownIfCorrupted is called when the process p has exited soon after a respawn. If corruption explains that, it lets the
-// instance end without a failure, and returns true.
+// staysDownIfCorrupted is called when the process p has exited soon after a respawn. If corruption
+// explains the exit, it lets the instance end without a failure, and returns true.
 func (c *Crew) staysDownIfCorrupted(i *instance, p Process) bool {
 	kind := c.crashKind(p)
 	c.mu.Lock()

@@ -79,7 +79,7 @@ func TestCorruptedPeerStaysDown(t *testing.T) {
 			}
 			warns := func(g record.Warning) bool { return strings.HasPrefix(g.Text, "a stays down") }
 			if got == "down" && !slices.ContainsFunc(run.Warnings, warns) {
-				t.Errorf("%s: got the gaps %v, want one that says so", name, run.Warnings)
+				t.Errorf("%s: got the warnings %v, want one that says so", name, run.Warnings)
 			}
 		})
 	}

@@ -93,8 +93,8 @@ func (c *Crew) readMeter(ctx context.Context, i *instance) command.Outcome {
 	return command.Outcome{JSON: string(text), Err: err}
 }
 
-// checkTraffic tells what is missing from a peer's own answer to agent.TrafficQuestion. The caller holds
-// the lock.
+// checkTraffic warns about the sockets that a peer's own answer to agent.TrafficQuestion does not
+// cover. The caller holds the lock.
 func (c *Crew) checkTraffic(k *call) {
 	if k.done.GetUsage() {
 		k.done.Error = "its peerlab is too old to count traffic; build it with this version"

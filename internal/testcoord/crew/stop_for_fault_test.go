@@ -43,7 +43,7 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 			{"panic: close of closed channel", "exit status 2", true},
 			{"panic: close of closed channel", "signal: aborted (core dumped)", true},
 			{"panic: recovered long ago", "signal: terminated", false},
-			{"goodbye", "exit status 2", false},
+			{"shutting down", "exit status 2", false},
 			{"fatal error: context canceled", "exit status 1", false},
 			{"SIGTERM: shutting down", "exit status 2", false},
 			{"SIGTERM: shutting down", "exit status 143", false},
@@ -57,8 +57,8 @@ func TestStopWarnsOfAPanic(t *testing.T) {
 					t.Fatal(err)
 				}
 				err := stop(c, names)
-				if gaps := fmt.Sprint(book.Run().Warnings); err != nil || strings.Contains(gaps, "a crashed after SIGTERM") != tt.warns {
-					t.Errorf("after %q: got the error %v and the warnings %s", tt.line, err, gaps)
+				if warnings := fmt.Sprint(book.Run().Warnings); err != nil || strings.Contains(warnings, "a crashed after SIGTERM") != tt.warns {
+					t.Errorf("after %q: got the error %v and the warnings %s", tt.line, err, warnings)
 				}
 			})
 		}
@@ -93,8 +93,8 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := c.Dismiss(names)
-		if gaps := fmt.Sprint(book.Run().Warnings); err != nil || !strings.Contains(gaps, "a did not exit within") {
-			t.Errorf("got the error %v and the warnings %s, want only a warning", err, gaps)
+		if warnings := fmt.Sprint(book.Run().Warnings); err != nil || !strings.Contains(warnings, "a did not exit within") {
+			t.Errorf("got the error %v and the warnings %s, want only a warning", err, warnings)
 		}
 	})
 }
