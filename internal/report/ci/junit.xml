@@ -18,6 +18,6 @@
       <property name="events" value="{{len .Events}}"></property>
     </properties>
 {{range .Cases}}    <testcase name="{{xml .Text}}" classname="{{xml .Section}}"{{with .File}} file="{{xml .}}"{{end}} time="{{seconds .Duration}}">{{template "result" .}}</testcase>
-{{end}}{{if .Measures}}    <system-out>{{range .Measures}}measure {{if .Samples}}{{xml .Name}}: p50 {{exact . .P50}}, p95 {{exact . .P95}}, max {{exact . .Max}}, min {{exact . .Min}}, mean {{exact . .Mean}}, of {{.Count}}{{with .Missed}}, {{.}} missed{{end}}{{else}}{{xml .String}}{{end}}{{range .Gaps}}; {{xml .Text}}{{end}}&#xA;{{end}}</system-out>
+{{end}}{{if .Measures}}    <system-out>{{range .Measures}}measure {{if .Samples}}{{xml .Name}}: p50 {{exact . .P50}}, p95 {{exact . .P95}}, max {{exact . .Max}}, min {{exact . .Min}}, mean {{exact . .Mean}}, of {{.Count}}{{with .Missed}}, {{.}} missed{{end}}{{else}}{{xml .String}}{{end}}{{range .Warnings}}; {{xml .Text}}{{end}}&#xA;{{end}}</system-out>
 {{end}}  </testsuite>
 {{end}}</testsuites>
