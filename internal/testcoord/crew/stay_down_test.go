@@ -47,7 +47,7 @@ func TestCorruptedPeerStaysDown(t *testing.T) {
 			steps: func(ctx context.Context, c *Crew) error { return c.Renew(ctx, a) }},
 		"it returns from a kill": {lives: []time.Duration{forever, refuses}, want: "down",
 			steps: func(ctx context.Context, c *Crew) error {
-				return errors.Join(c.Kill(ctx, a, chaos.KillOptions{}), c.Revive(ctx, "a", 0))
+				return errors.Join(c.Kill(ctx, a, chaos.KillOptions{}), c.RestartAfterFault(ctx, "a", 0))
 			}},
 		"its disk is slow": {lives: []time.Duration{brief}, want: "down",
 			steps: func(_ context.Context, c *Crew) error { return c.DelaySyncs("a", 0, time.Second) }},

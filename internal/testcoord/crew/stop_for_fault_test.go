@@ -34,7 +34,7 @@ func (l talkativeLife) Tail(int) []string { return []string{l.line} }
 func TestStopWarnsOfAPanic(t *testing.T) {
 	t.Parallel()
 	for _, stop := range []func(*Crew, []string) error{
-		(*Crew).Dismiss, func(c *Crew, names []string) error { return c.Stop(t.Context(), names) },
+		(*Crew).StopForFault, func(c *Crew, names []string) error { return c.Stop(t.Context(), names) },
 	} {
 		for _, tt := range []struct {
 			line, status string
@@ -92,7 +92,7 @@ func TestSlowStopIsNoPanic(t *testing.T) {
 		if err := c.Start(t.Context(), names); err != nil {
 			t.Fatal(err)
 		}
-		err := c.Dismiss(names)
+		err := c.StopForFault(names)
 		if warnings := fmt.Sprint(book.Run().Warnings); err != nil || !strings.Contains(warnings, "a did not exit within") {
 			t.Errorf("got the error %v and the warnings %s, want only a warning", err, warnings)
 		}
