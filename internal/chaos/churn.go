@@ -30,8 +30,8 @@ type Absences struct {
 	begun  bool
 }
 
-// Absences returns the absences of one peer during a time. They begin as if the churn had gone on for long,
-// so the share of peers that are up is the same at every moment.
+// Absences returns the absences of one peer during a time. They start in the steady state, so the
+// expected fraction of peers that are up is the same at every moment.
 func (c Churn) Absences(random *rand.Rand, length time.Duration) *Absences {
 	return &Absences{churn: c, random: random, length: length}
 }

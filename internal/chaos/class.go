@@ -37,7 +37,7 @@ func (f Fault) Class(powerCuts bool) Class {
 	return NetworkFault
 }
 
-// Weakened returns the most similar fault that is not above a class. ok is false if there is none.
+// Weakened returns the most similar fault whose class is at most to. ok is false if there is none.
 func (f Fault) Weakened(to Class, powerCuts bool) (weaker Fault, ok bool) {
 	if to < DiskFault {
 		f.AsNew = false

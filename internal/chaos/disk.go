@@ -40,14 +40,14 @@ func (f Fault) diskString() string {
 func (g *Generator) diskFault(f Fault, peers []string) Fault {
 	switch f.Kind {
 	case Slow:
-		if g.Length == 0 { // between steps, which allow for Longest: the last sync outlasts the fault
+		if g.Length == 0 { // between steps: the fault plus its last sync must fit into Longest
 			f.For = rounded(f.For / 2)
 		}
 		f.Delay = rounded(g.logUniform(f.For/50, f.For))
 	case Corrupt:
 		f.For = 0
 	}
-	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(0.4) {
+	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(diskWithoutKillChance) {
 		return f
 	}
 	at := f.At + f.For + g.logUniform(time.Millisecond, 500*time.Millisecond)

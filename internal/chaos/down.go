@@ -27,8 +27,9 @@ func Down(all []string, faults ...Fault) []string {
 // that, also in one direction or on one channel.
 func Cuts(r network.Fault) bool { return r.Conditions().Lost >= 1 }
 
-// CutOff returns those of all peers that a rule cuts off: all its sides but the largest, so the remaining peers
-// can all reach each other. Of equal sides, "*" remains, or else the last. A rule without sides cuts off all.
+// CutOff returns the peers that a rule cuts off. These are all its sides except the largest, so the
+// remaining peers can all reach each other. In a tie, the side "*" remains, or else the last side.
+// A rule without sides cuts off all peers.
 func CutOff(all []string, r network.Fault) (cut []string) {
 	if !Cuts(r) {
 		return nil

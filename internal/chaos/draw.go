@@ -13,15 +13,9 @@ import (
 // maxNamedPeers is the largest number of peers that a fault names. Their names must fit into a line.
 const maxNamedPeers = 50
 
-// tornFraction is the share of kills that are torn. The others lose more, which shows a missing sync best.
-const tornFraction = 1.0 / 3
-
-// silentFraction is the share of kills that are silent. The others are noticed at once, which leaves time for more faults.
-const silentFraction = 1.0 / 4
-
-// Draw returns the faults that begin at a time. Usually that is one, and none if none is possible.
-// If aim is not empty, they hit that peer. free has the peers that each kind can hit. If allowed refuses
-// the faults, Draw tries fewer or other peers.
+// Draw returns the faults that begin at a time: usually one, and none if no fault is possible. If
+// aim is not empty, they hit that peer. free lists the peers that each kind can hit. If allowed
+// rejects the faults, Draw tries fewer or other peers.
 func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
 	defer func() { g.drawn++ }()
 	g.planRest(at)
@@ -97,8 +91,8 @@ func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string)
 	return []Fault{g.machineFault(f, peers)}, peers
 }
 
-// smallerAllowed returns an allowed fault like f, or none. It hits the first peers that it can: one for a
-// partition, and otherwise at most as many as f.
+// smallerAllowed returns a variant of f that allowed accepts, or nothing. It picks the first
+// acceptable peers: one for a partition, and otherwise at most as many as f has.
 func (g *Generator) smallerAllowed(f Fault, peers []string, allowed func(...Fault) bool) (found []Fault) {
 	if g.Aimed {
 		peers = peers[:1]
@@ -121,7 +115,7 @@ func (g *Generator) smallerAllowed(f Fault, peers []string, allowed func(...Faul
 	return found
 }
 
-// clipLength returns the length of a fault that must be over when the chaos is, or when a rest begins.
+// clipLength shortens a fault so that it ends before the chaos does, and before a rest that is due.
 func (g *Generator) clipLength(at, length time.Duration) time.Duration {
 	if from, _ := g.rest(); at >= g.restDue {
 		length = min(length, from-at)
@@ -132,11 +126,12 @@ func (g *Generator) clipLength(at, length time.Duration) time.Duration {
 	return rounded(length)
 }
 
-// shuffledPeers returns the peers in random order. A fault hits the first.
+// shuffledPeers returns the peers in random order, beginning with first. If first is "", it often
+// begins with the peer that last did something rare. A fault hits the first peer of the result.
 func (g *Generator) shuffledPeers(first string) []string {
 	peers := slices.Clone(g.Peers)
 	g.random.Shuffle(len(peers), func(i, j int) { peers[i], peers[j] = peers[j], peers[i] })
-	if first == "" && (g.chance(0.4) || g.isRapid() && g.chance(0.6)) {
+	if first == "" && (g.chance(lastActorChance) || g.isRapid() && g.chance(rapidLastActorChance)) {
 		first = g.lastActor
 	}
 	if i := slices.Index(peers, first); i > 0 {
@@ -145,8 +140,8 @@ func (g *Generator) shuffledPeers(first string) []string {
 	return peers
 }
 
-// pickKind returns one of the possible kinds, by their weights. If there are few faults, kinds that have not
-// had their turn come first.
+// pickKind picks one of the possible kinds by weight, with reservoir sampling. If the run has few
+// faults, each use of a kind lowers its weight, so that all kinds get a turn.
 func (g *Generator) pickKind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	total := 0.0
 	for _, k := range g.kinds {
@@ -191,16 +186,16 @@ func (g *Generator) machineFault(f Fault, peers []string) Fault {
 	return f
 }
 
-// pickVictims returns the first of some peers, or several, and often all.
+// pickVictims usually returns the first peer. Sometimes it returns several, and then often all.
 func (g *Generator) pickVictims(peers []string) []string {
-	if g.Aimed || !g.lowYieldChance(0.35) {
+	if g.Aimed || !g.lowYieldChance(severalVictimsChance) {
 		return peers[:1]
 	}
 	n := pick(g, len(peers), 1+g.random.IntN(len(peers)), 1+g.random.IntN(len(peers)))
 	return g.inSuiteOrder(peers[:min(n, maxNamedPeers)])
 }
 
-// killOptions returns the words of a kill.
+// killOptions picks the options of a kill.
 func (g *Generator) killOptions() KillOptions {
 	if g.Process {
 		return KillOptions{Process: true}
@@ -208,37 +203,38 @@ func (g *Generator) killOptions() KillOptions {
 	return KillOptions{Torn: g.Tears && g.chance(tornFraction), Silent: g.Silences && g.chance(silentFraction)}
 }
 
-// networkFaults completes a fault of the network.
+// networkFaults picks the rule of a network fault. It returns several faults only for a majority
+// ring. everywhere is the probability that the rule affects all links.
 func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 	r, everywhere := network.Fault{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
-		r.Delay, everywhere = g.pickLength(Latency), 0.1
+		r.Delay, everywhere = g.pickLength(Latency), latencyEverywhereChance
 		switch {
 		case g.isRapid(): // renewDelays injects the next two forms
-		case !g.Real && g.lowYieldChance(0.25): // some messages come long after their time-outs, and the others overtake them
-			// A real run may have peers of older releases, which do not know this form.
+		case !g.Real && g.lowYieldChance(lateMessagesChance): // some messages come long after their timeouts, and the others overtake them
+			// Peers of older releases do not know this form, and a real run may have such peers.
 			f.For = g.clipLength(f.At, g.logUniform(min(time.Second, g.longest()), g.longest()))
-			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), 0.5
-		case g.chance(0.35): // a time in which messages race
-			r.Delay, everywhere = rounded(g.logUniform(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), 0.8
+			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), lateEverywhereChance
+		case g.chance(racingMessagesChance): // a time in which messages race
+			r.Delay, everywhere = rounded(g.logUniform(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), racingEverywhereChance
 			r.Jitter, f.For = r.Delay, max(f.For, g.clipLength(f.At, g.upTo(g.longest())))
 		}
-		if g.Length == 0 { // between steps, which allow for Longest and no more
+		if g.Length == 0 { // between steps, whose timeouts leave room only for Longest
 			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/4)
 			r.Jitter = min(r.Jitter, r.Delay)
 		}
 	case Loss, Duplicate, Reorder:
-		r.Percent, everywhere = float64(10*(1+g.random.IntN(8))), 0.5
+		r.Percent, everywhere = float64(10*(1+g.random.IntN(8))), lossEverywhereChance
 	case Unreachable:
-		if g.chance(0.6) { // a pulled cable: only that peer gets errors
+		if g.chance(pulledCableChance) { // a pulled cable: only that peer gets errors
 			f.Rule = network.Fault{Kind: r.Kind, Groups: [][]string{peers[:1], {network.Others}}, OneWay: true}
 			return []Fault{f}
 		}
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
 	default:
-		if len(peers) > 3 && len(peers) <= maxNamedPeers && !g.Aimed && g.chance(0.1) {
+		if len(peers) > 3 && len(peers) <= maxNamedPeers && !g.Aimed && g.chance(majorityRingChance) {
 			for _, r.Groups = range majorityRing(peers) {
 				f.Rule = r
 				out = append(out, f)
@@ -258,15 +254,15 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 func (g *Generator) pickSides(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {
-	case g.isRapid() && g.chance(0.75):
+	case g.isRapid() && g.chance(rapidIsolateChance):
 		return sides, false
 	case len(peers) == 1:
-	case g.lowYieldChance(0.5):
+	case g.lowYieldChance(singleLinkChance):
 		sides[1] = peers[1:2]
-	case !g.Aimed && g.chance(0.5):
+	case !g.Aimed && g.chance(groupSideChance):
 		sides[0] = g.inSuiteOrder(peers[:1+g.random.IntN(min(len(peers)/2, maxNamedPeers))])
 	}
-	if oneWay = g.lowYieldChance(0.45); oneWay && g.chance(0.5) {
+	if oneWay = g.lowYieldChance(oneWayChance); oneWay && g.chance(inboundChance) {
 		slices.Reverse(sides)
 	}
 	return sides, oneWay

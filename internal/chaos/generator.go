@@ -32,14 +32,12 @@ type Settings struct {
 	Took func(peer string, of Phase) time.Duration
 }
 
-// fewFaults reports whether there will be few faults in all, so that each must count.
+// fewFaults reports whether the run will have only a few faults, so that none should be wasted.
 func (s *Settings) fewFaults() bool { return s.Real || s.Every > 0 }
 
-// Generator draws the faults of one run. They come in bursts, with quiet spells in which the program can
-// recover. Each burst has its own time scale, because the time-outs of the program are not known.
-// Brisk seeds have another rhythm; see brisk.go.
-//
-// After a change of its numbers, run the benchmark in examples/bugs with --count.
+// Generator picks the faults of one run. They come in bursts, separated by quiet periods in which
+// the program can recover. Each burst has its own time scale, because the program's timeouts are
+// unknown. Rapid seeds have another rhythm; see rapid.go.
 type Generator struct {
 	Settings
 	rapidStyle
@@ -76,13 +74,11 @@ func New(random *rand.Rand, s Settings) *Generator {
 	return g
 }
 
-// If faults may last for slowFrom, slowFraction of the seeds have only a few long ones.
-const (
-	slowFrom     = time.Minute
-	slowFraction = 0.5
-)
+// slowFrom is the fault length from which a seed can be slow; see slowFraction.
+const slowFrom = time.Minute
 
-// DefaultLongest is the least limit for the length of faults. Long chaos has longer ones.
+// DefaultLongest is the default limit for the length of a fault. If half of Settings.Length is
+// more, that is the limit.
 const DefaultLongest = 3 * time.Second
 
 func (g *Generator) longest() time.Duration {
@@ -147,8 +143,9 @@ type Event struct {
 	Own bool
 }
 
-// Follows reports whether the next fault follows an event after Lag, without the rest of its pause. That is
-// more likely after rare events than after frequent ones. aim is the peer to hit, or "" for any.
+// Follows reports whether an event triggers the next fault. That fault then begins after Lag,
+// instead of at the end of its pause. Rare events trigger faults more often than frequent ones. aim
+// is the peer to hit, or "" for any.
 func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	last, known := g.seen[e]
 	g.seen[e] = now
@@ -161,24 +158,24 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 	if g.isRapid() {
 		return g.rapidFollows(now, e, !known || now-last > g.rareAfter)
 	}
-	if known && now-last <= g.upTo(g.rareAfter) || g.chance(0.5) {
+	if known && now-last <= g.upTo(g.rareAfter) || g.chance(ignoreEventChance) {
 		return "", false
 	}
-	if g.chance(0.8) {
+	if g.chance(aimAtEventChance) {
 		aim = e.Peer
 	}
 	return aim, true
 }
 
-// pickLength returns the pickLength of a fault, or the delay of a latency.
+// pickLength returns the length of a fault, or the delay of a latency.
 func (g *Generator) pickLength(k Kind) time.Duration {
-	scale, brief := g.scale, 0.15
+	scale, brief := g.scale, briefFaultChance
 	switch {
 	case k.Kills() || k == Stop: // mostly back before the others notice
-		brief = 0.75
+		brief = briefKillChance
 	case g.isRapid():
 		brief = 0
-	case g.drawn == 0 && g.chance(0.25): // the rest of the burst happens during this fault
+	case g.drawn == 0 && g.chance(spanningFaultChance): // the rest of the burst happens during this fault
 		scale, brief = g.longest(), 0
 	}
 	if g.lowYieldChance(brief) {
@@ -189,10 +186,11 @@ func (g *Generator) pickLength(k Kind) time.Duration {
 
 func (g *Generator) chance(p float64) bool { return g.random.Float64() < p }
 
-// lowYieldChance is like chance, but for forms of faults that lowYieldChance show a bug. They are rarer if there are few.
+// lowYieldChance is like chance, for variants of faults that seldom reveal a bug. They are even
+// rarer in a run with few faults.
 func (g *Generator) lowYieldChance(p float64) bool {
 	if g.fewFaults() {
-		p /= 3
+		p /= lowYieldDivisor
 	}
 	return g.chance(p)
 }
@@ -201,7 +199,7 @@ func (g *Generator) upTo(d time.Duration) time.Duration {
 	return time.Duration(g.random.Float64() * float64(d))
 }
 
-// logUniform returns a time for which each order of magnitude is equally likely.
+// logUniform returns a random time between two bounds. Each order of magnitude is equally likely.
 func (g *Generator) logUniform(least, most time.Duration) time.Duration {
 	return time.Duration(float64(least) * math.Pow(float64(most)/float64(least), g.random.Float64()))
 }

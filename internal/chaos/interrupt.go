@@ -14,11 +14,12 @@ const (
 	Stopping Phase = "stop"
 )
 
-// Into stands between the time and the phase of an Interruption.
+// Into is the keyword between the delay and the phase of an Interruption.
 const Into = "into"
 
-// Interruption makes a kill hit a peer some time into its start or its stop. The kill causes that phase itself, so it
-// needs no other fault. The zero value is a plain kill.
+// Interruption makes a kill hit a peer some time into its start or its stop. The fault triggers
+// that start or stop itself, so it does not depend on another fault. The zero value is a plain
+// kill.
 type Interruption struct {
 	Into  Phase
 	After time.Duration
@@ -48,7 +49,7 @@ func (g *Generator) interruptiblePhases(peer string) (found []Phase) {
 func (g *Generator) interrupt(f Fault, peers []string) Fault {
 	f.Kind, f.Peers, f.KillOptions = Kill, g.pickVictims(peers), g.killOptions()
 	phases := g.interruptiblePhases(peers[0])
-	if f.Into = phases[0]; g.chance(0.35) {
+	if f.Into = phases[0]; g.chance(interruptStopChance) {
 		f.Into = phases[len(phases)-1]
 	}
 	// The work on files mostly comes first, and is short. The rest of the time goes into waiting for others.
@@ -58,7 +59,7 @@ func (g *Generator) interrupt(f Fault, peers []string) Fault {
 		took = 100 * minInterruptDelay
 	}
 	after := g.logUniform(minInterruptDelay, took)
-	if g.Real || g.chance(0.3) {
+	if g.Real || g.chance(uniformInterruptChance) {
 		after = max(minInterruptDelay, g.upTo(took))
 	}
 	f.Writing = g.Writes && (instant || after%2 == 0)

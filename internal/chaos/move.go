@@ -19,18 +19,18 @@ func (f Fault) moveString() string {
 // at the same moment, so the others still expect it there.
 func (g *Generator) moves(f Fault, peers []string) []Fault {
 	f.Kind, f.Moves, f.Peers = Stop, true, peers[:1]
-	if g.chance(2.0 / 3) {
+	if g.chance(moveByKillChance) {
 		f.Kind, f.KillOptions = Kill, g.killOptions()
 	}
 	earlier := g.lastMoved
 	g.lastMoved = peers[0]
-	if len(peers) > 1 && !g.Aimed && g.chance(0.4) {
+	if len(peers) > 1 && !g.Aimed && g.chance(moveWithHeirChance) {
 		heir := f
 		heir.Peers, heir.To = peers[1:2], peers[0]
 		f.To = pick(g, "", peers[1]) // the two may swap
 		return []Fault{f, heir}
 	}
-	if g.chance(0.4) {
+	if g.chance(moveToEarlierChance) {
 		f.To = earlier
 	}
 	return []Fault{f}

@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// An outage is a split that lasts until the sides have given each other up. Then peers on both sides restart, and
-// have only their files to find the others again. Nothing else happens meanwhile, so an outage is cheap to simulate.
+// An outage is a partition that lasts until the sides have declared each other lost. Then peers on
+// both sides restart, and have only their files to find the others again. Nothing else happens in
+// the meantime, so an outage is cheap to simulate.
 
 // fitsOutage reports whether an outage can begin at a time. With Every, the suite must name the kind, since an
 // outage holds other faults back.
@@ -28,7 +29,7 @@ func (g *Generator) outage(f Fault, peers []string) Fault {
 	f.Rule = network.Fault{Kind: network.Partition, Groups: [][]string{g.inSuiteOrder(peers[:n]), {network.Others}}}
 
 	restarts := [][]string{peers[:n], peers[n:min(len(peers), n+maxNamedPeers)]}
-	if g.chance(0.5) { // some peers go on running
+	if g.chance(partialRestartChance) { // some peers go on running
 		for i, side := range restarts {
 			restarts[i] = side[:min(len(side), 1+g.random.IntN(max(1, len(side))))]
 		}

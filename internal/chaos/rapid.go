@@ -8,21 +8,19 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Most bugs of protocols need several changes of roles, with work between them. Bursts of long faults
-// leave little time for either. So a brisk seed has short faults, mostly one after the other, which
-// mostly isolate one peer. The other seeds keep the bursts, which find the bugs of long absences.
+// Most protocol bugs need several role changes, such as elections, with client work in between.
+// Bursts of long faults leave little time for either. So some seeds are rapid: their faults are
+// short, rarely overlap, and mostly isolate one peer. The other seeds keep the bursts, which find
+// the bugs that need long outages.
 
-// rapidFraction is the fraction of brisk seeds among those that are not slow.
-const rapidFraction = 0.55
-
-// rapidStyle has the choices of a brisk seed. It is zero in other seeds.
+// rapidStyle has the choices of a rapid seed. It is zero in other seeds.
 type rapidStyle struct {
 	maxIsolation time.Duration // the longest time for which a peer is isolated or down
 	nextFaultAt  time.Duration // when the next fault begins, unless a rest holds it back
 	// delays are active most of the time, so that other faults meet messages in flight.
 	delays      []network.Fault
 	delaysUntil time.Duration
-	// These are the probabilities of the two restarts of planRestart.
+	// These are the probabilities of the two kinds of restart in planRestart.
 	witnessRestart, healedRestart float64
 }
 
@@ -33,30 +31,32 @@ func (g *Generator) mayBeRapid() bool {
 	return !g.fewFaults() && !g.Aimed && g.Length > 0 && !slices.Contains(g.Named, Outage)
 }
 
-// becomeRapid makes the choices of a brisk seed. Either its partitions last long enough for a
-// failover, and few restarts wipe the stale state that they leave. Or they are shorter, and alternate
-// with restarts.
+// becomeRapid picks one of two styles for a rapid seed. In the first, partitions last long enough
+// for a failover, and restarts are rare, because they would wipe the stale state that a partition
+// leaves. In the second, partitions are shorter, and alternate with restarts.
 func (g *Generator) becomeRapid() {
 	span := max(g.Length/2, DefaultLongest)
-	if g.chance(0.5) {
+	if g.chance(rapidFailoverChance) {
 		g.maxIsolation, g.rareAfter = g.logUniform(span/7, span*2/5), span/3
-		g.weights[Partition], g.weights[Kill] = 16, minorWeight
-		g.healedRestart = pick(g, 0, 0.5)
+		g.weights[Partition], g.weights[Kill] = failoverPartitionWeight, minorWeight
+		g.healedRestart = pick(g, 0, healedRestartChance)
 	} else {
 		g.maxIsolation, g.rareAfter = g.logUniform(span/15, span/5), g.upTo(span/15)
-		g.weights[Partition], g.weights[Kill] = 10, 8
-		g.witnessRestart = 0.6
+		g.weights[Partition], g.weights[Kill] = restartPartitionWeight, restartKillWeight
+		g.witnessRestart = witnessRestartChance
 	}
 	g.maxIsolation = min(g.maxIsolation, cmp.Or(g.Longest, g.maxIsolation))
 	g.scale = g.maxIsolation
-	if g.chance(0.5) { // messages race
+	if g.chance(rapidRaceChance) { // messages race
 		g.addDelay(g.logUniform(10*time.Millisecond, 100*time.Millisecond), 0)
 	}
-	if g.chance(0.3) { // some messages of one peer come long after their timeouts
+	if g.chance(rapidLateChance) { // some messages of one peer come long after their timeouts
 		g.addDelay(g.logUniform(span/15, span/3), pick(g, 5.0, 10, 20))
 	}
 }
 
+// addDelay adds a background latency to a rapid seed. It affects a percentage of the messages, or
+// all of them if percent is 0.
 func (g *Generator) addDelay(mean time.Duration, percent float64) {
 	mean = rounded(min(mean, g.longest()/2))
 	g.delays = append(g.delays, network.Fault{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
@@ -83,9 +83,9 @@ func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault
 	return faults
 }
 
-// planRestart may let a restart follow a fault, at a peer that has just had something to save. That is
-// a witness of the event which the fault follows, or a peer that has caught up after a partition.
-// The fault hits the first of the peers.
+// planRestart may plan a kill after a fault, at a peer that should just have saved something. That
+// is either a witness of the event that triggered the fault, or a peer that has caught up after a
+// partition. The fault itself hits peers[0].
 func (g *Generator) planRestart(f Fault, followsEvent bool, peers []string) {
 	if len(g.planned) > 0 || len(peers) < 2 || !slices.Contains(g.Kinds, Kill) {
 		return
@@ -107,25 +107,26 @@ func (g *Generator) rapidGap(now time.Duration) time.Duration {
 		return g.upTo(min(g.maxIsolation, g.Length/4))
 	}
 	gap := max(0, g.faultsEndAt-now) + g.upTo(g.maxIsolation/4)
-	if g.chance(0.3) { // it may overlap the previous one
+	if g.chance(rapidOverlapChance) { // it may overlap the previous one
 		return min(gap, g.logUniform(g.maxIsolation/30, g.maxIsolation))
 	}
 	return gap
 }
 
-// rapidFollows is Follows outside of rests. It ignores commands and messages: after a standstill, they
-// are rare, and following them would stop the system again at its first sign of life.
+// rapidFollows implements Follows for a rapid seed, outside of rests. It ignores commands and
+// messages. After a standstill they count as rare, so a fault would stop the system again as soon
+// as it makes progress.
 func (g *Generator) rapidFollows(now time.Duration, e Event, rare bool) (aim string, ok bool) {
-	if e.Own && rare && g.chance(0.7) {
+	if e.Own && rare && g.chance(rapidTriggerChance) {
 		return e.Peer, true
 	}
 	return "", now > g.nextFaultAt // work has cancelled the rest for which the fault was waiting
 }
 
-// Lag returns the time from an event to the fault that follows it. In a brisk seed, the peer often
+// Lag returns the time from an event to the fault that follows it. In a rapid seed, the peer often
 // gets the time to begin its work in a new role.
 func (g *Generator) Lag(now time.Duration) time.Duration {
-	if g.isRapid() && g.chance(0.4) {
+	if g.isRapid() && g.chance(rapidLagChance) {
 		rest, _ := g.rest()
 		return min(g.logUniform(g.maxIsolation/200, g.maxIsolation/4), (min(rest, g.Length)-now)/2)
 	}

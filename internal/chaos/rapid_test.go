@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// briskSeeds returns the generators of those of 200 seeds that are brisk.
-func briskSeeds(s Settings) map[uint64]*Generator {
+// rapidSeeds returns the generators of those of 200 seeds that are rapid.
+func rapidSeeds(s Settings) map[uint64]*Generator {
 	found := map[uint64]*Generator{}
 	for seed := range uint64(200) {
 		if g := New(rand.New(rand.NewPCG(seed, 0)), s); g.isRapid() {
@@ -21,9 +21,9 @@ func briskSeeds(s Settings) map[uint64]*Generator {
 func TestHalfOfTheSeedsMostlyIsolateOnePeerBriefly(t *testing.T) {
 	t.Parallel()
 	s := Settings{Kinds: Usual, Peers: names(5), Length: 20 * time.Second}
-	seeds := briskSeeds(s)
+	seeds := rapidSeeds(s)
 	if len(seeds) < 85 || len(seeds) > 125 {
-		t.Errorf("%d of 200 seeds are brisk, want about half", len(seeds))
+		t.Errorf("%d of 200 seeds are rapid, want about half", len(seeds))
 	}
 	all, isolating := 0, 0
 	for seed := range seeds {
@@ -42,10 +42,10 @@ func TestHalfOfTheSeedsMostlyIsolateOnePeerBriefly(t *testing.T) {
 	}
 }
 
-func TestBriskSeedsFollowOnlyOwnEvents(t *testing.T) {
+func TestRapidSeedsFollowOnlyOwnEvents(t *testing.T) {
 	t.Parallel()
 	followed := map[bool]int{}
-	for _, g := range briskSeeds(Settings{Kinds: Usual, Peers: names(3), Length: time.Minute}) {
+	for _, g := range rapidSeeds(Settings{Kinds: Usual, Peers: names(3), Length: time.Minute}) {
 		for _, own := range []bool{false, true} {
 			if _, ok := g.Follows(0, Event{Peer: "p0", Own: own}); ok {
 				followed[own]++
@@ -60,7 +60,7 @@ func TestBriskSeedsFollowOnlyOwnEvents(t *testing.T) {
 func TestDelaysKeepToTargets(t *testing.T) {
 	t.Parallel()
 	s := Settings{Kinds: Usual, Peers: names(3), Length: 20 * time.Second}
-	for seed := range briskSeeds(s) {
+	for seed := range rapidSeeds(s) {
 		for _, f := range draw(seed, s, "", func(_ Kind, peer string) bool { return peer == "p0" }) {
 			if f.Kind == Latency && (f.Rule.Groups == nil || f.Rule.Crosses("p1", "p2")) {
 				t.Fatalf("seed %d has %s, but may only hit p0", seed, f)
@@ -89,7 +89,7 @@ func TestWitnessRestartsOnlyIfChaosKills(t *testing.T) {
 	t.Parallel()
 	restarts := func(kinds ...Kind) (n int) {
 		free, allowed := map[Kind][]string{Partition: names(3), Kill: names(3)}, func(...Fault) bool { return true }
-		for _, g := range briskSeeds(Settings{Kinds: kinds, Peers: names(3), Length: time.Minute}) {
+		for _, g := range rapidSeeds(Settings{Kinds: kinds, Peers: names(3), Length: time.Minute}) {
 			g.Draw(0, "p0", free, allowed)
 			if g.Pause(0) > 0 {
 				continue

@@ -5,11 +5,13 @@ import (
 	"time"
 )
 
-// Faults cause events, and events cause faults. That finds deep bugs, but it can keep a system from ever
-// doing its work. So chaos rests, though only if it sees no work: a rest after each burst would also skip
-// the recoveries, in which many bugs hide.
+// Faults cause events, and events trigger further faults. That finds deep bugs, but it can keep a
+// system from ever making progress. So chaos pauses when it sees no progress. We call such a pause
+// a rest. Resting after every burst would be simpler, but no fault would hit a recovery, where many
+// bugs hide.
 //
-// Once a rest is due, faults go on, but end with those that are active. Then the rest begins.
+// Once a rest is due, new faults may still begin, but they end no later than the active ones. Then
+// the rest begins.
 
 const (
 	restLength = 3 * time.Second

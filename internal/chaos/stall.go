@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// A stall holds a program in a state that otherwise lasts for nanoseconds. Its other goroutines may save
-// that state, or act on it. That mostly does harm only if the peer crashes before it has caught up. So a
-// kill follows most stalls, as a fault of its own.
+// A stall pauses one goroutine, and so holds the program in a state that normally lasts
+// nanoseconds. The other goroutines may save that state, or act on it. That usually does harm only
+// if the peer crashes before it has caught up. So a separate kill follows most stalls.
 
 // stall completes a stall, and plans its kill.
 func (g *Generator) stall(f Fault, peers []string) Fault {
-	const least, most = 200 * time.Millisecond, time.Second // long enough for timers, and short for time-outs
+	const least, most = 200 * time.Millisecond, time.Second // long enough for timers, and short for timeouts
 	f.For = g.clipLength(f.At, min(g.logUniform(least, most), g.longest()))
-	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(0.2) {
+	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(stallWithoutKillChance) {
 		return f
 	}
 	at := f.At + f.For - g.upTo(f.For/4)
-	if g.chance(0.5) { // the goroutine has gone on, and may have answered
+	if g.chance(killAfterStallChance) { // the goroutine has gone on, and may have answered
 		at = f.At + f.For + g.logUniform(time.Millisecond, 50*time.Millisecond)
 	}
 	g.planned = []plannedKill{{at, g.pickVictims(peers)}}
