@@ -34,8 +34,8 @@ func durations(s Scope, starts, ends []Mark) record.Measure {
 	return Durations(s, Requests{}, starts, ends).Parts[0]
 }
 
-// wantGaps checks that a measure has one gap or count for each of some texts, and no other.
-func wantGaps(t *testing.T, m record.Measure, want ...string) {
+// wantWarnings checks that a measure has one warning or count for each of some texts, and no other.
+func wantWarnings(t *testing.T, m record.Measure, want ...string) {
 	t.Helper()
 	got := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })
 	for _, what := range slices.Sorted(maps.Keys(m.LeftOut)) {
@@ -50,7 +50,7 @@ func TestDurations(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		name, starts, ends, want string
-		gaps                     []string
+		warnings                 []string
 	}{
 		{"one after the other", "a:0 a:30", "a:10 a:50", "a 10ms, a 20ms", nil},
 		{"a peer starts, and never ends", "a:0 b:0", "a:10", "a 10ms", []string{"no value from 1 of 2 peers"}},
@@ -77,7 +77,7 @@ func TestDurations(t *testing.T) {
 			if valuesOf(got) != tt.want {
 				t.Errorf("got %s, want %s", valuesOf(got), tt.want)
 			}
-			wantGaps(t, got, tt.gaps...)
+			wantWarnings(t, got, tt.warnings...)
 		})
 	}
 }
@@ -104,7 +104,7 @@ func TestDurationsAfterWarmUp(t *testing.T) {
 	if valuesOf(got) != "a 10ms" {
 		t.Errorf("got %s, want only the second duration", valuesOf(got))
 	}
-	wantGaps(t, got)
+	wantWarnings(t, got)
 }
 
 func TestWhyNoDuration(t *testing.T) {

@@ -59,7 +59,7 @@ func (e Epidemic) Round(number int) time.Duration {
 	return time.Duration(max(float64(number)-0.5, 0) * float64(e.Interval))
 }
 
-// Until returns the time until a share of the peers know the news. ok is false if gossip does not reach
+// Until returns the time until a fraction of the peers know the news. ok is false if gossip does not reach
 // that many. All peers know it when less than half a peer is expected not to, which gives about the
 // median of that time.
 func (e Epidemic) Until(share float64) (_ time.Duration, ok bool) {

@@ -27,8 +27,8 @@ type Overlay struct {
 	Views []View
 	// Seed chooses the peers from which paths start, if there are more than MaxPathStarts.
 	Seed uint64
-	// Gaps say what the views lack. Each measure has them.
-	Gaps []record.Warning
+	// Warnings say what the views lack. Each measure has them.
+	Warnings []record.Warning
 }
 
 // GraphParts are the measures of a graph.
@@ -51,7 +51,7 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 		if len(o.Views) > 0 {
 			m = part.ofGraph(g)
 		}
-		m.Name, m.Unit, m.Warnings = o.Name+part.Suffix, part.Unit, o.Gaps
+		m.Name, m.Unit, m.Warnings = o.Name+part.Suffix, part.Unit, o.Warnings
 		all = append(all, Summed(m))
 	}
 	return record.Graph{Name: o.Name, At: o.At, Nodes: g.nodes}, all

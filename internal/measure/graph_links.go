@@ -5,7 +5,7 @@ import "slices"
 // adjacencyList is an undirected graph. It has the neighbours of each node, in ascending order.
 type adjacencyList [][]int
 
-// breadthFirstSearch is a breadth-first breadthFirstSearch that can be used again, at the cost of only the nodes that it reaches.
+// breadthFirstSearch is a breadth-first search that can be used again, at the cost of only the nodes that it reaches.
 type breadthFirstSearch struct {
 	links    adjacencyList
 	distance []int // from the latest start; -1 for a node that was not reached

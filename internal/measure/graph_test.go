@@ -193,7 +193,7 @@ func TestLargeGraphIsSampled(t *testing.T) {
 	if math.Abs(float64(p.Mean)-6.385) > 0.15 || p.Count != MaxPathStarts*(n-1) || got[".clustering"].Mean > 0.002 {
 		t.Errorf("got %s and %s", p, got[".clustering"])
 	}
-	wantGaps(t, p, "starts of paths: 9000")
+	wantWarnings(t, p, "starts of paths: 9000")
 }
 
 func TestSampleOfPathsRepeats(t *testing.T) {

@@ -11,9 +11,10 @@ import (
 // Latency measures durations whose line says where or when each start must end.
 type Latency struct {
 	Scope
-	// Within is how long a start has for its end. If it is 0, no end is owed.
+	// Within is the time in which each start must get its end. If it is 0, a missing end does not
+	// count as Never.
 	Within time.Duration
-	// Due is "" if an end at any of the peers is enough.
+	// Due says where each start must end. It is "" if an end at any peer is enough.
 	Due Due
 	// SameID is set if each end is known to have the ID of its start. Otherwise, see shareIDs.
 	SameID bool
@@ -59,7 +60,7 @@ type endQueues struct {
 	chosen       map[string]bool
 	starts, ends map[peerKey][]Mark // ends has only those that are still unused
 	samples      []record.Sample
-	notOverdue   int // the missing ends that are not owed, or not yet
+	notOverdue   int // the number of missing ends that are excused, or not due yet
 }
 
 // matchStart adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.

@@ -23,7 +23,7 @@ type News struct {
 	Due int
 }
 
-// Until returns how long it took until a share of the due peers knew, or Never.
+// Until returns how long it took until a fraction of the due peers knew, or Never.
 func (n News) Until(share float64) record.Number {
 	if r := rank(share, n.Due); r <= len(n.Knew) {
 		return n.Knew[r-1].Value

@@ -8,13 +8,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// The machine lacks CPU between two readings if processes have waited for half of that time. That spoils a
-// period if it covers a quarter of it, and a measure if it spoils enough values to change the p95.
+// The machine counts as overloaded between two readings if processes waited for a CPU for half of
+// that time. Overload distorts a period if it covers a quarter of it. It distorts a measure if it
+// affects enough values to change the p95.
 const (
 	waitingFraction = 0.5
 	periodFraction  = 0.25
 	valuesFraction  = 0.05
-	// shortestOverload is the least that spoils a run. A start or a restart of a few peers takes less.
+	// shortestOverload is the least overload that distorts a run. A start or a restart of a few peers takes less.
 	shortestOverload = time.Second
 )
 
@@ -61,29 +62,29 @@ func (o *Overload) distorts(from, to time.Duration) bool {
 // OfTime reports whether a measure has durations or rates.
 func OfTime(m record.Measure) bool { return m.Unit == record.Nanoseconds || m.Unit == record.PerSecond }
 
-// Gaps returns a gap if the lack of CPU has spoilt a measure of time.
-func (o *Overload) Gaps(m record.Measure) []record.Warning {
+// Warnings returns a warning if the lack of CPU has distorted a measure of time.
+func (o *Overload) Warnings(m record.Measure) []record.Warning {
 	if !OfTime(m) {
 		return nil
 	}
-	spoilt := 0
+	distorted := 0
 	for _, s := range m.Samples {
 		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never { // a program has reported it
 			s.From -= time.Duration(s.Value)
 		}
 		if o.distorts(s.From, s.To) {
-			spoilt += s.Weight()
+			distorted += s.Weight()
 		}
 	}
-	if spoilt == 0 || float64(spoilt) < valuesFraction*float64(m.Count) {
+	if distorted == 0 || float64(distorted) < valuesFraction*float64(m.Count) {
 		return nil
 	}
 	const text = "the CPU was overloaded while measuring %d of %s, so those values are unreliable; use fewer peers, or --runner sim"
-	return []record.Warning{record.Overloaded.At(nil, text, spoilt, phrase.Counted(m.Count, "value"))}
+	return []record.Warning{record.Overloaded.At(nil, text, distorted, phrase.Counted(m.Count, "value"))}
 }
 
-// RunGap returns the gap of a run between two times, or nil. With force, any lack of CPU is enough.
-func (o *Overload) RunGap(from, to time.Duration, force bool) *record.Warning {
+// RunWarning returns the warning of a run between two times, or nil. With force, any lack of CPU is enough.
+func (o *Overload) RunWarning(from, to time.Duration, force bool) *record.Warning {
 	lack := o.until(to) - o.until(from)
 	if !force && (lack < shortestOverload || !o.distorts(from, to)) {
 		return nil

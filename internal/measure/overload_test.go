@@ -37,13 +37,13 @@ func TestOverloadOfMeasures(t *testing.T) {
 		"one in 20":      {append(slices.Repeat([]record.Sample{calm}, 19), busy), "1 of 20 values"},
 		"one in 21":      {append(slices.Repeat([]record.Sample{calm}, 20), busy), ""},
 	} {
-		gaps := o.Gaps(New(name, record.Nanoseconds, test.samples))
-		if (len(gaps) == 0) != (test.want == "") || len(gaps) > 0 && !strings.Contains(gaps[0].Text, test.want) {
-			t.Errorf("%s: got %v, want %q", name, gaps, test.want)
+		warnings := o.Warnings(New(name, record.Nanoseconds, test.samples))
+		if (len(warnings) == 0) != (test.want == "") || len(warnings) > 0 && !strings.Contains(warnings[0].Text, test.want) {
+			t.Errorf("%s: got %v, want %q", name, warnings, test.want)
 		}
 	}
-	if gaps := o.Gaps(New("hops", record.Unitless, []record.Sample{busy})); gaps != nil {
-		t.Errorf("a count has the gaps %v", gaps)
+	if warnings := o.Warnings(New("hops", record.Unitless, []record.Sample{busy})); warnings != nil {
+		t.Errorf("a count has the warnings %v", warnings)
 	}
 }
 
@@ -51,13 +51,13 @@ func TestOverloadOfRuns(t *testing.T) {
 	t.Parallel()
 	const s = time.Second
 	o := loaded(0, 100, 100, 0, 100)
-	if gap := o.RunGap(0, 12*s, false); gap == nil || !strings.Contains(gap.Text, "for 3s of 12s") {
-		t.Errorf("got %v, want a gap for 3s of 12s", gap)
+	if warning := o.RunWarning(0, 12*s, false); warning == nil || !strings.Contains(warning.Text, "for 3s of 12s") {
+		t.Errorf("got %v, want a warning for 3s of 12s", warning)
 	}
-	if long, short := o.RunGap(0, 13*s, false), o.RunGap(4500*time.Millisecond, 5*s, false); long != nil || short != nil {
+	if long, short := o.RunWarning(0, 13*s, false), o.RunWarning(4500*time.Millisecond, 5*s, false); long != nil || short != nil {
 		t.Errorf("got %v for less than a quarter, and %v for less than a second, want none", long, short)
 	}
-	if o.RunGap(0, time.Hour, true) == nil {
+	if o.RunWarning(0, time.Hour, true) == nil {
 		t.Error("got no gap with force")
 	}
 }

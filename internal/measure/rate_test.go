@@ -31,7 +31,7 @@ func TestRate(t *testing.T) {
 	if got, want := figures(m), []float64{30.0 / 10, 210.0 / 5, 8.0 / 4, 1.0 / 2}; !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
-	wantGaps(t, m, "peers that were down: 1", "unread seconds of uptime: 5")
+	wantWarnings(t, m, "peers that were down: 1", "unread seconds of uptime: 5")
 	if peers[0].Add(read(1, 0, 16, 129)) {
 		t.Error("a counter has fallen unnoticed")
 	}

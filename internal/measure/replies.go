@@ -2,8 +2,9 @@ package measure
 
 import "slices"
 
-// findQuestions returns the start that each end replies to, because the ID of a reply would give only the return
-// path. It returns nil unless the chosen peers get only replies: from each other peer at most one for each start.
+// findQuestions maps each reply to the request that it answers. A reply has its own ID, so pairing
+// by ID would measure only the return path. It returns nil unless the chosen peers receive only
+// replies: at most one from each other peer for each of their starts.
 //
 // This guess takes an unrelated message for a reply, but suites rely on it. A line with "within" or "at" says what
 // it means, and goes to Latency instead.

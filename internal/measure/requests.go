@@ -6,8 +6,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Requests says when a duration owes its end. That needs starts and ends which pair by their IDs at one peer.
-// With the zero value, no end is owed.
+// Requests says when a start without an end counts as Never. That applies only if starts and ends
+// pair by their IDs at the same peer. With the zero value, it never does.
 type Requests struct {
 	Run *record.Run
 	// Ended reports whether an event of another kind has ended a request.
@@ -44,7 +44,8 @@ func (p *pairing) unanswered() (open []Mark) {
 	return open
 }
 
-// markOverdue gives the value Never to the open requests that are overdue. It returns when the others are due, or 0.
+// markOverdue adds a sample with the value Never for each open request that is overdue. It returns
+// when the other open requests will be overdue, or 0.
 func (p *pairing) markOverdue(open []Mark, owed Requests) (due time.Duration) {
 	if p.crossPeer || owed.Run == nil || len(open) == 0 {
 		p.leftOut.Add(withoutEnd, len(open))

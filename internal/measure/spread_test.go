@@ -36,7 +36,7 @@ func TestSpreadParts(t *testing.T) {
 	}
 	got := spreadOver(run, "").Take(run, starts, ends).Parts
 	for i, m := range got {
-		if wantGaps(t, m); valuesOf(m) != want[i] {
+		if wantWarnings(t, m); valuesOf(m) != want[i] {
 			t.Errorf("%s is %s, want %s", m.Name, valuesOf(m), want[i])
 		}
 	}
@@ -64,7 +64,7 @@ func TestSpreadDelays(t *testing.T) {
 		name               string
 		due                Due
 		starts, ends, want string
-		gaps               []string
+		warnings           []string
 	}{
 		{"nothing arrives", "", "a:0:x", "", "b never", nil},
 		{"a late delivery is missed", "", "a:0:x", "b:201:x", "b never", []string{"late ends: 1"}},
@@ -88,7 +88,7 @@ func TestSpreadDelays(t *testing.T) {
 			if valuesOf(got) != tt.want {
 				t.Errorf("got %s, want %s", valuesOf(got), tt.want)
 			}
-			wantGaps(t, got, tt.gaps...)
+			wantWarnings(t, got, tt.warnings...)
 		})
 	}
 }

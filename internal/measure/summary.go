@@ -20,7 +20,7 @@ func Summed(m record.Measure) record.Measure {
 	return m
 }
 
-// Joined returns one measure with the samples and the gaps of several rounds.
+// Joined returns one measure with the samples and the warnings of several rounds.
 func Joined(rounds ...record.Measure) (all record.Measure) {
 	for _, round := range rounds {
 		all = extend(all, round)
@@ -32,8 +32,8 @@ func Joined(rounds ...record.Measure) (all record.Measure) {
 func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
 		if len(later.Samples) > 0 {
-			gap := record.Uncompared.At(nil, "omitted a round with a different unit; use the same unit in all rounds")
-			later.Warnings = append(slices.Clip(later.Warnings), gap.About("round"))
+			warning := record.Uncompared.At(nil, "omitted a round with a different unit; use the same unit in all rounds")
+			later.Warnings = append(slices.Clip(later.Warnings), warning.About("round"))
 		}
 		later.Unit, later.Samples = m.Unit, nil
 	}
@@ -47,7 +47,8 @@ func extend(m, later record.Measure) record.Measure {
 	return later
 }
 
-// Continued returns a closed measure with that of the later events. ok is false if the two must be taken as one.
+// Continued appends the measurement of later events to a closed one. ok is false if all events must
+// be measured together instead.
 func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
 	if first := later.Parts[0]; !later.Closed || len(first.Warnings) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
 		return t, false
@@ -59,18 +60,18 @@ func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
 	return later, true
 }
 
-// joinWarnings keeps only the first few gaps of each sort, so that a long repeat does not bury a measure in warnings.
-// The step of each round has all its gaps.
+// joinWarnings keeps only the first few warnings of each sort, so that a long repeat does not bury a measure in warnings.
+// The step of each round has all its warnings.
 func joinWarnings(earlier, later []record.Warning) []record.Warning {
 	const kept = 3
 	all := slices.Clone(earlier)
-	for _, gap := range later {
-		differs := func(g record.Warning) bool { return g.Kind != gap.Kind || g.Topic != gap.Topic }
+	for _, warning := range later {
+		differs := func(g record.Warning) bool { return g.Kind != warning.Kind || g.Topic != warning.Topic }
 		switch alike := len(slices.DeleteFunc(slices.Clone(earlier), differs)); {
 		case alike < kept:
-			all = append(all, gap)
+			all = append(all, warning)
 		case alike == kept:
-			all = append(all, gap.Kind.At(nil, "later rounds have similar warnings; see their steps").About(gap.Topic))
+			all = append(all, warning.Kind.At(nil, "later rounds have similar warnings; see their steps").About(warning.Topic))
 		}
 	}
 	return all

@@ -60,8 +60,8 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 	if len(unfit) > 0 {
 		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; select a number, or other peers"
 		first := unfit[0]
-		gap := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
-		if m.Warnings = []record.Warning{gap}; len(m.Samples) == 0 {
+		warning := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
+		if m.Warnings = []record.Warning{warning}; len(m.Samples) == 0 {
 			m.Warnings, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
 		}
 	}

@@ -10,7 +10,7 @@ func TestFieldValues(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
 		field, marks, want, why string
-		gaps                    []string
+		warnings                []string
 	}{
 		{"hops", "a:0:9 a:10:3 b:11:9 a:12:-1.5", "a 3, a -1.5", "", nil},
 		{"took", "a:10:1.5ms a:11:0s", "a 1.5ms, a 0s", "", nil},
@@ -25,7 +25,7 @@ func TestFieldValues(t *testing.T) {
 		if valuesOf(got) != tt.want || got.Why != tt.why {
 			t.Errorf("%s: got %q and %q, want %q and %q", tt.marks, valuesOf(got), got.Why, tt.want, tt.why)
 		}
-		wantGaps(t, got, tt.gaps...)
+		wantWarnings(t, got, tt.warnings...)
 	}
 }
 
@@ -50,13 +50,13 @@ func TestRoundsWithoutValues(t *testing.T) {
 	round := func(marks string) record.Measure {
 		return Values(Scope{Peers: []string{"a"}}, record.Unitless, marksOf(marks))
 	}
-	for _, tt := range []struct{ first, second, gap string }{
+	for _, tt := range []struct{ first, second, warning string }{
 		{"a:0:5ms", "a:1:soon", "rounds without a value: 1"},
 		{"a:0:soon", "a:1:5ms", "rounds without a value: 1"},
 		{"a:0:5ms", "a:1:7", "round with a different unit"},
 	} {
 		got := Joined(round(tt.first), round(tt.second))
-		if wantGaps(t, got, tt.gap); valuesOf(got) != "a 5ms" || got.Why != "" {
+		if wantWarnings(t, got, tt.warning); valuesOf(got) != "a 5ms" || got.Why != "" {
 			t.Errorf("got %+v, want only 5ms", got)
 		}
 	}

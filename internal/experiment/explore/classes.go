@@ -109,8 +109,9 @@ func (s *shrinker) needsClass(ctx context.Context, faults []record.TimedFault, c
 	return class == chaos.NoFault || !s.fails(ctx, s.weakened(faults, class-1)) && ctx.Err() == nil
 }
 
-// withoutKnownCauses leaves out the faults that resemble those of a known failure below a class. If a stop
-// of alice is enough, her kills would show that failure again, and hide what a kill of bob does.
+// withoutKnownCauses removes the faults that resemble the causes of a known failure of a milder
+// class. For example, if a stop of alice is enough to fail, her kills would only show that failure
+// again, and hide what a kill of bob does.
 func (e *explorer) withoutKnownCauses(faults []record.TimedFault, known []*Group, class chaos.Class) []record.TimedFault {
 	for _, g := range known {
 		for _, cause := range g.Shrunk.Faults {

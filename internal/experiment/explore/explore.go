@@ -30,7 +30,8 @@ type Config struct {
 	Suite *suite.Suite
 	// First and Last are the first and the last seed.
 	First, Last uint64
-	// Share selects a part of these seeds. Run then leaves the shrinking, and the checks over all runs, to Merge.
+	// Share selects one shard of these seeds. Run then leaves the shrinking, and the checks over
+	// all runs, to Merge.
 	Share Shard
 	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to their end,
 	// because stopping a slow run could hide a hang.
@@ -41,8 +42,8 @@ type Config struct {
 	Shrink time.Duration
 	// Jobs is the number of runs at the same time.
 	Jobs int
-	// Real is set if Run starts real peers, and takes only the seed and the sources from its spec. Such runs do
-	// not repeat; see real.go.
+	// Real is set if Run starts real peers, and takes only the seed and the sources from its spec.
+	// Such runs are not deterministic; see real_runs.go.
 	Real bool
 	// Study is set if the seeds only number the runs of a study, and Run knows their specs. The findings then
 	// have Summaries, and no failure is shrunk or repeated. Ran, which may be nil, receives each run of this
@@ -71,6 +72,7 @@ type Config struct {
 // failed. If it returns another error and no failure, the exploration ends.
 type Runner func(context.Context, *sim.Spec) (*record.Run, error)
 
+// explorer is the state of a search.
 type explorer struct {
 	cfg   Config
 	text  *suiteText
@@ -323,8 +325,8 @@ func (e *explorer) addRealFiles(sums map[string]string) {
 	}
 }
 
-// run simulates a variant of the suite. If something has not held, failure is a new group for it. The
-// error says why the run could not start.
+// run simulates a variant of the suite. If a step or check did not pass, failure is a new group for
+// it. An error means that the run could not start.
 func (e *explorer) run(ctx context.Context, seed uint64, v suiteVariant, abrupt bool) (run *record.Run, failure *Group, err error) {
 	spec := e.cfg.Spec
 	spec.Abrupt, spec.ProcessKills = abrupt, v.processKills
@@ -350,7 +352,7 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v suiteVariant) (
 		return nil, nil, err
 	}
 	failure = firstFailure(run, e.cfg.Suite.File)
-	if failure != nil && (err == nil || failure.Result != record.Inconclusive) { // a search can pass with Empty runs
+	if failure != nil && (err == nil || failure.Result != record.Inconclusive) { // a search can pass with Inconclusive runs
 		failure.spec, failure.variant = &spec, v
 		return run, failure, nil
 	}

@@ -195,8 +195,8 @@ func TestErrorIsNoPass(t *testing.T) {
 	}
 }
 
-// TestErrorIsNotEmpty checks that a check with nothing to judge does not hide the error of its run.
-func TestErrorIsNotEmpty(t *testing.T) {
+// TestErrorIsNotInconclusive checks that an inconclusive check does not hide the error of its run.
+func TestErrorIsNotInconclusive(t *testing.T) {
 	t.Parallel()
 	lost := errors.New("the worker has ended")
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {

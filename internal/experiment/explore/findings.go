@@ -23,8 +23,8 @@ type Findings struct {
 	Runs, Failed int
 	// Groups are the failures, the most frequent first.
 	Groups []*Group
-	// Inconclusive and Undecided are the numbers of runs in which nothing was broken, but a check had that
-	// result. Unjudged groups them by that check.
+	// Inconclusive and Undecided count the runs without a violation in which a check had that
+	// result. WithoutVerdict groups these runs by that check.
 	Inconclusive, Undecided int
 	WithoutVerdict          []*Group
 	// Sometimes has the lines "sometimes …" of the suite. It is empty if the search ended early.
@@ -40,11 +40,11 @@ type Findings struct {
 
 	shard              *shardFile   // nil unless the search had a Share
 	injected           []chaos.Kind // the kinds of faults that chaos has injected, sorted
-	failedInconclusive int          // the number of Empty runs that have failed for that reason; some invariants may be Empty
+	failedInconclusive int          // how many inconclusive runs failed for that reason; some invariants may be inconclusive
 }
 
-// OK reports whether the exploration has passed. Some runs may have had nothing to judge, but not all.
-// An undecided run may hide a failure, so it does not pass.
+// OK reports whether the exploration has passed. Some runs may be inconclusive, but not all. An
+// undecided run may hide a failure, so it does not pass.
 func (f *Findings) OK() bool {
 	return f.Failed == 0 && f.Undecided == 0 && f.Never() == 0 && (f.failedInconclusive == 0 || f.failedInconclusive < f.Runs)
 }
@@ -55,14 +55,15 @@ func (f *Findings) Failures() []*Group {
 	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool { return g.Result == record.Inconclusive && !allVoid })
 }
 
-// OftenInconclusive reports whether a fifth of the runs or more had nothing to judge. If all had, the likely reason is a
-// check that does not fit the suite, and not the faults of a seed.
+// OftenInconclusive reports whether at least a fifth of the runs were inconclusive, but not all. If
+// all were, the likely reason is a check that does not fit the suite, and not the faults of a seed.
 func (f *Findings) OftenInconclusive() bool {
 	return f.Inconclusive < f.Runs && 5*f.Inconclusive >= f.Runs
 }
 
-// InconclusiveFailedRun reports whether a check with nothing to judge has failed its run. A named invariant never does. It
-// waits for a calm time or a certain event, so advice about faults does not fit it.
+// InconclusiveFailedRun reports whether an inconclusive check has failed its run. A named invariant
+// never does that. It waits for a quiet period or a certain event, so advice about faults would not
+// help.
 func (f *Findings) InconclusiveFailedRun() bool { return f.failedInconclusive > 0 }
 
 // Never returns how many lines "sometimes …" were true in no run.
@@ -116,9 +117,9 @@ type Group struct {
 	// Sample is the shrunk run, or else the one with the smallest seed.
 	Sample
 	Seeds []uint64
-	// Result is never Held.
+	// Result is never CheckPassed.
 	Result record.Result
-	// Shrunk is nil if the failure had no random faults, or if its check had nothing to judge.
+	// Shrunk is nil if the failure had no random faults, or if its check was inconclusive.
 	Shrunk *Shrunk
 	// Harsher has the failures of this line and kind that need harsher faults than Shrunk, one for each
 	// class. They differ in their Sample and Shrunk. ClassesLeft is set if the time ended before all
@@ -185,11 +186,12 @@ func (g *Group) takeSample(from *Group) {
 	}
 }
 
-// firstFailure returns a new group for a run in which something has not held, or nil. A check without a
-// verdict counts only if nothing is broken. file is the main file of the suite.
+// firstFailure returns a new group for the first failure of a run, or nil if it has passed. An
+// inconclusive or undecided check counts only if nothing was violated. file is the main file of the
+// suite.
 func firstFailure(r *record.Run, file string) *Group {
 	empty := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Inconclusive || !s.Outside() })
-	all := append(r.Failures(), empty...) // some invariants do not fail the run if they are Empty
+	all := append(r.Failures(), empty...) // some invariants do not fail the run if they are Inconclusive
 	for _, result := range []record.Result{record.CheckViolated, record.Undecided, record.Inconclusive} {
 		for _, s := range all {
 			if resultOf(s) == result {
@@ -200,8 +202,9 @@ func firstFailure(r *record.Run, file string) *Group {
 	return nil
 }
 
-// crashBehind returns a crash or a panic just after a failed command, or else that failure. A client often notices
-// it before the coordinator does, and its error is the same for all crashes.
+// crashBehind returns the crash or panic that came just after a failed command, or else the failure
+// itself. A client often notices a crash before the coordinator does, and its error is the same for
+// all crashes.
 func crashBehind(r *record.Run, failure record.Step) record.Step {
 	const noticedWithin = time.Second
 	if failure.Outside() || failure.Result != "" {
@@ -216,7 +219,7 @@ func crashBehind(r *record.Run, failure record.Step) record.Step {
 	return failure
 }
 
-// resultOf returns the result of a failure. A failure without a verdict, such as a command, is Broken.
+// resultOf returns the result of a failure. A failure without a verdict, such as a command, is CheckViolated.
 func resultOf(s record.Step) record.Result {
 	if s.Result == record.Inconclusive || s.Result == record.Undecided {
 		return s.Result
@@ -224,7 +227,8 @@ func resultOf(s record.Step) record.Result {
 	return record.CheckViolated
 }
 
-// withUnsupportedCalls puts what a run has missed before the details of its failure, which summaries cut. r may be nil.
+// withUnsupportedCalls puts a line with the run's unsupported system calls before the details of
+// its failure. It comes first because summaries truncate the details. r may be nil.
 func withUnsupportedCalls(r *record.Run, details []string) []string {
 	if r == nil || len(r.Unsupported()) == 0 {
 		return details

@@ -46,7 +46,7 @@ func TestStarved(t *testing.T) {
 	t.Parallel()
 	for empty, want := range map[int]bool{0: false, 19: false, 20: true, 99: true, 100: false} {
 		if got := (&Findings{Runs: 100, Inconclusive: empty}).OftenInconclusive(); got != want {
-			t.Errorf("%d of 100 runs with nothing to judge: got %t, want %t", empty, got, want)
+			t.Errorf("%d of 100 runs inconclusive: got %t, want %t", empty, got, want)
 		}
 	}
 }

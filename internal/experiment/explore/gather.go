@@ -137,7 +137,8 @@ func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) 
 	return &m.found, errors.Join(ended, context.Cause(ctx), g.checkKnown(&m.found))
 }
 
-// checkKnown returns an error if only a lost attempt has seen a failure. The search must not pass then.
+// checkKnown returns an error if a failure was seen only by an attempt whose machine was lost. The
+// search must not pass then.
 func (g *Gathering) checkKnown(found *Findings) error {
 	groups := slices.Concat(found.Groups, found.WithoutVerdict)
 	for _, key := range slices.Sorted(maps.Keys(g.known)) {

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Merge reads the files of all shards of a search, one at a time. It judges them together, and shrinks each kind
+// Merge reads the files of all shards of a search, one at a time. It evaluates them together, and shrinks each kind
 // of failure. The seeds of cfg do not matter. If the files are not one whole search of want, the findings are nil.
 func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findings, error) {
 	m := newMerging(cfg, want)
@@ -30,6 +30,7 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 	return &m.found, context.Cause(ctx)
 }
 
+// shardMerger combines the results of shards, or the lines of a journal, into one set of findings.
 type shardMerger struct {
 	*explorer
 	want  Origin

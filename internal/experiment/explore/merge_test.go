@@ -87,18 +87,18 @@ func TestShardsGiveTheSameFindings(t *testing.T) {
 	}
 }
 
-// One shard may have nothing to judge, but not all.
-func TestShardsWithNothingToJudge(t *testing.T) {
+// One shard may be inconclusive, but not all.
+func TestInconclusiveShards(t *testing.T) {
 	t.Parallel()
-	for judged, want := range map[uint64]bool{0: false, 3: true} {
+	for conclusive, want := range map[uint64]bool{0: false, 3: true} {
 		cfg := config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
-			if seed == judged {
+			if seed == conclusive {
 				return passed(), nil
 			}
 			return &record.Run{Over: true, Invariants: []record.Invariant{{CheckResult: record.CheckResult{Result: record.Inconclusive}}}}, nil
 		})
 		if found, err := Merge(t.Context(), cfg, origin, writeShards(t, cfg, 2)); err != nil || found.OK() != want {
-			t.Errorf("if seed %d is judged: got error %v and findings %+v, want OK to be %t", judged, err, found, want)
+			t.Errorf("if seed %d is conclusive: got error %v and findings %+v, want OK to be %t", conclusive, err, found, want)
 		}
 	}
 }

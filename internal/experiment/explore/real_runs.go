@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Real runs do not repeat. So a candidate gets a few tries, and the result gets some more runs, which show how
-// often it fails. Real runs mostly wait, so they go side by side.
+// Real runs are not deterministic. So shrinking tries each candidate several times, and reruns the
+// final result to measure how often it fails. Real runs mostly wait, so these runs are concurrent.
 
 const (
 	realTries     = 3
@@ -80,8 +80,9 @@ func (e *explorer) confirmAll(ctx context.Context) {
 	all.Wait()
 }
 
-// lastReliable returns the last step of shrinking. If the failure is rare there, it returns the last step in
-// which it is clearly more frequent. A failure that was rare from the start has no such step.
+// lastReliable returns the last candidate of the shrinking. If that fails only rarely, it returns
+// the latest earlier candidate that fails clearly more often. A failure that was rare from the
+// start has no such candidate.
 func (e *explorer) lastReliable(ctx context.Context, g *Group) confirmation {
 	steps := g.Shrunk.steps
 	last := e.confirm(ctx, g, steps[len(steps)-1])

@@ -10,12 +10,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file has the ways to make a list of faults smaller.
+// This file has the shrinking passes. Each one simplifies a list of faults for as long as the suite
+// still fails. Callers often ignore the result, because shrinker.fails keeps the latest failing
+// list itself.
 
 // failureTest reports whether the suite still fails with some faults.
 type failureTest func(context.Context, []record.TimedFault) bool
 
-// dropFaults returns dropFaults faults with which the suite still fails.
+// dropFaults returns fewer faults with which the suite still fails.
 func dropFaults(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	var longest time.Duration
 	for _, f := range faults {
@@ -83,8 +85,8 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 // maxSimplifiedFaults is the largest number of faults that are worth the runs of merge, spare and simplify.
 const maxSimplifiedFaults = 10
 
-// mergeNeighbors lets one fault last for the time of itself and its neighbour, and removes that one, while the suite still
-// fails. No fault gets longer than longest, because the program may not have to survive that.
+// mergeNeighbors replaces two consecutive faults with one that spans both, as long as the suite
+// still fails. No fault grows beyond longest, because the program may not have to survive that.
 func mergeNeighbors(ctx context.Context, faults []record.TimedFault, longest time.Duration, fails failureTest) []record.TimedFault {
 	for i := 0; i+1 < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		a, b := faults[i], faults[i+1]

@@ -7,8 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Guests in slots share their memory with each other and with the worker, so a failure could be the
-// simulation's own. This file repeats failures with processes. sim.Pool does that for the runs that abort.
+// In a simulation with slots, the programs share one address space with each other and with the
+// worker. So a failure could be an artifact of the simulation. This file reruns each failure with a
+// real process for each program. sim.Pool does the same for runs that abort.
 
 // repeatAll repeats the sample of each failure that the search reports.
 func (e *explorer) repeatAll(ctx context.Context) {
@@ -34,19 +35,20 @@ func (e *explorer) repeat(ctx context.Context, g *Group) {
 		g.takeSample(failure)
 		return
 	}
-	gap := e.explainDifference(ctx, g, sum)
+	warning := e.explainDifference(ctx, g, sum)
 	if ctx.Err() != nil {
 		return
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.found.Totals.addWarning(WarningSum{
-		Place: g.Place, Text: g.Text, Kind: gap.Kind, Topic: gap.Topic, Count: 1, Runs: 1, Seed: g.spec.Seed, Example: gap.Text,
+		Place: g.Place, Text: g.Text, Kind: warning.Kind, Topic: warning.Topic, Count: 1, Runs: 1, Seed: g.spec.Seed, Example: warning.Text,
 	})
 }
 
-// explainDifference returns the warning for a sample whose run with processes has another checksum. It
-// blames peerlab only if slots and processes each keep to their own run.
+// explainDifference returns the warning for a sample whose rerun with processes has another
+// checksum. It blames peerlab only if both ways of running are deterministic by themselves.
+// Otherwise, the program is nondeterministic.
 func (e *explorer) explainDifference(ctx context.Context, g *Group, ofProcesses string) record.Warning {
 	const rounds = 3 // a program that tosses a real coin gets through them in one of 64 cases
 	for range rounds {

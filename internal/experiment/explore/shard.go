@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Shard is one of several parts of a search, counted from 1. It has the seeds that leave the same remainder as
-// Number when they are divided by Of. The zero value has all seeds.
+// Shard is one of several parts of a search, counted from 1. It has the seeds that are congruent to
+// Number modulo Of. The zero value has all seeds.
 type Shard struct {
 	Number uint64 `json:"number"`
 	Of     uint64 `json:"of"`
@@ -31,7 +31,7 @@ func (s Shard) Count(first, last uint64) uint64 {
 	return (last-s.seed(first, 0))/max(s.Of, 1) + 1
 }
 
-// Origin has the checksums of all that must be equal in the shards of one search.
+// Origin has checksums of everything that must be equal in all shards of a search.
 type Origin struct {
 	Suite string `json:"suite"` // with its path, params and flags
 	Build string `json:"build"`

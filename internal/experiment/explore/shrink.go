@@ -28,8 +28,8 @@ type Shrunk struct {
 	Needs chaos.Class
 	// Faults are those that the failure needs. There are none if it also happens without faults.
 	Faults []record.TimedFault
-	// File is the suite with these faults as plain lines. Repeats is set if a run of it has failed
-	// in the same way.
+	// File is the suite with these faults in "faults" blocks. Repeats is set if a run of File has
+	// failed in the same way.
 	File    []byte
 	Repeats bool
 	// Unfinished is set if shrinking has ended early, or never began.
@@ -47,7 +47,7 @@ type candidate struct {
 	faults []record.TimedFault
 }
 
-// seedsTried is how many seeds of a group may be tried until plain lines repeat the failure.
+// seedsTried is how many seeds of a group are tried until scripted faults reproduce the failure.
 // seedsKept is how many are tried for each other class of faults.
 const seedsTried, seedsKept = 3, 8
 
@@ -151,7 +151,8 @@ func (s *shrinker) reduce(ctx context.Context) {
 	s.Unfinished = s.Unfinished || ctx.Err() != nil
 }
 
-// shrinker is the work on one seed. Shrunk is the latest run that failed.
+// shrinker shrinks the faults of one seed. Its Shrunk always describes the latest run that
+// reproduced the failure.
 type shrinker struct {
 	*explorer
 	Shrunk
@@ -240,8 +241,9 @@ func (s *shrinker) fails(ctx context.Context, faults []record.TimedFault) bool {
 	return s.failsWithinLimits(ctx, faults, repairs)
 }
 
-// failsWithinLimits does not count a run in which limits have refused faults. As states differ a little from
-// run to run, that is common with "keeping". It then tries again without these faults, a few times.
+// failsWithinLimits implements fails. A run in which limits have rejected faults does not count.
+// That is common with "keeping", because states differ slightly from run to run. It then retries
+// without the rejected faults, at most repairs times.
 func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
 	v := s.variant(s.Seed, faults)
 	if ctx.Err() != nil || s.passed[string(v.src)] {

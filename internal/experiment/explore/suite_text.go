@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// suiteText is the main file of a suite, from which variants are made.
+// suiteText is the main file of a suite. Shrinking derives variants from it, in which "faults"
+// blocks replace the chaos lines.
 type suiteText struct {
 	lines  []string
 	chaos  map[int]*chaosLine // by number
@@ -27,8 +28,8 @@ type chaosLine struct {
 	background bool
 }
 
-// block returns the lines that replace it, with the same limits. If limit is not 0, steps wait no
-// longer than that for them.
+// block returns the "faults" block that replaces the line, with the same limits. If limit is not 0,
+// a block in the foreground lasts at most that long.
 func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
 	span := l.span.Spelled
 	switch {
@@ -55,7 +56,7 @@ var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
 func newText(s *suite.Suite, src []byte, added string) *suiteText {
 	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
 	t := &suiteText{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
-	if s.PathsLine > 0 { // Config.Head has the line for the folder of the new suite
+	if s.PathsLine > 0 { // Config.Head has the line for the directory of the new suite
 		t.lines[s.PathsLine-1] = ""
 	}
 	t.keepSettings(s)

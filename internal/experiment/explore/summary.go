@@ -16,17 +16,18 @@ type Summary struct {
 	// checks undone, so that the measures cover only a part of the suite.
 	Failure  string `json:"failure,omitempty"`
 	BrokeOff bool   `json:"broke_off,omitempty"`
-	// Mild replaces Failure if churn was too mild to remove a peer. That is a baseline, unless all runs have it.
+	// Mild replaces Failure if the churn was too mild to take any peer down. Such a run is a valid
+	// baseline, unless all runs are like that.
 	Mild string `json:"mild,omitempty"`
-	// Measures and Waits have no samples and no gaps. Gaps has all gaps of the run.
+	// Measures and Waits have no samples and no warnings. Warnings has all warnings of the run.
 	Measures []record.Measure `json:"measures,omitempty"`
 	Waits    []record.Measure `json:"waits,omitempty"`
-	Gaps     []WarningSum     `json:"gaps,omitempty"`
+	Warnings []WarningSum     `json:"gaps,omitempty"`
 }
 
 // summaryOf returns the summary of a run. If the simulation broke, r is nil or not over, and failure says why.
-func summaryOf(seed uint64, r *record.Run, failure *Group, gaps []WarningSum) Summary {
-	s := Summary{Seed: seed, Gaps: gaps}
+func summaryOf(seed uint64, r *record.Run, failure *Group, warnings []WarningSum) Summary {
+	s := Summary{Seed: seed, Warnings: warnings}
 	switch {
 	case failure != nil && failure.Why == simulationAborted:
 		s.Failure, s.BrokeOff = simulationAborted+": "+failure.Text, true
@@ -58,11 +59,11 @@ func brokeOff(r *record.Run) bool {
 	})
 }
 
-// SumWarnings returns the gaps of several runs, as in Totals.
+// SumWarnings returns the warnings of several runs, as in Totals.
 func SumWarnings(runs []Summary) []WarningSum {
 	var all Totals
 	for _, s := range runs {
-		all.add(Totals{Warnings: s.Gaps})
+		all.add(Totals{Warnings: s.Warnings})
 	}
 	return all.Warnings
 }

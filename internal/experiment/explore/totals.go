@@ -24,24 +24,25 @@ type Totals struct {
 // Untested returns the line that says what the runs have not tested, or "".
 func (t *Totals) Untested() string { return record.Untested(t.KeptUnsynced, t.DuringFaults) }
 
-// WarningSum stands for all gaps of one line or measure, kind and topic.
+// WarningSum summarizes all warnings with the same line or measure, kind and topic.
 type WarningSum struct {
-	// Place and Text are those of the step or invariant. They are empty for the gaps of a whole run.
-	// The gaps of a measure have no Place, but its name in Measure.
+	// Place and Text are those of the step or invariant. They are empty for the warnings of a whole run.
+	// The warnings of a measure have no Place, but its name in Measure.
 	record.Place
 	Measure string             `json:"measure,omitempty"`
 	Text    string             `json:"text,omitempty"`
 	Kind    record.WarningKind `json:"kind"`
 	Topic   string             `json:"topic,omitempty"`
-	// Count is the number of gaps, and Runs the number of runs with any.
+	// Count is the number of warnings, and Runs the number of runs with any.
 	Count int `json:"count"`
 	Runs  int `json:"runs"`
-	// Seed is the smallest seed of these runs, and Example the text of its first gap.
+	// Seed is the smallest seed of these runs, and Example the text of its first warning.
 	Seed    uint64 `json:"seed"`
 	Example string `json:"example"`
 }
 
-// inconclusiveWarning is the kind of gap that a search adds for a line with nothing to judge.
+// inconclusiveWarning is the kind of warning that a search adds for an inconclusive line. Its value
+// appears in JSON.
 const inconclusiveWarning record.WarningKind = "unjudged"
 
 // NoTotals returns the totals of no run. Their JSON has no null.
@@ -63,15 +64,15 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, o := range r.Operations {
 		t.Operations[o.Decided().Outcome]++
 	}
-	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these gaps
+	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these warnings
 	for _, m := range r.Measures {
 		for _, g := range m.Warnings {
 			ofMeasures[g.Text] = true
 			t.addWarning(WarningSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 		}
 	}
-	add := func(at record.Place, text string, gaps ...record.Warning) {
-		for _, g := range gaps {
+	add := func(at record.Place, text string, warnings ...record.Warning) {
+		for _, g := range warnings {
 			if !ofMeasures[g.Text] {
 				t.addWarning(WarningSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
 			}
@@ -82,7 +83,7 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	for _, s := range r.Results() {
 		at := record.Place{File: cmp.Or(s.File, file), Line: s.Line}
 		add(at, s.Text, s.Warnings...)
-		if s.Result == record.Inconclusive && !failed { // a failure often leaves later checks nothing to judge
+		if s.Result == record.Inconclusive && !failed { // a failure often leaves later checks inconclusive
 			add(at, s.Text, record.Warning{Kind: inconclusiveWarning, Text: s.Err})
 		}
 	}

@@ -17,7 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// gappy is a run that passes with a kill, a crash, six operations, and some gaps in even seeds.
+// gappy is a run that passes with a kill, a crash, six operations, and some warnings in even seeds.
 func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	run := passed()
 	run.Peers, run.Duration = []string{"alice", "bob"}, time.Minute
@@ -34,15 +34,15 @@ func gappy(_ context.Context, seed uint64) (*record.Run, error) {
 	if seed%2 == 1 {
 		return run, nil
 	}
-	gaps := func(kind record.WarningKind, peer string) []record.Warning {
+	warnings := func(kind record.WarningKind, peer string) []record.Warning {
 		return []record.Warning{kind.At([]string{peer}, "%s in %d", peer, seed)}
 	}
 	run.Steps = []record.Step{
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "alice")}},
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "bob")}},
-		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: gaps(record.Thin, "bob")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: warnings(record.Silent, "alice")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: warnings(record.Silent, "bob")}},
+		{Line: 5, Text: "load", CheckResult: record.CheckResult{Warnings: warnings(record.Thin, "bob")}},
 	}
-	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, CheckResult: record.CheckResult{Warnings: gaps(record.Silent, "bob")}}}
+	run.Invariants = []record.Invariant{{Place: record.Place{File: "rules.lab", Line: 5}, Text: "rule", OK: true, CheckResult: record.CheckResult{Warnings: warnings(record.Silent, "bob")}}}
 	run.Warnings = []record.Warning{{Kind: record.Tolerated, Topic: fmt.Sprint(seed % 4), Text: "odd"}}
 	return run, nil
 }
@@ -77,9 +77,9 @@ func TestTotals(t *testing.T) {
 	}
 }
 
-// A run counts only for its first line with nothing to judge, but the totals have all such lines, unless
+// A run counts only for its first inconclusive line, but the totals have all such lines, unless
 // the run has failed.
-func TestTotalsOfLinesWithNothingToJudge(t *testing.T) {
+func TestTotalsOfInconclusiveLines(t *testing.T) {
 	t.Parallel()
 	found, err := Run(t.Context(), config(t, func(_ context.Context, seed uint64) (*record.Run, error) {
 		run := passed()

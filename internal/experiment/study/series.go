@@ -40,8 +40,8 @@ func (g *Grid) addSeries(s *report.Study) {
 	}
 }
 
-// hadTheory has the lines that releases gave a theory by the name of their measure. Readers may expect these
-// entries, so they stay, with unknown numbers where no theory applies.
+// hadTheory lists, by the name of a measure, the theory lines that earlier releases wrote. Readers
+// may expect these entries, so they stay, with unknown numbers where no theory applies.
 var hadTheory = map[string][]string{
 	"message": {"median", "most"}, "suspected": {"least"}, "lost": {"least", "most"}, "packets": {"median"},
 }

@@ -79,8 +79,8 @@ func (g *Grid) measures(runs []explore.Summary) []report.StudyMeasure {
 
 // addPoint adds the next point, its trials, and a cell for each measure.
 func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
-	gaps := explore.SumWarnings(runs)
-	p := report.Point{Values: g.Points[point].Values, Runs: len(runs), Gaps: g.warningsOf("", gaps)}
+	warnings := explore.SumWarnings(runs)
+	p := report.Point{Values: g.Points[point].Values, Runs: len(runs), Gaps: g.warningsOf("", warnings)}
 	trials := phrase.Each(runs, g.trial)
 	for _, t := range trials {
 		if t.Failure != "" {
@@ -93,7 +93,7 @@ func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		c := cell(m.Name, trials)
-		c.Gaps = g.warningsOf(g.Points[point].parentMeasure(m.Name), gaps)
+		c.Gaps = g.warningsOf(g.Points[point].parentMeasure(m.Name), warnings)
 		m.Cells = append(m.Cells, c)
 	}
 	s.Points, s.Trials = append(s.Points, p), append(s.Trials, trials...)
@@ -105,24 +105,24 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 	for i := range run.Measures {
 		m := &t.Measures[i]
 		whole := g.Points[t.Point].parentMeasure(m.Name)
-		for _, gap := range run.Gaps {
-			if gap.Measure == whole {
-				m.Warnings = append(m.Warnings, record.Warning{Kind: gap.Kind, Topic: gap.Topic, Text: gap.Example})
+		for _, warning := range run.Warnings {
+			if warning.Measure == whole {
+				m.Warnings = append(m.Warnings, record.Warning{Kind: warning.Kind, Topic: warning.Topic, Text: warning.Example})
 			}
 		}
 	}
-	for _, gap := range run.Gaps {
-		if gap.Kind != record.Overloaded || gap.Measure != "" {
+	for _, warning := range run.Warnings {
+		if warning.Kind != record.Overloaded || warning.Measure != "" {
 			continue
 		}
-		for i := len(run.Measures); i < len(t.Measures); i++ { // waits have no gaps of their own
-			t.Measures[i].Warnings = []record.Warning{{Kind: gap.Kind, Text: gap.Example}}
+		for i := len(run.Measures); i < len(t.Measures); i++ { // waits have no warnings of their own
+			t.Measures[i].Warnings = []record.Warning{{Kind: warning.Kind, Text: warning.Example}}
 		}
 	}
 	return t
 }
 
-// parentMeasure returns the name under which a run has the gaps of a measure. The parts of a spread share those of the whole.
+// parentMeasure returns the name under which a run has the warnings of a measure. The parts of a spread share those of the whole.
 func (p Point) parentMeasure(name string) string {
 	for _, m := range p.Suite.Measures {
 		if m.Name == name && m.Whole != nil {
@@ -132,18 +132,18 @@ func (p Point) parentMeasure(name string) string {
 	return name
 }
 
-// warningsOf returns the gaps of the measure with a name. With "", it returns those of no measure.
+// warningsOf returns the warnings of the measure with a name. With "", it returns those of no measure.
 func (g *Grid) warningsOf(name string, all []explore.WarningSum) (out []report.StudyWarning) {
 	for _, sum := range all {
 		if sum.Measure != name {
 			continue
 		}
-		gap := report.StudyWarning{Kind: sum.Kind, Runs: sum.Runs, Example: sum.Example}
-		_, gap.Seed = g.Locate(sum.Seed)
+		warning := report.StudyWarning{Kind: sum.Kind, Runs: sum.Runs, Example: sum.Example}
+		_, warning.Seed = g.Locate(sum.Seed)
 		if name == "" {
-			gap.Text = sum.Text
+			warning.Text = sum.Text
 		}
-		out = append(out, gap)
+		out = append(out, warning)
 	}
 	return out
 }

@@ -200,8 +200,8 @@ func TestFailedRuns(t *testing.T) {
 	}
 }
 
-// A run has the gaps of a spread only once, but they hold for all its parts.
-func TestGapsOfASpread(t *testing.T) {
+// A run has the warnings of a spread only once, but they hold for all its parts.
+func TestWarningsOfASpread(t *testing.T) {
 	t.Parallel()
 	g := grid(t, sizes+"measure spread from publish to deliver per id within 1s\n", "n=3")
 	s, err := results(t.Context(), g, 1, changed(func(r *record.Run, _ int, _ uint64) error {

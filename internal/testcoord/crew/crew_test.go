@@ -104,7 +104,7 @@ func TestLargeEventsAreLimited(t *testing.T) {
 	}
 }
 
-func TestMissedEventsAreAGap(t *testing.T) {
+func TestMissedEventsGiveAWarning(t *testing.T) {
 	t.Parallel()
 	book := record.New(record.Run{})
 	c := New([]string{"alice", "bob"}, Options{Book: book})

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Churn is the source that lets peers come and go. Its span must have a length.
+// Churn is the Source that makes peers leave and return. Its Span must have a length.
 type Churn struct {
 	chaos.Churn
 	Rand    *rand.Rand
@@ -23,8 +23,8 @@ type Churn struct {
 	Departure chaos.Fault
 }
 
-// churnRun is a Churn during Play. Its schedule depends only on the random numbers. If a peer is back too late, it
-// leaves late and returns on time, so that delays do not add up.
+// churnRun is the state of a Churn during Play. Its schedule depends only on the random numbers. A
+// peer that returns late also leaves late, but then returns on time, so that delays do not add up.
 type churnRun struct {
 	Churn
 	play    *faultStep
@@ -56,7 +56,7 @@ func (h *absenceHeap) Pop() any {
 	return last
 }
 
-// departureRetryInterval is how often a departure that is due looks whether its peer is back.
+// departureRetryInterval is how often an overdue departure checks whether its peer is back.
 const departureRetryInterval = 10 * time.Millisecond
 
 func (c Churn) supply(ctx context.Context, p *faultStep) {
@@ -113,10 +113,12 @@ func (c *churnRun) depart(f chaos.Fault) {
 	}
 }
 
-// downtimeTolerance is the largest difference between the planned and the real share of time that gets no warning.
+// downtimeTolerance is how far the real fraction of downtime may differ from the planned one
+// without a warning.
 const downtimeTolerance = 0.01
 
-// compareWithSchedule compares the run with the schedule. The play must be over.
+// compareWithSchedule reports the real and the planned downtime, and warns if they differ. Call it
+// after all faults have ended.
 func (c *churnRun) compareWithSchedule(out *StepResult) {
 	p := c.play
 	whole := p.Length.Seconds() * float64(len(c.Targets))

@@ -17,7 +17,8 @@ func (m *monitor) update(change func()) {
 	_ = m.updateWhen(context.Background(), func() bool { change(); return true })
 }
 
-// updateWhen calls try with the lock, until it returns true or ctx ends. Only then may try change the state.
+// updateWhen calls try with the lock after each change, until try returns true or ctx ends. try may
+// change the state only if it returns true, because only then are the waiting goroutines woken.
 func (m *monitor) updateWhen(ctx context.Context, try func() bool) error {
 	for {
 		m.mu.Lock()
@@ -42,8 +43,11 @@ func (m *monitor) updateWhen(ctx context.Context, try func() bool) error {
 	}
 }
 
-// peerClaims lets steps and timed faults take turns at a peer: a kill or a freeze waits for the commands that
-// run there, and a command waits until its peer is back.
+// peerClaims lets steps and timed faults take turns at a peer. A kill or a freeze waits for the
+// commands that run there, and a command waits until its peer is back.
+//
+// Invariant: no step uses a peer while a fault holds it. Otherwise, chaos would fail ordinary
+// commands of the suite, which are not written to survive a kill.
 type peerClaims struct {
 	monitor
 	stepUsers     map[string]int  // how many steps use a peer
@@ -102,7 +106,8 @@ func (c *peerClaims) useAny(ctx context.Context, names []string, n int) (taken [
 	return slices.Clone(taken), func() { c.release(taken) }, err
 }
 
-// usable reports whether no fault has a peer, or is about to take it. The caller holds the lock.
+// usable reports whether a step may use a peer. A waiting fault has priority, unless other steps
+// already use the peer. The caller holds the lock.
 func (c *peerClaims) usable(name string) bool {
 	return !c.heldByFault[name] && (c.waitingFaults[name] == 0 || c.stepUsers[name] > 0)
 }
@@ -116,8 +121,8 @@ func (c *peerClaims) release(names []string) {
 	})
 }
 
-// want announces a fault at a peer. The caller must then call take, which waits for its turn. waits is
-// set if that has not come yet.
+// want announces a fault at a peer. The caller must then call take, which blocks until the peer is
+// free. waits reports whether the peer is busy now.
 func (c *peerClaims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
 	c.update(func() {
 		c.waitingFaults[name]++
@@ -163,7 +168,8 @@ func (c *peerClaims) await(name string) (over func()) {
 	return func() { c.update(func() { c.awaited[name]-- }) }
 }
 
-// allBack waits until no awaited fault has a peer, or is about to take one.
+// allBack waits until no awaited fault holds a peer, or is about to take one. It ignores faults
+// that still wait for a step.
 func (c *peerClaims) allBack(ctx context.Context) error {
 	return c.updateWhen(ctx, func() bool {
 		for name, n := range c.awaited {

@@ -63,7 +63,7 @@ func (t *Table) applySyncFault(of faultTarget, was, l *stackedFault) error {
 	return t.crew.FailSyncs(of.peer, l.Kind == chaos.Failing)
 }
 
-// reachedBy returns the peers at which a fault has hit a sync so far.
+// reachedBy returns the peers at which a fault has failed or delayed a sync so far.
 func (t *Table) reachedBy(l *stackedFault) []string {
 	return slices.DeleteFunc(slices.Clone(l.Peers), func(name string) bool {
 		s := t.lock(faultTarget{l.Kind, name})
@@ -73,7 +73,8 @@ func (t *Table) reachedBy(l *stackedFault) []string {
 	})
 }
 
-// creditSyncs notes in the faults of a stack whether syncs were hit since its last turn. The caller has its turn.
+// creditSyncs marks all faults in a stack as effective if a sync was failed or delayed since the
+// previous call. The caller holds the stack's lock.
 func (t *Table) creditSyncs(of faultTarget, s *faultStack) {
 	if of.kind != chaos.Failing && of.kind != chaos.Slow {
 		return
@@ -138,8 +139,8 @@ func nothingToCorrupt(f chaos.Fault, peers []string) string {
 	return text
 }
 
-// limitCorruption lets corruption hit only so many of the targets during the whole run. Damage is permanent,
-// and no program survives it in most of its copies.
+// limitCorruption limits how many targets get corrupted during the whole run. The damage is
+// permanent, and no program survives it in a majority of its replicas.
 func (d *randomRun) limitCorruption(free map[chaos.Kind][]string) {
 	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
 		_, is := d.play.corrupted.Load(name)

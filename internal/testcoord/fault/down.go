@@ -11,20 +11,21 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// downTracker knows which peers are down, and when the others came back. A peer is down if it does not run,
-// is frozen, or is cut off.
+// downTracker tracks which peers are down, and when the others last came back. A peer counts as
+// down if it is not running, is frozen, or is cut off by a partition.
 type downTracker struct {
 	crew Crew
 
 	mu   sync.Mutex
 	held map[string]int // guarded by mu; how many faults and steps have announced that a peer is down
-	// until has the peers that were down at the latest look, and when they come back, or never.
+	// until maps each peer that was down at the latest refresh to the time of its return, or to
+	// never.
 	until   map[string]time.Duration // guarded by mu
 	last    map[string]time.Duration // guarded by mu; when each peer was last down
 	outages []outage                 // guarded by mu; each has more peers down than the one before
 }
 
-// outage is a moment at which most peers were down.
+// outage is a moment at which a majority of the peers was down.
 type outage struct {
 	at       time.Duration
 	down, of int
@@ -68,8 +69,8 @@ func (d *downTracker) cutOff() map[string]time.Duration {
 	return until
 }
 
-// refresh brings until and last up to date for some peers. It must follow each change, because a peer counts as down
-// up to the first refresh that finds it back. The caller holds the lock.
+// refresh updates until and last for some peers. Call it after each change, because a peer counts
+// as down until a refresh finds it up. The caller holds the lock.
 func (d *downTracker) refresh(names []string) {
 	seen := d.observe(names)
 	for _, name := range names {
@@ -101,14 +102,14 @@ func (d *downTracker) hold(names []string) (release func()) {
 	return func() { add(-1) }
 }
 
-// refreshAll must follow a change that may affect any peer.
+// refreshAll refreshes all peers. Call it after a change that may affect any of them.
 func (d *downTracker) refreshAll() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.refresh(d.crew.Present())
 }
 
-// downOrRecovering returns the downOrRecovering that are down, or have been back for less than recovery.
+// downOrRecovering returns the peers that are down, or have been back for less than recovery.
 func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -121,7 +122,8 @@ func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 	})
 }
 
-// noteOutage remembers if most peers are down, by a fault that began at some time.
+// noteOutage records an outage if a majority of the peers is down. at is the start of the fault
+// that caused it.
 func (d *downTracker) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

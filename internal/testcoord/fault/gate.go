@@ -9,8 +9,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// Gate lets faults begin between the steps of a suite that was not written for them. It keeps them out of
-// urgent steps: those that fail if something is late.
+// Gate injects faults between the steps of a suite that was not written for faults.
+//
+// A step that only waits can overlap with new faults. Any other step is urgent: it could fail just
+// because something is late. Invariant: no fault begins while an urgent step runs, and no step
+// starts while a fault is beginning. Otherwise, a correct program could fail the suite.
 type Gate struct {
 	steps  int
 	spared []string
@@ -38,9 +41,10 @@ func (g *Gate) Close() { g.close() }
 // stepPause is the time before each step in which faults can begin.
 const stepPause = 10 * Tick
 
-// Enter gives faults the chance to begin before a step, and waits until all peers are back. Faults may
-// begin at any moment of a step that lingers. No peer is killed from now on if the step is guarded.
-func (g *Gate) Enter(ctx context.Context, lingers, guarded bool) (leave func()) {
+// Enter is called before a step. It gives faults a chance to begin, and then waits until all peers
+// are back. If onlyWaits is set, faults may also begin during the step. If guarded is set, no peer
+// is killed, stopped or moved until leave is called.
+func (g *Gate) Enter(ctx context.Context, onlyWaits, guarded bool) (leave func()) {
 	guard := 0
 	if guarded {
 		guard = 1
@@ -55,7 +59,7 @@ func (g *Gate) Enter(ctx context.Context, lingers, guarded bool) (leave func()) 
 	_ = sleep.For(ctx, stepPause)
 	g.Calm(ctx)
 	running := &g.urgent
-	if lingers {
+	if onlyWaits {
 		running = &g.waitOnly
 		g.update(func() { g.urgent, g.waitOnly = g.urgent-1, g.waitOnly+1 })
 	}
@@ -90,7 +94,7 @@ func (g *Gate) awaitGap(ctx context.Context) (done func(), err error) {
 	return func() { g.update(func() { g.beginning = false }) }, err
 }
 
-// dropUnsafe removes from the result of Table.Free what the steps cannot bear.
+// dropUnsafe removes the faults that would break the suite's steps from the result of Table.Free.
 func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	ofMachines := []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Move, chaos.Freeze, chaos.Disk, chaos.Clock}
 	for _, k := range append(ofMachines, chaos.DiskKinds...) {
@@ -105,8 +109,9 @@ func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	}
 }
 
-// untilSomeStep returns a context that ends before one of the next steps, so that even a suite that
-// takes no time gets several faults. done waits for that step, or for one that lingers.
+// untilSomeStep returns a context that ends before a randomly chosen later step. So even a suite
+// that takes no time gets several faults. done blocks until that step, or until a step that only
+// waits.
 func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, done func()) {
 	ctx, stop := context.WithCancel(ctx)
 	g.update(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })

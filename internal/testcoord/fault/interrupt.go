@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/chaos"
 )
 
-// This file has the kills that cut a start or a stop short.
+// This file injects kills in the middle of a peer's start or graceful shutdown.
 
 // beginInterruption is Begin for such a kill. A peer that runs is killed before its start.
 func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (StepResult, error) {
@@ -46,7 +46,7 @@ func (t *Table) interrupt(ctx context.Context, f chaos.Fault, name string) (miss
 	if hit || err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("the %s of %s took less than %s", f.Into, name, f.After), nil
+	return fmt.Sprintf("the %s of %s finished before the kill, which was due after %s", f.Into, name, f.After), nil
 }
 
 // interruptTimed is like interrupt for a timed fault. It reports whether the kill came in time.

@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Limits are what a program assumes about the peers that are down. While their call of Play runs, they
-// apply to the faults of all calls.
+// Limits describe the failures that a program is built to tolerate, such as "at most 1 down". While
+// the call of Play that has them runs, they also apply to the faults of all other calls.
 type Limits struct {
 	// Text has the limits as the suite spells them, with their line.
 	Text string
@@ -20,7 +20,7 @@ type Limits struct {
 	Most int
 	// Recovery is how long a peer still counts as down after it is back.
 	Recovery time.Duration
-	// Keeping asks some peers for their states. It may be nil.
+	// Keeping reads the states of some peers, for the limit "keeping RULE". It may be nil.
 	Keeping func(ctx context.Context, names []string) (Survey, error)
 
 	kept      bool   // guarded by the lock of the table, like objection; whether Keeping has allowed a fault
@@ -30,8 +30,8 @@ type Limits struct {
 // AnyNumber is the value of Limits.Most that sets no limit.
 const AnyNumber = -1
 
-// Survey judges a rule over the peers that were asked, without some of them. It returns why the rule does not
-// hold, or "".
+// Survey evaluates a rule on the states that Keeping has read, as if some peers were down. It
+// returns why the rule is violated, or "".
 type Survey = func(without []string) (objection string, err error)
 
 // addLimits applies limits until lift is called. l may be nil.
@@ -54,7 +54,8 @@ func (t *Table) activeLimits() []*Limits {
 	return slices.Clone(t.limits)
 }
 
-// neverKept returns the latest refusal, if the rule of some limits was asked and has never held. l may be nil.
+// neverKept returns the latest rejection if the "keeping" rule of l was evaluated but never held.
+// Otherwise, it returns "". l may be nil.
 func (t *Table) neverKept(l *Limits) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -64,8 +65,9 @@ func (t *Table) neverKept(l *Limits) string {
 	return l.objection
 }
 
-// limitDecision decides which peers may go down at one moment. From its first question until close, no other
-// limitDecision is made, so two lines cannot both take the last peer that a limit allows.
+// limitDecision decides which peers may go down at one moment. It holds Table.turn from its first
+// check of the limits until close. So only one decision is made at a time, and two lines cannot
+// both take down the last peer that a limit allows.
 type limitDecision struct {
 	*faultStep
 	hasTurn bool
@@ -94,7 +96,7 @@ func (d *limitDecision) limits() []*Limits {
 	return d.activeLimits()
 }
 
-// allows reports whether all limits hold if some peers go down. If a rule cannot be judged, the step fails.
+// allows reports whether all limits hold if some peers go down. If a rule cannot be evaluated, the step fails.
 func (d *limitDecision) allows(victims []string) bool {
 	if len(victims) == 0 {
 		return true
@@ -129,8 +131,8 @@ func (d *limitDecision) allowsRandom(faults ...chaos.Fault) bool {
 	return d.allows(victims)
 }
 
-// applyLimits returns the faults if the limits allow them. Otherwise, it notes that, and returns only those that
-// take nobody down.
+// applyLimits returns the faults if the limits allow all of them together. Otherwise, it records
+// those that take peers down as skipped, and returns the others.
 func (d *limitDecision) applyLimits(faults []chaos.Fault) []chaos.Fault {
 	all := d.crew.Present()
 	if d.allows(chaos.Down(all, faults...)) {
@@ -147,7 +149,8 @@ func (d *limitDecision) applyLimits(faults []chaos.Fault) []chaos.Fault {
 	return harmless
 }
 
-// dropOverLimit removes from the result of Table.Free the kinds for which a limit has no room.
+// dropOverLimit removes the fault kinds that would exceed "at most N down" from the result of
+// Table.Free.
 func (d *limitDecision) dropOverLimit(free map[chaos.Kind][]string, kinds []chaos.Kind) {
 	for _, l := range d.activeLimits() {
 		down := d.down.downOrRecovering(l.Recovery)
@@ -160,6 +163,7 @@ func (d *limitDecision) dropOverLimit(free map[chaos.Kind][]string, kinds []chao
 	}
 }
 
+// withinMaxDown reports whether each "at most N down" still holds if the victims go down.
 func (d *limitDecision) withinMaxDown(limits []*Limits, victims []string) bool {
 	for _, l := range limits {
 		if down := d.downWith(l, victims); l.Most != AnyNumber && len(down) > l.Most {
@@ -209,6 +213,7 @@ func (d *limitDecision) downWith(l *Limits, victims []string) []string {
 	return append(down, phrase.Without(victims, down)...)
 }
 
+// refuse records which limit has rejected a fault, and why.
 func (d *limitDecision) refuse(l *Limits, format string, peers []string) {
 	const shown = 8
 	if d.refusal = l.Text; len(peers) > 0 {

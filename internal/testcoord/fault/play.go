@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Span is a step during which faults begin.
+// Span describes a step during which faults are injected.
 type Span struct {
 	record.Place
 	// Length is how long faults begin. If Gate is not nil, it decides that instead.
@@ -29,14 +29,15 @@ type Span struct {
 	Begun func()
 }
 
-// Source supplies the faults for Play. It is a List, a Random or a Churn. All begin their faults in the
-// same way, so that a list can repeat random faults.
+// Source supplies the faults for Play. It is a List, a Random or a Churn. All three inject their
+// faults through the same code, so that a List can reproduce random faults exactly. Shrinking
+// relies on that.
 type Source interface {
 	// supply begins faults until it has no more, or until ctx ends.
 	supply(ctx context.Context, p *faultStep)
 }
 
-// faultStep is a call of Play.
+// faultStep is the state of one call of Play.
 type faultStep struct {
 	*Table
 	Span
@@ -49,12 +50,12 @@ type faultStep struct {
 
 	due        int         // how many faults were due and allowed
 	waited     int         // how many faults had to wait for their peers
-	scripted   bool        // whether the source is a List, which promises each of its faults
-	mustInject bool        // whether the step promises a fault
+	scripted   bool        // whether the source is a List, so that each skipped fault is reported
+	mustInject bool        // whether the step is inconclusive without an effective fault
 	named      bool        // as in Random
 	stalled    bool        // whether one of the faults is a stall
 	churn      *churnRun   // nil unless the source is a Churn
-	reached    atomic.Bool // whether a fault has reached anything
+	reached    atomic.Bool // whether any fault had an effect
 
 	unconnected bool // whether a reset has found no connection
 	awaitedSync bool // whether a disk was failing or slow
@@ -67,13 +68,13 @@ type faultStep struct {
 	overLimit []string            // the faults of a List that would have broken a limit
 	late      []string            // the faults of a List that still waited for their peers when the step ended
 	skipped   []string            // the other faults of a List that did not happen
-	// downSeconds is the sum of the seconds for which faults had peers before the end of the span. overtimeSeconds is the sum of
-	// the seconds by which peers came back later than the lengths of their faults say.
+	// downSeconds is the total time for which faults kept peers down within the span.
+	// overtimeSeconds is the total time by which peers came back later than scheduled.
 	downSeconds, overtimeSeconds float64
 }
 
-// Play begins the faults of a source, and returns when the span is over and all have ended. If ctx ends, it
-// repairs them at once.
+// Play injects the faults of a source. It returns when the span is over and all faults have ended.
+// If ctx ends, it heals them immediately.
 func (t *Table) Play(ctx context.Context, span Span, source Source) (StepResult, error) {
 	p := &faultStep{Table: t, Span: span, start: t.crew.Now(), earlierRounds: t.spend(span)}
 	p.stepCtx, p.fail = context.WithCancelCause(ctx)
@@ -114,13 +115,13 @@ func (p *faultStep) injectionContext() (context.Context, context.CancelFunc) {
 
 func (p *faultStep) elapsed() time.Duration { return p.crew.Now() - p.start }
 
-// sleepUntil waits sleepUntil the step has lasted for a time.
+// sleepUntil waits until the step has lasted for a time.
 func (p *faultStep) sleepUntil(ctx context.Context, at time.Duration) error {
 	return cmp.Or(ctx.Err(), sleep.For(ctx, at-p.elapsed()))
 }
 
-// injectAllowed begins faults, and ends them in the background. It asks for them only when they can begin, and reports
-// whether it has asked.
+// injectAllowed waits until faults may begin, calls faults to get them, injects them, and schedules
+// their ends. It reports whether it has called faults.
 func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecision) []chaos.Fault) (asked bool) {
 	if p.Gate != nil {
 		done, err := p.Gate.awaitGap(ctx)
@@ -162,6 +163,7 @@ func (p *faultStep) skip(reasons *[]string, f chaos.Fault, why string) {
 	}
 }
 
+// timed returns a fault in the form in which the record stores it.
 func (p *faultStep) timed(f chaos.Fault) record.TimedFault {
 	return record.TimedFault{File: p.File, Line: p.Line, At: p.earlierRounds + f.At, For: f.For}.With(f)
 }
@@ -178,8 +180,8 @@ func (p *faultStep) noteRefusal(d *limitDecision) {
 // stopGrace is the least time for a stop. A member needs some seconds to leave while it is cut off.
 const stopGrace = 5 * time.Second
 
-// inject begins a fault, and notes if most peers are down then. Churn needs no such note, because its
-// line says how many are.
+// inject injects a fault, and records an outage if a majority of the peers is then down. Churn
+// records none, because its line states how many peers are down.
 func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
 	switch {
@@ -203,6 +205,7 @@ func (p *faultStep) failOnError(f chaos.Fault, err error) {
 	}
 }
 
+// injectAndSchedule injects one fault of any kind, and schedules its end.
 func (p *faultStep) injectAndSchedule(f chaos.Fault) {
 	ctx := context.WithoutCancel(p.stepCtx) // a fault that has half begun could not be repaired
 	switch f.Kind {
@@ -262,7 +265,8 @@ func (p *faultStep) endAfter(length time.Duration, end func() error) {
 	})
 }
 
-// List has faults with fixed times. These go on through the rounds of a step.
+// List is the Source of a "faults" block, whose faults have fixed times. If the step runs several
+// times, these times count on across its rounds.
 type List []chaos.Fault
 
 func (l List) supply(ctx context.Context, p *faultStep) {

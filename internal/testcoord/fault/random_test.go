@@ -23,7 +23,7 @@ func TestIsWork(t *testing.T) {
 		"a refused request":                   {events{refused}, false, false},
 		"init":                                {events{command("init", true)}, false, false},
 		"a fault":                             {events{command("fault heal", true)}, false, false},
-		"an event that nothing judges":        {events{{}}, false, false},
+		"an event that nothing checks":        {events{{}}, false, false},
 		"an election without requests":        {events{command("init", false), elected}, false, true},
 		"an election during a workload":       {events{elected}, true, false},
 		"an election after a refused request": {events{served, refused, elected}, false, false},

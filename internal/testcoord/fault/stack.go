@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// This file has the faults of disks, clocks and the bootstrap service. Each of these things is in one state
-// at a time, so its faults form a stack. When the top one ends, the one below applies again.
+// This file has the faults of disks, clocks and the bootstrap service. Such a target is in only one
+// state at a time, but its faults can overlap. So each target has a stack of faults, and the top
+// one applies. When it ends, the one below applies again. Without the stack, the end of a short
+// fault would also heal a longer one.
 
 // faultTarget is the clock of a peer, one of the diskStacks of its disk, or the bootstrap service.
 type faultTarget struct {
@@ -135,7 +137,8 @@ func (t *Table) set(s *faultStack, layers []*stackedFault) {
 	s.layers = layers
 }
 
-// Forget empties the stacks of some peers, because a step has repaired their disks or clocks in passing.
+// Forget empties the stacks of some peers, because a step has repaired their disks or clocks as a
+// side effect.
 func (t *Table) Forget(kind chaos.Kind, names []string) {
 	repair := &stackedFault{Fault: chaos.Fault{Kind: kind, Peers: names, State: chaos.Intact}}
 	for _, of := range repair.targets() {
@@ -145,7 +148,7 @@ func (t *Table) Forget(kind chaos.Kind, names []string) {
 	}
 }
 
-// restoreClock gives the new process of a peer the wrong clock of its old one.
+// restoreClock gives a restarted peer the clock skew of its previous process.
 func (t *Table) restoreClock(ctx context.Context, name string) error {
 	of := faultTarget{chaos.Clock, name}
 	s := t.lock(of)

@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// StepResult is what the faults of a step have achieved.
+// StepResult describes the effect of a step's faults.
 type StepResult struct {
 	// Faults are those that Play has begun.
 	Faults []record.TimedFault
@@ -18,26 +18,28 @@ type StepResult struct {
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
 	Verdict *record.Verdict
-	// Reached is set for a fault of the suite that only later steps can put to the test. It returns the peers at
-	// which the fault has hit a sync so far.
+	// Reached is set for a disk fault of the suite, which takes effect only when later steps cause
+	// syncs. It returns the peers at which the fault has hit a sync so far.
 	Reached func() []string
 }
 
 // stallNeeds explains why a stall may pause nothing.
 const stallNeeds = "a stall takes effect only at a lock or file write, so run a workload during the stall"
 
-// inconclusive returns the verdict on faults that have put nothing to the test.
+// inconclusive returns the verdict for faults that had no effect.
 func inconclusive(format string, args ...any) *record.Verdict {
 	return new(record.Inconclusive.Verdict(format, args...))
 }
 
-// skippedVerdict returns the verdict on a List that has left out faults for some reasons.
+// skippedVerdict returns the verdict for a List that has skipped faults. reasons has a line for
+// each of them.
 func skippedVerdict(result record.Result, reasons []string) *record.Verdict {
 	const shown = 8
 	return &record.Verdict{Result: result, Summary: reasons[0], Details: phrase.FirstLines(reasons[1:], shown)}
 }
 
-// result judges a play that is over. interrupted is set if the step was ended from outside.
+// result evaluates the step after all its faults have ended. interrupted is set if the step was
+// cancelled.
 func (p *faultStep) result(err error, interrupted bool) StepResult {
 	out, neverKept := StepResult{Faults: p.faults}, p.neverKept(p.Limits)
 	for _, why := range p.skipped {
@@ -64,7 +66,7 @@ func (p *faultStep) result(err error, interrupted bool) StepResult {
 	return out
 }
 
-// noFaultVerdict returns the verdict on a play in which no fault has reached anything.
+// noFaultVerdict returns the verdict for a step in which no fault had an effect.
 func (p *faultStep) noFaultVerdict() *record.Verdict {
 	peers := "its peers"
 	switch {
@@ -86,7 +88,7 @@ func (p *faultStep) noFaultVerdict() *record.Verdict {
 	return inconclusive(`no fault was injected: %s were down or running commands, or the "when" trigger never fired`, peers)
 }
 
-// stallResult judges a stall of the suite. sites says where its peers have paused.
+// stallResult evaluates a stall of the suite. sites says where each peer has paused.
 func stallResult(peers []string, sites map[string]string) (out StepResult) {
 	var idle []string
 	for _, name := range peers {

@@ -1,5 +1,6 @@
-// Package fault begins, ends and judges the faults of a run. A Table has those of the suite's own
-// lines, and those of chaos, so that neither repairs what the other has broken.
+// Package fault injects and heals the faults of a run, and checks that they had an effect. One
+// Table holds both the faults of the suite's own lines and those of chaos, so that neither heals a
+// fault of the other by accident.
 //
 //	t := fault.New(crew, fault.Config{Book: book})
 //	out, err := t.Begin(ctx, chaos.Fault{Kind: chaos.Disk, Peers: []string{"alice"}, State: "full"}, begun)
@@ -238,7 +239,8 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 	}, nil
 }
 
-// Use waits until no fault of Play has some peers. Until release is called, none kills or freezes them.
+// Use waits until no fault of Play holds any of the peers. Until release is called, no such fault
+// kills or freezes them.
 func (t *Table) Use(ctx context.Context, names []string) (release func(), err error) {
 	return t.claims.use(ctx, names)
 }

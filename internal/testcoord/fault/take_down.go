@@ -8,9 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// This file has the timed faults that take a peer away. They wait until no step uses it.
+// This file has the timed faults that take a peer down: kills, stops and freezes. They wait until
+// no step uses the peer; see peerClaims.
 
-// takeDownWhenIdle ends or freezes each peer of a fault in its turn. The peers that need not wait are listed together.
+// takeDownWhenIdle takes each peer of a fault down as soon as no step uses it. The peers that need
+// not wait are recorded as one fault.
 func (p *faultStep) takeDownWhenIdle(ctx context.Context, f chaos.Fault) {
 	together := f
 	together.Peers = nil
@@ -39,9 +41,12 @@ func (p *faultStep) stopBootstrap(ctx context.Context, f chaos.Fault) {
 	}
 }
 
-// whenPeerIdle calls do in the background, when no step uses a peer. The peer is not hit if a step keeps it to the
-// end, or has ended or frozen it, or if the limits no longer allow it after the wait. It counts as down
-// from now on. If the fault begins at once, the caller lists it.
+// whenPeerIdle calls do in the background as soon as no step uses the peer. The peer counts as down
+// from now on.
+//
+// The fault is skipped if a step keeps the peer until the span ends, if a step has stopped or
+// frozen it, or if the limits no longer allow the fault after the wait. If atOnce is true, the
+// caller must record the fault. Otherwise, whenPeerIdle does that.
 func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce bool) {
 	awake := func() bool { return name == bootstrapClaim || p.crew.Awake(name) }
 	take, waits := p.claims.want(name)
@@ -111,7 +116,7 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 		return p.crew.ThawAfter(p.stepCtx, name, f.For)
 	}
 	pause := f.For
-	if f.Kind == chaos.Stop || f.Into == chaos.Stopping { // its goodbye is part of the length
+	if f.Kind == chaos.Stop || f.Into == chaos.Stopping { // the graceful shutdown is part of the length
 		pause -= p.elapsed() - began
 	}
 	_ = sleep.For(p.stepCtx, pause) // bring it back in any case

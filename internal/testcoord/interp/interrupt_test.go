@@ -60,7 +60,7 @@ func TestInterruptions(t *testing.T) {
 func TestInterruptionComesTooLate(t *testing.T) {
 	t.Parallel()
 	for _, phase := range []string{"start", "stop"} {
-		line, why := "lab kill alice 2s into "+phase, "the "+phase+" of alice took less than 2s"
+		line, why := "lab kill alice 2s into "+phase, "the "+phase+" of alice finished before the kill, which was due after 2s"
 		want := "the kill came too late: " + why
 		if r, out := runSlowly(t, line); r.Steps[1].Result != record.Inconclusive || !strings.Contains(out, want) {
 			t.Errorf("%s: got\n%s\nwant a failure with %q", line, out, want)

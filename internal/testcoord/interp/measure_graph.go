@@ -40,7 +40,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err
 	}
-	overlay.Gaps = c.withValueless(views.gaps(), views.lacking, running)
+	overlay.Warnings = c.withValueless(views.gaps(), views.lacking, running)
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
 	for _, m := range measures {
@@ -50,7 +50,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	if len(overlay.Views)+len(away)+len(c.peersDownByFault(c.Names())) == 0 {
 		return f.applyVerdict(record.InconclusiveVerdict("no peer is running"))
 	}
-	return f.warnOrFail(overlay.Gaps)
+	return f.warnOrFail(overlay.Warnings)
 }
 
 // runningLives returns Peer.Starts for each peer that runs. A peer that a fault has killed runs again only after

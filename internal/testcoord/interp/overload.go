@@ -53,7 +53,7 @@ func (c *Coordinator) readLoad(use func(*measure.Overload)) {
 // withOverload adds a warning to the parts of a measure that are about time, if the first lacked CPU.
 func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	c.readLoad(func(o *measure.Overload) {
-		gaps := o.Gaps(parts[0])
+		gaps := o.Warnings(parts[0])
 		for i, part := range parts {
 			if measure.OfTime(part) {
 				parts[i].Warnings = slices.Concat(part.Warnings, gaps)
@@ -73,7 +73,7 @@ func (c *Coordinator) noteOverload(ready bool) {
 	var gap *record.Warning
 	c.readLoad(func(o *measure.Overload) {
 		marked := slices.ContainsFunc(c.opt.Book.Run().Measures, record.Measure.Overloaded)
-		gap = o.RunGap(since, c.Now(), marked)
+		gap = o.RunWarning(since, c.Now(), marked)
 	})
 	if gap != nil {
 		c.opt.Book.Write(record.Change{Gap: gap})

@@ -7,5 +7,5 @@
 //	answer, err := w.Client().Call(ctx, "n0", maelstrom.Body{"type": "echo", "echo": "hello"})
 //
 // A Wire carries all messages, so it can delay, drop and repeat them. Package workload sends requests
-// and judges the answers.
+// and checks the answers.
 package maelstrom

@@ -16,8 +16,8 @@ func (w *Wire) Tolerates(node string, mistake error) bool {
 	return w.Lenient
 }
 
-// repair returns the message that a node means by a line that read refuses. Names may have capitals,
-// and unknown fields are ignored. Without a known sender, the message comes from the node.
+// repair interprets a line that parseMessage has rejected. It accepts capitals in names, and
+// ignores unknown fields. If the sender is unknown, it uses the node's name.
 func (n *Node) repair(line []byte) (m Message, ok bool) {
 	var meant struct {
 		Src, Dest string

@@ -16,11 +16,12 @@ type Hop struct {
 	Lost string
 }
 
-// valueHops remembers the way of each value that it follows: its lost messages, and the last one.
+// valueHops stores, for each followed value, the dropped messages that carried it, and the last
+// message that did.
 type valueHops map[int][]Hop
 
-// Follow makes Way work for a value. The value must be so large that it can be recognized in any message
-// between nodes, whatever its form.
+// Follow starts to track the messages that carry a value; see Way. The value must be so large that
+// it can be recognized in any message between nodes, whatever its format.
 func (w *Wire) Follow(value int) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

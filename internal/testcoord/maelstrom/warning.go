@@ -18,8 +18,8 @@ type exampleError struct {
 
 func (e *exampleError) Error() string { return fmt.Sprintf("%s, such as %v", e.mistake, e.example) }
 
-// WarnOnce tells the user about a mistake, unless it was told before. If an argument is or wraps an
-// error of SuchAs, another example does not make it another mistake.
+// WarnOnce warns the user about a mistake of a program, once for each mistake. If an argument is or
+// wraps an error of SuchAs, a different example does not count as a new mistake.
 func (w *Wire) WarnOnce(format string, args ...any) {
 	const most = 20
 	mistake := fmt.Sprintf(format, withoutExamples(args)...)

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// This file reads what commands return. Their results have no fixed form.
+// This file interprets the results of commands. They have no fixed format, so it uses heuristics
+// for common clients.
 
 // numbers returns the whole numbers in a text. 1000001.0 and 1.000001e+06 are such numbers, too.
 func numbers(text string) iter.Seq[int] {

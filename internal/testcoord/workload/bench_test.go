@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// BenchmarkRegisterWithCas judges a right history in which every third request is a compare-and-set that says
+// BenchmarkRegisterWithCas checks a correct history in which every third request is a compare-and-set that says
 // no. The time for each request must not grow with their number.
 func BenchmarkRegisterWithCas(b *testing.B) {
 	for _, n := range []int{3_000, 30_000, 300_000} {

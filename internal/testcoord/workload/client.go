@@ -128,7 +128,7 @@ func timedOut(err error) bool {
 	return ok && refused.Code == 0
 }
 
-// outcomeOfError returns the outcome of a request that a node has outcomeOfError, or did not answer.
+// outcomeOfError returns the outcome of a request that a node has rejected, or did not answer.
 func (r *nodeRun) outcomeOfError(o *operation, err *maelstrom.Error) record.Outcome {
 	switch r.Name {
 	case "g-set", "g-counter", "pn-counter":

@@ -30,8 +30,9 @@ func (w *commandRegister) otherWrites() (others []record.Operation) {
 	return others
 }
 
-// mayWrite returns those of the other writes that may be for a key. Another workload shows its key just
-// as this one does.
+// mayWrite returns those of the other writes that may affect a key. The commands of another
+// workload contain the key in the same form as ours, so they can be filtered. Any other command may
+// affect any key.
 func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.Operation {
 	const mark = -1
 	write, _, _ := strings.Cut(w.Commands.Line("write", key, mark, mark), strconv.Itoa(mark))
@@ -41,7 +42,8 @@ func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.
 	})
 }
 
-// registerOf returns the operations on a key for the checker.
+// registerOf converts the operations on one key for the linearizability checker. It adds the writes
+// of other steps with an unknown outcome.
 func registerOf(ops []*operation, others []record.Operation) (history []invariant.Operation) {
 	late := map[string]string{} // by the result of a read: the value of another command that it has
 	for _, o := range ops {

@@ -10,8 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// The next write to a key hides that an earlier one was lost. So in a strict suite, the workload Register
-// sends some writes to write-once keys, and reads these at the end. The number of such a key is its value.
+// Overwriting a key hides the loss of its earlier value. So in a strict suite, the workload
+// Register sends some writes to keys that it writes only once, and reads these keys at the end. The
+// value of such a key equals its number.
 
 func readOnce(peer string, key int) *operation {
 	o := readKey(key)

@@ -25,8 +25,8 @@ type counter struct {
 // IsCounter reports whether the workload uses the only counter of the nodes.
 func (s *Settings) IsCounter() bool { return strings.HasSuffix(s.Name, "-counter") }
 
-// begin finds out where an earlier workload has left the counter. The nodes may have lost that since, so
-// what they say counts, too.
+// begin determines the possible start values of the counter after earlier workloads. The nodes may
+// have lost their state since then, so the values that they report now count, too.
 func (w *counter) begin(context.Context) *record.Verdict {
 	sum, used := 0, false
 	for _, o := range w.lab.Record().Operations {

@@ -1,4 +1,4 @@
-// Package workload sends generated requests to peers, and judges their answers.
+// Package workload sends generated requests to peers, and checks their answers.
 //
 // Run sends messages to nodes. Its workloads are those of Maelstrom. RunCommands sends commands to peers
 // of any kind, in the workloads Register and Set:
@@ -9,6 +9,6 @@
 //		Commands: workload.Commands{"read": "kv get k$KEY", "write": "kv set k$KEY $VALUE"},
 //	})
 //
-// Both decide the outcome of each operation, and then write it to the record of the run. So the verdict
-// and the report rest on the same operations.
+// Both decide the outcome of each operation, and then write it to the record of the run. So the
+// verdict and the report are based on the same operations.
 package workload

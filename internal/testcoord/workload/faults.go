@@ -20,8 +20,8 @@ func (h *history) faults() record.Faults {
 	return run.Until(run.Duration).Episodes()
 }
 
-// lastChange returns when a fault last began or ended, or 0. A program that crashes again and again gains no
-// time by that.
+// lastChange returns when a fault last began or ended, or 0. It ignores respawns, so that a crash
+// loop cannot extend the recovery time.
 func lastChange(faults []fault) (at time.Duration) {
 	for _, f := range faults {
 		if f.Kind == event.Respawn {
@@ -44,7 +44,7 @@ func blocking(faults record.Faults) record.Faults {
 }
 
 // excusingFault returns an active fault that may explain why no peer answers, or "". A strict suite accepts fewer
-// faults; see liable.
+// faults; see mustAnswer.
 func (h *history) excusingFault() string {
 	run, active := h.lab.Record(), h.faults().Active()
 	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
@@ -75,8 +75,9 @@ func (h *history) hinderedSince(t time.Duration) bool {
 	})
 }
 
-// lostDespite returns those of the missing values that no active fault holds back. If it leaves out some, it also
-// returns one such fault. reads are the final reads that have passed.
+// lostDespite returns the missing values that count as lost, because no active fault can be
+// blocking them. If it omits a value, holder names a fault that may block it. reads are the
+// successful final reads.
 func (h *history) lostDespite(missing []trackedValue, reads []*operation) (lost []trackedValue, holder string) {
 	blocks := blocking(h.faults().Active())
 	for _, v := range missing {
@@ -112,7 +113,7 @@ func separates(f fault, some, others []string) bool {
 	})
 }
 
-// basis says how many operations the verdict rests on, and how many of them ran during faults.
+// basis says how many operations the verdict is based on, and how many of them ran during faults.
 func (h *history) basis() string {
 	faults := h.faults()
 	var answered, others struct{ all, faulty int }

@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// This file sends the last commands of checks that are no workloads, with the patience of a workload.
+// This file sends the final commands of checks that are not workloads. It retries them in the same
+// way as a workload retries its final reads.
 
+// defaultHistory returns an empty history with the default settings of the workload Register.
 func defaultHistory(lab Lab, peers []string) *history {
 	usual, _ := New(Register) // it knows this name
 	return &history{Job: Job{Settings: *usual, Peers: peers}, lab: lab}
@@ -34,9 +36,10 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 	return round
 }
 
-// AskAgain tells a dead system from one that had no chance, after a check with nothing to judge. It sends the
-// command of that check to some peers until one answers. The verdict is Broken if none does in the usual time for
-// recovery, and no fault explains that. Otherwise it has no result.
+// AskAgain is called after an inconclusive check. It distinguishes a dead system from one that
+// faults kept from answering. It repeats the check's command at the peers until one answers. The
+// verdict is CheckViolated if none does within the default recovery time, and no fault explains
+// that. Otherwise, it has no result.
 func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.Verdict {
 	h := defaultHistory(lab, peers)
 	ctx, cancel := context.WithTimeout(ctx, 2*h.Recovery) // a fault may be due to end only much later
@@ -58,8 +61,9 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 	return failedVerdict(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
 }
 
-// ReadKeys sends the final reads of a history to the running peers, and repeats each until it returns a value, or
-// the usual time for recovery is over. It records the reads that did, and returns a gap for the peers that owe one.
+// ReadKeys sends the final reads of a history to the running peers. It repeats each read until it
+// returns a value, or until the default recovery time is over. It records the successful reads, and
+// returns a warning for the peers that should have answered but did not.
 func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Warning {
 	h := defaultHistory(lab, peers)
 	if of.AnyServes {
@@ -87,8 +91,9 @@ type keyReader struct {
 	last  map[string]map[string]*operation // by line and peer: the latest read
 }
 
-// round sends each read to the running peers that have not returned a value for it. It reports whether no peer
-// owes one, and each read that could be sent has one. Even excused peers get their time if none has answered.
+// round sends each read to the running peers that have not returned a value for it. It reports
+// whether the reads are complete: each has a value from some peer, and from all peers that must
+// answer. So even excused peers are retried while nobody has answered.
 func (r *keyReader) round(ctx context.Context) (done bool) {
 	run := r.lab.Record()
 	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(peer string) bool { return !running(run, peer) })

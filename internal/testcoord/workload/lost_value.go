@@ -12,12 +12,12 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// lostValueTrace tells what happened to a lost value.
+// lostValueTrace collects what happened to a lost value, for the details of the failure.
 type lostValueTrace struct {
 	trackedValue
 	have, lack []string // the peers whose latest read had the value, and those whose did not
 	forgot     string   // a peer that lacks the value and had it before, or ""
-	behind     []string // see history.behind
+	behind     []string // see history.laggingPeers
 	lines      []traceLine
 	evidence   record.Evidence
 }
@@ -27,7 +27,8 @@ type traceLine struct {
 	text string
 }
 
-// traceLostValue begins the story of a lost value. The latest reads of the peers say who has it in the end.
+// traceLostValue begins the trace of a lost value. The latest reads of the peers show who has it in
+// the end.
 func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace {
 	s := &lostValueTrace{trackedValue: v}
 	s.addEvidence(v.add)
@@ -78,8 +79,9 @@ func (h *history) missedSince(v trackedValue, peers []string) (at time.Duration)
 	return max(at, v.known.End)
 }
 
-// laggingPeers returns the peers that lack some values, if that is all that is wrong: another peer has each value,
-// and they have neither returned it before, nor have a newer one. reads are the final reads that have passed.
+// laggingPeers returns the peers that lack some values, if replication lag explains all of them.
+// That is so if another peer has each value, and the lagging peers have neither returned it before
+// nor have a newer one. Otherwise, it returns nil. reads are the successful final reads.
 func (h *history) laggingPeers(missing []trackedValue, reads []*operation) (peers []string) {
 	has := func(o *operation, v trackedValue) bool { return h.values.lastWith(o.Peer, v) == o }
 	for _, v := range missing {
@@ -117,7 +119,7 @@ func (s *lostValueTrace) addEvidence(o *operation) {
 	}
 }
 
-// verdict ends the story, which is about the first of the lost values.
+// verdict completes the trace, which is about the first lost value, and returns the failure.
 func (s *lostValueTrace) verdict(help string, lost []trackedValue, all int) record.Verdict {
 	have, lack := cmp.Or(strings.Join(s.have, " "), "nobody"), strings.Join(s.lack, " ")
 	s.addLine(s.absent.Start, "%s had the value; %s did not", have, lack)

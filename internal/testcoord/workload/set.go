@@ -149,7 +149,8 @@ func (r *nodeRun) noteLargeValues() {
 	}
 }
 
-// advise adds the messages with a lost value to its story, and returns what to change.
+// advise adds the messages that carried a lost value to its trace, and returns advice on what to
+// change.
 func (w *set) advise(s *lostValueTrace) (help string) {
 	help = s.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
 	repeated := true

@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// trackedValue is what happened to one trackedValue of a set.
+// trackedValue records what happened to one value of a set.
 type trackedValue struct {
 	number int
 	index  int // in values.all
@@ -17,8 +17,9 @@ type trackedValue struct {
 	present, absent *operation
 }
 
-// valueTracker follows the valueTracker of a set while a workload runs. Each read returns all of them, so it keeps
-// only what the read has changed.
+// valueTracker tracks the values of a set while a workload runs. Each read returns the whole set,
+// so keeping all reads would take quadratic memory. It keeps only the latest reads with and without
+// each value.
 type valueTracker struct {
 	field   string // of the requests that add a value
 	all     []trackedValue
@@ -50,7 +51,8 @@ func (v *valueTracker) begin(o *operation) {
 	}
 }
 
-// end notes the end of an operation. A read loses its list, and a long result unless whole is set.
+// end records the end of an operation. To save memory, it drops the list of a read. Unless whole is
+// set, it also replaces a long result with its difference from the previous read.
 func (v *valueTracker) end(o *operation, whole bool) {
 	const long = 500 // bytes
 	if !o.Passed() {

@@ -114,7 +114,7 @@ func TestVerdicts(t *testing.T) {
 			if name, value, ok := strings.Cut(test.setting, " "); ok {
 				more = append(more, [2]string{name, value})
 			}
-			r, notes := judgeNodes(t, test.workload, test.spoil, more...)
+			r, notes := checkNodes(t, test.workload, test.spoil, more...)
 			text := strings.Join(append(notes, said(r), r.Help, r.Basis), "\n")
 			if r.Result != test.verdict || !strings.Contains(text, test.want) {
 				t.Errorf("got %s and %q, want %s and %q", r.Result, text, test.verdict, test.want)

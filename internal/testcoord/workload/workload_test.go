@@ -128,9 +128,9 @@ func (s *shared) read(workload, node string, request, answer object) object {
 	return answer
 }
 
-// judgeNodes runs a workload with three nodes as Maelstrom would, and returns the verdict and the notes.
+// checkNodes runs a workload with three nodes as Maelstrom would, and returns the verdict and the notes.
 // more has further settings. An answer without fields is not sent.
-func judgeNodes(
+func checkNodes(
 	t *testing.T, name string, spoil func(s *shared, node string, request, answer object),
 	more ...[2]string,
 ) (result record.Verdict, notes []string) {
@@ -145,7 +145,7 @@ func TestValid(t *testing.T) {
 	for _, name := range Names() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, notes := judgeNodes(t, name, nil)
+			r, notes := checkNodes(t, name, nil)
 			if r.Result != record.CheckPassed || len(notes) > 0 {
 				t.Errorf("got %+v and the notes %q, want a valid run without notes", r, notes)
 			}
@@ -197,7 +197,7 @@ func TestInvalid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, _ := judgeNodes(t, name, test.spoil)
+			r, _ := checkNodes(t, name, test.spoil)
 			if r.Result != record.CheckViolated || !strings.Contains(r.Summary, test.want) {
 				t.Errorf("got %+v, want an invalid run with %q", r, test.want)
 			}
@@ -257,7 +257,7 @@ func TestAdvice(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if r, _ := judgeNodes(t, test.workload, test.spoil); r.Result != record.CheckViolated || !strings.Contains(r.Help, test.want) {
+			if r, _ := checkNodes(t, test.workload, test.spoil); r.Result != record.CheckViolated || !strings.Contains(r.Help, test.want) {
 				t.Errorf("got %+v, want an invalid run and the help %q", r, test.want)
 			}
 		})
@@ -288,7 +288,7 @@ func TestMistakes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, notes := judgeNodes(t, "echo", test.spoil)
+			r, notes := checkNodes(t, "echo", test.spoil)
 			if r.Result != record.CheckViolated || !strings.Contains(strings.Join(notes, "\n"), test.want) {
 				t.Errorf("got %+v and the notes %q, want an invalid run and %q", r, notes, test.want)
 			}
@@ -299,7 +299,7 @@ func TestMistakes(t *testing.T) {
 // TestForgottenKeys checks that a node which forgets a key is valid, as for Maelstrom, but gets a note.
 func TestForgottenKeys(t *testing.T) {
 	t.Parallel()
-	r, notes := judgeNodes(t, "lin-kv", func(s *shared, _ string, _, _ object) {
+	r, notes := checkNodes(t, "lin-kv", func(s *shared, _ string, _, _ object) {
 		if s.spoilt++; s.spoilt%40 == 0 {
 			clear(s.keys)
 		}

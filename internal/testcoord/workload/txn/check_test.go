@@ -94,7 +94,7 @@ var findings = []struct {
 	{
 		"G-single", "T0 came before T1, because it read key x and missed the 1 written by T1\n" +
 			"T1 came before T0, because it read key y and missed the 1 written by T0\n" +
-			"transactions that write the same key must not miss each other's writes",
+			"write conflict: transactions that wrote the same key did not see each other's writes",
 		[]string{"r x, append y 1, append z 1", "r y, append x 1, append z 2", "r x 1, r y 1"},
 	},
 	{

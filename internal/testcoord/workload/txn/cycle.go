@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// findCycles reports a cycle from each set of transactions that must have come before each other.
-// It leaves out sets with a transaction for which a weaker level has a cycle.
+// findCycles reports one cycle from each strongly connected component of the dependency graph at a
+// level. It skips components that contain a transaction from a cycle of a weaker level.
 func (c *checker) findCycles(level Level) {
 	s := &cycleSearch{checker: c, level: level}
 	for _, set := range s.stronglyConnected() {
@@ -64,7 +64,7 @@ func (c *checker) addCycle(level Level, cycle []edge) {
 			kind = "G-single"
 		}
 		if missed > 1 && count[conflict] > 0 {
-			conclusion = "transactions that write the same key must not miss each other's writes"
+			conclusion = "write conflict: transactions that wrote the same key did not see each other's writes"
 		}
 	}
 	c.explainCycle(kind, cycle, conclusion)
@@ -80,9 +80,11 @@ func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
 	c.add(kind, txns, "%s\n%s", strings.Join(lines, "\n"), conclusion)
 }
 
-// cycleSearch looks for cycles that a level forbids. Its states are 2*t for each transaction t. Snapshot
-// isolation allows cycles with two missed writes in a row. There, a missed write leads to the state
-// 2*t+1, from which no other missed write is followed.
+// cycleSearch finds the cycles that a level forbids. It walks over states instead of transactions,
+// and the normal state of transaction t is 2*t.
+//
+// Snapshot isolation allows cycles with two consecutive rw edges (anti-dependencies). So at that
+// level, an rw edge leads to the state 2*t+1, from which the search follows no further rw edge.
 type cycleSearch struct {
 	*checker
 	level Level
@@ -104,8 +106,8 @@ func (s *cycleSearch) follow(state int, e edge) int {
 	return 2*e.to + 1
 }
 
-// stronglyConnected returns the largest stronglyConnected of states that all lead to each other, if they have two or more
-// states. This is Tarjan's algorithm for strongly connected components.
+// stronglyConnected returns the strongly connected components with two or more states, by Tarjan's
+// algorithm.
 func (s *cycleSearch) stronglyConnected() (sets [][]int) {
 	s.set = make([]int, 2*len(s.graph))
 	low := make([]int, len(s.set)) // the number of the earliest visit that is known to be in the same set

@@ -9,7 +9,7 @@ import (
 // Model is a name of a consistency model. Each model forbids the same anomalies as in Elle.
 type Model string
 
-// modelRules say how a model is judged.
+// modelRules says which anomalies a model forbids.
 type modelRules struct {
 	forbids   string // kinds of anomalies, with blanks between them
 	overlooks string // kinds that break the model's definition, but that Elle accepts

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// edge says that one transaction came before another.
+// edge is a dependency: the transaction from must come before the transaction to.
 type edge struct {
 	from, to int
 	dependencyKind
