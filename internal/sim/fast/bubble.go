@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// settleTime is the virtual time to wait after a run, until the last probes of memberlist have ended.
+// settleTime is how much virtual time passes after a run, so that the last probes of memberlist can
+// end.
 const settleTime = 2 * time.Minute
 
 // runInBubble runs a simulation in virtual time, as part of the test t. It returns a note
@@ -38,8 +39,8 @@ func runInBubble(t *testing.T, run func()) (left string) {
 }
 
 var (
-	// inBubble matches the first line of the stack of a goroutine in a bubble. begun matches the
-	// function that started the goroutine, without its import path.
+	// inBubble matches the first line of the stack of a goroutine in a bubble. createdBy matches
+	// the function that started the goroutine, without its import path.
 	inBubble  = regexp.MustCompile(`^goroutine \d+ \[.*synctest bubble (\d+)`)
 	createdBy = regexp.MustCompile(`(?m)^created by (?:.*/)?(\S+)`)
 )

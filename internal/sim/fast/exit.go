@@ -12,13 +12,18 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// Nothing that a peer does after its kill may be seen. Otherwise a buffer that Close flushes would hide
-// a lost write. But peers share this process, so a killed one must still release its memory, and what it
-// holds in package variables. So a kill cuts off its network and output, saves its files, lets it stop, ends
-// its remaining goroutines, and restores the files.
+// This file kills peers. Nothing that a peer does after its kill may be visible. Otherwise a buffer
+// that Close flushes would hide a lost write. But peers share this process, so a killed one must still
+// release its memory, and what it holds in package variables. So a kill has these steps:
+//
+//  1. Save the peer's files, and cut off its network and output.
+//  2. Let the peer shut down unseen.
+//  3. End its remaining goroutines.
+//  4. Restore the files as they were at the kill.
 
-// A killed peer counts as down after at most killDuration. Its restart waits up to stopTimeout for it to stop.
-// The seeded runtime fits that time into another killDuration, so that a slow Stop cannot prevent a quick restart.
+// A killed peer counts as down after at most killDuration. Its restart waits up to stopTimeout for
+// it to stop. The seeded runtime speeds up its timers to fit that time into another killDuration,
+// so that a slow Stop cannot prevent a quick restart.
 const killDuration, stopTimeout = time.Millisecond, 10 * time.Second
 
 const statusKilled = "signal: killed"

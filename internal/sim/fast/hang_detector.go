@@ -14,48 +14,51 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// checksPerStackSample is the number of looks without progress between two samples of the stacks. The second sample
-// explains the stall. Each stops all goroutines, so the number grows by words.Scale.
+// checksPerStackSample is the number of checks without progress between two samples of the stacks.
+// The second sample explains the hang. A sample stops all goroutines, so the number is scaled up
+// for runs with many peers.
 const checksPerStackSample = 8
 
 // socketSamples is the number of samples, about a minute, after which a read from a real socket counts
 // as endless. An idle HTTP connection has such a read.
 const socketSamples = 15
 
-// hangDetector tells whether the virtual time of a run moves, and otherwise what holds it up.
+// hangDetector notices when the virtual time of a run stops moving, and explains what blocks it.
 //
-// Elapsed time alone never ends a run here, because a long computation or a busy computer looks the same
-// as an endless loop. A standstill is a stall in which no goroutine can run.
+// It never ends a run only because real time has passed, since a long computation or a busy
+// computer looks the same as an endless loop. It does end a deadlock, that is, a hang in which no
+// goroutine can run.
 type hangDetector struct {
-	checksPerSample int                 // see stallLooks
-	show            func(time.Duration) // gets the virtual time at each look
+	checksPerSample int                 // see checksPerStackSample
+	show            func(time.Duration) // gets the virtual time at each check
 	onDeadlock      func(why string)    // ends the run
 	// endsSocketWaits is set if the run has no pool, whose own timeout would end it. See socketSamples.
 	endsSocketWaits bool
 
-	start   time.Time              // set before the first beat
+	start   time.Time              // set by begin
 	bubble  atomic.Pointer[string] // see bubbleID
-	now     atomic.Int64           // since start
-	changes atomic.Int64           // of the record; thousands of peers start in no virtual time
+	now     atomic.Int64           // the virtual time since start
+	changes atomic.Int64           // of the record; they count as progress, since starting peers takes no virtual time
 
-	// Only look uses these.
-	last                  uint64
+	// Only checkProgress uses these.
+	last                  uint64 // the measure of progress at the latest check
 	checksWithoutProgress int
-	blocked               bool // in the latest sample
-	idle                  int  // samples in a row in which goroutines only waited for each other or for sockets
-	why                   string
+	blocked               bool   // the latest sample looked like a deadlock
+	idle                  int    // samples in a row in which goroutines only waited for each other or for sockets
+	why                   string // the explanation of the current hang, or ""
 }
 
-// begin is called by the run.
+// begin is called inside the run, when it starts.
 func (p *hangDetector) begin() {
 	p.start = seeded.Now()
 	seeded.Outside(func() { p.bubble.Store(new(bubbleID())) })
 }
 
-// noteTime notes the virtual time.
+// noteTime is called inside the run. It publishes the virtual time for checkProgress.
 func (p *hangDetector) noteTime() { p.now.Store(int64(seeded.Now().Sub(p.start))) }
 
-// checkProgress is the function for sim.Output.Watch.
+// checkProgress is called periodically in real time; see sim.Output.Watch. It returns a number that
+// grows while the run makes progress, and an explanation in case it does not.
 func (p *hangDetector) checkProgress() (steps uint64, why sim.Hang) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
@@ -74,7 +77,8 @@ const (
 	busyAdvice = "help: if this loop waits for a timer or another goroutine, add a time.Sleep to it"
 )
 
-// sample looks at the stacks of a run that makes no progress.
+// sample examines the stacks of a run that makes no progress. After two samples in a row that look
+// like a deadlock, it ends the run. Otherwise it explains the hang, from the second sample on.
 func (p *hangDetector) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
 	holders, who := goroutinesBlockingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
@@ -111,7 +115,8 @@ var (
 // worksOutside matches a wait for a subprocess, as in a parallel test that builds a program while it holds a lock.
 var worksOutside = regexp.MustCompile(`\nos\.\(\*Process\)\.Wait`)
 
-// mayContinue reports whether a goroutine may go on without another one, for example after a subprocess.
+// mayContinue reports whether a goroutine may continue without help from another one, for example
+// after a subprocess has exited.
 func mayContinue(stack string) bool {
 	return !waitsInGo.MatchString(stack) && !listens.MatchString(stack) && !waitsInIO.MatchString(stack)
 }

@@ -12,14 +12,16 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// This file counts goroutines for pileup.go in package sim.
+// This file detects goroutine leaks: it compares the goroutines of each peer before the first fault
+// with those after the last step. See sim.Baseline.
 
+// leakWatch keeps the count from before the first fault.
 type leakWatch struct {
 	mu     sync.Mutex
 	before sim.Baseline // guarded by mu; nil until the first fault
 }
 
-// census must be called in seeded.Outside.
+// census lists the goroutines of each running peer. It must be called in seeded.Outside.
 func (s *simulation) census() sim.Census {
 	c := sim.Census{}
 	for name, p := range s.machines {
@@ -37,7 +39,7 @@ func (s *simulation) census() sim.Census {
 	return c
 }
 
-// countBeforeFaults is called at each fault, and counts at the first.
+// countBeforeFaults is called at each fault. At the first one, it records the baseline.
 func (s *simulation) countBeforeFaults() {
 	if !seeded.Built || !s.spec.Abrupt || len(s.machines) > fewPeers {
 		return
@@ -51,8 +53,9 @@ func (s *simulation) countBeforeFaults() {
 	})
 }
 
-// lookForPileUps is called after the last step. If it finds one, the run ends with more time for the peers, which
-// are then cut off from the coordinator, and killed.
+// lookForPileUps is called after the last step. If goroutines have piled up, it lets the peers run
+// longer to see whether they stay, and then warns. The peers are cut off from the coordinator
+// meanwhile, and are killed instead of shut down.
 func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 	var before sim.Baseline
 	found := false

@@ -10,14 +10,15 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// outputPrinter takes what the goroutines of a peer write to standard output and standard error.
+// outputPrinter processes what the goroutines of a peer write to standard output and standard
+// error.
 type outputPrinter struct {
 	mu      sync.Mutex
 	events  io.Writer // guarded by mu; turns the lines of the current life into events; may be nil
-	midLine bool      // guarded by mu
+	midLine bool      // guarded by mu; the latest text did not end with a newline
 }
 
-// reset begins the output of a new life.
+// reset is called when the peer starts again.
 func (p *outputPrinter) reset(events io.Writer) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -15,14 +15,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// peerMachine is the machine of a peer. It has the peer.Memory, which replaces a state file.
+// peerMachine implements crew.Machine for one peer. It has the state that outlasts a restart, such
+// as the peer.Memory, which replaces a state file.
 type peerMachine struct {
 	crew.Bare
 	crew.OutputTail
 	sim         *simulation
 	name        string
 	lastProcess atomic.Pointer[process]
-	member      atomic.Pointer[peer.Peer] // of last
+	member      atomic.Pointer[peer.Peer] // the peer in lastProcess
 	disk        atomic.Pointer[string]    // its state, after SetDisk
 	firstIP     string                    // its first address, which identifies it
 	movedIP     atomic.Pointer[string]    // its address after a move
@@ -45,8 +46,9 @@ func (p *peerMachine) Load() (r peer.Remembered, err error) {
 // ip returns its current address.
 func (p *peerMachine) ip() string { return *cmp.Or(p.movedIP.Load(), &p.firstIP) }
 
-// Addresses also has the values of $HOST, $PORT and $DIR in lines "env". If peers move, all have the same ports,
-// so that one can inherit a whole address.
+// Addresses returns the peer's addresses, including the values of $HOST, $PORT and $DIR for "env"
+// lines. If peers can move, all have the same ports, so that one can take over the whole address of
+// another.
 func (p *peerMachine) Addresses() crew.Addresses {
 	ip := p.ip()
 	at := crew.Addresses{Host: ip, Port: sim.PeerPort, Listen: ip + ":0", Gossip: ip + ":0", Dir: p.sim.dir(p.name)}
@@ -72,7 +74,7 @@ func (p *peerMachine) SetDisk(state string) error {
 	return err
 }
 
-// awaitReaped waits for the cleanup after the peer's last life, if that is over.
+// awaitReaped waits for the cleanup after the peer's latest process, if that has died.
 func (p *peerMachine) awaitReaped() {
 	if last := p.lastProcess.Load(); last != nil && last.Dead() {
 		<-last.reaped

@@ -11,8 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// outputScanner finds out when the output of a command changes. It calls the command directly, in the
-// coordinator's group. A request would wake goroutines of the peer, which changes the rest of the run.
+// outputScanner finds the virtual times at which the output of a command changes, for a sim.Scan.
+// It calls the command directly, in the coordinator's group. A request would wake goroutines of the
+// peer, and so change the rest of the run.
 type outputScanner struct {
 	sim     *simulation
 	last    string

@@ -8,17 +8,19 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Tracing messages is work for peers, so in a worker, it must not depend on the choice of output. A small
-// run always traces, and so does a suite that needs it. For other runs, that would cost too much. Their
-// peers pass the events to a sideTrace, which the rest of the run cannot notice.
+// Tracing messages is work for peers, and so changes the run. But a seed must give the same run whether
+// or not the user asks to see events. So a small run always traces, and so does a suite that needs it.
+// For other runs, that would cost too much. Their peers pass the events to a sideTrace instead, which
+// the rest of the run cannot notice.
 
-// sideTrace sends traced events to the pool, past the coordinator, if the pool shows events.
+// sideTrace sends traced events straight to the pool, bypassing the coordinator, if the pool shows
+// events.
 type sideTrace struct {
 	sim   *simulation
 	count atomic.Uint64
 }
 
-// add takes an event of a process.
+// add records an event of a process.
 func (t *sideTrace) add(p *process, e *eventv1.Event) {
 	if !t.sim.spec.ShowsEvents || p.Dead() || t.count.Add(1) > crew.KeepMessages {
 		return
@@ -28,7 +30,7 @@ func (t *sideTrace) add(p *process, e *eventv1.Event) {
 	})
 }
 
-// end records how many events had no room.
+// end records how many events were dropped because of the limit.
 func (t *sideTrace) end() {
 	if n := t.count.Load(); n > crew.KeepMessages {
 		t.sim.follow(record.Change{LeftOut: map[string]uint64{record.MessageEvents: n - crew.KeepMessages}})

@@ -12,10 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
-// replaySession is a run that stands still between the looks of a sim.Replay. It can only go forward.
+// replaySession is a run that a sim.Replay controls. Each request advances it to a later moment,
+// and may run a command there. Between requests, the run is paused. It cannot go back.
 type replaySession struct {
 	hangWatch *hangDetector
-	closed    <-chan struct{} // closed when no more looks come
+	closed    <-chan struct{} // closed when no more requests come
 	looks     chan *sim.ReplayRequest
 	seen      chan *sim.ReplayResult
 	over      chan struct{}   // closed when the run has ended
@@ -55,7 +56,8 @@ func (v *replaySession) wait() {
 	}
 }
 
-// handleLook handles a sim.Look, and writes the record up to the open moment.
+// handleLook passes a request to the run, and waits for the answer. It also writes the record up to
+// that moment.
 func (v *replaySession) handleLook(l *sim.ReplayRequest, o sim.Output) *sim.TaskResult {
 	defer o.Watch(v.hangWatch.checkProgress)()
 	select {
@@ -73,7 +75,7 @@ func (v *replaySession) handleLook(l *sim.ReplayRequest, o sim.Output) *sim.Task
 	}
 }
 
-// next returns the next look, or nil after the last. The run stands still meanwhile.
+// next returns the next request, or nil after the last. The run is paused meanwhile.
 func (v *replaySession) next() (l *sim.ReplayRequest) {
 	seeded.Outside(func() {
 		select {
@@ -84,7 +86,7 @@ func (v *replaySession) next() (l *sim.ReplayRequest) {
 	return l
 }
 
-// serve does the work of look inside the run.
+// serve runs inside the simulation, and carries out the requests from handleLook.
 func (v *replaySession) serve(ctx context.Context, s *simulation, c *interp.Coordinator) {
 	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
 	scan := outputScanner{sim: s}

@@ -10,12 +10,12 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// ErrOpenConnection accompanies a standstill in which the run waits for a real connection.
+// ErrOpenConnection is joined to the error for a hang in which the run waits for a real connection.
 var ErrOpenConnection = errors.New("the run has left a real connection open")
 
-// RunWatched runs a spec in this process and in virtual time, and writes its record to a book. After a
-// standstill, it returns a sim.BrokenError, and the run's goroutines stay blocked. slow gets the
-// explanation of the first other stall.
+// RunWatched runs a spec in this process and in virtual time, and writes its record to a book.
+// After a deadlock, it returns a sim.BrokenError, and the run's goroutines stay blocked. For any
+// other hang, it calls slow once with the explanation, and keeps waiting.
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
 	w.hangs.endsSocketWaits = true

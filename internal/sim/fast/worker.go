@@ -38,7 +38,7 @@ type worker struct {
 	task     *sim.Task
 	apps     []func() app.App
 	hangs    hangDetector
-	replay   *replaySession // nil unless somebody looks at a moment of the run
+	replay   *replaySession // nil unless a sim.Replay controls the run
 	stepsEnd time.Time      // zero until the steps have ended
 }
 
@@ -128,8 +128,8 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 	return logs, err
 }
 
-// heartbeat shows progress until ctx ends, and calls cancel after outer has ended. It must poll, because
-// outer is from outside of the bubble.
+// heartbeat reports the virtual time to the hang detector until ctx ends, and calls cancel after
+// outer has ended. It must poll, because outer is from outside of the bubble.
 func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
 	few, every := len(w.task.Peers) <= fewPeers, checkEvery
 	if few {

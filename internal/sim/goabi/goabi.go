@@ -1,11 +1,11 @@
-// Package goabi has all that the simulation assumes about Go's compiler, linker, runtime and standard
+// Package goabi lists everything that the simulation assumes about Go's compiler, linker, runtime and standard
 // library. Go promises none of it. The assumptions must hold for all supported versions at once,
 // because a program from one version may run in a host from another.
 //
 // To support a new release of Go:
 //
 //  1. Add it to Releases, and to editsOf in seeded/edits.go.
-//  2. For each "Check" below, compare the named source in the folders GOROOT/src of the new and the
+//  2. For each "Check" below, compare the named source in the directories GOROOT/src of the new and the
 //     previous release. Tests notice many changes, but not all.
 //  3. Run go test ./internal/sim/... ./internal/system/gobuild ./internal/command with the oldest and the
 //     newest release.

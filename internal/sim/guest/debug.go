@@ -65,7 +65,8 @@ func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 	return t
 }
 
-// buildOwn builds a native guest. For a debugger, it takes no shortcut, because only a build finds the sources.
+// buildOwn builds a native guest from this program. For a debugger, it always goes through the
+// build, because only that fills in the Sources.
 func (c Config) buildOwn(ctx context.Context, own gobuild.Own, t gobuild.Target) (*gobuild.Built, error) {
 	if c.Debug == nil || !c.Instrumented {
 		return c.Again(ctx, own, t)

@@ -4,7 +4,7 @@ package guest
 
 import "embed"
 
-// complete tells whether this program has everything that runs machines.
+// complete reports whether this program can run machines itself, without building a host.
 const complete = true
 
 // files has the compressed guest, which `task build` creates. The pattern also matches guest.go,

@@ -37,8 +37,8 @@ func splitFailures(failed error) (all []buildFailure) {
 	return all
 }
 
-// explain adds the package, the reason and a way out to the output of a failed build. A mistake in
-// the user's own code needs none of that.
+// explain adds the package, the reason and advice to the output of a failed build. A mistake in the
+// user's own code needs none of that.
 func (p *wasmPort) explain(failed error) error {
 	failed = p.withRealNames(failed)
 	// The go command prints the failures in the order in which they happen.

@@ -22,7 +22,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// newModule creates the module tiny with an empty program and more files, and returns its folder.
+// newModule creates the module tiny with an empty program and more files, and returns its directory.
 func newModule(t *testing.T, files map[string]string) string {
 	t.Helper()
 	need.Builds(t)
@@ -38,7 +38,7 @@ func newModule(t *testing.T, files map[string]string) string {
 	return dir
 }
 
-// goRun runs the go command in a folder.
+// goRun runs the go command in a directory.
 func goRun(t *testing.T, dir string, args ...string) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", append([]string{"-C", dir}, args...)...).CombinedOutput()
@@ -77,7 +77,7 @@ func TestWithoutGo(t *testing.T) {
 	}
 }
 
-// TestVendoredGuest checks that a guest has the patches in the folder vendor, and our package sockaddr.
+// TestVendoredGuest checks that a guest has the patches in the directory vendor, and our package sockaddr.
 func TestVendoredGuest(t *testing.T) {
 	t.Parallel()
 	const sockaddr = "github.com/hashicorp/go-sockaddr"

@@ -7,13 +7,16 @@ import (
 	"os"
 )
 
-// One file serves as a process and in a slot. A slot needs relocations, which the linker writes only for a
-// position-independent executable. The compiled packages are the same for that. With C, the system's linker
-// takes over, and must make an ordinary executable.
+// nativeLink has the linker flags for native guests. The same file must run as a process, at fixed
+// addresses, and in a slot, at any address. A slot needs relocations, which the linker writes only
+// for a position-independent executable (PIE). The compiled packages are the same for that. With
+// cgo, the system's linker takes over, and must make an ordinary executable.
 const nativeLink = "-s -w -buildmode=pie -extldflags=-no-pie"
 
-// convertToFixedAddresses turns a position-independent executable into an ordinary one that keeps its relocations.
-// The linker has already applied them for its own addresses, so a process needs no dynamic loader.
+// convertToFixedAddresses patches the ELF header of a PIE, so that Linux loads it at its linked
+// addresses. The linker has already applied the relocations for those. So the program needs no
+// dynamic loader, and its PT_INTERP entry is disabled unless it uses shared libraries. The table of
+// relocations stays, for package slot.
 func convertToFixedAddresses(path string) error {
 	f, err := elf.Open(path)
 	if err != nil {
@@ -30,7 +33,7 @@ func convertToFixedAddresses(path string) error {
 	}
 	const typeAt = elf.EI_NIDENT
 	_, err = file.WriteAt([]byte{byte(elf.ET_EXEC)}, typeAt)
-	for i, p := range f.Progs { // they follow the header, and begin with their type
+	for i, p := range f.Progs { // the program headers follow the ELF header, and begin with their type
 		if p.Type == elf.PT_INTERP && len(libraries) == 0 && err == nil {
 			_, err = file.WriteAt([]byte{byte(elf.PT_NULL)}, int64(binary.Size(elf.Header64{})+i*binary.Size(elf.Prog64{})))
 		}

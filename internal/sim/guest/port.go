@@ -15,13 +15,13 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
 )
 
-// wasmPort builds a program whose packages may not know wasip1. A package that does not build gets the
-// files that it has for Linux, and these find what they need in our packages syscall and
+// wasmPort builds a program whose packages may not support wasip1. A package that does not build is
+// "ported": it gets its files for Linux, which find what they need in our versions of syscall and
 // golang.org/x/sys/unix. All changes are in the overlay of the go command; no source is changed.
 type wasmPort struct {
 	*toolchain
 	packages []*listedPackage        // of the program on Linux; a package follows those that it imports
-	ported   map[*listedPackage]bool // has its files for Linux, or ours
+	ported   map[*listedPackage]bool // the packages that use their files for Linux, or our replacements
 	files    map[string][]byte       // new files by their real paths; nil deletes a file
 }
 
@@ -175,10 +175,10 @@ func (p *wasmPort) incompleteImports(k *listedPackage, output string) (imports [
 // replacements writes the new files, and returns the entries of the overlay.
 //
 // The go command refuses to replace files in the module cache. So a changed module from there gets a
-// replace directive, to a folder that exists only in the overlay. The path of this folder is relative,
+// replace directive, to a directory that exists only in the overlay. The path of this directory is relative,
 // because it becomes a part of the program.
 func (p *wasmPort) replacements(ctx context.Context) (map[string]string, error) {
-	moved := map[string]*module{} // by the relative path of the folder
+	moved := map[string]*module{} // by the relative path of the directory
 	for k := range p.ported {
 		if p.InModuleCache(k.Dir) {
 			moved["./.peerlab/"+strings.ReplaceAll(k.Module.Path, "/", "+")] = k.Module
@@ -218,8 +218,8 @@ func (p *wasmPort) copyOf(file string) string {
 	return filepath.Join(p.Tmp, gobuild.Sum([]byte(file))+".go")
 }
 
-// redirect replaces modules by folders, in a copy of the go.work or go.mod file. It adds the copy to
-// the overlay, and returns the folder at which the relative paths begin.
+// redirect replaces modules by directories, in a copy of the go.work or go.mod file. It adds the copy to
+// the overlay, and returns the directory at which the relative paths begin.
 func (p *wasmPort) redirect(ctx context.Context, moved map[string]*module, replace map[string]string) (string, error) {
 	if len(moved) == 0 {
 		return "", nil
@@ -252,7 +252,7 @@ func (p *wasmPort) redirect(ctx context.Context, moved map[string]*module, repla
 	return root, err
 }
 
-// mirror adds entries to an overlay that show the files of a module in another folder.
+// mirror adds entries to an overlay that show the files of a module in another directory.
 func (m *module) mirror(dir string, replace map[string]string) error {
 	err := fs.WalkDir(os.DirFS(m.Dir), ".", func(path string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {

@@ -11,12 +11,16 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// A package with files for "!linux" builds without a port, but not from the code that runs in production.
+// A package with fallback files for "!linux" builds for wasip1 without being ported. But the simulation
+// would then test other code than runs in production. This file ports such packages where that is
+// safe, and names the others.
 
-// needsKernel matches code that may build for a machine, and still fail there. Any library may make system calls.
+// needsKernel matches code that may build for a machine, but fail at run time: code that uses
+// system calls, /proc and the like, or any third-party library, which might do so.
 var needsKernel = regexp.MustCompile(`"(syscall|unsafe|os/exec|[\w-]+\.[\w.-]+/[^" ]+)"|"/(proc|sys|dev)\b`)
 
-// filesFor returns the files of a package that only one of two systems has, on one architecture.
+// filesFor returns the files of a package that build for system, but not for other, on an
+// architecture.
 func (p *wasmPort) filesFor(k *listedPackage, system, other, arch string) []string {
 	has := func(system, name string) bool {
 		c := build.Default
@@ -27,8 +31,8 @@ func (p *wasmPort) filesFor(k *listedPackage, system, other, arch string) []stri
 	return slices.DeleteFunc(k.allFiles(), func(name string) bool { return has(other, name) || !has(system, name) })
 }
 
-// linuxFiles returns the files of a package that only Linux has. ofOneCPU is set if they depend on the architecture.
-func (p *wasmPort) linuxFiles(k *listedPackage) (files []string, ofOneCPU bool) {
+// linuxFiles returns the files of a package that only Linux has. dependsOnArch is set if they depend on the architecture.
+func (p *wasmPort) linuxFiles(k *listedPackage) (files []string, dependsOnArch bool) {
 	files = p.filesFor(k, "linux", "wasip1", "wasm")
 	differs := func(arch string) bool { return !slices.Equal(files, p.filesFor(k, "linux", "wasip1", arch)) }
 	return files, differs("amd64") || differs("arm64")
@@ -44,7 +48,7 @@ func (p *wasmPort) unported() (all []*listedPackage) {
 				ours[path] = true
 			}
 		case k.Module != nil && !p.ported[k]:
-			if files, ofOneCPU := p.linuxFiles(k); len(files) > 0 || ofOneCPU {
+			if files, dependsOnArch := p.linuxFiles(k); len(files) > 0 || dependsOnArch {
 				all = append(all, k)
 			}
 		}
@@ -59,8 +63,8 @@ func (p *wasmPort) preferLinux() error {
 			text, _ := os.ReadFile(filepath.Join(k.Dir, name))
 			return needsKernel.Match(text)
 		}
-		files, ofOneCPU := p.linuxFiles(k)
-		if k.own() && !ofOneCPU && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, special) {
+		files, dependsOnArch := p.linuxFiles(k)
+		if k.own() && !dependsOnArch && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, special) {
 			if _, err := p.useLinuxFiles(k); err != nil {
 				return err
 			}

@@ -73,21 +73,23 @@ func (t *toolchain) linuxPackages(ctx context.Context) ([]*listedPackage, error)
 	return packages, nil
 }
 
-// portsDir is the folder of the cache with a memory for each program.
+// portsDir is the directory in the cache with a portCache for each program.
 const portsDir = "ports"
 
-// portCache says which packages of a program had to be ported, so that the next build need not fail first.
+// portCache records which packages of a program had to be ported, so that the next build need not
+// fail first.
 type portCache struct {
 	file    string // "" without a cache
 	repairs []portRepair
 	changed bool
 }
 
-// portRepair says that a package did not build until the same or another one was ported. It holds as long
-// as the source of both is the same.
+// portRepair records that the package Failed did not build until Ported was ported, which may be
+// the same one. It stays valid while the source of both has the checksum Sum.
 type portRepair struct{ Failed, Ported, Sum string }
 
-// loadCache returns the memory of a program, for this version of Go and of our additions to it.
+// loadCache returns the portCache of the program, for this version of Go and of our additions to
+// it.
 func (p *wasmPort) loadCache() *portCache {
 	if p.cache == "" || len(p.packages) == 0 {
 		return &portCache{}
@@ -118,7 +120,8 @@ func (m *portCache) add(failed, ported *listedPackage) {
 	m.changed = true
 }
 
-// save writes the memory, and marks its folder as used. If that fails, the next build is only slower.
+// save writes the cache, and marks its directory as used. If that fails, the next build is only
+// slower.
 func (m *portCache) save() {
 	if m.file == "" {
 		return

@@ -23,7 +23,7 @@ var library = map[string]string{
 	"tty/text":      "a package without files",
 }
 
-// withLibrary creates a program that needs the library, and returns its folder.
+// withLibrary creates a program that needs the library, and returns its directory.
 func withLibrary(t *testing.T) string {
 	t.Helper()
 	dir := newModule(t, map[string]string{
@@ -46,12 +46,12 @@ func wantPorted(t *testing.T, wasm []byte, err error) {
 	}
 }
 
-// TestPort builds a program whose library is in a vendor folder or a workspace. TestPortRemembers
+// TestPort builds a program whose library is in a vendor directory or a workspace. TestPortRemembers
 // covers the module cache.
 func TestPort(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	for _, tt := range []struct{ name, prepare, program string }{
-		{"a file with a vendor folder", "mod vendor", "main.go"},
+		{"a file with a vendor directory", "mod vendor", "main.go"},
 		{"a workspace", "work init .", "."},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -101,7 +101,7 @@ func TestPortTests(t *testing.T) {
 }
 
 // TestPortRemembers checks that a second build reuses the list of ported packages. All builds must
-// be equal, also in another folder.
+// be equal, also in another directory.
 func TestPortRemembers(t *testing.T) {
 	publish(t, useProxy(t), "lib.example/lib", library)
 	cache, dir := t.TempDir(), withLibrary(t)

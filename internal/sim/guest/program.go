@@ -9,24 +9,24 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// wasmTarget returns the target for programs that run on wasmTarget. The port keeps its memory in the folder
-// cache, unless that is "". wayOut says what to do if a program cannot be built for wasmTarget.
-func wasmTarget(cache, wayOut string) gobuild.Target {
+// wasmTarget returns the target for WebAssembly guests. The portCache is kept in the directory
+// cache, unless that is "". advice says what to do if a program cannot be built for machines.
+func wasmTarget(cache, advice string) gobuild.Target {
 	compile := func(ctx context.Context, j *gobuild.Job) error {
-		t, err := newToolchain(j, cache, wayOut)
+		t, err := newToolchain(j, cache, advice)
 		if err == nil {
 			err = t.build(ctx)
 		}
 		if err != nil && j.Tests {
-			const advice = "all tests of this package must build for GOOS=wasip1; move those that cannot to another package"
-			err = fmt.Errorf("%w\n%s", err, advice)
+			const testsAdvice = "all tests of this package must build for GOOS=wasip1; move those that cannot to another package"
+			err = fmt.Errorf("%w\n%s", err, testsAdvice)
 		}
 		return err
 	}
 	return gobuild.Target{
 		OS: "wasip1", Arch: "wasm", Compile: compile,
 		Link:  "-w",                                     // without -s, because package wasi needs the names of functions
-		Flags: []string{"-trimpath", "-buildvcs=false"}, // neither a folder nor a commit changes the program
+		Flags: []string{"-trimpath", "-buildvcs=false"}, // neither a directory nor a commit changes the program
 	}
 }
 
@@ -40,8 +40,8 @@ func ownTarget(cache string, stamped bool) gobuild.Target {
 	return t
 }
 
-// Program builds a program that a suite in the folder near names, for machines. See gobuild.Find. Call
-// Close after the last run.
+// Program builds the program that a suite names, as WebAssembly. near is the directory of the
+// suite; see gobuild.Find. Call Close after the last run.
 func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest, error) {
 	s, err := gobuild.Find(ctx, name, near)
 	if err != nil {
@@ -77,7 +77,7 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	return wasm, nil
 }
 
-// Build returns the guest of the program with this import path, and does not cache it. The working folder
+// Build returns the guest of the program with this import path, and does not cache it. The working directory
 // must be inside the program's module.
 func Build(ctx context.Context, program string) (wasm []byte, err error) {
 	s, err := gobuild.Self().Source(ctx, program)

@@ -14,7 +14,7 @@ import (
 )
 
 // TestProgram checks that a binary is built from its present source, with its tags and its flags -X, and
-// that each version has a folder of its own.
+// that each version has a directory of its own.
 func TestProgram(t *testing.T) {
 	t.Parallel()
 	const tagged = "//go:build extra\n\npackage main\n\nvar value string\n\nfunc init() { print(\"it has a tag\", value) }\n"
@@ -58,7 +58,7 @@ func TestUnusualGo(t *testing.T) {
 	wantTexts(t, wasm, err, "\x07machine\x05order", "it has a value") // the import is from the overlay
 }
 
-// useProxy gives the go command an empty module cache, and returns the folder of its only module proxy.
+// useProxy gives the go command an empty module cache, and returns the directory of its only module proxy.
 func useProxy(t *testing.T) string {
 	t.Helper()
 	proxy := t.TempDir()
@@ -69,7 +69,7 @@ func useProxy(t *testing.T) string {
 	return proxy
 }
 
-// publish puts version v1.0.0 of a module into the folder of a module proxy.
+// publish puts version v1.0.0 of a module into the directory of a module proxy.
 func publish(t *testing.T, proxy, module string, files map[string]string) {
 	t.Helper()
 	var packed bytes.Buffer

@@ -16,14 +16,14 @@ import (
 
 var errUnknownGo = errors.New("the simulation does not support the standard library of this Go version")
 
-// unknownGo returns errUnknownGo for the Go in the folder root, with all known reasons, and advice.
+// unknownGo returns errUnknownGo for the Go in the directory root, with all known reasons, and advice.
 func unknownGo(root string, reasons ...string) error {
 	lines := slices.Concat([]string{""}, reasons, changedFiles(root))
 	return fmt.Errorf("%w%s\n%s", errUnknownGo, strings.Join(lines, "\n  "), goabi.Advice())
 }
 
-// standardFiles returns our files for the standard library of the Go in the folder root: those of the
-// folder overlay, and the edited ones. The keys are paths such as "net/net_fake.go".
+// standardFiles returns our files for the standard library of the Go in the directory root: those of the
+// directory overlay, and the edited ones. The keys are paths such as "net/net_fake.go".
 func standardFiles(root string) (map[string][]byte, error) {
 	files, err := stdlib.Overlay{Files: overlays, Edits: edits}.Apply(root)
 	if err != nil {
@@ -32,7 +32,7 @@ func standardFiles(root string) (map[string][]byte, error) {
 	return files, nil
 }
 
-// changedFiles returns a line for each file in goabi.Replaced that differs in the Go in the folder root.
+// changedFiles returns a line for each file in goabi.Replaced that differs in the Go in the directory root.
 func changedFiles(root string) (lines []string) {
 	for _, file := range slices.Sorted(maps.Keys(goabi.Replaced)) {
 		text, err := os.ReadFile(filepath.Join(root, "src", file))

@@ -1,5 +1,7 @@
 //go:build linux && amd64
 
+// This file converts between the socket addresses of Linux and those of package machine.
+
 package native
 
 import (
@@ -12,7 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// readAddr reads a struct sockaddr_in or sockaddr_in6. The address 0 gives the zero value.
+// readAddr reads a struct sockaddr_in or sockaddr_in6 from the guest. A null pointer gives the zero
+// value.
 func (p *Process) readAddr(at, size uint64) netip.AddrPort {
 	if at == 0 {
 		return netip.AddrPort{}
@@ -26,6 +29,10 @@ func (p *Process) readAddr(at, size uint64) netip.AddrPort {
 	return decodeAddr(b)
 }
 
+// decodeAddr decodes a struct sockaddr_in or sockaddr_in6. These are the offsets of their fields:
+//
+//	AF_INET    0: family   2: port (big-endian)   4: IPv4 address
+//	AF_INET6   0: family   2: port (big-endian)   4: flow label     8: IPv6 address
 func decodeAddr(b [unix.SizeofSockaddrInet6]byte) netip.AddrPort {
 	ip := netip.AddrFrom16([16]byte(b[8:])).Unmap()
 	if b[0] == unix.AF_INET {
@@ -34,7 +41,9 @@ func decodeAddr(b [unix.SizeofSockaddrInet6]byte) netip.AddrPort {
 	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(b[2:]))
 }
 
-// writeAddr writes a struct sockaddr and its size, unless at is 0. Other families have a path instead of addr.
+// writeAddr writes a struct sockaddr to at, unless that is 0. As on Linux, sizeAt points to the
+// size of the buffer, and gets the full size of the address. Families other than IPv4 and IPv6 use
+// path instead of addr.
 func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPort, path string) int64 {
 	if at == 0 {
 		return 0
@@ -55,8 +64,17 @@ func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPor
 	return Store(p, sizeAt, uint32(len(b)))
 }
 
-// readUnixAddr reads a struct sockaddr_un. Machines know only addresses with ports. So a listener creates
-// a file, and its inode gives it a loopback address whose port the machine would not pick.
+// readUnixAddr reads a struct sockaddr_un, which has two bytes for the family and then the name.
+// With create, it also creates the socket's file.
+//
+// Package machine knows only IP addresses with ports, so each name gets a number n, which is
+// encoded as a loopback address. For a path, n is the inode of the socket's file. For an abstract
+// name, it is the CRC-32 of the name with bit 32 set, so that it differs from all inodes.
+//
+//	bits of n   38..31   30..23   22..15   14..0
+//	address     127.A    .B       .C       :port-1
+//
+// So the port is 1 to 32768. It is never 0, which would ask for an ephemeral port.
 func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
 	Require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
 	name := p.ReadBytes(at+2, size-2)
@@ -69,6 +87,7 @@ func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPor
 	return netip.AddrPortFrom(ip, uint16(n%(1<<15))+1), path
 }
 
+// socketFile returns the inode of a Unix socket's file. With create, it first makes the file.
 func (p *Process) socketFile(path machine.Path, create bool) (inode uint64) {
 	if create {
 		errno := p.MakeSocket(path, 0o777&^p.umask)

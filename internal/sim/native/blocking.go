@@ -28,7 +28,7 @@ type Call struct {
 	PendingSync *SyncWrite // what the caller must do before a write returns
 
 	done  uint64       // the bytes that earlier attempts have transferred
-	waits []handleWait // each of them ends the caller's sleep, and keeps its file open
+	waits []handleWait // any of these ends the caller's sleep; each keeps its file open
 	held  *heldFile
 }
 
@@ -36,12 +36,14 @@ type Call struct {
 // thread closes or replaces the descriptor. Java closes its sockets in that way.
 type heldFile struct{ fd, handle int32 }
 
+// handleWait is a wait for events on an open file.
 type handleWait struct {
 	handle int32
 	events machine.Events
 }
 
-// blockedCall is the panic that ends an attempt. It has the nanoseconds until the next one.
+// blockedCall is the panic value that ends an attempt which must wait. It is the number of
+// nanoseconds after which the call is repeated at the latest.
 type blockedCall int64
 
 // NoTimeout lets a call wait forever.
@@ -67,8 +69,8 @@ func (p *Process) releaseAll(waits []handleWait) {
 // elapsed returns the nanoseconds since the first attempt of the current call.
 func (p *Process) elapsed() int64 { return p.Now() - p.Call.Began }
 
-// block ends the current attempt, until one of the waits is over. It returns only if the timeout has
-// passed since the first attempt.
+// block ends the current attempt with a panic, so that the caller sleeps until one of the waits is
+// over. It returns only if the timeout has passed since the first attempt.
 func (p *Process) block(timeout int64, waits ...handleWait) {
 	sleep := int64(time.Hour)
 	if timeout != NoTimeout {
@@ -88,8 +90,9 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 // Block is block for a caller that knows by itself when its wait is over.
 func (p *Process) Block(timeout int64) { p.block(timeout) }
 
-// await is block for one descriptor. It returns if the call must fail with EAGAIN instead, or return the bytes
-// that it has transferred. flags are those of send and recv.
+// await blocks the call until a descriptor has events. It returns if the call must not wait or has
+// timed out; the handler then fails with EAGAIN, or returns the bytes that it has transferred.
+// flags are those of send and recv.
 func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 	c, f := p.Call, p.openFileOf(fd)
 	if f.nonblock || flags&unix.MSG_DONTWAIT != 0 || c.Interrupted && c.done > 0 {
@@ -100,15 +103,15 @@ func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 	p.blockOn(fd, events, timeout)
 }
 
-// blockOn is block for a descriptor, whose file the call holds.
+// blockOn is block for one descriptor. The call keeps using that file; see heldFile.
 func (p *Process) blockOn(fd uint64, events machine.Events, timeout int64) {
 	handle := p.handle(fd)
 	p.Call.held = &heldFile{int32(fd), handle}
 	p.block(timeout, handleWait{handle, events})
 }
 
-// finishWrite gets the result of one attempt to write data. As on Linux, a blocking write to a stream or a
-// pipe goes on until all is written.
+// finishWrite turns the outcome of one attempt to write data into the result of the call. As on
+// Linux, a blocking write to a stream or a pipe waits and continues until all is written.
 func (p *Process) finishWrite(fd uint64, data iovecs, flags uint64, n int, errno machine.Errno) int64 {
 	if errno == 0 {
 		p.Call.done += uint64(n)

@@ -14,10 +14,11 @@ type Args = [6]uint64
 // Handler does a system call. An error is a negative result, or a panic from FailOn.
 type Handler = func(*Process, Args) int64
 
-// Calls has the rows of a form of guest, by the numbers of their system calls.
+// Calls has the system calls of one kind of guest, indexed by their numbers.
 type Calls [1024]Row
 
-// NewCalls returns the rows that all forms share, and those of some tables, which replace them.
+// NewCalls returns the calls that all kinds of guests share, plus those in own, which take
+// precedence.
 func NewCalls(own ...Table) *Calls {
 	shared := []Table{
 		systemCalls, userCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls,
@@ -62,9 +63,10 @@ func (p *Process) Attempt(c *Call, a Args) (r int64) {
 	return rows[c.Trap].handler(p, a)
 }
 
-// errnoType has the two types for the errors of Linux.
+// errnoType is either of the two types for Linux's error numbers.
 type errnoType interface{ machine.Errno | unix.Errno }
 
+// failedCall is the panic value with which FailOn ends a system call. It is the errno.
 type failedCall int64
 
 // FailOn ends the system call if there is an error. Nearly each argument can be wrong, so returning these
@@ -75,16 +77,17 @@ func FailOn[E errnoType](e E) {
 	}
 }
 
-// Require is FailOn for a condition.
+// Require ends the system call with an error unless ok is true.
 func Require(ok bool, otherwise unix.Errno) {
 	if !ok {
 		FailOn(otherwise)
 	}
 }
 
-// Status returns the result of a call that has only an error, or none.
+// Status converts an errno into the result of a system call: its negative, or 0 for success.
 func Status[E errnoType](e E) int64 { return -int64(e) }
 
+// result returns n as the result of a system call, or the negative errno if there is an error.
 func result[N int | int32 | int64](n N, e machine.Errno) int64 {
 	if e != 0 {
 		return Status(e)
@@ -103,7 +106,7 @@ func ErrorOf(r int64) error {
 // Always returns a handler with a fixed result.
 func Always(r int64) Handler { return func(*Process, Args) int64 { return r } }
 
-// Try runs f outside of a system call, and returns the error with which it has failed.
+// Try calls f, and returns the errno if f calls FailOn, or else 0.
 func Try(f func()) (errno unix.Errno) {
 	defer func() {
 		switch failure := recover().(type) {

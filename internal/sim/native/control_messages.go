@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// controlMessage is an entry of cmsg(3). Most have the numbers of the option with the same meaning.
+// controlMessage is ancillary data of sendmsg or recvmsg; see cmsg(3). Its level and type are
+// stored as a socketOption, because most have the numbers of the option with the same meaning.
 type controlMessage struct {
 	socketOption
 	data []byte
@@ -24,6 +25,7 @@ func (c controlMessage) String() string {
 	return c.socketOption.String()
 }
 
+// readControl parses the control messages in a buffer of the guest.
 func (p *Process) readControl(at, size uint64) (all []controlMessage) {
 	const most = 1 << 17 // net.core.optmem_max
 	Require(size <= most, unix.ENOBUFS)
@@ -35,7 +37,8 @@ func (p *Process) readControl(at, size uint64) (all []controlMessage) {
 	return all
 }
 
-// writeControl returns the bytes that it has used, and MSG_CTRUNC if it had too little room.
+// writeControl writes control messages into a buffer of the guest with room bytes. It returns the
+// bytes that it has used, and MSG_CTRUNC if they did not all fit.
 func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, flags uint64) {
 	var b []byte
 	for _, c := range all {
@@ -80,8 +83,8 @@ func (p *Process) controlMessagesFor(s socket, packet machine.Packet) (all []con
 	return all
 }
 
-// applyControl changes a packet that a program sends. Like Linux, it skips the messages for the other
-// version of IP.
+// applyControl applies a control message to a packet that a program sends. Like Linux, it skips the
+// messages for the other version of IP.
 func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 	isIPv6, value := packet.To.Addr().Is6(), decode[int32](c.data)
 	switch c.socketOption {

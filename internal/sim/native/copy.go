@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// copyCalls has the calls that copy from one descriptor to another. Each peeks at its input, writes that, and
-// then takes only what the output has accepted.
+// copyCalls has the calls that copy from one descriptor to another. Each peeks at its input, writes
+// that, and then consumes only as much input as the output has accepted.
 var copyCalls = Table{
 	unix.SYS_SENDFILE:        Supported((*Process).sendfile),
 	unix.SYS_SPLICE:          Partial((*Process).splice, "only files, pipes and streams"),
@@ -26,21 +26,24 @@ type copyEnd struct {
 }
 
 func (p *Process) sendfile(a Args) int64 {
-	to, from, size := copyEnd{fd: a[0]}, copyEnd{a[1], a[2]}, a[3]
+	outFD, inFD, inOffsetAt, size := a[0], a[1], a[2], a[3]
+	to, from := copyEnd{fd: outFD}, copyEnd{inFD, inOffsetAt}
 	Require(p.isRegular(from.fd), unix.EINVAL)
 	Require(!p.appends(to.fd), unix.EINVAL)
 	return p.copyAll(from, to, size)
 }
 
 func (p *Process) splice(a Args) int64 {
-	from, to, size, flags := copyEnd{a[0], a[1]}, copyEnd{a[2], a[3]}, a[4], a[5]
+	inFD, inOffsetAt, outFD, outOffsetAt, size, flags := a[0], a[1], a[2], a[3], a[4], a[5]
+	from, to := copyEnd{inFD, inOffsetAt}, copyEnd{outFD, outOffsetAt}
 	Require((p.isPipe(from.fd) || p.isPipe(to.fd)) && !p.appends(to.fd), unix.EINVAL)
 	return p.copySome(from, to, size, flags)
 }
 
 func (p *Process) copyFileRange(a Args) int64 {
-	from, to, size := copyEnd{a[0], a[1]}, copyEnd{a[2], a[3]}, a[4]
-	onlyFlags(a[5], 0)
+	inFD, inOffsetAt, outFD, outOffsetAt, size, flags := a[0], a[1], a[2], a[3], a[4], a[5]
+	from, to := copyEnd{inFD, inOffsetAt}, copyEnd{outFD, outOffsetAt}
+	onlyFlags(flags, 0)
 	Require(p.isRegular(from.fd) && p.isRegular(to.fd), unix.EINVAL)
 	Require(!p.appends(to.fd), unix.EBADF)
 	return p.copyAll(from, to, size)
@@ -92,6 +95,7 @@ func (s socket) isStream() bool {
 	return s.Protocol() == machine.TCP || s.LocalType() == machine.LocalStream
 }
 
+// awaitEnd waits for the input or the output of a copy. SPLICE_F_NONBLOCK applies only to pipes.
 func (p *Process) awaitEnd(end copyEnd, events machine.Events, flags uint64) {
 	if flags&unix.SPLICE_F_NONBLOCK == 0 || !p.isPipe(end.fd) {
 		p.await(end.fd, events, 0)
@@ -106,6 +110,7 @@ func (s socket) readStream(b []byte, peeks bool) (int, machine.Message, machine.
 	return n, machine.Message{}, errno
 }
 
+// peekInput reads the next bytes of the input into b, without consuming them.
 func (p *Process) peekInput(from copyEnd, b []byte) (int, machine.Errno) {
 	if p.isSocket(from.fd) {
 		n, _, errno := p.socket(from.fd).readStream(b, true)
@@ -124,7 +129,7 @@ func (p *Process) peekInput(from copyEnd, b []byte) (int, machine.Errno) {
 	return p.Read(f, b, &offset)
 }
 
-// takeInput removes the bytes that peekInput has returned. That cannot fail.
+// takeInput consumes the bytes that peekInput has returned. That cannot fail.
 func (p *Process) takeInput(from copyEnd, b []byte) {
 	switch {
 	case from.offsetAt != 0:

@@ -11,20 +11,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ClaimCore keeps this process and its guests on one core, if there is one that no other worker has
-// claimed. Only one of them runs at a time, and waking another core costs more than most turns.
+// ClaimCore pins this process and its guests to one CPU core, if there is one that no other worker
+// has claimed. Only one of them runs at a time, and waking another core costs more than most turns.
 //
 // It ignores errors, which only cost time.
 func ClaimCore() {
-	const most = 1024
+	const maxCores = 1024
 	var allowed, one unix.CPUSet
 	var current uint32
 	_ = unix.SchedGetaffinity(0, &allowed)
 	_, _, _ = unix.RawSyscall(unix.SYS_GETCPU, uintptr(unsafe.Pointer(&current)), 0, 0)
-	// The claim is the name of a socket that never listens. It ends with the process.
+	// To claim a core, bind an abstract Unix socket with its name. Linux frees the name at our exit.
 	claim, _ := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	for i := 0; i < most && one.Count() == 0; i++ {
-		core := (int(current) + i) % most
+	for i := 0; i < maxCores && one.Count() == 0; i++ {
+		core := (int(current) + i) % maxCores
 		if allowed.IsSet(core) && unix.Bind(claim, &unix.SockaddrUnix{Name: fmt.Sprint("@peerlab-core-", core)}) == nil {
 			one.Set(core)
 		}

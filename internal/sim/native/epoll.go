@@ -10,11 +10,12 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Files do not call an epoll when they change. Instead, it looks at them whenever somebody asks for its events.
+// Files do not notify an epoll when they change. Instead, it checks them whenever its own events are
+// needed.
 //
-// For EPOLLET, an entry compares its file with the previous look. It triggers only where Linux promises that: if
-// something has arrived, if there is room after a write that did not fit, or if the connection has changed. So a
-// program that leaves data unread hangs here as it does there.
+// For EPOLLET, an entry compares its file with the previous check. It triggers only where Linux
+// promises that: if something has arrived, if there is room after a write that did not fit, or if the
+// connection has changed. So a program that leaves data unread hangs here as it does on Linux.
 
 // epoll is an Object. Its entries are in the order in which it reports them.
 type epoll struct{ entries []*epollEntry }
@@ -24,7 +25,7 @@ type epollEntry struct {
 	fd       int32
 	file     *openFile
 	event    unix.EpollEvent
-	disabled bool // by EPOLLONESHOT
+	disabled bool // it has EPOLLONESHOT, and has fired
 
 	// These are for EPOLLET.
 	triggered  bool
@@ -90,11 +91,11 @@ func (f *openFile) containsEpoll(ep *epoll) bool {
 	return ok && (own == ep || slices.ContainsFunc(own.entries, func(e *epollEntry) bool { return e.file.containsEpoll(ep) }))
 }
 
-// collect returns up to a number of events. Their entries move to the end, so that none starves.
-func (ep *epoll) collect(p *Process, most int) (events []unix.EpollEvent) {
+// collect returns at most limit events. Their entries move to the end, so that none starves.
+func (ep *epoll) collect(p *Process, limit int) (events []unix.EpollEvent) {
 	var reported []*epollEntry
 	ep.entries = slices.DeleteFunc(ep.entries, func(e *epollEntry) bool {
-		if len(events) == most {
+		if len(events) == limit {
 			return false
 		}
 		has := e.readyEvents(p)
@@ -117,17 +118,20 @@ func (p *Process) epollCreate(a Args) int64 {
 }
 
 func (p *Process) epollCreate1(a Args) int64 {
-	return p.OpenObject(&epoll{}, onlyFlags(a[0], unix.EPOLL_CLOEXEC))
+	flags := onlyFlags(a[0], unix.EPOLL_CLOEXEC)
+	return p.OpenObject(&epoll{}, flags)
 }
 
-// onlyFlags returns an argument of type int, which must have no other bits than the known ones.
+// onlyFlags returns the flags in an argument of type int. It fails the call with EINVAL if there
+// are others than the known ones.
 func onlyFlags(flags, known uint64) uint64 {
 	Require(uint64(uint32(flags))&^known == 0, unix.EINVAL)
 	return flags & known
 }
 
 func (p *Process) epollCtl(a Args) int64 {
-	epollFD, operation, fd, f, eventAt := a[0], int32(a[1]), int32(a[2]), p.openFileOf(a[2]), a[3]
+	epollFD, operation, target, eventAt := a[0], int32(a[1]), a[2], a[3]
+	fd, f := int32(target), p.openFileOf(target)
 	Require(f.object != nil || f.description.CanWait(), unix.EPERM)
 	ep := ObjectAt[*epoll](p, epollFD)
 	Require(f != p.openFileOf(epollFD), unix.EINVAL)
@@ -166,11 +170,12 @@ func (p *Process) epollPwait2(a Args) int64 {
 	return p.epollWithin(a, p.ReadTimeout(timeout))
 }
 
+// epollWithin is epoll_pwait with a timeout in nanoseconds.
 func (p *Process) epollWithin(a Args, timeout int64) int64 {
-	fd, out, most, mask := a[0], a[1], int(int32(a[2])), a[4]
-	Require(most > 0, unix.EINVAL)
+	fd, out, limit, mask := a[0], a[1], int(int32(a[2])), a[4]
+	Require(limit > 0, unix.EINVAL)
 	p.useSignalMask(mask)
-	events := ObjectAt[*epoll](p, fd).collect(p, most)
+	events := ObjectAt[*epoll](p, fd).collect(p, limit)
 	if len(events) == 0 {
 		p.blockOn(fd, machine.Readable, timeout)
 		return 0

@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// counterCalls has the descriptors from which a program reads a count.
+// counterCalls has the calls for eventfd and timerfd.
 var counterCalls = Table{
 	unix.SYS_EVENTFD:         Supported(withFlags(1, 0, (*Process).eventfd)),
 	unix.SYS_EVENTFD2:        Supported((*Process).eventfd),
@@ -78,7 +78,7 @@ func (c *eventCounter) clone(map[*openFile]*openFile) Object { return new(*c) }
 type timerFile struct {
 	clock    int32
 	absolute bool  // whether next is a time on that clock; otherwise, a change of the wall clock does not matter
-	next     int64 // its first expiry that was not read, or 0 if it is not set
+	next     int64 // its first expiry that was not read yet, or 0 if it is disarmed
 	interval int64
 	settings uint32 // how often it was set
 }
@@ -121,6 +121,7 @@ func (t *timerFile) left(p *Process) int64 {
 	return t.next - p.Now()
 }
 
+// setting returns the result of timerfd_gettime.
 func (t *timerFile) setting(p *Process) timerSetting {
 	left := t.left(p)
 	if t.next == 0 || left <= 0 && t.interval == 0 {
@@ -131,7 +132,8 @@ func (t *timerFile) setting(p *Process) timerSetting {
 	return timerSetting{unix.NsecToTimespec(t.interval), unix.NsecToTimespec(left)}
 }
 
-// Events also sets the alarm of the process, which asks for them each time before it waits.
+// Events reports whether the timer has expired. If not, it tells the process when to wake up. That
+// suffices, because the process calls Events each time before it waits.
 func (t *timerFile) Events(p *Process) machine.Events {
 	if t.next == 0 {
 		return 0

@@ -45,16 +45,18 @@ func (p *Process) anyFile(fd uint64) *machine.File {
 	return f
 }
 
+// file returns the open file of a descriptor. It fails the call for a socket, and for O_PATH.
 func (p *Process) file(fd uint64) *machine.File {
 	f := p.anyFile(fd)
 	Require(f.Flags&machine.PathOnly == 0, unix.EBADF)
 	return f
 }
 
-// fileForIO is like file, for a call that uses the data.
+// fileForIO is like file, for a call that reads or changes the file's data. It first stores the
+// pages that the guest has written through mappings.
 //
-// World.Fork flushes all mappings, and must not change a run. So each call first stores the pages that
-// could change its result. On a disk that is nearly full, those of any file can.
+// World.Fork stores those of all mappings, and must not change a run. So each call first stores all
+// pages that could affect its result. On a disk that is nearly full, those of any file can.
 func (p *Process) fileForIO(fd uint64) *machine.File {
 	const nearlyFull = 1 << 30 / machine.PageSize
 	f := p.file(fd)
@@ -69,7 +71,8 @@ func (p *Process) isSocket(fd uint64) bool { return p.handle(fd) > machine.Signa
 
 type readOrWrite func(p *Process, fd uint64, memory iovecs, offset *int64) int64
 
-// readWriteHandler returns the handler for one form of read or write.
+// readWriteHandler returns the handler for one variant of read or write, such as readv or pwrite64.
+// memory turns the second and third argument into buffers.
 func readWriteHandler(do readOrWrite, memory func(p *Process, at, count uint64) iovecs, hasOffset bool) Handler {
 	return func(p *Process, a Args) int64 {
 		fd, at, count, offset := a[0], a[1], a[2], int64(a[3])
@@ -122,7 +125,8 @@ func (p *Process) write(fd uint64, from iovecs, offset *int64) int64 {
 	return p.finishWrite(fd, from, 0, n, errno)
 }
 
-// SyncWrite is the rest of a write with O_SYNC. Its caller sleeps as for a sync and for Delay, and then calls FinishSync.
+// SyncWrite is the pending sync of a write with O_SYNC. The caller sleeps for the time of a sync
+// plus Delay, and then calls FinishSync.
 type SyncWrite struct {
 	Delay    int64
 	FD       uint64

@@ -18,12 +18,13 @@ var inotifyCalls = Table{
 	unix.SYS_INOTIFY_RM_WATCH:  Supported((*Process).removeWatch),
 }
 
-// inotify is an Object. It turns the notices of the disk into events when somebody looks at it.
+// inotify is an Object. The disk keeps a log of changes, machine.Disk.Notices. An inotify turns the
+// new entries into events whenever it is used.
 type inotify struct {
 	watches  map[uint64]inotifyWatch // by inode
 	lastID   int32
-	position int // in machine.Disk.Notices
-	queue    []string
+	position int      // in machine.Disk.Notices
+	queue    []string // encoded struct inotify_event, each with its name
 	arrivals uint32
 }
 
@@ -39,7 +40,8 @@ func (p *Process) inotifyInit(a Args) int64 {
 }
 
 func (p *Process) addWatch(a Args) int64 {
-	in, name, mask := ObjectAt[*inotify](p, a[0]), a[1], uint32(a[2])
+	fd, name, mask := a[0], a[1], uint32(a[2])
+	in := ObjectAt[*inotify](p, fd)
 	Require(mask != 0, unix.EINVAL)
 	var lookup uint64
 	if mask&unix.IN_DONT_FOLLOW != 0 {
@@ -63,7 +65,8 @@ func (p *Process) addWatch(a Args) int64 {
 }
 
 func (p *Process) removeWatch(a Args) int64 {
-	in, id := ObjectAt[*inotify](p, a[0]), int32(a[1])
+	fd, id := a[0], int32(a[1])
+	in := ObjectAt[*inotify](p, fd)
 	in.catchUp(p)
 	for inode, w := range in.watches {
 		if w.id == id {
@@ -74,6 +77,7 @@ func (p *Process) removeWatch(a Args) int64 {
 	return Status(unix.EINVAL)
 }
 
+// forget removes a watch, and queues IN_IGNORED for it.
 func (in *inotify) forget(inode uint64) {
 	in.add(unix.InotifyEvent{Wd: in.watches[inode].id, Mask: unix.IN_IGNORED}, "")
 	delete(in.watches, inode)
@@ -94,6 +98,7 @@ func (in *inotify) add(e unix.InotifyEvent, name string) {
 	}
 }
 
+// catchUp queues the events for the changes of the disk since its last call.
 func (in *inotify) catchUp(p *Process) {
 	notices, next, complete := p.Machine.Disk.Notices(in.position)
 	if in.position = next; !complete {

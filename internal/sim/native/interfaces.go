@@ -42,7 +42,7 @@ func (p *Process) links() []networkLink {
 	}
 }
 
-// broadcast returns zeros if the link has no such address.
+// broadcast returns the broadcast address of the link, or zeros if it has none.
 func (l networkLink) broadcast() (ip [4]byte) {
 	if l.flags&unix.IFF_BROADCAST != 0 {
 		ip = [4]byte{l.addresses[0].Addr().As4()[0], 255, 255, 255}
@@ -62,7 +62,8 @@ func (l networkLink) request(value []byte) (r interfaceRequest) {
 	return r
 }
 
-// setting returns nil for an unknown request.
+// setting returns the value that an ioctl such as SIOCGIFMTU asks for, or nil for an unknown
+// request.
 func (l networkLink) setting(request uint64) []byte {
 	address := func(ip [4]byte) []byte { return encode(unix.RawSockaddrInet4{Family: unix.AF_INET, Addr: ip}) }
 	switch request {
@@ -99,11 +100,11 @@ func (p *Process) interfaceIoctl(request, at uint64) int64 {
 	}
 	r := Load[interfaceRequest](p, at)
 	for _, l := range links {
-		isMeant := l.name == unix.ByteSliceToString(r.name[:])
+		matches := l.name == unix.ByteSliceToString(r.name[:])
 		if request == unix.SIOCGIFNAME {
-			isMeant = int32(l.index) == decode[int32](r.value[:])
+			matches = int32(l.index) == decode[int32](r.value[:])
 		}
-		if isMeant {
+		if matches {
 			return Store(p, at, l.request(l.setting(request)))
 		}
 	}

@@ -19,6 +19,7 @@ func (p *Process) flock(a Args) int64 {
 	return p.lock(p.file(fd), machine.WholeFile(machine.OfFlock, lockType), operation&unix.LOCK_NB == 0)
 }
 
+// lock takes or releases a lock. With waits, the call is retried while another lock is in the way.
 func (p *Process) lock(f *machine.File, want machine.Lock, waits bool) int64 {
 	errno := p.Lock(f, want)
 	if errno == machine.EAGAIN && waits {
@@ -27,7 +28,8 @@ func (p *Process) lock(f *machine.File, want machine.Lock, waits bool) int64 {
 	return Status(errno)
 }
 
-// recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW.
+// recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW. at points to a struct flock, whose length
+// is 0 for the rest of the file, and negative for the bytes before its start.
 func (p *Process) recordLock(f *machine.File, family uint64, command int32, at uint64) int64 {
 	l := Load[unix.Flock_t](p, at)
 	want := machine.WholeFile(family, uint64(l.Type))

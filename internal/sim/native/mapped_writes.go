@@ -14,11 +14,12 @@ import (
 // read-only, so the first write is a fault. The host then makes a small window around that address
 // writable. A sync compares only the windows with the file, however large the mapping is.
 //
-// Outside of its windows, a share equals what machine.Mapping has shown or stored. Faults take no
-// virtual time, so a program cannot tell which windows are open.
+// Invariant: outside of its windows, a share (see regions.go) equals the file as machine.Mapping last
+// saw it. Otherwise a sync would miss a write. Faults take no virtual time, so a program cannot tell
+// which windows are open.
 //
-// A rebuilt program with its own handler for SIGSEGV would take such a fault for a crash. So all its regions are
-// open whenever it runs, and a sync compares all pages that it has touched.
+// A rebuilt program with its own handler for SIGSEGV would mistake such a fault for a crash. So all
+// its regions are writable whenever it runs, and a sync compares all pages that it has touched.
 
 const (
 	windowSize = 16 * machine.PageSize
@@ -38,8 +39,8 @@ func readOnly(protection uint64) uint64 {
 	return protection
 }
 
-// OpenWindows makes a range writable as far as the program may write it. It reports whether it has
-// opened a window.
+// OpenWindows makes a range really writable, as far as the program has mapped it for writing. It
+// reports whether it has opened a new window.
 func (p *Process) OpenWindows(at, size uint64) (opened bool) {
 	for end := at + size; at < end && !p.OverLimit(); {
 		r := p.regionAt(at)
@@ -64,7 +65,7 @@ func (p *Process) WindowSizes() (sizes []uint64) {
 	return sizes
 }
 
-// PreventFaults opens all regions of a program that handles SIGSEGV.
+// PreventFaults makes all writable regions really writable, if the program handles SIGSEGV itself.
 func (p *Process) PreventFaults() {
 	if !p.HandlesFaults {
 		return

@@ -46,7 +46,8 @@ func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
 	return p.finishWrite(s.fd, m.data, flags, n, errno)
 }
 
-// maxSend is more than a socket takes at once.
+// maxSend limits the bytes that one attempt reads from the guest. It is more than a socket accepts
+// at once.
 const maxSend = 256<<10 + 1
 
 // unsent returns the next bytes that the current call has to send.
@@ -57,7 +58,7 @@ func (p *Process) unsent(data iovecs) []byte {
 
 // sendPackets sends a packet, or its parts if the program has asked for UDP_SEGMENT.
 func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlMessage) machine.Errno {
-	const segmentsMost = 128
+	const maxSegments = 128
 	p.chooseInterface(s, &whole)
 	size := int(s.options.number(udpSegment))
 	for _, c := range control {
@@ -70,7 +71,7 @@ func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlM
 	switch total := len(whole.Data); {
 	case size == 0 || total <= size || total > machine.LargestPacket(whole.To.Addr()):
 		return p.sendPacket(s, whole)
-	case total > size*segmentsMost:
+	case total > size*maxSegments:
 		return machine.EINVAL
 	}
 	part := whole
@@ -83,8 +84,8 @@ func (p *Process) sendPackets(s socket, whole machine.Packet, control []controlM
 }
 
 func (p *Process) sendPacket(s socket, packet machine.Packet) machine.Errno {
-	const unfragmentedMost = ethernetMTU - 28
-	if len(packet.Data) > unfragmentedMost && s.options.forbidsFragments() && p.Machine.InterfaceOf(packet.To.Addr()) == 0 {
+	const maxUnfragmented = ethernetMTU - 28 // the headers of IP and UDP
+	if len(packet.Data) > maxUnfragmented && s.options.forbidsFragments() && p.Machine.InterfaceOf(packet.To.Addr()) == 0 {
 		p.Ignores("IP_MTU_DISCOVER and a packet above the MTU")
 	}
 	return s.SendPacket(packet)
@@ -98,7 +99,7 @@ type receiveResult struct {
 	truncated bool            // whether the packet or the message did not fit
 }
 
-// receiveData is receive for a call that cannot take descriptors.
+// receiveData is receive for a call without control messages. It closes any passed descriptors.
 func (p *Process) receiveData(s socket, to iovecs, flags uint64) receiveResult {
 	got := p.receive(s, to, flags)
 	p.Machine.Drop(got.message.Passed)
@@ -134,7 +135,7 @@ func (p *Process) receivePacket(s socket, to iovecs, flags uint64) receiveResult
 	return receiveResult{result: result(n, errno), packet: packet, truncated: cut}
 }
 
-// receiveStream also receives the messages of Unix sockets.
+// receiveStream receives from a TCP socket, or from a Unix socket of any type.
 func (p *Process) receiveStream(s socket, to iovecs, flags uint64) receiveResult {
 	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
 		return receiveResult{result: p.transferred(0)}
@@ -169,12 +170,14 @@ func (p *Process) writeSender(s socket, got receiveResult, addr, addrSizeAt uint
 }
 
 func (p *Process) sendto(a Args) int64 {
-	s, data, flags, addr, addrSize := p.socket(a[0]), iovecs{{a[1], a[2]}}, a[3], a[4], a[5]
+	fd, buf, size, flags, addr, addrSize := a[0], a[1], a[2], a[3], a[4], a[5]
+	s, data := p.socket(fd), iovecs{{buf, size}}
 	return p.send(s, outgoingMessage{data: data, to: iovec{addr, addrSize}}, flags)
 }
 
 func (p *Process) recvfrom(a Args) int64 {
-	s, to, flags, addr, addrSizeAt := p.socket(a[0]), iovecs{{a[1], a[2]}}, a[3], a[4], a[5]
+	fd, buf, size, flags, addr, addrSizeAt := a[0], a[1], a[2], a[3], a[4], a[5]
+	s, to := p.socket(fd), iovecs{{buf, size}}
 	got := p.receiveData(s, to, flags)
 	p.writeSender(s, got, addr, addrSizeAt)
 	return got.result
@@ -184,13 +187,15 @@ func (p *Process) recvfrom(a Args) int64 {
 type messageHeader struct{ addr, addrSize, buffers, count, control, controlSize, _ uint64 }
 
 func (p *Process) sendmsg(a Args) int64 {
-	s, h, flags := p.socket(a[0]), Load[messageHeader](p, a[1]), a[2]
+	fd, headerAt, flags := a[0], a[1], a[2]
+	s, h := p.socket(fd), Load[messageHeader](p, headerAt)
 	m := outgoingMessage{p.readIovecs(h.buffers, h.count), iovec{h.addr, uint64(uint32(h.addrSize))}, p.readControl(h.control, h.controlSize)}
 	return p.send(s, m, flags)
 }
 
 func (p *Process) recvmsg(a Args) int64 {
-	s, at, flags := p.socket(a[0]), a[1], a[2]
+	fd, at, flags := a[0], a[1], a[2]
+	s := p.socket(fd)
 	h := Load[messageHeader](p, at)
 	got := p.receive(s, p.readIovecs(h.buffers, h.count), flags)
 	if got.result < 0 {
@@ -213,7 +218,8 @@ func (p *Process) recvmsg(a Args) int64 {
 }
 
 func (p *Process) sendmmsg(a Args) int64 {
-	s, entries, count, flags := p.socket(a[0]), a[1], uint32(a[2]), a[3]
+	fd, entries, count, flags := a[0], a[1], uint32(a[2]), a[3]
+	s := p.socket(fd)
 	if s.Protocol() != machine.UDP { // the call may end after any message, and must end after a short write
 		count = min(count, 1)
 	}
@@ -221,7 +227,8 @@ func (p *Process) sendmmsg(a Args) int64 {
 }
 
 func (p *Process) recvmmsg(a Args) int64 {
-	s, entries, count, flags := p.socket(a[0]), a[1], uint32(a[2]), a[3]
+	fd, entries, count, flags := a[0], a[1], uint32(a[2]), a[3]
+	s := p.socket(fd)
 	n := p.eachMessage(s, entries, count, flags, p.recvmsg)
 	if waitsForAll := !s.nonblock && flags&(unix.MSG_DONTWAIT|unix.MSG_WAITFORONE) == 0; waitsForAll && 0 < n && n < int64(count) {
 		p.Ignores("a wait for all messages")

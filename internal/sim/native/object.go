@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Object is an open file that package machine does not know, such as a signalfd. Its methods get the process
-// that uses it, and never wait. One that changes in a way for which others may wait needs WakeHolders.
+// Object is an open file that package machine does not implement, such as an epoll or a signalfd.
+// Its methods get the process that uses it, and never wait. After a change for which other
+// processes may wait, call WakeHolders.
 type Object interface {
 	Events(*Process) machine.Events
 	// Read and Write return EAGAIN if the caller must wait for Events.
@@ -19,7 +20,7 @@ type Object interface {
 
 // cloneableObject is an Object with state, which a copy of the world must not share.
 type cloneableObject interface {
-	// clone gets the copy of each open file of the process.
+	// clone returns a copy. copies maps each open file of the process to its copy.
 	clone(copies map[*openFile]*openFile) Object
 }
 
@@ -34,6 +35,7 @@ func (f *openFile) events(p *Process) machine.Events {
 	return f.description.Events()
 }
 
+// edges returns the counters from which EPOLLET tells whether the file has changed.
 func (f *openFile) edges() machine.Edges {
 	edges := f.description.Edges()
 	if o, ok := f.object.(edgeObject); ok {

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// atFDCWD is AT_FDCWD as an argument.
+// atFDCWD is AT_FDCWD, which is negative, as an unsigned argument. It stands for the working
+// directory.
 const atFDCWD = 1<<64 + unix.AT_FDCWD
 
 // pathCalls has the calls with a path. C also uses the old forms without a directory.
@@ -66,6 +67,7 @@ func withFlags(index int, flags uint64, h Handler) Handler {
 	}
 }
 
+// path reads the path at the address name. A relative one begins at the descriptor dir.
 func (p *Process) path(dir, name uint64) machine.Path { return p.pathOf(dir, p.ReadPath(name)) }
 
 func (p *Process) pathOf(dir uint64, name string) machine.Path {
@@ -88,7 +90,8 @@ func (p *Process) namesDescriptor(dir, name, flags uint64) bool {
 	return int32(dir) != unix.AT_FDCWD && p.isEmptyPath(name, flags)
 }
 
-// lookupFile returns the file at a path, for a call whose flags say how to lookupFile it.
+// lookupFile returns the file that the arguments of a call such as fstatat name. name is the
+// address of a path, and flags may have AT_EMPTY_PATH and AT_SYMLINK_NOFOLLOW.
 func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	Require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
 	if p.namesDescriptor(dir, name, flags) {
@@ -127,6 +130,7 @@ var (
 	}
 )
 
+// flagsOf converts the flags of open into those of package machine.
 func flagsOf(linux uint64) machine.Flags {
 	all := accessModes[linux&unix.O_ACCMODE]
 	for bit, flag := range openFlags {
@@ -142,7 +146,7 @@ func flagsOf(linux uint64) machine.Flags {
 
 func (p *Process) openat(a Args) int64 {
 	dir, name, flags, mode := a[0], a[1], a[2], a[3]
-	if p.Call.held != nil {
+	if p.Call.held != nil { // an earlier attempt has opened a FIFO, and waited for its other end
 		return p.openFIFO(p.Call.held.handle, flags)
 	}
 	how := flagsOf(flags)
@@ -180,7 +184,8 @@ func (p *Process) openFIFO(handle int32, flags uint64) int64 {
 }
 
 func (p *Process) mknodat(a Args) int64 {
-	at, fileType, mode := p.path(a[0], a[1]), uint32(a[2])&unix.S_IFMT, a[2]&^p.umask
+	dir, name, typeAndMode := a[0], a[1], a[2]
+	at, fileType, mode := p.path(dir, name), uint32(typeAndMode)&unix.S_IFMT, typeAndMode&^p.umask
 	switch fileType {
 	case unix.S_IFIFO:
 		return Status(p.MakeFIFO(at, mode))

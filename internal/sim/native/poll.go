@@ -34,7 +34,7 @@ func (p *Process) events(handle int32, wanted machine.Events) machine.Events {
 	return p.open[handle].events(p) & (wanted | alwaysPolled)
 }
 
-// Ready is machine.Process.Ready for a descriptor. It is quick for sockets; see Form.HasPoller.
+// Ready is machine.Process.Ready for a descriptor. It is quick for sockets; see GuestKind.HasPoller.
 func (p *Process) Ready(fd int32, read bool) bool {
 	if fd >= machine.SignalFD {
 		return p.Process.Ready(fd, read)

@@ -29,7 +29,8 @@ func (p *Process) pselect(a Args) int64 {
 	return p.selectWithin(a, p.ReadTimeout(timeoutAt), func(rest int64) { Store(p, timeoutAt, unix.NsecToTimespec(rest)) })
 }
 
-// selectWithin passes the rest of the timeout to storeRest when the call ends.
+// selectWithin is select with a timeout in nanoseconds. When the call ends, it passes the remaining
+// time to storeRest.
 func (p *Process) selectWithin(a Args, timeout int64, storeRest func(int64)) (ready int64) {
 	count, setsAt := int32(a[0]), a[1:4]
 	Require(count >= 0, unix.EINVAL)

@@ -49,6 +49,7 @@ func (p *Process) DiskDelay(trap uint64, a Args) (delay int64) {
 	return delay
 }
 
+// diskDelay is DiskDelay, given the first and the third argument of the call.
 func (p *Process) diskDelay(trap, first, third uint64) int64 {
 	switch trap {
 	case unix.SYS_FSYNC, unix.SYS_FDATASYNC:

@@ -46,7 +46,8 @@ var statCalls = Table{
 // time. Only a program that sets one misses something, so those calls have no row, and are recorded.
 var noAttributes = Optional(unix.EOPNOTSUPP)
 
-// inodeNumber adds 1, because programs skip an entry with the inode 0.
+// inodeNumber returns the inode number that programs see. It adds 1, because they skip a directory
+// entry with the inode 0.
 func inodeNumber(s machine.Stat) uint64 { return s.Inode + 1 }
 
 func linuxStat(s machine.Stat) unix.Stat_t {
@@ -99,7 +100,7 @@ func (p *Process) fstatat(a Args) int64 {
 	return Store(p, out, p.statAt(dir, name, flags))
 }
 
-// statx has no time of birth, like some file systems of Linux.
+// statx reports no birth time, like some file systems of Linux.
 func (p *Process) statx(a Args) int64 {
 	dir, name, flags, out := a[0], a[1], a[2], a[4]
 	Require(out != 0, unix.EFAULT) // Rust tests for the call in this way
@@ -115,7 +116,7 @@ func (p *Process) statx(a Args) int64 {
 	})
 }
 
-// faccessat answers as for root, because permissions forbid nothing.
+// faccessat answers as it would for root, because machines do not enforce permissions.
 func (p *Process) faccessat(a Args) int64 {
 	dir, name, mode, flags := a[0], a[1], uint32(a[2]), a[3]
 	Require(mode&^(unix.R_OK|unix.W_OK|unix.X_OK) == 0, unix.EINVAL)

@@ -16,7 +16,7 @@ import (
 // ENOSYS. "task generate" writes docs/reference/syscalls.md from the tables.
 type Table map[int]Row
 
-// Row is a system call, and how well machines support it.
+// Row is an entry of a Table: the handler of a system call, and how well machines support it.
 type Row struct {
 	handler Handler
 	support supportLevel
@@ -61,10 +61,11 @@ func (p *Process) Lacks(feature string, errno unix.Errno) int64 {
 	return Status(errno)
 }
 
-// Ignores is like Lacks, for a call that goes on without the feature. It returns 0.
+// Ignores is like Lacks, for a call that succeeds without the feature. It returns 0.
 func (p *Process) Ignores(feature string) int64 { return p.Lacks(feature, 0) }
 
-// constantNames has the constants of one kind by their values. They are generated; see nameGroups.
+// constantNames maps the values of one kind of constant to their names. The tables are generated;
+// see nameGroups.
 type constantNames struct {
 	kind    string
 	byValue map[uint64]string

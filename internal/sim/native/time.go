@@ -61,7 +61,8 @@ func (p *Process) nanosleep(a Args) int64 {
 }
 
 func (p *Process) clockNanosleep(a Args) int64 {
-	now, flags, length, restAt := p.Clock(int32(a[0])), a[1], p.ReadDuration(a[2]), a[3]
+	clock, flags, lengthAt, restAt := int32(a[0]), a[1], a[2], a[3]
+	now, length := p.Clock(clock), p.ReadDuration(lengthAt)
 	if flags&unix.TIMER_ABSTIME != 0 {
 		length -= now - p.elapsed()
 	} else if p.Call.Interrupted {

@@ -19,7 +19,8 @@ func localType(kind, protocol uint64) machine.LocalType {
 }
 
 func (p *Process) socketpair(a Args) int64 {
-	family, kind, flags, protocol, out := uint16(a[0]), a[1]&0xf, a[1]&^0xf, uint64(uint32(a[2])), a[3]
+	family, typeAndFlags, protocol, out := uint16(a[0]), a[1], uint64(uint32(a[2])), a[3]
+	kind, flags := typeAndFlags&socketTypeMask, typeAndFlags&^socketTypeMask
 	Require(family == unix.AF_UNIX, unix.EOPNOTSUPP)
 	p.needDescriptors(2)
 	first, second := p.SocketPair(localType(kind, protocol))
@@ -71,7 +72,7 @@ func credentialsOf(pid int32) unix.Ucred {
 
 // passedDescriptors returns the descriptors that some control messages pass.
 func (p *Process) passedDescriptors(control []controlMessage) (all []machine.Passed) {
-	const most = 253
+	const maxDescriptors = 253 // SCM_MAX_FD
 	for _, c := range control {
 		switch c.socketOption {
 		case rights:
@@ -85,12 +86,13 @@ func (p *Process) passedDescriptors(control []controlMessage) (all []machine.Pas
 			p.Ignores(c.String())
 		}
 	}
-	Require(len(all) <= most, unix.EINVAL)
+	Require(len(all) <= maxDescriptors, unix.EINVAL)
 	return all
 }
 
-// unixControlMessages opens the descriptors of a message, and returns its control messages. It closes the descriptors that
-// do not fit into some bytes of room, and reports whether all did.
+// unixControlMessages returns the control messages for a received message, and opens the
+// descriptors that it passes. room is the size of the guest's buffer. Descriptors that do not fit
+// are closed, and complete is then false.
 func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags uint64) (all []controlMessage, complete bool) {
 	left := int(min(room, maxTransfer))
 	if s.options.number(passCredentials) != 0 && m.PID != 0 {

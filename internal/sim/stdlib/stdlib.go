@@ -46,7 +46,8 @@ func (e Edit) Times(n int) Edit {
 	return e
 }
 
-// apply changes a file in files. If necessary, it first reads the file from the GOROOT root.
+// apply applies the edit to a file in files. If the file is not there yet, it is read from the Go
+// installation in root.
 func (e Edit) apply(root string, files map[string][]byte) error {
 	text, ok := files[e.File]
 	if !ok {

@@ -1,5 +1,5 @@
 // Command pack builds the guest of the simulation and compresses it. The build tag peerlab_guest
-// embeds the file. `task build` runs this command in the folder of the module.
+// embeds the file. `task build` runs this command in the directory of the module.
 package main
 
 import (

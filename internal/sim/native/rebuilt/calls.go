@@ -12,12 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Kind describes these guests.
+// Kind describes the guests of this package.
 var Kind = &native.GuestKind{
 	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
 }
 
-// threadCalls has the calls that depend on a guest having one thread, and on the way its signals take.
+// threadCalls has the calls about threads and signals. A guest has one thread, and gets signals
+// only through package os/signal.
 var threadCalls = native.Table{
 	unix.SYS_GETTID:         supported(func(p *instance, _ args) int64 { return int64(p.PID()) }),
 	unix.SYS_TGKILL:         supported((*instance).tgkill),
@@ -48,8 +49,8 @@ type blockedCall struct {
 func (p *instance) call(trap uint64, a args) int64 {
 	h, caller := p.header, p.header.Caller
 	p.current = p.resumeCall(caller, trap)
-	if trap == unix.SYS_WRITE && a[0] == 2 {
-		p.noteRace(a[1], a[2])
+	if fd, buf, size := a[0], a[1], a[2]; trap == unix.SYS_WRITE && fd == 2 {
+		p.noteRace(buf, size)
 	}
 	r := p.Attempt(&p.current, a)
 	switch w := p.current.PendingSync; {
@@ -118,7 +119,8 @@ func (p *instance) sigprocmask(a args) int64 {
 	return native.Store(p.Process, oldMask, uint64(0))
 }
 
-// futex lets C wait for a lock or a condition. It polls the word, so a wake-up has nothing to do.
+// futex lets C wait for a lock or a condition. The waiter polls the word, so FUTEX_WAKE has nothing
+// to do.
 func (p *instance) futex(a args) int64 {
 	const wait, wake, waitUntil, private, realtime = 0, 1, 9, 128, 256
 	word, op, flags, value, timeout := a[0], uint32(a[1])&^(private|realtime), a[1], uint32(a[2]), a[3]
@@ -141,7 +143,7 @@ func (p *instance) futex(a args) int64 {
 	return p.Retry()
 }
 
-// callKinds is wire.Header.Kinds.
+// callKinds is the value of wire.Header.Kinds.
 var callKinds = func() (all [512]uint8) {
 	for trap, call := range native.StallCalls {
 		all[trap] = call | wire.KindSwitches

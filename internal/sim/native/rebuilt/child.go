@@ -57,10 +57,10 @@ func (c *childProcess) guestFiles() []uintptr {
 	return []uintptr{out, out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}
 }
 
-// starterThread returns a channel to the thread that starts all guests. They inherit its restrictions, and
-// Linux kills them when it ends, which happens only with this process.
+// starterThread returns a channel to the OS thread that starts all guests. They inherit its seccomp
+// filter, and Linux kills them when it exits, which happens only with this process.
 var starterThread = sync.OnceValues(func() (chan<- func(), error) {
-	slot.Prepare() // later is too late
+	slot.Prepare() // it would fail once this thread has its own filter
 	jobs, restricted := make(chan func()), make(chan error)
 	go func() {
 		runtime.LockOSThread()
@@ -151,7 +151,8 @@ func (c *childProcess) Turn() bool {
 
 func (c *childProcess) await() bool { return transferByte(unix.SYS_READ, c.out[0]) }
 
-// transferByte hides its call from Go's scheduler, which would wake another thread in each long turn.
+// transferByte reads or writes one byte of a pipe. It uses a raw system call, because Go's
+// scheduler would otherwise wake another thread during each long turn.
 func transferByte(trap uintptr, fd int) bool {
 	for b := byte(0); ; {
 		if n, _, errno := unix.RawSyscall(trap, uintptr(fd), uintptr(unsafe.Pointer(&b)), 1); errno != unix.EINTR {
@@ -210,7 +211,7 @@ func closeFiles(all ...*int) {
 	}
 }
 
-// Stack asks the guest for its stack, and returns the answer to the previous question.
+// Stack returns the latest sample of the guest's stack, and requests a new one.
 func (c *childProcess) Stack() (stack string) {
 	c.IfAlive(func(pid int) {
 		if c.confined.Load() { // before that, the signal would kill it

@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/seccomp"
 )
 
-// cloneFlags hides a process from a debugger of the host, which would load the symbols of each one.
+// cloneFlags returns the flags for starting the process. Unless it is to be debugged, they hide it
+// from a debugger of the host, which would load the symbols of each process.
 func (c *childProcess) cloneFlags() uintptr {
 	if c.debugger == nil {
 		return unix.CLONE_UNTRACED
@@ -16,7 +17,8 @@ func (c *childProcess) cloneFlags() uintptr {
 	return 0
 }
 
-// debugFilter goes before guestFilter. It keeps a guest from exiting by itself; see Debugger.
+// debugFilter returns the part of the seccomp filter that precedes guestFilter. Under a debugger,
+// it keeps the real process from exiting; see Debugger.
 func (c *childProcess) debugFilter() seccomp.Filter {
 	if c.debugger == nil {
 		return nil

@@ -13,8 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Goroutines returns a paused guest's part of a sim.Census, without any effect on the run. A guest that
-// stands still in C cannot answer.
+// Goroutines lists the goroutines of a paused guest for a sim.Census, without any effect on the
+// run. It returns nil while the whole guest sleeps in C code.
 func (p *instance) Goroutines() (all []sim.Goroutine) {
 	if p.wholeProcessSleeps {
 		return nil
@@ -31,6 +31,7 @@ func (p *instance) Goroutines() (all []sim.Goroutine) {
 	return all
 }
 
+// mainModule returns the path of the program's main module, or "" if that is unknown.
 func (p *Program) mainModule() string {
 	if p.build == nil {
 		p.build = new(buildinfo.BuildInfo)

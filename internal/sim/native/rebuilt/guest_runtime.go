@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// guestRuntime is where a guest really runs: in a child process, or in a slot. slot.Guest explains the methods.
+// guestRuntime is where a guest really runs: in a child process, or in a slot. slot.Guest documents
+// the exported methods.
 type guestRuntime interface {
 	native.Guest
 	Header() *wire.Header
@@ -43,11 +44,11 @@ type execArgs struct {
 // A guest with enough memory collects its garbage later than Go would, and starts with larger stacks.
 const heapMinimum, stackSize = 32 << 20, 16 << 10
 
-// hasAmpleMemory reports whether some more megabytes do not matter on a machine. A slot needs that too, because
-// the pages that an earlier guest has left count as memory.
+// hasAmpleMemory reports whether a few more megabytes do not matter on a machine. A slot requires
+// that, because the pages that an earlier guest has left there count as memory.
 func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
 
-// newRuntime chooses a slot if everything allows that.
+// newRuntime returns a slot for a process if possible, or else a child process.
 func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
 	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
 	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
@@ -67,7 +68,7 @@ func ownerOf(p *machine.Process, shared *native.SharedFile) slot.Owner {
 	return slot.Owner{Shared: shared, GiveUp: func() { p.Abort(ErrNeedsProcess) }}
 }
 
-// slotRuntime is the body of a guest in a slot.
+// slotRuntime is the guestRuntime of a guest in a slot.
 type slotRuntime struct {
 	*slot.Guest
 	shared *native.SharedFile

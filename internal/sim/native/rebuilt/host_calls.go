@@ -19,7 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// hostCalls has the system calls that Linux does not have.
+// hostCalls has the system calls that only the simulation has. Package wire documents them.
 var hostCalls = native.Table{
 	wire.SysBegin:        supported((*instance).sysBegin),
 	wire.SysWait:         supported((*instance).sysWait),
@@ -65,7 +65,8 @@ func (p *instance) sysSyncDelay(a args) int64 {
 }
 
 func (p *instance) sysSyncWrite(a args) int64 {
-	return p.FinishSync(native.SyncWrite{FD: a[1], From: int64(a[2]), To: int64(a[3])})
+	fd, from, to := a[1], int64(a[2]), int64(a[3]) // a[0] is the delay, for which the guest has slept
+	return p.FinishSync(native.SyncWrite{FD: fd, From: from, To: to})
 }
 
 func (p *instance) sysSignalAction(a args) int64 {
@@ -79,7 +80,8 @@ func (p *instance) sysAddress(a args) int64 {
 	return native.Store(p.Process, at, p.Machine.Address().As4())
 }
 
-// sysStall returns -1 if it needs the lines of the stack.
+// sysStall returns the nanoseconds for which a goroutine must stall. For an unknown stack, it
+// returns -1, and the guest repeats the call with that stack in wire.Header.Text.
 func (p *instance) sysStall(a args) int64 {
 	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
 	if described {
@@ -104,20 +106,22 @@ func (p *instance) sysDroppedBy(a args) int64 {
 }
 
 func (p *instance) sysControl(a args) int64 {
-	op, name := int32(a[0]), string(p.ReadBytes(a[1], a[2]))
-	text := string(p.ReadBytes(a[3], a[4])) // only now, because it overwrites those bytes
+	op, nameAt, nameSize, textAt, textSize := int32(a[0]), a[1], a[2], a[3], a[4]
+	name := string(p.ReadBytes(nameAt, nameSize))
+	text := string(p.ReadBytes(textAt, textSize)) // it reuses the buffer, so name is copied first
 	return int64(uint32(p.Control(op, name, text)))
 }
 
-// sendFinalOrder gives the guest its last job. If it waits in C, it must first get back to Go. All system calls
-// fail on that way, so the world does not notice it.
+// sendFinalOrder gives the guest a wire.Header.Order, and runs it until it exits. If it waits in C,
+// it must first get back to Go. Its ordinary system calls fail meanwhile, so that the world does
+// not change.
 func (p *instance) sendFinalOrder(order uint64) {
-	const callsMost = 10_000
+	const maxCalls = 10_000
 	h := p.header
 	defer p.Reap()
 	h.Order = order
 	result := native.Status(unix.EIO)
-	for range callsMost {
+	for range maxCalls {
 		if h.Next, h.Result = wire.DoReturn, result; !p.Turn() {
 			return
 		}
@@ -136,7 +140,10 @@ func (p *instance) sysCover(a args) int64 {
 	if p.program.CoverDir == "" {
 		return 0
 	}
-	hash, metadata, counts := native.Load[[16]byte](p.Process, a[0]), bytes.Clone(p.ReadBytes(a[1], a[2])), p.ReadBytes(a[3], a[4])
+	hashAt, metaAt, metaSize, countsAt, countsSize := a[0], a[1], a[2], a[3], a[4]
+	hash := native.Load[[16]byte](p.Process, hashAt)
+	metadata := bytes.Clone(p.ReadBytes(metaAt, metaSize))
+	counts := p.ReadBytes(countsAt, countsSize)
 	meta := filepath.Join(p.program.CoverDir, fmt.Sprintf("covmeta.%x", hash))
 	counters := filepath.Join(p.program.CoverDir, fmt.Sprintf("covcounters.%x.%d.%d", hash, p.ID, rand.Int64()))
 	_, err := os.Stat(meta)

@@ -18,7 +18,8 @@ import (
 // A guest has two seccomp filters. It inherits loaderFilter, and installs guestFilter before it
 // initializes its packages.
 
-// inProgram runs filters for the code of the executable, which unlike shared libraries has low addresses.
+// inProgram applies filters only to calls from the executable's own code. Unlike shared libraries,
+// that is in the lowest 4 GiB.
 func inProgram(then ...seccomp.Filter) seccomp.Filter {
 	return seccomp.If(seccomp.PC.Upper(), 0, then...)
 }
@@ -76,7 +77,7 @@ func restrictThread() error {
 	return nil
 }
 
-// installFilter lets a guest install guestFilter.
+// installFilter makes the guest install guestFilter. It passes the filter in wire.Header.Text.
 func (c *childProcess) installFilter(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
 	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)

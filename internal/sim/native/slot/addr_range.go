@@ -30,7 +30,7 @@ func (all addrRanges) size() (sum uint64) {
 	return sum
 }
 
-// without removes the addresses of a span.
+// without removes the addresses of a range.
 func (all addrRanges) without(cut addrRange) (rest addrRanges) {
 	for _, r := range all {
 		if r.at < cut.at {
@@ -43,7 +43,7 @@ func (all addrRanges) without(cut addrRange) (rest addrRanges) {
 	return rest
 }
 
-// with adds a span, which replaces what it overlaps, and joins equal neighbors.
+// with adds a range, which replaces what it overlaps, and joins equal neighbors.
 func (all addrRanges) with(added addrRange) (joined addrRanges) {
 	all = append(all.without(added), added)
 	slices.SortFunc(all, func(a, b addrRange) int { return cmp.Compare(a.at, b.at) })
@@ -57,7 +57,7 @@ func (all addrRanges) with(added addrRange) (joined addrRanges) {
 	return joined
 }
 
-// findGap returns the first address in a span from which size bytes are free, or 0.
+// findGap returns the first address in a range from which size bytes are free, or 0.
 func (all addrRanges) findGap(in addrRange, size uint64) uint64 {
 	at := in.at
 	for _, r := range all {

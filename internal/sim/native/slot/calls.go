@@ -8,17 +8,19 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// This file has the system calls that a process makes for real. It must answer the same ones that
-// guestFilter in package rebuilt allows, or the run would differ.
+// A guest that runs as a process sends a few system calls to the real kernel, mainly for memory and
+// signals. This file emulates them for a guest in a slot. It must answer exactly those that
+// guestFilter in package rebuilt allows, or the two would have different runs.
 
-// kernelState is what a kernel knows of a process. It has no memory that changes in place, so an assignment
-// copies it.
+// kernelState is what a kernel would know about the guest. Its slices never change in place, so an
+// assignment copies it.
 type kernelState struct {
-	// used has the variables, and the memory that the runtime has asked for. All else below mappingsIn is
-	// zero or constant. Otherwise a reset would miss it, and the runtime would take old data for new memory.
+	// used has the program's variables, and the memory that the runtime has asked for. All other
+	// memory below mappingsOffset is zero or constant. Otherwise a restore would miss it, and the
+	// runtime would find old data in new memory.
 	used addrRanges
-	next uint64 // the first address after runtimeIn that was never handed out
-	// mappings equals the real mappings from mappingsIn to filesIn. Otherwise a snapshot would miss one.
+	next uint64 // the first address after runtimeOffset that was never handed out
+	// mappings equals the real mappings from mappingsOffset to filesOffset. Otherwise a snapshot would miss one.
 	mappings addrRanges
 
 	actions     [32]signalAction
@@ -26,7 +28,8 @@ type kernelState struct {
 	begun       bool // whether the guest has called wire.SysBegin, where a process gets its filter
 }
 
-// emulateSyscall handles an instruction SYSCALL. It returns false if the call is for the simulation.
+// emulateSyscall handles a SYSCALL instruction of the guest. handled is false if the call is for
+// the simulated machine.
 func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool) {
 	s := g.slot
 	switch trap {
@@ -40,23 +43,26 @@ func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool)
 		}
 		return g.mapForRuntime(at, size, protection), true
 	case unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE:
-		if s.rangeOf(filesOffset, slotSize).contains(a[0], 0) {
+		if at := a[0]; s.rangeOf(filesOffset, slotSize).contains(at, 0) {
 			return 0, false
 		}
 		return g.RealSyscall(trap, a), true
 	case unix.SYS_RT_SIGACTION:
-		if s.begun && a[0] == uint64(unix.SIGSEGV) {
+		if signal := a[0]; s.begun && signal == uint64(unix.SIGSEGV) {
 			return 0, false
 		}
 		return g.sigaction(a), true
 	case unix.SYS_SIGALTSTACK:
 		var stack struct{ at, _, size uint64 }
-		if g.ReadMemory(a[0], native.BytesOf(&stack)) == 0 && s.rangeOf(runtimeOffset, mappingsOffset).contains(stack.at, stack.size) {
+		stackAt := a[0]
+		errno := g.ReadMemory(stackAt, native.BytesOf(&stack))
+		if errno == 0 && s.rangeOf(runtimeOffset, mappingsOffset).contains(stack.at, stack.size) {
 			s.signalStack = addrRange{at: stack.at, end: stack.at + stack.size}
 		}
 		return 0, true
 	case unix.SYS_EXIT_GROUP:
-		g.end(unix.WaitStatus(uint8(a[0])) << 8)
+		exitCode := uint8(a[0])
+		g.end(unix.WaitStatus(exitCode) << 8)
 		return 0, true
 	case unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX, unix.SYS_SCHED_YIELD, unix.SYS_BRK:
 		return 0, true
@@ -69,9 +75,9 @@ func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool)
 
 // callAtStart answers the other calls with which the runtime starts.
 func (s *slot) callAtStart(trap uint64, a args) int64 {
-	switch {
-	case trap == unix.SYS_ARCH_PRCTL && s.rangeOf(0, slotSize).contains(a[1], 0):
-		s.control().fs = a[1]
+	switch fsBase := a[1]; {
+	case trap == unix.SYS_ARCH_PRCTL && s.rangeOf(0, slotSize).contains(fsBase, 0):
+		s.control().fs = fsBase
 		return 0
 	case trap == unix.SYS_GETTID, trap == unix.SYS_FCNTL, trap == unix.SYS_CLOSE:
 		return 0
@@ -79,7 +85,8 @@ func (s *slot) callAtStart(trap uint64, a args) int64 {
 	return native.Status(unix.ENOSYS)
 }
 
-// mapForRuntime is mmap for memory that is writable and zero already.
+// mapForRuntime is mmap for Go's runtime. Its memory is already mapped, writable and zero, so this
+// only records the range as used.
 func (g *Guest) mapForRuntime(at, size, protection uint64) int64 {
 	s := g.slot
 	if at == 0 && s.rangeOf(runtimeOffset, heapOffset).contains(s.next, size) {
@@ -111,13 +118,13 @@ func (g *Guest) sigaction(a args) int64 {
 
 // RealSyscall implements native.Guest, for the calls that manage memory and for rt_sigaction.
 func (g *Guest) RealSyscall(trap uint64, a args) int64 {
-	s, at, size := g.slot, a[0], native.WholePages(a[1])
+	s, at, size, mmapFlags := g.slot, a[0], native.WholePages(a[1]), a[3]
 	switch {
 	case g.ended || s.filesOwner != g: // Activate will ask for all files again
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)
-	case trap == unix.SYS_MMAP && a[3]&unix.MAP_ANONYMOUS != 0:
+	case trap == unix.SYS_MMAP && mmapFlags&unix.MAP_ANONYMOUS != 0:
 		return g.mapAnonymous(a)
 	case at%pageSize != 0:
 		return native.Status(unix.EINVAL)
@@ -137,24 +144,25 @@ func (g *Guest) RealSyscall(trap uint64, a args) int64 {
 	return native.Status(unix.ENOMEM) // the guest has nothing there
 }
 
-// changeFiles makes a call of package native for a mapped file.
+// changeFiles makes a real call, on behalf of package native, in the range for mapped files.
 func (g *Guest) changeFiles(trap uint64, a args) int64 {
 	switch trap {
 	case unix.SYS_MREMAP: // package native passes it on only if no file is there
 		return native.Status(unix.EFAULT)
 	case unix.SYS_MMAP:
-		a[4], g.hasFiles = uint64(g.owner.Shared.FD), true
+		a[4], g.hasFiles = uint64(g.owner.Shared.FD), true // replace the descriptor with the host's
 	}
 	return realCall(trap, a)
 }
 
-// changeRuntimeMemory keeps that memory mapped and writable.
+// changeRuntimeMemory handles munmap, madvise and the like in the memory of Go's runtime. That must
+// stay mapped and writable, so munmap only frees the pages.
 func (g *Guest) changeRuntimeMemory(trap uint64, a args) int64 {
-	switch advice := a[2]; {
+	switch at, size, advice := a[0], a[1], a[2]; {
 	case trap == unix.SYS_MPROTECT, trap == unix.SYS_MREMAP:
 		return g.requireProcess()
 	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && (advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE):
-		return realCall(unix.SYS_MADVISE, args{a[0], a[1], unix.MADV_DONTNEED})
+		return realCall(unix.SYS_MADVISE, args{at, size, unix.MADV_DONTNEED})
 	case trap == unix.SYS_MADVISE && (advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE):
 		return realCall(trap, a)
 	}
@@ -179,7 +187,7 @@ func (g *Guest) mapAnonymous(a args) int64 {
 	return r
 }
 
-// changeMapping makes a call for a mapping from mapAnonymous.
+// changeMapping handles munmap, mprotect and the like for a mapping from mapAnonymous.
 func (g *Guest) changeMapping(trap uint64, a args) int64 {
 	s, r := g.slot, addrRange{a[0], a[0] + native.WholePages(a[1]), a[2]}
 	switch {

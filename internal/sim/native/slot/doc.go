@@ -1,7 +1,8 @@
-// Package slot runs rebuilt Go programs inside this process. A slot is a range of addresses with one program.
-// A turn then swaps two registers instead of two processes, and a start needs no exec and few page faults.
+// Package slot runs rebuilt Go programs inside this process, which is faster than a process for each.
+// A slot is a fixed range of addresses that holds one program. Switching to the program then swaps two
+// registers instead of two processes, and a start needs no exec and few page faults.
 //
-//	g := slot.Take(slot.Request{File: file, Args: args, Seat: p.Seat(file), Lineage: p.Lineage(), Owner: owner})
+//	g := slot.NewGuest(slot.Request{File: file, Args: args, Seat: p.Seat(file), Lineage: p.Lineage(), Owner: owner})
 //	if g == nil { … } // use a process
 //	for g.Turn() { … } // answer the call in g.Header()
 //
@@ -10,9 +11,16 @@
 // it (snapshot.go). The guest's side is native_slot.go in guest/native/overlay. The host knows no symbol of a
 // program, and changes none of its code. Package goabi has the assumptions about Go.
 //
+// # Terms
+//
+// A seat is a small number that a world gives to each running process; see machine.Process.Seat. It
+// is the index of the process's slot. A lineage is a world together with its forks, of which only one
+// runs at a time. So the copies of a process in these forks can share a slot: the active one has its
+// memory there, and the others are kept as snapshots.
+//
 // # Invariants
 //
-// Each names one failure that it prevents. Those of single fields are beside them.
+// Each names one failure that it prevents. Those of single fields are beside the fields.
 //
 //  1. A guest runs only code of its slot, and a seccomp filter turns each instruction SYSCALL there into
 //     SIGSYS. Otherwise a library in assembly would delete real files.
@@ -33,7 +41,7 @@
 // # Differences from a process
 //
 // Guests are not protected from the unsafe writes of others, and an unsafe access beyond the heap raises no
-// signal. Code, package variables and the program's own anonymous mappings have other addresses. A guest gives
-// up if it outgrows its addresses, resizes an anonymous mapping, or changes the protection of its code or its
-// heap; see Owner.
+// signal. Code, package variables and the program's own anonymous mappings have other addresses. A guest needs
+// a real process if it outgrows its addresses, resizes an anonymous mapping, or changes the protection of its
+// code or its heap; see Owner.
 package slot

@@ -14,18 +14,19 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Guest is a program in a slot. It implements native.Guest. Its copies take turns in the same slot.
+// Guest is a program in a slot. It implements native.Guest. Its copies share the slot; see
+// Activate.
 type Guest struct {
 	slot  *slot
 	owner Owner
-	saved *snapshot // nil while it is in slot.present
+	saved *snapshot // nil while it is in slot.residents
 
 	hasFiles bool // whether it has ever mapped a file
 	ended    bool
 	status   unix.WaitStatus
 	resident int64 // see Resident
 
-	// Other goroutines only leave requests here, which Turn serves. Otherwise they would read the
+	// Other goroutines only leave requests here, which Turn serves. Otherwise they could read the
 	// memory of a guest while a copy replaces it.
 	allowed    atomic.Pointer[machine.MemoryLimits]
 	wantsStack atomic.Bool
@@ -94,7 +95,7 @@ func (g *Guest) Close() {
 	s.release()
 }
 
-// Header returns the header of the guest that has last moved in.
+// Header returns the header in the slot. It is that of g only after g.Activate.
 func (g *Guest) Header() *wire.Header { return g.slot.header() }
 
 // Turn lets the guest run until its next system call. It returns false if the guest has ended.
@@ -111,7 +112,9 @@ func (g *Guest) Turn() bool {
 	return false
 }
 
-// handleSignal decides how a guest goes on after a signal.
+// handleSignal handles a signal that has stopped the guest. It emulates a trapped system call if it
+// can, and passes other faults to the guest's own handler. A signal for the host only serves to
+// sample the stack.
 func (g *Guest) handleSignal(f *signalFrame) {
 	s := g.slot
 	if !f.isFault() {
@@ -139,7 +142,8 @@ func (g *Guest) end(status unix.WaitStatus) {
 	}
 }
 
-// requireProcess ends a guest that needs a process after all. Its result is for the system call that it waits in.
+// requireProcess ends a guest that has done something which works only in a real process. It
+// returns the result for the current system call.
 func (g *Guest) requireProcess() int64 {
 	g.Reap()
 	g.owner.GiveUp()
@@ -152,7 +156,8 @@ func (g *Guest) Reap() unix.WaitStatus {
 	return g.status
 }
 
-// Stack asks the guest for its stack, and returns the answer to an earlier question. Any goroutine may call it.
+// Stack returns the latest sample of the guest's stack, or "", and requests a new one. Any
+// goroutine may call it.
 func (g *Guest) Stack() string {
 	g.wantsStack.Store(true)
 	if text := g.stack.Load(); text != nil {
@@ -177,10 +182,11 @@ func (g *Guest) sampleStack(f *signalFrame) {
 	}
 }
 
-// CheckMemory lets the guest be measured soon, and killed if it has too much. Any goroutine may call it.
+// CheckMemory requests that the guest is measured soon, and killed if it exceeds its limit. Any
+// goroutine may call it.
 func (g *Guest) CheckMemory(allowed machine.MemoryLimits) { g.allowed.Store(&allowed) }
 
-// checkMemory counts as native.Child.CheckMemory does.
+// checkMemory serves a pending request of CheckMemory. It counts as native.Child.CheckMemory does.
 func (g *Guest) checkMemory() {
 	if g.allowed.Load() == nil || g.ended {
 		return

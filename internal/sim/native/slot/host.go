@@ -1,5 +1,7 @@
 //go:build linux && amd64
 
+// This file prepares the host's process for slots.
+
 package slot
 
 import (
@@ -28,7 +30,7 @@ func canSetFS() bool {
 // pageMapFile says which pages are in memory or in swap. With mincore, a reset would miss the swapped ones.
 var pageMapFile *os.File
 
-// openPageMap also tries the file, because a sandbox may only imitate it.
+// openPageMap opens pageMapFile, and reports whether it works. A sandbox may only imitate the file.
 func openPageMap() bool {
 	var err error
 	if pageMapFile, err = os.Open("/proc/self/pagemap"); err != nil {
@@ -57,8 +59,8 @@ func installSeccompFilter() bool {
 	defer runtime.UnlockOSThread()
 	_ = unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) // without it, the next call fails
 	const flags = unix.SECCOMP_FILTER_FLAG_TSYNC | unix.SECCOMP_FILTER_FLAG_SPEC_ALLOW
-	refusing, _, errno := unix.RawSyscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
-	return errno == 0 && refusing == 0 // the ID of a thread
+	failedThread, _, errno := unix.RawSyscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags, uintptr(unsafe.Pointer(&program)))
+	return errno == 0 && failedThread == 0
 }
 
 // signalAction is struct sigaction, as the kernel has it.
@@ -68,9 +70,9 @@ type signalAction struct{ handler, flags, restorer, mask uint64 }
 // can need it.
 var hostHandlers [65]uint64
 
-// wrapHandlers puts onSignal before each handler of the host. It runs again and again, because os/signal
-// installs some of Go's handlers late. It does not wrap a handler that C code installs
-// later, because that may call onSignal itself.
+// wrapHandlers installs onSignal in front of each signal handler of the host. It is called for each
+// world, because os/signal installs some of Go's handlers late. It does not wrap a handler that C
+// code installs later, because that may call onSignal itself.
 func wrapHandlers() {
 	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {

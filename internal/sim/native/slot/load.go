@@ -81,8 +81,8 @@ func (s *slot) unload() {
 	s.program, s.initialSnapshot, s.kernelState = nil, nil, kernelState{}
 }
 
-// mapProgram maps code and constants from the file, so that all slots share their pages. The variables are
-// copied, because a reset takes a page that was never touched for zeros.
+// mapProgram maps code and constants from the file, so that all slots share their pages. It copies
+// the variables instead, because a snapshot assumes that a page which was never touched is zero.
 func (s *slot) mapProgram(file *os.File, f *elf.File) error {
 	var constant addrRanges
 	for _, p := range f.Progs {
@@ -165,5 +165,6 @@ func (s *slot) pushArguments(arguments, env []string) error {
 	return nil
 }
 
-// maxArgsSize is what Linux accepts in any case.
+// maxArgsSize limits the bytes of the arguments and the environment. Linux accepts at least as
+// many.
 const maxArgsSize = 128 << 10

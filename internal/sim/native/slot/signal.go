@@ -1,5 +1,9 @@
 //go:build linux && amd64
 
+// This file passes signals on to a guest. onSignal, in assembly, copies the frame of a real signal
+// into the control block, and returns to the host. The host then resumes the guest from that frame,
+// or first lets it run its own handler.
+
 package slot
 
 import (
@@ -49,8 +53,8 @@ type signalInfo struct {
 // isFault reports whether an instruction of the guest has raised the signal, as onSignal has decided.
 func (f *signalFrame) isFault() bool { return f.info.code > 0 && uint64(faults)>>f.info.signal&1 != 0 }
 
-// caughtFrame returns the frame of the signal that has stopped the guest. Unless deliver is called, the guest
-// goes on with the registers of that frame.
+// caughtFrame returns the frame of the signal that has stopped the guest. Unless deliver is called,
+// the guest resumes with the registers in that frame.
 func (s *slot) caughtFrame() *signalFrame {
 	c := s.control()
 	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%64
@@ -60,8 +64,8 @@ func (s *slot) caughtFrame() *signalFrame {
 	return f
 }
 
-// deliver lets the guest go on in its signal handler, as Linux would. It returns false if Linux would
-// kill the guest instead.
+// deliver makes the guest resume in its signal handler, with a copy of the frame on its signal
+// stack, as Linux would. It returns false if Linux would kill the guest instead.
 func (s *slot) deliver(f *signalFrame, signal int32) bool {
 	const redZone = 128
 	c, top := s.control(), s.signalStack.end

@@ -22,12 +22,13 @@ const (
 	slotCount = 128
 )
 
-// These are the offsets of the parts of a slot. Its control block comes first.
+// These are the offsets of the parts of a slot. Each part ends where the next begins, and the control
+// block is at offset 0.
 const (
-	headerOffset   = 64 << 10
-	stackOffset    = 1 << 20 // of the thread; the arguments follow
+	headerOffset   = 64 << 10 // the wire.Header
+	stackOffset    = 1 << 20  // the stack of the thread, which grows down from argsOffset
 	argsOffset     = stackOffset + 256<<10
-	programOffset  = 4 << 20 // the program adds the base of the slot to its own addresses
+	programOffset  = 4 << 20 // the program's code and variables, at their linked addresses plus the slot's base
 	runtimeOffset  = 2 << 30 // what the runtime maps outside of its heap
 	heapOffset     = 8 << 30
 	mappingsOffset = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
@@ -43,31 +44,35 @@ const pageSize = machine.PageSize
 
 type args = native.Args
 
-// Addresses returns where the guest of a seat has its heap and its mapped files, in a slot or in a process.
+// Addresses returns where the guest with a seat has its heap and its mapped files. They are the
+// same whether it runs in a slot or as a process.
 func Addresses(seat int) (heapAt, filesAt uint64) {
 	return baseOf(seat) + heapOffset, baseOf(seat) + filesOffset
 }
 
 func baseOf(seat int) uint64 { return firstAt + uint64(seat%slotCount)*slotSize }
 
-// slot is a range of addresses, with the guest whose memory is there now.
+// slot is a range of addresses in this process, and the state of the guest that is active there.
 type slot struct {
-	// These two are guarded by pool. While users > 0, only goroutines of that lineage touch the other fields,
-	// and only one at a time. Otherwise worlds in parallel tests would run in each other's memory.
+	// pool guards these two. While users > 0, only goroutines of that lineage touch the other
+	// fields, and only one at a time. Otherwise worlds in parallel tests would run in each other's
+	// memory.
 	lineage any
 	users   int // the guests that are not closed
 
 	base            uint64
-	program         os.FileInfo // nil unless one is loaded; a path would not show that the file was built again
-	entry           uint64
-	constants       addrRange // with the code
-	initialSnapshot *snapshot // of the loaded program, before its first instruction
+	program         os.FileInfo // the loaded file, or nil; a path would not show that it was built again
+	entry           uint64      // the address of the program's first instruction
+	constants       addrRange   // the program's code and read-only data
+	initialSnapshot *snapshot   // of the loaded program, before its first instruction
 
 	kernelState
-	// residents has the guests whose memory is in the slot: one, and its copies until any of them runs. All
-	// others have Guest.saved. Otherwise a checkpoint would change with its original.
+	// residents has the guests whose memory is in the slot now: one guest, and the copies of it
+	// that were made since it last ran. All other guests have Guest.saved. Before one of them runs,
+	// the others are saved. Otherwise a checkpoint would change with its original.
 	residents []*Guest
-	// filesOwner is the guest whose files are mapped, or nil. Otherwise a copy would write to its original's disk.
+	// filesOwner is the guest whose files are mapped in the slot, or nil. Another guest must map
+	// its own. Otherwise a copy would write to its original's disk.
 	filesOwner *Guest
 
 	pageMap []uint64 // a buffer of eachPage
@@ -78,7 +83,9 @@ var pool struct {
 	slots [slotCount]slot
 }
 
-// acquireSlot returns the slot of a seat, or nil if there is none or another lineage has it.
+// acquireSlot returns the slot with the index seat, and counts the caller as a user. It returns nil
+// if there are not that many slots, or if an unrelated world, one with another lineage, is using
+// the slot.
 func acquireSlot(seat int, lineage any) *slot {
 	pool.Lock()
 	defer pool.Unlock()
@@ -94,15 +101,16 @@ func acquireSlot(seat int, lineage any) *slot {
 	return s
 }
 
-// release ends a claim. A slot keeps its pages for the next guest, unless they are many.
+// release undoes acquireSlot. After the last user, the slot keeps its program and pages for the
+// next guest, unless they take much memory.
 func (s *slot) release() {
-	const keptMost = 128 << 20 // of which the runtime touches little of 32 MiB
+	const maxKept = 128 << 20 // includes 32 MiB that the runtime maps, but hardly touches
 	pool.Lock()
 	defer pool.Unlock()
 	if s.users--; s.users > 0 {
 		return
 	}
-	if s.lineage = nil; s.used.size()+s.mappings.size() > keptMost {
+	if s.lineage = nil; s.used.size()+s.mappings.size() > maxKept {
 		s.unload()
 	}
 }

@@ -12,7 +12,8 @@ import (
 
 type page = [pageSize]byte
 
-// snapshot is a guest that is not in its slot. It never changes, because copies share it.
+// snapshot is the saved memory of a guest that is not in its slot. It never changes, because copies
+// share it.
 type snapshot struct {
 	kernelState
 	pages map[uint64]*page // those that are not zero, by address
@@ -39,7 +40,8 @@ func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
 	return nil
 }
 
-// protect gives each of the program's mappings its own protection, and more.
+// protect sets the protection of each of the program's mappings to what it has asked for, plus the
+// bits in more.
 func (s *slot) protect(more uint64) error {
 	for _, r := range s.mappings {
 		if err := native.ErrorOf(realCall(unix.SYS_MPROTECT, args{r.at, r.size(), r.protection | more})); err != nil {
@@ -49,6 +51,7 @@ func (s *slot) protect(more uint64) error {
 	return nil
 }
 
+// save returns a snapshot of the memory in the slot.
 func (s *slot) save() (*snapshot, error) {
 	saved := &snapshot{s.kernelState, map[uint64]*page{}}
 	if err := s.protect(unix.PROT_READ); err != nil {
@@ -65,7 +68,8 @@ func (s *slot) save() (*snapshot, error) {
 	return saved, s.protect(0)
 }
 
-// restore clears pages instead of freeing them, because a page fault costs far more.
+// restore puts a snapshot into the slot. It clears the other pages instead of freeing them, because
+// a page fault costs far more.
 func (s *slot) restore(saved *snapshot) error {
 	err := s.eachPage(s.used, func(at uint64) {
 		if saved.pages[at] == nil {
@@ -109,8 +113,9 @@ func (s *slot) saveOthers(except *Guest) error {
 	return nil
 }
 
-// Activate must be called whenever other guests may have run, before any use of the guest's memory or header.
-// It reports whether the caller must map the guest's files again.
+// Activate puts the guest's memory into its slot, after saving that of other guests. Call it
+// whenever others may have run, before any use of the memory or the header. It reports whether the
+// caller must map the guest's files again.
 func (g *Guest) Activate() (lostFiles bool, err error) {
 	s := g.slot
 	if err := s.saveOthers(g); err != nil {

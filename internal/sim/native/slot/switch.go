@@ -2,16 +2,17 @@
 
 package slot
 
-// control is the beginning of a slot, where the assembly finds it from FS. It has no pointers of Go.
+// control is the control block at the beginning of a slot. It has the registers that a switch
+// between host and guest saves. The assembly finds it by rounding FS down. It has no Go pointers.
 type control struct {
-	// frame has the copy of a signal's frame, at the same distance from a multiple of 64 as the original.
+	// frame has the copy of a signal's frame, with the same alignment modulo 64 as the original.
 	// Otherwise Linux would refuse to restore the vector registers from it.
 	frame     [32 << 10]byte
 	frameFrom uint64 // the address of the original
 	frameSize uint64 // 0 unless the guest has left because of a signal
 
-	sp   uint64    // of the guest, which goes on at the address that is there
-	fs   uint64    // of the guest; always within the slot, or onSignal would take it for the host
+	sp   uint64    // of the guest, which resumes at the address on top of its stack
+	fs   uint64    // of the guest; always within the slot, or onSignal would mistake it for the host
 	args [3]uint64 // for the guest's signal handler
 
 	// These are set by each call of enter, because the host's goroutine may have moved to another thread.

@@ -80,8 +80,9 @@ func (t *thread) clone(a args) int64 {
 	return int64(c.id)
 }
 
-// spawn returns the thread of a new process. After vfork, that borrows the memory of the caller, which waits.
-func (t *thread) spawn(real tracee, borrows bool) *thread {
+// spawn makes a simulated child process for a real one, and returns its first thread. After vfork,
+// the caller waits until the child executes a program or exits.
+func (t *thread) spawn(real tracee, isVfork bool) *thread {
 	var c *process
 	t.Flush()
 	t.Spawn(func(of *machine.Process) machine.Instance {
@@ -97,7 +98,7 @@ func (t *thread) spawn(real tracee, borrows bool) *thread {
 	}
 	first := c.addThread(c.PID())
 	first.real, first.altStack = real, t.altStack
-	if borrows {
+	if isVfork {
 		c.vforkParent, t.wakeAt = t, never
 	} else {
 		c.InheritMappings(t.Process)
@@ -119,7 +120,8 @@ func (t *thread) exitGroup(a args) int64 {
 	return 0
 }
 
-// exit ends a thread. The first real thread only stays stopped, because the host reads memory by its ID.
+// exit ends a thread. If it is the first real thread, that only stays stopped, because the host
+// reads the memory of the process by its ID.
 func (t *thread) exit(a args) int64 {
 	if len(t.threads) == 1 {
 		return t.exitGroup(a)
@@ -137,7 +139,8 @@ func (t *thread) exit(a args) int64 {
 	return 0
 }
 
-// waitFor returns the change of a child. Its Number is 0 if there is none, and the caller does not wait.
+// waitFor returns the next change of state of a child, and blocks until there is one. With WNOHANG,
+// the Number of the result is 0 if there is none.
 func (t *thread) waitFor(pid int32, options uint32) machine.SignalInfo {
 	change, errno := t.Wait(pid, options)
 	if errno != machine.EAGAIN {

@@ -17,7 +17,7 @@
 //
 // A thread runs from one system call to the next. There, the seed may give the turn to another thread or process;
 // see process.Run. A call goes through the steps in thread.go, and its thread may sleep between them. Computing
-// takes no virtual time, so nothing happens between two calls: a race between free locks stays hidden.
+// takes no virtual time, so nothing happens between two calls: a race that involves no system call stays hidden.
 //
 // Programs read the simulated clock through their own vDSO, and AT_RANDOM comes from the seed. RDTSC, RDRAND and
 // CPUID trap; see instructions.go. A thread that waits in a loop without any call is parked; see spin.go.

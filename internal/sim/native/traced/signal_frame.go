@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// The host builds the frame for the handler of a signal, and returns from it, as Linux would.
+// Real threads never get signals. To run a handler, the host writes a signal frame onto the thread's
+// stack and changes its registers, as Linux would. It also implements rt_sigreturn, which undoes that.
 
 // signalStack is stack_t. Its size is 0 if a thread has none.
 type signalStack struct {
@@ -61,7 +62,8 @@ const (
 	maxFrameSize   = 3632
 )
 
-// pushFrame lets a thread enter a handler.
+// pushFrame makes a thread enter the handler of a signal. later is the mask to restore when it
+// returns.
 func (t *thread) pushFrame(info signalInfo, later signalSet) {
 	const pageFault, directionFlag = 14, 0x400
 	a, r := t.actions[info.number], &t.regs
@@ -95,6 +97,7 @@ func (t *thread) sigreturn(args) int64 {
 	return int64(t.regs.Rax)
 }
 
+// popFrame restores the registers and the mask that pushFrame has saved.
 func (t *thread) popFrame() {
 	c := load[userContext](t, t.regs.Rsp)
 	for i, value := range savedRegs(&t.regs) {
@@ -118,7 +121,7 @@ func (t *thread) describeAltStack() signalStack {
 }
 
 func (t *thread) sigaltstack(a args) int64 {
-	const sizeLeast = 2048
+	const minSize = 2048
 	at, oldAt, old := a[0], a[1], t.describeAltStack()
 	if at != 0 {
 		s := load[signalStack](t, at)
@@ -126,7 +129,7 @@ func (t *thread) sigaltstack(a args) int64 {
 		if s.flags&stackDisabled != 0 {
 			t.altStack = signalStack{}
 		} else {
-			native.Require(s.size >= sizeLeast, unix.ENOMEM)
+			native.Require(s.size >= minSize, unix.ENOMEM)
 			t.altStack = signalStack{at: s.at, size: s.size}
 		}
 	}

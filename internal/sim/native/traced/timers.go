@@ -54,6 +54,7 @@ func (tm *timer) setting(now int64) [2]unix.Timespec {
 	return [2]unix.Timespec{unix.NsecToTimespec(tm.interval), unix.NsecToTimespec(tm.left(now))}
 }
 
+// left returns the nanoseconds until the timer expires, or 0 if it is disarmed.
 func (tm *timer) left(now int64) int64 {
 	if tm.next == 0 {
 		return 0
@@ -61,7 +62,7 @@ func (tm *timer) left(now int64) int64 {
 	return max(1, tm.next-now)
 }
 
-// set stops a timer if length is 0.
+// set arms the timer to expire after length nanoseconds, or disarms it if length is 0.
 func (tm *timer) set(now, length, interval int64) {
 	if tm.next, tm.interval = 0, interval; length != 0 {
 		tm.next = now + length
@@ -132,7 +133,7 @@ func (t *thread) startAlarm(length, interval int64) {
 func (t *thread) setAlarm(a args) int64 {
 	seconds, left := int64(uint32(a[0])), t.alarm.left(t.Now())
 	t.startAlarm(seconds*1e9, 0)
-	return max(min(left, 1), (left+5e8)/1e9)
+	return max(min(left, 1), (left+5e8)/1e9) // the rounded seconds, but not 0 for an armed timer
 }
 
 func (t *thread) getitimer(a args) int64 {
@@ -145,12 +146,12 @@ func (t *thread) getitimer(a args) int64 {
 }
 
 func (t *thread) setitimer(a args) int64 {
-	const secondsMost = 1 << 32
+	const maxSeconds = 1 << 32
 	kind, setting, oldAt := uint32(a[0]), load[[2]unix.Timeval](t, a[1]), a[2]
 	var nanoseconds [2]int64
 	for i, v := range setting {
 		native.Require(v.Sec >= 0 && uint64(v.Usec) < 1e6, unix.EINVAL)
-		nanoseconds[i] = min(v.Sec, secondsMost)*1e9 + v.Usec*1e3
+		nanoseconds[i] = min(v.Sec, maxSeconds)*1e9 + v.Usec*1e3
 	}
 	t.getitimer(args{uint64(kind), oldAt})
 	if interval, length := nanoseconds[0], nanoseconds[1]; kind == unix.ITIMER_REAL {
@@ -198,7 +199,8 @@ func (t *thread) timerAt(id uint64) *timer {
 }
 
 func (t *thread) timerSettime(a args) int64 {
-	tm, flags, interval, length, oldAt := t.timerAt(a[0]), a[1], t.ReadDuration(a[2]), t.ReadDuration(a[2]+16), a[3]
+	id, flags, settingAt, oldAt := a[0], a[1], a[2], a[3]
+	tm, interval, length := t.timerAt(id), t.ReadDuration(settingAt), t.ReadDuration(settingAt+16)
 	store(t, oldAt, tm.setting(t.Now()))
 	if isCPUClock(tm.clock) {
 		return t.Ignores("CPU time")
@@ -240,6 +242,7 @@ func (t *thread) getrusage(a args) int64 {
 
 func (t *thread) times(a args) int64 {
 	const tick = 1e9 / ticksPerSecond
-	store(t, a[0], unix.Tms{Utime: t.cpuTime / tick})
+	out := a[0]
+	store(t, out, unix.Tms{Utime: t.cpuTime / tick})
 	return t.Now() / tick
 }

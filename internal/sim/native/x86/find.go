@@ -49,7 +49,8 @@ func candidateAddresses(segment *elf.Prog) (addresses []uint64) {
 	}
 }
 
-// confirmCandidates returns those of the matches that are opcodes.
+// confirmCandidates returns those of the matches that are real opcodes, by decoding the functions
+// around them.
 func confirmCandidates(f *elf.File, matches []uint64) (opcodes []uint64) {
 	if len(matches) == 0 {
 		return nil
