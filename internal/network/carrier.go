@@ -7,8 +7,11 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// Carrier runs a transit.Model on the clock of package time, which may be virtual. Its owner holds a lock
-// while it calls the methods. The carrier holds that lock while it calls a Cargo.
+// Carrier drives a transit.Model with timers, on a clock that may be virtual. It delivers each
+// packet or stream segment at the time that the model has computed.
+//
+// Callers must hold the lock that they passed to NewCarrier. The carrier holds that lock while it
+// calls a Cargo.
 type Carrier struct {
 	mu    *sync.Mutex
 	model *transit.Model
@@ -22,10 +25,11 @@ type Carrier struct {
 	delivering bool
 }
 
-// Cargo is what a Carrier carries.
+// Cargo is a packet, or one direction of a connection, that a Carrier transports.
 type Cargo interface {
 	transit.Load
-	// HandleEvent may send more cargo. It must not block.
+	// HandleEvent is called when data arrives or is lost. It may send more cargo, but must not
+	// block.
 	HandleEvent(transit.Event)
 }
 
@@ -35,13 +39,14 @@ func NewCarrier(seed uint64, mu *sync.Mutex) *Carrier {
 	return &Carrier{mu: mu, model: transit.New(seed), now: time.Now, after: after, begin: time.Now()}
 }
 
-// Send sends a packet with size bytes of data. What takes no time happens before Send returns, unless
-// Cargo.Happened has called it.
+// Send sends a packet with size bytes of data. If the path has no delay, the packet arrives before
+// Send returns, unless Cargo.HandleEvent has called Send.
 func (c *Carrier) Send(cargo Cargo, size int) {
 	c.updateModel(func(now time.Duration) { c.model.Send(now, cargo, size) })
 }
 
-// Review calls a function that changes paths, and applies the change to the cargo that is under way.
+// Review calls a function that changes paths, and applies the change to the cargo that is in
+// flight.
 func (c *Carrier) Review(change func()) {
 	c.updateModel(func(now time.Duration) {
 		change()
@@ -71,7 +76,7 @@ func (c *Carrier) Traffic(host string) Traffic { return c.model.Traffic(host) }
 // Late returns the longest time that cargo was late because the machine was busy.
 func (c *Carrier) Late() time.Duration { return c.late }
 
-// updateModel changes the model at the current time.
+// updateModel changes the model at the current time. It first delivers the events that are overdue.
 func (c *Carrier) updateModel(change func(now time.Duration)) {
 	now := c.now().Sub(c.begin)
 	c.deliverAndSetTimer(now) // a real timer may be late
@@ -79,7 +84,7 @@ func (c *Carrier) updateModel(change func(now time.Duration)) {
 	c.deliverAndSetTimer(now)
 }
 
-// deliverAndSetTimer reports all outcomes up to now, and sets a timer for the next.
+// deliverAndSetTimer delivers all events up to now, and sets a timer for the next.
 func (c *Carrier) deliverAndSetTimer(now time.Duration) {
 	if c.delivering {
 		return
@@ -89,8 +94,8 @@ func (c *Carrier) deliverAndSetTimer(now time.Duration) {
 	}
 }
 
-// deliverDue reports all outcomes up to now. If no timer fires in time for the next, the caller must
-// call it again after the wait.
+// deliverDue delivers all events up to now. ok is true if no timer is set for the next event. The
+// caller must then call deliverDue again after wait.
 func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 	if due, ok := c.model.Due(); ok {
 		c.late = max(c.late, now-due)

@@ -14,44 +14,44 @@ type directedLink struct {
 	ch       Channel
 }
 
-// FaultStatus describes an active rule.
+// FaultStatus describes an active fault.
 type FaultStatus struct {
 	Rule Fault
-	// Left is the time until the rule ends automatically; 0 means never.
+	// Left is the time until the fault ends automatically; 0 means never.
 	Left time.Duration
-	// Links are the links on which the rule has acted, sorted.
+	// Links are the links on which the fault has acted, sorted.
 	Links []FaultHits
 }
 
-// FaultHits is what a rule has done on a link in one direction.
+// FaultHits is what a fault has done on a link in one direction.
 type FaultHits struct {
 	// From and To are the names of peers, or an address if its peer is unknown.
 	From, To string
-	// Hits counts packets, segments of streams and dialled connections that the rule affected.
+	// Hits counts packets, segments of streams and dialled connections that the fault affected.
 	Hits uint64
-	// Lost counts packets that the rule dropped.
+	// Lost counts packets that the fault dropped.
 	Lost uint64
 }
 
-// activeFault is a rule in force. HealLink replaces an activeFault with a copy that shares its
-// effects.
+// activeFault is a fault that has been injected, and not healed yet. HealLink replaces an
+// activeFault with a copy that shares its hitCounts.
 type activeFault struct {
 	Fault
 	numbered bool      // the ID is a number that Set chose
-	until    time.Time // zero if the rule has no time limit
+	until    time.Time // zero if the fault has no time limit
 	*hitCounts
 }
 
-// same reports whether a and b are the same rule, even if HealLink ran in between.
+// same reports whether a and b are the same fault, even if HealLink ran in between.
 func (a *activeFault) same(b *activeFault) bool { return a.hitCounts == b.hitCounts }
 
-// hitCounts counts what a rule has done.
+// hitCounts counts what a fault has done.
 type hitCounts struct {
 	mu    sync.Mutex
 	links map[[2]string]*FaultHits // guarded by mu; the key is {from, to}
 }
 
-// maxLinks limits the links that a rule remembers, because anybody can send from many addresses.
+// maxLinks limits the links that a fault remembers, because anybody can send from many addresses.
 // All further addresses count as one.
 const maxLinks = 4096
 
@@ -69,7 +69,7 @@ func (a *activeFault) status() FaultStatus {
 	return s
 }
 
-// count counts a packet or a segment that the rule has affected.
+// count counts a packet or a segment that the fault has affected.
 func (a *activeFault) count(l directedLink, lost bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -87,23 +87,24 @@ func (a *activeFault) count(l directedLink, lost bool) {
 	}
 }
 
-// faultSet are the rules at one time, the oldest first.
+// faultSet has the faults that are active at one time, the oldest first. The list never changes, so
+// readers need no lock for it.
 type faultSet struct {
-	rules []*activeFault
+	list []*activeFault
 
 	mu    sync.Mutex
-	cache map[directedLink][]*activeFault // guarded by mu; recent results of on; nil if the rules name few peers
+	cache map[directedLink][]*activeFault // guarded by mu; caches the results of affecting; nil if the faults name few peers
 }
 
-// If the rules have more than fewNames names, a ruleSet remembers its results for up to maxCachedLinks links.
+// If the faults have more than fewNames names, a faultSet remembers its results for up to maxCachedLinks links.
 const fewNames, maxCachedLinks = 64, 256
 
-func newFaultSet(rules []*activeFault) *faultSet {
-	if len(rules) == 0 {
+func newFaultSet(faults []*activeFault) *faultSet {
+	if len(faults) == 0 {
 		return noFaults
 	}
-	s, names := &faultSet{rules: rules}, 0
-	for _, a := range rules {
+	s, names := &faultSet{list: faults}, 0
+	for _, a := range faults {
 		for _, g := range a.Groups {
 			names += len(g)
 		}
@@ -114,32 +115,32 @@ func newFaultSet(rules []*activeFault) *faultSet {
 	return s
 }
 
-// affecting returns the rules that affect a link. Callers must not change the slice.
+// affecting returns the faults that affect a link. Callers must not change the slice.
 func (s *faultSet) affecting(l directedLink) []*activeFault {
 	if s.cache == nil {
 		return s.search(l)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	rules, known := s.cache[l]
+	faults, known := s.cache[l]
 	if !known {
 		if len(s.cache) == maxCachedLinks {
 			clear(s.cache)
 		}
-		rules = s.search(l)
-		s.cache[l] = rules
+		faults = s.search(l)
+		s.cache[l] = faults
 	}
-	return rules
+	return faults
 }
 
-func (s *faultSet) search(l directedLink) (rules []*activeFault) {
+func (s *faultSet) search(l directedLink) (faults []*activeFault) {
 	if l.from != "" && l.from == l.to {
 		return nil
 	}
-	for _, a := range s.rules {
+	for _, a := range s.list {
 		if a.On(l.ch) && a.Crosses(l.from, l.to) {
-			rules = append(rules, a)
+			faults = append(faults, a)
 		}
 	}
-	return rules
+	return faults
 }

@@ -120,7 +120,7 @@ func TestParseRuleErrors(t *testing.T) {
 	}
 }
 
-// anyRule returns a random valid rule.
+// anyRule returns a random valid fault.
 func anyRule(r *rand.Rand) Fault {
 	names := []string{"alice", "bob", "carol", "on", "for", "as", "except", "p-1", "Ünal", Bootstrap, "x%", "10", "5%"}
 	r.Shuffle(len(names), func(i, j int) { names[i], names[j] = names[j], names[i] })
@@ -271,8 +271,8 @@ func TestRuleTimesWithoutUnit(t *testing.T) {
 	}
 }
 
-// TestCheckRule checks that invalid rules are refused, even if ParseRule accepts their text
-// as a different rule.
+// TestCheckRule checks that invalid faults are refused, even if ParseFault accepts their text
+// as a different fault.
 func TestCheckRule(t *testing.T) {
 	t.Parallel()
 	for want, r := range map[string]Fault{
@@ -289,7 +289,7 @@ func TestCheckRule(t *testing.T) {
 	}
 }
 
-// TestRulesWithManyNames asks for more links than a ruleSet remembers, and for each of them twice.
+// TestRulesWithManyNames asks for more links than a faultSet remembers, and for each of them twice.
 func TestRulesWithManyNames(t *testing.T) {
 	t.Parallel()
 	groups := make([][]string, 2)

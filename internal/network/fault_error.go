@@ -5,7 +5,7 @@ import (
 	"fmt"
 )
 
-// ParseError is a mistake in the text of a rule.
+// ParseError is a mistake in the text of a fault.
 type ParseError struct {
 	// Col is the column of the wrong word, in bytes from 1. If the text ends too early, Col is the
 	// column after the text.
@@ -13,12 +13,12 @@ type ParseError struct {
 	// Msg describes the mistake. MsgHasExample is set if it also shows a correct word.
 	Msg           string
 	MsgHasExample bool
-	// Example is a correct rule of the same kind.
+	// Example is a correct fault of the same kind.
 	Example string
 	// Word is the wrong word if it should have been one of Choices, and empty otherwise.
 	Word    string
 	Choices []string
-	// Zero is set if the only mistake is an amount or a length of 0. The rule is then complete.
+	// Zero is set if the only mistake is an amount or a length of 0. The fault is then complete.
 	Zero bool
 }
 
@@ -27,7 +27,7 @@ func (e *ParseError) Error() string {
 	return fmt.Sprintf("column %d: %s; such as: %s", e.Col, e.Msg, e.Example)
 }
 
-// faultExamples has a correct rule of each kind.
+// faultExamples has a correct fault of each kind.
 var faultExamples = map[FaultKind]string{
 	Partition: "partition alice bob | carol",
 	Latency:   "latency 100ms±20ms alice -> bob on packets for 10s",
@@ -40,7 +40,8 @@ var faultExamples = map[FaultKind]string{
 	Reset:       "reset alice <-> bob",
 }
 
-// failAt reports a mistake at a byte of the text.
+// failAt records a syntax error at a byte offset, and stops the parser. Only the first error
+// counts.
 func (p *faultParser) failAt(at int, format string, args ...any) {
 	if p.err == nil {
 		example := cmp.Or(faultExamples[p.fault.Kind], faultExamples[Partition])
@@ -49,7 +50,7 @@ func (p *faultParser) failAt(at int, format string, args ...any) {
 	p.words = nil
 }
 
-// failAmount reports the amount that was read last, with examples.
+// failAmount records that the amount which was read last is invalid, with examples of valid ones.
 func (p *faultParser) failAmount(text, what, examples string) {
 	if p.err == nil {
 		p.failAt(p.last.at, "%q is not %s such as %s", text, what, examples)
@@ -57,7 +58,7 @@ func (p *faultParser) failAmount(text, what, examples string) {
 	}
 }
 
-// failChoice reports that the last word should have been one of the choices.
+// failChoice records that the last word should have been one of the choices.
 func (p *faultParser) failChoice(choices []string, format string, args ...any) {
 	if p.err == nil {
 		p.failAt(p.last.at, format, args...)

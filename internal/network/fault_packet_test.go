@@ -44,7 +44,7 @@ func (l *faultLab) at(ip string) *Faults {
 	return f
 }
 
-// set sets a rule and returns its ID.
+// set sets a fault and returns its ID.
 func set(t testing.TB, f *Faults, text string) string {
 	t.Helper()
 	r, err := ParseFault(text)
@@ -106,7 +106,7 @@ func receive(t *testing.T, c net.PacketConn, start time.Time, quiet time.Duratio
 	}
 }
 
-// exchange sends packets from alice to bob while alice has a rule.
+// exchange sends packets from alice to bob while alice has a fault.
 func (l *faultLab) exchange(rule string, count, size int, every time.Duration) (got []arrival, status FaultStatus) {
 	l.t.Helper()
 	f := l.at(alice)
@@ -259,7 +259,7 @@ func TestPacketBandwidthOfOne(t *testing.T) {
 }
 
 func TestPacketPartitions(t *testing.T) {
-	for rule, want := range map[string]struct{ ab, ba bool }{ // which directions work while bob has the rule
+	for rule, want := range map[string]struct{ ab, ba bool }{ // which directions work while bob has the fault
 		"partition":                     {false, false},
 		"partition alice | bob carol":   {false, false},
 		"partition alice -> bob":        {false, true}, // enforced by the receiver

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// nameRange is a word such as p[1..5000] in a group of a rule. Each peer reads, keeps and logs a rule, so
+// nameRange is a word such as p[1..5000] in a group of a fault. Each peer reads, keeps and logs a fault, so
 // one that spelled out thousands of names would take quadratic time and memory.
 type nameRange struct {
 	prefix      string
@@ -47,7 +47,7 @@ func (r nameRange) has(name string) bool {
 	return ok && r.first <= n && n <= r.last
 }
 
-// IsRange reports whether a word of a rule stands for several names, as p[1..5000] does.
+// IsRange reports whether a word of a fault stands for several names, as p[1..5000] does.
 func IsRange(word string) bool {
 	_, ok := parseRange(word)
 	return ok

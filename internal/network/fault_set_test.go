@@ -83,7 +83,7 @@ func TestRuleLimit(t *testing.T) {
 	}
 }
 
-// TestConcurrentRuleChanges changes rules from several goroutines under traffic.
+// TestConcurrentRuleChanges changes faults from several goroutines under traffic.
 func TestConcurrentRuleChanges(t *testing.T) {
 	inFaultLab(t, func(l *faultLab) {
 		f := l.at(alice)
@@ -110,8 +110,8 @@ func TestConcurrentRuleChanges(t *testing.T) {
 	})
 }
 
-// BenchmarkPacketWithoutRules sends packets without Faults, through Faults without rules, and
-// through Faults with a rule for other peers.
+// BenchmarkPacketWithoutRules sends packets without Faults, through Faults without faults, and
+// through Faults with a fault for other peers.
 func BenchmarkPacketWithoutRules(b *testing.B) {
 	sink := sinkNetwork{}
 	others := NewFaults(sink, 1)

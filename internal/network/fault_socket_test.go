@@ -125,7 +125,7 @@ func TestStreamFaultsOnSockets(t *testing.T) {
 		passes(t, far, near, noise(2_000_000), 10_000, rules)
 	}
 
-	// A read deadline stays when a rule is set, and the bytes arrive after healing.
+	// A read deadline stays when a fault is set, and the bytes arrive after healing.
 	near, far := connect()
 	_ = near.SetReadDeadline(time.Now().Add(50 * time.Millisecond))
 	set(t, f, "partition")

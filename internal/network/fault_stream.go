@@ -16,8 +16,8 @@ const (
 	maxSendBuffer = 4 << 20
 	// chunkBytes is how many bytes a detour moves at once.
 	chunkBytes = 16 << 10
-	// linger is how long a closed connection tries in vain to send what was written before. Linux
-	// tries for about as long (tcp_orphan_retries).
+	// linger is how long a closed connection keeps trying, without progress, to send what was
+	// written before. Linux tries for about as long (tcp_orphan_retries).
 	linger = 100 * time.Second
 )
 
@@ -61,7 +61,7 @@ func (r faultRoute) dial(ctx context.Context) (net.Conn, error) {
 	return c, nil
 }
 
-// Listen implements Network. Accepted connections pass the peer's link, but have no rules.
+// Listen implements Network. Accepted connections pass the peer's link, but have no faults.
 func (f *Faults) Listen(ctx context.Context, addr string) (net.Listener, error) {
 	l, err := f.Network.Listen(ctx, addr)
 	if err != nil || f.host != nil {
@@ -93,8 +93,9 @@ func (r faultRoute) wrap(conn net.Conn) *faultConn {
 	return c
 }
 
-// faultConn is a real connection. Calls go straight to it until a rule or a link affects it. From
-// then on, the bytes pass through a detour.
+// faultConn wraps a real connection. Reads and writes go straight to the socket until a fault or a
+// link affects it. From then on, the bytes take a detour through the Carrier. They do so even after
+// the fault has ended, because direct bytes could otherwise overtake those that still wait.
 type faultConn struct {
 	net.Conn
 	route    faultRoute
@@ -111,7 +112,7 @@ type detour struct {
 	taken atomic.Bool
 }
 
-// startDetour begins a detour, unless the detour has begun already. It runs move in a new goroutine, for
+// startDetour starts a detour, unless it has started already. It runs move in a new goroutine, for
 // which Faults.Close waits.
 func (c *faultConn) startDetour(d *detour, move func()) {
 	if !d.taken.CompareAndSwap(false, true) {
@@ -177,7 +178,7 @@ func (c *faultConn) Read(b []byte) (int, error) {
 			c.faults.traffic.received.addStream(n)
 			return n, err
 		}
-		// A rule was set during this Read. The bytes that it returned are the first ones to delay.
+		// A fault was set during this Read. The bytes that it returned are the first ones to delay.
 		c.readAhead(b[:n], err)
 	}
 	return c.in.read(b)

@@ -180,7 +180,7 @@ func TestStreamLatency(t *testing.T) {
 	})
 }
 
-// TestReplacedRule replaces or removes a rule while it delays data, and checks that the old delay
+// TestReplacedRule replaces or removes a fault while it delays data, and checks that the old delay
 // ends at once.
 func TestReplacedRule(t *testing.T) {
 	for _, former := range []string{"latency 1h", "loss 99.9%"} {
@@ -199,7 +199,7 @@ func testReplacedRule(t *testing.T, former, next string, outwards bool) {
 		if !outwards {
 			from, to = to, from
 		}
-		// sent sends data, changes the rules, and returns how long the data still takes.
+		// sent sends data, changes the faults, and returns how long the data still takes.
 		sent := func(change func()) time.Duration {
 			came := make(chan time.Time)
 			go func() {
@@ -235,7 +235,7 @@ func testReplacedRule(t *testing.T, former, next string, outwards bool) {
 	})
 }
 
-// TestOtherRules checks that data in flight keeps its latency while other rules begin and end.
+// TestOtherRules checks that data in flight keeps its latency while other faults begin and end.
 func TestOtherRules(t *testing.T) {
 	for _, other := range []string{"partition alice | carol", "partition", "duplicate 10%", "latency 1h"} {
 		t.Run(other, func(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// Traffic returns what the peer has sent and received. In a Memory, that is the traffic of its host. On
-// real sockets, data that needs no detour counts with the headers of Ethernet's packets, but without
-// acknowledgements.
+// Traffic returns what the peer has sent and received. In a Memory, that is the traffic of its
+// host. On real sockets, data that bypasses the Carrier is counted with estimated IP and TCP or UDP
+// headers, but without acknowledgements.
 func (f *Faults) Traffic() Traffic {
 	if f.host != nil {
 		return f.host.memory.Traffic(f.host.ip)

@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 )
 
-// inboundLimiter limits the accepted connections of a process, so that strangers who open connections
-// cannot use up all file descriptors. A source may have any number of connections while there is
-// room, because all peers of a lab may share one address. At the limit, each new connection closes
-// an old one. Connections that never sent anything go first. After them, the source with the most
-// connections loses its quietest one. An honest client connects again.
+// inboundLimiter limits the accepted connections of a process, so that attackers who open
+// connections cannot use up all file descriptors. A source may have any number of connections while
+// there is room, because all peers of a lab may share one address. At the limit, each new
+// connection closes an old one. Connections that never sent anything go first. After them, the
+// source with the most connections loses its quietest one. An honest client connects again.
 //
 // The count of accepted connections serves as a clock. It costs a Read only two atomic loads.
 type inboundLimiter struct {
@@ -86,8 +86,8 @@ type inboundConn struct {
 // rank returns the sort key of a connection. The connection with the lowest key is closed first.
 // The map from counts the connections of each source. The lock is held.
 //
-// A new connection counts as heard until most/4 newer ones have been accepted, because its first
-// bytes may still be on their way.
+// A new connection counts as active until maxConns/4 newer ones have been accepted, because its
+// first bytes may still be on their way.
 func (c *inboundConn) rank(from map[string]int) []uint64 {
 	heard := c.lastActive.Load()
 	if heard == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.maxConns)/4 { //nolint:gosec // the limit is positive

@@ -13,7 +13,7 @@ import (
 type Links struct {
 	// Own has the link of each peer that has one.
 	Own map[string]Link `json:",omitempty"`
-	// Between has the ways between groups. If several connect two peers, the last one counts.
+	// Between has the latencies between groups. If several connect two peers, the last one counts.
 	Between []Distance `json:",omitempty"`
 }
 
@@ -49,49 +49,49 @@ func (l Links) Latency(from, to string) time.Duration {
 // No peer can have this name.
 const Outside = ",coordinator"
 
-// Path returns all that data meets on its way from one peer to another. way is the way without links
-// and faults.
-func (l Links) Path(way transit.Conditions, rules []Fault, from, to string, ch Channel) transit.Path {
-	return l.path(way, affecting(rules, from, to, ch), from, to)
+// Path returns the latencies, faults and queues from one peer to another. way has the conditions
+// without links and faults.
+func (l Links) Path(way transit.Conditions, faults []Fault, from, to string, ch Channel) transit.Path {
+	return l.path(way, affecting(faults, from, to, ch), from, to)
 }
 
 // Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
 // limits of faults, and the downlink. Channels share a limit if it is in the result for each of them.
-func (l Links) Queues(rules []Fault, from, to string, ch Channel) []transit.Queue {
-	return l.queues(affecting(rules, from, to, ch), from, to)
+func (l Links) Queues(faults []Fault, from, to string, ch Channel) []transit.Queue {
+	return l.queues(affecting(faults, from, to, ch), from, to)
 }
 
-// Refusal returns the rule that makes the sends of one peer to another fail, or nil.
-func Refusal(rules []Fault, from, to string, ch Channel) *Fault {
+// Refusal returns the fault that makes the sends of one peer to another fail, or nil.
+func Refusal(faults []Fault, from, to string, ch Channel) *Fault {
 	if from == Outside || to == Outside {
 		return nil
 	}
-	for i := range rules {
-		if r := &rules[i]; r.Kind == Unreachable && r.On(ch) && r.Crosses(from, to) {
+	for i := range faults {
+		if r := &faults[i]; r.Kind == Unreachable && r.On(ch) && r.Crosses(from, to) {
 			return r
 		}
 	}
 	return nil
 }
 
-func affecting(rules []Fault, from, to string, ch Channel) (some []*Fault) {
-	for i := range rules {
-		if r := &rules[i]; r.On(ch) && r.Crosses(from, to) {
+func affecting(faults []Fault, from, to string, ch Channel) (some []*Fault) {
+	for i := range faults {
+		if r := &faults[i]; r.On(ch) && r.Crosses(from, to) {
 			some = append(some, r)
 		}
 	}
 	return some
 }
 
-// path is Path for the rules that affect the way.
-func (l Links) path(way transit.Conditions, rules []*Fault, from, to string) transit.Path {
+// path is Path for faults that are known to affect this link.
+func (l Links) path(way transit.Conditions, faults []*Fault, from, to string) transit.Path {
 	p := transit.Path{From: from, To: to, Base: way, Local: from == Outside || to == Outside}
 	if p.Local {
 		return p
 	}
 	p.Base.Delay += l.Latency(from, to)
-	p.Queues = l.queues(rules, from, to)
-	for _, r := range rules {
+	p.Queues = l.queues(faults, from, to)
+	for _, r := range faults {
 		if r.Kind != Bandwidth {
 			p.Faults = append(p.Faults, transit.Fault{ID: r.ID, Conditions: r.Conditions()})
 		}
@@ -99,23 +99,24 @@ func (l Links) path(way transit.Conditions, rules []*Fault, from, to string) tra
 	return p
 }
 
-func (l Links) queues(rules []*Fault, from, to string) (queues []transit.Queue) {
+func (l Links) queues(faults []*Fault, from, to string) (queues []transit.Queue) {
 	if up := l.Own[from].Up; up > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Uplink, BytesPerSecond: up})
 	}
-	queues = append(queues, bandwidthQueues(rules)...)
+	queues = append(queues, bandwidthQueues(faults)...)
 	if down := l.Own[to].Down; down > 0 {
 		queues = append(queues, transit.Queue{Kind: transit.Downlink, BytesPerSecond: down})
 	}
 	return queues
 }
 
-// bandwidthQueues returns the queues of faults. It leaves out a limit if a smaller one has all its channels.
-func bandwidthQueues(rules []*Fault) (queues []transit.Queue) {
+// bandwidthQueues returns the queues of Bandwidth faults. It omits a limit if a smaller one covers
+// all its channels.
+func bandwidthQueues(faults []*Fault) (queues []transit.Queue) {
 	covers := func(a, b transit.Queue) bool {
 		return a.BytesPerSecond <= b.BytesPerSecond && a.Channels&b.Channels == b.Channels
 	}
-	for _, r := range rules {
+	for _, r := range faults {
 		q := transit.Queue{Kind: transit.Limit, Channels: r.channelBits(), BytesPerSecond: r.BytesPerSecond, Fault: r.ID}
 		if r.Kind == Bandwidth && !slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) }) {
 			queues = append(slices.DeleteFunc(queues, func(other transit.Queue) bool { return covers(q, other) }), q)

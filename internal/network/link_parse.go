@@ -26,7 +26,7 @@ var linkWords = []string{"up", "down", "latency"}
 func IsLinkSetting(word string) bool { return slices.Contains(linkWords, word) }
 
 // ParseLinkSettings reads "[up RATE] [down RATE] [latency D]" in any order. Amounts are as in
-// ParseRule. Errors are *RuleError.
+// ParseFault. Errors are *ParseError.
 func ParseLinkSettings(text string) (s LinkSettings, err error) {
 	p := &faultParser{text: text}
 	p.split()
@@ -54,7 +54,7 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 	return s, nil
 }
 
-// longestLinkDelay keeps the three latencies of a way within the 4 minutes that the kernel allows.
+// longestLinkDelay keeps the three latencies of a path within the 4 minutes that the kernel allows.
 const longestLinkDelay = time.Minute
 
 func (p *faultParser) linkLatency(text string) time.Duration {

@@ -9,15 +9,16 @@ import (
 	"unsafe"
 )
 
-// asking keeps another packet from coming between a send and its question. It has the latest answer,
-// because a partition of many peers is slow to decode.
+// asking is locked from a send until the host has said whether it dropped that packet, because the
+// host remembers only the latest one. It also caches the latest answer, because a partition of many
+// peers is slow to decode.
 var asking struct {
 	sync.Mutex
-	text string
-	rule *Fault
+	text  string
+	fault *Fault
 }
 
-// askMachine calls send, and asks the simulated machine whether one of its rules has dropped the packet.
+// askMachine calls send, and asks the simulated machine whether one of its faults has dropped the packet.
 func askMachine(c *faultPacketConn, send func() (*Fault, error)) (droppedBy *Fault, err error) {
 	asking.Lock()
 	defer asking.Unlock()
@@ -30,10 +31,10 @@ func askMachine(c *faultPacketConn, send func() (*Fault, error)) (droppedBy *Fau
 		text := make([]byte, size)
 		hostDroppedBy(uint32(local.Port), unsafe.Pointer(&text[0]), size)
 		if string(text) != asking.text {
-			asking.text, asking.rule = string(text), nil
-			_ = json.Unmarshal(text, &asking.rule) // the host has encoded it
+			asking.text, asking.fault = string(text), nil
+			_ = json.Unmarshal(text, &asking.fault) // the host has encoded it
 		}
-		droppedBy = asking.rule
+		droppedBy = asking.fault
 	}
 	return droppedBy, err
 }

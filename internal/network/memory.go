@@ -11,16 +11,17 @@ import (
 )
 
 // Memory is a network in memory, for tests and for the simulation. Each host has its own address
-// and is a Network. Nothing takes time unless SetWays or SetLinks says so. All waiting is on channels and
+// and is a Network. Nothing takes time unless SetConditions or SetLinks says so. All waiting is on channels and
 // conditions, so Memory runs in virtual time (testing/synctest).
 type Memory struct {
 	carrier    *Carrier
-	conditions func(from, to string) transit.Conditions // see SetWays
+	conditions func(from, to string) transit.Conditions // see SetConditions
 	names      func(ip string) string                   // see SetLinks
 	links      Links
-	unplugged  map[string]bool // guarded by the lock of carrier; the hosts that are dead without a word
-	// firstAddrOf has the first address of the host that has last currentAddrOf to an address, and currentAddrOf has the current
-	// address for a first one. The lock of carrier guards both.
+	unplugged  map[string]bool // guarded by the lock of carrier; the hosts that KillSilently has killed
+	// A host is identified by its first IP address, even after Move. firstAddrOf maps an address to
+	// the host that has last moved there, and currentAddrOf maps a host to its current address. The
+	// lock of carrier guards both.
 	firstAddrOf, currentAddrOf map[string]string
 
 	mu        sync.Mutex                       // may be taken with the lock of carrier held
@@ -41,8 +42,8 @@ func NewMemory() *Memory {
 	}
 }
 
-// SetClock replaces time.Now and time.AfterFunc for the data under way, which must not depend on the clock
-// or the life of its sender. Call it before the network is used.
+// SetClock replaces time.Now and time.AfterFunc for the data in flight, which must not depend on
+// the clock or the life of its sender. Call it before the network is used.
 func (m *Memory) SetClock(now func() time.Time, after func(time.Duration, func())) {
 	m.carrier.now, m.carrier.after, m.carrier.begin = now, after, now()
 }
@@ -54,7 +55,7 @@ func (m *Memory) Host(ip string) Network {
 	return m.host(ip)
 }
 
-// setUnplugged cuts all ways of a host, or ends that.
+// setUnplugged starts or stops dropping all traffic from and to a host.
 func (m *Memory) setUnplugged(ip string, off bool) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()

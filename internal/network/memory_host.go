@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// memoryHost is the network of the processes that currently run on one memoryHost.
+// memoryHost is the network of the processes that currently run on one host.
 type memoryHost struct {
 	memory *Memory
 	ip     string
@@ -26,7 +26,7 @@ type memoryHost struct {
 	frozen atomic.Pointer[chan struct{}] // nil unless the host is frozen; closed when it thaws
 }
 
-// awaitThaw waits while the host is frozen, until done is closed.
+// awaitThaw waits while the host is frozen, or until done is closed.
 func (h *memoryHost) awaitThaw(done <-chan struct{}) error {
 	if thawed := h.frozen.Load(); thawed != nil {
 		select {

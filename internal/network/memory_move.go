@@ -10,7 +10,7 @@ func (m *Memory) Move(first, to string) {
 	m.carrier.Review(func() { m.currentAddrOf[first], m.firstAddrOf[to], m.unplugged[to] = to, first, false })
 }
 
-// firstAddr returns the first address of the host that has an address, or has had it last. The lock of the
+// firstAddr returns the first address of the host that has ip, or that had it last. The lock of the
 // carrier is held.
 func (m *Memory) firstAddr(ip string) string { return cmp.Or(m.firstAddrOf[ip], ip) }
 

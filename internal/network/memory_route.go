@@ -7,15 +7,15 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// SetConditions sets the ways between hosts, by their IP addresses. Random choices depend on the seed. Call
-// SetConditions before the network is used. Without it, the ways take no time.
+// SetConditions sets the latency and the loss between hosts, by their IP addresses. Random choices
+// depend on the seed. Call it before the network is used. Without it, data arrives at once.
 func (m *Memory) SetConditions(seed uint64, between func(from, to string) transit.Conditions) {
 	m.conditions = between
 	m.carrier.SetSeed(seed)
 }
 
-// SetLinks adds links to the ways. names returns the name of the peer at an IP address, or Outside. Call
-// SetLinks before the network is used.
+// SetLinks gives the peers their uplinks and downlinks. names returns the name of the peer at an IP
+// address, or Outside. Call SetLinks before the network is used.
 func (m *Memory) SetLinks(names func(ip string) string, links Links) { m.names, m.links = names, links }
 
 // Traffic returns what the host with this first address has sent and received since the network began.
@@ -25,7 +25,7 @@ func (m *Memory) Traffic(ip string) Traffic {
 	return m.carrier.Traffic(ip)
 }
 
-// memoryRoute is the way from one host to another. It implements transit.Load.
+// memoryRoute is the route from one host to another. It implements transit.Load.
 type memoryRoute struct {
 	memory   *Memory
 	from, to string
@@ -47,8 +47,8 @@ func (r memoryRoute) Path(back bool) transit.Path {
 		links = Links{}
 	}
 	l, active := r.faults.activeFaults(back)
-	p := r.faults.pathWith(l, active, func(rules []*Fault) transit.Path {
-		return links.path(m.conditions(from, to), rules, m.names(from), m.names(to))
+	p := r.faults.pathWith(l, active, func(faults []*Fault) transit.Path {
+		return links.path(m.conditions(from, to), faults, m.names(from), m.names(to))
 	})
 	p.From, p.To, p.Local = from, to, p.Local || local && len(active) == 0
 	if !p.Local && silent {
@@ -57,7 +57,7 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	return p
 }
 
-// abortSlowed ends the connections that the rules of a peer affect. The other ends lose what has not arrived.
+// abortSlowed ends the connections that the faults of a peer affect. The other ends lose what has not arrived.
 func (m *Memory) abortSlowed(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
@@ -73,7 +73,8 @@ func (m *Memory) abortSlowed(f *Faults) {
 	}
 }
 
-// abandon ends a pipe at once, for the reader after what has arrived. The lock is held.
+// abandon discards the bytes in flight. The reader gets those that have arrived, and then io.EOF.
+// The lock is held.
 func (p *pipe) abandon() {
 	p.carrier.model.Close(p.stream)
 	p.data, p.endErr, p.ended = p.data[:p.arrived], io.EOF, true

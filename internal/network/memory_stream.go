@@ -87,7 +87,8 @@ func (c *memoryConn) Close() error {
 	})
 }
 
-// closeWith closes this end. tell informs the other one, with the lock of the pipes held.
+// closeWith closes this end. It calls tell to inform the other end, with the lock of the pipes
+// held.
 func (c *memoryConn) closeWith(tell func()) error {
 	m := c.host.memory
 	m.mu.Lock()
@@ -120,12 +121,14 @@ func (c *memoryConn) reset() error {
 	})
 }
 
-// unplugged reports whether the host is dead without a word, and the other end does not know. The lock is held.
+// unplugged reports whether the host was killed silently, and the other end does not know yet. The
+// lock is held.
 func (c *memoryConn) unplugged() bool {
 	return c.host.memory.unplugged[c.host.ip] && !c.out.ended && !c.out.Path(false).Local
 }
 
-// dropSilently loses all that has not arrived, and tells the other end nothing until that asks. The lock is held.
+// dropSilently discards the bytes in flight, and sends neither FIN nor RST. The other end gets a
+// reset only when its data or a keep-alive probe reaches this host. The lock is held.
 func (c *memoryConn) dropSilently() {
 	p := c.out
 	p.carrier.model.Close(p.stream)
@@ -143,7 +146,8 @@ func (c *memoryConn) sendReset() {
 	}
 }
 
-// awaitProbe plays the keep-alive of the other end, after this one has died without a word.
+// awaitProbe simulates the keep-alive probes of the other end, after this host was killed silently.
+// left is how many more probes may go unanswered before the connection times out.
 func (c *memoryConn) awaitProbe(left int) {
 	m := c.host.memory
 	m.carrier.after(keepAliveEvery, func() {

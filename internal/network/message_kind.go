@@ -6,7 +6,7 @@ import (
 	"sync"
 )
 
-// A message kind is a channel inside Packets. Only the sender knows the kind of a packet, so a rule for
+// A message kind is a channel inside Packets. Only the sender knows the kind of a packet, so a fault for
 // one works only in the sender's Faults, and not in a network outside the peers.
 
 // App is the message kind of all packets of applications. It includes the kinds of Call and Reply.
@@ -37,7 +37,7 @@ func (ch Channel) Includes(other Channel) bool {
 	}
 }
 
-// MessageKinds returns the message kinds that the rule names.
+// MessageKinds returns the message kinds that the fault names.
 func (r *Fault) MessageKinds() []Channel {
 	return slices.DeleteFunc(slices.Clone(r.Channels), func(ch Channel) bool { return !ch.IsMessageKind() })
 }

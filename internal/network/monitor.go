@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// monitor lets the readers and writers of a socket wait. They wait on a sync.Cond, so that virtual time
-// can pass meanwhile.
+// monitor lets the readers and writers of a socket wait. They wait on a sync.Cond, so that virtual
+// time can pass meanwhile.
 type monitor struct {
 	mu      *sync.Mutex
 	changed sync.Cond

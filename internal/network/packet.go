@@ -133,8 +133,8 @@ func (c *memoryPacketConn) sendWith(data []byte, to faultRoute) (droppedBy *Faul
 	if err := cmp.Or(c.host.awaitThaw(nil), c.Err()); err != nil {
 		return nil, err
 	}
-	if rule := to.unreachableFault(); rule != nil {
-		return rule, noRoute("sendto")
+	if fault := to.unreachableFault(); fault != nil {
+		return fault, noRoute("sendto")
 	}
 	p := &memoryPacket{memoryRoute: c.host.route(to), packet: packet{c.from, data}}
 	carrier := c.host.memory.carrier

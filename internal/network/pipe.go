@@ -43,7 +43,8 @@ func (c *Carrier) newPipes(route transit.Load, room int) (there, back *pipe) {
 	return there, back
 }
 
-// registerPipe adds a pipe that has opened a stream to the lists of both its hosts. The lock is held.
+// registerPipe adds a pipe that has opened a stream to Carrier.pipes, for both its hosts. The lock
+// is held.
 func (c *Carrier) registerPipe(p *pipe) {
 	if c.pipes == nil {
 		return
@@ -64,7 +65,7 @@ func (c *Carrier) pipesOf(host string) []*pipe {
 	return slices.DeleteFunc(slices.Clone(c.pipes[host]), func(p *pipe) bool { return !c.model.IsOpen(p.stream) })
 }
 
-// returnPath is the way back of a route.
+// returnPath is the opposite direction of a route.
 type returnPath struct{ route transit.Load }
 
 func (r returnPath) Path(back bool) transit.Path { return r.route.Path(!back) }
@@ -107,8 +108,9 @@ func (p *pipe) write(b []byte) (written int, err error) {
 	}
 }
 
-// free returns how many bytes a writer can add now. A fault on the way gives it the room of a large
-// socket, so that a test can write during a partition and heal it afterwards. The lock is held.
+// free returns how many bytes a writer can add now. During a fault, the pipe has the send buffer of
+// a large socket, so that a test can write during a partition and heal it afterwards. The lock is
+// held.
 func (p *pipe) free() int {
 	used := p.arrived + p.carrier.model.Unsent(p.stream)
 	if used >= p.capacity && len(p.Path(false).Faults) > 0 {
@@ -170,7 +172,7 @@ func (p *pipe) end(err error) error {
 	return p.endLocked(err)
 }
 
-// endLocked is end with the lock held.
+// endLocked is end for a caller that holds the lock.
 func (p *pipe) endLocked(err error) error {
 	if p.writer.err != nil {
 		return p.writer.err
@@ -203,7 +205,7 @@ func (p *pipe) drop(read, write error) {
 	p.signal()
 }
 
-// pipePair are the pipes of a socket. They have the deadlines of net.Conn.
+// pipePair has both directions of a socket, and implements the deadlines of net.Conn.
 type pipePair struct{ in, out *pipe }
 
 func (e pipePair) SetReadDeadline(t time.Time) error  { return e.in.setDeadline(&e.in.reader, t) }

@@ -13,11 +13,11 @@ import (
 	"time"
 )
 
-// ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseRule. The result
-// only selects connections; see Rule.ResetOne. Errors are *RuleError.
+// ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseFault. The result
+// only selects connections; see Fault.ResetOne. Errors are *ParseError.
 func ParseReset(text string) (Fault, error) { return parseFault(text, []string{string(Reset)}) }
 
-// checkReset refuses the parts of a rule that have no meaning for a reset.
+// checkReset rejects the parts of a fault that have no meaning for a reset.
 func (p *faultParser) checkReset() {
 	switch r := &p.fault; {
 	case r.Kind != Reset:
@@ -45,11 +45,11 @@ type Connection struct {
 // ToPeer reports whether the other end is a peer.
 func (c Connection) ToPeer() bool { return c.Other != "" && c.Other != Outside && c.Other != Bootstrap }
 
-// ResetOne resets one of the connections of the peer self that the rule selects. It returns the name of the
-// other end, or "" if the rule selects none. open has the oldest first.
+// ResetOne resets one of the connections of the peer self that the fault selects. It returns the name of the
+// other end, or "" if the fault selects none. open has the oldest first.
 //
-// The key decides. Each connection gets its own Lot, so connections to other peers or ports can come and go
-// without changing the order of the rest.
+// The key determines the choice: the connection with the highest KeyedRandom wins. So connections
+// to other peers or ports can come and go without changing the order of the rest.
 func (r *Fault) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
 	var chosen *Connection
 	var best uint64

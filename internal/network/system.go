@@ -38,7 +38,7 @@ func (system) Listen(ctx context.Context, addr string) (net.Listener, error) {
 		return nil, err
 	}
 	c := net.ListenConfig{Control: giveUpUnacked} // accepted connections inherit it
-	c.SetMultipathTCP(false)                      // strangers could not read its options
+	c.SetMultipathTCP(false)                      // the function strangers could not read the options of such a socket
 	l, err := c.Listen(ctx, "tcp", withLoopback(addr))
 	if err != nil {
 		return nil, explainBind(addr, err)

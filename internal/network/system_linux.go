@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// giveUpUnacked applies unackedMost to a socket. It is the Control function of dialers and
+// giveUpUnacked applies tcpUserTimeout to a socket. It is the Control function of dialers and
 // listeners.
 func giveUpUnacked(_, _ string, c syscall.RawConn) error {
 	var set error

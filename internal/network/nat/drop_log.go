@@ -7,14 +7,17 @@ import (
 	"time"
 )
 
-// maxFlows limits the flows in a Ledger. A full ledger begins again.
+// maxFlows limits the flows in a DropLog. A full log is cleared.
 const maxFlows = 4096
 
-// DropLog remembers which flows routers drop. The zero value is empty. It is not safe for concurrent use.
+// DropLog remembers the flows whose packets routers drop, so that a failure can be explained. It
+// forgets a flow when a packet of it passes. The zero value is empty. It is not safe for concurrent
+// use.
 type DropLog struct {
 	dropped map[Packet]dropTimes
 }
 
+// dropTimes has the times of the first and the latest drop of a flow.
 type dropTimes struct{ since, last time.Duration }
 
 // peerFlow is the traffic of one protocol between the peer of a router and another peer.
@@ -30,7 +33,7 @@ func (p Packet) flow() peerFlow {
 	return peerFlow{p.Router, p.From, p.TCP}
 }
 
-// Add notes a packet, at a time of the run.
+// Add records that a router has dropped a packet or let it in. now is the time of the run.
 func (l *DropLog) Add(now time.Duration, p Packet) {
 	if l.dropped == nil {
 		l.dropped = map[Packet]dropTimes{}

@@ -22,8 +22,8 @@ const (
 // Reasons has all reasons.
 var Reasons = []Reason{Moved, Ended, Incoming, OtherPort, Unasked, Private}
 
-// Packet is a packet at a router. Routers report all packets that they drop. Of those that they let in,
-// they report UDP, and the answer that opens a TCP connection.
+// Packet describes a packet that has reached a router. Routers report all packets that they drop.
+// Of those that they let in, they report UDP packets, and the SYN-ACK of a TCP connection.
 type Packet struct {
 	// Router is the peer behind the router. From has sent the packet to the peer To. From is Router only
 	// if that peer has sent on a TCP connection whose mapping has ended.

@@ -1,8 +1,8 @@
 // Package nat describes routers with network address translation, and why they drop packets. The
-// simulation and package netns build such routers, and report each Passage.
+// simulation and package netns build such routers, and report each Packet.
 //
-//	var l nat.Ledger
-//	l.Add(now, nat.Passage{Router: "alice", From: "bob", To: "alice", Address: at, Why: nat.Unasked})
+//	var l nat.DropLog
+//	l.Add(now, nat.Packet{Router: "alice", From: "bob", To: "alice", Address: at, Why: nat.Unasked})
 //	for _, b := range l.Blocked() {
 //		fmt.Println(b) // alice's router dropped UDP for … from bob, because alice had sent nothing to that address
 //	}
@@ -23,8 +23,8 @@ const (
 	Strict Kind = "strict" // address-and-port-dependent mapping and filtering
 )
 
-// Router stands between one peer and all others. The peer keeps its address, which only the coordinator
-// can reach. Faults of the network happen outside of the router.
+// Router does NAT between one peer and all others. The peer keeps its address, which only the
+// coordinator can reach. Faults of the network happen outside of the router.
 type Router struct {
 	Peer string
 	Kind Kind

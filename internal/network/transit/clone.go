@@ -5,24 +5,24 @@ import (
 	"slices"
 )
 
-// Clone returns a copy that goes on in the same way. load returns the copy of a load. Both models
-// share the slices of each Path, which never change.
+// Clone returns a copy that behaves identically. load returns the copy of a load. Both models share
+// the slices of each Path, which never change.
 func (m *Model) Clone(load func(Load) Load) *Model {
 	n := clone(m)
-	parcels := map[*transmission]*transmission{nil: nil}
+	copyOf := map[*transmission]*transmission{nil: nil}
 	copyAll := func(all []*transmission) (copies []*transmission) {
 		for _, p := range all {
-			if parcels[p] == nil {
-				parcels[p] = clone(p)
-				parcels[p].load = load(p.load)
+			if copyOf[p] == nil {
+				copyOf[p] = clone(p)
+				copyOf[p].load = load(p.load)
 			}
-			copies = append(copies, parcels[p])
+			copies = append(copies, copyOf[p])
 		}
 		return copies
 	}
-	n.agenda, n.outcomes, n.freeList = copyAll(m.agenda), append([]Event(nil), m.outcomes...), nil
-	for i, o := range n.outcomes {
-		n.outcomes[i].Load = load(o.Load)
+	n.agenda, n.events, n.freeList = copyAll(m.agenda), append([]Event(nil), m.events...), nil
+	for i, o := range n.events {
+		n.events[i].Load = load(o.Load)
 	}
 	n.links, n.traffic, n.stalled = cloneValues(m.links), cloneValues(m.traffic), maps.Clone(m.stalled)
 	n.queues, n.streams, n.held = cloneValues(m.queues), cloneValues(m.streams), maps.Clone(m.held)
@@ -30,14 +30,14 @@ func (m *Model) Clone(load func(Load) Load) *Model {
 		n.held[key] = copyAll(held)
 	}
 	for _, q := range n.queues {
-		q.serving, q.waiting, q.last = parcels[q.serving], copyAll(q.waiting), maps.Clone(q.last)
+		q.serving, q.waiting, q.last = copyOf[q.serving], copyAll(q.waiting), maps.Clone(q.last)
 		q.serving.queue = q
 		for _, p := range q.waiting {
 			p.queue = q
 		}
 	}
 	for _, s := range n.streams {
-		s.load, s.timer = load(s.load), parcels[s.timer]
+		s.load, s.timer = load(s.load), copyOf[s.timer]
 		s.sent, s.toRetransmit, s.outOfOrder = slices.Clone(s.sent), slices.Clone(s.toRetransmit), maps.Clone(s.outOfOrder)
 	}
 	return n

@@ -8,13 +8,16 @@ import (
 	"time"
 )
 
+// A flight is the part of a path between the queues of the sender and those of the receiver. This
+// file applies latency, loss, duplication and reordering there.
+
 // HeldBack is how long a packet waits for another one to overtake it. It is shorter than memberlist's
 // default probe timeout.
 const HeldBack = 100 * time.Millisecond
 
-// inFlight is the state of a parcel between the queues of its sender and those of its receiver.
+// inFlight is the state of a transmission during its flight.
 type inFlight struct {
-	due    time.Duration // when it would land without faults
+	due    time.Duration // when it would arrive without faults
 	delays []faultDelay  // by the faults that still last
 	held   bool          // whether it waits to be overtaken
 }
@@ -26,7 +29,7 @@ type faultDelay struct {
 	held bool
 }
 
-// arrivalTime returns when a parcel lands, unless it waits for another one.
+// arrivalTime returns when the flight ends, unless the packet waits to be overtaken.
 func (f *inFlight) arrivalTime() time.Duration {
 	at := f.due
 	for _, d := range f.delays {
@@ -35,7 +38,8 @@ func (f *inFlight) arrivalTime() time.Duration {
 	return at
 }
 
-// linkState is what a way, or a fault on it, remembers.
+// linkState is the state of one direction between two hosts, or of one fault on it. Each has its
+// own random numbers, so that removing a fault from a run does not change the others.
 type linkState struct {
 	random rand.PCG
 	last   time.Duration // when its latest packet is due
@@ -43,10 +47,10 @@ type linkState struct {
 
 type linkKey struct {
 	hostPair
-	fault string // "" for Path.Way
+	fault string // "" for Path.Base
 }
 
-// SetSeed begins all random numbers again, with another seed.
+// SetSeed restarts all random streams with another seed.
 func (m *Model) SetSeed(seed uint64) {
 	m.seed = seed
 	for key, w := range m.links {
@@ -80,7 +84,8 @@ func (m *Model) sampleEffect(p *transmission, f Fault) sampledEffect {
 	return f.sample(rand.New(&m.linkStateOf(linkKey{p.pair(), f.ID}).random), p.kind == isPacket)
 }
 
-// startFlight draws the latency and the loss of a parcel.
+// startFlight samples the latency and the loss of a transmission, first for the path itself and
+// then for each fault, and schedules its arrival.
 func (m *Model) startFlight(p *transmission) {
 	if by, cut := p.path.Cut(); cut {
 		m.lose(p, by)
@@ -117,7 +122,8 @@ func (m *Model) startFlight(p *transmission) {
 	}
 }
 
-// inOrder returns when a parcel of a stream lands. A segment never overtakes another one.
+// inOrder returns when a segment or an acknowledgement arrives. A segment never overtakes another
+// one.
 func (m *Model) inOrder(p *transmission) time.Duration {
 	at := max(p.arrivalTime(), m.now)
 	if s := m.streams[p.stream]; s != nil && p.kind == isSegment {
@@ -127,6 +133,8 @@ func (m *Model) inOrder(p *transmission) time.Duration {
 	return at
 }
 
+// startPacketFlight schedules the copies of a packet. The jitter of the path itself must not
+// reorder packets, so none is due before the previous one.
 func (m *Model) startPacketFlight(p *transmission, copies int) {
 	if p.path.Base.Jitter > 0 {
 		w := m.linkStateOf(linkKey{hostPair: p.pair()})
@@ -139,7 +147,8 @@ func (m *Model) startPacketFlight(p *transmission, copies int) {
 	m.scheduleArrival(p)
 }
 
-// scheduleArrival schedules the landing of a packet. Unless it is held itself, it frees the held packets of its way.
+// scheduleArrival schedules the end of a packet's flight. Unless the packet is held back itself, it
+// overtakes the held packets between the same hosts, and so releases them.
 func (m *Model) scheduleArrival(p *transmission) {
 	m.flying++
 	if p.held {
@@ -168,7 +177,8 @@ func (m *Model) unhold(p *transmission) {
 	}
 }
 
-// endFlight ends a flight. A cut that has begun meanwhile stops segments, but lets packets arrive.
+// endFlight passes a transmission on to the receiver's side. A partition that has begun meanwhile
+// drops segments, but lets packets arrive.
 func (m *Model) endFlight(p *transmission) {
 	if p.kind == isPacket {
 		m.flying--

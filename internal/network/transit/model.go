@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Model has all data that is under way. It is not safe for concurrent use. Times count from any fixed
+// Model tracks all data in transit. It is not safe for concurrent use. Times count from any fixed
 // moment.
 type Model struct {
 	seed     uint64
 	now      time.Duration
-	count    uint64          // the parcels that were scheduled so far
-	agenda   eventHeap       // the parcels that fly, leave a queue next, or are timers
-	outcomes []Event         // for Next
+	count    uint64          // how often schedule was called
+	agenda   eventHeap       // what is in flight, what each queue is sending, and the timers
+	events   []Event         // for Next
 	freeList []*transmission // packets that have arrived, for Send to use again
 
 	queues  map[queueKey]*queue // those that are busy
@@ -29,8 +29,8 @@ type Model struct {
 // hostPair is one direction between two hosts.
 type hostPair struct{ from, to string }
 
-// New returns a model in which nothing is under way. Its random choices depend on the seed. Those for
-// one way do not depend on the traffic and the faults of other ways.
+// New returns a model without traffic. Its random choices depend on the seed. Those for one pair of
+// hosts do not depend on the traffic and the faults of other pairs.
 func New(seed uint64) *Model {
 	return &Model{
 		seed: seed, queues: map[queueKey]*queue{}, links: map[linkKey]*linkState{}, held: map[hostPair][]*transmission{},
@@ -38,7 +38,7 @@ func New(seed uint64) *Model {
 	}
 }
 
-// Event is something that has happened to a load.
+// Event reports that data of a Load has arrived, was lost, or has been sent.
 type Event struct {
 	Load Load
 	What What
@@ -51,7 +51,7 @@ type Event struct {
 // What is the kind of an Outcome.
 type What int
 
-// The kinds of outcomes.
+// The kinds of events.
 const (
 	Arrived What = iota // a packet, or the next bytes of a stream
 	Ended               // the end of a stream has arrived, and the stream is closed
@@ -69,9 +69,9 @@ type transmission struct {
 	size    int     // its bytes without headers
 	packets int     // how many IP packets it stands for
 
-	at    time.Duration // its time in the agenda
-	order uint64        // breaks ties in the agenda
-	index int           // its place in the agenda
+	at    time.Duration // its time in Model.agenda
+	order uint64        // breaks ties in Model.agenda
+	index int           // its place in Model.agenda
 
 	passed  int  // the rank of the last queue that it has entered, or flightRank
 	counted bool // as sent
@@ -96,10 +96,10 @@ func (m *Model) Send(now time.Duration, l Load, size int) (lostBy string) {
 	m.now = max(m.now, now)
 	p := m.newTransmission()
 	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(false), size, 1
-	earlier := len(m.outcomes)
+	earlier := len(m.events)
 	m.forward(p)
-	if len(m.outcomes) > earlier && m.outcomes[earlier].What == Lost {
-		return m.outcomes[earlier].Fault
+	if len(m.events) > earlier && m.events[earlier].What == Lost {
+		return m.events[earlier].Fault
 	}
 	return ""
 }
@@ -116,7 +116,7 @@ func (m *Model) newTransmission() (p *transmission) {
 // Due returns when Next has work to do. ok is false if nothing can happen by itself.
 func (m *Model) Due() (at time.Duration, ok bool) {
 	switch {
-	case len(m.outcomes) > 0:
+	case len(m.events) > 0:
 		return m.now, true
 	case len(m.agenda) > 0:
 		return m.agenda[0].at, true
@@ -124,9 +124,9 @@ func (m *Model) Due() (at time.Duration, ok bool) {
 	return 0, false
 }
 
-// Next returns the next outcome up to a time. ok is false if there is none.
+// Next returns the next event up to a time. ok is false if there is none.
 func (m *Model) Next(now time.Duration) (o Event, ok bool) {
-	for len(m.outcomes) == 0 && len(m.agenda) > 0 && m.agenda[0].at <= now {
+	for len(m.events) == 0 && len(m.agenda) > 0 && m.agenda[0].at <= now {
 		p := m.agenda[0]
 		m.cancel(p)
 		m.now = max(m.now, p.at)
@@ -139,21 +139,21 @@ func (m *Model) Next(now time.Duration) (o Event, ok bool) {
 			m.endFlight(p)
 		}
 	}
-	if len(m.outcomes) == 0 {
+	if len(m.events) == 0 {
 		return o, false
 	}
-	o, m.outcomes[0] = m.outcomes[0], Event{}
-	if len(m.outcomes) == 1 {
-		m.outcomes = m.outcomes[:0] // keeps the room for the next
+	o, m.events[0] = m.events[0], Event{}
+	if len(m.events) == 1 {
+		m.events = m.events[:0] // keeps the room for the next
 	} else {
-		m.outcomes = m.outcomes[1:]
+		m.events = m.events[1:]
 	}
 	return o, true
 }
 
-func (m *Model) report(o Event) { m.outcomes = append(m.outcomes, o) }
+func (m *Model) report(o Event) { m.events = append(m.events, o) }
 
-// forward takes a parcel to the next part of its path: a queue, its flight, or its receiver.
+// forward moves a transmission to the next stage of its path: a queue, its flight, or its receiver.
 func (m *Model) forward(p *transmission) {
 	next, waits := p.nextQueue()
 	if !p.counted && (!waits || next.Kind != Uplink) {
@@ -184,7 +184,7 @@ func (m *Model) arrive(p *transmission) {
 	}
 }
 
-// lose drops a parcel. by is the zero Fault if no fault has caused the loss.
+// lose drops a transmission. by is the zero Fault if no fault has caused the loss.
 func (m *Model) lose(p *transmission, by Fault) {
 	p.hit(by.ID, p.kind == isPacket)
 	s := m.streams[p.stream]
@@ -212,7 +212,7 @@ func (m *Model) schedule(p *transmission, at time.Duration) {
 
 func (m *Model) cancel(p *transmission) { heap.Remove(&m.agenda, p.index) }
 
-// eventHeap is a heap with the earliest parcel on top.
+// eventHeap is a heap of scheduled transmissions, with the earliest on top.
 type eventHeap []*transmission
 
 func (a eventHeap) Len() int { return len(a) }

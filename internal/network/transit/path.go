@@ -8,15 +8,16 @@ import (
 
 // Load is a packet, or one direction of a connection.
 type Load interface {
-	// Path returns its way as it is now, or the way back. Call Model.Review when the result changes.
+	// Path returns its current path or, with back, the return path. Call Model.Review when the
+	// result changes.
 	Path(back bool) Path
 }
 
-// Path is all that data meets between two hosts.
+// Path describes one direction between two hosts: its latency, its faults and its queues.
 type Path struct {
 	// From and To identify the hosts.
 	From, To string
-	// Base is the path without faults. Its jitter does not change the order of packets.
+	// Base has the conditions without faults. Their jitter does not reorder packets.
 	Base   Conditions
 	Faults []Fault
 	// Queues are in the order of their kinds, and of Queue.Channels.
@@ -39,10 +40,10 @@ type Fault struct {
 	Conditions
 }
 
-// Unplugged is the fault on all paths of a host that has died without a word.
+// Unplugged is the fault on all paths of a host that was killed silently. It drops everything.
 var Unplugged = Fault{Conditions: Conditions{Lost: 1}}
 
-// Cut returns the first fault that stops everything.
+// Cut returns the first fault that drops everything, such as a partition.
 func (p *Path) Cut() (Fault, bool) {
 	if i := slices.IndexFunc(p.Faults, func(f Fault) bool { return f.Lost >= 1 }); i >= 0 {
 		return p.Faults[i], true
@@ -70,20 +71,20 @@ func (p *Path) delay() time.Duration {
 type Conditions struct {
 	// Delay and Jitter are the one-way latency: Delay ± Jitter.
 	Delay, Jitter time.Duration
-	// Delayed is the share of the packets and segments that have this latency. 0 means all.
+	// Delayed is the fraction of the packets and segments that have this latency. 0 means all.
 	Delayed float64
-	// Lost, Twice and Overtaken are the shares of packets, from 0 to 1, that are lost, arrive twice
-	// or wait for the next packet. Only Lost affects streams.
+	// Lost, Twice and Overtaken are the fractions of packets, from 0 to 1, that are lost, arrive
+	// twice or wait for the next packet. Only Lost affects streams.
 	Lost, Twice, Overtaken float64
 }
 
-// sampledEffect is what a Way does to one packet or segment.
+// sampledEffect is what some Conditions do to one packet or segment.
 type sampledEffect struct {
 	late              time.Duration
 	lost, twice, held bool
 }
 
-// constant reports whether a way needs no random numbers.
+// constant reports whether the conditions need no random numbers.
 func (w Conditions) constant() bool { return w == Conditions{Delay: w.Delay} }
 
 func (w Conditions) sample(chance *rand.Rand, isPacket bool) (f sampledEffect) {

@@ -38,14 +38,14 @@ func (q Queue) Room() int64 {
 	return max(least, q.BytesPerSecond/4)
 }
 
-// flightRank is the place of the latency among the ranks of queues.
+// flightRank is the rank of the flight, which comes just before the downlink.
 const flightRank = int(Downlink)<<8 - 1
 
-// rank is the place of a queue on a path.
+// rank orders the queues of a path. Data passes them from the lowest rank to the highest.
 func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
 
 // queue shares a bandwidth fairly between flows. It is the self-clocked fair queueing of Golestani (1994):
-// a parcel's turn is the number of bytes that each busy flow has sent when the parcel is done. So a flow
+// a transmission's turn is the number of bytes that each busy flow has sent when the transmission is done. So a flow
 // that sends little hardly waits.
 //
 // Only packets are lost in a queue. A stream stops its window instead; see window.grow.
@@ -54,7 +54,7 @@ type queue struct {
 	serving *transmission
 	waiting []*transmission // sorted by turn
 	turn    int64           // that of serving
-	last    map[flow]int64  // the turn of the last parcel of each flow that has had to wait
+	last    map[flow]int64  // the turn of the last transmission of each flow that has had to wait
 	bytes   int64           // of the packets, also of the one that it serves
 }
 
@@ -69,7 +69,7 @@ type flow struct {
 	stream Stream
 }
 
-// inQueue is the state of a parcel in its queues.
+// inQueue is the state of a transmission in its queues.
 type inQueue struct {
 	queue   *queue // nil unless it is in one
 	limit   Queue
@@ -80,7 +80,7 @@ type inQueue struct {
 
 func (p *transmission) flow() flow { return flow{p.pair(), p.stream} }
 
-// cost returns the bytes of a parcel for its queue. Only links count headers.
+// cost returns the bytes of a transmission for its queue. Only links count headers.
 func (p *transmission) cost() int64 {
 	if p.limit.Kind == Limit {
 		return int64(p.size)
@@ -88,7 +88,7 @@ func (p *transmission) cost() int64 {
 	return int64(p.bytesOnWire())
 }
 
-// nextQueue returns the queue that a parcel enters next, unless it flies or arrives first. What a cut
+// nextQueue returns the queue that a transmission enters next, unless it flies or arrives first. What a cut
 // drops does not wait for a limit. Acknowledgements never wait, since a fair queue would let them pass.
 func (p *transmission) nextQueue() (Queue, bool) {
 	for _, q := range p.path.Queues {
@@ -146,7 +146,8 @@ func (q *queue) add(p *transmission) {
 	}
 }
 
-// release ends a parcel's stay. The caller removes it from serving or waiting.
+// release updates the queue for a transmission that leaves it. The caller removes that from serving
+// or waiting.
 func (q *queue) release(p *transmission) {
 	p.queue = nil
 	if p.kind == isPacket {
@@ -171,7 +172,7 @@ func (q *queue) dropLastPacket() *transmission {
 	return p
 }
 
-// serve begins to transmit the next parcel, unless the queue is busy.
+// serve begins to transmit the next transmission, unless the queue is busy.
 func (m *Model) serve(q *queue) {
 	switch {
 	case q.serving != nil:

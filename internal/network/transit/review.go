@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// Review applies a change of the paths to the data that is under way. A new limit counts for what
-// still waits. The delay by a fault ends with it, and so does the pause of a stream that it has caused.
+// Review applies a change of the paths to the data in transit. A new bandwidth limit applies to the
+// data that still waits. When a fault ends, the delays that it has added end too, and the streams
+// that it has stalled resume.
 func (m *Model) Review(now time.Duration) { m.review(now, func(hostPair) bool { return true }) }
 
 // ReviewHost is a faster Review, for a change that affects only the paths from and to one host.
@@ -50,7 +51,8 @@ func (m *Model) review(now time.Duration, changed func(hostPair) bool) {
 	}
 }
 
-// reviewFlights takes the parcels in the order in which they have left.
+// reviewFlights gives each transmission its new path and arrival time. flights must be in the order
+// of departure, because segments must stay in order.
 func (m *Model) reviewFlights(flights []*transmission) {
 	for _, p := range flights {
 		if s := m.streams[p.stream]; s != nil {
@@ -92,7 +94,7 @@ func (p *transmission) endDelays() bool {
 	return ended
 }
 
-// reviewQueue gives the parcels in a queue its new bandwidth. It returns those that must take other queues.
+// reviewQueue gives the transmissions in a queue its new bandwidth. It returns those that must take other queues.
 func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 	first, rate := q.serving, q.serving.limit.BytesPerSecond
 	stays := func(p *transmission) bool {
@@ -116,8 +118,8 @@ func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 	return evicted
 }
 
-// reviewLimit gives a waiting parcel its new path, and reports whether it stays in its queue. If the
-// path has other limits than before, the parcel passes all of them.
+// reviewLimit gives a waiting transmission its new path, and reports whether it stays in its queue. If the
+// path has other limits than before, the transmission passes all of them.
 func (p *transmission) reviewLimit() (stays bool) {
 	before := p.path
 	p.path = p.load.Path(false)

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// This file moves the segments of a stream. tcp_window.go says how many may be under way, and
-// tcp_timer.go what happens if all are lost.
+// This file sends and acknowledges the segments of a stream. tcp_window.go has the congestion
+// control, and tcp_timer.go the retransmission timer.
 //
 // The model sees both ends at once, so it needs far less than a TCP stack. An acknowledgement names
 // the segment that has caused it. The sender then knows the fate of all earlier ones, as with SACK and
@@ -27,7 +27,8 @@ const (
 // Stream identifies one direction of a connection. No stream is 0. Methods ignore a closed stream.
 type Stream int
 
-// stream counts bytes from 0. Its end counts as one more byte.
+// stream is the state of both ends of one direction of a connection. Its sequence numbers begin at
+// 0. As in TCP, the FIN counts as one more byte.
 type stream struct {
 	id   Stream
 	load Load
@@ -44,7 +45,7 @@ type stream struct {
 	retransmitState
 
 	arrived    int         // the receiver has all bytes before this one
-	outOfOrder map[int]int // the spans that it has behind a gap
+	outOfOrder map[int]int // the start and end of each range that it has beyond a gap
 	owesAck    bool        // whether it has left the latest segment unanswered
 }
 
@@ -65,8 +66,8 @@ func (m *Model) Open(l Load) Stream {
 	return m.lastStream
 }
 
-// OpenHandshake sends one of the first two segments of a connection. It is a stream that only ends, and that
-// waits longer before it tries again.
+// OpenHandshake sends a SYN or a SYN-ACK. It is modelled as a stream without data, which uses
+// SYNTimeout for its retransmissions.
 func (m *Model) OpenHandshake(now time.Duration, l Load) Stream {
 	id := m.Open(l)
 	m.streams[id].opening = true
@@ -261,7 +262,8 @@ func (m *Model) acknowledge(s *stream, ack *transmission) {
 	m.resumeSending(s, begins)
 }
 
-// resolveSent removes the segments up to a number from those that are sent. The lost ones are sent again.
+// resolveSent removes the segments up to a number from s.sent. It queues the lost ones for
+// retransmission, and returns the bytes that were delivered and lost.
 func (s *stream) resolveSent(number int) (delivered, lost int) {
 	for len(s.sent) > 0 && s.sent[0].number <= number {
 		what := s.sent[0].byteRange
@@ -276,7 +278,7 @@ func (s *stream) resolveSent(number int) (delivered, lost int) {
 	return delivered, lost
 }
 
-// firstUnacked returns the first byte that the sender still cares for.
+// firstUnacked returns the first byte that is not acknowledged (SND.UNA).
 func (s *stream) firstUnacked() int {
 	if len(s.sent) > 0 {
 		return min(s.arrived, s.sent[0].from)
@@ -284,7 +286,7 @@ func (s *stream) firstUnacked() int {
 	return s.arrived
 }
 
-// resumeSending sends what a stream can, and tells its writer.
+// resumeSending sends what the window allows, and reports Drained if new bytes have left.
 func (m *Model) resumeSending(s *stream, force bool) {
 	before := s.next
 	if m.sendSegments(s, force); s.next > before {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The time limits of Linux.
+// The timeouts of Linux.
 const (
 	// MinTimeout is the least time that TCP waits for a late acknowledgement (TCP_RTO_MIN).
 	MinTimeout = 200 * time.Millisecond
@@ -16,7 +16,7 @@ const (
 	probeSlack = 2 * time.Millisecond // TCP_TIMEOUT_MIN_US
 )
 
-// retransmitState is what a stream needs to go on when nothing of it is under way any more.
+// retransmitState is the state of a stream's retransmission timer.
 type retransmitState struct {
 	opening bool          // see Knock
 	rtt     time.Duration // the latest round trip; 0 before the first
@@ -56,8 +56,9 @@ func (s *stream) lossLasts(there, back *Path) bool {
 	return s.lostBy == Fault{} || slices.Contains(there.Faults, s.lostBy) || slices.Contains(back.Faults, s.lostBy)
 }
 
-// armRetransmitTimer starts the timer of a stream if no acknowledgement can come. During a cut, trying again is
-// useless, and Review lets the stream go on.
+// armRetransmitTimer starts the timer of a stream if nothing of it is in transit, so that no
+// acknowledgement can come. During a partition, it sets no timer, because a retransmission would be
+// lost too. Review resumes the stream when the partition ends.
 func (m *Model) armRetransmitTimer(s *stream) {
 	if s.inTransit > 0 || len(s.sent) == 0 {
 		delete(m.stalled, s.id)

@@ -37,7 +37,8 @@ func (w *congestionWindow) room(flight int) int { return int(w.size)*MSS - fligh
 // inRecovery reports whether bytes from before the latest loss are still unacknowledged.
 func (w *congestionWindow) inRecovery(firstUnacked int) bool { return firstUnacked < w.recovery }
 
-// grow handles delivered bytes, which have spent a part of their round trip in queues.
+// grow enlarges the window after bytes were acknowledged. waited is the part of their round trip
+// that they have spent in queues.
 //
 // A window grows only while it is used, and until it fills its link. The link is full when bytes wait
 // longer than they fly. Linux ends the growth at that point by losses or by its own short queues.
@@ -72,7 +73,8 @@ func (w *congestionWindow) shrink(next int) {
 	w.size = min(w.size, w.threshold)
 }
 
-// decayAfterIdle halves the window for each timeout that a stream was idle (net.ipv4.tcp_slow_start_after_idle).
+// decayAfterIdle halves the window for each timeout that a stream was idle
+// (net.ipv4.tcp_slow_start_after_idle).
 func (w *congestionWindow) decayAfterIdle(idle, timeout time.Duration) {
 	if idle > timeout && w.size > initialWindow {
 		w.threshold, w.reno = max(w.threshold, 0.75*w.size), 0

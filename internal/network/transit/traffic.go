@@ -25,7 +25,7 @@ func (p *transmission) bytesOnWire() int {
 	return p.size + p.packets*tcpHeaders
 }
 
-// addTo adds a parcel to the counters of one direction.
+// addTo adds a transmission to the counters of one direction.
 func (p *transmission) addTo(packets, bytes *uint64) {
 	*packets += uint64(p.packets)     //nolint:gosec // at least 1
 	*bytes += uint64(p.bytesOnWire()) //nolint:gosec // above 0

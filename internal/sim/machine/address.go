@@ -35,7 +35,7 @@ func isGroupAddr(ip netip.Addr) bool {
 	return ip == networkBroadcast || ip == limitedBroadcast || ip == loopbackBroadcast || ip.IsMulticast()
 }
 
-// reachableAt returns the machine that m reaches reachableAt an address, or nil.
+// reachableAt returns the machine that m reaches at an address, or nil.
 func (m *Machine) reachableAt(ip netip.Addr) *Machine {
 	if ip.IsLoopback() || ip == m.addr {
 		return m
@@ -76,7 +76,7 @@ func (s *Socket) releasePort() {
 	}
 }
 
-// portConflicts reports whether s cannot share its port with a socket that has it already.
+// portConflicts reports whether s cannot bind to a port that owner has already.
 func (s *Socket) portConflicts(owner *Socket) bool {
 	both := func(o option) bool { return s.has(o) && owner.has(o) }
 	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
@@ -128,7 +128,8 @@ func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
 	return best[(int(from.Port())+int(from.Addr().As16()[15]))%len(best)]
 }
 
-// route returns the addresses with which a socket sends to a target. own is the source that it asks for.
+// route returns the source and the destination of what a socket sends to a target. own is the
+// source address that the socket asks for. If that is unspecified, route chooses one as Linux does.
 func (s *Socket) route(own netip.Addr, target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
 	m, ip := s.machine, target.Addr()
 	switch ip {

@@ -124,7 +124,7 @@ func (t *blockTree) set(r blockRange, data func(index int64) string) *blockTree 
 	return t.setIn(allBlocks, r, data)
 }
 
-// In this and the following methods that end with In, own is the range of the node t.
+// In this and the following methods that end with In, own is the range that the node t covers.
 func (t *blockTree) setIn(own, r blockRange, data func(int64) string) *blockTree {
 	switch {
 	case !r.overlaps(own):

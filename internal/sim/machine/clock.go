@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A program decides the order of its goroutines. This file gives it the seed for that, and lets system
-// calls and timers take time. None of it applies to a process with Command.Controls, which is not under test.
+// A guest schedules its own goroutines. This file gives it the seed for that, and decides how long
+// system calls and timers take. None of it applies to the coordinator (Command.Controls), which is
+// not under test.
 
 const (
 	// minCallTime is the least time of a system call. Depending on its pace, a process needs up to twice

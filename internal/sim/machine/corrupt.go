@@ -42,8 +42,9 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 	return d
 }
 
-// fileToCorrupt returns a file with durable data, or nil. Each path draws its own lot, so other files can come and go
-// when a search removes faults. Files with only zeros come last, because most are reserved space.
+// fileToCorrupt returns a file with durable data, or nil. The path with the highest keyed hash
+// wins, so the choice stays the same if shrinking makes other files come and go. Files with only
+// zeros come last, because most are reserved space.
 func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) bool) (path string, file *inode) {
 	var best uint64
 	d.root.eachPath("", func(at string, n *inode) {
@@ -61,7 +62,7 @@ func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) 
 	return path, file
 }
 
-// eachPath calls do for the files below a folder with a path, in any order.
+// eachPath calls do for the files below a directory with a path, in any order.
 func (n *inode) eachPath(path string, do func(path string, file *inode)) {
 	if n.kind == regular {
 		do(path, n)

@@ -2,12 +2,13 @@ package machine
 
 import "net/netip"
 
-// Delivery is what became of a connection, of data in it, or of a packet.
+// Delivery says what became of a connection attempt, of data in a connection, or of a packet. The
+// host turns it into a trace event.
 type Delivery struct {
 	What     string // Opened, Refused or Dropped
 	Packet   bool
 	From, To netip.AddrPort // with the first addresses of the machines, not those of their routers
-	Fault    string         // the rule that dropped it, or ""
+	Fault    string         // the fault that dropped it, or ""
 }
 
 // The values of Fate.What.
@@ -27,7 +28,7 @@ func (f Delivery) Unnamed() bool {
 	return min(from, to) >= firstFreePort || from == gossipPort || to == gossipPort
 }
 
-// traceDelivery passes a fate to World.Carried.
+// traceDelivery reports a delivery to World.Carried.
 func (w *World) traceDelivery(f Delivery) {
 	if w.Carried != nil {
 		f.From = netip.AddrPortFrom(w.firstAddr(f.From.Addr()), f.From.Port())

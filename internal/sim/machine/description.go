@@ -1,13 +1,13 @@
 package machine
 
-// Description is an open file or socket, apart from its number in any process. Standard input and output have
-// both fields if they are a connection.
+// Description is an open file description, as in open(2): the file or socket that descriptors refer
+// to. Standard input and output have both fields if they are a connection.
 type Description struct {
 	File   *File
 	Socket *Socket
 }
 
-// Description returns what a number stands for.
+// Description returns what a descriptor refers to.
 func (p *Process) Description(fd int32) Description {
 	return Description{p.File(fd), p.socketBehind(fd)}
 }
@@ -50,7 +50,7 @@ func (d Description) Edges() Edges {
 	return d.File.edges
 }
 
-// hold keeps it open while it is in a message, and in no process.
+// hold keeps a description open while a message on a Unix socket passes it (SCM_RIGHTS).
 func (d Description) hold() {
 	if d.File != nil {
 		d.File.addHolder()
@@ -59,7 +59,7 @@ func (d Description) hold() {
 	}
 }
 
-// Drop closes what a message has passed, unless something else keeps it open.
+// Drop closes the descriptions that a message has passed, unless something else keeps it open.
 func (m *Machine) Drop(passed []Passed) {
 	for _, d := range passed {
 		if d.File != nil {
@@ -72,7 +72,7 @@ func (m *Machine) Drop(passed []Passed) {
 	}
 }
 
-// Adopt gives it a number in a process.
+// Adopt returns a new descriptor of the process for a description.
 func (p *Process) Adopt(d Description) int32 {
 	if d.File != nil {
 		return p.openFile(d.File)

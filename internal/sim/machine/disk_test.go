@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// tree returns the names of all files and folders below a folder.
+// tree returns the names of all files and directories below a directory.
 func (n *inode) tree() string {
 	var out []string
 	for _, name := range slices.Sorted(maps.Keys(n.entries)) {

@@ -8,23 +8,24 @@ const never = 1 << 62
 // retransmitTimeout is how long Linux tries to deliver the data of a connection.
 const retransmitTimeout = 924600 * time.Millisecond
 
-// keepAliveState decides when a connection times out. Keep-alive probes are calculated instead of sent,
-// so a healthy connection causes no events.
+// keepAliveState decides when a connection times out. Keep-alive probes are calculated instead of
+// sent, so a healthy connection causes no events.
 type keepAliveState struct {
 	cut       bool   // whether a fault or a router stops everything in at least one direction
 	lastHeard int64  // when the latest data, or answer to a probe, has arrived
 	unacked   int64  // when this end first sent something since it was cut; 0 if it has not
-	alarm     *event // when to look at the connection again
+	alarm     *event // the event that checks the connection again
 }
 
-// updateAllAlarms looks at all connections after the faults have changed.
+// updateAllAlarms calls updateAlarm for all connections, after the faults have changed.
 func (w *World) updateAllAlarms() {
 	for _, s := range w.openSockets() {
 		s.updateAlarm()
 	}
 }
 
-// updateAlarm sets or cancels the alarm of a connection. Call it when its state has changed.
+// updateAlarm schedules or cancels the event at which a connection may time out. Call it whenever
+// the state of the connection has changed.
 func (s *Socket) updateAlarm() {
 	w := s.machine.world
 	w.cancel(s.alarm)
@@ -43,14 +44,14 @@ func (s *Socket) updateAlarm() {
 	}
 }
 
-// cutByFault reports whether a rule, or a machine that is unplugged, stops a connection in at least one direction.
+// cutByFault reports whether a fault, or a machine that is unplugged, stops a connection in at least one direction.
 func (s *Socket) cutByFault() bool {
 	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
 	return w.cut(a, b, s.channel()) || w.cut(b, a, s.channel())
 }
 
-// awaitAck notes that this end has data on its way. If the connection is cut, its time limit
-// begins.
+// awaitAck notes that this end has data on its way. If the connection is cut, its retransmission
+// timeout begins.
 func (s *Socket) awaitAck() {
 	if s.cut && s.unacked == 0 {
 		s.unacked = s.machine.world.now
@@ -94,7 +95,7 @@ func (s *Socket) deadline() int64 {
 	return never
 }
 
-// onAlarm handles the alarm of a connection.
+// onAlarm handles the event that updateAlarm has scheduled.
 func (s *Socket) onAlarm() {
 	s.alarm = nil
 	switch {

@@ -69,7 +69,7 @@ func (p *Process) UseMemory(bytes int64) bool {
 	return true
 }
 
-// MemoryLimits is the most bytes that one process can have.
+// MemoryLimits has the most bytes that one process can have.
 type MemoryLimits struct {
 	Memory int64 // of its own, or 0 for any amount
 	Mapped int64 // of files; what it has beyond that counts as its own, as when it reads a huge hole

@@ -12,7 +12,7 @@ import (
 
 func nameOf(ip netip.Addr) string { return peers[ip] }
 
-// fault sets the rules of a world.
+// fault sets the faults of a world.
 func fault(t *testing.T, w *World, lines ...string) {
 	t.Helper()
 	var rules []network.Fault
@@ -136,7 +136,7 @@ func TestWays(t *testing.T) {
 	}
 }
 
-// TestForkWithFaults copies a world with rules, and with data that waits for them to change.
+// TestForkWithFaults copies a world with faults, and with data that waits for them to change.
 func TestForkWithFaults(t *testing.T) {
 	l := newLab(t, 1)
 	l.SetConditions(func(from, to netip.Addr) transit.Conditions {

@@ -41,7 +41,7 @@ func TestProbes(t *testing.T) {
 	}
 }
 
-// probeLinux runs a probe in an empty folder. If its name contains "isolated", it gets a network
+// probeLinux runs a probe in an empty directory. If its name contains "isolated", it gets a network
 // namespace of its own.
 func probeLinux(t *testing.T, program, name string) string {
 	t.Helper()

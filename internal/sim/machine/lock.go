@@ -107,6 +107,8 @@ func (p *Process) FindLock(f *File, want Lock) (found Lock, pid int32, errno Err
 	return found, pid, 0
 }
 
+// conflictingLock returns a lock of another owner that conflicts with want, or one of the type
+// NoLock.
 func (p *Process) conflictingLock(f *File, want Lock) (found Lock, pid int32) {
 	for _, q := range p.Machine.processes {
 		for _, other := range q.files {

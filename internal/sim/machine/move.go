@@ -6,9 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// Move gives a machine an address that no other one has. Nothing answers at the old one, until a machine moves
-// there. Its connections end without a word, but what it has closed in good order still arrives. Its router
-// moves with it.
+// Move gives a machine an address that no other one has. Nothing answers at the old one, until a
+// machine moves there. Its open connections end silently, but the data of those that it has closed
+// gracefully still arrives. Its router moves with it.
 func (m *Machine) Move(to netip.Addr) {
 	w := m.world
 	for _, s := range m.allSockets() {
@@ -37,8 +37,8 @@ func (w *World) Address(first netip.Addr) netip.Addr {
 	return first
 }
 
-// firstAddr returns the first address of the machine that has an address, or has had it last. That may also be the
-// address of its router.
+// firstAddr returns the first address of the machine that has ip, or that had it last. ip may also
+// be the address of its router.
 func (w *World) firstAddr(ip netip.Addr) netip.Addr {
 	ip = w.private(ip)
 	if first, ok := w.firstAddrOf[ip]; ok {

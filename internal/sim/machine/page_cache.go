@@ -9,7 +9,8 @@ import "cmp"
 type pageCache struct {
 	data   fileContent
 	synced fileContent
-	// lost has the bytes that failed syncs have lost, each as the XOR of its two versions. All others are 0.
+	// lost has the bytes that failed syncs have lost, each as the XOR of its two versions. All
+	// others are 0.
 	lost fileContent
 
 	// These describe the changes since the latest sync.

@@ -19,7 +19,7 @@ const pipeAtom = 4096
 type pipeState struct {
 	piped            []byte // what it holds; copies of a world share it, so its bytes never change
 	size             int    // 0 unless a program has set it
-	readers, writers int    // the numbers that its ends have in all processes
+	readers, writers int    // the descriptors of its ends in all processes
 	pairings         int    // how often an end was opened while the other one was open
 	edges            Edges
 }

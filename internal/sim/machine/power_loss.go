@@ -22,8 +22,9 @@ func (d *Disk) Crash() {
 // Crashes returns how often the disk has lost power.
 func (d *Disk) Crashes() int { return d.crashes }
 
-// Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That part
-// depends on the period, and on how many tears the period had before.
+// Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That
+// part depends on the seed, the current randomPeriod, and the number of earlier tears in that
+// period.
 func (m *Machine) Tear() {
 	if current := m.world.now / randomPeriod; current != m.tornIn {
 		m.tornIn, m.tears = current, 0
@@ -34,6 +35,7 @@ func (m *Machine) Tear() {
 	m.Disk.tear(rand.New(rand.NewChaCha8(seed)))
 }
 
+// tear keeps a random prefix of the journal, and a random part of the unsynced data of each file.
 func (d *Disk) tear(r *rand.Rand) {
 	d.crashes++
 	d.commit(randomCount(r, len(d.journal)))
@@ -46,7 +48,7 @@ func (d *Disk) tear(r *rand.Rand) {
 	})
 }
 
-// eachFile calls do for the files below a folder, in a fixed order.
+// eachFile calls do for the files below a directory, in a fixed order.
 func (n *inode) eachFile(do func(*inode)) {
 	if n.kind == regular {
 		do(n)

@@ -21,7 +21,7 @@ func (d *Disk) play(steps string) *Disk {
 		switch at := d.find(d.root, w[1], false); w[0] {
 		case "file":
 			d.create(at.dirEntry, regular, 0)
-		case "folder":
+		case "mkdir":
 			d.create(at.dirEntry, directory, 0)
 		case "remove":
 			d.moveName(at.node, at.dirEntry, dirEntry{})
@@ -39,19 +39,19 @@ func (d *Disk) play(steps string) *Disk {
 func TestNamesAfterCrash(t *testing.T) {
 	for steps, want := range map[string]string{
 		"file a": "",
-		"folder d; folder d/e; file d/e/a; sync d/e/a":         "d(e(a))",
-		"file a; sync a; file b; sync a":                       "a",
-		"file a; sync a; remove a":                             "a",
-		"file a; sync a; move a b":                             "a",
-		"file a; sync a; move a b; sync b":                     "b",
-		"file a; sync a; move a b; sync .":                     "b",
-		"file a; sync a; move a b; file a; sync a":             "a, b",
-		"folder d; file d/a; sync d/a; move d/a a; sync d":     "a, d()",
-		"folder d; file d/a; sync d/a; move d e":               "d(a)",
-		"folder d; file d/a; sync d/a; move d e; sync e/a":     "e(a)",
-		"folder d; folder d/e; sync d; move d/e e; move d e/d": "d(e())",
-		"file a; folder d; sync .; swap a d":                   "a, d()",
-		"file a; folder d; sync .; swap a d; sync a":           "a(), d",
+		"mkdir d; mkdir d/e; file d/e/a; sync d/e/a":         "d(e(a))",
+		"file a; sync a; file b; sync a":                     "a",
+		"file a; sync a; remove a":                           "a",
+		"file a; sync a; move a b":                           "a",
+		"file a; sync a; move a b; sync b":                   "b",
+		"file a; sync a; move a b; sync .":                   "b",
+		"file a; sync a; move a b; file a; sync a":           "a, b",
+		"mkdir d; file d/a; sync d/a; move d/a a; sync d":    "a, d()",
+		"mkdir d; file d/a; sync d/a; move d e":              "d(a)",
+		"mkdir d; file d/a; sync d/a; move d e; sync e/a":    "e(a)",
+		"mkdir d; mkdir d/e; sync d; move d/e e; move d e/d": "d(e())",
+		"file a; mkdir d; sync .; swap a d":                  "a, d()",
+		"file a; mkdir d; sync .; swap a d; sync a":          "a(), d",
 	} {
 		d := play(steps)
 		if d.Crash(); d.root.tree() != want {
@@ -72,11 +72,11 @@ func TestRepairReachesFilesThatReturn(t *testing.T) {
 	}
 }
 
-func TestMakeFolder(t *testing.T) {
+func TestMakeDir(t *testing.T) {
 	d := play("sync .")
 	d.MakeDir("/a/b")
 	if d.Crash(); d.root.tree() != "a(b())" {
-		t.Errorf("got %q, want an empty folder that survives a kill", d.root.tree())
+		t.Errorf("got %q, want an empty directory that survives a kill", d.root.tree())
 	}
 }
 

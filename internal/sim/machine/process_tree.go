@@ -10,7 +10,7 @@ import (
 // stands for its tree. Faults hit all of it, and World.Wrote and World.Ended name only that process.
 // As with real processes, a tree is done when its last process has ended; but see Command.Client.
 
-// processRelations is the place of a process in the table of its machine.
+// processRelations has the parent, the group and the session of a process.
 type processRelations struct {
 	first          *Process // of its tree
 	parent         *Process // nil for a first process and for an orphan

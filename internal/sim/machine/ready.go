@@ -41,7 +41,8 @@ func (s *Socket) changed() {
 	}
 }
 
-// arrived is poke for new data, a new connection or an error.
+// arrived is wakeHolders for new data, a new connection or an error. It also counts an edge for
+// epoll.
 func (s *Socket) arrived() {
 	s.edges.Arrivals++
 	s.wakeHolders()

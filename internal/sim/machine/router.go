@@ -43,7 +43,8 @@ type privateBinding struct {
 	used    int64 // the time of the latest packet
 }
 
-// AddRouter puts the machine at an address behind a router. Traffic with spared bypasses it.
+// AddRouter puts the machine at an address behind a router. Traffic with the address spared
+// bypasses it.
 func (w *World) AddRouter(own, spared netip.Addr, r nat.Router) {
 	w.routers[nat.PublicAddr(own, 0)] = &router{
 		Router: r, own: own, bypassAddr: spared, ports: map[flow]uint16{}, mappings: map[flow]privateBinding{},
@@ -127,8 +128,8 @@ func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 
 	}
 }
 
-// natOutbound takes a packet out through the router of its sender, and returns the address that the
-// receiver sees.
+// natOutbound passes a packet through the router of its sender, and returns the source address that
+// the receiver sees.
 func (w *World) natOutbound(from, to netip.AddrPort) netip.AddrPort {
 	r := w.routerBetween(from.Addr(), to.Addr())
 	if r == nil {
@@ -148,7 +149,7 @@ func (w *World) natOutbound(from, to netip.AddrPort) netip.AddrPort {
 	return r.public(port)
 }
 
-// natInbound takes a packet or a new connection in through the router of its receiver. It returns the
+// natInbound passes a packet or a new connection through the router of its receiver. It returns the
 // private address, or false if the router drops it.
 func (w *World) natInbound(from, to netip.AddrPort, p Protocol) (netip.AddrPort, bool) {
 	r := w.routerBetween(to.Addr(), from.Addr())
@@ -189,7 +190,7 @@ func (r *router) admit(from, to netip.AddrPort, p Protocol, now int64) (port uin
 	return 0, nat.Unasked
 }
 
-// Routed describes a packet at a router. The names From and To of its Passage are empty.
+// Routed describes a packet at a router. The names From and To of its Packet are empty.
 type Routed struct {
 	nat.Packet
 	// Sender and Receiver are the first addresses of their machines.

@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// natMapping is what a router knows about a connection. Only the end behind the router has one.
+// natMapping is a router's mapping for a TCP connection. Only the end behind the router has one.
 // That end has always opened the connection.
 type natMapping struct {
 	public netip.AddrPort // its address, as the other end sees it

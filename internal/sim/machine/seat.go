@@ -2,7 +2,7 @@ package machine
 
 import "slices"
 
-// processSeat is an entry of the list that Process.Seat searches.
+// processSeat is one of the numbers that Process.Seat hands out.
 type processSeat struct {
 	kind   string
 	holder int32 // the ID of a process, or 0

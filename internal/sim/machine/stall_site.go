@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// StallSite is where a goroutine can stall: its innermost calls outside of the standard library. One call
-// would not do, because many programs take all their locks in one function.
+// StallSite is a place where a goroutine can stall: its innermost calls outside of the standard
+// library. One call would not do, because many programs take all their locks in one function.
 type StallSite struct {
 	text   string // such as "store/db.go:21 < store/main.go:49"; empty if there is no such call
 	hash   uint64 // of text
@@ -39,12 +39,12 @@ func NamedSite(text string) StallSite {
 	return StallSite{text: text, hash: h.Sum64()}
 }
 
-// stdlibDirs has the folders of the stdlibDirs library whose code takes locks, or calls other code. The lack
-// of a dot does not tell them from a module such as "store".
+// stdlibDirs has the directories of the stdlibDirs library whose code takes locks, or calls other
+// code. The lack of a dot does not distinguish them from a module such as "store".
 var stdlibDirs = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
 	maps math mime net os path reflect regexp runtime slices sort strings sync syscall text time unique vendor`)
 
 func isStandard(line string) bool {
-	folder, _, _ := strings.Cut(line, "/")
-	return slices.Contains(stdlibDirs, folder)
+	directory, _, _ := strings.Cut(line, "/")
+	return slices.Contains(stdlibDirs, directory)
 }

@@ -56,7 +56,8 @@ func (n *inode) Stat() Stat {
 	return s
 }
 
-// touch sets the time of a file or directory that is about to touch. It fails on a read-only disk.
+// touch sets the modification time of a file or directory that is about to change. It fails on a
+// read-only disk.
 func (p *Process) touch(n *inode) Errno { return n.SetTimes(n.accessed, p.Machine.WallClock()) }
 
 // SetTimes sets Stat.Accessed and Stat.Modified.

@@ -21,8 +21,8 @@ type SyncFaults struct {
 // FaultySyncs counts the syncs that SyncFaults have hit.
 type FaultySyncs struct{ Failed, Delayed int }
 
-// exemptFromFaults reports whether an inode is safe from SyncFaults and from corruption. Loggers sync standard output, which
-// is not on the disk.
+// exemptFromFaults reports whether an inode is exempt from SyncFaults and from corruption. Loggers
+// sync standard output, which is not on the disk.
 func (n *inode) exemptFromFaults() bool {
 	d := n.disk
 	return n.kind == terminal || n.InMemory() || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)

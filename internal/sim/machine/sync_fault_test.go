@@ -123,7 +123,7 @@ func TestSparedFilesHaveNoFaults(t *testing.T) {
 	f := p.mustOpen(t, "tmp/file")
 	p.Write(f, []byte("data"), nil)
 	if p.SyncDelay(f) != 0 || p.Sync(f) != 0 || p.Machine.Corrupt(1, isWritten) != nil {
-		t.Error("a fault has reached the folder")
+		t.Error("a fault has reached the directory")
 	}
 	if stdout := p.File(1); p.SyncDelay(stdout) != 0 || p.Sync(stdout) != 0 || p.Machine.FaultySyncs != (FaultySyncs{}) {
 		t.Error("a fault has reached standard output")

@@ -8,8 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// transitLoad is a packet, a stream or a request for a connection on its way. It implements transit.Load, and
-// never changes.
+// transitLoad is a packet, a stream or a handshake segment in transit. It implements transit.Load,
+// and never changes.
 type transitLoad struct {
 	world    *World
 	from, to netip.AddrPort
@@ -17,8 +17,8 @@ type transitLoad struct {
 	event    // what happens at its arrival
 }
 
-// Path implements transit.Load. A packet for many passes the uplink once, and then each copy has a
-// trip of its own.
+// Path implements transit.Load. A broadcast or multicast packet passes the uplink once, and then
+// each copy travels on its own.
 func (t *transitLoad) Path(back bool) transit.Path {
 	w, from, to := t.world, t.from.Addr(), t.to.Addr()
 	if back {
@@ -38,7 +38,7 @@ func (t *transitLoad) Path(back bool) transit.Path {
 	}
 }
 
-// deliverDue handles all that the network has done by now.
+// deliverDue handles all events of the transit model that are due.
 func (w *World) deliverDue() {
 	for o, ok := w.transit.Next(w.Now()); ok; o, ok = w.transit.Next(w.Now()) {
 		t, _ := o.Load.(*transitLoad)

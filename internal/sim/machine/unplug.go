@@ -2,8 +2,9 @@ package machine
 
 import "slices"
 
-// Unplug makes a machine die without a word: it forgets its connections to other machines, and nothing
-// reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them in good order.
+// Unplug makes a machine fail silently: it forgets its connections to other machines, and nothing
+// reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them
+// gracefully.
 func (m *Machine) Unplug() {
 	w := m.world
 	w.unplugged[m.IP] = true

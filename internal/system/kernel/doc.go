@@ -22,5 +22,5 @@
 //		network.Bootstrap: netip.MustParseAddrPort("10.0.0.1:7700"),
 //	}
 //	var device kernel.Device
-//	err := device.Set("alice", peers, network.Links{}, []network.Rule{{Kind: network.Loss, Percent: 10}})
+//	err := device.Set("alice", peers, network.Links{}, []network.Fault{{Kind: network.Loss, Percent: 10}})
 package kernel

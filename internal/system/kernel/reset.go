@@ -8,7 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/system/plug"
 )
 
-// Reset is network.Rule.ResetOne for the connections in this network namespace. peers is as in Device.Set.
+// Reset is network.Fault.ResetOne for the connections in this network namespace. peers is as in Device.Set.
 // The other end gets ECONNRESET, and this one ECONNABORTED.
 func Reset(self string, peers map[string]netip.AddrPort, r network.Fault, key uint64) (other string, err error) {
 	sockets, err := plug.Established()

@@ -24,7 +24,7 @@
 //	…
 //	cmd, err := lab.Command("alice", exec.Command("peerlab", "peer", …))
 //	…
-//	err = lab.Set(ctx, []network.Rule{{Kind: network.Partition, Groups: [][]string{{"alice"}, {"bob"}}}})
+//	err = lab.Set(ctx, []network.Fault{{Kind: network.Partition, Groups: [][]string{{"alice"}, {"bob"}}}})
 //
 // The package builds the lab with the commands ip and nft, instead of a netlink library. So
 // users can repeat each step by hand, and errors have the kernel's own words.

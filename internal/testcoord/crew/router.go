@@ -13,7 +13,7 @@ import (
 type Routers interface {
 	// Reset makes the router of a peer forget its mappings. With move, it gets a new address.
 	Reset(ctx context.Context, name string, move bool) error
-	// Blocked returns the flows that the routers drop, as nat.Ledger does, with times of the run.
+	// Blocked returns the flows that the routers drop, as nat.DropLog does, with times of the run.
 	Blocked() []nat.Blocked
 }
 

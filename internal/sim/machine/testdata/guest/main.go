@@ -176,7 +176,7 @@ func journal() {
 	say("%v", err)
 }
 
-func syncFolder(dir string) {
+func syncDir(dir string) {
 	f := must(os.Open(dir))
 	_ = f.Sync()
 	_ = f.Close()
@@ -189,13 +189,13 @@ func create(path string) {
 	_ = f.Close()
 }
 
-// names changes a folder, syncs it, and changes it again.
+// names changes a directory, syncs it, and changes it again.
 func names() {
 	_ = os.MkdirAll("a/b", 0o700)
 	for _, name := range []string{"stays", "is removed", "is renamed", "is replaced"} {
 		create("a/b/" + name)
 	}
-	syncFolder("a/b")
+	syncDir("a/b")
 	create("a/b/new")
 	_ = os.Remove("a/b/is removed")
 	_ = os.Rename("a/b/is renamed", "a/b/other name")
@@ -216,7 +216,7 @@ func lives() {
 	_ = os.WriteFile("/lives", []byte(strconv.Itoa(n+1)), 0o600)
 	f := must(os.Open("/lives"))
 	_ = f.Sync()
-	syncFolder("/")
+	syncDir("/")
 	say("life %d, start %d", n+1, starts)
 	for range time.Tick(2 * time.Second) {
 		say("the time is %s", time.Now().Format(time.TimeOnly))

@@ -47,7 +47,7 @@ func order() {
 // save writes a file and syncs it.
 func save() {
 	f := must(os.Create("saved"))
-	syncFolder(".")
+	syncDir(".")
 	must(f.WriteString("data"))
 	fmt.Println("written")
 	must(0, f.Sync())

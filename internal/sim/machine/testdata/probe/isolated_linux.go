@@ -27,7 +27,7 @@ func isolated(probe func() string) func() string {
 	}
 }
 
-// mountSmallDisk puts a disk of 4 MiB on the working folder. Only an isolated probe may call it.
+// mountSmallDisk puts a disk of 4 MiB on the working directory. Only an isolated probe may call it.
 func mountSmallDisk() {
 	dir := must(syscall.Getwd())
 	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=4m"); err != nil {

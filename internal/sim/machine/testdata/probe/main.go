@@ -1,7 +1,7 @@
 // Probe shows how a system behaves. It runs on Linux and on a machine, and both must print the same.
 // Its argument is the name of a probe; without one, it lists the names.
 //
-// A probe may use loopback and the working folder. Its result must not depend on how fast it runs.
+// A probe may use loopback and the working directory. Its result must not depend on how fast it runs.
 package main
 
 import (

@@ -39,7 +39,7 @@ func init() {
 		must(0, os.Mkdir("empty", 0o700))
 		must(0, os.Chdir("empty"))
 		tourSimple()
-		tourFolders()
+		tourDirs()
 		tourLinks()
 		tourHalf()
 		tourRandom()
@@ -90,7 +90,7 @@ func tourSimple() {
 	show("stat", info.Name(), info.Size(), info.Mode(), info.ModTime().UTC(), err)
 }
 
-func tourFolders() {
+func tourDirs() {
 	show("mkdir", os.MkdirAll("d/e/f/", 0o700), os.MkdirAll("d/e", 0o700), os.Mkdir("d", 0o700), os.Mkdir("x/y", 0o700))
 	for i := range 1000 {
 		_ = os.WriteFile(fmt.Sprintf("d/e/%d with a long name to fill the buffer", i), nil, 0o600)
@@ -104,11 +104,11 @@ func tourFolders() {
 	_, _ = f.Seek(0, io.SeekStart)
 	infos, err := f.Readdir(-1)
 	show("readdir again", len(infos), err, f.Sync())
-	show("read a folder", both(os.ReadFile("d"))...)
-	show("write a folder", os.WriteFile("d", nil, 0o600))
+	show("read a directory", both(os.ReadFile("d"))...)
+	show("write a directory", os.WriteFile("d", nil, 0o600))
 	show("list a file", both(os.ReadDir("a"))...)
 	show("rename into itself", os.Rename("d", "d/e/g"))
-	show("rename over a folder", os.Rename("a", "d"), os.Rename("d", "a"))
+	show("rename over a directory", os.Rename("a", "d"), os.Rename("d", "a"))
 	show("rename nothing", os.Rename("missing", "b"), os.Rename("a", "missing/b"))
 	show("rename", os.Rename("d/e", "g"), os.Rename("a", "d/a"), os.Rename("d/a", "a"))
 	show("remove", os.Remove("g"), os.Remove("d"), os.Remove("d"))
