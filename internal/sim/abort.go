@@ -107,7 +107,7 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine +
 // The race detector begins its report with raceLine.
 const raceLine = "WARNING: DATA RACE"
 
-// RaceIn returns Ended.Stderr for the report of a data race in a process.
+// RaceIn returns TaskResult.Stderr for the report of a data race in a process.
 func RaceIn(process, report string) string {
 	return raceLine + " in " + process + strings.TrimPrefix(report, raceLine)
 }
@@ -119,7 +119,8 @@ const TimeStandsStill = "no progress: virtual time stands still"
 type Hang struct {
 	// Why may have stacks after its first line. It is empty if nothing is wrong, or nothing is known.
 	Why string
-	// Machine is set if a program on it is in an endless loop. Program names that program if its stack is unknown.
+	// Machine is set if a program on it is in an endless loop. Program names that program if its
+	// stack is unknown.
 	Machine, Program string
 }
 

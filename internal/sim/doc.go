@@ -50,7 +50,7 @@
 //  6. One of these events resumes alice. Her conn.Write reaches Socket.write (machine/stream.go) in
 //     the same way. Package network/transit draws the latency from the seed, and applies the
 //     faults. The data becomes an event at the time of its arrival.
-//  7. At that time, World.arrive appends the data to bob's socket, and adds an event that resumes
+//  7. At that time, World.handleEvent appends the data to bob's socket, and adds an event that resumes
 //     bob.
 //  8. instance.wait now finds the socket ready, and poll_oneoff returns. The goroutine calls
 //     hostReceive again. This time, the host copies the data into the buffer, and conn.Read

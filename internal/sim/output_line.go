@@ -16,7 +16,7 @@ import (
 // outputLine is one item in the output of a simulation. Only one field is set. WriteRun writes these
 // lines, and a Receiver parses them.
 //
-// Most are JSON with a outputLine break. A run has many events, and their JSON is slow, so an event is
+// Most are JSON with a line break. A run has many events, and their JSON is slow, so an event is
 // binary: eventMark, At (8 bytes), Life (4 bytes), a size (4 bytes), and so many bytes of protobuf.
 type outputLine struct {
 	Change *record.Change `json:",omitempty"`

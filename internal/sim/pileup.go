@@ -8,11 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file finds goroutines that pile up in one function of the program. An engine takes a census before the
-// first fault, and another after the last step. Most seeds need no more than that.
+// This file detects goroutine leaks: goroutines that pile up in one function of the program. An
+// engine lists all goroutines (a Census) before the first fault, and another after the last step.
+// Most seeds need no more than that.
 //
-// But a pile may only wait for a timeout, so the peers then get more time. That must not change the verdict.
-// So it happens only in runs with Spec.Abrupt that have passed, and the coordinator must not notice it.
+// But the goroutines of a pile may only be waiting for a timeout, so the peers then get more time.
+// That must not change the verdict. So it happens only in runs with Spec.Abrupt that have passed,
+// and the coordinator must not notice it.
 
 const (
 	// A peer has a pile if it has this many more goroutines in a function than any peer had before the faults,
@@ -31,7 +33,8 @@ type Goroutine struct {
 	Started  time.Duration
 }
 
-// Census has the goroutines of all peers by name, except for the idle workers of pools. A peer that is down has none.
+// Census has the goroutines of all peers by name, except for the idle workers of pools. A peer that
+// is down has none.
 type Census map[string][]Goroutine
 
 // Baseline has the most goroutines that one peer had in each function before the faults. It also holds
@@ -91,7 +94,8 @@ func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) [
 	return warnings
 }
 
-// WarnOfPileUps records the result of find, unless a fault is still active: goroutines may rightly wait for its end.
+// WarnOfPileUps records the result of find, unless a fault is still active: goroutines may rightly
+// wait for its end.
 func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Warning) {
 	if len(book.ActiveFaults(now)) > 0 {
 		return

@@ -37,8 +37,9 @@ func (p *outputPosition) advance(l outputLine) {
 	}
 }
 
-// rewind prepares for the same run from its start. The book gets only what follows the lines that it has.
-// It gets nothing from a run that differs, because a mix of two runs could hide a failure.
+// rewind prepares for a rerun of the same seed. The receiver skips the lines that the book has
+// already. If the rerun differs, it skips all lines, because a mix of two runs could hide a
+// failure.
 func (r *Receiver) rewind() { r.at, r.known = outputPosition{}, r.at }
 
 // behind reports whether a repeated run has not reached the end of the first one.
@@ -69,7 +70,7 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 }
 
 // Result returns the logs of the peers and the error of the run, after the simulation has ended.
-// The error is a BrokenError if it ended before its run was complete.
+// The error is an AbortError if it ended before its run was complete.
 func (r *Receiver) Result(end *TaskResult) (logs map[string]string, err error) {
 	logs, err = r.outcome(end)
 	r.complete(end, err)

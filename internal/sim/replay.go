@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// ReplayRequest is a Task for a worker that has kept a run. The worker has one open moment, which stays from
-// one ReplayRequest to the next.
+// ReplayRequest is a Task for a worker that has kept a run. The worker has a copy of the run that
+// is paused at one time, called the open moment. It stays from one request to the next.
 type ReplayRequest struct {
 	// At opens its first moment. With a Line, the worker instead runs the line at each of the moments,
 	// and the open moment stays as it is.
@@ -26,7 +26,7 @@ type ReplayRequest struct {
 	Scan  *Scan         // is done on the way to Until
 }
 
-// ReplayResult is the result of a Look.
+// ReplayResult is the result of a ReplayRequest.
 type ReplayResult struct {
 	Now, End time.Time   // End is when the steps of the run ended; zero if they did not
 	Answers  [][]byte    // an Answered for each run of the line, as JSON, or nil if it has not ended
@@ -57,7 +57,7 @@ type Replay struct {
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
 	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
-	spec.Keep, spec.Processes = true, true // a look that crashes or loops cannot be repeated
+	spec.Keep, spec.Processes = true, true // a request that crashes or loops cannot be repeated
 	_, end, err := p.run(ctx, spec, book)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,8 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 	return r, nil
 }
 
-// task returns the task for a Look. If the worker cannot go to its moment, task lets it run the seed again.
+// task returns the task for a ReplayRequest. If the worker cannot go to its moment, task lets it
+// run the seed again.
 func (r *Replay) task(l *ReplayRequest) (*Task, error) {
 	if !r.reruns || len(l.At) == 0 {
 		return &Task{Look: l}, nil
@@ -97,7 +98,7 @@ func (r *Replay) task(l *ReplayRequest) (*Task, error) {
 	return &Task{Spec: r.spec, Peers: r.Run.Peers, Look: l}, nil
 }
 
-// request sends a Look to the worker. The error is a BrokenError if a peer is in an endless loop.
+// request sends a ReplayRequest to the worker. The error is an AbortError if a peer is in an endless loop.
 // After that, the Replay cannot be used.
 func (r *Replay) request(l *ReplayRequest) (*ReplayResult, error) {
 	task, err := r.task(l)
@@ -107,14 +108,14 @@ func (r *Replay) request(l *ReplayRequest) (*ReplayResult, error) {
 	var text bytes.Buffer
 	var end *TaskResult
 	over := make(chan struct{})
-	go func() { // ends with the look or with the worker
+	go func() { // ends with the request or with the worker
 		defer close(over)
 		end = r.worker.run(task, &text)
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
 	checks, loop := maxReplayIdleChecks, r.pool.loopAfter(r.spec)
-	if r.reruns { // the look runs a part of the seed again
+	if r.reruns { // the request runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		checks, loop = maxIdleChecks*scale, loop*time.Duration(scale)
 	}

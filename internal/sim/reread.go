@@ -15,9 +15,10 @@ const snapshotPrefix = "\x00"
 // rereadTimeout limits the real time for which Reread delays a failure.
 const rereadTimeout = 10 * time.Second
 
-// Reread reads the states during the faults before a failed step, and adds them to its explanation. It asks
-// in replays, because a question changes the rest of a run. It returns the readings for record.Run.AddReadings.
-// If the replays take too long or do not reproduce the failure, it changes nothing.
+// Reread samples the peers' states during the faults before a failed step, and adds them to its
+// explanation. It does so in replays, because a query would change the rest of the run. It returns
+// the readings for record.Run.AddReadings. If the replays take too long or do not reproduce the
+// failure, it changes nothing.
 func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *record.Step) (more []record.Reading) {
 	if !run.Settings.Deterministic || run.UnreadMoments(*failed) == nil {
 		return nil
@@ -37,7 +38,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	if moments == nil { // a rule in the background has read them
 		return nil
 	}
-	if w := r.worker; w != nil { // it reads all moments in one look, which ignores ctx
+	if w := r.worker; w != nil { // it reads all moments in one request, which ignores ctx
 		defer context.AfterFunc(ctx, func() { _ = w.kill() })()
 	}
 	answers, err := r.Watch(ctx, snapshotPrefix+subject, moments, time.Second)

@@ -7,11 +7,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// mayBeInSlot is false if the race detector or an unmodified program has caused an abort. Both run only in processes.
+// mayBeInSlot reports whether a guest in a slot may have caused the abort. It is false for the race
+// detector and for unmodified programs, which run only in processes.
 func (e *AbortError) mayBeInSlot() bool { return e.Cause != DataRace && e.hang.Program == "" }
 
-// rerunWithProcesses runs a spec with processes, after it has ended with the error first with slots. A guest in a slot may
-// have given it up, has no stacks of its own to show, and may have taken the worker down with the end of the record.
+// rerunWithProcesses runs a spec again with a real process for each guest. first is the error of
+// its run in slots, where guests run inside the worker. That run says too little: a guest may have
+// needed a process, it has no stacks of its own to show, and its crash may have lost the end of the
+// record.
 func (p *Pool) rerunWithProcesses(ctx context.Context, spec Spec, receiver *Receiver, first error) (map[string]string, *TaskResult, error) {
 	spec.Processes = true
 	receiver.rewind()

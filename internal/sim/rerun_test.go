@@ -82,8 +82,8 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 	}
 }
 
-// TestUnmodifiedLoopIsJudgedOnce checks that a long computation is not repeated, and so has its whole time at once.
-func TestUnmodifiedLoopIsJudgedOnce(t *testing.T) {
+// TestUnmodifiedLoopIsCheckedOnce checks that a long computation is not repeated, and so has its whole time at once.
+func TestUnmodifiedLoopIsCheckedOnce(t *testing.T) {
 	t.Parallel()
 	pool := NewPool(nil)
 	if got := pool.loopAfter(&Spec{Engine: NativeMachines, Unmodified: &Unmodified{}}); got != loopAfter {

@@ -9,10 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// LackedCall is a machine.Feature that a peer has asked for.
+// LackedCall is a system call or option that a peer has used, and that simulated machines do not
+// support. See machine.Feature.
 type LackedCall struct{ Peer, Call, Errno string }
 
-// HiddenFile is a file that an unmodified program has looked for in vain.
+// HiddenFile is a file that an unmodified program has looked for, and that its machine does not
+// show.
 type HiddenFile struct {
 	Peer string
 	Name string // see Unmodified.HiddenName
@@ -20,8 +22,9 @@ type HiddenFile struct {
 
 const peersShown = 5
 
-// warnOfUnsupportedCalls adds a gap for each call. The latest comes first, because a program often gives up right after
-// the one that it needs. Call it only for a failed run, because many programs try a call and can do without it.
+// warnOfUnsupportedCalls adds a warning for each call. The latest comes first, because a program
+// often gives up right after the one that it needs. Call it only for a failed run, because many
+// programs try a call and can do without it.
 func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 	const text = "%s called %s, which %s on simulated machines; if the program needs it, use --runner process or netns"
 	calls, peers := latestFirst(lacked, func(l LackedCall) (string, string) { return l.Call, l.Peer })
@@ -36,8 +39,9 @@ func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 	}
 }
 
-// warnOfHiddenFiles is like addLacked, but only for the latest files. Runtimes look for many system files that they can
-// do without, so those count only at a peer where a program has failed.
+// warnOfHiddenFiles is like warnOfUnsupportedCalls, but only for the latest files. Runtimes look
+// for many system files that they can do without, so those count only at a peer where a program has
+// failed.
 func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
 	failed := withFailedProgram(book.Run())

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Visitor runs the lines of somebody who looks at a moment of a run.
+// Visitor runs the lines that a user types at the prompt of a replay.
 type Visitor struct {
 	live interp.Live
 
@@ -53,7 +53,7 @@ func (v *Visitor) Ask(ctx context.Context, line string) []byte {
 	return text
 }
 
-// errorText returns the mistakes of a line without its place in a file.
+// errorText returns the syntax errors of a line without their positions.
 func errorText(err error) string {
 	if mistakes, ok := errors.AsType[suite.Errors](err); ok {
 		return strings.Join(phrase.Each(mistakes, func(m *suite.Error) string { return m.Mistake.Error() }), "; ")

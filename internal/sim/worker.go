@@ -15,27 +15,27 @@ const (
 )
 
 // Task is what a worker does. It runs a spec, or looks at the run that it has kept. A worker that
-// cannot go back keeps no run, so a Look that opens a moment comes with the spec.
+// cannot go back keeps no run, so a ReplayRequest that opens a moment comes with the spec.
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names
 	Look  *ReplayRequest
 }
 
-// TaskResult says how the run of a task ended.
+// TaskResult says how a task has ended.
 type TaskResult struct {
 	Memory  int    // the largest memory of all machines together, in bytes
 	Failed  bool   // whether the exit code was not 0
 	Stderr  string // with the reason if the run failed
 	Err     string // why the worker could not do the task; that says nothing about the suite
-	Stalled bool   // the run stands still forever; Stderr is like Stall.Why
+	Stalled bool   // the run stands still forever; Stderr is like Hang.Why
 	// NeedsProcesses is set with Err if the run can succeed with Spec.Processes.
 	NeedsProcesses bool
 	Lacked         []LackedCall // in the order of their latest use
 	Hidden         []HiddenFile // likewise
 	// RealFiles is record.Run.RealFiles.
 	RealFiles map[string]string
-	Seen      *ReplayResult // the result of a Look; after a run, it has only End
+	Seen      *ReplayResult // the result of a ReplayRequest; after a run, it has only End
 }
 
 // readyLine is the line with which a worker begins. Messages follow it.
@@ -88,7 +88,7 @@ type Output struct {
 // SetTime sets the simulated time that Watch reports.
 func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
-// GiveUp ends a run that stands still forever. why is like Stall.Why. The pool then kills this process.
+// GiveUp ends a run that stands still forever. why is like Hang.Why. The pool then kills this process.
 func (o Output) GiveUp(why string) {
 	o.send(workerMessage{Ended: &TaskResult{Failed: true, Stalled: true, Stderr: why}})
 }

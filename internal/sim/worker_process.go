@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// workerProcess is a worker of a Pool.
+// workerProcess is the pool's handle of a worker.
 type workerProcess struct {
 	cmd      *exec.Cmd
 	stdin    io.Closer
@@ -123,10 +123,10 @@ func (w *workerProcess) noteHang(s Hang) {
 	}
 }
 
-// waitOrDetectHang waits until over is closed, and then returns false. It returns true earlier if the worker
-// makes no progress while it uses the CPU time loop, or during patience ticks in which it uses no
-// CPU. So a busy computer raises no false alarm. If loop is 0, every tick without progress counts
-// for patience.
+// waitOrDetectHang returns false when over is closed. It returns true earlier if the worker hangs.
+// That is so if it has used the CPU time loop without progress, or if it has neither made progress
+// nor used the CPU in patience ticks. So a busy computer raises no false alarm. If loop is 0, every
+// tick without progress counts towards patience.
 func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
 	used := w.cpuTime()
 	for still, since := 0, used; still < patience; {

@@ -68,7 +68,7 @@ type Config struct {
 	Searched func(*Findings)
 }
 
-// Runner runs a simulation. If the simulation breaks, it returns a sim.BrokenError, and the run counts as
+// Runner runs a simulation. If the simulation breaks, it returns a sim.AbortError, and the run counts as
 // failed. If it returns another error and no failure, the exploration ends.
 type Runner func(context.Context, *sim.Spec) (*record.Run, error)
 

@@ -44,9 +44,9 @@ const flightRank = int(Downlink)<<8 - 1
 // rank orders the queues of a path. Data passes them from the lowest rank to the highest.
 func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
 
-// queue shares a bandwidth fairly between flows. It is the self-clocked fair queueing of Golestani (1994):
-// a transmission's turn is the number of bytes that each busy flow has sent when the transmission is done. So a flow
-// that sends little hardly waits.
+// queue shares a bandwidth fairly between flows. It is the self-clocked fair queueing of Golestani
+// (1994): a transmission's turn is the number of bytes that each busy flow has sent when the
+// transmission is done. So a flow that sends little hardly waits.
 //
 // Only packets are lost in a queue. A stream stops its window instead; see window.grow.
 type queue struct {

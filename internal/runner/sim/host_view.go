@@ -20,7 +20,7 @@ import (
 // hostView collects what the unmodified programs of a suite see of this computer.
 //
 // The files of the checkout keep their places relative to each other, so that a program finds ../lib, but they
-// are below sim.SuiteFolder. System directories and installed runtimes keep their paths, which are written into
+// are below sim.SuiteDir. System directories and installed runtimes keep their paths, which are written into
 // their files.
 type hostView struct {
 	sim.Unmodified

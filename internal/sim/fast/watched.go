@@ -14,7 +14,7 @@ import (
 var ErrOpenConnection = errors.New("the run has left a real connection open")
 
 // RunWatched runs a spec in this process and in virtual time, and writes its record to a book.
-// After a deadlock, it returns a sim.BrokenError, and the run's goroutines stay blocked. For any
+// After a deadlock, it returns a sim.AbortError, and the run's goroutines stay blocked. For any
 // other hang, it calls slow once with the explanation, and keeps waiting.
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})

@@ -236,7 +236,7 @@ var Replaced = map[string]string{
 // Stack sizes with --fast. seeded.StartStacksAt sets a uint32 of the runtime, which may change at any time.
 // Check: startingStackSize in runtime/stack.go and proc.go.
 //
-// Stack traces. sim/broken.go, sim/fast and command/stack.go parse them. Check: goroutineheader
+// Stack traces. sim/abort.go, sim/fast and command/stack.go parse them. Check: goroutineheader
 // and traceback2 in runtime/traceback.go, and printpanics and fatal in runtime/panic.go.
 //
 // The go command. Packages guest and gobuild read its error messages, and the build ID near the

@@ -21,7 +21,7 @@ func module(code string) string {
 		section(10, "\x01"+string(rune(len(code)+2))+"\x00"+code+"\x0b") + section(0, "\x04name"+section(1, "\x01\x00\x0ewasm_pc_f_loop"))
 }
 
-// compiledFile returns the path of the only file in a cache folder.
+// compiledFile returns the path of the only file in a cache directory.
 func compiledFile(t *testing.T, dir string) string {
 	t.Helper()
 	var files []string
@@ -79,8 +79,8 @@ func TestCacheBeyondRepair(t *testing.T) {
 	if err := os.Remove(file); err != nil {
 		t.Fatal(err)
 	}
-	// Replace the compiled code with a folder. It has files, so it can be neither read nor deleted.
-	if err := os.MkdirAll(filepath.Join(file, "folder"), 0o700); err != nil {
+	// Replace the compiled code with a directory. It has files, so it can be neither read nor deleted.
+	if err := os.MkdirAll(filepath.Join(file, "dir"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	testfile.Write(t, filepath.Join(file, "file"), "")

@@ -32,8 +32,8 @@ func controlDisk(w *machine.World, m *machine.Machine, how sim.Control, args str
 	}
 }
 
-// matchesGlob reports whether a pattern matches the absolute path of a file. Without a slash, it matches the file's
-// name in any directory. Other relative patterns begin at the peer's directory.
+// matchesGlob reports whether a pattern matches the absolute path of a file. Without a slash, it
+// matches the file's name in any directory. Other relative patterns begin at the peer's directory.
 func matchesGlob(pattern, file string) bool {
 	switch {
 	case !strings.Contains(pattern, "/"):

@@ -15,8 +15,8 @@ func watchMemory(ctx context.Context, w *machine.World) (stop func()) {
 	return sleep.Repeat(ctx, every, func(context.Context) { w.CheckMemory() })
 }
 
-// onLimitExceeded ends the run when a machine has onLimitExceeded a limit. The end of only that process could go
-// unnoticed, for example with "respawn".
+// onLimitExceeded ends the run when a machine has exceeded a limit. The end of only that process
+// could go unnoticed, for example with "respawn".
 func (l *simulatedLab) onLimitExceeded(w *machine.World, e *machine.LimitError) {
 	resource := "memory"
 	if e.OfDisk {

@@ -61,7 +61,7 @@ func (r *replay) close() {
 	}
 }
 
-// handleReplayRequest handles a task with a sim.Look.
+// handleReplayRequest handles a task with a sim.ReplayRequest.
 func (h *Host) handleReplayRequest(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
 	if j.Spec != nil {
 		return h.rerun(ctx, j, out)
@@ -80,7 +80,7 @@ func (h *Host) handleReplayRequest(ctx context.Context, j *sim.Task, out io.Writ
 
 const notStarted = "the peers did not start"
 
-// rerun opens the moment of a sim.Look by running its spec from the start.
+// rerun opens the moment of a sim.ReplayRequest by running its spec from the start.
 func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
 	l, err := h.newLab(ctx, j, out)
 	if err != nil {
@@ -104,7 +104,7 @@ func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskR
 	return h.kept.handleRequest(&sim.ReplayRequest{Until: j.Look.At[0]}, out)
 }
 
-// handleRequest handles a sim.Look, and writes the record up to the open moment.
+// handleRequest handles a sim.ReplayRequest, and writes the record up to the open moment.
 func (r *replay) handleRequest(l *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
 	seen := &sim.ReplayResult{}
 	if n := len(r.copies); n > 0 && r.copies[n-1].over {
@@ -158,8 +158,8 @@ func (r *replay) at(t time.Time) *runCopy {
 	return m
 }
 
-// runCopy is a copy of all machines at some time of a run. It can go on. A change there makes it
-// another run.
+// runCopy is a copy of all machines at some moment of a run. It can continue, and a change there
+// does not affect the original run.
 type runCopy struct {
 	lab          *simulatedLab
 	world        *machine.World

@@ -11,7 +11,7 @@ import (
 
 // reset handles sim.Reset.
 func (l *simulatedLab) reset(w *machine.World, name, text string) (other string) {
-	var r sim.Resetting
+	var r sim.ResetArgs
 	_ = json.Unmarshal([]byte(text), &r)                                 // comes from package inside
 	other, _ = r.Rule.ResetOne(name, w.Connections()[l.ip(name)], r.Key) // cannot fail
 	return other

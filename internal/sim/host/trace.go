@@ -18,9 +18,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// trace has what the host overhears of the peers: their output, and the fate of their sockets. The
-// host adds it to the record, so no machine notices it, unless the coordinator asks with
-// sim.Reveal. The events that log lines name always go to the coordinator.
+// trace has what the host captures of the peers: their output, and what became of their packets and
+// connections. The host adds it to the record, so no machine notices it, unless the coordinator
+// asks with sim.Reveal. The events that log lines name always go to the coordinator.
 type trace struct {
 	runStart time.Duration // the time of the world at which the run began
 	members  bool          // whether the peers have gossip and gRPC of peerlab
@@ -76,7 +76,7 @@ func (t *trace) clone() trace {
 
 // beginTrace handles sim.Trace.
 func (l *simulatedLab) beginTrace(w *machine.World, text string) {
-	var t sim.Tracing
+	var t sim.TraceArgs
 	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
 	l.trace = trace{
 		runStart: w.Now() - t.Now, members: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flowKey]uint32{},
@@ -116,7 +116,9 @@ func (l *simulatedLab) addLines(w *machine.World, peer int, lines []*eventv1.Eve
 	}
 }
 
-// traceDelivery records the fate of a connection or a packet between two peers.
+// traceDelivery records what became of a connection or a packet between two peers. The first of a
+// flow becomes an event at once. Its repeats are counted, and become one event at the end of the
+// window.
 func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 	t := &l.trace
 	t.udp = t.udp || f.Packet
@@ -180,7 +182,7 @@ func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e 
 	}
 	if t.revealed || event.FromLine(e) {
 		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
-			signalCoordinator(w, sim.MoreOverheard)
+			signalCoordinator(w, sim.MoreCaptured)
 		}
 	} else if x.Add(taken) {
 		l.write(record.Change{Event: &taken})
@@ -199,9 +201,9 @@ func (l *simulatedLab) endExcerpts() (events []record.Event) {
 	return events
 }
 
-// sendPendingEvents handles sim.Overheard.
+// sendPendingEvents handles sim.FetchCaptured.
 func (l *simulatedLab) sendPendingEvents(w *machine.World) {
-	writeAnswer(w, sim.OverheardFile, l.trace.waiting)
+	writeAnswer(w, sim.CapturedFile, l.trace.waiting)
 	l.trace.waiting = nil
 }
 

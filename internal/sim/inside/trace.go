@@ -15,8 +15,8 @@ import (
 func startTrace(c *interp.Coordinator, kind program.Kind) {
 	members := kind == program.Own || kind == program.Service
 	more := make(chan os.Signal, 1)
-	notify(more, sim.MoreOverheard)
-	askJSON(sim.Trace, "", sim.Tracing{Now: c.Now(), Members: members})
+	notify(more, sim.MoreCaptured)
+	askJSON(sim.Trace, "", sim.TraceArgs{Now: c.Now(), Members: members})
 	var fetching sync.Mutex // keeps the events in order
 	c.OnReveal = func() {
 		fetching.Lock()
@@ -31,7 +31,7 @@ func startTrace(c *interp.Coordinator, kind program.Kind) {
 	go func() { // until the machine ends
 		for range more {
 			fetching.Lock()
-			for _, e := range fetch(sim.Overheard, sim.OverheardFile) {
+			for _, e := range fetch(sim.FetchCaptured, sim.CapturedFile) {
 				c.CaptureEvent(e.Event)
 			}
 			fetching.Unlock()

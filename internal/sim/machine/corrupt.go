@@ -72,8 +72,8 @@ func (n *inode) eachPath(path string, do func(path string, file *inode)) {
 	}
 }
 
-// randomOffset picks a byte. It avoids blocks of zeros, and the zeros at the end of a block: in a preallocated log,
-// nearly all damage would hit those.
+// randomOffset picks a byte. It avoids blocks of zeros, and the zeros at the end of a block: in a
+// preallocated log, nearly all damage would hit those.
 func (c *fileContent) randomOffset(r *rand.Rand) int64 {
 	filled := c.blocks.countFilled()
 	if filled == 0 {

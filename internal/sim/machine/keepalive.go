@@ -44,7 +44,8 @@ func (s *Socket) updateAlarm() {
 	}
 }
 
-// cutByFault reports whether a fault, or a machine that is unplugged, stops a connection in at least one direction.
+// cutByFault reports whether a fault, or a machine that is unplugged, stops a connection in at
+// least one direction.
 func (s *Socket) cutByFault() bool {
 	w, a, b := s.machine.world, s.local.Addr(), s.remote.Addr()
 	return w.cut(a, b, s.channel()) || w.cut(b, a, s.channel())

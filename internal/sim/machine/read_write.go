@@ -109,9 +109,10 @@ func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
 	return int(length), 0
 }
 
-// TakePendingSync returns the bytes that Write has just written to a file with the flag Synced, or else zeros. Before
-// that write returns to the program, its engine must wait as for a sync, and pass them to SyncRange. So a power loss
-// can tear the write. As on Linux, the rest of the file stays dirty.
+// TakePendingSync returns the bytes that Write has just written to a file with the flag Synced, or
+// else zeros. Before that write returns to the program, its engine must wait as for a sync, and
+// pass them to SyncRange. So a power loss can tear the write. As on Linux, the rest of the file
+// stays dirty.
 func (f *File) TakePendingSync() (from, to int64) {
 	from, to, f.pendingFrom, f.pendingTo = f.pendingFrom, f.pendingTo, 0, 0
 	return from, to

@@ -11,8 +11,8 @@ func (d *Disk) sharedMemory() *inode {
 	return d.find(d.root, SharedMemoryDir, true).node
 }
 
-// InMemory reports whether an inode is in the tmpfs. Programs must be able to tell: MariaDB never syncs a log that
-// is on the same device as /dev/shm.
+// InMemory reports whether an inode is in the tmpfs. Programs must be able to tell: MariaDB never
+// syncs a log that is on the same device as /dev/shm.
 func (n *inode) InMemory() bool { return n.within(n.disk.sharedMemory()) }
 
 // clearSharedMemory empties the tmpfs, at the end of a power loss.

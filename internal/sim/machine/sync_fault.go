@@ -5,12 +5,14 @@ import (
 	"time"
 )
 
-// A failed sync behaves as on ext4 (Rebello and others, "Can Applications Recover from fsync Failures?", 2020). It
-// reports its error once to each open file. Later syncs succeed, but do not write its data. Reads still see that
-// data until the power is lost. The size and the name of the file become durable with the next sync.
+// A failed sync behaves as on ext4 (Rebello and others, "Can Applications Recover from fsync
+// Failures?", 2020). It reports its error once to each open file. Later syncs succeed, but do not
+// write its data. Reads still see that data until the power is lost. The size and the name of the
+// file become durable with the next sync.
 //
-// Linux does write such data along with a later write to the same page, unless it has evicted that page meanwhile.
-// No program can rely on that, so here only the bytes that a program writes again are saved.
+// Linux does write such data along with a later write to the same page, unless it has evicted that
+// page meanwhile. No program can rely on that, so here only the bytes that a program writes again
+// are saved.
 
 // SyncFaults are the faults of the syncs of a disk.
 type SyncFaults struct {
@@ -115,7 +117,8 @@ func xor(a, b string) string {
 	return string(out)
 }
 
-// SyncDisk makes all data and names durable, whatever faults the disk has. What failed syncs have lost stays lost.
+// SyncDisk makes all data and names durable, whatever faults the disk has. What failed syncs have
+// lost stays lost.
 func (m *Machine) SyncDisk() {
 	m.FlushMappings()
 	d := m.Disk

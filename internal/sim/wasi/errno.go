@@ -15,7 +15,8 @@ var errnos = [...]uint64{
 	machine.ESRCH: 71, machine.ETIMEDOUT: 73, machine.ENXIO: 60, machine.EOPNOTSUPP: 58,
 }
 
-// sizeOrErrno is the result of a host function that returns a size or a socket. An error is a negative number.
+// sizeOrErrno is the result of a host function that returns a size or a socket. An error is a
+// negative number.
 func sizeOrErrno(n int, errno machine.Errno) uint64 {
 	if errno != 0 {
 		n = -int(errnos[errno])

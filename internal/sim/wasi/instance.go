@@ -100,7 +100,7 @@ func (l limitedMemory) Reallocate(size uint64) []byte {
 	return l.LinearMemory.Reallocate(size)
 }
 
-// CheckMemory does nothing; see limited.
+// CheckMemory does nothing; see limitedMemory.
 func (*instance) CheckMemory(machine.MemoryLimits) {}
 
 func exitOf(err error) error {

@@ -30,7 +30,8 @@ type Program struct {
 // compiledModules is the compiled result of wasm.Cache.Module. rest may be nil.
 type compiledModules struct{ module, rest wazero.CompiledModule }
 
-// coreTime is how long a program uses a core. By then, the slower code has cost about as much as compiling.
+// coreTime is how long a program uses a shared core (see package wasm). By then, the slower code
+// has cost about as much as compiling.
 const coreTime = time.Minute
 
 // Compile compiles a whole program from Go's linker. The program must not be stripped. The runtime
@@ -45,7 +46,7 @@ func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, e
 
 // CompileCached is like Compile, but it leaves the functions that earlier versions of the program
 // have not used until their first call. That changes nothing in a run. See wasm.Cache for the
-// folders.
+// directories.
 func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
 	source, err := wasm.Parse(program)
 	if err != nil {
@@ -138,8 +139,8 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 	return part, nil
 }
 
-// withUsageRecording returns a context for an instance. When the instance closes, the cache learns which
-// functions have run.
+// withUsageRecording returns a context for an instance. When the instance closes, the cache records
+// which functions have run.
 func (p *instance) withUsageRecording(ctx context.Context) context.Context {
 	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
 		p.program.mu.Lock()

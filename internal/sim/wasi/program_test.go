@@ -95,7 +95,7 @@ func TestRewriting(t *testing.T) {
 	l.Run(time.Second)
 	l.Close()
 	if lists, _ := os.ReadDir(shared); len(lists) != 1 {
-		t.Fatalf("after a run, the shared folder has %v, want one list", lists)
+		t.Fatalf("after a run, the shared directory has %v, want one list", lists)
 	}
 
 	second, secondDir := compile()

@@ -42,10 +42,10 @@ func NewRuntime(ctx context.Context, cache string) (wazero.Runtime, error) {
 
 type instanceKey struct{}
 
-// hostFunction is a host hostFunction. It gets its parameters as a slice, and names them in its first line.
-// A pointer is an offset in the guest's memory, and a string is a pointer and a size. The result
-// has 32 bits, and is usually 0 or the number of an error. Further results go to a pointer named
-// out.
+// hostFunction is a host function that guests import. It gets its parameters as a slice, and names
+// them in its first line. A pointer is an offset in the guest's memory, and a string is a pointer
+// and a size. The result has 32 bits, and is usually 0 or the number of an error. Further results
+// go to a pointer named out.
 type hostFunction struct {
 	params string // a letter for each: i for 32 bits, I for 64
 	do     func(*instance, []uint64) uint64

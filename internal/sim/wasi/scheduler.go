@@ -50,14 +50,16 @@ func (p *instance) registerClock(arg []uint64) uint64 {
 	return 0
 }
 
-// lendClock lets the program advance the time by itself. Nothing else runs until it calls the host again.
+// lendClock writes the time into the guest's memory, so that the guest can read and advance it
+// without a host call. Nothing else runs until it calls the host again.
 func (p *instance) lendClock() {
 	if p.clockAt != 0 {
 		p.put(p.clockAt, uint64(p.Now()), tick, uint64(p.Machine.WallClock()-p.Now()))
 	}
 }
 
-// takeClock undoes lendClock. Host functions begin with it; see export.
+// takeClock ends lendClock, and adopts the time that the guest has reached. Host functions begin
+// with it; see export.
 func (p *instance) takeClock() {
 	if p.clockAt != 0 {
 		lent := p.bytes(p.clockAt, 8)
@@ -96,13 +98,16 @@ func (p *instance) registerPace(arg []uint64) uint64 {
 	return 0
 }
 
-// writeSchedulingState gives the guest its pace, the number of stalls that wait for a goroutine, and the delay of its disk.
+// writeSchedulingState gives the guest its scheduling seed (machine.Process.Pace), the number of
+// stalls that wait for a goroutine, and the delay of its disk.
 func (p *instance) writeSchedulingState() {
 	if p.paceAt != 0 {
 		p.put(p.paceAt, p.Pace(), p.Stalls().Count, uint64(p.Machine.Disk.Delay))
 	}
 }
 
+// stall tells a goroutine for how long it must pause at its current call site; see
+// machine.Process.Visit.
 func (p *instance) stall(arg []uint64) uint64 {
 	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
 	pause := p.Visit(goroutine, p.siteOf(p.bytes(stack, 8*count)), visits, call)
@@ -117,7 +122,7 @@ func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
 	return p.put(out, uint64(p.SyncDelay(f)))
 }
 
-// siteCache has the siteCache of a program that are known so far. Copies of a process share it.
+// siteCache has the stall sites of a program that are known so far. Copies of a process share it.
 type siteCache struct {
 	table   int // see findFunctions
 	byCalls map[string]machine.StallSite
@@ -146,14 +151,15 @@ func (p *instance) registerUsage(arg []uint64) uint64 {
 	return 0
 }
 
-// beginHeapMeasurement ends the wait of a copy, and tells it to collect its garbage.
+// beginHeapMeasurement wakes the copy that machine.Process.LiveHeap has made, and tells it to
+// collect its garbage.
 func (p *instance) beginHeapMeasurement() {
 	foundAt := p.poll[3]
 	p.put32(foundAt, 0, 0)
 	p.put(p.usageAt+8, 1)
 }
 
-// reportLiveHeap ends that copy.
+// reportLiveHeap receives the size of the live heap from that copy, and ends it.
 func (p *instance) reportLiveHeap(arg []uint64) uint64 {
 	p.Usage.Heap = arg[0]
 	panic(sys.NewExitError(0))

@@ -55,8 +55,8 @@ func (p *instance) snapshot() *snapshot {
 	return s
 }
 
-// resumeFromSnapshot continues from a snapshot in a new instance that has its memory, and whose function _start has
-// not run.
+// resumeFromSnapshot continues from a snapshot in a new instance that has its memory, and whose
+// function _start has not run.
 func (p *instance) resumeFromSnapshot(ctx context.Context) error {
 	s, module, memory := p.from, p.module, p.module.Memory()
 	memory.Grow((s.size - memory.Size()) >> 16)

@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
-// This file hands a core from one version of a program to the next. Each version has a hard link to it, so
-// the cache can delete the folder of any version.
+// This file passes a core (see core.go) from one version of a program to the next. Each version has
+// a hard link to it, so the cache can delete the directory of any version.
 
 // DropCore makes Module return no more cores, which run about 15 % slower than other code.
 func (c *Cache) DropCore() { c.noCore = true }
@@ -49,7 +49,7 @@ func (c *Cache) fromCore() (module, rest []byte) {
 
 func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-", codeVersion)) }
 
-// coreIn returns the core in a folder, and the rest for this version. rest is nil if the core is
+// coreIn returns the core in a directory, and the rest for this version. rest is nil if the core is
 // missing or does not fit, or if it is stale and replaceable.
 func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
 	var k sharedCore
@@ -59,7 +59,7 @@ func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
 	return k.Module, k.rest(c.module)
 }
 
-// makeCore makes a new core and saves it in a folder. rest is nil if the program is not fit for one.
+// makeCore makes a new core and saves it in a directory. rest is nil if the program is not fit for one.
 func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	k := c.module.newCore(c.used)
 	if k == nil {
@@ -74,7 +74,7 @@ func (c *Cache) makeCore(dir string) (module, rest []byte) {
 	return k.Module, rest
 }
 
-// linkCore links a core and its compiled code into another folder. wazero does not tell the name of
+// linkCore links a core and its compiled code into another directory. wazero does not tell the name of
 // that code, so linkCore takes the oldest file that is newer and larger than the core. A wrong guess
 // only costs time, because wazero names its files after a checksum of the module.
 func linkCore(from, to string) {

@@ -2,6 +2,11 @@ package wasm
 
 import "slices"
 
+// This file turns the jumps between the segments of a function into structured control flow. A
+// backward jump becomes a branch to a loop, and a forward jump a branch out of a block. WebAssembly
+// cannot jump into the middle of a loop. Such a jump, and a goroutine that resumes there, set
+// localPC and enter at the head of the loop, which dispatches on localPC.
+
 // findLoops sets the fields from and last of all segments. It extends loops that overlap, until one
 // contains the other.
 func (f *funcRewriter) findLoops() {
@@ -52,8 +57,8 @@ func (f *funcRewriter) enteredBefore(p segmentRange, before int) bool {
 	return slices.ContainsFunc(f.segments[p.first:p.last+1], func(s segment) bool { return s.from < before })
 }
 
-// writeRegion writes the whole function or the inside of a loop. To get into the middle of a writeRegion, code
-// sets localPC and goes to its beginning.
+// writeRegion writes the whole function or the inside of a loop. To get into the middle of a
+// region, code sets localPC and goes to its beginning.
 func (f *funcRewriter) writeRegion(first, last int) {
 	var spans []segmentRange
 	for s := first; s <= last; s++ {
@@ -110,7 +115,7 @@ func (f *funcRewriter) writeRegionEntry(spans []segmentRange) {
 	f.close()
 }
 
-// writeSegment writes the code of a writeSegment.
+// writeSegment writes the code of a segment.
 func (f *funcRewriter) writeSegment(s int) {
 	if slices.ContainsFunc(f.segments[s].code, func(i instruction) bool { return i.op == opBase }) {
 		f.checkFrameBounds()

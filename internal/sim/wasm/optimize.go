@@ -4,7 +4,7 @@ import "slices"
 
 // Go's compiler turns a function into a row of segments in one loop. Each jump stores its target in
 // localPC, and returns to the head of that loop, where a table leads to the segment. So wazero must
-// assume that any segment can follow any other, and moves all variables at each jump. tidy restores
+// assume that any segment can follow any other, and moves all variables at each jump. optimize restores
 // direct jumps and real loops, and runs the other passes.
 
 // segment is a part of a function that jumps enter only at its beginning.
@@ -19,7 +19,7 @@ type segment struct {
 	loop  int // the depth of the loop that begins here, or 0 until it is written
 }
 
-// funcRewriter is a funcRewriter that tidy works on.
+// funcRewriter has the state of optimize for one function.
 type funcRewriter struct {
 	*Module
 	writer
@@ -38,7 +38,7 @@ type funcRewriter struct {
 // The depths of the outermost blocks, which opUnwindIf and opPanicIf leave.
 const unwindDepth, panicDepth = 1, 2
 
-// optimize returns a better body for a function, or the same one if it has an unusual form.
+// optimize returns a faster body for a function, or the same one if it has an unusual form.
 func (m *Module) optimize(body []byte) []byte {
 	r := &reader{rest: body}
 	locals, groups, variables := r.locals()

@@ -1,8 +1,9 @@
 package wasm
 
-// Go's compiler keeps pointers in variables of 64 bits, and cuts them to 32 bits for each load and
-// store. wazero takes each result for a new address, and checks its bounds. So sharePointers cuts a
-// pointer once, and reads its highest offset first. That one check covers all other offsets.
+// Go's compiler keeps pointers in variables of 64 bits, and truncates them to 32 bits for each load
+// and store. wazero takes each result for a new address, and checks its bounds. So sharePointers
+// truncates a pointer once, and reads its highest offset first. That one check covers all other
+// offsets.
 
 // pointer is an address in a variable. It lasts until the variable changes, or the code branches or calls.
 type pointer struct {
@@ -49,7 +50,7 @@ func (f *funcRewriter) findPointers(code []instruction) []*pointer {
 	return found
 }
 
-// sharePointers rewrites a segment, so that it cuts each pointer only once.
+// sharePointers rewrites a segment, so that it truncates each pointer only once.
 func (f *funcRewriter) sharePointers(code []instruction) []instruction {
 	found := f.findPointers(code)
 	if found == nil {

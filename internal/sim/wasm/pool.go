@@ -37,7 +37,7 @@ func returnsTo(n int, i instruction) bool {
 
 // mayMove reports whether an instruction of function n looks like the address of data or of a
 // function. A mistake only costs time, because each version fills the pool with its own values.
-// A constant after opExtend stays in the code: it is an offset, and tidy needs its value.
+// A constant after opExtend stays in the code: it is an offset, and optimize needs its value.
 func (m *Module) mayMove(n int, before byte, i instruction) bool {
 	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
 	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&resumePointMask == 0
@@ -45,7 +45,8 @@ func (m *Module) mayMove(n int, before byte, i instruction) bool {
 	return constant && i.arg >= lowest && (isData || isEntry)
 }
 
-// funcFingerprint separates a function from its place in one version of a program.
+// funcFingerprint describes a function without its addresses, so that it can be recognized in
+// another version of the program.
 type funcFingerprint struct {
 	form      [sha256.Size]byte // a checksum of all but the addresses
 	addresses []int
@@ -125,7 +126,7 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 			if i.op == opConst {
 				w.op(opWrap)
 			}
-		case i.op == opEnd && k < len(code)-1 && len(addresses) > 0: // see join
+		case i.op == opEnd && k < len(code)-1 && len(addresses) > 0: // see reassignBase
 			w.op(opEnd)
 			w.with(opGet, zero)
 			w.with(opSet, zero)

@@ -38,7 +38,7 @@ func (d *Disks) of(name string) (*disk, error) {
 	return one, nil
 }
 
-// Dir returns the path of a folder on the disk of a peer. It does not create the folder. If this
+// Dir returns the path of a directory on the disk of a peer. It does not create the directory. If this
 // system cannot have such disks, it returns other.
 func (d *Disks) Dir(name, other string) string {
 	d.mu.Lock()
@@ -50,7 +50,7 @@ func (d *Disks) Dir(name, other string) string {
 	return filepath.Join(one.path(), "files")
 }
 
-// Mount is like Dir, but mounts the disk at other, because a working folder needs a real path. If this
+// Mount is like Dir, but mounts the disk at other, because a working directory needs a real path. If this
 // process is killed, the disk stays until Sweep.
 func (d *Disks) Mount(name, other string) (string, error) {
 	d.mu.Lock()

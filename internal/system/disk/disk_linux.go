@@ -59,7 +59,7 @@ func (d *disk) close() (err error) {
 	return errors.Join(err, unix.Close(d.root))
 }
 
-// Sweep unmounts the disks that a killed process has left below a folder.
+// Sweep unmounts the disks that a killed process has left below a directory.
 func Sweep(dir string) {
 	mounts, _ := os.ReadFile("/proc/self/mounts") // without it, the disks stay
 	for line := range strings.Lines(string(mounts)) {

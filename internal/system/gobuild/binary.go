@@ -120,8 +120,8 @@ func lineTables(program []byte) iter.Seq[[]byte] {
 	}
 }
 
-// module returns the folder of a module in which the program can be built, or "". It prefers the place
-// where the binary was built. Then it tries the folders in near, and those above them.
+// module returns the directory of a module in which the program can be built, or "". It prefers the place
+// where the binary was built. Then it tries the directories in near, and those above them.
 func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {
@@ -155,17 +155,18 @@ func (b *Binary) notFound(where string) error {
 	return fmt.Errorf("no module provides package %s; %s", b.Program, where)
 }
 
-func firstMatch(folders []string, fits func(string) bool) string {
-	if i := slices.IndexFunc(folders, fits); i >= 0 {
-		return folders[i]
+// firstMatch returns the first of the paths that fits, or "".
+func firstMatch(dirs []string, fits func(string) bool) string {
+	if i := slices.IndexFunc(dirs, fits); i >= 0 {
+		return dirs[i]
 	}
 	return ""
 }
 
-// withParents returns the whole paths of folders, each followed by those that contain it.
-func withParents(folders ...string) (all []string) {
-	for _, folder := range folders {
-		for dir, err := filepath.Abs(folder); err == nil && !slices.Contains(all, dir); dir = filepath.Dir(dir) {
+// withParents returns the absolute paths of directories, each followed by its ancestors.
+func withParents(dirs ...string) (all []string) {
+	for _, start := range dirs {
+		for dir, err := filepath.Abs(start); err == nil && !slices.Contains(all, dir); dir = filepath.Dir(dir) {
 			all = append(all, dir)
 		}
 	}
@@ -179,7 +180,7 @@ var (
 
 // isInModule reports whether the program is a package of the module at root.
 func (b *Binary) isInModule(root string) bool {
-	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most folders have none
+	mod, _ := os.ReadFile(filepath.Join(root, "go.mod")) // most directories have none
 	found := moduleLine.FindSubmatch(mod)
 	if root == "" || found == nil {
 		return false
@@ -205,7 +206,7 @@ func (b *Binary) isRequiredBy(root string) bool {
 	return !unknown(&b.info.Main) && !slices.ContainsFunc(b.info.Deps, unknown)
 }
 
-// downloaded returns the folder for the program's module in Go's module cache.
+// downloaded returns the directory for the program's module in Go's module cache.
 func (b *Binary) downloaded(ctx context.Context) string {
 	g, err := findGo(ctx, filepath.Dir(b.file))
 	if err != nil {
@@ -216,15 +217,15 @@ func (b *Binary) downloaded(ctx context.Context) string {
 	return filepath.Join(g.Modules, filepath.FromSlash(name))
 }
 
-// moduleBelow returns the folder of the program's module if it is the only such module just below the
-// given folders, or next to one of them. Otherwise it returns "".
-func (b *Binary) moduleBelow(folders ...string) string {
+// moduleBelow returns the directory of the program's module if it is the only such module just below the
+// given directories, or next to one of them. Otherwise it returns "".
+func (b *Binary) moduleBelow(dirs ...string) string {
 	if b.info.Main.Sum != "" {
 		return ""
 	}
 	var roots []string
-	for _, folder := range folders {
-		dir, _ := filepath.Abs(folder)
+	for _, start := range dirs {
+		dir, _ := filepath.Abs(start)
 		children := subdirs(dir)
 		roots = slices.Concat(roots, children, subdirs(children...), subdirs(filepath.Dir(dir)))
 	}
@@ -235,8 +236,8 @@ func (b *Binary) moduleBelow(folders ...string) string {
 	return roots[0]
 }
 
-func subdirs(folders ...string) (all []string) {
-	for _, dir := range folders {
+func subdirs(dirs ...string) (all []string) {
+	for _, dir := range dirs {
 		entries, _ := os.ReadDir(dir)
 		for _, e := range entries {
 			if e.IsDir() && !strings.HasPrefix(e.Name(), ".") {
@@ -247,7 +248,7 @@ func subdirs(folders ...string) (all []string) {
 	return all
 }
 
-// goFiles returns the paths of the Go files in a folder.
+// goFiles returns the paths of the Go files in a directory.
 func goFiles(dir string) (files []string) {
 	entries, _ := os.ReadDir(dir)
 	for _, e := range entries {

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Own is what a running program builds from its own source.
+// Own describes a build that a running program makes from its own source.
 type Own struct {
 	*Binary
 	Tests bool // the binary is a test
@@ -23,8 +23,9 @@ type Own struct {
 	Note string
 }
 
-// Again builds a running program for another target, into the cache. If the source is the binary's, the
-// ID of the binary becomes a shortcut to the result. Later calls then need neither Go nor the source.
+// Again rebuilds a running program for another target, into the cache. If the source is the
+// binary's, the ID of the binary becomes a shortcut to the result. Later calls then need neither Go
+// nor the source.
 func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	id, err := programID(o.file)
 	if err != nil {
@@ -74,8 +75,8 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	return p, nil
 }
 
-// shortcut returns the program with a label, or nil. The label lists the source, and built is the
-// time of the binary.
+// shortcut returns the cached program that has the label key, or nil if it is missing or may be
+// stale. The label lists the source, and built is the time of the binary.
 //
 // A binary can be built again after an edit, and get the same ID: the edit was undone, or it is in a file
 // that only the target uses. So the label does not count if the binary and a listed path are both newer.
@@ -100,7 +101,7 @@ func (b Builder) shortcut(ctx context.Context, key string, built time.Time, t Ta
 	return p
 }
 
-// inGoCache matches the folder of a binary that "go run" or "go tool" keeps.
+// inGoCache matches the directory of a binary that "go run" or "go tool" keeps.
 var inGoCache = regexp.MustCompile(`^[0-9a-f]{64}-d$`)
 
 // builtAt returns when the go command has last compared a binary with its source. "go run" does that

@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// newModule creates the module tiny with files, and returns its folder.
+// newModule creates the module tiny with files, and returns its directory.
 func newModule(t *testing.T, files map[string]string) string {
 	t.Helper()
 	need.Builds(t)

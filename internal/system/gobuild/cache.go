@@ -17,11 +17,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
-// The cache has a folder for each program. The folder's name is a prefix and a checksum of the program.
+// The cache has a directory for each program. The directory's name is a prefix and a checksum of the program.
 type programKind struct{ prefix, file string }
 
 var (
-	module = programKind{"wasm-", "guest.wasm"} // package sim/host knows this prefix, and compiledFolder
+	module = programKind{"wasm-", "guest.wasm"} // package sim/host knows this prefix, and compiledDir
 	native = programKind{"host-", "host.exe"}   // Windows needs this ending
 )
 
@@ -36,8 +36,8 @@ func (t Target) kind() programKind {
 
 // These files are only there to be locked.
 const (
-	usedLock  = "used" // in a folder; shared by all processes that need the folder
-	dirLock   = "lock" // held while a folder is created or deleted
+	usedLock  = "used" // in a directory; shared by all processes that need the directory
+	dirLock   = "lock" // held while a directory is created or deleted
 	lockEvery = 20 * time.Millisecond
 )
 
@@ -117,7 +117,7 @@ func (p *Built) Close() {
 	p.builder.prune(context.Background(), p.builder.limit())
 }
 
-// hold keeps the folder of a file in the cache, and creates the folder if necessary.
+// hold keeps the directory of a file in the cache, and creates the directory if necessary.
 func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
 	defer b.lock(ctx, dirLock)()
 	p := &Built{File: file, builder: b, used: flock.New(filepath.Join(filepath.Dir(file), usedLock))}
@@ -178,14 +178,14 @@ func exists(path string) bool {
 	return err == nil
 }
 
-// Compiled returns the folder for the compiled code of a WebAssembly module. If the code is not there
-// yet, Compiled makes room for it, and says the note, because compiling takes time.
+// Compiled returns the directory for the compiled code of a WebAssembly module. If the code is not
+// there yet, Compiled makes room for it, and prints the note, because compiling takes time.
 func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
 	dir := filepath.Join(p.dir(), compiledDir)
 	if compiled(dir) {
 		return dir, nil
 	}
-	// Check now whether the folder is writable, and not after a minute of compiling.
+	// Check now whether the directory is writable, and not after a minute of compiling.
 	err := os.MkdirAll(dir, 0o700)
 	if err == nil {
 		err = atomicfile.Try(dir)
@@ -198,7 +198,7 @@ func (p *Built) Compiled(ctx context.Context, note string) (string, error) {
 	return dir, nil
 }
 
-// compiled reports whether a folder has compiled code. Interrupted compiles leave only .tmp files.
+// compiled reports whether a directory has compiled code. Interrupted compiles leave only .tmp files.
 func compiled(dir string) bool {
 	files, _ := fs.Glob(os.DirFS(dir), "*/*") // fails only for a wrong pattern
 	return slices.ContainsFunc(files, func(file string) bool { return filepath.Ext(file) != ".tmp" })

@@ -43,7 +43,7 @@ func setAge(t *testing.T, path string, age time.Duration) {
 	}
 }
 
-// TestCompilingIsAnnounced checks that a folder without compiled code does not count as compiled.
+// TestCompilingIsAnnounced checks that a directory without compiled code does not count as compiled.
 func TestCompilingIsAnnounced(t *testing.T) {
 	t.Parallel()
 	c, said := cacheOf(t.TempDir())
@@ -74,7 +74,7 @@ func TestCompilingIsAnnounced(t *testing.T) {
 func TestReadOnlyCache(t *testing.T) {
 	t.Parallel()
 	if runtime.GOOS == "windows" || os.Geteuid() == 0 {
-		t.Skip("this user can write to read-only folders")
+		t.Skip("this user can write to read-only directories")
 	}
 	c, _ := cacheOf(t.TempDir())
 	g, err := put(t, c, wasm)
@@ -106,7 +106,7 @@ func TestReadOnlyCache(t *testing.T) {
 	}
 }
 
-// TestNoCache checks that the error for a missing cache folder says how to choose another.
+// TestNoCache checks that the error for a missing cache directory says how to choose another.
 func TestNoCache(t *testing.T) {
 	t.Parallel()
 	c, said := cacheOf(filepath.Join(testfile.Temp(t, "file", ""), "cache"))
@@ -122,7 +122,7 @@ func TestNoCache(t *testing.T) {
 	}
 }
 
-// TestPrune checks that the least recently used folders are deleted first, but none that is needed.
+// TestPrune checks that the least recently used directories are deleted first, but none that is needed.
 func TestPrune(t *testing.T) {
 	t.Parallel()
 	c, _ := cacheOf(t.TempDir())

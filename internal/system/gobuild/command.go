@@ -15,9 +15,9 @@ import (
 	"time"
 )
 
-// Go is the toolchain that the go command chooses in a folder. It may be another one than in PATH.
+// Go is the toolchain that the go command chooses in a directory. It may be another one than in PATH.
 type Go struct {
-	Dir     string   // the working folder
+	Dir     string   // the working directory
 	Root    string   // GOROOT
 	Version string   // such as "go1.26.8"
 	Modules string   // the module cache
@@ -30,7 +30,7 @@ type Go struct {
 // findGo asks the go command in PATH for the toolchain. That command may have to download it.
 func findGo(ctx context.Context, dir string) (*Go, error) {
 	if real, err := filepath.EvalSymlinks(dir); err == nil && inModule(real) {
-		dir = real // the folder with the link may be in another module
+		dir = real // the directory with the link may be in another module
 	}
 	g := &Go{Dir: dir}
 	out, err := g.Run(ctx, nil, "env", "-json", "GOROOT", "GOVERSION", "GOMODCACHE", "GOWORK", "GOFLAGS")

@@ -5,6 +5,7 @@
 //	…
 //	err = builder.Build(ctx, source, gobuild.Target{OS: "linux", Arch: "arm64"}, "server")
 //
-// A Builder also has a cache. A program is filed there under its own build ID, so an entry cannot hold
-// another program than its name says. Labels lead to entries, and are only hints and shortcuts.
+// A Builder also has a cache. A program is filed there under its own build ID, so an entry cannot
+// hold another program than its name says. A label is a small file in an entry that lets a later
+// run find it by another key. Labels only save time.
 package gobuild

@@ -28,7 +28,7 @@ func TestFind(t *testing.T) {
 		want             Source
 		wrong            string
 	}{
-		{"a folder", in("cmd/kv"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
+		{"a directory", in("cmd/kv"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
 		{"a file of a package", in("cmd/kv/store.go"), ".", Source{Dir: in("cmd/kv"), Package: "."}, ""},
 		{"one of several programs", in("many/b.go"), ".", Source{Dir: in("many"), Package: "b.go"}, ""},
 		{"a file without its ending", in("many/b"), ".", Source{Dir: in("many"), Package: "b.go"}, ""},
@@ -52,7 +52,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// TestImportPath checks that an import path after a folder names a package that the module there requires.
+// TestImportPath checks that an import path after a directory names a package that the module there requires.
 func TestImportPath(t *testing.T) {
 	t.Parallel()
 	root := newModule(t, map[string]string{

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// hostFirst matches a path that begins with the name of a host, and not with a folder such as redis-7.2.4.
+// hostFirst matches a path that begins with the name of a host, and not with a directory such as redis-7.2.4.
 var hostFirst = regexp.MustCompile(`^([a-z0-9-]+\.)+[a-z]+/`)
 
-// splitImport splits a path that does not exist into the last folder that does, and an import path, such
+// splitImport splits a path that does not exist into the last directory that does, and an import path, such
 // as go.etcd.io/etcd/server/v3. It returns "" for both unless the rest begins with the name of a host.
 func splitImport(path string) (dir, importPath string) {
-	whole, _ := filepath.Abs(path) // without a working folder, nothing exists
+	whole, _ := filepath.Abs(path) // without a working directory, nothing exists
 	dir = firstMatch(withParents(whole), exists)
 	rest, _ := filepath.Rel(dir, whole)
 	importPath = filepath.ToSlash(rest)
@@ -25,14 +25,14 @@ func splitImport(path string) (dir, importPath string) {
 	return dir, importPath
 }
 
-// IsImport reports whether a path is a folder with an import path after it. A suite joins all relative
-// names to its folder, and the module of that folder chooses the version of the package.
+// IsImport reports whether a path is a directory with an import path after it. A suite joins all relative
+// names to its directory, and the module of that directory chooses the version of the package.
 func IsImport(path string) bool {
 	dir, _ := splitImport(path)
 	return dir != ""
 }
 
-// findImport returns the source of a program that the module of a folder requires.
+// findImport returns the source of a program that the module of a directory requires.
 func findImport(ctx context.Context, dir, importPath string) (Source, error) {
 	if !inModule(dir) {
 		return Source{}, fmt.Errorf("program %s not found: no such file, and an import path needs a go.mod file in %s "+

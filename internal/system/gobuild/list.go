@@ -19,7 +19,7 @@ type sourceListing struct {
 }
 
 // listFiles makes "go list" print a line for each package outside the standard library. It has these
-// fields between tabs: the import path, the folder, the folder of the module, and the files.
+// fields between tabs: the import path, the directory, the directory of the module, and the files.
 const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
 	`{{if and .Dir (not .Standard)}}{{.ImportPath}}	{{.Dir}}	{{with .Module}}{{.Dir}}{{end}}` +
 	`{{template "files" .GoFiles}}{{template "files" .CgoFiles}}{{template "files" .IgnoredGoFiles}}` +
@@ -63,7 +63,7 @@ func (l *sourceListing) add(importPath, dir, moduleDir string, names []string, t
 	}
 }
 
-// paths returns the files and their folders. A folder changes when it gains or loses a file.
+// paths returns the files and their directories. A directory changes when it gains or loses a file.
 func (l sourceListing) paths() []string {
 	paths := slices.Clone(l.files)
 	for _, file := range l.files {
@@ -74,7 +74,7 @@ func (l sourceListing) paths() []string {
 }
 
 // editAfter describes a change of the source since a binary was built, or returns "". It ignores the
-// times of folders, because the binary itself or the output of a run may be in one of them.
+// times of directories, because the binary itself or the output of a run may be in one of them.
 func (l sourceListing) editAfter(b *Binary, built time.Time) string {
 	if file := newerThan(built, l.files); file != "" {
 		return file + " is newer than this program"

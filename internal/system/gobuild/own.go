@@ -79,7 +79,7 @@ func (j *Job) matchBinary(ctx context.Context, b *Binary) error {
 	if err != nil {
 		return err
 	}
-	// The go command must ignore a vendor folder, which does not match the changed go.mod file.
+	// The go command must ignore a vendor directory, which does not match the changed go.mod file.
 	j.Work, j.goFlags = "off", "-mod=readonly"
 	// With the settings of the binary, Go's cache has most packages already.
 	j.Env = append(j.Env, "GOWORK=off", "GOFLAGS="+j.goFlags, "GOEXPERIMENT="+b.Setting("GOEXPERIMENT"),
@@ -99,7 +99,7 @@ func (j *Job) matchBinary(ctx context.Context, b *Binary) error {
 }
 
 // modulesOf returns the arguments for "go mod edit" that choose the modules of a binary. vendored is set
-// if they came from the folder vendor, which may have other source than the modules.
+// if they came from the directory vendor, which may have other source than the modules.
 func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendored bool, err error) {
 	if b.info == nil {
 		return nil, false, nil
@@ -129,7 +129,7 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 	return replace, vendored, nil
 }
 
-// moduleDir returns the folder of a module without a version. It is a replacement with a path, or a
+// moduleDir returns the directory of a module without a version. It is a replacement with a path, or a
 // module of a workspace. Paths begin at the workspace if there is one.
 func (g *Go) moduleDir(ctx context.Context, m *debug.Module) (string, error) {
 	switch relative := strings.HasPrefix(m.Path, "."); {
@@ -140,7 +140,7 @@ func (g *Go) moduleDir(ctx context.Context, m *debug.Module) (string, error) {
 	case relative:
 		return filepath.Join(g.Dir, m.Path), nil
 	}
-	out, _ := g.Run(ctx, nil, "list", "-m", "-f={{.Dir}}", m.Path) // without output, there is no such folder
+	out, _ := g.Run(ctx, nil, "list", "-m", "-f={{.Dir}}", m.Path) // without output, there is no such directory
 	dir := strings.TrimSpace(string(out))
 	if dir == "" {
 		return "", &SourceError{fmt.Errorf("this program was built in a workspace with the module %s, "+

@@ -22,7 +22,7 @@ const (
 	limitEnv = "PEERLAB_CACHE_GB"
 	// growth is about how many times larger compiled code is than its module.
 	growth = 4
-	// unlockedFor is how long a folder of an older release counts as in use, because these releases
+	// unlockedFor is how long a directory of an older release counts as in use, because these releases
 	// take no locks.
 	unlockedFor = 2 * time.Hour
 )
@@ -40,17 +40,17 @@ func parseLimit(text string) (int64, error) {
 	return 0, fmt.Errorf("%s=%s: want a number of gigabytes from 0.001 to a million, such as 20", limitEnv, text)
 }
 
-// oldPrefixes begin the names of the folders of older releases.
+// oldPrefixes begin the names of the directories of older releases.
 var oldPrefixes = []string{"program-", "guest-"}
 
-// cacheEntry is a folder with a program.
+// cacheEntry is a directory with a program.
 type cacheEntry struct {
 	dir  string
 	used time.Time
 	old  bool // of an older release
 }
 
-// entries returns the folders of the cache, the most recently used first.
+// entries returns the directories of the cache, the most recently used first.
 func (b Builder) entries() (all []cacheEntry) {
 	names, _ := os.ReadDir(b.Cache)
 	for _, e := range names {
@@ -64,7 +64,7 @@ func (b Builder) entries() (all []cacheEntry) {
 	return all
 }
 
-// size returns the bytes in a folder. It includes those of compiled code that is yet to come.
+// size returns the bytes in a directory. It includes those of compiled code that is yet to come.
 func (e cacheEntry) size() (size int64) {
 	_ = filepath.WalkDir(e.dir, func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -80,7 +80,7 @@ func (e cacheEntry) size() (size int64) {
 	return size
 }
 
-// idle reports whether no process needs a folder. The caller must hold folderLock.
+// idle reports whether no process needs a directory. The caller must hold dirLock.
 func (e cacheEntry) idle() bool {
 	if e.old {
 		return time.Since(e.used) > unlockedFor
@@ -91,8 +91,9 @@ func (e cacheEntry) idle() bool {
 	return free
 }
 
-// prune keeps the most recently used folders that fit into limit, and deletes all others that no process
-// needs. An older folder that cannot go yet does not push out a newer one, which the next run would build again.
+// prune keeps the most recently used directories that fit into limit, and deletes all others that
+// no process needs. An older directory that cannot go yet does not push out a newer one, which the
+// next run would build again.
 func (b Builder) prune(ctx context.Context, limit int64) {
 	defer b.lock(ctx, dirLock)()
 	if ctx.Err() != nil { // the lock may be missing

@@ -172,7 +172,7 @@ func (k *keeper) reap(first int) {
 	}
 }
 
-// describe words a failure as package os does.
+// describe formats a failed exit status as package os does.
 func describe(s syscall.WaitStatus) string {
 	switch {
 	case s.CoreDump():

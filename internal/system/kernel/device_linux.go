@@ -77,9 +77,9 @@ func (d *Device) find(self netip.Addr) (netlink.Link, error) {
 // unless the service has a Device of its own. No other address, and no other port of the service, is
 // affected.
 //
-// Rules combine as in package network, except for jitter: the kernel varies the delay once, by up to
-// the sum of the jitters. Set ignores Rule.For. Packets that wait obey a new limit, and keep their
-// delay. If the kernel lacks netem, Set makes the rules that do not need it, and returns an error.
+// Faults combine as in package network, except for jitter: the kernel varies the delay once, by up to
+// the sum of the jitters. Set ignores Fault.For. Packets that wait obey a new limit, and keep their
+// delay. If the kernel lacks netem, Set injects the faults that do not need it, and returns an error.
 func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
 	if err := checkAddresses(self, peers, links, rules); err != nil {
 		return err
@@ -105,7 +105,8 @@ func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network
 
 func delays(r network.Fault) bool { return r.Kind == network.Latency || r.Kind == network.Reorder }
 
-// apply makes a plan. A filter leads packets only to what is ready for them.
+// apply installs a plan in the kernel. The order of the steps matters: a class must exist before a
+// filter sends packets to it, and it loses its limit only after the filters have changed.
 func (d *Device) apply(p *plan) error {
 	c, err := dial()
 	if err != nil {

@@ -14,7 +14,7 @@ type installed struct{}
 // Prepare does nothing.
 func (*Device) Prepare(netip.Addr) {}
 
-// Set fails, unless there are neither links nor rules.
+// Set fails, unless there are neither links nor faults.
 func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
 	if len(rules) == 0 && links.Empty() {
 		return nil

@@ -1,14 +1,15 @@
-// Package kernel makes the link and the network faults of one peer in its network namespace, for
-// package netns and for containers. It talks netlink to Linux, so it needs NET_ADMIN, but no tools.
+// Package kernel shapes the link and injects the network faults of one peer in its network
+// namespace, for package netns and for containers. It talks netlink to Linux, so it needs
+// NET_ADMIN, but no tools.
 //
-// All peers get the same links and rules, and each makes its part of them:
+// All peers get the same links and faults, and each applies its part of them:
 //
 //	sender:   uplink → latency
 //	receiver: partitions and loss → duplicates → limits of faults and downlink
 //
 // So a sender notices no drops, unless Routes takes its route away. Multicast meets the faults of each
-// receiver, including the latency. A bootstrap service outside of the lab makes no faults, so the
-// peer makes those of both directions.
+// receiver, including the latency. A bootstrap service outside of the lab injects no faults, so the
+// peer injects those of both directions.
 //
 // Filters, which are programs of classic BPF, choose the packets. The kernel replaces each filter in
 // one step. Packets wait in trees of htb classes, whose leaves are netem queues if they delay. A

@@ -7,27 +7,27 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// trafficClass is a class of packets that filters tell apart.
-type trafficClass uint32
+// trafficKind is a kind of packets that filters distinguish.
+type trafficKind uint32
 
 const (
-	packets           trafficClass = iota // UDP to one receiver
-	broadcasts                            // UDP to many, including multicast
-	streams                               // TCP from or to GossipPort
-	rpc                                   // all other TCP
-	others                                // such as ICMP
-	numTrafficClasses                     // the number of lanes
+	packets         trafficKind = iota // UDP to one receiver
+	broadcasts                         // UDP to many, including multicast
+	streams                            // TCP from or to GossipPort
+	rpc                                // all other TCP
+	others                             // such as ICMP
+	numTrafficKinds                    // the number of kinds of traffic
 )
 
-func (l trafficClass) tcp() bool { return l == streams || l == rpc }
+func (l trafficKind) tcp() bool { return l == streams || l == rpc }
 
-// channel returns the channel whose queues the lane shares.
-func (l trafficClass) channel() network.Channel {
-	return [numTrafficClasses]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
+// channel returns the channel whose queues the kind of traffic shares.
+func (l trafficKind) channel() network.Channel {
+	return [numTrafficKinds]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
 }
 
-// obeys reports whether a rule affects the lane. Only rules for all channels affect others.
-func (l trafficClass) obeys(r *network.Fault) bool {
+// obeys reports whether a fault affects the kind of traffic. Only faults for all channels affect others.
+func (l trafficKind) obeys(r *network.Fault) bool {
 	return r.On(l.channel()) && (l != others || r.On(network.Streams) && r.On(network.RPC))
 }
 
@@ -37,22 +37,23 @@ const heldBack = 10 * time.Millisecond
 // netemDelay is what a netem queue does.
 type netemDelay struct{ latency, jitter time.Duration }
 
-// flow has the faults for one lane from one peer to another, except for limits. Its shares are from
-// 0 to 1.
+// flow has the faults for one kind of traffic from one peer to another, except for limits. Its fractions are
+// from 0 to 1.
 type flow struct {
 	netemDelay
-	// undelayed is the share of the packets that have no latency. It is 0 if several latencies add up.
+	// undelayed is the fraction of the packets that have no latency. It is 0 if several latencies
+	// add up.
 	undelayed                float64
 	loss, duplicate, reorder float64
 }
 
-// crossing returns the rules that affect packets from one peer to another.
+// crossing returns the faults that affect packets from one peer to another.
 func crossing(rules []network.Fault, from, to string) []network.Fault {
 	return slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return !r.Crosses(from, to) })
 }
 
-// flowOf combines the rules for a lane.
-func flowOf(rules []network.Fault, l trafficClass) (f flow) {
+// flowOf combines the faults for a kind of traffic.
+func flowOf(rules []network.Fault, l trafficKind) (f flow) {
 	for i := range rules {
 		if l.obeys(&rules[i]) {
 			f.add(&rules[i])
@@ -82,8 +83,8 @@ func (f *flow) add(r *network.Fault) {
 	}
 }
 
-// delayed returns the delay of the flow, and the share of the packets that skip it, and so overtake
-// the others.
+// delayed returns the delay of the flow, and the fraction of the packets that skip it, and so
+// overtake the others.
 func (f *flow) delayed() (d netemDelay, skip float64) {
 	if f.reorder > 0 && f.netemDelay == (netemDelay{}) {
 		return netemDelay{latency: heldBack}, 1 - f.reorder

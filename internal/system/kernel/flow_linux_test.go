@@ -10,14 +10,14 @@ func TestSeveralFaultsCombine(t *testing.T) {
 	rules := parse(t, "latency 1s", "loss 50% on packets", "loss 50% on packets,rpc", "latency 2s±1s on rpc",
 		"partition on streams", "duplicate 25%")
 	second := netemDelay{latency: time.Second}
-	for l, want := range [numTrafficClasses]flow{
+	for l, want := range [numTrafficKinds]flow{
 		packets:    {netemDelay: second, duplicate: 0.25, loss: 0.75},
 		broadcasts: {netemDelay: second, duplicate: 0.25, loss: 0.75},
 		streams:    {netemDelay: second, duplicate: 0.25, loss: 1},
 		rpc:        {netemDelay: netemDelay{3 * time.Second, time.Second}, duplicate: 0.25, loss: 0.5},
 		others:     {netemDelay: second, duplicate: 0.25},
 	} {
-		if got := flowOf(rules, trafficClass(l)); got != want {
+		if got := flowOf(rules, trafficKind(l)); got != want {
 			t.Errorf("lane %d: got %+v, want %+v", l, got, want)
 		}
 	}

@@ -16,13 +16,14 @@ type Device struct {
 	installed
 }
 
-// Routes makes the sends of one peer fail; see network.Unreachable. Its Device drops the rest. The zero value
-// is ready to use. Call its methods in the network namespace of the peer's programs, one at a time.
+// Routes removes routes, so that the sends of one peer fail; see network.Unreachable. Its Device
+// drops the rest. The zero value is ready to use. Call its methods in the network namespace of the
+// peer's programs, one at a time.
 type Routes struct{ missing map[noRoute]bool }
 
 // noRoute is a rule of the kernel that finds no route to an address for some traffic.
 type noRoute struct {
-	to      netip.AddrPort // with a port only for a bootstrap service that makes no faults
+	to      netip.AddrPort // with a port only for a bootstrap service that injects no faults
 	traffic int            // an index of selectors
 }
 

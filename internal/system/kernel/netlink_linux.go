@@ -119,7 +119,7 @@ func (c *conn) setClass(dev int, class *htbClass) {
 	}
 }
 
-// leafQueue returns the queue of a class, or nil if the kernel's default of tcpRoom packets is right.
+// leafQueue returns the queue of a class, or nil if the kernel's default of tcpQueueLimit packets is right.
 func leafQueue(class *htbClass) []*nl.RtAttr {
 	switch {
 	case class.delay != netemDelay{}:
@@ -182,7 +182,7 @@ func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []host
 	options := programOptions(instructions, len(instructions), f.job == drop)
 	if verdict, redirects := map[filterJob]uint32{duplicate: verdictContinue, divert: stolen, divertCopy: discard}[f.job]; redirects {
 		action := netlink.NewMirredAction(tree)
-		action.Action = netlink.TcAct(verdict) //nolint:gosec // goOn is -1
+		action.Action = netlink.TcAct(verdict) //nolint:gosec // verdictContinue is -1
 		if err := netlink.EncodeActions(options.AddRtAttr(nl.TCA_BPF_ACT, nil), []netlink.Action{action}); err != nil {
 			return err
 		}

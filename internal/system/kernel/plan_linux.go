@@ -50,11 +50,12 @@ type remoteHost struct {
 	group int
 }
 
-// service reports whether the host is a bootstrap service that makes no faults.
+// service reports whether the host is a bootstrap service outside of the lab, which injects no
+// faults itself.
 func (h remoteHost) service() bool { return h.addr.Port() != 0 }
 
-// jobChoices has what each job does to the packets of each lane.
-type jobChoices [postpone + 1][numTrafficClasses]randomChoice
+// jobChoices has what each job does to the packets of each kind of traffic.
+type jobChoices [postpone + 1][numTrafficKinds]randomChoice
 
 var match = filterResult{value: 1}
 
@@ -96,7 +97,7 @@ func needsFewerClasses(self string, peers map[string]netip.AddrPort, rules []net
 func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 	for j, c := range all {
 		for _, v6 := range []bool{false, true} {
-			if c != [numTrafficClasses]randomChoice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
+			if c != [numTrafficKinds]randomChoice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
 				f := filter{filterJob(j), sent, v6, h.group}
 				p.filters[f] = append(p.filters[f], hostEntry{h.addr, c})
 			}
@@ -104,10 +105,11 @@ func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 	}
 }
 
-// leafSpecFor returns the queues of one kind of link, and those of faults, for a lane from one peer to another.
-func (p *plan) leafSpecFor(rules []network.Fault, from, to string, l trafficClass, link transit.Kind) leafSpec {
+// leafSpecFor returns the queues that a kind of traffic passes from one peer to another: that of one
+// kind of link, and those of faults.
+func (p *plan) leafSpecFor(rules []network.Fault, from, to string, l trafficKind, link transit.Kind) leafSpec {
 	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
-	w := leafSpec{lane: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(rules, onChannel)}
+	w := leafSpec{traffic: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(rules, onChannel)}
 	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
 		if q.Kind == transit.Limit {
 			w.limits = append(w.limits, q)
@@ -119,7 +121,8 @@ func (p *plan) leafSpecFor(rules []network.Fault, from, to string, l trafficClas
 	return w
 }
 
-// delayed returns the leaves for a way that also has the latency of its links, and the delay of a flow.
+// delayed adds the leaves for w with the latency of the links and the delay of f, and returns the
+// choice between them.
 func (p *plan) delayed(t *htbTree, w leafSpec, f flow) (c randomChoice) {
 	w.delay.latency = p.links.Latency(p.self, w.peer)
 	more, skip := f.delayed()
@@ -134,7 +137,7 @@ func (p *plan) delayed(t *htbTree, w leafSpec, f flow) (c randomChoice) {
 // received returns what happens to the packets from a host.
 func (p *plan) received(h remoteHost) (c jobChoices) {
 	rules := crossing(p.rules, h.name, p.self)
-	for l := range numTrafficClasses {
+	for l := range numTrafficKinds {
 		if h.service() && l != rpc {
 			continue
 		}
@@ -161,7 +164,7 @@ func (p *plan) received(h remoteHost) (c jobChoices) {
 // sent returns what happens to the packets to a host.
 func (p *plan) sent(h remoteHost) (c jobChoices) {
 	rules := crossing(p.rules, p.self, h.name)
-	for l := range numTrafficClasses {
+	for l := range numTrafficKinds {
 		if l == broadcasts || h.service() && l != rpc {
 			continue
 		}
@@ -218,15 +221,15 @@ func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
 // diverts reports whether outgoing packets take the detour through the ifb device. If they have taken it
 // once, they always do. That device marks a packet, so that it skips the next action of a filter. If our
 // filter were gone by then, the packet would skip those of its receiver.
-func (p *plan) diverts(h remoteHost, l trafficClass, leaves randomChoice) bool {
+func (p *plan) diverts(h remoteHost, l trafficKind, leaves randomChoice) bool {
 	key := divertedTraffic{h.addr, l}
 	p.diverted[key] = p.diverted[key] || leaves != randomChoice{}
 	return p.diverted[key]
 }
 
 type divertedTraffic struct {
-	to   netip.AddrPort
-	lane trafficClass
+	to      netip.AddrPort
+	traffic trafficKind
 }
 
 // chance returns a value for a percentage of the packets. The others do not match.

@@ -24,7 +24,8 @@ type filterResult struct {
 	tcp bool
 }
 
-// randomChoice gives a random share of the packets the result some, and the others the result rest.
+// randomChoice gives the result some to a random fraction of the packets, share, and the result
+// rest to the others.
 type randomChoice struct {
 	share      float64
 	some, rest filterResult
@@ -34,7 +35,7 @@ type randomChoice struct {
 // that port matches. If addr is invalid, every host matches.
 type hostEntry struct {
 	addr    netip.AddrPort
-	choices [numTrafficClasses]randomChoice
+	choices [numTrafficKinds]randomChoice
 }
 
 // code is a part of a program.
@@ -47,7 +48,8 @@ const ipHeader, linkHeader = 1<<32 - 0x100000, 1<<32 - 0x200000
 // golden is the factor of Fibonacci hashing.
 const golden = 0x9e3779b1
 
-// bpfProgram writes the bpfProgram of a filter. Like the command tc, it expects IP headers without options.
+// bpfProgram generates the classic BPF program of a filter. Like the command tc, it expects IP
+// headers without options.
 type bpfProgram struct {
 	v6, sent bool
 	ignored  uint32 // see Device
@@ -58,7 +60,7 @@ type bpfProgram struct {
 func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) {
 	var kinds []hostEntry // without hosts, so that those with equal choices share their code
 	keys := map[hostEntry][]uint32{}
-	all := slices.Concat(p.loadHost(), p.loadLane())
+	all := slices.Concat(p.loadHost(), p.loadTrafficKind())
 	for _, e := range entries {
 		if !e.addr.IsValid() {
 			all = append(all, code{bpf.TXA{}}...)
@@ -76,7 +78,7 @@ func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) 
 		for i, key := range keys[kind] {
 			all = append(all, bpf.JumpIf{Val: key, SkipTrue: uint8(len(keys[kind]) - i)}) //nolint:gosec // see hostsPerFilter
 		}
-		body := p.chooseByLane(kind)
+		body := p.chooseByTrafficKind(kind)
 		all = append(append(all, bpf.Jump{Skip: uint32(len(body))}), body...) //nolint:gosec // a length
 	}
 	return bpf.Assemble(append(all, p.ret(filterResult{})...))
@@ -123,9 +125,9 @@ func (p bpfProgram) loadHost() code {
 	return append(c, bpf.ALUOpConstant{Op: bpf.ALUOpAnd, Val: ^p.ignored}, bpf.StoreScratch{Src: bpf.RegA})
 }
 
-// loadLane stores the lane of the packet in the register X.
-func (p bpfProgram) loadLane() code {
-	is := func(l trafficClass) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
+// loadTrafficKind stores the kind of traffic of the packet in the register X.
+func (p bpfProgram) loadTrafficKind() code {
+	is := func(l trafficKind) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
 	protocol, ports := p.offsets()
 	c := code{is(others), load(protocol, 1)}
 	if p.v6 {
@@ -144,8 +146,8 @@ func (p bpfProgram) loadLane() code {
 	return slices.Concat(c, when(bpf.JumpEqual, unix.IPPROTO_UDP, udp...), when(bpf.JumpEqual, unix.IPPROTO_TCP, tcp...))
 }
 
-// chooseByLane returns the result for a packet of the entry's host.
-func (p bpfProgram) chooseByLane(e hostEntry) code {
+// chooseByTrafficKind returns the result for a packet of the entry's host.
+func (p bpfProgram) chooseByTrafficKind(e hostEntry) code {
 	if port := e.addr.Port(); port != 0 {
 		protocol, at := p.offsets()
 		if p.sent {

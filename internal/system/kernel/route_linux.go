@@ -115,7 +115,7 @@ func (n noRoute) rule() *netlink.Rule {
 	return r
 }
 
-// route returns the route of deadEnd for the family of the address.
+// route returns the route of unreachableTable for the family of the address.
 func (n noRoute) route() *netlink.Route {
 	bits := n.to.Addr().BitLen()
 	everywhere := &net.IPNet{IP: make(net.IP, bits/8), Mask: net.CIDRMask(0, bits)}

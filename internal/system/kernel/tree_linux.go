@@ -15,8 +15,8 @@ const root, lastClass uint32 = 1 << 16, 1<<17 - 1
 // a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
 const manyPeers = 26
 
-// maxBuckets is the number of buckets for TCP on a link. Each doubling of a crowd halves it. UDP has
-// a quarter as many.
+// maxBuckets is the number of buckets for TCP on a link. From manyPeers on, it halves whenever the
+// number of peers doubles. UDP has a quarter as many.
 const maxBuckets = 128
 
 // htbTree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
@@ -41,12 +41,12 @@ type classKey struct {
 	parent   uint32
 	peer     string
 	channels uint8
-	lane     trafficClass // of a leaf
+	traffic  trafficKind // of a leaf
 	buckets  uint32
 	delay    netemDelay
 }
 
-// htbClass is a htbClass of htb. A htbClass for buckets stands for that many, with consecutive IDs.
+// htbClass is a class of htb. A class for buckets stands for that many, with consecutive IDs.
 type htbClass struct {
 	classKey
 	id         uint32
@@ -64,13 +64,14 @@ type classSettings struct {
 
 // leafSpec describes the packets for which a tree needs a leaf.
 type leafSpec struct {
-	peer   string
-	lane   trafficClass
-	link   transit.Queue // the zero value if there is none
-	limits []transit.Queue
-	delay  netemDelay
-	cut    bool
-	// oneLeaf is set if all lanes of the peer have the same limit, and wait in one leaf; see crowded.
+	peer    string
+	traffic trafficKind
+	link    transit.Queue // the zero value if there is none
+	limits  []transit.Queue
+	delay   netemDelay
+	cut     bool
+	// oneLeaf is set if all kinds of traffic of the peer have the same limit, and wait in one leaf; see
+	// needsFewerClasses.
 	oneLeaf bool
 }
 
@@ -92,12 +93,12 @@ func (t *htbTree) use(at classKey, s classSettings) uint32 {
 	if c == nil {
 		c = t.add(at)
 	}
-	s.cut = s.cut || c.want.cut // lanes may share a leaf
+	s.cut = s.cut || c.want.cut // kinds of traffic may share a leaf
 	c.used, c.want = true, s
 	return c.id
 }
 
-// add adds a class. Chaos draws ever new delays, so they take over the leaves of old ones.
+// add adds a class. Chaos keeps picking new delays, so a new one reuses the leaf of an old one.
 func (t *htbTree) add(at classKey) (c *htbClass) {
 	if t.byKey == nil {
 		t.byKey = map[classKey]*htbClass{}
@@ -115,7 +116,8 @@ func (t *htbTree) add(at classKey) (c *htbClass) {
 	return c
 }
 
-// leaf adds the classes for a way to the plan. The result is the zero value if its packets need not wait.
+// leaf adds the classes for w to the plan. The result is the zero value if its packets need not
+// wait.
 func (t *htbTree) leaf(w leafSpec) filterResult {
 	at, s := classKey{parent: root, delay: w.delay}, classSettings{}
 	if w.link.BytesPerSecond > 0 {
@@ -123,27 +125,28 @@ func (t *htbTree) leaf(w leafSpec) filterResult {
 	}
 	switch {
 	case len(w.limits) > 0 && w.oneLeaf:
-		at.peer, at.lane = w.peer, numTrafficClasses
+		at.peer, at.traffic = w.peer, numTrafficKinds
 		s = classSettings{rate: w.limits[0].BytesPerSecond, room: w.limits[0].Room(), cut: w.cut}
 	case len(w.limits) > 0:
 		at.parent, s = t.limit(at.parent, w)
-		at.lane = w.lane
-		if w.delay == (netemDelay{}) && !w.lane.tcp() {
-			at.lane = packets
+		at.traffic = w.traffic
+		if w.delay == (netemDelay{}) && !w.traffic.tcp() {
+			at.traffic = packets
 		}
 	case w.delay != netemDelay{}:
 	case w.link.BytesPerSecond == 0:
 		return filterResult{}
-	case w.lane.tcp(): // it fills any room, and what waits still arrives after a partition or a kill
+	case w.traffic.tcp(): // it fills any room, and what waits still arrives after a partition or a kill
 		at.buckets, s.room = t.buckets, w.link.Room()
 	default:
 		at.buckets, s.room = t.buckets/4, w.link.Room()
 	}
-	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && w.lane.tcp()}
+	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && w.traffic.tcp()}
 }
 
-// limit adds the classes above the leaf of a way with limits. It returns the leaf's parent and settings.
-// If two limits share only one of their two channels, that channel counts only for the smaller one.
+// limit adds the classes above a leaf with bandwidth limits. It returns the leaf's parent and
+// settings. If two limits share only one of their two channels, that channel counts only for the
+// smaller one.
 func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
 	var byChannels [4]transit.Queue // by their number
 	for _, q := range w.limits {
@@ -157,7 +160,7 @@ func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
 		parent = t.use(classKey{parent: parent, channels: two.Channels}, classSettings{rate: two.BytesPerSecond})
 	}
 	s := classSettings{rate: byChannels[1].BytesPerSecond, cut: w.cut}
-	if !w.lane.tcp() {
+	if !w.traffic.tcp() {
 		s.room = w.limits[0].Room()
 	}
 	return parent, s

@@ -21,11 +21,13 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// ErrShort is the cause of a context that was cancelled for lack of memory. There is no room for a slow end.
+// ErrShort is the cause of a context that was cancelled for lack of memory. There is no time for a
+// graceful shutdown.
 var ErrShort = errors.New("out of memory")
 
-// AwaitShortage reports whether memory runs short before ctx ends: less than a hundredth of room is free,
-// or will be at the next look. A single large allocation predicts nothing, so the smaller of the last two falls counts.
+// AwaitShortage reports whether memory runs short before ctx ends: less than 1% of room is free, or
+// will be at the next check. It predicts that from the smaller of the last two decreases, because a
+// single large allocation is no trend.
 func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) bool {
 	const every = 50 * time.Millisecond
 	const fastest = 10 // bytes per nanosecond at which memory can fill

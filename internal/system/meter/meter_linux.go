@@ -115,7 +115,8 @@ func (m *Meter) Read() (t network.Traffic, err error) {
 // counters has the counters of the table by name.
 type counters map[string]nftables.CounterObj
 
-// sum returns the traffic of a direction. Each cut of a large packet adds a packet and its headers.
+// sum returns the traffic of a direction. Each further segment of a large packet adds a packet and
+// its headers.
 func (all counters) sum(d direction) (packets, bytes uint64) {
 	packets, bytes = all[d.name].Packets, all[d.name].Bytes
 	for _, c := range segmentations {

@@ -29,8 +29,9 @@ var (
 	received = direction{"received", nftables.ChainHookPrerouting, expr.MetaKeyIIFTYPE, 0}
 )
 
-// segmentation describes how a packet above the MTU is divided: TCP into segments with time stamps, and UDP into
-// fragments. That is also close to UDP with segmentation offload, whose sizes nftables cannot see.
+// segmentation describes how a packet above the MTU is divided: TCP into segments with timestamps,
+// and UDP into fragments. That is also close to UDP with segmentation offload, whose sizes nftables
+// cannot see.
 type segmentation struct {
 	family, protocol byte
 	headers          uint32 // of each part

@@ -1,7 +1,7 @@
 // Package netns runs peers in Linux network namespaces. Each peer has its own network stack and
-// address. Package kernel makes the links and the faults between peers.
-// Without namespaces, package network simulates them. Tests compare the two, to
-// check that package network behaves like a real network. Enter lets ordinary users run a lab.
+// address. Package kernel shapes the links and injects the faults between peers. Without
+// namespaces, package network simulates them. Tests compare the two, to check that package network
+// behaves like a real network. Enter lets ordinary users run a lab.
 //
 // A run has a namespace with a bridge, called the hub, and a namespace for each peer. A
 // link (veth) connects each peer to the bridge. The machine's own namespace gets no link, address,

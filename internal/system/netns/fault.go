@@ -24,9 +24,9 @@ func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
 	return l.Set(ctx, nil)
 }
 
-// Set replaces all rules, as kernel.Device.Set does. As on a real network, connections stay open, and
-// TCP sends lost packets again. Rules never affect the traffic of the coordinator. After an error, some
-// of the old rules may still be active.
+// Set replaces all faults, as kernel.Device.Set does. As on a real network, connections stay open, and
+// TCP sends lost packets again. Faults never affect the traffic of the coordinator. After an error, some
+// of the old faults may still be active.
 func (l *Namespaces) Set(ctx context.Context, rules []network.Fault) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -37,7 +37,7 @@ func (l *Namespaces) Set(ctx context.Context, rules []network.Fault) error {
 	return l.apply(ctx)
 }
 
-// apply gives the links and the rules to the kernel. The caller holds the lock.
+// apply gives the links and the faults to the kernel. The caller holds the lock.
 func (l *Namespaces) apply(ctx context.Context) error {
 	addrs, all := l.ownAddrs(), l.allAddrs()
 	return l.eachPeer(ctx, func(p *peer) error {
@@ -112,7 +112,7 @@ func (l *Namespaces) eachPeer(ctx context.Context, f func(*peer) error) error {
 	return group.Wait()
 }
 
-// Lacks says why this machine cannot make some faults. A field is nil if it can.
+// Lacks says why this machine cannot inject some faults. A field is nil if it can.
 type Lacks struct {
 	Loss  error // also partitions
 	Limit error // bandwidth, also that of links

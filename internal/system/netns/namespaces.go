@@ -55,7 +55,7 @@ type Namespaces struct {
 type peer struct {
 	name   string
 	index  int           // from 0
-	moved  atomic.Int32  // its address is that of the index which is greater by this number
+	moved  atomic.Int32  // after Move, its address is addr(index + moved)
 	device kernel.Device // guarded by the lab's mu
 	routes kernel.Routes // guarded by the lab's mu
 	meter  *meter.Meter  // nil before StartMeters

@@ -29,7 +29,7 @@ var packages = map[string]string{
 	"unshare": "util-linux", "mount": "mount or util-linux",
 }
 
-// find returns the path of a tool. It also looks in the folders that the PATH of ordinary users
+// find returns the path of a tool. It also looks in the directories that the PATH of ordinary users
 // often lacks.
 func find(tool string) (string, error) {
 	for _, dir := range []string{"", "/usr/sbin/", "/sbin/", "/usr/bin/", "/bin/"} {

@@ -37,7 +37,7 @@ func permitted() error {
 	return nil
 }
 
-// namesDir is the folder in which the command ip stores the names of namespaces.
+// namesDir is the directory in which the command ip stores the names of namespaces.
 const namesDir = "/var/run/netns"
 
 // inside runs f in a network namespace, on its own thread. Sockets that f opens stay in that

@@ -64,7 +64,7 @@ func forbidden(err error) error {
 	}
 }
 
-// runInPlace runs a command in place of this process: it passes signals on, and ends the same way.
+// runInPlace runs a command in place of this process: it forwards signals, and exits the same way.
 func runInPlace(cmd *exec.Cmd, prompt bool) (code int, err error) {
 	runtime.LockOSThread() // Pdeathsig is sent when this thread ends
 	defer runtime.UnlockOSThread()
@@ -126,7 +126,7 @@ func privileged() bool {
 	return os.Geteuid() == 0 || err == nil && has == 1
 }
 
-// mountPrivateRunDir covers /var/run with a folder in which this user may store the names of namespaces.
+// mountPrivateRunDir covers /var/run with a directory in which this user may store the names of namespaces.
 // The other entries stay visible, because DNS and the user's session may need them.
 func mountPrivateRunDir() error {
 	dir := filepath.Dir(namesDir)
@@ -151,7 +151,7 @@ func mountPrivateRunDir() error {
 	return nil
 }
 
-// bindMount makes a file, folder or link appear at a second path.
+// bindMount makes a file or directory appear at a second path. It copies a symbolic link instead.
 func bindMount(from, to string, kind fs.FileMode) (err error) {
 	switch kind {
 	case fs.ModeSymlink:

@@ -35,8 +35,9 @@ func Out(others []Other) error {
 	})
 }
 
-// In ends the silence. First it aborts all connections with the others, while their resets are still
-// dropped. Otherwise, the sockets of dead processes would send their last data, and close in good order.
+// In ends the silence. First it aborts all connections with the others, while their resets are
+// still dropped. Otherwise, the sockets of dead processes would send their last data, and close
+// gracefully.
 func In(others []Other) error {
 	if err := abort(others); err != nil {
 		return fmt.Errorf("abort old connections: %w", err)

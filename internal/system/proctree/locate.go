@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// Locate returns the whole path of a program, which works in any folder.
+// Locate returns the whole path of a program, which works in any directory.
 func Locate(path string) (string, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() && strings.ContainsRune(path, filepath.Separator) {
 		return "", fmt.Errorf("%s is a directory without Go files; name a program, or a directory with a Go main package", path)

@@ -117,6 +117,6 @@ func (t *Tree) Close() {
 	<-t.gone
 }
 
-// Unbuffered returns an environment in which Python writes each line at once. Otherwise, its lines would arrive late
-// and together. The variables of env win.
+// Unbuffered returns an environment in which Python writes each line at once. Otherwise, its lines
+// would arrive late and together. The variables of env win.
 func Unbuffered(env []string) []string { return append([]string{"PYTHONUNBUFFERED=1"}, env...) }

@@ -74,10 +74,10 @@ func (t *Tree) Sockets() (uint64, error) {
 	}
 	sockets, ended := map[string]bool{}, true
 	for _, pid := range all {
-		folder := fmt.Sprintf("/proc/%d/fd/", pid)
-		err := addSockets(sockets, folder)
+		dir := fmt.Sprintf("/proc/%d/fd/", pid)
+		err := addSockets(sockets, dir)
 		if errors.Is(err, fs.ErrPermission) {
-			err = asOwner(folder, func() error { return addSockets(sockets, folder) })
+			err = asOwner(dir, func() error { return addSockets(sockets, dir) })
 		}
 		_, runs := memoryOf(pid)
 		if err != nil && runs {
@@ -91,11 +91,11 @@ func (t *Tree) Sockets() (uint64, error) {
 	return uint64(len(sockets)), nil
 }
 
-// addSockets adds the sockets in a folder of file descriptors to a set.
-func addSockets(sockets map[string]bool, folder string) error {
-	files, err := os.ReadDir(folder)
+// addSockets adds the sockets in a directory of file descriptors to a set.
+func addSockets(sockets map[string]bool, dir string) error {
+	files, err := os.ReadDir(dir)
 	for _, f := range files {
-		target, err := os.Readlink(folder + f.Name())
+		target, err := os.Readlink(dir + f.Name())
 		if err != nil && !errors.Is(err, fs.ErrNotExist) { // it may have been closed
 			return err
 		}
@@ -106,8 +106,9 @@ func addSockets(sockets map[string]bool, folder string) error {
 	return err
 }
 
-// asOwner calls read with the rights of the owner of a file. In a container, root lacks CAP_SYS_PTRACE, and so may
-// not look into the processes of other users. But it may become such a user.
+// asOwner calls read with the rights of the owner of a file. In a container, root lacks
+// CAP_SYS_PTRACE, and so may not look into the processes of other users. But it may become such a
+// user.
 func asOwner(file string, read func() error) error {
 	var owner unix.Stat_t
 	if err := unix.Stat(file, &owner); err != nil {

@@ -76,7 +76,7 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	return out.send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
 }
 
-// execResponses are those of Exec. It holds output back until the process has its ID.
+// execResponses sends the responses of Exec. It holds output back until the process has its ID.
 type execResponses struct {
 	mu     sync.Mutex // guards all fields
 	stream supervisorv1.MachineService_ExecServer
@@ -130,21 +130,21 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	case restricted:
 		return nil, forbidden("run %s", line[0])
 	}
-	folder := m.Hello.GetFolder()
+	dir := m.Hello.GetFolder()
 	if i := m.settings(); i != nil {
-		folder = i.workDir
+		dir = i.workDir
 	}
 	file, err := proctree.Locate(line[0])
 	if err != nil {
 		return nil, err
 	}
 	cmd := proctree.Command(file, line[1:]...)
-	cmd.Dir, cmd.Env = folder, proctree.Unbuffered(env)
+	cmd.Dir, cmd.Env = dir, proctree.Unbuffered(env)
 	return cmd, m.makePeerDir()
 }
 
 // environment returns the variables of a process. A restricted supervisor takes only the gossip profile
-// of a service from the coordinator, and fills in its own addresses, folder and secrets.
+// of a service from the coordinator, and fills in its own addresses, directory and secrets.
 func (m *machine) environment(asked []string) ([]string, error) {
 	m.mu.Lock()
 	env := append(os.Environ(), m.noProxyEnv...)

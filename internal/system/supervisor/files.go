@@ -12,22 +12,23 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// files returns the folder for the programs and files of a suite.
+// files returns the directory for the programs and files of a suite.
 func (c *Config) files() string { return filepath.Join(c.State, "suite") }
 
-// Memory returns the folder in which peerlab's own program remembers members.
+// Memory returns the directory in which peerlab's own program remembers members.
 func (c *Config) Memory() string { return filepath.Join(c.State, "memory") }
 
-// makePeerDir makes the peer's folder if it is missing. In a container, a server may write to it as another user.
+// makePeerDir makes the peer's directory if it is missing. In a container, a server may write to it
+// as another user.
 func (m *machine) makePeerDir() error {
-	folder := m.Hello.GetFolder()
-	if _, err := os.Stat(folder); err == nil {
+	dir := m.Hello.GetFolder()
+	if _, err := os.Stat(dir); err == nil {
 		return nil // the server may have chosen another mode
 	}
-	if err := os.MkdirAll(folder, defaultMode); err != nil || !m.Container {
+	if err := os.MkdirAll(dir, defaultMode); err != nil || !m.Container {
 		return err
 	}
-	return errors.Join(os.Chmod(folder, 0o777), m.settings().chown(folder)) //nolint:gosec // the container has only this peer
+	return errors.Join(os.Chmod(dir, 0o777), m.settings().chown(dir)) //nolint:gosec // the container has only this peer
 }
 
 // defaultMode is the default mode of files. They may be programs, and a server may change its user.

@@ -102,10 +102,10 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 	return err
 }
 
-// makeDataDir gives a server the folder /data, unless its image has one. Suites for pods rely on it.
+// makeDataDir gives a server the directory /data, unless its image has one. Suites for pods rely on it.
 func makeDataDir() {
-	const folder = "/data"
-	if err := os.Mkdir(folder, defaultMode); !errors.Is(err, fs.ErrExist) {
-		_ = os.Chmod(folder, 0o777) //nolint:gosec // for any user; fails if the image is read-only
+	const dir = "/data"
+	if err := os.Mkdir(dir, defaultMode); !errors.Is(err, fs.ErrExist) {
+		_ = os.Chmod(dir, 0o777) //nolint:gosec // for any user; fails if the image is read-only
 	}
 }

@@ -29,11 +29,11 @@ import (
 
 // Config configures a supervisor.
 type Config struct {
-	// Hello describes the machine. Run adds the system, and the folder for files.
+	// Hello describes the machine. Run adds the system, and the directory for files.
 	Hello *supervisorv1.Hello
-	// State is a folder for the supervisor's own files.
+	// State is a directory for the supervisor's own files.
 	State string
-	// Data is the folder of peerlab's own program, unless that is the one in Hello. State may be inside it.
+	// Data is the directory of peerlab's own program, unless that is the one in Hello. State may be inside it.
 	Data string
 	// Container is set if the machine exists only for this run, so that its network may be changed.
 	Container bool
@@ -64,7 +64,7 @@ type machine struct {
 	trees  map[uint64]*proctree.Tree // guarded by mu
 	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Device.Set
 	links  network.Links             // guarded by mu
-	kernel bool                      // guarded by mu; whether it makes faults
+	kernel bool                      // guarded by mu; whether it injects faults
 	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
 	device kernel.Device             // guarded by mu
 	routes kernel.Routes             // guarded by mu
@@ -82,8 +82,8 @@ func (m *machine) settings() *imageSettings {
 	return m.image
 }
 
-// Run obeys the coordinator until the run ends, the coordinator is lost, or ctx ends. Then it kills all
-// processes that it has started. An error is one of gRPC.
+// Run serves the coordinator's requests until the run ends, the coordinator is lost, or ctx ends.
+// Then it kills all processes that it has started. An error is one of gRPC.
 func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()

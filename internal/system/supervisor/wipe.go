@@ -17,12 +17,13 @@ import (
 // snapshots have the files of a container as its first program finds them.
 type snapshots struct {
 	image *snapshot.Snapshot
-	// sent returns the snapshot of the suite's files. Its first call takes it, because they arrive after SetPeers.
+	// sent returns the snapshot of the suite's files. Its first call takes it, because they arrive
+	// after SetPeers.
 	sent func() (*snapshot.Snapshot, error)
 }
 
-// takeSnapshots notes the files of the container. It returns nil unless this program has the container for itself,
-// because Wipe would otherwise delete the files of others.
+// takeSnapshots notes the files of the container. It returns nil unless this program has the
+// container for itself, because Wipe would otherwise delete the files of others.
 func (m *machine) takeSnapshots() (*snapshots, error) {
 	if !m.Container || !ownsContainer() {
 		return nil, nil
@@ -35,7 +36,7 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 		return nil, fmt.Errorf("snapshot the container's files: %w", err)
 	}
 	return &snapshots{image: s, sent: sync.OnceValues(func() (*snapshot.Snapshot, error) {
-		return snapshot.TakeFolder(filepath.Join(m.State, "snapshot-suite"), m.files())
+		return snapshot.TakeDir(filepath.Join(m.State, "snapshot-suite"), m.files())
 	})}, nil
 }
 
@@ -76,7 +77,7 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 		remove = snapshot.RemoveAll
 	}
 	errs := []error{remove(m.Memory()), remove(m.Hello.GetFolder())}
-	entries, _ := os.ReadDir(m.Data) // there may be no such folder
+	entries, _ := os.ReadDir(m.Data) // there may be no such directory
 	for _, e := range entries {
 		if path := filepath.Join(m.Data, e.Name()); path != m.State {
 			errs = append(errs, remove(path))
@@ -85,7 +86,7 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 	if first != nil {
 		errs = append(errs, first.restore())
 	}
-	if i := m.settings(); i != nil { // programs are looked up from this folder, which may be a new one now
+	if i := m.settings(); i != nil { // programs are looked up from this directory, which may be a new one now
 		errs = append(errs, os.Chdir(i.workDir))
 	}
 	return &supervisorv1.WipeResponse{Whole: first != nil}, errors.Join(errs...)

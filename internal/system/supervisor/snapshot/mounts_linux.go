@@ -9,7 +9,7 @@ import (
 
 // These patterns match the sources of volumes that end with their container. Docker and containerd
 // give an image's volumes random names. peerlab's manifest adds the volumes tmp and data.
-// A source is a path within its file system, and any folder above the random names may have its own.
+// A source is a path within its file system, and any directory above the random names may have its own.
 var (
 	dockerVolume = regexp.MustCompile(`/[0-9a-f]{64}/_data$`)
 	podVolume    = regexp.MustCompile(`/[0-9a-f]{64}/volumes/[0-9a-f]{64}$|/kubernetes\.io~empty-dir/(tmp|data)$`)
@@ -34,7 +34,7 @@ func readMounts() (own map[string]bool, unclear []string, err error) {
 
 // parseMounts reports for each mount point whether it belongs to the container. See proc_pid_mountinfo(5).
 //
-// If Docker runs a pod, the image's volumes look like the folders that the manifest mounts from the node.
+// If Docker runs a pod, the image's volumes look like the directories that the manifest mounts from the node.
 // Such mount points are unclear, and not own.
 func parseMounts(text string) (own map[string]bool, unclear []string) {
 	own, ownVolume, ownMemory := map[string]bool{}, dockerVolume, dockerMemory

@@ -21,7 +21,7 @@ func (s *Snapshot) Restore() error {
 	return errors.Join(s.restore(mounts), s.checkWatched())
 }
 
-// checkWatched returns an error if a watched folder has changed.
+// checkWatched returns an error if a watched directory has changed.
 func (s *Snapshot) checkWatched() error {
 	for _, point := range slices.Sorted(maps.Keys(s.watched)) {
 		now, err := s.list(point)
@@ -73,7 +73,7 @@ func (f *fileState) sameContent(o *fileState) bool {
 	return f.mode.Type() == o.mode.Type() && f.size == o.size && f.changed.Equal(o.changed) && f.target == o.target
 }
 
-// remove deletes a file or a folder, unless a mount is inside.
+// remove deletes a file or a directory, unless a mount is inside.
 func (s *Snapshot) remove(path string) error {
 	for other := range s.included {
 		if strings.HasPrefix(other, path+"/") {

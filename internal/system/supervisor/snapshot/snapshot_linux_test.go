@@ -11,11 +11,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// shell runs a script in a folder, and returns its output.
-func shell(t *testing.T, folder, script string) string {
+// shell runs a script in a directory, and returns its output.
+func shell(t *testing.T, dir, script string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "sh", "-ec", script)
-	cmd.Dir = folder
+	cmd.Dir = dir
 	out, err := cmd.CombinedOutput()
 	if err != nil {
 		t.Fatalf("%s: %v: %s", script, err, out)
@@ -23,7 +23,7 @@ func shell(t *testing.T, folder, script string) string {
 	return string(out)
 }
 
-// takeOf returns the snapshot of a new folder with some files. Its folder "mount" belongs to the user,
+// takeOf returns the snapshot of a new directory with some files. Its directory "mount" belongs to the user,
 // except for "mount/own".
 func takeOf(t *testing.T, budget int64) (s *Snapshot, root string) {
 	t.Helper()

@@ -13,8 +13,8 @@ type Snapshot struct{}
 // Take fails.
 func Take(string, ...string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
 
-// TakeFolder fails.
-func TakeFolder(string, string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
+// TakeDir fails.
+func TakeDir(string, string) (*Snapshot, error) { return nil, errors.ErrUnsupported }
 
 // RemoveAll is [os.RemoveAll].
 func RemoveAll(path string) error { return os.RemoveAll(path) }

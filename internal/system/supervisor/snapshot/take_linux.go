@@ -19,18 +19,18 @@ import (
 // maxCopies limits the bytes that a snapshot copies. Large images have mostly programs, which nobody changes.
 const maxCopies = 256 << 20
 
-// Snapshot is the state of the files below some folders.
+// Snapshot is the state of the files below some directories.
 type Snapshot struct {
-	included map[string]bool // true for those folders, and false for the paths that the snapshot skips
+	included map[string]bool // true for those directories, and false for the paths that the snapshot skips
 	files    map[string]*fileState
-	order    []string // the keys of files, each folder before what it has
+	order    []string // the keys of files, each directory before what it has
 	copies   string   // a file with the contents, one after the other
 
 	// watched has the files of each mount that may belong to the user or to the image; see parseMounts.
 	watched map[string]map[string]*fileState
 }
 
-// fileState is the state of a fileState, a folder or a link.
+// fileState is the state of a fileState, a directory or a link.
 type fileState struct {
 	mode         fs.FileMode
 	owner, group int
@@ -54,11 +54,11 @@ func Take(copies string, skip ...string) (*Snapshot, error) {
 	return s, errors.Join(s.watch(unclear), s.take(maxCopies))
 }
 
-// watch notes the files of folders that Restore must not touch. Restore fails if they have changed.
-func (s *Snapshot) watch(folders []string) (err error) {
+// watch notes the files of directories that Restore must not touch. Restore fails if they have changed.
+func (s *Snapshot) watch(dirs []string) (err error) {
 	s.watched = map[string]map[string]*fileState{}
-	for _, folder := range folders {
-		if s.watched[folder], err = s.list(folder); err != nil {
+	for _, dir := range dirs {
+		if s.watched[dir], err = s.list(dir); err != nil {
 			return err
 		}
 	}
@@ -74,9 +74,9 @@ func (s *Snapshot) list(point string) (map[string]*fileState, error) {
 	})
 }
 
-// TakeFolder is like Take for one folder, which must not have the file copies.
-func TakeFolder(copies, folder string) (*Snapshot, error) {
-	s := &Snapshot{included: map[string]bool{folder: true}, copies: copies}
+// TakeDir is like Take for one directory, which must not have the file copies.
+func TakeDir(copies, dir string) (*Snapshot, error) {
+	s := &Snapshot{included: map[string]bool{dir: true}, copies: copies}
 	return s, s.take(maxCopies)
 }
 
@@ -105,7 +105,7 @@ func (s *Snapshot) walk(visit func(path string, f *fileState) error) error {
 	return nil
 }
 
-// walkDir is like walk for one key of enters. It does not enter the others.
+// walkDir is like walk for one key of included. It does not enter the others.
 func (s *Snapshot) walkDir(root string, visit func(path string, f *fileState) error) error {
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if _, listed := s.included[path]; listed && path != root {
@@ -175,7 +175,7 @@ func (s *Snapshot) copyFiles(budget int64) error {
 	return out.Close()
 }
 
-// rank is 1 in the folders for programs, and 0 elsewhere.
+// rank is 1 in the directories for programs, and 0 elsewhere.
 func rank(path string) int {
 	top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	if slices.Contains([]string{"usr", "bin", "sbin", "lib", "lib64"}, top) {
