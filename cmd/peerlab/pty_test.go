@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/console/term/ptytest"
 )
 
-// atTerminal runs a program on a terminal, in a temporary folder.
+// atTerminal runs a program on a terminal, in a temporary directory.
 func atTerminal(t *testing.T, rows, cols int, program string, args ...string) *ptytest.Terminal {
 	t.Helper()
 	cmd := exec.Command(program, args...)

@@ -28,14 +28,14 @@ type tmux struct {
 func startTmux(t *testing.T, command string, env ...string) *tmux {
 	t.Helper()
 	need.Programs(t, "tmux")
-	folder, err := os.MkdirTemp("", "tmux")
+	dir, err := os.MkdirTemp("", "tmux")
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := &tmux{t: t, folder: folder}
+	m := &tmux{t: t, dir: dir}
 	t.Cleanup(func() {
 		_ = m.command("kill-server").Run() // it may have ended with its window
-		_ = os.RemoveAll(folder)
+		_ = os.RemoveAll(dir)
 	})
 	start := m.command("-f", os.DevNull, "new-session", "-d", "-x", "90", "-y", "24", command)
 	start.Env = append(start.Env, env...)

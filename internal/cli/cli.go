@@ -22,13 +22,14 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// useNarrowRunes makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean locales,
-// too, because terminals draw them so, unless the user has changed that.
+// useNarrowRunes makes go-runewidth count "…" and "─" as one column in Chinese, Japanese and Korean
+// locales, too. Terminals draw them that way by default.
 var useNarrowRunes = sync.OnceFunc(func() {
 	runewidth.DefaultCondition.EastAsianWidth = os.Getenv("RUNEWIDTH_EASTASIAN") == "1"
 })
 
-// setBuffers may change the process only once, because tests call Run in parallel.
+// setBuffers sets gRPC's global buffer pool. It does so only once, because tests call Run in
+// parallel.
 var setBuffers = sync.OnceFunc(func() { experimental.SetDefaultBufferPool(daemon.Buffers()) })
 
 // Run runs one command line, reports its error, and returns the exit code.

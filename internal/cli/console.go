@@ -78,7 +78,7 @@ func addScriptFlags(flags *pflag.FlagSet, exec, file *string) {
 	})
 }
 
-// multilineFlag is the value of a flag that can be given several times. Each time adds a line.
+// multilineFlag is the value of a repeatable flag. Each use adds a line.
 type multilineFlag string
 
 func (l *multilineFlag) String() string { return string(*l) }
@@ -141,6 +141,8 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	return cmp.Or(cmdline.Interrupted(ctx), err)
 }
 
+// fetchPeerName returns the name of the peer at the other end of conn, or an error if that is not a
+// peer.
 func fetchPeerName(ctx context.Context, conn *grpc.ClientConn, addr string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
@@ -154,8 +156,9 @@ func fetchPeerName(ctx context.Context, conn *grpc.ClientConn, addr string) (str
 	return who.GetName(), nil
 }
 
-// explainConnectError explains the error of the first call. A member's gossip port accepts the connection and
-// closes it. So do a server that wants TLS and a proxy whose peer has ended, so the cause is unknown.
+// explainConnectError explains why the first call failed. If the other side accepted the connection
+// and closed it, the cause is ambiguous: it may be a gossip port, a server that requires TLS, or a
+// proxy whose peer has exited.
 func explainConnectError(err error) string {
 	if daemon.HungUp(err) {
 		return daemon.ErrMayRequireTLS.Error() + `. If you took the address from "member list", use the column RPC, not ADDRESS`
@@ -163,7 +166,8 @@ func explainConnectError(err error) string {
 	return daemon.Reason(err)
 }
 
-// promptEnd returns the last characters of a prompt, which differ in a conversation.
+// promptEnd returns the last characters of a prompt, which show whether it is in code mode or talk
+// mode.
 func promptEnd(s *console.Session) string {
 	if name := s.CodeMode(); name != "" {
 		return " " + name + "> "
@@ -204,13 +208,13 @@ const (
 	promptRefreshTimeout = 2 * time.Second
 )
 
-// remotePromptState keeps the state of a peer for the prompt of its remote console.
+// remotePromptState holds what the prompt of a remote console shows about its peer.
 type remotePromptState struct {
 	state atomic.Value // a string such as " (2 alive)"
 	alarm atomic.Bool  // a member is suspected, or the peer is gone
 }
 
-// refresh asks the peer for its members.
+// refresh asks the peer for its members, and updates the state.
 func (v *remotePromptState) refresh(ctx context.Context, client membershipv1.MembershipServiceClient) {
 	ctx, cancel := context.WithTimeout(ctx, promptRefreshTimeout)
 	defer cancel()

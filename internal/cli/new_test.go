@@ -37,7 +37,7 @@ func TestNew(t *testing.T) {
 		}
 	}
 	if code, out := newModule(t, dir); code != cmdline.Usage || !strings.Contains(out, "is not empty") {
-		t.Errorf("in a folder with files: got exit code %d, want a usage error; output:\n%s", code, out)
+		t.Errorf("in a directory with files: got exit code %d, want a usage error; output:\n%s", code, out)
 	}
 }
 

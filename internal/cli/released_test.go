@@ -19,7 +19,7 @@ import (
 var inReleasedFiles = map[string]struct {
 	revision   uint64 // of the group lab
 	remembered peer.Remembered
-	pages      map[string]string // a text in the page of each saved run, by its folder
+	pages      map[string]string // a text in the page of each saved run, by its directory
 }{
 	"7df4f3b9": {
 		revision:   4,

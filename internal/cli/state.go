@@ -21,7 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/peer"
 )
 
-// stateDir creates and returns the user's folder for the state of peerlab. It follows the XDG Base
+// stateDir creates and returns the user's directory for the state of peerlab. It follows the XDG Base
 // Directory Specification.
 func stateDir() (string, error) {
 	base := os.Getenv("XDG_STATE_HOME")
@@ -89,17 +89,16 @@ func (m fileMemory) Save(r peer.Remembered) error {
 	return atomicfile.Write(string(m), 0o600, true, append(b, '\n'))
 }
 
-// dataDirs creates a folder for each application of a peer, when the application first asks for
-// it.
+// dataDirs creates the data directory of each application of a peer on first use.
 type dataDirs struct {
 	flags *peerFlags
 
 	mu   sync.Mutex
 	path string       // guarded by mu; set by open
-	lock *flock.Flock // guarded by mu; keeps other peers out of the folder
+	lock *flock.Flock // guarded by mu; keeps other peers out of the directory
 }
 
-// appDir returns the folder appDir an application, and creates it if necessary.
+// appDir returns the directory appDir an application, and creates it if necessary.
 func (d *dataDirs) appDir(application string) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -112,8 +111,8 @@ func (d *dataDirs) appDir(application string) (string, error) {
 	return dir, atomicfile.MkdirAll(dir, 0o700)
 }
 
-// open creates and locks the folder of the peer. Without --data, the folder depends on the group
-// and name of the peer. Peers that run only once get a temporary folder.
+// open creates and locks the directory of the peer. Without --data, the directory depends on the group
+// and name of the peer. Peers that run only once get a temporary directory.
 func (d *dataDirs) open() (err error) {
 	switch {
 	case d.flags.data != "":
@@ -142,13 +141,13 @@ func (d *dataDirs) open() (err error) {
 	return nil
 }
 
-// lockUnsupported reports whether a lock failed because this is a simulated peer. It needs none, because it is
-// lockUnsupported on its disk.
+// lockUnsupported reports whether a file lock failed because this peer is simulated in WebAssembly.
+// Such a peer needs no lock, because no other peer shares its disk.
 func lockUnsupported(err error) bool {
 	return runtime.GOOS == "wasip1" && errors.Is(err, errors.ErrUnsupported)
 }
 
-// close unlocks the folder, and removes it if it is temporary.
+// close unlocks the directory, and removes it if it is temporary.
 func (d *dataDirs) close() error {
 	d.mu.Lock()
 	defer d.mu.Unlock()

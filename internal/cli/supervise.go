@@ -60,7 +60,7 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 	return cmd
 }
 
-// run supervises a peer on somebody's computer.
+// run supervises a peer on a machine that the user manages.
 func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []string) error {
 	if f.name == "" || f.coordinator == "" {
 		return cmdline.UsageError(errors.New("--name and --coordinator are required; the coordinator prints them"))
@@ -130,12 +130,12 @@ func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) er
 		return cmdline.UsageError(err)
 	}
 	f.Secrets.Hosts = []string{host}
-	folder := cmp.Or(f.data, os.TempDir())
+	dir := cmp.Or(f.data, os.TempDir())
 	c := supervisor.Config{
 		Hello: &supervisorv1.Hello{
-			Name: f.peer.Name, Host: host, Port: port, Listen: listen, Gossip: gossip, Folder: filepath.Join(folder, "peer"),
+			Name: f.peer.Name, Host: host, Port: port, Listen: listen, Gossip: gossip, Folder: filepath.Join(dir, "peer"),
 		},
-		State: filepath.Join(folder, ".supervisor"), Container: true, Data: f.data,
+		State: filepath.Join(dir, ".supervisor"), Container: true, Data: f.data,
 	}
 	own := slices.DeleteFunc(slices.Clone(os.Args[1:]), func(arg string) bool { return arg == "--supervise" })
 	if f.memory == "" && os.MkdirAll(c.State, 0o755) == nil { //nolint:gosec // a server may change its user
@@ -186,7 +186,8 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 	}
 }
 
-// absoluteSecrets returns paths that also work for a service, which runs in another folder.
+// absoluteSecrets returns the security settings with absolute paths, because the supervised program
+// runs in another directory.
 func absoluteSecrets(s daemon.SecurityConfig) *supervisorv1.Secrets {
 	whole := func(path string) string {
 		if abs, err := filepath.Abs(path); path != "" && err == nil {

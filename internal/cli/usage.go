@@ -97,7 +97,8 @@ func hasShortForm(c *cobra.Command) bool {
 	return c.Parent().Name() == "coordinator" && err == nil && len(rest) == 0
 }
 
-// describeValidValues describes the valid values for a type of flags. err says what is wrong.
+// describeValidValues describes the values that a flag of this type accepts. err is the parse
+// error.
 func describeValidValues(kind string, err error) string {
 	if errors.Is(err, strconv.ErrRange) {
 		return "value out of range"
@@ -109,8 +110,8 @@ func describeValidValues(kind string, err error) string {
 	return cmp.Or(rule, "invalid value; quote a value that contains quotes or commas")
 }
 
-// warnOfRepeatedFlags says which values a later one of the same flag replaces. That is no error, because
-// scripts and aliases do it on purpose. args are the flags and arguments of cmd.
+// warnOfRepeatedFlags prints a note when a repeated flag overrides its earlier value. That is not
+// an error, because scripts and aliases do it on purpose. args are the flags and arguments of cmd.
 func warnOfRepeatedFlags(cmd *cobra.Command, args []string, say func(format string, args ...any)) {
 	if cmd.DisableFlagParsing {
 		return

@@ -35,11 +35,12 @@ const (
 	Usage       = 2
 	Unreachable = 3
 	Interrupt   = 130
-	Closed      = 141 // the reader of the output has ended
+	Closed      = 141 // SIGPIPE: the reader of the output has exited
 	Terminated  = 143
 )
 
-// UsageCode is the annotation of a command whose exit code for wrong flags is not Usage.
+// UsageCode is the key of a cobra annotation. Its value replaces the exit code Usage for that
+// command.
 const UsageCode = "usage code"
 
 // Exit is an error with an exit code. If Err is nil, the error was already reported.
@@ -58,10 +59,11 @@ func (e Exit) Error() string {
 // Unwrap returns Err.
 func (e Exit) Unwrap() error { return e.Err }
 
-// UsageError returns the exit for an invalid flag or file.
+// UsageError gives err the exit code Usage. It is for an invalid flag or file.
 func UsageError(err error) error { return Exit{Usage, err} }
 
-// UnreachableError returns the exit for a server that cannot be reached, or an address that cannot be bound.
+// UnreachableError gives err the exit code Unreachable. It is for a server that cannot be reached,
+// or an address that cannot be bound.
 func UnreachableError(err error) error { return Exit{Unreachable, err} }
 
 // BindError adds the exit code Unreachable to errors of net.Listen. Other errors stay unchanged.
@@ -72,8 +74,8 @@ func BindError(err error) error {
 	return err
 }
 
-// PrintError prints an error, unless it was already reported, and returns its exit code, which is 0 for
-// nil. Like other programs, it says nothing about a closed output.
+// PrintError prints an error, unless it was already reported, and returns its exit code, which is 0
+// for nil. Like other Unix programs, it does not report a broken pipe on standard output.
 func PrintError(w io.Writer, err error) int {
 	e, ok := errors.AsType[Exit](err)
 	if err == nil || ok && e.Err == nil {
@@ -87,7 +89,7 @@ func PrintError(w io.Writer, err error) int {
 	return cmp.Or(e.Code, Failed)
 }
 
-// ProgramName returns the name of this program, without its folder.
+// ProgramName returns the name of this program, without its directory.
 func ProgramName() string { return console.ProgramName() }
 
 // Executable returns the quoted words that start this program, for commands that people copy.
@@ -98,13 +100,14 @@ func Invocation(cmd *cobra.Command) string {
 	return Executable() + strings.TrimPrefix(cmd.CommandPath(), cmd.Root().Name())
 }
 
-// NoticePrinter returns a function that prints a remark of this program.
+// NoticePrinter returns a printf-like function that writes one line to w, prefixed with the
+// program's name.
 func NoticePrinter(w io.Writer) func(format string, args ...any) {
 	return func(format string, args ...any) { _, _ = fmt.Fprintf(w, ProgramName()+": "+format+"\n", args...) }
 }
 
-// NameProgram puts the name of this program into the help of cmd and of the commands below it, whose
-// texts call it peerlab.
+// NameProgram replaces "peerlab" with the name of this program in the help of cmd and its
+// subcommands.
 func NameProgram(cmd *cobra.Command) {
 	if Executable() == "peerlab" {
 		return
@@ -118,8 +121,8 @@ func NameProgram(cmd *cobra.Command) {
 	}
 }
 
-// SelfCommand returns a command that runs this program with other arguments, and without settings from
-// the environment.
+// SelfCommand returns a command that runs this executable with other arguments. It does not inherit
+// the PEERLAB_ settings from the environment.
 func SelfCommand(args ...string) (*exec.Cmd, error) {
 	path, err := os.Executable()
 	if err != nil {
@@ -164,7 +167,7 @@ func Colored(color string, terminal bool) bool {
 	return color == "always" || color != "never" && terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
-// Exclusive refuses to combine these flags.
+// Exclusive makes cmd fail if more than one of the named flags is set.
 func Exclusive(cmd *cobra.Command, names ...string) {
 	BeforeRun(cmd, func() error {
 		var set []string
@@ -180,7 +183,7 @@ func Exclusive(cmd *cobra.Command, names ...string) {
 	})
 }
 
-// OneOf refuses a value of a flag that is not in the list.
+// OneOf returns a usage error if the value of a flag is not in the list.
 func OneOf(flag, value string, values []string) error {
 	if err := phrase.OneOf(value, values); err != nil {
 		return UsageError(fmt.Errorf("--%s: %w", flag, err))

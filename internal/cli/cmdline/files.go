@@ -37,7 +37,8 @@ func isStdout(file fs.FileInfo) bool {
 	return err == nil && os.SameFile(out, file)
 }
 
-// WriteTo replaces a file. Errors name the flag.
+// WriteTo replaces a file with the output of write. It does nothing if path is empty. Errors name
+// the flag.
 func WriteTo(flag, path string, write func(io.Writer) error) error {
 	if path == "" {
 		return nil
@@ -70,7 +71,7 @@ func CheckFile(flag, path string) error {
 	return nil
 }
 
-// CheckDir creates a folder if necessary, and returns an error if files cannot be written to it.
+// CheckDir creates a directory if necessary, and returns an error if files cannot be written to it.
 // The path may be empty.
 func CheckDir(flag, path string) error {
 	if path == "" {

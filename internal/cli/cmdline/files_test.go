@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// folder creates a temporary folder, and checks at the end that no hidden files are left in it.
+// directory creates a temporary directory, and checks at the end that no hidden files are left in it.
 func folder(t *testing.T) (in func(name string) string, write func(name, text string, mode fs.FileMode)) {
 	t.Helper()
 	dir := t.TempDir()
@@ -71,7 +71,7 @@ func stillALink(t *testing.T, path, to string) {
 
 func TestReplaceFile(t *testing.T) {
 	t.Parallel()
-	in, write := folder(t)
+	in, write := dir(t)
 	replace := func(name string) {
 		t.Helper()
 		if err := ReplaceFile(in(name), []byte("new")); err != nil {
@@ -104,7 +104,7 @@ func TestReplaceFile(t *testing.T) {
 
 func TestReplaceFileErrors(t *testing.T) {
 	t.Parallel()
-	in, write := folder(t)
+	in, write := dir(t)
 	write("file", "old", 0o600)
 	write("full/file", "old", 0o600)
 	link(t, "loop", in("loop"))
@@ -129,7 +129,7 @@ func TestReplaceFileErrors(t *testing.T) {
 // ReplaceFile writes to a pipe, and does not replace it.
 func TestReplaceFilePipe(t *testing.T) {
 	t.Parallel()
-	in, _ := folder(t)
+	in, _ := dir(t)
 	pipe := in("pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -161,7 +161,7 @@ func TestReplaceFilePipe(t *testing.T) {
 // A deleted file is still reachable through its descriptor, but cannot be replaced by name.
 func TestReplaceFileDeleted(t *testing.T) {
 	t.Parallel()
-	in, write := folder(t)
+	in, write := dir(t)
 	write("gone", "longer than what comes", 0o600)
 	f, err := os.OpenFile(in("gone"), os.O_RDWR, 0)
 	if err != nil {
@@ -173,7 +173,7 @@ func TestReplaceFileDeleted(t *testing.T) {
 	}
 	path := "/proc/self/fd/" + strconv.Itoa(int(f.Fd()))
 	if _, err := os.Stat(path); err != nil {
-		t.Skipf("no such folder: %v", err)
+		t.Skipf("no such directory: %v", err)
 	}
 	if err := ReplaceFile(path, []byte("new")); err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ type Output struct {
 
 	mu           sync.Mutex
 	err          error  // guarded by mu
-	onReaderExit func() // guarded by mu; called when a write finds that the reader, such as head, has ended
+	onReaderExit func() // guarded by mu; called when a write fails with EPIPE
 }
 
 // NewOutput returns an Output that writes to w.
@@ -37,7 +37,7 @@ func (o *Output) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// Err returns the first error, unless the reader has ended.
+// Err returns the first write error. A broken pipe does not count.
 func (o *Output) Err() error {
 	o.mu.Lock()
 	defer o.mu.Unlock()

@@ -19,7 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
-// Common are the settings of every role.
+// Common holds the settings that every role has, such as logging and TLS.
 type Common struct {
 	config.Values
 	// Secrets are the security settings.
@@ -91,7 +91,7 @@ func commonTable(cmd *cobra.Command) *config.Table {
 	return config.New("peerlab "+cmd.Name(), workbench.CommonFields("warn"), nil)
 }
 
-// read takes the values of a table from all sources.
+// read sets c from the configuration file, the environment and the flags.
 func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
 	v, err := resolve(flags, table)
 	if err != nil {
@@ -168,7 +168,7 @@ func AddTune(flags *pflag.FlagSet) {
 	flags.StringArray("tune", nil, "override a membership setting, `NAME=VALUE`, such as probe-interval=200ms; repeatable")
 }
 
-// Tuned returns the timings in --tune by name, without the invalid ones.
+// Tuned returns the valid settings of --tune by name, and an error for the invalid ones.
 func Tuned(flags *pflag.FlagSet) (map[string]string, error) {
 	given, _ := flags.GetStringArray("tune") // nil if the command does not have the flag
 	names, timings := workbench.TimingNames(), map[string]string{}

@@ -20,7 +20,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runnerOfModeFlag has the flags that change the abilities of a runner, with its name.
+// runnerOfModeFlag maps each flag that changes the abilities of a runner to the name of that
+// runner.
 var runnerOfModeFlag = map[string]string{"fast": sim.RunnerName, "supervised": "attach"}
 
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -117,7 +118,7 @@ func readOnce() func(path string) ([]byte, error) {
 	}
 }
 
-// runnerAbilities is the part of a runner that decides which suites it can run. See runner.Runner.
+// runnerAbilities is the part of runner.Runner that decides which suites it can run.
 type runnerAbilities interface {
 	About() suite.Runner
 	Lacks(a suite.Ability) error
@@ -129,7 +130,8 @@ type suiteParser interface {
 	Parse(file string, src []byte, opt suite.Options) (*suite.Suite, error)
 }
 
-// findPrograms prints the programs of the suites that a runner cannot find, and the suites' notes.
+// findPrograms checks that a runner can find the programs of the suites. It prints the missing
+// programs, and the notes of the suites.
 func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) error {
 	var wrong invalidSuitesError
 	for _, s := range suites {

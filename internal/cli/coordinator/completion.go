@@ -11,8 +11,8 @@ import (
 	consolev1 "peerlab.example/peerlab/proto/peerlab/console/v1"
 )
 
-// askCompletions lets a peer on this machine complete a command. It asks no other peer, because an address
-// in the network of a lab may belong to a stranger outside it.
+// askCompletions asks the peer at addr to complete a command. It only dials loopback addresses,
+// because an address in a lab's private network may belong to an unrelated host outside it.
 func (s *session) askCompletions(ctx context.Context, addr, line string) (offers []app.Suggestion, start int) {
 	if at, err := netip.ParseAddrPort(addr); err != nil || !at.Addr().IsLoopback() {
 		return nil, 0

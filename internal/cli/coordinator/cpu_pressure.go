@@ -9,8 +9,9 @@ import (
 // pressureEnv may name the file that has the load of the machine.
 const pressureEnv = "PEERLAB_CPU_PRESSURE"
 
-// cpuWait returns lab.Setup.CPUWait for this machine, or nil if the system does not count that. In a container,
-// the file of the cgroup also counts the waits for its quota.
+// cpuWait returns a function that reads how long tasks have waited for a CPU (Linux PSI), or nil if
+// the system does not report that. In a container, the cgroup's file also counts throttling by its
+// quota.
 func cpuWait() func() (time.Duration, error) {
 	files := []string{"/sys/fs/cgroup/cpu.pressure", "/proc/pressure/cpu"}
 	if file := os.Getenv(pressureEnv); file != "" {

@@ -19,7 +19,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// breakpointHint shows the variables of package seeded.
+// breakpointHint is a conditional breakpoint for Delve. It uses variables that package seeded adds
+// to the runtime.
 const breakpointHint = `break FUNCTION if runtime.Peer == %q && runtime.Seconds >= 1.5`
 
 func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {

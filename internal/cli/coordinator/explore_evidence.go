@@ -11,8 +11,8 @@ import (
 
 // This file shortens the evidence of a failure, so that its summary has about 15 lines.
 
-// briefReasons is like reasons, but short enough for a summary. It shortens each part of the evidence
-// by itself, so that a long list of faults or states cannot crowd out the proof.
+// briefReasons is like failureReasons, but short enough for a summary. It limits each kind of
+// evidence separately, so that a long list of faults or states cannot displace the proof.
 func briefReasons(g *explore.Group) []string {
 	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
 		return failureReasons(g, detailsShown)
@@ -41,10 +41,12 @@ func briefReasons(g *explore.Group) []string {
 	return append([]string{g.Why}, all...)
 }
 
-// workloadCountsPattern matches the counts of a workload. The search prints its own totals instead.
+// workloadCountsPattern matches the lines in which a workload counts its operations. A search
+// prints its own totals instead.
 var workloadCountsPattern = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
 
-// withBlamedStates returns details with only the states of the peers that a reason names, if there are any.
+// withBlamedStates removes from details the states of the peers that why does not name. If that
+// would remove all states, it keeps them.
 func withBlamedStates(details []string, why string) []string {
 	named := strings.FieldsFunc(why, func(r rune) bool { return strings.ContainsRune(` ,:;"()[]`, r) })
 	isState := func(line string) bool { return strings.HasPrefix(line, "state   ") }
@@ -58,15 +60,16 @@ func withBlamedStates(details []string, why string) []string {
 	return kept
 }
 
-// evidencePart says how many lines of one sort a summary shows: the first, or the last.
+// evidencePart is one kind of line in the evidence. A summary shows the first few lines of each
+// kind, or the last few if fromEnd is set.
 type evidencePart struct {
 	name    string
 	shown   int
 	fromEnd bool
 }
 
-// partOf returns the part of a line, by the labels of record.Step.Explained. faultsListed is set if the
-// summary begins with the shrunk faults.
+// partOf classifies a line by the label that record.Step.Explained gave it. faultsListed is set if
+// the summary already lists the shrunk faults.
 func partOf(line string, faultsListed bool) evidencePart {
 	label, rest, _ := strings.Cut(line, " ")
 	if strings.HasPrefix(rest, "| ") { // a command at that peer, whose last lines say why it failed

@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file shows one failure of a search: its faults, its evidence, and the commands for the same run.
+// This file prints one failure of a search: its faults, its evidence, and the commands that
+// reproduce it.
 
 // showFailure writes the suite of a failure, and prints the failure under a title.
 func (f *exploreCommand) showFailure(title string, failure *searchFailure) error {
@@ -26,7 +27,8 @@ func (f *exploreCommand) showFailure(title string, failure *searchFailure) error
 	return err
 }
 
-// failureReasons returns why a group has failed, and the first details.
+// failureReasons returns why a group of seeds failed, followed by at most this many lines of
+// details.
 func failureReasons(g *explore.Group, details int) []string {
 	lines := append([]string{g.Why}, phrase.FirstLines(g.Details, details)...)
 	return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
@@ -65,7 +67,8 @@ func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
 	return lines
 }
 
-// nextSteps writes the suite of a failure, and returns its seeds, and the commands for the run of its evidence.
+// nextSteps writes the reproducer suite of a failure. It returns the lines to print: the failing
+// seeds, the path of the suite, and the commands that reproduce the run whose evidence was shown.
 func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err error) {
 	g, file := failure.group, f.explore.Suite.File
 	if len(failure.Seeds) > 1 {
@@ -108,7 +111,7 @@ func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file stri
 	return reproduceLines(f, f.runnerSetup(), &of, seed, at, g.Run)
 }
 
-// flakinessNotes says how a written suite can pass although the bug is still there.
+// flakinessNotes warns that a reproducer for real peers can pass although the bug is still there.
 func (f *exploreCommand) flakinessNotes(s *explore.Shrunk) (lines []string) {
 	if s.Tried > 0 {
 		lines = append(lines, fmt.Sprintf("reproduced in %d of %s", s.Confirmed, phrase.Counted(s.Tried, "run")),

@@ -33,7 +33,8 @@ func (f *exploreCommand) reproducerPath(seed uint64, nth int) string {
 // without this mark. Older releases continue it with "coordinator explore".
 const foundBy = "Found by: peerlab "
 
-// reproducerHeader returns the first lines of a suite that explore writes: its origin, its command, its folder and its seed.
+// reproducerHeader returns the first lines of a reproducer suite. They say where it comes from and
+// how to run it, and set its base directory and its seed.
 func (f *exploreCommand) reproducerHeader(seed uint64, nth int) []string {
 	name := phrase.Clean(filepath.Base(f.explore.Suite.File))
 	lines := []string{fmt.Sprintf("# %sexplore, in %s.", foundBy, name), "# Run it with: " + f.runLine(seed, f.reproducerPath(seed, nth))}
@@ -89,7 +90,7 @@ func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *sea
 	if found.OftenInconclusive() {
 		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Inconclusive/found.Runs, f.inconclusiveAdvice(found))
 	}
-	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards leave gaps
+	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards skip some seeds
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
 	}
 	ran := phrase.Duration(found.Virtual) + " of virtual time"
@@ -123,7 +124,7 @@ func describeCounts(found *explore.Findings) string {
 	return line
 }
 
-// inconclusiveAdvice says how more seeds can get a verdict.
+// inconclusiveAdvice says what to do when many seeds were inconclusive.
 func (f *exploreCommand) inconclusiveAdvice(found *explore.Findings) string {
 	if len(f.explore.Suite.Chaos) == 0 || !found.InconclusiveFailedRun() {
 		return "coverage is lower than the seed count suggests"

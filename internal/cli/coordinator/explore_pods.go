@@ -24,7 +24,7 @@ import (
 // This file simulates the shards of a search in the pods of a cluster.
 
 const (
-	// maxPods keeps the names of all shards within one Secret.
+	// maxPods is low enough for the names of all shards to fit in one Secret.
 	maxPods = 10_000
 	// shardWorker is the hidden command that runs a shard in a pod.
 	shardWorker = "shard-worker"
@@ -41,6 +41,7 @@ type podTask struct {
 	Grid *study.Grid
 	// KitOf has indexes into Kits: one for a search, or one for each point of a study.
 	Kits  []*runnersim.Kit
+	// KitOf has an index into Kits for each point of a study. For a search, it has one element.
 	KitOf []int
 }
 
@@ -63,7 +64,7 @@ func (f *searchSession) checkPods(cmd *cobra.Command) error {
 	return withExitCode(f.cluster().CheckSearch(&r.Setup))
 }
 
-// cluster returns the runner that has the flags of the cluster.
+// cluster returns the Kubernetes runner, which holds the flags that select the cluster.
 func (f *searchSession) cluster() *kubernetes.Runner {
 	return f.real.runners[slices.Index(runnerNames(), "kubernetes")].(*kubernetes.Runner) //nolint:forcetypeassert // it has this name
 }
@@ -90,7 +91,8 @@ func (f *searchSession) searchInPods(ctx context.Context) (*explore.Findings, er
 	return shards.Finish(ctx, withExitCode(err))
 }
 
-// podTask returns the input of all pods, without its Task, and with the paths of this machine.
+// podTask returns the input that all pods share. Its Task is not set yet, and its paths are still
+// local.
 func (f *searchSession) podTask(ctx context.Context) (podTask, error) {
 	specs, indexes := f.distinctBuilds()
 	t := podTask{Grid: f.grid, KitOf: indexes}
@@ -104,7 +106,8 @@ func (f *searchSession) podTask(ctx context.Context) (podTask, error) {
 	return t, nil
 }
 
-// shardWork returns the work that runs one of the shards in a pod.
+// shardWork returns the function that runs one shard in a pod. It uploads the programs, starts
+// shardWorker there, and streams the results into shards.
 func shardWork(here podTask, shards *explore.Gathering) supervised.Work {
 	return func(ctx context.Context, index int, w *supervised.Worker) error {
 		there, paths := podTask{Grid: here.Grid, KitOf: here.KitOf}, map[string]string{}

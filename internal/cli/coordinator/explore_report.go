@@ -107,8 +107,9 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 	return failure
 }
 
-// asRun returns the search in the form of a run, which all reports understand. Its steps are the kinds of
-// failures, the lines "sometimes …", the warnings, and the search itself.
+// asRun converts the search to a record.Run, so that all report writers can show it. There is a
+// step for each kind of failure, each "sometimes" line and each warning, and a last step for the
+// search itself.
 func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
 		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,

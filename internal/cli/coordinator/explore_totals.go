@@ -12,11 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/measure"
 )
 
-// This file describes what the runs of a search have done, and what they have not seen.
+// This file prints the totals of a search: its warnings, faults and operations.
 
-// showTotals prints a warning for each sum of gaps, and then the numbers of faults and operations.
+// showTotals prints each warning once for all seeds, and then the numbers of faults and operations.
 func (f *exploreCommand) showTotals(found *explore.Findings) {
-	shown := map[string]bool{} // all parts of a graph have its gaps
+	shown := map[string]bool{} // all parts of a graph repeat its warnings
 	for _, g := range found.Totals.Warnings {
 		if whole, ok := graphOf(g.Measure); ok {
 			if shown[whole+" "+g.Example] {
@@ -56,7 +56,8 @@ func howOften(g explore.WarningSum, runs int) string {
 
 func exampleOf(g explore.WarningSum) string { return fmt.Sprintf("seed %d: %s", g.Seed, g.Example) }
 
-// warningTitle names a sum of gaps in reports. It has no numbers, so that CI tools can compare searches.
+// warningTitle returns the title of a warning in reports. It has no counts, so that CI tools can
+// match it across searches.
 func warningTitle(g explore.WarningSum) string {
 	return fmt.Sprintf("warning (%s): %s", g.Kind, cmp.Or(g.Text, "the run"))
 }

@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// GeneratedSuite is a suite that another command has written. No file has it.
+// GeneratedSuite is a suite that another command, such as "maelstrom test", has generated in
+// memory.
 type GeneratedSuite struct {
 	File, Text string
 	// Strict is suite.Options.Strict.
@@ -22,9 +23,9 @@ type GeneratedSuite struct {
 	Again func(seed uint64) string
 }
 
-// Store saves runs, one at a time.
+// Store saves the results of runs, one at a time.
 type Store interface {
-	// Begin returns the folder for the logs of the peers, or "".
+	// Begin returns the directory for the logs of the peers, or "".
 	Begin(suite string, peers []string, now time.Time) (logs string)
 	// End may print to out. broken is the error of the runner.
 	End(out io.Writer, run *record.Run, broken error)

@@ -16,14 +16,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// annotations show failures at their lines on GitHub Actions. A nil pointer does nothing.
+// annotations collects GitHub Actions annotations, which show failures at their lines of a suite. A
+// nil pointer does nothing.
 type annotations struct {
-	root     string   // the folder of the repository
+	root     string   // the directory of the repository
 	lines    []string // workflow commands for errors
 	warnings []string // the same for warnings
 }
 
-// maxAnnotations is how many errors, and how many warnings, GitHub keeps for a step. It drops the others without a word.
+// maxAnnotations is how many errors, and how many warnings, GitHub keeps for a step. It silently
+// drops the rest.
 const maxAnnotations = 10
 
 // gitHubAnnotations returns nil outside of GitHub Actions.

@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// interactiveMode has the flags with which users get a prompt for the peers of a run.
+// interactiveMode holds the state of --keep, --step and "peerlab lab", which open a prompt for the
+// peers of a run.
 type interactiveMode struct {
 	keep, step, lab bool
 	json            bool // whether a program reads the output
@@ -23,12 +24,12 @@ type interactiveMode struct {
 	promptOpen atomic.Bool   // whether a prompt is open, which handles Ctrl-C itself
 	keptPeers  atomic.Bool   // whether any run kept its peers
 	cancelRuns func()        // ends all runs
-	lines      <-chan string // of standard input; nil before the first prompt without a terminal
+	lines      <-chan string // standard input; nil until a prompt without a line editor opens
 
 	readError func() error // why lines was closed early
 }
 
-// flag returns the flag or the command that the user gave, or "".
+// flag returns the flag or command that asked for a prompt, or "" if there is none.
 func (h *interactiveMode) flag() string {
 	switch {
 	case h.keep:
@@ -41,7 +42,8 @@ func (h *interactiveMode) flag() string {
 	return ""
 }
 
-// usesLineEditor reports whether a person types the lines at a terminal.
+// usesLineEditor reports whether a person types at a terminal, so that the prompt can use the line
+// editor.
 func (h *interactiveMode) usesLineEditor() bool { return term.Available() && !h.json }
 
 // endOnInterrupt ends all runs at the first Ctrl-C outside prompts, until stop is called.
@@ -78,7 +80,8 @@ func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
 	}
 }
 
-// newJobPrompt returns the prompt of a job for --keep and --step.
+// newJobPrompt returns the prompt for --keep and --step, and sets the hooks of the job that open
+// it.
 func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 	h, cfg := &s.flags.interactive, s.promptConfig(s.std)
 	p := prompt.New(cfg, job)

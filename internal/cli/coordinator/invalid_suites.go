@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file gives results to the suites that cannot start.
+// This file turns suites that cannot start into failed runs, so that reports and CI show them.
 
 // cannotStart is the title of the failure of such a suite.
 const cannotStart = "the suite cannot start"
@@ -26,7 +26,8 @@ type invalidSuite struct {
 	err  error
 }
 
-// invalidSuitesError has the exit code Usage. Its errors were already printed.
+// invalidSuitesError lists the suites that cannot start. It has the exit code Usage. Its errors
+// were already printed.
 type invalidSuitesError []invalidSuite
 
 func (e invalidSuitesError) Error() string { return e.Unwrap().Error() }
@@ -41,15 +42,15 @@ func (e invalidSuitesError) orNil() error {
 	return e
 }
 
-// runnableSuites returns the suites to run, and the wrong ones. If any is wrong, the others run only with
-// --keep-going.
+// runnableSuites returns the suites to run, and the invalid ones. If any is invalid, the others run
+// only with --keep-going.
 func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesError, error) {
 	suites, err := s.parse(paths)
 	wrong, ok := errors.AsType[invalidSuitesError](err)
 	if err != nil && !ok {
 		return nil, nil, err
 	}
-	if suites, err = s.flags.selectSuites(suites); err != nil && len(wrong) == 0 { // else the wrong one may be meant
+	if suites, err = s.flags.selectSuites(suites); err != nil && len(wrong) == 0 { // the filter may mean an invalid suite
 		return nil, nil, err
 	}
 	missing, _ := errors.AsType[invalidSuitesError](findPrograms(s.std, s.flags.runner, suites))
@@ -61,7 +62,7 @@ func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesE
 	}), wrong, nil
 }
 
-// placeholderSuites returns a suite without steps for each wrong one.
+// placeholderSuites returns an empty suite for each invalid one, to give it a name in reports.
 func (e invalidSuitesError) placeholderSuites() (suites []*suite.Suite) {
 	for _, w := range e {
 		base := filepath.Base(w.file)
@@ -70,7 +71,7 @@ func (e invalidSuitesError) placeholderSuites() (suites []*suite.Suite) {
 	return suites
 }
 
-// addInvalidSuite adds a wrong suite to the results. of is its stand-in.
+// addInvalidSuite records an invalid suite as a failed run. of is its placeholder.
 func (r *runBatch) addInvalidSuite(w invalidSuite, of *suite.Suite) error {
 	r.done, r.failed = r.done+1, append(r.failed, r.dirNames[of])
 	r.flags.github.addInvalidSuite(w)
@@ -81,7 +82,8 @@ func (r *runBatch) addInvalidSuite(w invalidSuite, of *suite.Suite) error {
 	return r.reports.add(withProblem(run, cannotStart, w.err), r.runDir(of, 1), run.Title)
 }
 
-// recordOfError returns the record of a job that ended with an error. run is nil if nothing was started.
+// recordOfError returns a failed record for a job that ended with an error. run is nil if nothing
+// was started.
 func (r *runBatch) recordOfError(run *record.Run, err error, job *lab.Job, title string) *record.Run {
 	switch {
 	case run == nil:
@@ -98,7 +100,7 @@ func (r *runBatch) recordOfError(run *record.Run, err error, job *lab.Job, title
 	return run
 }
 
-// withProblem ends a run with a problem.
+// withProblem marks a run as finished and failed, with err as its problem.
 func withProblem(run *record.Run, text string, err error) *record.Run {
 	problem := record.Problem{Text: text, Details: strings.Split(err.Error(), "\n"), At: run.Duration}
 	run.Problems, run.Over = append(slices.Clone(run.Problems), problem), true

@@ -21,11 +21,12 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// labProgram is the version of this program that a lab starts as a peer. It implements prompt.Program.
+// labProgram tracks the latest build of this program, which "peerlab lab" starts as its peers. It
+// implements prompt.Program.
 type labProgram struct {
 	file        atomic.Pointer[string]
 	commands    *command.Table
-	fileVersion string             // of the file that has these commands
+	fileVersion string // the fileStamp of the binary that commands came from
 	builds      *gobuild.Rebuilder // nil before the first build
 }
 
@@ -62,7 +63,7 @@ func (p *labProgram) Commands(ctx context.Context) *command.Table {
 	return p.commands
 }
 
-// adopt makes a file the latest version, unless it cannot start.
+// adopt makes a binary the latest build, unless it fails to start.
 func (p *labProgram) adopt(ctx context.Context, file string) error {
 	commands, err := commandsOf(ctx, file)
 	if err == nil {
@@ -82,7 +83,8 @@ func (p *labProgram) close() {
 // do, because the user's code may print there.
 const listCommands = "list-commands"
 
-// commandList is what one version of a program tells another. Package gob omits the functions in it.
+// commandList is what a new build of this program reports to the running one. Package gob omits the
+// functions in it.
 type commandList struct {
 	Specs   []*app.Spec
 	Metrics []app.Metric

@@ -26,13 +26,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// replayFlags has the flags that choose a moment of a simulated run.
+// This file implements "peerlab lab --at", which opens a prompt at any time of a simulated run. It
+// also builds the commands that a failed run prints for reproducing it.
+
+// replayFlags holds --at and --sums, which select a time in a simulated run.
 type replayFlags struct {
 	at   time.Duration
 	sums string
 }
 
-// addReplayFlags adds the flags for moments of a run, and those that determine the run.
+// addReplayFlags adds --at and --sums, and the flags that are needed to reproduce the run.
 func (f *runFlags) addReplayFlags(cmd *cobra.Command) {
 	flags := cmd.Flags()
 	flags.DurationVar(&f.replay.at, "at", 0, "simulate FILE.lab, and open the prompt at this `TIME` of the run")
@@ -49,8 +52,8 @@ func (f *runFlags) addLimits(flags *pflag.FlagSet) {
 	flags.IntVar(&f.KeepEvents, "keep-events", crew.DefaultKeepEvents, "events to keep per peer; later ones are only counted")
 }
 
-// reproduceLines returns the lines with the commands that repeat and debug a run that has failed at a time.
-// That is 0 if it is unknown, for example after an endless loop. run may be nil.
+// reproduceLines returns the commands that reproduce, debug and replay a failed run. at is the time
+// of the failure, or 0 if that is unknown, for example after an endless loop. run may be nil.
 func reproduceLines(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) []string {
 	lines := append([]string{reproduceHint(r, s, seed, of.File)}, debugHint(r, s, of, seed)...)
 	if look := replayCommand(r, s, of, seed, at, run); at != 0 && look != "" && !failedToStart(run) {
@@ -59,8 +62,8 @@ func reproduceLines(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at
 	return append(lines, buildFlagsHint(r, of)...)
 }
 
-// failedToStart reports whether a run has ended before its first step, so that it has no moment to open.
-// run may be nil.
+// failedToStart reports whether a run ended before its first step, so that there is nothing to
+// replay. run may be nil.
 func failedToStart(run *record.Run) bool {
 	if run == nil {
 		return false
@@ -69,8 +72,8 @@ func failedToStart(run *record.Run) bool {
 	return c.Passed+c.Failed+c.Running == 0 && slices.ContainsFunc(run.Lives, neverReady)
 }
 
-// buildFlagsHint returns a line that sets GOFLAGS, if that instruments the programs of a suite. Without it,
-// the seed of a data race passes.
+// buildFlagsHint returns a line that tells the user to set GOFLAGS, if the programs of a suite were
+// built with -race or -cover. Without -race, a seed that found a data race would pass.
 func buildFlagsHint(r runnerInfo, of *suite.Suite) []string {
 	if engine, _ := fastEngine(r, of); engine != sim.NativeMachines {
 		return nil
@@ -102,7 +105,8 @@ func replayCommand(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at 
 	return commandLine(words, of.File)
 }
 
-// realFilesMark precedes the third checksum of --sums. Only the run itself can tell which real files it reads.
+// realFilesMark precedes the third checksum of --sums, which covers the host files that the run
+// read. Those are only known after the run.
 const realFilesMark = "+"
 
 // realFilesSum returns that checksum with its mark, or "" if a run is nil or has read none.

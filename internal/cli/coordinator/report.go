@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
-// reportWriter writes the reportWriter that the flags name.
+// reportWriter writes the reports that the flags ask for.
 type reportWriter struct {
 	dir              string // of web pages
 	junit, tap, json string // files that contain all runs
@@ -27,7 +27,7 @@ type reportWriter struct {
 }
 
 // add writes the report of a run at once, so that a later crash cannot lose it. dir is the
-// subfolder of the run, or empty if there is only one run. title is its name in the index.
+// subdirectory of the run, or empty if there is only one run. title is its name in the index.
 func (r *reportWriter) add(run *record.Run, dir, title string) error {
 	if r.junit != "" || r.tap != "" || r.json != "" {
 		r.runs, r.names = append(r.runs, run), append(r.names, dir)

@@ -87,8 +87,8 @@ func (f *searchSession) clearResults() (err error) {
 	return wrapClearError(err)
 }
 
-// savedFailures returns the failed runs that a resumed search has reported before, by their seeds.
-// With real peers, they may never fail again.
+// savedFailures returns the failed runs that the search saved before it was interrupted, by seed.
+// With real peers, those seeds may never fail again.
 func (f *searchSession) savedFailures() map[uint64]*record.Run {
 	saved := map[uint64]*record.Run{}
 	for n := 1; f.resume && f.dir != ""; n++ {
@@ -123,7 +123,8 @@ func (f *searchSession) realBuildChecksum() (string, error) {
 	return fmt.Sprintf("%x", sum.Sum(nil)), err
 }
 
-// namedFiles returns the programs and the files of a suite. A Go package stands for its source files.
+// namedFiles returns the paths of the programs and files that a suite names, with the source files
+// of each Go package.
 func namedFiles(of *suite.Suite) (paths []string) {
 	for _, file := range of.Files() {
 		for _, path := range file.Paths {

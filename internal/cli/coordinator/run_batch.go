@@ -27,14 +27,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runBatch runBatch the suites of a plan, and collects the results.
+// runBatch runs all rounds of the selected suites, and collects the results.
 type runBatch struct {
 	*session
 	suites []*suite.Suite
 	many   bool // more than one run
-	// dirNames has a name for each suite. The folder of a run is called NAME-ROUND.
+	// dirNames has a name for each suite. The directory of a run is called NAME-ROUND.
 	dirNames    map[*suite.Suite]string
-	unstartable sync.Map // the suites that could not start; they get no further rounds
+	unstartable sync.Map // a set of the suites that could not start; they get no further rounds
 
 	mu      sync.Mutex
 	done    int          // guarded by mu; runs that passed or failed, but were not interrupted
@@ -73,7 +73,7 @@ func (r *runBatch) runSuite(ctx context.Context, of *suite.Suite, round int) boo
 	if f.parallel > 1 {
 		std.Out = &shown // parallel runs would mix their output
 	}
-	title := of.Name + strings.TrimPrefix(r.dirNames[of], safeFileName(of.Name)) // unique, like the folder
+	title := of.Name + strings.TrimPrefix(r.dirNames[of], safeFileName(of.Name)) // unique, like the directory
 	if f.rounds() != 1 {
 		title = fmt.Sprintf("%s, round %d", title, round)
 		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(of.Name))
@@ -226,7 +226,7 @@ func gossipOf(s *suite.Suite) record.Gossip {
 	return g
 }
 
-// runDir returns the subfolder for the files of a run; "" if there is only one run.
+// runDir returns the subdirectory for the files of a run; "" if there is only one run.
 func (r *runBatch) runDir(of *suite.Suite, round int) string {
 	if !r.many {
 		return ""
@@ -234,7 +234,7 @@ func (r *runBatch) runDir(of *suite.Suite, round int) string {
 	return fmt.Sprintf("%s-%d", r.dirNames[of], round)
 }
 
-// uniqueDirNames returns a unique folder name for each suite.
+// uniqueDirNames returns a unique directory name for each suite.
 func uniqueDirNames(suites []*suite.Suite) map[*suite.Suite]string {
 	out, taken := map[*suite.Suite]string{}, map[string]bool{}
 	for _, s := range suites {
@@ -262,7 +262,7 @@ func (r *runBatch) summary() {
 	}
 }
 
-// announceCopies tells the user which files next to the suite the peers get.
+// announceCopies tells the user which files from the suite's directory are copied to the peers.
 func announceCopies(job *lab.Job) {
 	for _, c := range job.Suite.Copies {
 		who, top := cmp.Or(c.Peer, "each peer"), c.Entries[0]

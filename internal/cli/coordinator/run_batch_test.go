@@ -28,7 +28,7 @@ type scripted struct {
 func (scripted) About() suite.Runner                         { return suite.Runner{Name: "process"} }
 func (s scripted) Run(ctx context.Context, j *lab.Job) error { return s.run(ctx, j) }
 
-// runAll runs the suites in a folder with a scripted runner, and returns the output.
+// runAll runs the suites in a directory with a scripted runner, and returns the output.
 func runAll(t *testing.T, run func(context.Context, *lab.Job) error, change func(*runFlags), suites ...string) (string, error) {
 	t.Helper()
 	dir := t.TempDir()

@@ -29,26 +29,27 @@ import (
 	"peerlab.example/peerlab/internal/report/terminal"
 )
 
-// runDisplay shows the running suites of a session, on the terminal and in browsers.
+// runDisplay shows the progress of a session's runs, on the terminal and in browsers.
 type runDisplay struct {
 	line *terminal.Line // nil without a terminal
 	site *report.Site   // nil without --ui
-	log  io.Writer      // gets the status now and then, if there is no line; may be nil
+	log  io.Writer      // gets periodic status lines if there is no terminal; may be nil
 
-	terminalMu sync.Mutex // held while look runs, or a prompt uses the terminal
+	terminalMu sync.Mutex // held during refresh, and while a prompt uses the terminal
 
 	mu               sync.Mutex
 	active           []*displayedRun // guarded by mu
 	finished, failed int             // guarded by mu; the numbers of finished and of failed runs
 }
 
+// displayedRun is a run in progress on a runDisplay.
 type displayedRun struct {
 	display *runDisplay
 	name    string
 	began   time.Time
 	book    *record.Book
 	page    *report.LivePage                // nil without a site
-	steps   int                             // how many had ended at the latest call of audience.tell
+	steps   int                             // the number of finished steps at the last call of logQuietRuns
 	waiting atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
 }
 
@@ -86,10 +87,11 @@ func (a *runDisplay) start() (stop func()) {
 	}
 }
 
-// heartbeatInterval is the time between lines that show that a long step or run still makes progress.
+// heartbeatInterval is the time between log lines which show that a long step or run is still
+// going.
 const heartbeatInterval = 30 * time.Second
 
-// logQuietRuns prints the status of the runs that have shown no step since its last call.
+// logQuietRuns prints the status of each run that has printed no step since the last call.
 func (a *runDisplay) logQuietRuns() {
 	going := a.running()
 	for _, s := range going {
@@ -112,7 +114,8 @@ func (a *runDisplay) running() []*displayedRun {
 	return slices.Clone(a.active)
 }
 
-// startedFraction returns the share of the peers that have startedFraction, if there is exactly one run. Otherwise it returns 0.
+// startedFraction returns the fraction of peers that have started, or 0 unless exactly one run is
+// active.
 func (a *runDisplay) startedFraction() float64 {
 	if going := a.running(); len(going) == 1 {
 		return fractionStarted(going[0].book.Run())
@@ -127,6 +130,7 @@ func (a *runDisplay) pause() (resume func()) {
 	return a.terminalMu.Unlock
 }
 
+// refresh updates the status line and the live pages.
 func (a *runDisplay) refresh() {
 	a.terminalMu.Lock()
 	defer a.terminalMu.Unlock()
@@ -174,7 +178,8 @@ func (a *runDisplay) begin(head record.Run, name string, followers ...func(recor
 	return s
 }
 
-// finish shows the end of the run. For reproduce, see record.Run.
+// finish shows the result of the run, and removes it from the status line. reproduce becomes
+// record.Run.Reproduce.
 func (s *displayedRun) finish(err error, reproduce ...string) {
 	run := s.book.Run()
 	run.Reproduce = reproduce
@@ -246,9 +251,9 @@ func ClosePages(server *daemon.HTTPServer) error {
 	return server.Close(ctx)
 }
 
-// isOwnHostname reports whether name is a name of this server. bound is the host that the server listens
-// on. The server refuses requests for other names, because a web site could point its own name to
-// this server (DNS rebinding). IP addresses are safe.
+// isOwnHostname reports whether name is a name of this server, which listens on the host bound.
+// Requests for other names are rejected, because a web site could point its own name to this server
+// (DNS rebinding). IP addresses are safe.
 func isOwnHostname(bound, name string) bool {
 	if daemon.LoopbackHost(name) || daemon.LoopbackHost(bound) {
 		return daemon.LoopbackHost(name)

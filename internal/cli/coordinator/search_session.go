@@ -20,7 +20,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// searchSession has what "explore" and "study" share: a search, its runner, and its shards or pods.
+// searchSession holds what "explore" and "study" share: the config of the search, its runner, and
+// its shards or pods.
 type searchSession struct {
 	simSession
 	real         realRuns
@@ -34,8 +35,8 @@ type searchSession struct {
 	resumed      func([]explore.Summary) // gets the earlier runs of a study; may be nil
 }
 
-// addRunnerFlags adds --pods, --near, and the flags of the runners. cmd already has --shard and --merge. Its other flags
-// get the heading.
+// addRunnerFlags adds --pods, --near, and the flags of the runners. cmd must already have --shard
+// and --merge. Flags that have no heading in the help yet get this one.
 func (f *searchSession) addRunnerFlags(cmd *cobra.Command, heading string) {
 	cmd.Flags().IntVar(&f.pods, "pods", 0, "`number` of pods to simulate in; takes the flags of --runner kubernetes")
 	f.real.addNear(cmd.Flags())
@@ -80,8 +81,9 @@ func (f *searchSession) specs() (all []sim.Spec) {
 	return all
 }
 
-// distinctBuilds returns one of the specs for each set of programs and files, and for each spec the index of its set.
-// Most params change neither.
+// distinctBuilds groups the specs by the programs and files that they need, so that each set is
+// built only once. It returns one spec for each group, and the index of each spec's group. Most
+// params affect neither programs nor files.
 func (f *searchSession) distinctBuilds() (distinct []sim.Spec, indexes []int) {
 	for _, spec := range f.specs() {
 		i := slices.IndexFunc(distinct, func(other sim.Spec) bool {

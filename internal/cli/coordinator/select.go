@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// suiteFiles returns paths, with each folder replaced by the suites in it. It ignores subfolders.
+// suiteFiles returns paths, with each directory replaced by the suites in it. It ignores subdirectories.
 func suiteFiles(paths []string) ([]string, error) {
 	var out []string
 	for _, path := range paths {
@@ -72,8 +72,8 @@ func (p *runPlan) matchesTags(one *suite.Suite) bool {
 	return true
 }
 
-// fileStamp returns a text that changes when a file does. It includes new files in the folders, and
-// omits missing files.
+// fileStamp returns a string that changes whenever one of the files does. For a directory, it
+// covers the suites in it, including new ones. It omits missing files.
 func fileStamp(paths ...string) string {
 	files, err := suiteFiles(paths)
 	if err != nil {

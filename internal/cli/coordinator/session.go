@@ -50,7 +50,7 @@ type session struct {
 	programs gobuild.Snapshot
 }
 
-// runSuites runs the suites in these files and folders as planned.
+// runSuites runs the suites in these files and directories as planned.
 func runSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []func() app.App, paths []string) error {
 	if f.watch {
 		return watchSuites(ctx, std, f, apps, paths)
@@ -157,7 +157,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	r := &runBatch{session: s, suites: suites, dirNames: uniqueDirNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
 	if len(suites) == 0 {
 		junit := filepath.Join(r.reports.dir, report.FileJUnit)
-		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil { // a file that is still there is not ours
+		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil { // a file that survived clearing is the user's
 			r.reports.junit = cmp.Or(r.reports.junit, junit)
 		}
 		r.reports.dir, r.reports.json = "", "" // earlier results stay
@@ -199,7 +199,7 @@ func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 	return g
 }
 
-// parse reads the suites in these files and folders.
+// parse reads the suites in these files and directories.
 func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 	f, files, read := s.flags, paths, readOnce()
 	if f.source == nil {

@@ -26,7 +26,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// simSession runs many simulations of one suite, for explorations and studies.
+// simSession runs many simulations of one suite for "explore" and "study", and shows their
+// progress.
 type simSession struct {
 	runnersim.Simulator
 	setup lab.Setup
@@ -38,7 +39,7 @@ type simSession struct {
 	memoryNeeded memoryEstimate
 
 	mu           sync.Mutex
-	lastLogged   time.Time // guarded by mu; when status last printed a line without a terminal
+	lastLogged   time.Time // guarded by mu; when the status was last printed without a terminal
 	latestStatus string    // guarded by mu; the text of status
 }
 
@@ -77,7 +78,8 @@ func (s *simSession) withSimulator(ctx context.Context, spec *sim.Spec, work fun
 	return s.withProgress(ctx, work)
 }
 
-// withProgress calls work with a line for its progress, and returns its exit code as an error.
+// withProgress calls work while it shows the progress and guards the memory. If work reports a
+// failure, it returns an error with the exit code Failed.
 func (s *simSession) withProgress(ctx context.Context, work func(context.Context) (failed bool, err error)) error {
 	s.began = time.Now()
 	s.lastLogged = s.began
@@ -136,8 +138,8 @@ func (s *simSession) simRunFunc(of *suite.Suite) func(context.Context, *sim.Spec
 	}
 }
 
-// simulationResult returns the result of a simulation. The record is nil if the run did not finish, unless the
-// simulation broke.
+// simulationResult returns the record of a simulation. The record is nil if the run did not finish,
+// unless the simulation aborted.
 func simulationResult(book *record.Book, err error) (*record.Run, error) {
 	run := book.Run()
 	if _, broke := errors.AsType[*sim.AbortError](err); !run.Over && !broke {

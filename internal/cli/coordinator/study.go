@@ -25,6 +25,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// studyCommand implements "peerlab study".
 type studyCommand struct {
 	searchSession
 	vary []string
@@ -165,14 +166,15 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 	return len(s.Failures) > 0, err
 }
 
-// debugHintAt is the function of that name for a run at a point.
+// debugHintAt is debugHint for a seed at one point of the study.
 func (f *studyCommand) debugHintAt(point int, seed uint64) []string {
 	p, setup := f.grid.Points[point], f.setup
 	setup.Suites.Params = p.Spec.Params
 	return debugHint(f.chosenRunner(), &setup, p.Suite, seed)
 }
 
-// commonSettings returns the settings that all points have, and the programs of any.
+// commonSettings returns the settings with only the params that all points share, and with the
+// programs of all points.
 func (f *studyCommand) commonSettings() record.Settings {
 	common := settingsOf(f.chosenRunner(), f.grid.Points[0].Suite)
 	for _, point := range f.grid.Points {
@@ -228,7 +230,7 @@ func (f *studyCommand) showTable(t report.Table) {
 	f.print(append(indent("  ", t.Notes), ""))
 }
 
-// write writes the report, if there is a folder for it.
+// write writes the report, if there is a directory for it.
 func (f *studyCommand) write(s *report.Study) error {
 	if f.dir == "" {
 		return nil

@@ -18,8 +18,9 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// sampleRuns prints the failures of a study, and saves one whole run of each point: the first that failed, or else
-// the first. It writes a run at once, so that none stays in memory.
+// sampleRuns prints the failures of a study, and saves the full report of one sample run for each
+// point: the first that failed, or else the first. It writes each report at once, so that no run
+// stays in memory.
 type sampleRuns struct {
 	grid  *study.Grid
 	dir   string // of the report, or ""
@@ -34,7 +35,7 @@ type sampleRuns struct {
 	inCSV int // how many of them updateCSV has written
 }
 
-// addRun is explore.Config.Ran.
+// addRun receives each finished run, as explore.Config.Ran.
 func (k *sampleRuns) addRun(s explore.Summary, run *record.Run) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -81,7 +82,7 @@ func (k *sampleRuns) printFailure(s explore.Summary) {
 	}
 }
 
-// prefers reports whether a run should replace the kept run of its point.
+// prefers reports whether a run should replace the sample of its point in soFar.
 func (k *sampleRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
 	point, seed := k.grid.Locate(s.Seed)
 	old := soFar[point]
@@ -109,7 +110,8 @@ func (k *sampleRuns) save(s explore.Summary, run *record.Run) {
 	k.samples[point] = s
 }
 
-// replayRemoteSamples does the work of ran for runs on other machines. Those send only summaries, so it repeats the runs to keep.
+// replayRemoteSamples is addRun for runs on other machines. Those send only summaries, so it
+// simulates the sample of each point again to get its report.
 func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Config, found *explore.Findings) error {
 	wanted := map[int]explore.Summary{}
 	for _, s := range found.Summaries {

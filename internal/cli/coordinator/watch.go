@@ -36,7 +36,7 @@ const (
 // errEdited is returned when the source of this program has changed.
 var errEdited error = cmdline.Exit{Code: exitEdited}
 
-// handover is what a new version gets from the first process.
+// handover is the state that the first process passes to each rebuilt version.
 type handover struct {
 	Source gobuild.Snapshot // from before the build
 	UI     string           // --ui, with the port that browsers already use
@@ -84,8 +84,8 @@ func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
 	return gobuild.Self().Rebuilder(ctx)
 }
 
-// watch runs the suites now and after each change of a file that they use, until ctx ends or this
-// version is over. It prints errors and continues.
+// watch runs the suites now and after each change of a file that they use, until ctx ends or isOver
+// reports that this version must exit. It prints errors and continues.
 func (s *session) watch(ctx context.Context, paths []string, isOver func() bool) error {
 	for !isOver() {
 		before := fileStamp(paths...)
@@ -167,8 +167,9 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 	}
 }
 
-// runInPlace runs a command, passes signals on, and returns its exit. A command with a prompt gets
-// Ctrl-C only from the terminal, or it would act on it twice.
+// runInPlace runs a command, forwards signals to it, and returns its exit code as an error. If the
+// command has a prompt, Ctrl-C is not forwarded: it also comes from the terminal, and would act
+// twice.
 func runInPlace(cmd *exec.Cmd, prompt bool) error {
 	signals, exited := make(chan os.Signal, 1), make(chan error)
 	for _, s := range cmdline.StopSignals {

@@ -87,7 +87,7 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// realNodesHint is the advice for a node that this system cannot simulate. This command has no --runner.
+// realNodesHint is printed if this system cannot simulate the node. This command has no --runner.
 const realNodesHint = "hint: to search with real nodes, add --print-suite > nodes.lab, and then use: %s explore --runner process nodes.lab"
 
 // reproduceCommand returns the command "maelstrom test" that repeats the run of a seed.

@@ -24,8 +24,8 @@ const (
 	exitUsage   = 254
 )
 
-// testCommand is the command "maelstrom test", which runs a suite. It has the flags that are no
-// settings of the workload.
+// testCommand implements "maelstrom test", which generates a suite and runs it. Its fields hold the
+// flags, except those that configure the workload.
 type testCommand struct {
 	std                           cmdline.Stdio
 	apps                          []func() app.App
@@ -114,7 +114,8 @@ func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 	return err
 }
 
-// generatedSuite returns the suite with this text. again returns the command that repeats a run.
+// generatedSuite wraps the text of the suite for package coordinator. again returns the command
+// that reproduces a run.
 func (t *testCommand) generatedSuite(text string, again func(seed uint64) string) coordinator.GeneratedSuite {
 	return coordinator.GeneratedSuite{File: t.workload + ".lab", Text: text, Strict: true, Again: again}
 }

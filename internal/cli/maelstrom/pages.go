@@ -15,11 +15,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// storePages is the path of a store. As an http.Handler, it shows the runs and their files. It follows
-// no link that leaves the store.
+// storePages is an http.Handler that shows the runs in a store and their files. Its value is the
+// path of the store. It does not follow symlinks that lead out of the store.
 type storePages string
 
-// storeRow is a line of a page: a run, or the files of a folder.
+// storeRow is a line of a page: a run, or the files of a directory.
 type storeRow struct {
 	Time              time.Time
 	Workload, Verdict string
@@ -110,8 +110,8 @@ func storedRuns(files fs.FS) (rows []storeRow) {
 		runs, _ := fs.ReadDir(files, w.Name())
 		for _, run := range runs {
 			if began, err := time.Parse(storeTime, run.Name()); err == nil && run.IsDir() {
-				folder := path.Join(w.Name(), run.Name())
-				rows = append(rows, storeRow{began, w.Name(), storedVerdict(files, folder), linksIn(files, folder)})
+				dir := path.Join(w.Name(), run.Name())
+				rows = append(rows, storeRow{began, w.Name(), storedVerdict(files, dir), linksIn(files, dir)})
 			}
 		}
 	}
@@ -120,9 +120,9 @@ func storedRuns(files fs.FS) (rows []storeRow) {
 }
 
 // storedVerdict returns the verdict in the last line of a run's results.
-func storedVerdict(files fs.FS, folder string) string {
+func storedVerdict(files fs.FS, dir string) string {
 	const most = 16 << 20 // bytes
-	name := path.Join(folder, fileResults)
+	name := path.Join(dir, fileResults)
 	if info, err := fs.Stat(files, name); err == nil && info.Mode().IsRegular() && info.Size() <= most {
 		text, _ := fs.ReadFile(files, name) // an unreadable file has no verdict
 		for verdict, value := range ednVerdicts {
@@ -134,12 +134,12 @@ func storedVerdict(files fs.FS, folder string) string {
 	return "no result"
 }
 
-// linksIn returns a link to each file of a folder.
-func linksIn(files fs.FS, folder string) (links []storeLink) {
-	entries, _ := fs.ReadDir(files, folder) // there are none after an error
+// linksIn returns a link to each file of a directory.
+func linksIn(files fs.FS, dir string) (links []storeLink) {
+	entries, _ := fs.ReadDir(files, dir) // there are none after an error
 	for _, e := range entries {
 		if !strings.HasPrefix(e.Name(), ".") {
-			links = append(links, storeLink{e.Name(), (&url.URL{Path: path.Join("/", folder, e.Name())}).String()})
+			links = append(links, storeLink{e.Name(), (&url.URL{Path: path.Join("/", dir, e.Name())}).String()})
 		}
 	}
 	return links

@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// runResults are a run in the terms of Maelstrom.
+// runResults describes a run in Maelstrom's terms.
 type runResults struct {
 	run      *record.Run
 	verdict  record.Result // Held, Broken or Undecided
@@ -35,9 +35,9 @@ func resultsOf(run *record.Run, broken error) *runResults {
 		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
 	}
 	_, succeeded := r.stats()
-	unjudged := r.step.Result == record.Inconclusive || r.step.Result == record.Undecided
+	inconclusive := r.step.Result == record.Inconclusive || r.step.Result == record.Undecided
 	switch {
-	case !r.finished, len(run.Problems) == 0 && unjudged && succeeded:
+	case !r.finished, len(run.Problems) == 0 && inconclusive && succeeded:
 		r.verdict = record.Undecided
 	case run.OK():
 		r.verdict = record.CheckPassed
@@ -152,7 +152,8 @@ func ednStrings(texts []string) string {
 	return "[" + strings.Join(quoted, "\n    ") + "]"
 }
 
-// oneLine makes a text from a node fit for a file with lines and tabs. It cuts long texts.
+// oneLine removes tabs and line breaks from a node's text, and truncates it, so that it fits in one
+// column.
 func oneLine(s string) string {
 	s = phrase.CutBytes(s, 500)
 	return phrase.Clean(strings.ReplaceAll(strings.ReplaceAll(s, "\t", " "), "\n", " "))

@@ -19,28 +19,30 @@ import (
 const (
 	storeDir    = "store"
 	storeLatest = "latest"
-	storeTime   = "20060102T150405.000Z0700" // the name of a run's folder
+	storeTime   = "20060102T150405.000Z0700" // the name of a run's directory
 	fileResults = "results.edn"
 	fileHistory = "history.txt"
 	nodeLogs    = "node-logs"
-	// copyMark is a file in a folder "latest" that is a copy, which the next run may replace.
+	// copyMark is a marker file that shows that "latest" is our copy of a run, so the next run may
+	// replace it.
 	copyMark = ".copy"
 )
 
-// store saves runs in ROOT/WORKLOAD/TIME, one run at a time. Its errors are only notes.
+// store saves runs in ROOT/WORKLOAD/TIME, one run at a time. It prints its errors as notes, and
+// never fails a run.
 type store struct {
 	root string
 	say  func(format string, args ...any)
 
 	runDir    string // of the current run; empty if it is not saved
-	linked    bool   // whether "latest" is a link to folder
+	linked    bool   // whether "latest" is a link to directory
 	undecided bool   // whether the workload of the latest run had no verdict
 }
 
-// Begin creates the folder of a run. It returns the folder for the logs of the nodes, or "".
+// Begin creates the directory of a run. It returns the directory for the logs of the nodes, or "".
 func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) {
-	folder, err := newRunDir(filepath.Join(s.root, name), now)
-	logs = filepath.Join(folder, nodeLogs)
+	dir, err := newRunDir(filepath.Join(s.root, name), now)
+	logs = filepath.Join(dir, nodeLogs)
 	if err == nil {
 		err = os.Mkdir(logs, 0o750)
 	}
@@ -53,20 +55,20 @@ func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) 
 		return ""
 	}
 	// Link before the run. Otherwise, if the run is killed, scripts would read an older result.
-	s.runDir = folder
-	s.linked = s.removeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(folder)), s.latest()) == nil
+	s.runDir = dir
+	s.linked = s.removeLatest() == nil && os.Symlink(filepath.Join(name, filepath.Base(dir)), s.latest()) == nil
 	return logs
 }
 
-// newRunDir creates a folder that is named after a time, and that no other run has.
+// newRunDir creates a directory that is named after a time, and that no other run has.
 func newRunDir(parent string, now time.Time) (string, error) {
 	if err := os.MkdirAll(parent, 0o750); err != nil {
 		return "", err
 	}
 	for ; ; now = now.Add(time.Millisecond) {
-		folder := filepath.Join(parent, now.Format(storeTime))
-		if err := os.Mkdir(folder, 0o750); !errors.Is(err, fs.ErrExist) {
-			return folder, err
+		dir := filepath.Join(parent, now.Format(storeTime))
+		if err := os.Mkdir(dir, 0o750); !errors.Is(err, fs.ErrExist) {
+			return dir, err
 		}
 	}
 }
@@ -90,7 +92,7 @@ func (s *store) removeLatest() error {
 	return os.RemoveAll(s.latest())
 }
 
-// copyLatest makes "latest" a copy of the run's folder, for file systems without links.
+// copyLatest makes "latest" a copy of the run's directory, for file systems without links.
 func (s *store) copyLatest() error {
 	if err := s.removeLatest(); err != nil {
 		return err
@@ -104,7 +106,7 @@ func (s *store) copyLatest() error {
 	return os.CopyFS(s.latest(), os.DirFS(s.runDir))
 }
 
-// verdictLines end Maelstrom's output. Scripts look for them.
+// verdictLines are the last lines of Maelstrom's output. Scripts search for them.
 var verdictLines = map[record.Result]string{
 	record.CheckPassed:   "Everything looks good!",
 	record.CheckViolated: "Analysis invalid!",

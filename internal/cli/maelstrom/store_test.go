@@ -37,7 +37,7 @@ func endedRun(failure string) *record.Run {
 	}}
 }
 
-// newTestStore returns a store in a temporary folder, and its notes.
+// newTestStore returns a store in a temporary directory, and its notes.
 func newTestStore(t *testing.T) (*store, *strings.Builder) {
 	t.Helper()
 	notes := &strings.Builder{}
@@ -59,8 +59,8 @@ func TestStoreVerdicts(t *testing.T) {
 	s, notes := newTestStore(t)
 	interrupted := endedRun("interrupted")
 	interrupted.Interrupted = true
-	unjudged := endedRun("unknown: no value was read")
-	unjudged.Operations = unjudged.Operations[:1]
+	inconclusive := endedRun("unknown: no value was read")
+	inconclusive.Operations = inconclusive.Operations[:1]
 	for _, test := range []struct {
 		run         *record.Run
 		broken      error
@@ -69,7 +69,7 @@ func TestStoreVerdicts(t *testing.T) {
 	}{
 		{endedRun(""), nil, "true", "Everything looks good!\n", false},
 		{endedRun("invalid: lost"), nil, "false", "Analysis invalid!\n", false},
-		{unjudged, nil, ":unknown", "no anomalies found.\n", true},
+		{inconclusive, nil, ":unknown", "no anomalies found.\n", true},
 		{endedRun("unknown: no add succeeded"), nil, "false", "Analysis invalid!\n", false},
 		{interrupted, nil, ":unknown", "Z\n", false},
 		{&record.Run{}, errors.New("cannot start"), ":unknown", "Z\n", false},
@@ -122,7 +122,7 @@ func TestStoreWithoutLinks(t *testing.T) {
 			t.Errorf("got the notes %q and\n%s\nwant %q", notes, got, failure)
 		}
 	}
-	if err := os.Remove(filepath.Join(s.latest(), copyMark)); err != nil { // now the folder is the user's
+	if err := os.Remove(filepath.Join(s.latest(), copyMark)); err != nil { // now the directory is the user's
 		t.Fatal(err)
 	}
 	s.Begin("echo", nil, storeNoon)

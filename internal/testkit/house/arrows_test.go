@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// floors lists the folders of the module. A package may import from its own folder, and from those
-// below it. So no two folders import each other, not even by way of a third. Tests may import anything.
+// floors lists the directories of the module. A package may import from its own directory, and from those
+// below it. So no two directories import each other, not even by way of a third. Tests may import anything.
 var floors = []string{
 	"cmd",
 	"labtest",
@@ -43,7 +43,7 @@ var floors = []string{
 	"internal/lib",
 }
 
-// A wall forbids imports that floors would allow. Its paths include their subfolders.
+// A wall forbids imports that floors would allow. Its paths include their subdirectories.
 type wall struct {
 	from, to []string
 	doors    []string // importers or imported packages that the wall does not apply to
@@ -90,16 +90,16 @@ var walls = []wall{
 	},
 }
 
-// within reports whether a package is in one of the folders. The folder "" has only the root package.
-func within(short string, folders ...string) bool {
-	return slices.ContainsFunc(folders, func(folder string) bool {
-		return short == folder || strings.HasPrefix(short, folder+"/")
+// within reports whether a package is in one of the directories. The directory "" has only the root package.
+func within(short string, dirs ...string) bool {
+	return slices.ContainsFunc(dirs, func(dir string) bool {
+		return short == dir || strings.HasPrefix(short, dir+"/")
 	})
 }
 
-// floorOf returns the index of a package's folder in floors, or -1.
+// floorOf returns the index of a package's directory in floors, or -1.
 func floorOf(short string) int {
-	return slices.IndexFunc(floors, func(folder string) bool { return within(short, folder) })
+	return slices.IndexFunc(floors, func(dir string) bool { return within(short, dir) })
 }
 
 // checkImport returns an error if one package must not import the other.
@@ -115,7 +115,7 @@ func checkImport(from, to string) error {
 	return nil
 }
 
-// TestArrows checks all imports, and that floors has exactly the folders of the module.
+// TestArrows checks all imports, and that floors has exactly the directories of the module.
 func TestArrows(t *testing.T) {
 	t.Parallel()
 	seen := map[int]bool{}
@@ -123,7 +123,7 @@ func TestArrows(t *testing.T) {
 		floor := floorOf(p.short())
 		seen[floor] = true
 		if floor < 0 {
-			t.Errorf("the folder of %s is missing in the table floors", p.ImportPath)
+			t.Errorf("the directory of %s is missing in the table floors", p.ImportPath)
 		}
 		for _, file := range p.code(t) {
 			for _, imported := range file.imports() {
@@ -134,9 +134,9 @@ func TestArrows(t *testing.T) {
 			}
 		}
 	}
-	for i, folder := range floors {
+	for i, dir := range floors {
 		if !seen[i] {
-			t.Errorf("the table floors has the folder %q, which does not exist", folder)
+			t.Errorf("the table floors has the directory %q, which does not exist", dir)
 		}
 	}
 }

@@ -137,7 +137,7 @@ var listPackages = sync.OnceValues(func() ([]goPackage, error) {
 	}
 })
 
-// packages returns all packages of the module. It also reads their folders, so that go test notices
+// packages returns all packages of the module. It also reads their directories, so that go test notices
 // new files and packages, and does not return a cached result.
 func packages(t *testing.T) []goPackage {
 	t.Helper()
@@ -157,7 +157,7 @@ func packages(t *testing.T) []goPackage {
 	return all
 }
 
-// moduleRoot returns the folder of the main module.
+// moduleRoot returns the directory of the main module.
 func moduleRoot(t *testing.T) string {
 	t.Helper()
 	out, err := exec.CommandContext(t.Context(), "go", "env", "GOMOD").Output()

@@ -19,7 +19,7 @@ func TestSmallWorker(t *testing.T) {
 	engine := workerImports(t, "internal/sim/fast")
 	for public, allowed := range map[string][]string{"": commandLine, "labtest": slices.Concat(commandLine, tests)} {
 		for _, p := range workerImports(t, public) {
-			parent := p == "internal/cli" || p == "internal/runner" && public == "labtest" // without its subfolders
+			parent := p == "internal/cli" || p == "internal/runner" && public == "labtest" // without its subdirectories
 			if !parent && !slices.Contains(engine, p) && !within(p, allowed...) {
 				t.Errorf("the worker of a program that imports %s/%s compiles %s; import that only without the tag peerlab_seeded",
 					modulePath, public, p)

@@ -68,9 +68,9 @@ func (n *Notes) write(text string, sync bool) error {
 	_, err = f.WriteString(text)
 	if sync {
 		err = errors.Join(err, f.Sync())
-		if folder, err := os.Open(filepath.Dir(path)); err == nil { // Windows cannot sync it
-			_ = folder.Sync()
-			_ = folder.Close()
+		if dir, err := os.Open(filepath.Dir(path)); err == nil { // Windows cannot sync it
+			_ = dir.Sync()
+			_ = dir.Close()
 		}
 	}
 	return errors.Join(err, f.Close())

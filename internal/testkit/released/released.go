@@ -37,6 +37,6 @@ func With(name string) []string {
 
 // Files returns the files that a release wrote.
 func Files(commit string) fs.FS {
-	folder, _ := fs.Sub(files, "testdata/"+commit) // the path is valid
-	return folder
+	dir, _ := fs.Sub(files, "testdata/"+commit) // the path is valid
+	return dir
 }

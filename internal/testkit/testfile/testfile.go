@@ -22,7 +22,7 @@ func Read(t testing.TB, path ...string) string {
 	return string(data)
 }
 
-// Write writes a file, creates its folders if necessary, and returns path. Only the owner may use them.
+// Write writes a file, creates its directories if necessary, and returns path. Only the owner may use them.
 func Write[T string | []byte](t testing.TB, path string, content T) string {
 	t.Helper()
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
@@ -34,7 +34,7 @@ func Write[T string | []byte](t testing.TB, path string, content T) string {
 	return path
 }
 
-// Temp writes a file into a new temporary folder, and returns its path.
+// Temp writes a file into a new temporary directory, and returns its path.
 func Temp[T string | []byte](t testing.TB, name string, content T) string {
 	t.Helper()
 	return Write(t, filepath.Join(t.TempDir(), name), content)
