@@ -21,8 +21,8 @@ import (
 
 // tmux is a tmux server with one window, in which a shell command runs.
 type tmux struct {
-	t      *testing.T
-	folder string // has the socket, whose path must be short
+	t   *testing.T
+	dir string // has the socket, whose path must be short
 }
 
 func startTmux(t *testing.T, command string, env ...string) *tmux {
@@ -46,7 +46,7 @@ func startTmux(t *testing.T, command string, env ...string) *tmux {
 }
 
 func (m *tmux) command(args ...string) *exec.Cmd {
-	cmd := exec.Command("tmux", append([]string{"-S", filepath.Join(m.folder, "s")}, args...)...)
+	cmd := exec.Command("tmux", append([]string{"-S", filepath.Join(m.dir, "s")}, args...)...)
 	cmd.Env = append(os.Environ(), "LC_ALL=C.UTF-8", "TMUX=")
 	return cmd
 }

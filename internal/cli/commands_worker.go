@@ -18,7 +18,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/fast"
 )
 
-// commands returns the commands of the deterministic worker. Its first build compiles all that they import.
+// commands returns the commands of the deterministic worker. Its first build compiles all that they
+// import.
 func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	protonames.RestoreEnv()
 	work := func(context.Context, []string) error {

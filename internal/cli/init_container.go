@@ -22,8 +22,8 @@ func newCopySelf() *cobra.Command {
 	}
 }
 
-// newNoteUser returns the hidden command with which an init container tells the supervisor the USER of its image.
-// Saved manifests depend on its name.
+// newNoteUser returns the hidden command with which an init container tells the supervisor the USER
+// of its image. Saved manifests depend on its name.
 func newNoteUser() *cobra.Command {
 	return &cobra.Command{
 		Use: "note-user FILE", Short: "write the current UID and GID to a file", Hidden: true, Args: cmdline.Operands(1, 1),

@@ -98,10 +98,10 @@ func TestReleasedFiles(t *testing.T) {
 			if got, err := memory.Load(); err != nil || !cmp.Equal(got, want.remembered) {
 				t.Errorf("remembered members: got %+v, %v; want %+v", got, err, want.remembered)
 			}
-			for folder, text := range want.pages {
-				succeeds(t, "coordinator", "report", filepath.Join(dir, folder))
-				if page, err := os.ReadFile(filepath.Join(dir, folder, "report.html")); err != nil || !bytes.Contains(page, []byte(text)) {
-					t.Errorf("the page of the run in %q has %d bytes (%v), and not %q", folder, len(page), err, text)
+			for subdir, text := range want.pages {
+				succeeds(t, "coordinator", "report", filepath.Join(dir, subdir))
+				if page, err := os.ReadFile(filepath.Join(dir, subdir, "report.html")); err != nil || !bytes.Contains(page, []byte(text)) {
+					t.Errorf("the page of the run in %q has %d bytes (%v), and not %q", subdir, len(page), err, text)
 				}
 			}
 		})

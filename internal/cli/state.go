@@ -98,7 +98,7 @@ type dataDirs struct {
 	lock *flock.Flock // guarded by mu; keeps other peers out of the directory
 }
 
-// appDir returns the directory appDir an application, and creates it if necessary.
+// appDir returns the directory of an application, and creates it if necessary.
 func (d *dataDirs) appDir(application string) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()

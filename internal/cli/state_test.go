@@ -9,8 +9,8 @@ import (
 func TestDataDir(t *testing.T) {
 	t.Parallel()
 	root := filepath.Join(t.TempDir(), "data")
-	folder := func() *dataDirs { return &dataDirs{flags: &peerFlags{data: root}} }
-	first, second := folder(), folder()
+	newDirs := func() *dataDirs { return &dataDirs{flags: &peerFlags{data: root}} }
+	first, second := newDirs(), newDirs()
 	dir, err := first.appDir("raft")
 	if want := filepath.Join(root, "raft"); err != nil || dir != want {
 		t.Fatalf("the directory is %q (%v), want %q", dir, err, want)

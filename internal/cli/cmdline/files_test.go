@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// directory creates a temporary directory, and checks at the end that no hidden files are left in it.
-func folder(t *testing.T) (in func(name string) string, write func(name, text string, mode fs.FileMode)) {
+// tempFiles creates a temporary directory, and checks at the end that no hidden files are left in it.
+func tempFiles(t *testing.T) (in func(name string) string, write func(name, text string, mode fs.FileMode)) {
 	t.Helper()
 	dir := t.TempDir()
 	in = func(name string) string { return filepath.Join(dir, name) }
@@ -71,7 +71,7 @@ func stillALink(t *testing.T, path, to string) {
 
 func TestReplaceFile(t *testing.T) {
 	t.Parallel()
-	in, write := dir(t)
+	in, write := tempFiles(t)
 	replace := func(name string) {
 		t.Helper()
 		if err := ReplaceFile(in(name), []byte("new")); err != nil {
@@ -95,16 +95,16 @@ func TestReplaceFile(t *testing.T) {
 	stillALink(t, in("links/two"), in("links/one"))
 
 	// The target of a link may be missing, and its path may contain other links.
-	link(t, in("there"), in("links/folder"))
-	link(t, "folder/../later", in("links/three"))
+	link(t, in("there"), in("links/dir"))
+	link(t, "dir/../later", in("links/three"))
 	replace("links/three")
 	holds(t, in("later"), "new", 0o600)
-	stillALink(t, in("links/three"), "folder/../later")
+	stillALink(t, in("links/three"), "dir/../later")
 }
 
 func TestReplaceFileErrors(t *testing.T) {
 	t.Parallel()
-	in, write := dir(t)
+	in, write := tempFiles(t)
 	write("file", "old", 0o600)
 	write("full/file", "old", 0o600)
 	link(t, "loop", in("loop"))
@@ -129,7 +129,7 @@ func TestReplaceFileErrors(t *testing.T) {
 // ReplaceFile writes to a pipe, and does not replace it.
 func TestReplaceFilePipe(t *testing.T) {
 	t.Parallel()
-	in, _ := dir(t)
+	in, _ := tempFiles(t)
 	pipe := in("pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -161,7 +161,7 @@ func TestReplaceFilePipe(t *testing.T) {
 // A deleted file is still reachable through its descriptor, but cannot be replaced by name.
 func TestReplaceFileDeleted(t *testing.T) {
 	t.Parallel()
-	in, write := dir(t)
+	in, write := tempFiles(t)
 	write("gone", "longer than what comes", 0o600)
 	f, err := os.OpenFile(in("gone"), os.O_RDWR, 0)
 	if err != nil {

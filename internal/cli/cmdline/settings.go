@@ -61,8 +61,8 @@ func (c *Common) Load() (*daemon.Security, error) {
 }
 
 // AddSettings adds a flag to cmd for each field of table, which must have the fields of
-// workbench.CommonFields. Before cmd runs, c gets the values from the configuration file, the environment
-// and the flags.
+// workbench.CommonFields. Before cmd runs, c gets the values from the configuration file, the
+// environment and the flags.
 func (c *Common) AddSettings(cmd *cobra.Command, table *config.Table) {
 	cmd.Flags().SortFlags = false
 	for _, f := range table.Fields() {

@@ -89,8 +89,8 @@ func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err 
 	return append(lines, failure.reproduce...), nil
 }
 
-// reproduceHints returns the lines with the commands that repeat and debug the failure of a seed. file is the
-// suite of the search, or the shrunk one.
+// reproduceHints returns the lines with the commands that repeat and debug the failure of a seed.
+// file is the suite of the search, or the shrunk one.
 func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file string) []string {
 	of := *f.explore.Suite
 	switch _, exact := f.ReproduceFlags(); {

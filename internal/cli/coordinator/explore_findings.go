@@ -19,7 +19,8 @@ import (
 
 // This file shows the findings of "explore", and writes the suites that repeat them.
 
-// reproducerPath returns the path of the suite that reproduces a failure of a seed. For nth, see explore.Shrunk.
+// reproducerPath returns the path of the suite that reproduces a failure of a seed. For nth, see
+// explore.Shrunk.
 func (f *exploreCommand) reproducerPath(seed uint64, nth int) string {
 	dir, base := filepath.Split(f.explore.Suite.File)
 	name := fmt.Sprint(strings.TrimSuffix(base, filepath.Ext(base)), ".seed-", seed)
@@ -64,8 +65,8 @@ func indent(by string, lines []string) []string {
 	return phrase.Each(lines, func(line string) string { return by + line })
 }
 
-// showFindings prints the results and writes the suites. If cut is set, the search ended early, and showFindings
-// must not claim that all seeds pass.
+// showFindings prints the results and writes the suites. If cut is set, the search ended early, and
+// showFindings must not claim that all seeds pass.
 func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *searchResult, err error) {
 	r = newSearchResult(f.explore.Suite, found, cut)
 	r.Settings = settingsOf(f.chosenRunner(), f.explore.Suite)

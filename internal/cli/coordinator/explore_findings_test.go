@@ -22,7 +22,7 @@ func TestCautions(t *testing.T) {
 	}
 }
 
-// If only named invariants had nothing to judge, longer chaos would not help.
+// If only named invariants were inconclusive, longer chaos would not help.
 func TestNoAdviceAboutChaosForNamedInvariants(t *testing.T) {
 	t.Parallel()
 	var f exploreCommand

@@ -40,7 +40,7 @@ type podTask struct {
 	// Grid is nil unless the search is a study.
 	Grid *study.Grid
 	// KitOf has indexes into Kits: one for a search, or one for each point of a study.
-	Kits  []*runnersim.Kit
+	Kits []*runnersim.Kit
 	// KitOf has an index into Kits for each point of a study. For a search, it has one element.
 	KitOf []int
 }

@@ -197,9 +197,9 @@ func (f *exploreCommand) writePages(r *searchResult, search *record.Run) error {
 		return nil // earlier results stay
 	}
 	pages, saved := reportWriter{dir: f.dir}, f.savedFailures()
-	add := func(run *record.Run, folder, title string) error {
+	add := func(run *record.Run, subdir, title string) error {
 		run.Title = title
-		return pages.add(run, folder, title)
+		return pages.add(run, subdir, title)
 	}
 	err := add(search, "search-1", r.Suite+", all seeds")
 	failures := slices.Clone(r.Failures)

@@ -51,7 +51,8 @@ func (a *annotations) begin(w io.Writer) (end func()) {
 	}
 }
 
-// limitAnnotations returns the annotations of a level that GitHub keeps. If there are too many, the last one counts the rest.
+// limitAnnotations returns the annotations of a level that GitHub keeps. If there are too many, the
+// last one counts the rest.
 func limitAnnotations(lines []string, level, plural string) []string {
 	if len(lines) <= maxAnnotations {
 		return lines

@@ -122,8 +122,9 @@ func printFigures(w io.Writer, all []predict.Figures, profile string) error {
 
 func formatPredicted(d time.Duration) string { return d.Round(10 * time.Millisecond).String() }
 
-// formatSpreadTime formats the time until enough peers have a message. If atOnce is set, the sender alone is
-// enough, so 0 is a real time. Otherwise, 0 means that gossip alone never reaches enough peers.
+// formatSpreadTime formats the time until enough peers have a message. If atOnce is set, the sender
+// alone is enough, so 0 is a real time. Otherwise, 0 means that gossip alone never reaches enough
+// peers.
 func formatSpreadTime(d time.Duration, atOnce bool) string {
 	if d == 0 && !atOnce {
 		return "full sync"

@@ -26,7 +26,7 @@ import (
 type labProgram struct {
 	file        atomic.Pointer[string]
 	commands    *command.Table
-	fileVersion string // the fileStamp of the binary that commands came from
+	fileVersion string             // the fileStamp of the binary that commands came from
 	builds      *gobuild.Rebuilder // nil before the first build
 }
 

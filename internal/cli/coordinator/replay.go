@@ -85,7 +85,8 @@ func buildFlagsHint(r runnerInfo, of *suite.Suite) []string {
 	return nil
 }
 
-// replayCommand returns the command that opens the prompt at a time of a simulated run, or "". run may be nil.
+// replayCommand returns the command that opens the prompt at a time of a simulated run, or "". run
+// may be nil.
 func replayCommand(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
 	simulated, is := r.(interface {
 		Sums(*suite.Suite) (string, error)

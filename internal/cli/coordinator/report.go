@@ -87,7 +87,8 @@ func (f *runFlags) showsEvents() bool {
 	return cmp.Or(f.reports.dir, f.reports.json, f.logs, f.ui, f.interactive.flag()) != "" || f.store != nil
 }
 
-// clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run starts.
+// clearVerdicts empties the files that CI reads. An old pass must not survive there, even if no run
+// starts.
 func clearVerdicts(dir string, files ...string) (err error) {
 	if dir != "" {
 		err = wrapClearError(report.ClearVerdicts(dir))

@@ -101,7 +101,8 @@ func (f *searchSession) savedFailures() map[uint64]*record.Run {
 	return saved
 }
 
-// realBuildChecksum returns the checksum of what real peers run: this program, and the files that the suite names.
+// realBuildChecksum returns the checksum of what real peers run: this program, and the files that
+// the suite names.
 func (f *searchSession) realBuildChecksum() (string, error) {
 	own, err := os.Executable()
 	paths := append(namedFiles(f.explore.Suite), own)

@@ -53,8 +53,8 @@ type displayedRun struct {
 	waiting atomic.Pointer[func() []string] // returns the peers that the run waits for; may be nil
 }
 
-// newStatusLine adds a status line to the terminal. The returned streams print above the line. Without a
-// terminal, the line is nil.
+// newStatusLine adds a status line to the terminal. The returned streams print above the line.
+// Without a terminal, the line is nil.
 func newStatusLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
 	file, ok := std.Out.(*os.File)
 	if !ok || !cmdline.IsTerminal(file) || os.Getenv("TERM") == "dumb" {
@@ -228,7 +228,8 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	}, nil
 }
 
-// ServePages serves pages to browsers that have the token, if there is one. flag is the setting of addr.
+// ServePages serves pages to browsers that have the token, if there is one. flag is the setting of
+// addr.
 func ServePages(
 	ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger,
 ) (*daemon.HTTPServer, error) {

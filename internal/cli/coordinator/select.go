@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// suiteFiles returns paths, with each directory replaced by the suites in it. It ignores subdirectories.
+// suiteFiles returns paths, with each directory replaced by the suites in it. It ignores
+// subdirectories.
 func suiteFiles(paths []string) ([]string, error) {
 	var out []string
 	for _, path := range paths {

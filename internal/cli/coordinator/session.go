@@ -186,7 +186,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	return err
 }
 
-// newMemoryGuard returns the newMemoryGuard for the runs of some suites.
+// newMemoryGuard returns the guard for the runs of some suites.
 func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 	f := s.flags
 	g := memoryGuard{memoryEstimate: memoryEstimate{concurrentRuns: f.parallel, concurrencyFlag: "--parallel"}, free: memory.Free, say: f.Say, started: s.display.startedFraction}

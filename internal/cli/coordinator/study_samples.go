@@ -61,7 +61,8 @@ func (k *sampleRuns) resume(earlier []explore.Summary) {
 	}
 }
 
-// updateCSV writes the runs so far. After an error, the next call tries again, and so does the end of the study.
+// updateCSV writes the runs so far. After an error, the next call tries again, and so does the end
+// of the study.
 func (k *sampleRuns) updateCSV() {
 	k.mu.Lock()
 	runs := k.all

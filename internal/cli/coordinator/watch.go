@@ -43,7 +43,8 @@ type handover struct {
 	Parent int              // the ID of the first process; 0 in that process
 }
 
-// mustExit reports whether this version must exit: its source has changed, or the first process was killed.
+// mustExit reports whether this version must exit: its source has changed, or the first process was
+// killed.
 func (h *handover) mustExit() bool {
 	return h.Source.Changed() || h.Parent != 0 && h.Parent != os.Getppid()
 }

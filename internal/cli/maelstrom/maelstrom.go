@@ -1,5 +1,5 @@
-// Package maelstrom has the commands of "peerlab maelstrom". They turn Maelstrom's flags into a suite, and
-// its runs into Maelstrom's files.
+// Package maelstrom has the commands of "peerlab maelstrom". They turn Maelstrom's flags into a
+// suite, and its runs into Maelstrom's files.
 package maelstrom
 
 import (

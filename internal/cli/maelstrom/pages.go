@@ -85,7 +85,8 @@ func showRows(w http.ResponseWriter, title string, rows []storeRow) {
 	_ = page.Execute(w, map[string]any{"Title": title, "Rows": rows}) // the browser may have gone
 }
 
-// serveStored sends a file. All files but reports are plain text, because nodes determine their content.
+// serveStored sends a file. All files but reports are plain text, because nodes determine their
+// content.
 func serveStored(w http.ResponseWriter, r *http.Request, root *os.Root, name string) {
 	file, err := root.Open(name)
 	if err != nil {

@@ -78,7 +78,8 @@ func (r *runResults) writeEDN(w io.Writer) error {
 	return err
 }
 
-// stats counts the outcomes of all requests, and of each kind. It is valid if each kind has succeeded once.
+// stats counts the outcomes of all requests, and of each kind. It is valid if each kind has
+// succeeded once.
 func (r *runResults) stats() (text string, valid bool) {
 	all, byKind := map[string]int{}, map[string]map[string]int{}
 	for _, o := range r.run.Operations {

@@ -19,7 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// suiteText returns the suiteText for the flags.
+// suiteText returns the text of the suite for the flags.
 func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, error) {
 	t.warnOfDashes(flags, args)
 	s, err := workload.New(t.workload)
@@ -61,8 +61,8 @@ func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, er
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil
 }
 
-// programPath returns the path of the node for the suite. For containers it is relative, because an absolute
-// path would be one in the image.
+// programPath returns the path of the node for the suite. For containers it is relative, because an
+// absolute path would be one in the image.
 func (t *testCommand) programPath() (string, error) {
 	bin, err := filepath.Abs(t.bin)
 	if err != nil || t.run.Runner() != docker.Name {

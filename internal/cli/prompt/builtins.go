@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// commonBuiltins are the words that every prompt has.
+// commonBuiltins returns the builtins that every prompt has.
 func commonBuiltins() map[string]builtin {
 	return map[string]builtin{
 		"view": {
@@ -40,7 +40,8 @@ func commonBuiltins() map[string]builtin {
 	}
 }
 
-// lookupBuiltin returns the prompt's own lookupBuiltin at the start of a line, and the text after it.
+// lookupBuiltin returns the builtin at the start of a line, and its arguments. is reports whether
+// the line calls it. A line such as "logs init" may instead be a command for a peer named "logs".
 func (p *Prompt) lookupBuiltin(line string) (own builtin, rest string, is bool) {
 	first, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)

@@ -9,8 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/console"
 )
 
-// applyCodeMode returns the line to run for a typed text, or "". A line such as "alice eval" begins a
-// mode in which each line is code for that command.
+// applyCodeMode returns the line to run for the typed text, or "" if there is nothing to run. A
+// line such as "alice eval" enters code mode, in which each further line is code for that command.
 func (p *Prompt) applyCodeMode(text string) string {
 	if p.codeMode != "" && text != "" && text[0] != '#' {
 		line, leave := console.InCodeMode(p.codeMode, text)

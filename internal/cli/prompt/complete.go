@@ -54,7 +54,7 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 	return command.Distinct(offers), from + start
 }
 
-// completer returns a completer that knows the run.
+// completer returns a completer that also uses the state of the run, such as its peers and events.
 func (p *Prompt) completer(ctx context.Context) completer {
 	run := p.runner.Record()
 	states := map[string]string{}

@@ -28,7 +28,7 @@ type completer struct {
 	ask func(peer, line string) (offers []app.Suggestion, start int)
 }
 
-// newCompleter returns a completer that knows nothing of a run.
+// newCompleter returns a completer that uses only the suite, and no state of a run.
 func newCompleter(s *suite.Suite) completer {
 	commands := []suite.Form{{Line: "[!] WHO [within D] COMMAND"}, {Line: "? WHO COMMAND"}}
 	return completer{
@@ -88,8 +88,9 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 	return command.Distinct(offers), start
 }
 
-// completeCommand completes a command that follows some words. If they name a peer, it knows the
-// arguments best, such as its keys, and a service also knows its commands.
+// completeCommand completes a command that follows the words in before. If those name a peer, it
+// asks that peer, which knows live arguments such as its keys. A service also knows its own
+// commands. Otherwise it uses the static table of commands.
 func (c completer) completeCommand(before []string, text string) (offers []app.Suggestion, start int) {
 	typed, _ := c.Commands.Syntax().Split(text[:strings.LastIndexByte(text, ' ')+1]) // complete offers nothing after a mistake
 	if spec, _ := c.Commands.Find(typed); spec != nil || c.suite.Program.Kind == program.Service {

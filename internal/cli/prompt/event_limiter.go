@@ -11,24 +11,25 @@ import (
 )
 
 const (
-	// In each period, a prompt shows stormAfter events of each of stormKinds kinds, and counts the rest.
+	// In each period, a prompt shows stormAfter events of each of stormKinds kinds, and counts the
+	// rest.
 	limitPeriod      = 5 * time.Second
 	maxEventsPerKind = 10
 	maxEventKinds    = 10
 )
 
-// eventLimiter keeps the events of applications from flooding a prompt. Each kind has a limit of its own, so
-// that a rare event stands out among frequent ones.
+// eventLimiter keeps the events of applications from flooding a prompt. Each kind has its own
+// limit, so that a rare event stands out among frequent ones.
 type eventLimiter struct {
 	began time.Time               // of the period
-	kinds map[string]*kindCounter // "" stands for all kinds that found no place
+	kinds map[string]*kindCounter // kinds beyond maxEventKinds share the key ""
 }
 
-// kindCounter is one kind of events in a period.
+// kindCounter counts the events of one kind in the current period.
 type kindCounter struct {
 	events int             // in this period
 	quota  int             // how many of them may be shown
-	hidden int             // since the latest sum
+	hidden int             // how many were not shown since the last summary
 	peers  map[string]bool // of the hidden events
 	at     time.Duration   // of the latest one
 }
@@ -55,8 +56,9 @@ func (s *eventLimiter) admit(e record.Event) bool {
 	return false
 }
 
-// summarizeHidden returns an item for each kind with hidden events, at the end of a period or if now is set. A kind
-// that was frequent in one period is only counted in the next.
+// summarizeHidden returns a notice that counts the hidden events of each kind. It does so at the
+// end of a period, or at once if now is set. A kind that exceeded its limit in one period is hidden
+// completely in the next.
 func (s *eventLimiter) summarizeHidden(now bool) (sums []notice) {
 	over := time.Since(s.began) >= limitPeriod
 	if !over && !now {

@@ -19,10 +19,12 @@ import (
 // linesListed is how many of the latest events or log lines a terminal shows without a pipe.
 const linesListed = 40
 
-// isTraced reports whether the lab has recorded an event by itself. There can be very many of them.
+// isTraced reports whether peerlab recorded an event by tracing traffic or capturing a log. There
+// can be very many such events.
 func isTraced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
 
-// parseEventFilter parses a text such as "message from=alice". Its result also matches traced events.
+// parseEventFilter parses a filter such as "message from=alice". Unlike an expectation, the filter
+// also matches traced events.
 func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, error) {
 	l := words.Line{No: 1, Src: "event " + text}
 	if err := l.Split(nil); err != nil {
@@ -40,15 +42,15 @@ func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, er
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }
 
-// filterEvents returns the filterEvents events of a run in the order of their times.
+// filterEvents returns the matching events of a run in the order of their times.
 func filterEvents(run *record.Run, match func(record.Event) bool) []record.Event {
 	found := slices.DeleteFunc(slices.Clone(run.Events), func(e record.Event) bool { return !match(e) })
 	slices.SortStableFunc(found, func(a, b record.Event) int { return cmp.Compare(a.At, b.At) })
 	return found
 }
 
-// recordSoFar returns what has happened so far, with the latest lines of long logs, which a record gets only at
-// the end of its run.
+// recordSoFar returns the record up to now. It includes the latest lines of long logs, which are
+// otherwise only added at the end of the run.
 func (p *Prompt) recordSoFar() *record.Run {
 	if m, is := p.runner.(*replayRunner); is && !m.forked {
 		run := *m.run.Run
@@ -68,7 +70,7 @@ func (p *Prompt) recordSoFar() *record.Run {
 	return run
 }
 
-// events is the word "events [WHO] [KIND [TEST…]]".
+// events implements the builtin "events [WHO] [KIND [TEST…]]".
 func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	run := p.recordSoFar()
 	first, rest, _ := strings.Cut(text, " ")
@@ -94,7 +96,7 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	return p.list(run, folded, "event"), nil
 }
 
-// logs is the word "logs [WHO]".
+// logs implements the builtin "logs [WHO]".
 func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	peers, err := p.suite.Select(cmp.Or(strings.Join(strings.Fields(who), ","), "all"))
 	if err != nil {
@@ -111,7 +113,8 @@ func (p *Prompt) logs(_ context.Context, who string) (string, error) {
 	}), "log line"), nil
 }
 
-// list returns the lines that were found, and says what is missing. A pipe gets only the lines.
+// list formats the results of "events" or "logs", with notes on what was omitted. A pipe gets only
+// the results.
 func (p *Prompt) list(run *record.Run, found []string, noun string) string {
 	found = phrase.Each(found, phrase.Clean)
 	if p.piped() {

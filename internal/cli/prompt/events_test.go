@@ -23,7 +23,7 @@ import (
 
 // recorded is a place with a given record.
 type recorded struct {
-	notebook
+	fakeRunner
 	run *record.Run
 }
 

@@ -13,7 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// optionalPattern matches the innermost optionalPattern part of a form.
+// This file matches typed words against forms, for completion. A form is a syntax line as in the
+// manual, such as "[!] WHO [within D] COMMAND". Words in capitals are placeholders, and parts in
+// brackets are optional.
+
+// optionalPattern matches the innermost optional part of a form.
 var optionalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(^| )\[([^\[\]]+)\]`) })
 
 // placeholderForms returns the forms that a placeholder stands for, or nil.
@@ -35,7 +39,8 @@ func placeholderForms(placeholder string) (forms []string) {
 	return forms
 }
 
-// expandForm returns a form with each optional part and without it, and with each of the choices.
+// expandForm returns all variants of a form: with and without each optional part, and with each
+// placeholder replaced by its placeholderForms.
 func expandForm(form string) (out []string) {
 	if at := optionalPattern().FindStringSubmatchIndex(form); at != nil {
 		return append(expandForm(form[:at[0]]+form[at[1]:]), expandForm(form[:at[3]]+form[at[4]:at[5]]+form[at[1]:])...)
@@ -51,11 +56,12 @@ func expandForm(form string) (out []string) {
 	return []string{form}
 }
 
-// literalPattern matches the parts of a form that are typed as they are, such as "partition" and "full|ok".
+// literalPattern matches the parts of a form that are typed as they are, such as "partition" and
+// "full|ok".
 var literalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
 
-// nextPart returns the part of a form for the word after the typed ones, or "" if they have another form.
-// For COMMAND, it also returns how many of them come before the command.
+// nextPart returns the part of a form that the next word must match, or "" if the typed words do
+// not match the form. before is the number of typed words that precede that part.
 func (c completer) nextPart(form, typed []string) (part string, before int) {
 	for i, part := range form {
 		switch {
@@ -79,7 +85,8 @@ func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
-// withOptions replaces each form that ends with OPTIONS by one for each option that can follow the typed words.
+// withOptions replaces each form that ends with OPTIONS by one for each option that can follow the
+// typed words.
 func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 	line := words.Line{Words: phrase.Each(typed, func(word string) command.Word { return command.Word{Text: word} })}
 	for _, f := range forms {

@@ -20,7 +20,7 @@ const (
 	helpIndent = 32
 )
 
-// help lists the words of the prompt, or else the lines that have a word.
+// help lists the builtins, or, given a keyword, the forms of the lines that contain it.
 func (p *Prompt) help(_ context.Context, about string) (string, error) {
 	forms := p.overview()
 	if about != "" {
@@ -60,7 +60,7 @@ func (p *Prompt) overview() (forms []suite.Form) {
 	return append(forms, p.builtinForms()...)
 }
 
-// builtinForms describes the prompt's own words.
+// builtinForms describes the builtins, for help.
 func (p *Prompt) builtinForms() (forms []suite.Form) {
 	for _, name := range slices.Sorted(maps.Keys(p.builtins)) {
 		if w := p.builtins[name]; w.summary != "" {

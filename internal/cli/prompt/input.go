@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// maxLineBytes limits the memory for a line. The parser refuses much shorter ones.
+// maxLineBytes limits the memory for a line. The parser rejects much shorter ones.
 const maxLineBytes = 1 << 20
 
 // ReadLines sends the lines of a file, for Config.Lines and Config.ReadError. It cuts a line a little
@@ -43,7 +43,8 @@ func ReadLines(file io.Reader) (<-chan string, func() error) {
 	return lines, func() error { return failed }
 }
 
-// readPlainInput runs Config.Lines until one of them ends the prompt, or the input ends.
+// readPlainInput runs the lines of Config.Lines until one of them closes the prompt, or the input
+// ends.
 func (p *Prompt) readPlainInput(ctx context.Context) error {
 	var block []string // the lines of an unfinished block
 	for {

@@ -20,7 +20,7 @@ func TestNoInputIsDroppedSilently(t *testing.T) {
 	var out strings.Builder
 	cfg := Config{Out: &out}
 	cfg.Lines, cfg.ReadError = ReadLines(io.MultiReader(strings.NewReader(text), iotest.ErrReader(broken)))
-	p, n := New(cfg, &lab.Job{Suite: &suite.Suite{}}), &notebook{}
+	p, n := New(cfg, &lab.Job{Suite: &suite.Suite{}}), &fakeRunner{}
 	p.runner = n
 	if _, err := p.readLoop(t.Context()); !errors.Is(err, broken) || !p.Failed() || !slices.Equal(n.lines, []string{"one", "two"}) {
 		t.Errorf("got %v, failed %t, %d lines", err, p.Failed(), len(n.lines))

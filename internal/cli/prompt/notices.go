@@ -12,24 +12,28 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file shows notices between the lines of a prompt: what peers print, the events of
+// applications, and changes of membership. It batches them, and merges similar ones into one line.
+
 const (
-	// noticeBatchDelay is how long a prompt waits for more news, to show alike ones as one line.
+	// noticeBatchDelay is how long a notice waits for similar ones, with which it can share a line.
 	noticeBatchDelay = 100 * time.Millisecond
-	// maxNoticesShown is the maximum number of lines of news that are shown at once.
+	// maxNoticesShown limits the lines of one batch.
 	maxNoticesShown = 20
 )
 
-// noticeQueue are the events that a prompt has not shown yet, and what it remembers of earlier ones.
+// noticeQueue holds the notices that the prompt has not shown yet.
 type noticeQueue struct {
 	items []notice
 	since time.Time // when the first item arrived
-	// memberStates has the last state of each member as each peer saw it, without suspicions.
+	// memberStates has the last state that each process reported for each member, except "suspect".
+	// It keeps a state from being announced twice.
 	memberStates map[[2]string]app.State
 	limiter      eventLimiter
 	suspended    bool // whether another program has the terminal
 }
 
-// notice is something that a peer shows, or what it learns about a member.
+// notice is a line of output or an event of some peers, or a change in their view of members.
 type notice struct {
 	At      time.Duration `json:"at_ns"`
 	Peers   []string      `json:"peers"`
@@ -40,7 +44,7 @@ type notice struct {
 // memberStateTexts has the texts for the states of members.
 var memberStateTexts = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "got a leave message from "}
 
-// queueNotice takes an event of a peer. The caller holds mu.
+// queueNotice turns an event into a notice, if it is worth showing. The caller holds mu.
 func (p *Prompt) queueNotice(e record.Event) {
 	n, peer := &p.notices, e.GetNode()
 	if n.memberStates == nil {
@@ -87,7 +91,8 @@ func (p *Prompt) refreshFaults() {
 	p.faults.Store(&faults)
 }
 
-// flushNotices shows the news if the oldest is older than wait. The caller holds mu.
+// flushNotices prints the queued notices if the oldest has waited at least this long. The caller
+// holds mu.
 func (p *Prompt) flushNotices(wait time.Duration) {
 	if p.notices.suspended {
 		return
@@ -106,12 +111,13 @@ func (p *Prompt) flushNotices(wait time.Duration) {
 	}
 	p.notices.items = nil
 	answer := p.result
-	p.result = nil // news are no part of it
+	p.result = nil // notices are not part of a line's result
 	p.print(phrase.FirstLines(lines, maxNoticesShown)...)
 	p.result = answer
 }
 
-// mergeNotices joins what one peer has learned about several members, and then what several peers show.
+// mergeNotices first merges the notices of one peer about several members, and then the identical
+// notices of several peers.
 func mergeNotices(items []notice) []notice {
 	var perPeer, out []notice
 	for _, i := range items {

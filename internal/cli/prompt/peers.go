@@ -17,8 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Attach connects the prompt with running peers, for Lab, Keep and Step. tell receives the steps of its
-// lines.
+// Attach connects the prompt to running peers, for OpenLab, OpenAfterFailure and Step. tell
+// receives the steps that the typed lines run.
 func (p *Prompt) Attach(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
 	p.peers, p.runner = c, c.Live(tell)
 	p.builtins["peers"] = builtin{summary: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
@@ -26,7 +26,8 @@ func (p *Prompt) Attach(c *interp.Coordinator, bootstrap string, tell func(recor
 	}}
 }
 
-// OpenLab suggests some commands of the applications, and runs lines until the user ends the prompt.
+// OpenLab suggests some commands of the applications, and runs lines until the user closes the
+// prompt.
 func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
 	defer sleep.Repeat(ctx, noticeBatchDelay, func(context.Context) { p.peers.ReportDeaths() })()
 	p.welcome(apps)
@@ -41,8 +42,8 @@ func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
 	return err
 }
 
-// OpenAfterFailure lists the peers of a failed run, and runs lines until the user ends the prompt. Without an
-// editor, it only waits until ctx ends.
+// OpenAfterFailure implements --keep. It lists the peers of a failed run, and runs lines until the
+// user closes the prompt. Without a line editor, it only waits until ctx ends.
 func (p *Prompt) OpenAfterFailure(ctx context.Context) {
 	until := "Ctrl-C"
 	if p.out != nil {
@@ -81,7 +82,7 @@ func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
 	return Next, err
 }
 
-// addStepBuiltins adds the words that end a pause.
+// addStepBuiltins adds the builtins that end a pause of --step.
 func (p *Prompt) addStepBuiltins() {
 	p.name = "step"
 	delete(p.builtins, "save")

@@ -11,14 +11,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// pipe takes the result of a line to a shell command.
+// pipe sends the output of a line to a shell command, as in "logs | grep error".
 type pipe struct {
 	from, shell string   // the text before and after the |
 	lines       []string // the output of the line's step; guarded by Prompt.mu
 }
 
-// cutPipe returns a line without its pipe. The pipe is nil if there is none: the | of "lab partition"
-// and of a message belong to their lines.
+// cutPipe splits a line at its pipe. The pipe is nil if there is none. A | in "lab partition" or in
+// a message is part of the line, and not a pipe.
 func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
 	typed, _ := p.suite.Syntax().SplitScript(text, nil) // the line reports its mistakes when it runs
 	i := slices.IndexFunc(typed, func(w command.Word) bool { return w.Raw == "|" })
@@ -40,8 +40,8 @@ func (p *Prompt) piped() bool {
 	return p.result != nil && p.result.pipe != nil
 }
 
-// captureOutput keeps the output of the pipe's own step if it has passed, and reports whether it did so. The
-// pipe may be nil.
+// captureOutput stores the output of a step if it is the piped step and has passed, and reports
+// whether it did. The pipe may be nil.
 func (to *pipe) captureOutput(s record.Step) bool {
 	if to == nil || s.Status != record.Passed || s.Text != phrase.Clean(to.from) {
 		return false
@@ -50,8 +50,8 @@ func (to *pipe) captureOutput(s record.Step) bool {
 	return true
 }
 
-// runPipe runs a pipe with the output of its step, or with what a word of the prompt said. It returns the
-// output of the shell command, unless that could use the terminal.
+// runPipe runs the shell command. Its input is the captured output of the step, or said, the output
+// of a builtin. It returns the command's output, unless that went straight to the terminal.
 func (p *Prompt) runPipe(ctx context.Context, to *pipe, said string) (string, error) {
 	p.mu.Lock()
 	lines := slices.AppendSeq(to.lines, strings.Lines(said))

@@ -23,7 +23,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// lineRunner is where the lines of a prompt run, such as a lab with running peers.
+// lineRunner executes the lines of a prompt, either on live peers or in the replay of a simulated
+// run.
 type lineRunner interface {
 	// Run runs a line or a block of the suite language, and reports whether it passed. If the text has
 	// mistakes, nothing runs, and the error is of type suite.Errors.
@@ -47,7 +48,7 @@ type Config struct {
 	Typed bool
 	// ReadError returns why Lines was closed before the end of the input, or nil. It may be nil.
 	ReadError func() error
-	// JSON makes the prompt write an object for each line and each piece of news.
+	// JSON makes the prompt write a JSON object for each line and each notice.
 	JSON bool
 	// Echo shows the steps of the suite, which run before the prompt opens.
 	Echo bool
@@ -57,13 +58,14 @@ type Config struct {
 	ConsoleFlags []string
 	// Offers completes a command at the peer with this address. It may be nil.
 	Offers func(ctx context.Context, addr, line string) (offers []app.Suggestion, start int)
-	// WriteFile writes the suites of the word "save".
+	// WriteFile writes the suites of the builtin "save".
 	WriteFile func(path string, content []byte) error
-	// Program is for the word "reload". It may be nil.
+	// Program rebuilds this program for "reload". It may be nil.
 	Program Program
 }
 
-// Prompt runs the lines of a person or a program, and shows the results and the news.
+// Prompt reads lines from a person or a program, runs them, and shows their results. Between lines,
+// it shows notices about what the peers do.
 type Prompt struct {
 	cfg      Config
 	job      *lab.Job
@@ -71,46 +73,47 @@ type Prompt struct {
 	runner   lineRunner
 	peers    *interp.Coordinator // nil before Join
 	name     string
-	builtins map[string]builtin // the prompt's own words, in addition to those of suites
+	builtins map[string]builtin // by name
 	out      *console.Output    // nil without Config.Editor
-	last     string             // the word that ended the prompt; endOfInput after the last line
+	last     string             // the builtin that closed the prompt; endOfInput after the last line
 
 	codeMode string // the start of each line, such as "alice eval"; see applyCodeMode
 
 	saved   []string    // the files that save wrote
 	history []savedLine // the lines that have run
-	tracker runTracker
+	tracker runTracker  // what the peers have observed so far
 
-	commands []*command.Table // for each life in the record; see learnCommands
+	commands []*command.Table // for each life in the record; see refreshCommands
 
-	faults    atomic.Pointer[[]string] // the active ones; set by take
-	anyFailed atomic.Bool              // whether a line has failed, or a peer has died
+	faults    atomic.Pointer[[]string] // the active ones; set by readLoop
+	anyFailed atomic.Bool              // whether a line has failed, or a peer has crashed
 
 	mu           sync.Mutex
-	open         bool         // guarded by mu, like all below; whether to show news
+	open         bool         // guarded by mu, like all below; whether to show notices
 	echo         bool         // whether to show each step before its result
 	closedByUser bool         // whether the user has ended the lab
-	result       *lineResult  // to the running line
-	failure      *record.Step // the latest one
+	result       *lineResult  // of the running line; nil between lines
+	failure      *record.Step // the latest failed step
 	notices      noticeQueue
 }
 
 // endOfInput is what package term passes to Execute for Ctrl-D.
 const endOfInput = "/quit"
 
-// builtin is a builtin of a prompt that is not part of the suite language.
+// builtin is a command of the prompt itself, such as "save". It is not part of the suite language.
 type builtin struct {
 	summary   string
 	usage     string // the text that can follow, for help
 	takesArgs bool   // whether text can follow
-	// argsOptional is set if that text is only peers or a flag at first, and may be missing. Peers and
-	// variables can have the name of such a word.
+	// argsOptional is set if the arguments may be missing, and begin with peers or a flag. A peer
+	// or a variable may have the same name as such a builtin; see lookupBuiltin.
 	argsOptional bool
-	// yieldsToPeer is set if each valid line for a peer or a group with this name wins over the word.
+	// yieldsToPeer is set if a peer or group with this name wins whenever the line is a valid
+	// command for it.
 	yieldsToPeer bool
 	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
 	forms []string
-	// run returns the answer. It is nil if the word ends the prompt.
+	// run returns the output. It is nil if the builtin closes the prompt.
 	run func(p *Prompt, ctx context.Context, text string) (string, error)
 }
 
@@ -127,7 +130,8 @@ func New(cfg Config, job *lab.Job) *Prompt {
 	return p
 }
 
-// Failed reports whether a line has failed or a peer has died, and nobody has seen it in the editor.
+// Failed reports whether a line has failed or a peer has crashed. With the line editor it is always
+// false, because the user has seen the failure.
 func (p *Prompt) Failed() bool { return p.anyFailed.Load() && p.out == nil }
 
 // Close interrupts the lines that run in the background, and waits for them.
@@ -137,7 +141,8 @@ func (p *Prompt) Close() {
 	}
 }
 
-// readLoop runs lines until one of them ends the prompt, or the input ends. It returns that line.
+// readLoop runs lines until one of them closes the prompt, or the input ends. It returns that last
+// line.
 func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 	p.mu.Lock()
 	p.open, p.notices.items = true, nil
@@ -171,7 +176,7 @@ func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 	return p.last, err
 }
 
-// promptText returns the text before typed lines, and whether a fault is active.
+// promptText returns the text that precedes the user's input, and whether a fault is active.
 func (p *Prompt) promptText() (text string, alarm bool) {
 	n := len(*p.faults.Load())
 	if p.codeMode != "" {
@@ -244,7 +249,7 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	if !passed {
 		p.anyFailed.Store(true)
 	}
-	_, broke := errors.AsType[*sim.AbortError](err) // nothing is left of the place
+	_, broke := errors.AsType[*sim.AbortError](err) // the simulation has aborted
 	return command.Outcome{Err: ctx.Err(), Quit: broke}
 }
 

@@ -17,16 +17,16 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// notebook is a place that keeps its lines. Only the line "bad" fails.
-type notebook struct{ lines []string }
+// fakeRunner is a lineRunner that records its lines. Only the line "bad" fails.
+type fakeRunner struct{ lines []string }
 
-func (n *notebook) Run(_ context.Context, text string) (bool, error) {
+func (n *fakeRunner) Run(_ context.Context, text string) (bool, error) {
 	n.lines = append(n.lines, text)
 	return text != "bad", nil
 }
-func (*notebook) Record() *record.Run { return &record.Run{} }
-func (*notebook) Waiting() []string   { return nil }
-func (*notebook) Close(bool) bool     { return true }
+func (*fakeRunner) Record() *record.Run { return &record.Run{} }
+func (*fakeRunner) Waiting() []string   { return nil }
+func (*fakeRunner) Close(bool) bool     { return true }
 
 // TestStep checks which lines end a pause, and that the prompt leaves no goroutine behind.
 func TestStep(t *testing.T) {
@@ -46,7 +46,7 @@ func TestStep(t *testing.T) {
 				lines <- line
 			}
 			var out strings.Builder
-			n := &notebook{}
+			n := &fakeRunner{}
 			p := New(Config{Out: &out, Lines: lines, Stepping: true}, &lab.Job{Suite: &suite.Suite{}})
 			defer p.Close()
 			p.runner = n

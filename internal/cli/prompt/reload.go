@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// Program is peerlab's own program, whose source people edit while a lab runs.
+// Program is this peerlab binary, whose source the user may edit and reload while a lab runs.
 type Program interface {
 	// Build builds the source. If that succeeds, each peer gets the result at its next start.
 	Build(ctx context.Context) error
@@ -22,7 +22,7 @@ type Program interface {
 	Commands(ctx context.Context) *command.Table
 }
 
-// reloadBuiltin returns the word "reload". Help lists it only if the prompt has a program.
+// reloadBuiltin returns the builtin "reload". Help lists it only if the prompt has a program.
 func reloadBuiltin(listed bool) builtin {
 	w := builtin{usage: "[WHO]", takesArgs: true, argsOptional: true, yieldsToPeer: true, forms: []string{"WHO"}, run: (*Prompt).reload}
 	if listed {
@@ -73,8 +73,8 @@ func hasChecks(t *command.Table) bool {
 	return n > 0
 }
 
-// peersToReload returns the peers that the text after "reload" means. As in a suite, "all" includes peers
-// that have crashed, but none that a line has ended.
+// peersToReload resolves the argument of "reload". As in a suite, "all" includes peers that have
+// crashed, but not those that a line has stopped or killed.
 func (p *Prompt) peersToReload(who string) ([]string, error) {
 	who = strings.Join(strings.Fields(strings.ReplaceAll(command.CutComment(who), ",", " ")), ",")
 	if who != "" && who != "all" {
@@ -103,7 +103,8 @@ func (p *Prompt) restart(ctx context.Context, name string) (passed bool, err err
 	return true, nil
 }
 
-// refreshCommands tells the parser the commands of the peers that have started since the last call.
+// refreshCommands tells the parser which commands the running peers have. After a reload, peers may
+// run different builds, so it remembers the command table with which each process started.
 func (p *Prompt) refreshCommands(ctx context.Context) {
 	if p.cfg.Program == nil || p.job.Rebuild == nil || p.suite.Program.Kind != program.Own {
 		return

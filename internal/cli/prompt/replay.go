@@ -13,17 +13,21 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// replayRunner is the place of a prompt for a simulated run. It can go to any moment.
+// This file runs a prompt in the replay of a simulated run. Virtual time is paused, and the user
+// jumps to any time and inspects the peers there. A line that changes state, or "go", forks the
+// run: the fork then has a future of its own, until "back" returns to the original.
+
+// replayRunner is the lineRunner for the replay of a simulated run.
 type replayRunner struct {
 	prompt     *Prompt
 	run        *sim.Replay
-	jumpTarget time.Duration // the time to which the latest jump went; the machines may be a bit further
-	// forked is set if somebody has changed something here, so that the time goes on in another way.
+	jumpTarget time.Duration // the time of the latest jump; the simulation may be slightly past it
+	// forked is set once the replay has diverged from the original run.
 	forked bool
 }
 
-// AttachReplay connects the prompt with a moment of a simulated run, for Travel. link returns the command
-// that opens a moment.
+// AttachReplay connects the prompt to a simulated run at a given time, for OpenReplay. link returns
+// the shell command that opens the replay at a time.
 func (p *Prompt) AttachReplay(run *sim.Replay, at time.Duration, link func(time.Duration) string) error {
 	m := &replayRunner{prompt: p, run: run}
 	if err := m.jump(at); err != nil {
@@ -40,13 +44,13 @@ func (p *Prompt) AttachReplay(run *sim.Replay, at time.Duration, link func(time.
 	return nil
 }
 
-// OpenReplay runs lines, which can go to other moments, until the user ends the prompt.
+// OpenReplay runs lines in the replay until the user closes the prompt.
 func (p *Prompt) OpenReplay(ctx context.Context) error {
 	_, err := p.readLoop(ctx)
 	return err
 }
 
-// addBuiltins adds the words of this place to its prompt.
+// addBuiltins adds the builtins that only work in a replay.
 func (m *replayRunner) addBuiltins() {
 	sought := []string{"KIND", "disagreement"}
 	forms := map[string][]string{"next": sought, "prev": sought}
@@ -73,7 +77,8 @@ func (m *replayRunner) addBuiltins() {
 	}
 }
 
-// syncPrompt makes the prompt show the time and the faults of this moment.
+// syncPrompt rebuilds the state of the prompt after a jump, so that it shows the new time and its
+// faults.
 func (m *replayRunner) syncPrompt() {
 	p, run := m.prompt, m.Record()
 	p.mu.Lock()
@@ -96,32 +101,33 @@ func (m *replayRunner) name() string {
 	return Seconds(m.run.Now)
 }
 
-// Record implements place.
+// Record implements lineRunner.
 func (m *replayRunner) Record() *record.Run {
 	run := m.run.Record()
 	run.Extend(m.run.Now)
 	return run
 }
 
-// Waiting implements place.
+// Waiting implements lineRunner.
 func (m *replayRunner) Waiting() []string { return m.run.Run.Peers }
 
-// Close implements place.
+// Close implements lineRunner.
 func (m *replayRunner) Close(bool) bool { return true }
 
 // eventRecordDelay is how long events take to reach the record.
 const eventRecordDelay = 100 * time.Microsecond
 
-// pausedLineTimeout limits lines while the time stands pausedLineTimeout. forkedLineTimeout limits those of another future.
 const (
+	// pausedLineTimeout is the virtual time that a line may take while the replay is paused.
 	pausedLineTimeout = 10 * time.Millisecond
+	// forkedLineTimeout is the virtual time that a line may take in a fork.
 	forkedLineTimeout = 10 * time.Minute
 )
 
-// Seconds formats a time so that the word "at" understands it.
+// Seconds formats a time so that the builtin "at" understands it.
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
-// jump goes to a time of the run. In another future, it only goes forward.
+// jump goes to a time of the run. A fork can only go forward.
 func (m *replayRunner) jump(t time.Duration) error {
 	defer m.syncPrompt()
 	defer m.showProgress("going to " + Seconds(t))()
@@ -157,14 +163,14 @@ func (m *replayRunner) at(text string) (string, error) {
 	return "", m.jump(t)
 }
 
-// fork begins another future, in which lines can take time.
+// fork implements "go". It forks the run, so that lines can take time.
 func (m *replayRunner) fork(string) (string, error) {
 	m.forked = true
 	m.syncPrompt()
 	return "", nil
 }
 
-// back returns from another future to the run.
+// back discards the fork, and returns to the original run.
 func (m *replayRunner) back(string) (string, error) {
 	if !m.forked {
 		return "", errors.New("already in the original run; \"back\" only returns from a fork")
@@ -207,7 +213,8 @@ func (m *replayRunner) nearest(text string, direction int) (record.Event, error)
 	return record.Event{}, fmt.Errorf("no matching event %s %s", side, Seconds(m.jumpTarget))
 }
 
-// Run implements place. If the line causes an event, another future begins.
+// Run implements lineRunner. If the line causes an event that the original run lacks, the replay
+// becomes a fork.
 func (m *replayRunner) Run(ctx context.Context, text string) (passed bool, err error) {
 	limit := pausedLineTimeout
 	if m.forked {

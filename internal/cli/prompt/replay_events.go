@@ -27,8 +27,8 @@ func (m *replayRunner) find(text string) ([]record.Event, error) {
 	return filterEvents(run, match), nil
 }
 
-// pausedTimeError returns the error for a line that cannot end while the time stands still. It names the peers
-// that are down, because during chaos, a command waits until its peer is back.
+// pausedTimeError returns the error for a line that cannot finish while virtual time is paused. It
+// names the peers that are down, because during chaos, a command waits until its peer is back.
 func pausedTimeError(run *record.Run, now time.Duration) error {
 	h := run.Until(run.Duration)
 	down := slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool {
@@ -42,8 +42,8 @@ func pausedTimeError(run *record.Run, now time.Duration) error {
 	return err
 }
 
-// divergesFromRun reports whether a line has changed something. events is the record of a moment, and those from
-// the index first on came during the line. Events that the run itself has at about that time do not count.
+// divergesFromRun reports whether a line has changed the run. events[first:] were recorded during
+// the line. Those that the original run also has at about the same time do not count.
 func divergesFromRun(run *record.Run, events []record.Event, first int) bool {
 	for _, e := range events[first:] {
 		if e.GetCommand() == nil && !isTraced(e) && occurrences(events, e) > occurrences(run.Events, e) {
@@ -53,7 +53,7 @@ func divergesFromRun(run *record.Run, events []record.Event, first int) bool {
 	return false
 }
 
-// occurrences counts the events that say the same as e, until shortly after it.
+// occurrences counts the events of the same peer with the same text as e, up to shortly after e.
 func occurrences(events []record.Event, e record.Event) (n int) {
 	line := event.Line(e.Event)
 	for _, other := range events {
@@ -64,7 +64,8 @@ func occurrences(events []record.Event, e record.Event) (n int) {
 	return n
 }
 
-// disagreements returns the events after which running peers begin to differ about the state of a member.
+// disagreements returns the events at which running peers begin to disagree about the state of a
+// member.
 func disagreements(run *record.Run) []record.Event {
 	var out []record.Event
 	views, lives, before := map[string]record.Members{}, map[string]int{}, false
@@ -87,6 +88,7 @@ func disagreements(run *record.Run) []record.Event {
 	return out
 }
 
+// viewsDiffer reports whether two running peers see any member in different states.
 func viewsDiffer(h *record.History, at time.Duration, views map[string]record.Members) bool {
 	for _, name := range h.Peers {
 		states := map[app.State]bool{}

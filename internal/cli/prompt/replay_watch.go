@@ -12,11 +12,15 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// A question changes the rest of its run, so each one costs a rerun, or a copy of all machines.
+// This file implements "watch" in a replay, which lists how the result of a command changes over
+// the run. It samples the result at likely times, and bisects between samples that differ.
+
+// Running a command changes the rest of the run, so each sample costs a rerun, or a copy of all
+// machines.
 const (
-	// maxSamples limits the search for the times of changes. An answer with a clock always changes.
+	// maxSamples limits the bisection. A result that contains a clock differs in every sample.
 	maxSamples = 1000
-	// evenSamples is the number of questions at even distances, if nothing tells when an answer changes.
+	// evenSamples is the number of evenly spaced samples to take if a scan cannot find the changes.
 	evenSamples = 100
 )
 
@@ -56,7 +60,8 @@ func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
 	return seen.String() + note, nil
 }
 
-// scan returns the moments around each change of a line's answer. ok is false if the line cannot be scanned.
+// scan returns the moments around each change of a line's answer. ok is false if the line cannot be
+// scanned.
 func (m *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
 	command, ok := m.prompt.suite.ConsoleLine(peer, line)
 	if !ok {
@@ -74,7 +79,7 @@ func (m *replayRunner) eventTimes(peer string) []time.Duration {
 			continue
 		}
 		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
-			times[last] = t // one question for events that come together
+			times[last] = t // take one sample for a burst of events
 		} else {
 			times = append(times, t)
 		}
@@ -98,7 +103,7 @@ func (m *replayRunner) sample(ctx context.Context, line string, times []time.Dur
 	return context.Cause(ctx)
 }
 
-// answerSamples has the answers to one question, by time.
+// answerSamples holds the results of one command, by the time at which it ran.
 type answerSamples map[time.Duration]string
 
 // answerChange has the times of two consecutive samples that differ.
@@ -116,7 +121,8 @@ func (s answerSamples) changes() (all []answerChange) {
 	return all
 }
 
-// bisect calls ask to add samples: first at the given times, then between those that differ.
+// bisect calls ask to take samples: first at the given times, then halfway between neighbours that
+// differ, until each change is located or maxSamples is reached.
 func (s answerSamples) bisect(times []time.Duration, ask func([]time.Duration) error) error {
 	for left := maxSamples; left >= 0; left -= len(times) {
 		if len(times) > 0 {

@@ -14,7 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// why walks from the failures to their origins.
+// why implements "why" in a replay. It explains the last failed check at the prompt, or else the
+// failures of the run, with timestamps to jump to.
 func (m *replayRunner) why(string) (string, error) {
 	run := m.run.Run
 	failures := run.Failures()
@@ -66,7 +67,7 @@ func explain(run *record.Run, s record.Step) []string {
 	return out
 }
 
-// A trail shows only the latest things of each sort.
+// failureTrail shows only this many of the latest dropped messages, and of each kind of proof.
 const (
 	trailDropped = 5
 	trailProof   = 12
@@ -74,8 +75,8 @@ const (
 
 func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 
-// failureTrail returns, in the order of time, the faults and the changes before a failure, the last dropped
-// messages of the peers that failed, and the proof.
+// failureTrail returns what led up to a failure, in the order of time: the faults, the state
+// changes, the last dropped messages of the peers that failed, and the proof.
 func failureTrail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
 	add := func(at time.Duration, sort, text string) {
 		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
@@ -116,8 +117,9 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 	return out
 }
 
-// gossipPacketFilter returns a test for the lost packets of peerlab's own gossip: those to the port of a member. An
-// application's packets take that port too, but they have events of their own. Routers' drops always matter.
+// gossipPacketFilter returns a predicate for the packets of peerlab's own gossip, which go to the
+// port of a member. An application's packets use that port too, but they have events of their own.
+// Drops by routers never match, because they always matter.
 func gossipPacketFilter(run *record.Run) func(record.Event) bool {
 	ports := map[uint32]bool{}
 	for _, e := range run.Events {

@@ -13,15 +13,16 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// runTracker is the state of a run that the prompt needs for each line. It reads each event only once, so
-// that a long session does not get slower. It is safe for concurrent use.
+// runTracker follows the members, messages and faults of a run, for the prompt text and for "save".
+// It reads each event only once, so that a long session does not get slower. It is safe for
+// concurrent use.
 type runTracker struct {
 	mu         sync.Mutex // guards all below
 	eventsRead int        // the number of events so far
 	members    map[peerLife]record.Members
 	faults     []record.Event // the events about faults
 
-	marked   time.Duration           // when the latest line that passed has ended
+	marked   time.Duration           // the time of the last call of mark
 	counts   map[string]memberCounts // of each peer at that time
 	messages map[string][]string     // the receivers since then, by the expectation for the message
 }
@@ -38,7 +39,7 @@ type memberCounts struct{ alive, lost int }
 // maxMessageExpectations limits the expectations for messages before one line.
 const maxMessageExpectations = 5
 
-// reset prepares for a run that does not continue the earlier one.
+// reset discards the state, because a replay has jumped to another time.
 func (s *runTracker) reset() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -85,7 +86,8 @@ func (s *runTracker) count(at peerLife) memberCounts {
 	return memberCounts{s.members[at].Count(app.Alive), s.members[at].Count(app.Lost)}
 }
 
-// onlyFaults returns a run without the events that are not about faults. Its episodes are cheap to find.
+// onlyFaults returns a copy of the run with only its fault events, in which the active faults are
+// cheap to find.
 func (s *runTracker) onlyFaults(run *record.Run) *record.Run {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +95,7 @@ func (s *runTracker) onlyFaults(run *record.Run) *record.Run {
 	return &record.Run{Peers: run.Peers, Lives: run.Lives, Events: s.faults}
 }
 
-// mark makes the present the time since which notice looks for changes.
+// mark records the current state as the baseline for expectationsSinceMark.
 func (s *runTracker) mark(run *record.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -104,8 +106,9 @@ func (s *runTracker) mark(run *record.Run) {
 	clear(s.messages)
 }
 
-// expectationsSinceMark returns expectations for what peers have noticed since mark. A saved suite needs them before
-// its next line, because it does not pause between lines as people do.
+// expectationsSinceMark returns "expect" lines for the membership changes and messages that peers
+// have seen since mark. A saved suite needs them before its next line, because it does not pause
+// between lines as a person does.
 func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,6 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file implements "save", which turns the history of a prompt into a suite. save_lines.go
+// records each line with the answers that it got. save_trials.go runs the suite several times, and
+// drops the checks that are not stable.
+
 // save writes the session as a suite that checks the stable answers, and runs it.
 func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	before, after, once := strings.Cut(" "+typed+" ", " --once ")
@@ -76,7 +80,8 @@ func withSetParams(text string, params []suite.Param) string {
 	return strings.Join(append(included, lines...), "\n")
 }
 
-// finish runs the suite, and says what it checks. once is for commands with effects outside the lab.
+// finish runs the suite, and describes what it checks. With once, it runs only one trial and checks
+// no answers, for commands that have effects outside the lab.
 func (d *suiteDraft) finish(ctx context.Context, once bool) (said string, err error) {
 	var result trialResult
 	if once {
@@ -125,7 +130,8 @@ func (d *suiteDraft) summary(checks string) string {
 	return text
 }
 
-// linesFrom returns the lines from the latest one that begins with a text, and the earlier ones that declare names.
+// linesFrom implements --from. It returns the lines from the last one that begins with text,
+// preceded by the earlier lines that declare names or variables which they may need.
 func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
 	if words, err := command.Split(text); err == nil && len(words) == 1 {
 		text = words[0].Text
@@ -151,8 +157,8 @@ func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
 	return nil, fmt.Errorf("no line begins with %q; --from takes the first words of a line that has run", text)
 }
 
-// dropUnneeded leaves out commands that the latest build rejects. It also drops the lines that only ask a
-// peer for help or for its status, unless a later line may check the answer.
+// dropUnneeded leaves out commands that the latest build rejects. It also drops the lines that only
+// ask a peer for help or for its status, unless a later line may check the answer.
 func (d *suiteDraft) dropUnneeded() {
 	s, texts := d.prompt.suite, phrase.Each(d.lines, func(l savedLine) string { return l.text })
 	for i := range d.lines {

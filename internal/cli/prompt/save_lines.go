@@ -14,12 +14,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// savedLine is a line of the session, with what the user saw.
+// savedLine is a line in the history of the prompt, with the answers that the user saw.
 type savedLine struct {
 	typed string // identifies the line to the user
 	text  string // for the suite; "" if the line is left out
 	kind  lineKind
-	note  string // what the suite lacks of this line, and why
+	note  string // why the suite omits this line or does not check it
 
 	// These are set for a single command. who is as typed, and variable gets the result.
 	who, command, variable string
@@ -107,7 +107,8 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 
 const cannotFail = "left out: a suite cannot expect this failure"
 
-// failedCommand returns a line for the peers at which a command passed, and one for those where it failed.
+// failedCommand returns a line for the peers at which a command passed, and one for those where it
+// failed.
 func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (lines []savedLine) {
 	var passed, failed []string
 	limit := within // of the line that must fail
@@ -156,7 +157,8 @@ func (p *Prompt) withoutLastStatement(text string) string {
 	return ""
 }
 
-// recordAnswers gives a line the answers of its peers, unless one of them does not belong in a suite.
+// recordAnswers stores the peers' answers in a line, so that the suite can check them. If one of
+// them is not fit to be saved, it stores a note instead.
 func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 	hasResult := func(o record.Operation) bool { return o.Result != nil }
 	if len(seen.step.Outputs) == 0 && !slices.ContainsFunc(seen.operations, hasResult) {
@@ -198,8 +200,9 @@ func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 	}
 }
 
-// comparisonWith returns the comparison for an answer, and the text that it checks. In a table of plain
-// words, any time of day matches, so that such a column does not cost the check of the others.
+// comparisonWith returns a comparison that matches an answer, and the part of the answer that it
+// checks. In a table of plain words, times of day become wildcards, so that the other columns can
+// still be checked.
 func comparisonWith(answer string) (comparison, compared string) {
 	if !plainWords.MatchString(answer) || !strings.Contains(answer, "\n") || !timeOfDay.MatchString(answer) {
 		return `= "` + command.Quote(" " + answer)[2:], answer // always in quotes, which compare exactly
@@ -212,7 +215,8 @@ func comparisonWith(answer string) (comparison, compared string) {
 const (
 	// maxAnswerBytes keeps a suite readable.
 	maxAnswerBytes = 1000
-	// minSecretLength is the length from which an environment variable's value in an answer is no accident.
+	// minSecretLength is the length from which an environment variable's value in an answer is no
+	// accident.
 	minSecretLength = 8
 )
 
@@ -228,7 +232,9 @@ var (
 	}, "|"))
 )
 
-// whyNotSavable returns why an answer must not be saved, or "". Text that the user has typed is in the suite anyway.
+// whyNotSavable returns why an answer must not be saved, or "" if it may. An answer could be too
+// long, be specific to this machine, or leak a secret. Text that the user typed is allowed, because
+// it is in the suite anyway.
 func (p *Prompt) whyNotSavable(answer, line string, privateFields bool) string {
 	untyped := func(text string) bool {
 		has := func(l savedLine) bool { return strings.Contains(l.text, text) }

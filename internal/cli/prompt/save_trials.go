@@ -15,7 +15,7 @@ import (
 
 // This file runs a suite before it is saved, and weakens or drops the checks that fail.
 
-// trialKind is a version of the suite.
+// trialKind selects a variant of the suite for a trial run.
 type trialKind int
 
 const (
@@ -55,7 +55,7 @@ type suiteDraft struct {
 	flaky        string // the output of a trial that has failed, although no line could be weakened
 }
 
-// lineOrigin says for what a line of a trial is there.
+// lineOrigin maps a line of a trial back to the history.
 type lineOrigin struct {
 	line   *savedLine
 	repeat bool // see repeatTrial
@@ -128,7 +128,9 @@ func (d *suiteDraft) retries(l *savedLine, timeout string) []string {
 	return nil
 }
 
-// runTrials runs trials until two in a row need no change, and leaves the last one in the file.
+// runTrials runs the suite, and weakens the lines that fail. It begins with a slowTrial, and runs a
+// repeatTrial after each change. It ends when a finalTrial needs no change, or after maxTrials. The
+// file then has the text of the last trial.
 func (d *suiteDraft) runTrials(ctx context.Context) (last trialResult, err error) {
 	kind := slowTrial
 	for n := 1; ; n++ {
@@ -221,7 +223,8 @@ func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 
 const fromOldBuild = `left out: it fails since "reload"`
 
-// weaken makes a line that has failed demand less, and reports whether that was possible.
+// weaken relaxes a line that failed in a trial by one step: it retries the command, drops the check
+// of its answer, or omits the line. It reports false if nothing is left to relax.
 func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	switch l := origin.line; {
 	case l.kind == cutCodeLine:

@@ -13,7 +13,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// lineResult describes the result of a line to programs.
+// lineResult is the result of a line. With Config.JSON, the prompt writes it as one object.
 type lineResult struct {
 	Line  string        `json:"line,omitempty"`
 	OK    bool          `json:"ok"`
@@ -47,7 +47,8 @@ func (p *Prompt) printError(err error) {
 	}
 }
 
-// print shows lines. For programs, they become part of the answer. The caller holds mu.
+// print shows lines of output. With Config.JSON, they become part of the line's result. The caller
+// holds mu.
 func (p *Prompt) print(lines ...string) {
 	for _, line := range lines {
 		switch line = phrase.Clean(line); {
@@ -109,7 +110,7 @@ func (p *Prompt) Follow(c record.Change) {
 	}
 }
 
-// printStep shows a printStep. The caller holds mu.
+// printStep shows a step. The caller holds mu.
 func (p *Prompt) printStep(s record.Step) {
 	failed := s.Status == record.Failed
 	if failed {
@@ -130,7 +131,7 @@ func (p *Prompt) printStep(s record.Step) {
 	if failed && background && !p.cfg.JSON {
 		p.print("> " + s.Name()) // other lines may have run meanwhile
 	}
-	switch judges := s.Kind == record.ExpectStep; {
+	switch isCheck := s.Kind == record.ExpectStep; {
 	case p.cfg.JSON && p.result != nil && !background:
 		p.result.Steps = append(p.result.Steps, s)
 	case p.cfg.JSON:
@@ -141,7 +142,7 @@ func (p *Prompt) printStep(s record.Step) {
 			p.print("      " + cause)
 		}
 		details := record.Stack(s.Details)
-		if p.closedByUser { // nobody can ask why
+		if p.closedByUser { // the user can no longer type "why"
 			details = s.Details
 		}
 		if p.result != nil && p.result.hasCode { // its output has the caret
@@ -158,9 +159,9 @@ func (p *Prompt) printStep(s record.Step) {
 		}
 	default:
 		p.print(s.Lines()...)
-		if judges && s.Duration > 100*time.Millisecond {
+		if isCheck && s.Duration > 100*time.Millisecond {
 			p.print("ok    after " + phrase.Duration(s.Duration))
-		} else if judges {
+		} else if isCheck {
 			p.print("ok")
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // viewEvery is the time between two pictures of "view --watch".
 const viewEvery = 500 * time.Millisecond
 
-// viewOrWatch is the word "view [--watch]".
+// viewOrWatch implements the builtin "view [--watch]".
 func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
 	_, replay := p.runner.(*replayRunner)
 	switch {

@@ -2,8 +2,8 @@ package prompt
 
 import "cmp"
 
-// describeWord describes a word that follows the typed ones. It returns "" if the describeWord of the word's form
-// says enough.
+// describeWord returns the description of a word that can follow the typed ones. It returns "" if
+// the description of the whole form should be used.
 func describeWord(typed []string, word string) string {
 	before := "^"
 	if len(typed) > 0 {
@@ -12,8 +12,8 @@ func describeWord(typed []string, word string) string {
 	return cmp.Or(wordDescriptions[before+" "+word], wordDescriptions[word])
 }
 
-// wordDescriptions describes words for completion. A key may begin with the word before, with the placeholder
-// that the word stands for, or with ^ for the start of a line.
+// wordDescriptions describes words for completion. A key may begin with the word before, with the
+// placeholder that the word stands for, or with ^ for the start of a line.
 var wordDescriptions = map[string]string{
 	"^ !":         "the command must fail",
 	"^ ?":         "the command may fail",
