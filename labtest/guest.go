@@ -18,6 +18,11 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
+// This file lets a simulation run the test's applications in another process. Functions cannot be
+// sent to a process, so the simulator starts the test binary again, with -test.run for the same
+// test. When that child reaches the same call of this package, it has the applications, and becomes
+// a guest or a worker instead of running the suites.
+
 // isSimulated reports whether this process is a guest or a worker of another test process.
 func isSimulated() bool {
 	isGuest := runtime.GOOS == "wasip1" || strings.Contains(gobuild.Self().Setting("-tags"), "peerlab_native")
@@ -35,7 +40,8 @@ func childArgs(t *testing.T, call string) []string {
 	return slices.Concat(test, ownFlags(), []string{"--", call})
 }
 
-// ownFlags returns the flags that the test defines, as they were typed. They may configure its applications.
+// ownFlags returns the flags that the test defines, as they were typed. They may configure its
+// applications.
 func ownFlags() (args []string) {
 	typed := flag.NewFlagSet("", flag.ContinueOnError)
 	flag.VisitAll(func(f *flag.Flag) {
@@ -61,8 +67,9 @@ var calls sync.Map
 // tempSuffix matches the random part of a temporary file or directory, which differs in each process.
 var tempSuffix = regexp.MustCompile(`\d{5,}`)
 
-// nameCall returns the name by which a guest or a worker finds this call of the package. A test may use
-// one pattern with different applications.
+// nameCall returns a name for this call of the package that is the same in the parent and in its
+// child processes. The name has a counter, because a test may use one pattern with different
+// applications.
 func nameCall(t *testing.T, pattern string) string {
 	for _, dir := range []string{os.Getenv("GOTMPDIR"), os.TempDir()} {
 		rest, err := filepath.Rel(dir, pattern)
@@ -79,9 +86,9 @@ func nameCall(t *testing.T, pattern string) string {
 	}
 }
 
-// runAsChild runs the program that the host of a machine wants, the coordinator or a peer, with these
-// applications. It does not return. If the host wants the applications of another call,
-// runAsChild returns, and says so if the test ends without that call.
+// runAsChild is called in a guest or worker. If this is the call that the parent asked for, it runs
+// the peerlab command in the arguments with these applications, and exits. Otherwise it returns,
+// and prints a hint if the test ends without reaching that call.
 func runAsChild(t *testing.T, call string, apps []func() app.App) {
 	if args := flag.Args(); len(args) > 0 && args[0] == call {
 		failedBefore := t.Failed()

@@ -29,9 +29,9 @@ func inTestAbilities() suite.Runner {
 
 const inWorkerNote = "in the deterministic worker, which shares no variables with the test; labtest.RunSeeded starts there"
 
-// runInTest runs a suite in this process. If virtual time stops, it repeats the suite in the deterministic
-// worker. It does not repeat a suite that has already failed, because the failure may depend on the order of
-// goroutines, and the worker could miss it.
+// runInTest runs a suite in this process. If virtual time stops, it repeats the suite in the
+// deterministic worker. It does not repeat a suite that has already failed, because the failure may
+// depend on the order of goroutines, and the worker could miss it.
 func (c *testCall) runInTest(t *testing.T, s simulation) {
 	if c.leakedConnection {
 		if seeded := c.load(t, s.suite.File, sim.OneProcess, nil); seeded.open(t) == nil {

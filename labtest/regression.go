@@ -18,14 +18,15 @@ func (c *testCall) replayOf(file string) *suite.Replay {
 	if err != nil {
 		return nil
 	}
-	s, err := suite.Parse(file, src, c.options) // they have all abilities of machines
+	s, err := suite.Parse(file, src, c.options) // these options allow all features of machines
 	if err != nil {
 		return nil
 	}
 	return s.Replay
 }
 
-// openRegression opens the simulation that a regression test names, unless a flag or a search has chosen one.
+// openRegression opens the simulation that a regression test names, unless a flag or a search has
+// chosen one.
 func (c *testCall) openRegression(t *testing.T, file string, chosen engineChoice, replay *suite.Replay) simulation {
 	t.Helper()
 	if testing.Short() {

@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// simulation is a suite with the simulator that has parsed it.
+// simulation is a parsed suite, with the simulator that runs it.
 type simulation struct {
 	suite     *suite.Suite
 	spec      *sim.Spec
@@ -54,15 +54,16 @@ func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *su
 	return simulation{suite: of, spec: spec, simulator: simulator}
 }
 
-// withoutTornWrites keeps chaos from tearing writes, which would fail searches that pass with earlier releases.
+// withoutTornWrites keeps chaos from tearing writes, which would fail searches that pass with
+// earlier releases.
 func withoutTornWrites(r suite.Runner) suite.Runner {
 	r.Can = slices.DeleteFunc(r.Can, func(a suite.Ability) bool { return a == suite.CanTear })
 	r.Why[suite.CanTear] = "because go test tears writes only on native machines and in regression tests"
 	return r
 }
 
-// open builds what the runs need, and ends the test if that fails. If only the deterministic worker cannot be
-// built, open returns why, and the test binary takes its place.
+// open builds what the runs need, and ends the test if that fails. If only the deterministic worker
+// cannot be built, open returns why, and the test binary takes its place.
 func (s simulation) open(t *testing.T) (notDeterministic error) {
 	t.Helper()
 	if err := s.simulator.Open(t.Context(), newSetup(), s.spec); err != nil {

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// testCasesOf converts results of a run to test cases for CI tools. The section of a case is its group.
+// testCasesOf converts the results of a run to test cases for CI tools. Section holds the group of
+// a case, and Text its name.
 func testCasesOf(r *record.Run, results []record.Step) []record.Step {
 	return phrase.Each(results, func(s record.Step) record.Step {
 		if s.Section != "" && r.Title != "" {
@@ -40,11 +41,11 @@ func failureText(c record.Step) string {
 	return strings.Join(slices.DeleteFunc(lines, func(l string) bool { return l == "" }), "\n")
 }
 
-// historyBar is an operation in the picture of a history. Every start and every end has its own position,
-// so that the order is visible even if the times are close together.
+// historyBar is an operation in the diagram of a history. The axis has one column for each distinct
+// start or end time, so that the order is visible even if the times are close together.
 type historyBar struct {
 	record.Operation
-	From, Width, After, Of int
+	From, Width, After, Of int // in columns: before, in and after the bar, and in total
 	// Open is set if the operation may have taken effect later, because it failed or did not end.
 	Open bool
 }

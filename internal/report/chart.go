@@ -23,7 +23,8 @@ var shapes = []string{
 	"m-4 0a4 4 0 1 0 8 0a4 4 0 1 0-8 0z", "m-3.5-3.5h7v7h-7z", "m0-4.8l4.6 8h-9.2z", "m0-5l5 5l-5 5l-5-5z", "m0 4.8l4.6-8h-9.2z",
 }
 
-// chart is the data for page/chart.svg. It has all that a reader needs, so it also works alone.
+// chart is the data for page/chart.svg. It includes its titles and legend, so that it also works as
+// a standalone file.
 type chart struct {
 	Title, Subtitle string
 	File            string // the name of its own picture
@@ -33,7 +34,7 @@ type chart struct {
 	Curves          []*chartLine
 	// Keys explain hollow dots, dashed lines and cut bars.
 	Keys []legendEntry
-	// Empty is set if no point has a figure.
+	// Empty is set if no point has a value.
 	Empty bool
 
 	measure *StudyMeasure
@@ -61,16 +62,16 @@ type legendEntry struct {
 	Text string
 }
 
-// chartDot is a figure. Bar is the path of its interval. A Hollow chartDot lacks runs, or rests on runs that broke off
-// or were overloaded.
+// chartDot is a data point. Bar is the SVG path of its confidence interval. A dot is Hollow if some
+// runs have no value, aborted or were overloaded.
 type chartDot struct {
 	X, Y     float64
 	Bar, Tip string
 	Hollow   bool
 }
 
-// charts returns the charts of a measure. With one param, the curves of one chart are statistics. With more,
-// they are the combinations of the other params, and each statistic has a chart.
+// charts returns the charts of a measure. With one param, the curves of one chart are statistics.
+// With more, they are the combinations of the other params, and each statistic has a chart.
 func charts(s *Study, m *StudyMeasure) (out []*chart) {
 	combinations := len(s.Points) / len(s.Axes[0].Values)
 	newCurve := func(name, statistic string, combination int) *chartLine {
@@ -152,7 +153,8 @@ func (c *chart) addRows() {
 	}
 }
 
-// y returns the y-coordinate of a number. Numbers beyond the scale are at its ends, and Never is above it.
+// y returns the y-coordinate of a number. Numbers beyond the scale are at its ends, and Never is
+// above it.
 func (c *chart) y(n record.Number) float64 {
 	if n == record.Never {
 		return frameTop
@@ -185,7 +187,7 @@ func (c *chart) draw(s *Study, line *chartLine, shift float64) {
 	line.Path, line.Theory = measured.path, expected.path
 }
 
-// pathBuilder draws an SVG path that has gaps.
+// pathBuilder builds an SVG path that may have gaps.
 type pathBuilder struct {
 	path string
 	down bool

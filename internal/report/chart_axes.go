@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// axisTick is a axisTick on an axis.
+// axisTick is a labelled position on an axis.
 type axisTick struct {
 	At    float64
 	Label string
@@ -21,8 +21,9 @@ type axisTick struct {
 // textWidth estimates the width of a label.
 func textWidth(text string) float64 { return 6.6 * float64(utf8.RuneCountInString(text)) }
 
-// axisPositions returns where the values of an axis are, from 0 to 1. Words have equal distances. Numbers have the
-// scale, linear or logarithmic, that keeps them further apart.
+// axisPositions returns the position of each value on the x axis, from 0 to 1. Values that are not
+// numbers are evenly spaced. Numbers get a linear or a logarithmic scale, whichever keeps them
+// further apart.
 func axisPositions(a Axis) (at []float64, logarithmic bool) {
 	if len(a.Values) == 1 {
 		return []float64{0.5}, false
@@ -48,7 +49,8 @@ func axisPositions(a Axis) (at []float64, logarithmic bool) {
 	return linear, false
 }
 
-// normalized scales ascending numbers to the range from 0 to 1, and returns their smallest distance there.
+// normalized scales ascending numbers to the range from 0 to 1, and returns their smallest distance
+// there.
 func normalized(numbers []float64) (at []float64, closest float64) {
 	first, last := numbers[0], numbers[len(numbers)-1]
 	at, closest = []float64{0}, 1
@@ -59,7 +61,7 @@ func normalized(numbers []float64) (at []float64, closest float64) {
 	return at, closest
 }
 
-// xTicks returns the marks on the x axis. Labels without enough room are empty.
+// xTicks returns the ticks of the x axis. A label that would overlap the previous one is empty.
 func xTicks(a Axis, xs []float64) (marks []axisTick) {
 	free := 0.0 // where there is room for the next label
 	for i, value := range a.Values {
@@ -77,8 +79,9 @@ func xTicks(a Axis, xs []float64) (marks []axisTick) {
 // yScale is the y axis. It reaches from low to high in steps.
 type yScale struct{ low, high, step float64 }
 
-// newScale returns an axis for some numbers, and for the ends of their intervals as far as these leave the curves
-// enough room. It includes 0, or 100% for shares.
+// newScale returns a y axis that covers all numbers, and 0, or 100% for a fraction. It also covers
+// ends, the bounds of the confidence intervals, but grows by at most half of its range on each side
+// for them, so that the curves stay readable.
 func newScale(unit record.Unit, numbers, ends []float64) yScale {
 	numbers = append(slices.Clone(numbers), 0)
 	if unit == record.Share {
@@ -120,7 +123,8 @@ func (s yScale) ticks() (numbers []float64) {
 	return numbers
 }
 
-// clips reports whether the end of an interval is beyond the axis. The axis may end at 0, and at 100% for a share.
+// clips reports whether the end of an interval is cut off by the axis. An axis that ends at 0, or
+// at 100% for a fraction, does not count as cutting it off.
 func (s yScale) clips(unit record.Unit, end float64) bool {
 	return end < s.low && s.low != 0 || end > s.high && unit != record.Share
 }

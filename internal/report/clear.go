@@ -24,10 +24,10 @@ const (
 	ownSearch     = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
 	ownPage       = `^<!doctype html>(?s:.*) – peerlab</title>`
 	ownChart      = `^<svg [^>]* class="study">`
-	runDirPattern = `-\d+$` // the name of the folder of one run among several
+	runDirPattern = `-\d+$` // the name of the directory of one run among several
 )
 
-// fileStartsWith reports whether a regular file fileStartsWith with a match of the pattern.
+// fileStartsWith reports whether a regular file begins with a match of the pattern.
 func fileStartsWith(path, pattern string) bool {
 	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false // opening a pipe would disturb its reader
@@ -46,7 +46,7 @@ func HasResults(path string) bool {
 	return fileStartsWith(path, ownJUnit+"|"+ownTAP+"|"+ownEvents+"|"+ownSearch)
 }
 
-// Clear removes the reports and the index of earlier runs from a folder, which need not exist. All
+// Clear removes the reports and the index of earlier runs from a directory, which need not exist. All
 // other files stay.
 func Clear(dir string) error {
 	err := errors.Join(clearRun(dir), removeIfMatches(filepath.Join(dir, FileIndex), ownPage))
@@ -57,7 +57,8 @@ func Clear(dir string) error {
 	return err
 }
 
-// partsOfReport returns the directories of a report's runs. A run without a title is a report of its own.
+// partsOfReport returns the subdirectories of dir that hold the runs of one report. A run without a
+// title was written by a separate command, so it is not included.
 func partsOfReport(dir string) []string {
 	return slices.DeleteFunc(runDirs(dir), func(sub string) bool {
 		return !fileStartsWith(filepath.Join(sub, FileRun), ownRun+`.*\n(.*\n)?  "title": `)
@@ -89,7 +90,7 @@ func clearRun(dir string) (err error) {
 	return err
 }
 
-// ClearStudy removes the files of an earlier study from a folder.
+// ClearStudy removes the files of an earlier study from a directory.
 func ClearStudy(dir string) error {
 	page, runs, charts := filepath.Join(dir, FileStudyPage), filepath.Join(dir, studyRuns), filepath.Join(dir, studyCharts)
 	err := errors.Join(Clear(runs), removeIfMatches(filepath.Join(dir, FileStudyCSV), `^.*,seed,result,measure,`))
@@ -97,9 +98,9 @@ func ClearStudy(dir string) error {
 	for _, e := range entries {
 		err = errors.Join(err, removeIfMatches(filepath.Join(charts, e.Name()), ownChart))
 	}
-	for _, folder := range []string{runs, charts} {
-		if info, _ := os.Lstat(folder); info != nil && info.IsDir() {
-			_ = os.Remove(folder) // unless it has other files
+	for _, subdir := range []string{runs, charts} {
+		if info, _ := os.Lstat(subdir); info != nil && info.IsDir() {
+			_ = os.Remove(subdir) // unless it has other files
 		}
 	}
 	if !fileStartsWith(page, ownPage) {
@@ -111,10 +112,10 @@ func ClearStudy(dir string) error {
 	)
 }
 
-// PeerEvents ends the name of the file with the events of one peer, in a folder of logs.
+// PeerEvents ends the name of the file with the events of one peer, in a directory of logs.
 const PeerEvents = ".events.jsonl"
 
-// ClearLogs removes the events of the peers of earlier runs from a folder. It removes NAME.log only
+// ClearLogs removes the events of the peers of earlier runs from a directory. It removes NAME.log only
 // together with the events of NAME, because a log can have any content.
 func ClearLogs(dir string) error {
 	_, err := clearPeers(dir)
@@ -142,16 +143,16 @@ func clearPeers(dir string) (found bool, err error) {
 	return found, err
 }
 
-// runDirs returns the subfolders that are named like those of runs. It follows no links.
-func runDirs(dir string) (folders []string) {
+// runDirs returns the subdirectories that are named like those of runs. It follows no links.
+func runDirs(dir string) (dirs []string) {
 	entries, _ := os.ReadDir(dir) // there are none after an error
 	name := regexp.MustCompile(runDirPattern)
 	for _, e := range entries {
 		if e.IsDir() && name.MatchString(e.Name()) {
-			folders = append(folders, filepath.Join(dir, e.Name()))
+			dirs = append(dirs, filepath.Join(dir, e.Name()))
 		}
 	}
-	return folders
+	return dirs
 }
 
 func removeIfMatches(path, pattern string) error {

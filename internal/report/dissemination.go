@@ -7,10 +7,15 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// A page has at most maxCurvesPerKind pieces of news of each kind. All their curves share disseminationStepBudget steps.
+// This file computes how fast news spread among the peers, and compares that with the epidemic
+// model. A piece of news is a message, or the fact that a member joined, left or was lost.
+
+// A page has at most maxCurvesPerKind pieces of news of each kind. All their curves share
+// disseminationStepBudget steps.
 const maxCurvesPerKind, disseminationStepBudget = 500, 20_000
 
-// disseminationList has the news of a run, for the scripts. Durations are nanoseconds.
+// disseminationList has the dissemination curves of a run, for page/news.js. Durations are
+// nanoseconds.
 type disseminationList struct {
 	Pieces []disseminationCurve `json:"pieces"`
 	// Counts has the number of pieces of each kind, with those that the page has no room for.
@@ -19,6 +24,7 @@ type disseminationList struct {
 	Partial bool `json:"partial"`
 }
 
+// disseminationCurve shows the fraction of peers that knew one piece of news, over time.
 type disseminationCurve struct {
 	Kind  string         `json:"kind"`
 	Title string         `json:"title"`
@@ -27,22 +33,22 @@ type disseminationCurve struct {
 	First    string                 `json:"first"`
 	Start    time.Duration          `json:"start"`
 	Curve    cdfCurve               `json:"curve"`
-	Measured []record.Number        `json:"measured"` // for each of newsShares
+	Measured []record.Number        `json:"measured"` // for each of reportedFractions
 	Expected *expectedDissemination `json:"expected"`
 }
 
-// expectedDissemination is what theory says about a piece of news.
+// expectedDissemination is the curve that the epidemic model predicts.
 type expectedDissemination struct {
 	Fanout   int             `json:"fanout"`
 	Interval time.Duration   `json:"interval"`
 	Rounds   [][2]float32    `json:"rounds"` // the time of each round, and the share that knows after it
-	Until    []record.Number `json:"until"`  // for each of newsShares
+	Until    []record.Number `json:"until"`  // for each of reportedFractions
 }
 
-// reportedFractions are those of the table in news.js.
+// reportedFractions are the fractions of peers for which the table in news.js shows a time.
 var reportedFractions = []float64{0.5, 0.95, 1}
 
-// disseminationsOf returns the news in the aligned events of a run.
+// disseminationsOf returns a curve for each piece of news in the aligned events of a run.
 func disseminationsOf(r *record.Run, events []record.Event) *disseminationList {
 	list := &disseminationList{Pieces: []disseminationCurve{}, Counts: map[string]int{}, Partial: r.Missed > 0 || len(r.LeftOut) > 0}
 	var kept []measure.News

@@ -9,7 +9,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// eventPriority says which events a full page keeps first.
+// This file selects the events to keep when a run has more than a page can hold.
+
+// eventPriority says which events a full page keeps. Lower values are kept first.
 type eventPriority int
 
 const (
@@ -35,7 +37,7 @@ func messageOf(e record.Event) *eventv1.Message {
 	return cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
 }
 
-// evidenceSet has the messages and events on which the first failure rests.
+// evidenceSet holds the messages and events that prove the first failure.
 type evidenceSet struct {
 	messages map[string]bool
 	events   map[eventID]bool // without times
@@ -59,8 +61,8 @@ func (v evidenceSet) has(e record.Event) bool {
 	return v.messages[messageOf(e).GetId()] || v.events[eventID{Node: e.GetNode(), Seq: e.GetSeq()}]
 }
 
-// eventRank is an event's place in the queue for room. All events of a message have the same eventRank, because a
-// message without its delivery would look lost.
+// eventRank is the sort key by which events are selected. All events of a message have the same
+// rank, because a message without its delivery would look lost.
 type eventRank struct {
 	priority eventPriority
 	distance time.Duration // from the focus
@@ -71,8 +73,8 @@ func (a eventRank) compare(b eventRank) int {
 	return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.distance, b.distance), cmp.Compare(a.index, b.index))
 }
 
-// selectEvents returns the events for which a page has room. Among events of the same worth, it prefers those
-// near the focus.
+// selectEvents returns the events that fit in a page. Among events of the same priority, it prefers
+// those near the focus.
 func selectEvents(events []record.Event, focus time.Duration, v evidenceSet) []record.Event {
 	if len(events) <= PageEvents {
 		return events

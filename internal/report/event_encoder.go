@@ -12,19 +12,23 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file encodes the events of a run for the scripts of its page. To keep the page small, events
+// are stored in columns of numbers, and each distinct text is stored only once. page/data.js
+// decodes them.
+
 // These limits keep a page small. It shows how much was left out. events.jsonl has everything.
 const (
 	// PageEvents is the maximum number of events in a page.
 	PageEvents = 120_000
 	textBudget = 1_500_000 // bytes of texts from peers
-	// Messages leave room for what is worth more.
+	// Messages get only part of each limit, which leaves room for more important events.
 	maxLiveTraffic    = PageEvents * 3 / 4
 	trafficTextBudget = textBudget * 2 / 3
 )
 
-// eventBlock is a part of the event log, encoded for the page. Each event has one number in each column.
-// Texts are in a table that grows with each eventBlock. A report has one eventBlock. A live page receives
-// more blocks during the run.
+// eventBlock is a part of the event log, encoded for the page. Each event has one number in each
+// column. Texts are in a table that grows with each block. A report has one block. A live page
+// receives more blocks during the run.
 type eventBlock struct {
 	// Words are new texts. Other fields refer to them by index, counted over all blocks.
 	Words []string `json:"w"`
@@ -47,12 +51,12 @@ type eventBlock struct {
 	Left int `json:"left"`
 	// Logs has the log lines of a finished run.
 	Logs []peerLog `json:"logs,omitempty"`
-	// News has the news of a finished run.
+	// News has the dissemination curves of a finished run.
 	News *disseminationList `json:"news,omitempty"`
 }
 
-// peerLink is something between two peers: a drop, or what became of a connection. Its numbers are indexes
-// of texts.
+// peerLink is an event between two peers: a dropped message, or the outcome of a connection. Its
+// fields are indexes of texts.
 type peerLink struct {
 	Text int `json:"text"`
 	Kind int `json:"kind"`
@@ -60,7 +64,7 @@ type peerLink struct {
 	To   int `json:"to"`
 }
 
-// eventEncoder creates blocks. Use newEncoder.
+// eventEncoder encodes events as eventBlocks. Use newEncoder.
 type eventEncoder struct {
 	words    map[string]int
 	messages map[string]int
@@ -98,7 +102,7 @@ func (c *eventEncoder) take() eventBlock {
 	return b
 }
 
-// follow adds an event of a run that goes on. If the page is full, it only counts the event.
+// follow adds an event of a run in progress. If the page is full, it only counts the event.
 func (c *eventEncoder) follow(e record.Event) {
 	if c.events >= PageEvents || c.events >= maxLiveTraffic && priorityOf(e) >= priorityTraffic {
 		c.omitted++
@@ -128,9 +132,11 @@ func (c *eventEncoder) add(e record.Event) {
 // truncatedText replaces texts for which there is no more room.
 const truncatedText = "… (truncated: see events.jsonl)"
 
+// intern returns the index of a text, and adds the text to the table if it is new.
 func (c *eventEncoder) intern(s string) int { return c.internWithin(s, textBudget) }
 
-// internWithin returns the index of a text. A new text must fit into the limit for all texts.
+// internWithin is intern with a limit for the total size of all texts. A new text that exceeds the
+// limit is replaced by truncatedText.
 func (c *eventEncoder) internWithin(s string, limit int) int {
 	if i, ok := c.words[s]; ok {
 		return i
@@ -149,7 +155,8 @@ func (c *eventEncoder) internWithin(s string, limit int) int {
 	return i
 }
 
-// kindColumns returns the values of the two columns that depend on the kind.
+// kindColumns returns the values for the columns About and Extra, whose meaning depends on the kind
+// of event.
 func (c *eventEncoder) kindColumns(e record.Event) (about, extra int) {
 	if m := cmp.Or(e.GetJoined(), e.GetSuspected(), e.GetRecovered(), e.GetLeft(), e.GetLost(), e.GetUpdated()); m != nil {
 		return c.intern(m.GetPeer()), c.intern(m.GetId())
@@ -201,8 +208,8 @@ func (c *eventEncoder) linkIndex(from, to, kind, text string) int {
 	return i
 }
 
-// messageIndex returns the index of an event's messageIndex. Only the "sent" event names the receivers. If it
-// comes after other events, the messageIndex gets a new index.
+// messageIndex returns the index of an event's message. Only the "sent" event names the receivers.
+// If it comes after other events, the message gets a new index.
 func (c *eventEncoder) messageIndex(e record.Event) int {
 	m := messageOf(e)
 	key := m.GetApp() + "\x00" + m.GetId()
@@ -235,7 +242,7 @@ func (c *eventEncoder) messageIndex(e record.Event) int {
 	return i
 }
 
-// shortText shortens a text for pictures, and bounded shortens a text for tables.
+// shortText truncates a text for diagrams, and tableText truncates a text for tables.
 func shortText(s string) string { return cutTo(s, 200) }
 func tableText(s string) string { return cutTo(s, 1000) }
 

@@ -10,12 +10,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// pageFailure is the first pageFailure of a run, at which the page opens. Times are microseconds.
+// pageFailure is the first failure of a run, at which the page opens. Times are microseconds.
 type pageFailure struct {
 	// At is when it became visible. From is when its step or its evidence began.
 	At   int64 `json:"at"`
 	From int64 `json:"from"`
-	// Changed is when the application last changed, if a state never came true. The page opens there.
+	// Changed is the time of the application's last change, if the failure is a condition that
+	// never became true. The page then opens at that time.
 	Changed *int64 `json:"changed"`
 	// Subject names the readings of a failed rule. Members is set if the failure is about members.
 	Subject string `json:"subject,omitempty"`
@@ -78,7 +79,8 @@ func failureOf(r *record.Run) *pageFailure {
 	return f
 }
 
-// addProof adds the events that prove a violation. It is judged later, so the last event gives the time.
+// addProof adds the events that prove a violation. The check runs later than they happen, so the
+// last event gives the time of the failure.
 func (f *pageFailure) addProof(proof []record.Event) {
 	if len(proof) == 0 {
 		return
@@ -101,7 +103,8 @@ func (f *pageFailure) addOperations(ops []record.Operation) {
 	}
 }
 
-// focus returns the time around which a full page keeps everything: where it opens, or the end of the run.
+// focus returns the time at which the page opens: that of the failure, or the end of the run if f
+// is nil. A page that must omit data keeps what is nearest to this time.
 func (f *pageFailure) focus(r *record.Run) time.Duration {
 	if f == nil {
 		return r.Duration

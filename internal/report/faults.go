@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// A page has at most maxPageFaults faults of single peers, and half as many others. maxPageSpans limits the spans of those.
+// A page has at most maxPageFaults faults that affect one peer, and half as many that affect several.
+// Each of the latter has a span for each peer, and maxPageSpans limits their total.
 const (
 	maxPageFaults = 5_000
 	maxPageSpans  = 60_000
@@ -23,7 +24,7 @@ type pageFault struct {
 	Kind   string     `json:"kind"`
 	Sides  [][]string `json:"sides,omitempty"`
 	OneWay bool       `json:"oneWay,omitempty"`
-	Except [][]string `json:"except,omitempty"` // pairs of peers that it spares
+	Except [][]string `json:"except,omitempty"` // pairs of peers that it does not affect
 	faultSpan
 	// At has its span at each process. It is empty if a peer was down.
 	At []faultSpan `json:"at,omitempty"`
@@ -44,7 +45,7 @@ func spanOf(peer string, from, to time.Duration, over bool) faultSpan {
 	return s
 }
 
-// faultsOf returns the faults of a run, and how many of them a page has no room for. It prefers those
+// faultsOf returns the faults that fit in a page, and the number of omitted ones. It prefers those
 // near the focus.
 func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, noRoom int) {
 	all := r.FaultsBefore(math.MaxInt64)
@@ -65,14 +66,14 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, noRoom in
 	}), len(all) - len(kept)
 }
 
-// liveFaults finds the faults of a run that goes on.
+// liveFaults tracks the faults of a run in progress, for its live page.
 type liveFaults struct {
 	book    *record.Book // has only the lives, and the events about faults
 	changed bool
 	sent    []pageFault
 }
 
-// faultUpdate replaces the faults of a live page, from an index on.
+// faultUpdate replaces the faults of a live page from the index From on.
 type faultUpdate struct {
 	From   int         `json:"from"`
 	Faults []pageFault `json:"faults"`

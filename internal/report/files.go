@@ -51,7 +51,7 @@ func pageAndGraphs(run *record.Run) map[string]func(io.Writer) error {
 	return files
 }
 
-// Read reads a run and its events, if they were saved. path is run.json or its folder.
+// Read reads a run and its events, if they were saved. path is run.json or its directory.
 func Read(path string) (*record.Run, error) {
 	file := fileIn(path)
 	run, err := readRun(file)
@@ -73,7 +73,7 @@ func Read(path string) (*record.Run, error) {
 }
 
 // Rebuild writes the page and the graphs of a saved run again, and returns the path of the page. path
-// is run.json or its folder, or a folder with the folders of several runs and their index.
+// is run.json or its directory, or a directory with the directories of several runs and their index.
 func Rebuild(path string) (page string, err error) {
 	run, err := Read(path)
 	if _, noIndex := os.Stat(filepath.Join(path, FileIndex)); errors.Is(err, fs.ErrNotExist) && noIndex == nil {
@@ -86,7 +86,7 @@ func Rebuild(path string) (page string, err error) {
 	return filepath.Join(dir, FilePage), writeFiles(dir, pageAndGraphs(run))
 }
 
-// rebuildAll writes the pages of all runs in the subfolders of dir again, and their index.
+// rebuildAll writes the pages of all runs in the subdirectories of dir again, and their index.
 func rebuildAll(dir string) (page string, err error) {
 	files, _ := fs.Glob(os.DirFS(dir), "*/"+FileRun) // the pattern is valid
 	if len(files) == 0 {
@@ -98,8 +98,8 @@ func rebuildAll(dir string) (page string, err error) {
 		if _, pageErr := Rebuild(filepath.Join(dir, file)); err != nil || pageErr != nil {
 			return "", cmp.Or(pageErr, err)
 		}
-		folder := filepath.Dir(file)
-		entries = append(entries, EntryOf(run, cmp.Or(run.Title, folder), LinkTo(folder)))
+		subdir := filepath.Dir(file)
+		entries = append(entries, EntryOf(run, cmp.Or(run.Title, subdir), LinkTo(subdir)))
 	}
 	slices.SortStableFunc(entries, func(a, b Entry) int { return a.Start.Compare(b.Start) })
 	var index Index
@@ -109,7 +109,7 @@ func rebuildAll(dir string) (page string, err error) {
 	return filepath.Join(dir, FileIndex), WriteIndexFile(&index, dir)
 }
 
-// fileIn returns the path of run.json if path is a folder, or else path.
+// fileIn returns the path of run.json if path is a directory, or else path.
 func fileIn(path string) string {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
 		return filepath.Join(path, FileRun)

@@ -9,8 +9,8 @@ import (
 
 // These limits keep a page small and quick. DOT files have the whole graphs.
 const (
-	maxGraphLinks = 60_000  // drawn in one graph, to running peers and again to the others
-	graphBudget   = 250_000 // for the graphs of one name, where a link takes 1 and a peer takes nodeRoom
+	maxGraphLinks = 60_000  // in one graph; counted separately for links to running and to dead peers
+	graphBudget   = 250_000 // for all graphs of one name; a link costs 1, and a peer costs nodeCost
 	nodeCost      = 4
 )
 
@@ -53,8 +53,8 @@ func neighboursOf(g record.Graph, node int) []int {
 	return slices.DeleteFunc(slices.Clone(g.Nodes[node].Neighbours), func(to int) bool { return to < 0 || to >= len(g.Nodes) })
 }
 
-// pageGraphsOf returns those graphs of one name for which a page has room: evenly spaced ones that end
-// with the last, and the one with the most components.
+// pageGraphsOf selects the snapshots of one graph that fit in a page: evenly spaced ones that
+// include the last, and the one with the most components.
 func pageGraphsOf(all []graphFile) (kept []pageGraph) {
 	counts := make([]graphCounts, len(all))
 	size, worst := 0, len(all)-1

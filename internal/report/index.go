@@ -10,10 +10,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// FileIndex is the name of the page that lists several runs, next to the folders of their reports.
+// FileIndex is the name of the page that lists several runs, next to the directories of their reports.
 const FileIndex = "index.html"
 
-// SearchStep is the text of the last step of a search in the form of a run. Its first detail is the summary line.
+// SearchStep is the text of the last step when a search is reported as a run. Its first detail is
+// the summary line.
 const SearchStep = "the search"
 
 // maxIndexRows is the maximum number of runs in an index. Older runs that passed are only counted.
@@ -32,7 +33,8 @@ type Entry struct {
 	// Status is Running, Passed or Failed.
 	Status record.Status `json:"status"`
 	Counts record.Counts `json:"counts"`
-	// Checks is Counts in words. It is empty without peers, as in a search, whose steps are only its findings.
+	// Checks is Counts in words. It is empty without peers, as in a search, whose steps are only
+	// its findings.
 	Checks string `json:"checks"`
 	// Search is the summary line of a search, or "". The index shows it instead of counting pages.
 	Search string `json:"search,omitempty"`
@@ -72,9 +74,9 @@ func EntryOf(r *record.Run, name, link string) Entry {
 	return e
 }
 
-// LinkTo returns the link to the page in a subfolder of the index's folder.
-func LinkTo(folder string) string {
-	return (&url.URL{Path: "./" + folder + "/" + FilePage}).String()
+// LinkTo returns the link to the page in a subdirectory of the index's directory.
+func LinkTo(dir string) string {
+	return (&url.URL{Path: "./" + dir + "/" + FilePage}).String()
 }
 
 // Index is a list of runs. The zero value is empty.
@@ -101,7 +103,7 @@ func WriteIndex(w io.Writer, x *Index) error {
 	return writePage(w, "index.html", x.page())
 }
 
-// WriteIndexFile writes an index into a folder. The file is never incomplete.
+// WriteIndexFile writes an index into a directory. The file is never incomplete.
 func WriteIndexFile(x *Index, dir string) error {
 	return writeFiles(dir, map[string]func(io.Writer) error{FileIndex: func(w io.Writer) error { return WriteIndex(w, x) }})
 }

@@ -24,7 +24,7 @@ type LivePage struct {
 	epoch    string          // guarded by mu; the prefix of message IDs
 	run      *record.Run     // guarded by mu; the run's description, or its result once done is set
 	log      []eventBlock    // guarded by mu; the events when the run is done
-	events   []record.Event  // guarded by mu; the events until the run is done, for its news
+	events   []record.Event  // guarded by mu; the events so far, for the dissemination curves
 	enc      *eventEncoder   // guarded by mu
 	faults   liveFaults      // guarded by mu
 	states   liveStates      // guarded by mu
@@ -33,6 +33,7 @@ type LivePage struct {
 	now      string          // guarded by mu; the latest "now" message
 }
 
+// streamMessage is one server-sent event.
 type streamMessage struct {
 	kind string // "block", "steps", "lives", "faults", "states", "now" or "done"
 	data []byte
@@ -118,8 +119,8 @@ func (p *LivePage) enqueue(kind string, what any) {
 	p.changed()
 }
 
-// messagesSince returns the messages from number after+1 on. If epoch and after do not belong to this page,
-// ok is false, and the reader must reload the page.
+// messagesSince returns the messages from number after+1 on. If epoch and after do not belong to
+// this page, ok is false, and the reader must reload the page.
 func (p *LivePage) messagesSince(epoch string, after int) (messages []streamMessage, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -138,8 +139,8 @@ func (p *LivePage) messagesSince(epoch string, after int) (messages []streamMess
 	return p.messages[after:], true
 }
 
-// serveHTTP serves the page, its stream of messages, its news and its graphs. up is the URL of the list
-// of runs, or "".
+// serveHTTP serves the page, its event stream, its dissemination curves and its graphs. up is the
+// URL of the list of runs, or "".
 func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up string) {
 	switch path {
 	case "/":
@@ -164,7 +165,8 @@ func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up st
 	}
 }
 
-// news returns the news so far. Pages ask for it, because each event can change a whole curve.
+// news returns the dissemination curves so far. Pages poll for them instead of streaming them,
+// because each event can change a whole curve.
 func (p *LivePage) news() *disseminationList {
 	p.mu.Lock()
 	sofar, log := *p.run, p.log

@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Log lines have their own room in a page, so that they never displace other events.
+// Log lines have their own size budget in a page, so that they never displace other events.
 const (
 	logBudget = 2_000_000 // bytes
 	lineCost  = 16        // the bytes that a line needs besides its texts
@@ -26,7 +26,8 @@ type peerLog struct {
 	After  int `json:"after"`
 }
 
-// encodeRun returns the events of a finished run as one block, with its log lines apart from the others.
+// encodeRun returns the events of a finished run as one block, with its log lines apart from the
+// others.
 func encodeRun(r *record.Run) eventBlock {
 	var others []record.Event
 	lines := map[string][]record.Event{}
@@ -43,7 +44,8 @@ func encodeRun(r *record.Run) eventBlock {
 	return b
 }
 
-// encodeLogs gives each peer an equal share of the room. Quiet peers leave the rest of theirs to the others.
+// encodeLogs divides logBudget equally among the peers. What quiet peers do not use goes to the
+// others.
 func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog {
 	sizes := map[string]int{}
 	for peer, own := range lines {
@@ -70,7 +72,8 @@ func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog 
 	return logs
 }
 
-// linesAround returns the range and the size of the lines nearest to focus that fit into room.
+// linesAround returns the range and the total size of the lines nearest to focus that fit into room
+// bytes.
 func linesAround(lines []record.Event, focus time.Duration, room int) (from, to, size int) {
 	from, _ = slices.BinarySearchFunc(lines, focus, func(e record.Event, t time.Duration) int { return cmp.Compare(e.At, t) })
 	to = from

@@ -17,8 +17,8 @@ const (
 	warningsShown = 10 // for each group
 )
 
-// measureGroup has all that one name in a suite stands for: a measure, a spread with its parts, or graphs
-// with their parts. The template and the scripts both read it.
+// measureGroup holds all results of one "measure" name in a suite: a single measure, or a spread or
+// a series of graphs with its parts. Both the template and the scripts read it.
 type measureGroup struct {
 	Name     string        `json:"name"`
 	Measures []pageMeasure `json:"measures"`
@@ -40,7 +40,8 @@ type pageMeasure struct {
 	Histogram *measure.Histogram `json:"histogram"`
 }
 
-// cdfCurve is the share of values up to each value. Of counts all values, and Arrived those that are not Never.
+// cdfCurve is a cumulative distribution. Of counts all values, and Arrived those that are not
+// Never.
 type cdfCurve struct {
 	Points  []curvePoint `json:"points"`
 	Of      int          `json:"of"`
@@ -145,7 +146,8 @@ func (p pageMeasure) Figures() []string {
 	return phrase.Each([]record.Number{m.Mean, m.Min, m.P50, m.P95, m.P99, m.Max}, m.Format)
 }
 
-// Gaps returns the first gaps of the group, each once. A gap of only some parts begins with their names.
+// Gaps returns the first gaps of the group, each once. A gap of only some parts begins with their
+// names.
 func (g measureGroup) Gaps() []string {
 	var texts []string
 	parts := map[string][]string{}

@@ -35,7 +35,7 @@ type runPage struct {
 	Groups []measureGroup
 }
 
-// liveStatus has the additional data of a live page.
+// liveStatus is the additional data of a live page.
 type liveStatus struct {
 	Next  string `json:"next"`  // the ID of the latest message in the page; empty if the page is not live
 	Going bool   `json:"going"` // whether the run has not ended

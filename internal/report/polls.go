@@ -6,7 +6,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// foldedPoll is a command that a peer ran one or more times in a row. It has the first start, and the last result.
+// foldedPoll is a command that a peer ran one or more times in a row. It has the start of the first
+// attempt, and the result of the last.
 type foldedPoll struct {
 	record.Operation
 	times int
@@ -20,8 +21,8 @@ func (p foldedPoll) operation() pageOperation {
 	return op
 }
 
-// foldPolls joins the attempts of a retry at a peer, as long as they end with the same error or none. Their
-// answers may differ, because they may have a clock in them.
+// foldPolls merges consecutive attempts of a "retry" step at a peer, as long as they have the same
+// error or none. It does not compare their results, which may contain a clock.
 func foldPolls(r *record.Run) (polls []foldedPoll) {
 	retries := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return s.Kind != record.RetryStep })
 	repeats := func(p foldedPoll, o record.Operation) bool {

@@ -220,7 +220,7 @@ func TestIndexFile(t *testing.T) {
 		t.Error("the start is not in UTC, as the page says")
 	}
 	if err := WriteIndexFile(&x, filepath.Join(dir, FileIndex)); err == nil {
-		t.Error("a file was accepted as the folder")
+		t.Error("a file was accepted as the directory")
 	}
 }
 

@@ -12,7 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Readings have their own room in a page.
+// This file prepares the panel that shows each peer's state over time. A subject is a command or a
+// metric that rules poll, and a reading is one peer's result for it. Fields that change all the
+// time, such as clocks and counters, are called restless. Their changes are not listed.
+
+// Readings have their own size budget in a page.
 const (
 	stateBudget        = 2_000_000 // bytes
 	maxValueRunes      = 2000      // of one field
@@ -37,8 +41,9 @@ func subjectOf(name string, restless []string) pageSubject {
 	return pageSubject{Name: shortText(name), Members: record.NamesMembers(name), Restless: phrase.Each(restless, shortText)}
 }
 
-// volatileFieldsOf returns the clocks and counters whose changes would drown others. A value that is nothing but a
-// counter, such as a metric, has no others.
+// volatileFieldsOf returns the paths of clocks and counters, whose changes would bury the others.
+// It returns nil if such a field is the whole value, as in a metric, because there is nothing else
+// to show.
 func volatileFieldsOf(states record.States) []string {
 	for _, r := range states.Latest {
 		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) {
@@ -48,7 +53,8 @@ func volatileFieldsOf(states record.States) []string {
 	return states.Restless
 }
 
-// pageReading is a record.Transition for the scripts. JSON stays text, because scripts would round large numbers.
+// pageReading is a record.Transition for the scripts. JSON stays text, because scripts would round
+// large numbers.
 type pageReading struct {
 	Peer string `json:"peer"`
 	At   int64  `json:"t"` // microseconds
@@ -121,18 +127,18 @@ func (r pageReading) size() int {
 	return len(text)
 }
 
-// readingCandidate is a reading that asks for room in a page.
+// readingCandidate is a reading that may or may not fit in the page. kept is set if it does.
 type readingCandidate struct {
 	record.Transition
 	subject int
 	// minor is set if only restless fields have changed.
 	minor bool
-	// distance is the time between the focus and the time in which the reading holds.
+	// distance is the time from the focus to the interval in which this reading was current.
 	distance time.Duration
 	kept     *pageReading
 }
 
-// statesOf returns the readings of a run, and how many of them a page has no room for.
+// statesOf returns the readings that fit in a page, by subject, and the number of omitted ones.
 func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, noRoom int) {
 	var all []*readingCandidate
 	for i, name := range r.Subjects() {
@@ -188,8 +194,9 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 	return out
 }
 
-// selectReadings keeps as many candidates as fit: first those that hold at the focus, then the changes near it, and
-// then the readings in which only clocks and counters differ.
+// selectReadings keeps as many candidates as fit in stateBudget: first those that are current at
+// the focus, then the changes near it, and last the readings in which only clocks and counters
+// differ.
 func selectReadings(all []*readingCandidate) {
 	class := func(c *readingCandidate) int {
 		if c.minor && c.distance > 0 {

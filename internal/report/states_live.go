@@ -8,10 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// liveSampleSize is the number of a subject's readings in which a live page looks for clocks and counters.
+// liveSampleSize is the number of a subject's readings in which a live page looks for clocks and
+// counters.
 const liveSampleSize = 2000
 
-// liveStates encodes the readings of a run that goes on, until the page is full.
+// liveStates encodes the readings of a run in progress, until the page is full.
 type liveStates struct {
 	subjects []*liveSubject
 	bytes    int
@@ -19,11 +20,12 @@ type liveStates struct {
 	changed  bool
 }
 
+// liveSubject is the state of one subject on a live page.
 type liveSubject struct {
 	name         string
 	values       map[string]string // the last value of each peer
 	silent       map[string]bool   // the peers whose latest reading has no value
-	full         map[string]bool   // the peers for whose changes there was no room
+	full         map[string]bool   // the peers for which a gap was sent, because the page is full
 	sample       record.Run
 	analyzedSize int           // the size of the sample when states was made
 	states       record.States // only for its restless fields
@@ -36,6 +38,9 @@ type stateUpdate struct {
 	Left     int           `json:"left"` // in all
 }
 
+// follow queues a reading for the page. Readings in which only clocks and counters changed may use
+// only half of the budget. When a real change does not fit, it queues a gap, so that the page does
+// not show the old value as current.
 func (l *liveStates) follow(r record.Reading) {
 	s := l.subject(r.Subject)
 	s.detectVolatileFields(r)
@@ -69,7 +74,8 @@ func (l *liveStates) subject(name string) *liveSubject {
 	return s
 }
 
-// detectVolatileFields looks for restless fields again whenever the sample has grown by a quarter.
+// detectVolatileFields adds a reading to the sample, and looks for clocks and counters again
+// whenever the sample has grown by a quarter.
 func (s *liveSubject) detectVolatileFields(r record.Reading) {
 	if len(s.sample.Readings) == liveSampleSize {
 		return

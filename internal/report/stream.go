@@ -69,6 +69,7 @@ func (f *changeFeed) serve(w http.ResponseWriter, r *http.Request, news func(sse
 	}
 }
 
+// sseStream writes server-sent events to one browser.
 type sseStream struct {
 	w   http.ResponseWriter
 	ctl *http.ResponseController

@@ -26,8 +26,8 @@ type Study struct {
 	// Runs is the number of runs for each point. Each run has a different seed, starting with Seed.
 	Runs int    `json:"runs"`
 	Seed uint64 `json:"seed"`
-	// Profile is the gossip profile, if all points have the same. Place describes the simulated network.
-	// Version is peerlab's.
+	// Profile is the gossip profile, if all points have the same. Place describes the simulated
+	// network. Version is peerlab's.
 	Runner  string `json:"runner"`
 	Profile string `json:"profile"`
 	Place   string `json:"network"`
@@ -42,8 +42,9 @@ type Study struct {
 	// Failures describes the runs that failed.
 	Failures []string `json:"failures,omitempty"`
 
-	// Param is the name of the first axis. If it is the only one and has whole numbers from 1, Values has
-	// them, and Series has the durations and rates of the runs that passed. Only other programs read these.
+	// Param is the name of the first axis. If it is the only one and has whole numbers from 1,
+	// Values has them, and Series has the durations and rates of the runs that passed. Only other
+	// programs read these.
 	Param  string   `json:"param"`
 	Values []int    `json:"values"`
 	Series []Series `json:"series"`
@@ -70,12 +71,13 @@ type Point struct {
 	BrokeOff int `json:"broke_off"`
 	// Gaps are those that belong to no measure.
 	Gaps []StudyWarning `json:"gaps,omitempty"`
-	// Folder has the report of the run with KeptSeed. It is relative to the study, or "" if no run was kept.
-	Folder   string `json:"folder,omitempty"`
+	// Dir has the report of the run with KeptSeed. It is relative to the study, or "" if no run was
+	// kept.
+	Dir      string `json:"folder,omitempty"`
 	KeptSeed uint64 `json:"kept_seed,omitempty"`
 }
 
-// StudyWarning stands for the gaps of one kind in the runs of a point.
+// StudyWarning summarizes the warnings of one kind in the runs of a point.
 type StudyWarning struct {
 	// Text is the step or the invariant, or "".
 	Text string             `json:"text,omitempty"`
@@ -86,7 +88,7 @@ type StudyWarning struct {
 	Example string `json:"example"`
 }
 
-// StudyMeasure is a measure, or the waiting time of an expectation, at all points.
+// StudyMeasure is a measure, or the waiting time of an expectation, at all points of a study.
 type StudyMeasure struct {
 	Name string      `json:"name"`
 	Unit record.Unit `json:"unit"`
@@ -118,7 +120,7 @@ type Cell struct {
 // MeanSuccessful is a further key of Cell.Figures for the latency of lookups, unless all have failed.
 const MeanSuccessful = "mean_successful"
 
-// Shown returns the measures that people see.
+// Shown returns the measures for tables and charts. Details appear only in the data files.
 func (s *Study) Shown() []StudyMeasure {
 	return slices.DeleteFunc(slices.Clone(s.Measures), func(m StudyMeasure) bool { return m.Role == record.Detail })
 }
@@ -179,7 +181,7 @@ type Theory struct {
 	Numbers []float64 `json:"numbers"`
 }
 
-// Names of the files and folders of a study.
+// Names of the files and directories of a study.
 const (
 	FileStudy     = "study.json"
 	FileStudyCSV  = "study.csv"
@@ -189,11 +191,12 @@ const (
 	studyRuns     = "study-runs"
 )
 
-// PointDir returns the folder for the run of a point, relative to the study. It has a number, because values
-// can be any text.
+// PointDir returns the directory for the run of a point, relative to the study. It has a number,
+// because values can be any text.
 func PointDir(point int) string { return fmt.Sprintf("%s/point-%d", studyRuns, point+1) }
 
-// WriteStudy writes a study into dir: the numbers, a page, a picture with all charts, and one for each chart.
+// WriteStudy writes a study into dir: the numbers, a page, a picture with all charts, and one for
+// each chart.
 func WriteStudy(s *Study, dir string) error {
 	page := newStudyPage(s)
 	picture := page

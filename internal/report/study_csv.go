@@ -76,7 +76,8 @@ func measureColumns(m record.Measure, unit record.Unit) []string {
 
 var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)
 
-// formula matches the start of a formula. In many countries, a spreadsheet also begins a cell after a semicolon.
+// formula matches the start of a formula. In many countries, a spreadsheet also begins a cell after
+// a semicolon.
 var formula = regexp.MustCompile(`(^|[;\t\r\n])([ "]*[-=+@])|^([\t\r])`)
 
 // escapeFormula puts an apostrophe before each text that a spreadsheet would take for a formula.

@@ -33,7 +33,7 @@ func Label(axes []Axis, values []string) string {
 
 func shownValue(value string) string { return cmp.Or(value, `""`) }
 
-// Basis says what the figures of the study are.
+// Basis says how many runs each result is based on.
 func (s *Study) Basis() string {
 	if s.Runs == 1 {
 		return "one run per point, so no confidence intervals"
@@ -113,7 +113,7 @@ func (s *Study) Table(m *StudyMeasure) Table {
 	return t
 }
 
-// warningNotes returns a warning for each gap of each point. Points with the same warning share it.
+// warningNotes returns a note for each distinct warning, with the points at which it occurred.
 func (s *Study) warningNotes(gaps func(point int) []StudyWarning) (notes []string) {
 	var order []StudyWarning
 	points := map[StudyWarning][]string{}

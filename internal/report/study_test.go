@@ -32,7 +32,7 @@ func studied() *Study {
 	}
 	delay := StudyMeasure{Name: evilName, Unit: record.Nanoseconds, Theory: map[string]string{"p50": evilName}}
 	for i, n := range []record.Number{3e8, 4e8, 0, 5e8, record.Never, 6e8} {
-		s.Points = append(s.Points, Point{Values: []string{s.Axes[0].Values[i/2], s.Axes[1].Values[i%2]}, Runs: 2, Folder: PointDir(i)})
+		s.Points = append(s.Points, Point{Values: []string{s.Axes[0].Values[i/2], s.Axes[1].Values[i%2]}, Runs: 2, Dir: PointDir(i)})
 		c := Cell{Expected: map[string]record.Number{"p50": 2e8}, Gaps: []StudyWarning{{Example: evilName}}}
 		if n != 0 {
 			e := measure.OverRuns([]record.Number{n, n + 2e7})

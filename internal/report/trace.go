@@ -17,7 +17,8 @@ const (
 	maxPageTruths     = 20_000
 )
 
-// programTrace is what the scripts know about the program of a run, apart from its events.
+// programTrace is the data about a run, other than its events, that the scripts draw in the
+// timeline.
 type programTrace struct {
 	Failure    *pageFailure    `json:"failure"` // nil if the run has passed
 	Operations []pageOperation `json:"operations"`
@@ -27,7 +28,7 @@ type programTrace struct {
 	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
-	// Latencies has the figures of each workload, by its line. They rest on all its operations.
+	// Latencies has the figures of each workload, by its line. They are based on all its operations.
 	Latencies map[int]latencySummary `json:"latencies"`
 }
 
@@ -57,8 +58,8 @@ func traceOf(r *record.Run) programTrace {
 	return t
 }
 
-// downsample returns at most limit items, in their order. Half of them are the nearest ones. The others are
-// spread evenly, so that the whole run stays visible.
+// downsample returns at most limit items, in their original order. Half of them are those with the
+// smallest distance. The rest are evenly spaced, so that the whole run stays visible.
 func downsample[T any](all []T, limit int, distance func(T) time.Duration) []T {
 	if len(all) <= limit {
 		return all

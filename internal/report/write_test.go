@@ -119,7 +119,7 @@ func TestReadErrors(t *testing.T) {
 		t.Errorf("got %v, want an error with the file and the line", err)
 	}
 	if _, err := report.Read(filepath.Join(dir, "none")); err == nil {
-		t.Error("Read returned no error for a folder that does not exist")
+		t.Error("Read returned no error for a directory that does not exist")
 	}
 	file := filepath.Join(dir, report.FileRun)
 	for text, want := range map[string]string{

@@ -9,6 +9,6 @@
 //   - a crew.Machine for each peer. Embed crew.Bare for unsupported operations.
 //   - a lab.Machines, which its Run passes to lab.Lab.
 //
-// With supervisors, supervised.Places replaces the last two. Only Abilities in suite/abilities.go
+// With supervisors, supervised.Launcher replaces the last two. Only Abilities in suite/abilities.go
 // decides what a program can do with a runner.
 package runner

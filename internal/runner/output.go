@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// Output receives the log of a process, and keeps the end of it.
+// Output receives the output of a process. It keeps the last lines, and may also save all of it in
+// a file.
 type Output struct {
 	crew.OutputTail
 	copy   io.Writer   // may be nil
@@ -21,8 +22,8 @@ type Output struct {
 	once   sync.Once
 }
 
-// OpenOutput returns the output for a process of a peer. If the job saves logs, it saves that of the peer's
-// program. Call Close after the last write.
+// OpenOutput returns the output for a process of a peer. If the job saves logs, it saves that of
+// the peer's program. Call Close after the last write.
 func OpenOutput(j *lab.Job, peer string, c crew.Command) (*Output, error) {
 	if j.Logs == "" || c.Role == crew.Client {
 		return &Output{copy: c.Log}, nil

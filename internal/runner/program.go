@@ -30,7 +30,7 @@ func Find(of *suite.Suite, path string) error {
 	return err
 }
 
-// IsSource reports whether a program of a suite must be built. A name without a folder is in PATH.
+// IsSource reports whether a program of a suite must be built. A name without a directory is in PATH.
 func IsSource(of *suite.Suite, path string) bool {
 	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path) || IsNear(of, path) && gobuild.IsImport(path)
 }

@@ -30,7 +30,8 @@ type Runner interface {
 	// Run runs a suite. If it cannot start anything, it returns an error and does not end the
 	// record.
 	Run(ctx context.Context, j *lab.Job) error
-	// ReproduceFlags returns the flags for repeating a run, and whether they repeat it exactly.
+	// ReproduceFlags returns the runner's flags for reproducing a run. exact is set if the run is
+	// deterministic.
 	ReproduceFlags() (flags []string, exact bool)
 	// Close releases the resources that runs share.
 	Close()
@@ -45,7 +46,7 @@ func (Defaults) Flags(*pflag.FlagSet) {}
 // Check accepts all flags.
 func (Defaults) Check(*lab.Setup) error { return nil }
 
-// Lacks takes no ability away.
+// Lacks reports no missing ability.
 func (Defaults) Lacks(suite.Ability) error { return nil }
 
 // Find finds no program.
@@ -97,7 +98,7 @@ func (r *Remote) Check(*lab.Setup) error {
 	return nil
 }
 
-// Lacks keeps suites from controlling an existing bootstrap service.
+// Lacks rejects faults of the bootstrap service if that service is external.
 func (r *Remote) Lacks(a suite.Ability) error {
 	if a == suite.CanBootstrap && r.Bootstrap != "" {
 		return fmt.Errorf("this run cannot %s: the service is external (--bootstrap)", a)

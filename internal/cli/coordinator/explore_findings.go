@@ -66,7 +66,7 @@ func indent(by string, lines []string) []string {
 }
 
 // showFindings prints the results and writes the suites. If cut is set, the search ended early, and
-// showFindings must not claim that all seeds pass.
+// the summary must not claim that all seeds pass.
 func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *searchResult, err error) {
 	r = newSearchResult(f.explore.Suite, found, cut)
 	r.Settings = settingsOf(f.chosenRunner(), f.explore.Suite)

@@ -164,7 +164,7 @@ func parallelStatus(going []*displayedRun, ended, bad int) string {
 }
 
 // begin shows a new run. head describes the run, and followers get its changes. The caller must
-// call shownRun.over when the run ends.
+// call displayedRun.finish when the run ends.
 func (a *runDisplay) begin(head record.Run, name string, followers ...func(record.Change)) *displayedRun {
 	s := &displayedRun{display: a, name: name, began: time.Now()}
 	if a.site != nil {

@@ -25,7 +25,7 @@ type sampleRuns struct {
 	grid  *study.Grid
 	dir   string // of the report, or ""
 	print func(lines []string)
-	debug func(point int, seed uint64) []string // see debugAgain
+	debug func(point int, seed uint64) []string // see debugHint
 
 	mu      sync.Mutex
 	samples map[int]explore.Summary // guarded by mu; by point
@@ -149,7 +149,7 @@ func (k *sampleRuns) addTo(s *report.Study) error {
 	defer k.mu.Unlock()
 	for point, run := range k.samples {
 		p := &s.Points[point]
-		p.Folder = report.PointDir(point)
+		p.Dir = report.PointDir(point)
 		_, p.KeptSeed = k.grid.Locate(run.Seed)
 	}
 	return k.err

@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// In each period, a prompt shows stormAfter events of each of stormKinds kinds, and counts the
-	// rest.
+	// In each period, a prompt shows maxEventsPerKind events of each of maxEventKinds kinds, and
+	// counts the rest.
 	limitPeriod      = 5 * time.Second
 	maxEventsPerKind = 10
 	maxEventKinds    = 10

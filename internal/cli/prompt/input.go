@@ -15,7 +15,7 @@ import (
 const maxLineBytes = 1 << 20
 
 // ReadLines sends the lines of a file, for Config.Lines and Config.ReadError. It cuts a line a little
-// after longestInput bytes. Its goroutine runs until the end of the file or of the process, because
+// after maxLineBytes bytes. Its goroutine runs until the end of the file or of the process, because
 // reading a terminal cannot be interrupted.
 func ReadLines(file io.Reader) (<-chan string, func() error) {
 	lines := make(chan string)

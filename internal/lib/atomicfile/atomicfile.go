@@ -1,4 +1,4 @@
-// Package atomicfile replaces a file completely or not at all, and creates files and folders that
+// Package atomicfile replaces a file completely or not at all, and creates files and directories that
 // survive a power cut.
 package atomicfile
 
@@ -36,7 +36,7 @@ func Write(path string, mode fs.FileMode, sync bool, data []byte) error {
 	return nil
 }
 
-// MkdirAll is like os.MkdirAll, but the new folders survive a power cut.
+// MkdirAll is like os.MkdirAll, but the new directories survive a power cut.
 func MkdirAll(path string, mode fs.FileMode) error {
 	parent := filepath.Dir(path)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) && parent != path {
@@ -48,7 +48,7 @@ func MkdirAll(path string, mode fs.FileMode) error {
 	return os.MkdirAll(path, mode)
 }
 
-// syncDir saves the names of the files in a folder. It ignores errors, because Windows and some
+// syncDir saves the names of the files in a directory. It ignores errors, because Windows and some
 // file systems cannot do this.
 func syncDir(path string) {
 	if f, err := os.Open(path); err == nil {
@@ -57,7 +57,7 @@ func syncDir(path string) {
 	}
 }
 
-// Try reports whether Write can work in a folder, by creating and removing a .tmp file.
+// Try reports whether Write can work in a directory, by creating and removing a .tmp file.
 func Try(dir string) error {
 	f, err := os.CreateTemp(dir, ".peerlab-*.tmp")
 	if err != nil {

@@ -36,12 +36,12 @@ func TestWrite(t *testing.T) {
 	if err := Write(filepath.Join(dir, "none", "file"), 0o600, false, nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Error(err)
 	}
-	folder := filepath.Join(dir, "folder")
-	if err := os.Mkdir(folder, 0o700); err != nil {
+	subdir := filepath.Join(dir, "subdir")
+	if err := os.Mkdir(subdir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := Write(folder, 0o600, false, nil); err == nil {
-		t.Error("a folder was replaced")
+	if err := Write(subdir, 0o600, false, nil); err == nil {
+		t.Error("a directory was replaced")
 	}
 	if all, err := os.ReadDir(dir); err != nil || len(all) != 2 {
 		t.Errorf("%v: files are left: %v", err, all)
@@ -65,7 +65,7 @@ func TestMkdirAll(t *testing.T) {
 	}
 	for _, path := range []string{file, filepath.Join(file, "below")} {
 		if err := MkdirAll(path, 0o700); err == nil {
-			t.Errorf("%s: a file was taken for a folder", path)
+			t.Errorf("%s: a file was taken for a directory", path)
 		}
 	}
 }

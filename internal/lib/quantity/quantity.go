@@ -64,8 +64,8 @@ func IsUnit(word string) bool {
 
 var longUnits = map[string]string{"msec": "ms", "millisecond": "ms", "sec": "s", "second": "s", "min": "m", "minute": "m", "hour": "h"}
 
-// Duration is like time.ParseDuration, but also takes blanks, and units such as sec and minutes. A number
-// without a unit is in seconds.
+// Duration is like time.ParseDuration, but also takes blanks, and units such as sec and minutes. A
+// number without a unit is in seconds.
 func Duration(text string) (time.Duration, error) {
 	text = strings.Join(strings.Fields(text), "")
 	if n, err := strconv.ParseFloat(text, 64); err == nil {
@@ -86,8 +86,8 @@ func Bytes(text string) (size float64, ok bool) {
 	return n * perUnit, err == nil && isSize && perUnit > 0
 }
 
-// bytesPerSecond returns the size of a unit of bandwidth, or 0. People write Mb/s for both bits and bytes,
-// so that is no unit.
+// bytesPerSecond returns the size of a unit of bandwidth, or 0. People write Mb/s for both bits and
+// bytes, so that is no unit.
 func bytesPerSecond(unit string) float64 {
 	lower := strings.ToLower(unit)
 	for _, bytes := range []string{"B/s", "B/S", "Bps"} {
@@ -103,8 +103,8 @@ func bytesPerSecond(unit string) float64 {
 	return 0
 }
 
-// Compare compares a value with a bound, as cmp.Compare does. ok is false unless both have the same kind.
-// But 0 needs no unit, and a percentage is also a bound for a number.
+// Compare compares a value with a bound, as cmp.Compare does. ok is false unless both have the same
+// kind. But 0 needs no unit, and a percentage is also a bound for a number.
 func Compare(value, bound string) (order int, ok bool) {
 	b, ok := Parse(bound)
 	if !ok {

@@ -27,8 +27,8 @@ func Repeat(ctx context.Context, pause time.Duration, work func(context.Context)
 	})
 }
 
-// Remind calls tell every ten seconds with the time so far, until stop is called. It is for work that
-// keeps a person waiting.
+// Remind calls tell every ten seconds with the elapsed time, until stop is called. It shows
+// progress while a user waits.
 func Remind(ctx context.Context, tell func(waited time.Duration)) (stop func()) {
 	const every = 10 * time.Second
 	return Background(ctx, func(ctx context.Context) {

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Backoff returns the pause between two questions of a wait in which nothing has changed for the time calm.
-// That is a fiftieth of calm, but no less than usual. Pauses shrink again before the deadline of ctx, so that
-// the wait sees its end as well as its beginning.
+// Backoff returns the interval between two polls of a condition that has not changed for the
+// duration calm. That is a fiftieth of calm, but at least usual. The interval shrinks again near
+// the deadline of ctx, so that a change just before the deadline is not missed.
 func Backoff(ctx context.Context, usual, calm time.Duration) time.Duration {
 	pause := calm / backoffDivisor
 	if end, ok := ctx.Deadline(); ok {
@@ -16,8 +16,8 @@ func Backoff(ctx context.Context, usual, calm time.Duration) time.Duration {
 	return max(usual, pause)
 }
 
-// Slowed is like Backoff for a wait that has chosen its pace. Once nothing has changed for the time slow, that is
-// its pause. If slow is 0, the pause is always the usual one.
+// Slowed is like Backoff, but with only two intervals: usual at first, and slow once nothing has
+// changed for the duration slow. If slow is 0, the interval is always usual.
 func Slowed(ctx context.Context, usual, slow, calm time.Duration) time.Duration {
 	if calm < slow {
 		return usual

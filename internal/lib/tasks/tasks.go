@@ -48,13 +48,15 @@ func New(ctx context.Context) *Group {
 // Context returns a context that carries g, and ends when g is cancelled.
 func (g *Group) Context() context.Context { return g.ctx }
 
-// Attach returns a context that carries g. Work that begins with this very context lasts as long as g,
-// also if ctx only limits a start: see Of.
+// Attach returns a context that carries g. Work that is started with this context runs as long as g
+// does, even if ctx is cancelled sooner, for example because it is only a startup timeout. See Of.
 func (g *Group) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, groupKey{}, owner{g, ctx.Done()})
 }
 
-// Of returns the group that ctx carries, or a new one, and the context for work that begins with ctx.
+// Of returns the group that ctx carries, or a new one, and the context for new work. If ctx has the
+// same cancellation as the context that was passed to Attach, the work ignores that cancellation. A
+// deadline that the caller has added since then still applies.
 func Of(ctx context.Context) (*Group, context.Context) {
 	o, ok := ctx.Value(groupKey{}).(owner)
 	switch {

@@ -1,11 +1,11 @@
-// The time axis of the timeline, in microseconds since the start of the run. Quiet times can be
-// folded. A place is a time on the folded axis: without folds, places and times are the same.
+// The time axis of the timeline, in microseconds since the start of the run. Idle periods can be
+// folded (compressed). A "place" is a position on the folded axis. Without folds, it equals the time.
 const axis = { from: 0, to: 1, left: 0, width: 1, fold: false, folds: [], whole: true, draws: [] };
 
 const span = () => Math.max(log.end, 1000);
 const inView = (from, to) => to >= axis.from && from <= axis.to;
 
-// Each fold is {from, to, scale}: between from and to, time takes scale times its usual room.
+// Each fold is {from, to, scale}: the period between from and to is drawn at this scale.
 function placeOf(t) {
   let place = t;
   for (const f of axis.folds) if (t > f.from) place -= (Math.min(t, f.to) - f.from) * (1 - f.scale);
@@ -27,12 +27,13 @@ function foldsOf(times) {
   const sorted = [0, ...times, span()].sort((a, b) => a - b);
   for (let i = 1; i < sorted.length; i++) if (sorted[i] - sorted[i - 1] >= long) gaps.push([sorted[i - 1], sorted[i]]);
   const busy = Math.max(span() - gaps.reduce((sum, [from, to]) => sum + to - from, 0), span() * 0.001);
-  // A little room stays free on both sides, so that no fold covers a mark.
+  // Leave a margin on both sides, so that no fold covers a mark.
   return gaps.map(([from, to]) => ({ from: from + busy * 0.015, to: to - busy * 0.015 }))
     .filter((f) => f.to > f.from).map((f) => ({ ...f, scale: Math.min(busy * 0.07 / (f.to - f.from), 1) }));
 }
 
-// lookAt shows a piece of the folded axis. It is at least 20 µs wide: clocks of different peers agree no better.
+// lookAt zooms to a range of the folded axis. The range is at least 20 µs wide, because the clocks of
+// different peers are not aligned more precisely.
 function lookAt(left, width) {
   const all = placeOf(span()), margin = all * 0.01;
   axis.width = Math.min(Math.max(width, 20), all + 2 * margin);
@@ -50,7 +51,7 @@ function zoom(factor, time) {
   lookAt(middle - (middle - axis.left) / factor, axis.width / factor);
 }
 
-// roundStep returns the smallest number from rough on that is 1, 2 or 5 times a power of ten.
+// roundStep returns the smallest number that is at least rough and is 1, 2 or 5 times a power of ten.
 function roundStep(rough) {
   const power = Math.pow(10, Math.floor(Math.log10(rough)));
   return [1, 2, 5].map((f) => f * power).find((s) => s >= rough) || power * 10;

@@ -1,9 +1,9 @@
 // The bands of the timeline: faults, the times in which peers were down, and those in which rules were true.
 
-// labels has the places of the texts in the timeline, so that none covers another.
+// labels tracks the space that texts occupy in the timeline, so that they do not overlap.
 const labels = { taken: [], reset() { this.taken = []; } };
 
-// label writes a text if it has room there, and reports whether it had. The rest follows in a lighter font.
+// label draws a text if the space is free, and reports whether it did. rest follows in a lighter font.
 function label(g, at, base, text, kind, rest = "") {
   const width = text.length * (["of-fault", "of-message", "of-change"].includes(kind) ? 6.2 : 7) + rest.length * 6.2;
   const from = Math.max(Math.min(at, geo.width - 8 - width), geo.label), to = from + width;
@@ -23,7 +23,7 @@ function drawBand(g, name, from, to, kind, words, title) {
   }
 }
 
-// faultAt says what a fault means for a peer, and returns that with the class of its band.
+// faultAt describes how a fault affects a peer, and returns that with the CSS class of its band.
 function faultAt(fault, name) {
   if (fault.kind === "freeze") return ["band frozen", "frozen"];
   if (!blocks(fault)) return ["band other", fault.text];
@@ -44,7 +44,8 @@ function drawFaults(g) {
   }
 }
 
-// drawReset marks the moment at which a router forgets or moves, a peer moves, a connection is reset, or data is corrupted.
+// drawReset marks an instantaneous fault: a NAT flush, an address change, a connection reset, or
+// corrupted data.
 function drawReset(g, { name, from, fault }, word) {
   const top = y(name) - geo.h / 2 + 1;
   g.append(titled(svg("rect", { x: x(from) - 1.5, y: top, width: 3, height: geo.h - 2, class: "reset" }), `${seconds(from)} ${fault.text}`));
@@ -62,7 +63,8 @@ function drawDownTimes(g) {
   }
 }
 
-// rulesShown has the truths of up to four conditions. That of the first failure comes first.
+// rulesShown has the intervals in which conditions were true, for up to four conditions. The condition
+// of the first failure comes first.
 const rulesShown = [...Map.groupBy(run.truths, (t) => t.text).values()]
   .sort((a, b) => b.some((t) => t.line === run.failure?.line) - a.some((t) => t.line === run.failure?.line)).slice(0, 4);
 

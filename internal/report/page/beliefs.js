@@ -1,4 +1,4 @@
-// What each peer believes about the others, replayed from its events. A peer that started again has a new id under
+// Each peer's membership view, replayed from its events. A peer that restarted has a new id under
 // the same name. The name is alive if one of its ids is, as in a suite's expectations.
 const states = ["unknown", "alive", "suspect", "lost", "left"];
 const letters = ["·", "A", "S", "X", "L"];
@@ -22,7 +22,7 @@ class Views {
     this.n = log.lanes.length;
     this.cells = new Uint8Array(this.n * this.n);
     this.starts = new Map(); // cell → id → state
-    this.inside = new Uint8Array(this.n); // 1 for peers in the group: the others believe nothing
+    this.inside = new Uint8Array(this.n); // 1 for peers in the group; the others have no view
     this.counts = Array.from({ length: this.n }, () => new Int32Array(states.length)); // subject → state → observers
     this.split = 0; // the number of subjects about which beliefs differ
   }
@@ -48,7 +48,7 @@ class Views {
   take([, o, s, state, id]) {
     if (s < 0) return this.clear(o);
     if (s === o && states[state] === "left") return this.clear(o);
-    // A peer that said goodbye believes nothing any more, though its process may take a while to end.
+    // A peer that has left gracefully has no view any more, though its process may take a while to exit.
     if (states[state] === "left" && this.inside[s] && this.starts.get(s * this.n + s)?.has(id)) this.clear(s);
     if (!this.inside[o]) {
       this.inside[o] = 1;

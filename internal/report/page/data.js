@@ -1,4 +1,4 @@
-// The run as the page holds it, and its events, read from blocks of columns.
+// Decodes the data of the run that is embedded in the page. event_encoder.go describes the format.
 const run = JSON.parse($("data").textContent);
 const livesOf = (lives) => (lives || []).map((l) => ({ peer: l.peer, from: l.from_ns / 1e3, to: l.to_ns / 1e3, end: l.end || "" }));
 const faultsOf = (faults) => (faults || []).map((f) => ({ ...f, sides: (f.sides || []).map((side) => side || []), except: f.except || [], at: f.at || [] }));
@@ -9,7 +9,7 @@ run.faults = faultsOf(run.faults);
 run.steps = (run.steps || []).map(stepOf);
 run.sections = (run.sections || []).map((s) => ({ title: s.title, from: s.start_ns / 1e3 }));
 
-// While a run goes on, its sections are known from its steps.
+// A run in progress has no sections yet, so derive them from its steps.
 if (run.sections.length === 0) {
   let title = "";
   for (const s of run.steps) if (s.section && s.section !== title) run.sections.push({ title: title = s.section, from: s.from });
@@ -33,7 +33,7 @@ const log = {
 const memberKinds = new Map([["joined", "alive"], ["recovered", "alive"], ["suspected", "suspect"], ["left", "left"], ["lost", "lost"], ["updated", ""]]);
 const messageKinds = new Set(["sent", "message", "dropped"]);
 
-// lane returns the number of a name. Names that are no peers, such as the coordinator, come after the peers.
+// lane returns the index of a name's lane. Names that are not peers, such as the coordinator, come after the peers.
 function lane(name) {
   let i = log.laneOf.get(name);
   if (i === undefined) {
@@ -85,7 +85,7 @@ function takeMessage(id, row, word) {
   if (word(row[5])) log.own = true;
 }
 
-// file adds an event to its message.
+// file attaches a send, delivery or drop event to its message.
 function file(e) {
   const m = log.rows[e.a];
   if (!m) return;
@@ -97,7 +97,7 @@ function file(e) {
 // dropsOf returns the drops of a message whose receivers never got it. The others only lost a confirmation.
 const dropsOf = (m) => (m.dropped.length === 0 ? m.lost : m.dropped.filter((e) => !m.got.some((g) => g.n === e.to)).concat(m.lost));
 
-// tell returns an event in words.
+// tell returns a description of an event.
 function tell(e) {
   if (memberKinds.has(e.k)) return log.words[e.a] ?? "";
   if (messageKinds.has(e.k)) {

@@ -1,4 +1,4 @@
-// Strips replace marks and messages when there are too many to draw each. Every kind has its own strip in
+// Density strips replace marks and messages when there are too many to draw. Each kind has a strip in
 // a lane, which is darker where more happens.
 const strips = [
   { kind: "join", colour: "good", words: "joins" }, { kind: "leave", colour: "left", words: "leaves" },
@@ -9,7 +9,8 @@ const strips = [
   { kind: "ok", colour: "quiet", words: "operations" }, { kind: "failed", colour: "bad", words: "operations that failed or did not complete" },
 ];
 
-// crowdOf decides what becomes strips: messages if they alone are too many, and marks if there is no room left.
+// crowdOf decides what to draw as strips: the messages if they alone exceed the limit, and the marks
+// if they do not fit in the rest.
 function crowdOf(got, dropped, marks, customs, bars) {
   const count = (got.length + dropped.length) * 3, out = { messages: count > MOST, marks: [], crowded: [] };
   let room = MOST - (out.messages ? 0 : count);

@@ -1,4 +1,4 @@
-// Elements. Texts of peers become text nodes; nothing here parses HTML.
+// DOM helpers. Texts from peers become text nodes, and are never parsed as HTML.
 const $ = (id) => document.getElementById(id);
 const SVG = "http://www.w3.org/2000/svg";
 
@@ -34,7 +34,7 @@ const number = (n) => String(n).replace(/\B(?=(\d{3})+$)/g, ",");
 const counted = (n, what) => (n === 1 ? "1 " + what : number(n) + " " + what + "s");
 const cut = (s, n) => (s.length > n ? s.slice(0, n - 1) + "…" : s);
 
-// table says in words what a picture shows. Columns are [title, is a number]; most is the number of rows shown.
+// table returns the text alternative of a chart. Columns are [title, is a number]; most is the number of rows shown.
 function table(columns, rows, most) {
   if (rows.length === 0) return el("p", { class: "empty" }, "Nothing here.");
   const shown = rows.slice(0, most || rows.length);
@@ -49,7 +49,7 @@ function table(columns, rows, most) {
 
 const colour = (name) => getComputedStyle(document.documentElement).getPropertyValue("--" + name).trim();
 
-// canvas returns a canvas of a size in CSS pixels, and its pen. It is sharp on every screen.
+// canvas returns a canvas of a size in CSS pixels, and its 2D context. It is scaled for HiDPI screens.
 function canvas(width, height) {
   const ratio = window.devicePixelRatio || 1;
   const c = el("canvas", { width: Math.round(width * ratio), height: Math.round(height * ratio) });
@@ -70,10 +70,10 @@ function later(draw) {
   };
 }
 
-// instant is a time that moves the page to its moment when clicked.
+// instant returns a button that shows a time, and selects that time when it is clicked.
 const instant = (us) => el("button", { type: "button", class: "instant", "data-us": us }, seconds(us));
 
-// legend lists [shapes, words].
+// legend fills node with entries, each of which is [shapes, text].
 function legend(node, entries) {
   show(node, ...entries.map(([shape, words]) => {
     const s = svg("svg", { width: 22, height: 14, "aria-hidden": "true" });

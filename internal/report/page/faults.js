@@ -1,4 +1,4 @@
-// What faults mean for each peer, and the messages that they took.
+// Works out which peers each fault affects, and which messages it dropped.
 
 // sideOf returns the side of a fault that a peer is on, or -1 when the fault does not touch the peer. A fault
 // without sides is for every peer that has it.
@@ -8,12 +8,12 @@ function sideOf({ sides }, name) {
   return own >= 0 ? own : sides.findIndex((side) => side.includes("*")); // "*" is everybody else
 }
 
-// blocks reports whether a fault lets nothing pass.
+// blocks reports whether a fault blocks all traffic.
 function blocks({ kind }) {
   return kind === "partition" || kind === "unreachable";
 }
 
-// crosses reports whether a fault of the network lies on the way from one peer to another.
+// crosses reports whether a network fault affects the path from one peer to another.
 function crosses(fault, from, to) {
   if (fault.except.some((pair) => pair.includes(from) && pair.includes(to))) return false;
   const a = sideOf(fault, from), b = sideOf(fault, to);
@@ -21,7 +21,8 @@ function crosses(fault, from, to) {
   return fault.oneWay ? a === 0 && b === 1 : a >= 0 && b >= 0 && a !== b;
 }
 
-// findLost finds the messages that were sent into a fault and never arrived. Nobody reports the loss of a packet.
+// findLost finds the messages that were sent during a fault and never arrived. They must be inferred,
+// because no event reports a lost packet.
 function findLost(spans) {
   const by = Map.groupBy(spans.filter((s) => blocks(s.fault) || s.fault.kind === "loss"), (s) => s.name);
   const lives = Map.groupBy(run.lives, (l) => l.peer);

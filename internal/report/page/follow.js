@@ -1,4 +1,4 @@
-// Following one message, the tables below the timeline, and moving around in it.
+// Interaction with the timeline: following one message, the tables below it, and navigation.
 const follow = { message: null };
 
 function followMessage(m) {
@@ -83,7 +83,7 @@ function steer() {
   $("fault-details").addEventListener("toggle", tellFaults);
 }
 
-// steerFolds connects the two boxes that choose between an overview and everything.
+// steerFolds sets up the two checkboxes that switch between the overview and the full timeline.
 function steerFolds() {
   const change = () => {
     rows.grouped = $("group").checked;
@@ -98,7 +98,7 @@ function steerFolds() {
   const many = log.lanes.length > MANY;
   $("group").checked = many;
   $("fold").checked = many && !run.going;
-  $("fold").disabled = run.going; // a quiet time may still end
+  $("fold").disabled = run.going; // the last idle period may still end
   for (const id of ["group", "fold"]) $(id).addEventListener("change", change);
   change();
 }

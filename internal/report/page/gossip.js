@@ -1,4 +1,4 @@
-// The application comes first: what is about peerlab's own gossip is folded, unless the failure is about members,
+// The page hides peerlab's own gossip by default, unless the failure is about members,
 // or the run has nothing else to show.
 const gossip = {
   chosen: null, // by the user
@@ -15,7 +15,7 @@ function offerGossip() {
   for (const box of document.querySelectorAll("input.gossip")) box.checked = gossip.shown;
 }
 
-// steerGossip connects the boxes in several parts of the page, which all do the same.
+// steerGossip sets up the checkboxes that show gossip. Several parts of the page have one.
 function steerGossip() {
   for (const box of document.querySelectorAll("input.gossip")) {
     box.addEventListener("change", () => {

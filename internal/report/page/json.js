@@ -1,4 +1,4 @@
-// JSON for people. It works on the text, so that large numbers keep their digits, and a value may be cut off.
+// Pretty-prints JSON. It works on the text without parsing it, so that large numbers keep their digits, and a value may be cut off.
 const INLINE = 48; // characters
 
 // pretty returns the nodes of a value. Short objects and lists of plain values stay in one line. mark may turn a

@@ -1,5 +1,5 @@
 // The geometry of the timeline, and what lies below the messages: steps, lanes and folds.
-const MOST = 5000; // elements; browsers stutter with more
+const MOST = 5000; // the limit of SVG elements; browsers are slow with more
 const geo = { label: 80, top: 0, h: 30, width: 800, height: 100, steps: [] };
 
 // labelOf names a row after its first peer.
@@ -24,7 +24,7 @@ const leftX = (t) => Math.max(x(t), geo.label);
 const rightX = (t) => Math.min(x(t), geo.width - 8);
 const y = (name) => yOf(rows.at.get(name));
 
-// endOf is when a step ended. A running step has got as far as the run.
+// endOf returns when a step ended. For a running step, that is the current end of the run.
 const endOf = (s) => (s.status === "running" && run.going ? span() : s.from + s.took);
 
 // stack puts steps that overlap into different rows, of which there are at most four.

@@ -1,4 +1,4 @@
-// Where the peers of a graph are drawn. The same graph always gives the same picture.
+// Computes the positions of the peers in a graph. The layout is deterministic.
 
 // hopsFrom returns the number of hops from one node to each node, or -1. adjacent lists the neighbours of each node.
 function hopsFrom(start, adjacent) {

@@ -1,4 +1,5 @@
-// A page that follows a run. After a lost connection, the browser asks for what came after the last message it had.
+// Updates a live page from server-sent events. After a lost connection, the browser resumes from the
+// last message that it received.
 function followRun(changed) {
   if (!run.next) return;
   const state = (words) => { $("state").textContent = words; };

@@ -1,4 +1,4 @@
-// The log lines of all peers, side by side at the moment.
+// The log lines of all peers, side by side, around the selected time.
 const LINES_SHOWN = 25; // in each column, before and after the moment
 const failedPeers = new Set(run.failure?.peers);
 const logs = {

@@ -1,4 +1,4 @@
-// What is drawn, and when.
+// The entry point of the page. It decides when each part is drawn.
 const redraw = later(drawDiagram);
 const drawAll = () => { drawDiagram(); drawState(); drawBeliefs(); drawNews(); drawLatency(); drawMeasures(); };
 const redrawAll = later(drawAll);
@@ -33,7 +33,7 @@ followRun((atEnd) => {
   redrawAll();
   tellTables();
 });
-// A change of the width or of the colours draws everything again.
+// Redraw everything when the width or the colour scheme changes.
 let width = document.body.clientWidth;
 new ResizeObserver(() => {
   if (document.body.clientWidth === width) return;

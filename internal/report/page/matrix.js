@@ -1,4 +1,4 @@
-// The belief matrix, and the strip above it that shows when views disagreed.
+// The matrix of membership views, and the strip above it that shows when views disagreed.
 const TABLE = 40; // peers that fit into a table; more are drawn on a canvas
 
 function cellTitle(v, o, s) {

@@ -1,9 +1,9 @@
-// The moment that the page shows in the timeline, the steps and the beliefs.
+// The "moment" is the selected time. The timeline, the steps and the membership views all follow it.
 const moment = { t: 0, step: null, timer: 0 }; // step is the selected step, or else a step that ran then
 
 const stepAt = (t) => run.steps.findLast((s) => s.status !== "skipped" && s.from <= t && t <= endOf(s)) || null;
 
-// momentCaption names the step of a moment. It has no tick, because an invariant can break during a step that passes.
+// momentCaption names the step of a moment. It has no check mark, because an invariant can fail during a step that passes.
 function momentCaption(step, failed) {
   if (!step) return failed ? "✗ failure" : "no step ran";
   const prefix = step.status === "failed" ? "✗ " : failed ? "✗ failure during " : "";
@@ -31,8 +31,8 @@ function reveal() {
   if (!inView(moment.t, moment.t)) lookAt(placeOf(moment.t) - axis.width / 2, axis.width);
 }
 
-// goTo shows a moment that the user chose, and puts it into the URL. The URL waits until the slider rests, because
-// browsers allow few changes of it.
+// goTo shows a moment that the user chose, and puts it into the URL. The URL is updated when the slider
+// stops, because browsers limit how often it can change.
 function goTo(t, step) {
   showMoment(t, step);
   reveal();

@@ -1,4 +1,4 @@
-// How news spread: the share of peers that know, measured and expected.
+// Dissemination curves: the fraction of peers that know a piece of news, measured and predicted.
 const NEWS_KINDS = ["lost", "left", "joined", "message"];
 const news = { pieces: [], partial: false, picked: 0, asking: false, stale: false };
 
@@ -28,7 +28,7 @@ function firstShown() {
   return 0;
 }
 
-// askForNews gets the news of a run that goes on. It pauses afterwards, so that it takes little time from the run.
+// askForNews gets the curves of a run in progress. It pauses afterwards, so as not to slow the run.
 async function askForNews() {
   news.stale = news.asking;
   if (news.asking) return;

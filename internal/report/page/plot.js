@@ -1,4 +1,4 @@
-// Charts of numbers: the curve of a share over time, and the histogram. Durations are nanoseconds.
+// Charts of numbers: the curve of a fraction over time, and the histogram. Durations are nanoseconds.
 const rounded = (n) => (Math.abs(n) >= 1000 ? number(Math.round(n)) : String(Number(n.toPrecision(4))));
 
 // amount formats a value with its unit. null stands for something that never arrived.
@@ -45,8 +45,8 @@ function timeAxis(f, to, curve) {
   return x;
 }
 
-// plotCurve draws the share that has arrived over time. What never arrived stays open above it. expected is a list
-// of [time, share].
+// plotCurve draws the fraction that has arrived over time. It ends below 100% if some never arrived.
+// expected is a list of [time, fraction].
 function plotCurve(box, curve, { label, height, expected = [] }) {
   const to = Math.max(curve.points.at(-1)?.v ?? 0, expected.at(-1)?.[0] ?? 0) * 1.08 || 1e6;
   const f = plotFrame(box, { label, height, from: 0, to, most: 1 }), end = f.y(curve.arrived / (curve.of || 1));

@@ -59,8 +59,8 @@ function drawBars(g, bars) {
   }
 }
 
-// drawTraces draws what became of the connections and packets of programs with their own sockets. It returns what
-// it has to say about them.
+// drawTraces draws the outcomes of the connections and packets of programs that use their own sockets.
+// It returns a description of them.
 function drawTraces(g) {
   const ends = (e) => [log.links[e.a].from, log.links[e.a].to];
   const seen = follow.message ? [] : log.traces.filter((e) => inView(e.t, e.t) && ends(e).every((name) => rows.at.has(name)));

@@ -67,7 +67,7 @@ function prepareRows() {
   axis.folds = times.length ? foldsOf(times) : [];
 }
 
-// tellRows says in words how the timeline is shortened.
+// tellRows describes how the timeline is condensed.
 function tellRows() {
   const words = [], shared = rows.list.filter((row) => row.names.length > 1);
   const named = rows.list.filter((row) => row.named).length;
@@ -83,7 +83,7 @@ function tellRows() {
   return words;
 }
 
-// gather joins items that would cover each other. It returns the first item of each key, and their number.
+// gather groups items that would overlap. It returns the first item of each key, and their count.
 function gather(items, key) {
   const seen = new Map();
   for (const item of items) {

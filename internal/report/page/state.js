@@ -58,7 +58,7 @@ function stateTable(s, answers, down) {
   return el("table", null, el("thead", null, el("tr", null, el("th", { scope: "col" }, across ? "Peer" : "Field"), ...heads)), el("tbody", null, ...body));
 }
 
-// storyOf returns the changes of a subject, the faults and the failure, in the order of time. While no rule
+// storyOf lists the changes of a subject, the faults and the failure, in the order of time. While no rule
 // was reading, the events of the program take the place of changes.
 function storyOf(s) {
   const failure = run.failure ? [{ t: run.failure.at, text: "✗ failure", kind: "error" }] : [];
@@ -74,7 +74,7 @@ function storyOf(s) {
   };
   const events = log.customs.filter((e) => e.t < s.first || unreadSince(s, e.t) !== undefined).slice(-1000)
     .map((e) => ({ t: e.t, peer: e.n, changes: [{ path: log.words[e.b], text: tell(e) }] }));
-  // Within one microsecond, a fault follows the answer that the suite waited for, and silence follows the fault.
+  // Within one microsecond, a fault follows the answer that the suite waited for, and a missing answer follows the fault.
   const answers = s.changes.filter((r) => r.fields), lacks = s.changes.filter((r) => !r.fields && !killed(r));
   return [...answers, ...faults, ...events, ...lacks, ...failure].sort((a, b) => a.t - b.t);
 }

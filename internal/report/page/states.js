@@ -6,7 +6,8 @@ const subjects = { list: [], picked: null, left: 0 };
 
 const subjectNamed = (name) => subjects.list.find((s) => s.name === name);
 
-// takeStates adds readings. On a live page, a field may turn out to be restless only later.
+// takeStates adds readings. On a live page, a field may only later turn out to be restless
+// (a clock or a counter).
 function takeStates(news) {
   for (const { name, members, restless, readings, watches = [] } of news || []) {
     let s = subjectNamed(name);

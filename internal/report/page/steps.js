@@ -1,4 +1,4 @@
-// The table of steps: its filter, the selected step, and the rows of a run that goes on.
+// The table of steps: its filter, the selected step, and the rows of a run in progress.
 const symbols = { passed: "✓", failed: "✗", skipped: "–", running: "▸" };
 const stepRows = () => [...$("step-table").tBodies[0].querySelectorAll("tr.step")]; // in the order of run.steps
 
@@ -35,7 +35,7 @@ function markStep() {
 
 const stepButton = (status) => el("button", { type: "button", class: "step-button" }, `${symbols[status] || ""} ${status}`);
 
-// addStep adds a step of a run that goes on, or replaces the running step that it ends.
+// addStep adds a step of a run in progress, or replaces the running step that it ends.
 function addStep(s) {
   const body = $("step-table").tBodies[0], last = run.steps[run.steps.length - 1];
   const at = run.steps.findIndex((o) => o.status === "running" && o.line === s.line && o.from === s.from && o.text === s.text);

@@ -76,7 +76,8 @@ func hostileGraph(s string) record.Graph {
 	}}
 }
 
-// hostileReadings uses a text in each part of a reading: as a field, as a value that changes, and in place of JSON.
+// hostileReadings uses a text in each part of a reading: as a field, as a value that changes, and
+// in place of JSON.
 func hostileReadings(s string, at time.Duration) []record.Reading {
 	quoted, _ := json.Marshal(s) // strings can always be encoded
 	q := string(quoted)

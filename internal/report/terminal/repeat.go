@@ -9,18 +9,20 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// repeatFolder has the lines of repeats that a screen has held back.
-type repeatFolder struct {
+// foldedRepeats holds the output of "repeat" blocks that the screen has not printed. If a block
+// passes, its output is dropped. If a round fails, that round is printed.
+type foldedRepeats struct {
 	heads  []record.Step // the outermost repeats that run, and have not been shown
 	lines  []record.Change
 	warned map[string]bool // see isNews
 }
 
-// FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round that fails,
-// and the first warning of each line.
-func (s *Screen) FoldRepeats() { s.folded = &repeatFolder{warned: map[string]bool{}} }
+// FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round
+// that fails, and the first warning of each line.
+func (s *Screen) FoldRepeats() { s.folded = &foldedRepeats{warned: map[string]bool{}} }
 
-// fold reports whether it has dealt with a change. The caller holds the lock.
+// fold holds back a change that belongs to a "repeat" block, and reports whether it did. It prints
+// the held lines when their round fails. The caller holds the lock.
 func (s *Screen) fold(c record.Change) bool {
 	f, step := s.folded, stepOf(c)
 	switch {
@@ -52,8 +54,9 @@ func (s *Screen) fold(c record.Change) bool {
 	return true
 }
 
-// hasNewWarning reports whether a step has a kind of warning, or a reason to be skipped, that its line has not shown.
-func (f *repeatFolder) hasNewWarning(step *record.Step) bool {
+// hasNewWarning reports whether a step has a kind of warning, or a reason for being skipped, that
+// was not yet printed for its line.
+func (f *foldedRepeats) hasNewWarning(step *record.Step) bool {
 	kinds := phrase.Each(step.Warnings, func(g record.Warning) string { return string(g.Kind) + g.Topic })
 	key := fmt.Sprintln(step.File, step.Line, step.Err, kinds)
 	known := f.warned[key]

@@ -20,7 +20,7 @@ type Screen struct {
 	color bool
 	mu    sync.Mutex // held while several lines are written, to keep them together
 
-	folded *repeatFolder   // guarded by mu; nil if the screen prints all steps
+	folded *foldedRepeats  // guarded by mu; nil if the screen prints all steps
 	warned map[string]bool // guarded by mu; the warnings of this run so far
 }
 
@@ -92,8 +92,8 @@ const indent = "              "
 // statusLabels has the text and the colour for each result of a step.
 var statusLabels = map[record.Status][2]string{record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow}}
 
-// printStep prints a printStep, such as "ok   12ms  3  alice init", and its details below it. The first line of
-// a block has no time, and has a result only if the block is skipped.
+// printStep prints a step, such as "ok   12ms  3  alice init", and its details below it. The first
+// line of a block has no time, and has a result only if the block is skipped.
 func (s *Screen) printStep(step record.Step, took string) {
 	word := statusLabels[step.Status]
 	in := strings.Repeat("  ", step.Depth)
@@ -108,7 +108,7 @@ func (s *Screen) printStep(step record.Step, took string) {
 	}
 }
 
-// isNewWarning reports whether the run has a warning for the first time.
+// isNewWarning reports whether this is the first time that the run prints a warning.
 func (s *Screen) isNewWarning(warning string) bool {
 	seen := s.warned[warning]
 	s.warned[warning] = true
@@ -156,7 +156,7 @@ func (s *Screen) Summary(r *record.Run) {
 	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
 }
 
-// printMeasures prints the printMeasures with their warnings.
+// printMeasures prints the measures with their warnings.
 func (s *Screen) printMeasures(r *record.Run) {
 	for _, m := range r.Measures {
 		if m.Role == record.Detail {
@@ -175,7 +175,8 @@ func (s *Screen) printMeasures(r *record.Run) {
 	}
 }
 
-// printFilterSummary prints the summary of a suite with test filters: first the commands, then the filters.
+// printFilterSummary prints the results of a suite that uses test filters: first the commands, then
+// the filters. It prints nothing for other suites.
 func (s *Screen) printFilterSummary(r *record.Run) {
 	verdicts := map[record.Status]string{
 		record.Passed: s.paint(green, "OK"), record.Failed: s.paint(red, "FAILED"), record.Skipped: s.paint(yellow, "SKIPPED"),

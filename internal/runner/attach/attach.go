@@ -36,7 +36,7 @@ type Runner struct {
 // About describes the runner.
 func (r *Runner) About() suite.Runner { return About(r.supervised) }
 
-// About describes the runner whose people start supervisors, or else the peers themselves.
+// About describes the runner with or without --supervised.
 func About(supervisors bool) suite.Runner {
 	if supervisors {
 		const why = "because peerlab does not manage the machines"
@@ -96,7 +96,8 @@ func commandLine(args []string) string {
 	return console.Executable() + " " + phrase.ShellWords(args...)
 }
 
-// machines are those of people. The coordinator can do nothing with them.
+// machines implements lab.Machines for peers that users start by hand. The coordinator cannot
+// control these machines.
 type machines struct {
 	job    *lab.Job
 	runner *Runner

@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// supervisors are those that people start. It implements supervised.Places.
+// supervisors implements supervised.Launcher for supervisors that users start by hand. It only
+// prints their commands.
 type supervisors struct {
 	job    *lab.Job
 	runner *Runner

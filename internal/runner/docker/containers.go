@@ -21,19 +21,23 @@ import (
 const (
 	// maxConcurrentStarts is the number of containers that start at the same time.
 	maxConcurrentStarts = 6
-	// minPollInterval and maxPollInterval limit the growing time between two looks at the containers. Later on,
-	// the coordinator notices ends by itself, because it loses a connection.
+	// minPollInterval and maxPollInterval bound the growing interval at which watch lists the
+	// containers. Later in a run, the coordinator notices an exit anyway, because it loses the
+	// connection.
 	minPollInterval, maxPollInterval = 500 * time.Millisecond, 10 * time.Second
 	// describeTimeout and linesShown limit the description of a container.
 	describeTimeout, linesShown = 20 * time.Second, 12
-	// unprivileged is the user and group of all programs but servers and images of the suite, as in pods.
+	// unprivileged is the user and group for all programs, as in pods. Servers and images that the
+	// suite names start as root instead.
 	unprivileged = "65532:65532"
 )
 
-// coordinatorUnreachable matches the output of a supervisor that waits for the coordinator, or has given up.
+// coordinatorUnreachable matches the output of a supervisor that waits for the coordinator, or has
+// given up.
 var coordinatorUnreachable = regexp.MustCompile(`^$|error: coordinator \S+: `)
 
-// containers are the supervised.Places of a run. The owner of the claim removes them.
+// containers is the supervised.Launcher of a run. It does not remove the containers; engine.remove
+// does.
 type containers struct {
 	engine     *engine
 	claim      runClaim
@@ -68,7 +72,7 @@ func (c *containers) Open(ctx context.Context, p lab.Plan, ended func(name, why 
 // nameOf returns the name of a peer's container. Docker allows all characters of peers' names.
 func (c *containers) nameOf(peer string) string { return c.claim.name + "-" + peer }
 
-// createArgs returns the arguments that createArgs a container with the volume of the run.
+// createArgs returns the arguments that create a container with the volume of the run.
 func (c *containers) createArgs(name, mountOption string) []string {
 	return []string{
 		"container", "create", "--name", name, "--label", c.claim.labelFilter(), "--pull=never",
@@ -77,7 +81,8 @@ func (c *containers) createArgs(name, mountOption string) []string {
 	}
 }
 
-// fillSharedVolume fills the volume of the run. Only a container can receive files, but it need not run.
+// fillSharedVolume creates the volume of the run, and copies the supervisor and the secrets into
+// it. "docker cp" needs a container as its target, so it creates one that never starts.
 func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]byte) error {
 	if len(c.job.Suite.Peers) == 0 {
 		return nil
@@ -131,12 +136,12 @@ func (c *containers) start(ctx context.Context, index int, peer string, args []s
 func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 	running := slices.Clone(c.job.Suite.Peers)
 	for pause := minPollInterval; sleep.For(ctx, pause) == nil; pause = min(pause+pause/4, maxPollInterval) {
-		things, err := c.engine.list(ctx, c.claim.labelFilter(), "container")
+		resources, err := c.engine.list(ctx, c.claim.labelFilter(), "container")
 		if err != nil {
 			continue // the containers may be fine
 		}
 		running = slices.DeleteFunc(running, func(peer string) bool {
-			_, over := c.statusOf(things, peer)
+			_, over := c.statusOf(resources, peer)
 			if over {
 				ended(peer, "its container has exited")
 			}
@@ -146,13 +151,13 @@ func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 }
 
 // statusOf describes the container of a peer, and reports whether it has ended.
-func (c *containers) statusOf(things []dockerResource, peer string) (status string, over bool) {
+func (c *containers) statusOf(resources []dockerResource, peer string) (status string, over bool) {
 	name := c.nameOf(peer)
-	at := slices.IndexFunc(things, func(t dockerResource) bool { return t.name == name })
+	at := slices.IndexFunc(resources, func(t dockerResource) bool { return t.name == name })
 	if at < 0 {
 		return "container " + name + ": removed", true
 	}
-	t := things[at]
+	t := resources[at]
 	return "container " + name + ": " + strings.ToLower(t.status), t.state == "exited" || t.state == "dead"
 }
 
@@ -160,8 +165,8 @@ func (c *containers) statusOf(things []dockerResource, peer string) (status stri
 func (c *containers) Describe(peer string) (described []string) {
 	ctx, cancel := context.WithTimeout(context.Background(), describeTimeout)
 	defer cancel()
-	if things, err := c.engine.list(ctx, c.claim.labelFilter(), "container"); err == nil {
-		status, _ := c.statusOf(things, peer)
+	if resources, err := c.engine.list(ctx, c.claim.labelFilter(), "container"); err == nil {
+		status, _ := c.statusOf(resources, peer)
 		described = []string{status}
 	}
 	logs := dockerCall{args: []string{"container", "logs", "--tail", strconv.Itoa(linesShown), c.nameOf(peer)}, mergeStderr: true}

@@ -32,7 +32,7 @@ type Runner struct {
 
 	preparing  sync.Mutex // held by prepare, which sets the fields below
 	engine     *engine
-	claims     string // the folder with the files of claims, or ""
+	claims     string // the directory with the files of claims, or ""
 	supervisor string
 	configs    map[string]imageConfig // by image; fetchImages adds to it
 	release    func()                 // lets the cache delete the supervisor
@@ -145,8 +145,8 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	}, places, r.Timeout)
 }
 
-// withCertificateFor returns a copy of a job whose certificate is valid for some hosts. They are only known
-// when the network of the run exists.
+// withCertificateFor returns a copy of a job whose certificate is valid for some hosts. They are
+// only known when the network of the run exists.
 func withCertificateFor(j *lab.Job, hosts ...string) (_ *lab.Job, err error) {
 	job, setup := *j, *j.Setup
 	job.Setup, setup.Secrets.Hosts = &setup, hosts

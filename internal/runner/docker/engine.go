@@ -38,7 +38,8 @@ type engine struct {
 type dockerCall struct {
 	args  []string
 	input io.Reader
-	// mergeStderr adds standard error to the output. ignoreInterrupt keeps Ctrl-C from the command.
+	// mergeStderr adds standard error to the output. ignoreInterrupt keeps Ctrl-C from reaching the
+	// command.
 	mergeStderr, ignoreInterrupt bool
 }
 
@@ -51,7 +52,7 @@ func runDocker(ctx context.Context, c dockerCall) (string, error) {
 		cmd.Stderr = &out
 	}
 	if c.ignoreInterrupt {
-		shelter(cmd)
+		setOwnProcessGroup(cmd)
 	}
 	err := cmd.Run()
 	said := strings.Join(strings.Fields(complaint.String()), " ")
@@ -79,8 +80,8 @@ func (e *engine) query(ctx context.Context, args ...string) (string, error) {
 	return e.call(ctx, dockerCall{args: args})
 }
 
-// mutate runs a command that creates or removes something. Once it has begun, nothing interrupts it,
-// because the engine would finish the work anyway, perhaps after the cleanup.
+// mutate runs a command that creates or removes a resource. Once started, it cannot be interrupted,
+// because the engine would finish the work anyway, perhaps after our cleanup.
 func (e *engine) mutate(ctx context.Context, input io.Reader, args ...string) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// The folders that containers get. Their names keep clear of the files of images.
+// The directories that containers get. Their names are unlikely to clash with files of images.
 const (
 	// sharedDir is the read-only volume of the run, with the supervisor and the secrets.
 	sharedDir = "/.peerlab"
@@ -21,7 +21,7 @@ const (
 	supervisorName = "peerlab"
 )
 
-// sharedArchive returns the contents of sharedFolder for "docker cp", without reading the supervisor
+// sharedArchive returns the contents of sharedDir for "docker cp", without reading the supervisor
 // into memory. All users may read the secrets, because a container has only one peer of the run.
 func sharedArchive(supervisor *os.File, secrets map[string][]byte) (io.Reader, error) {
 	info, err := supervisor.Stat()
@@ -41,11 +41,11 @@ func sharedArchive(supervisor *os.File, secrets map[string][]byte) (io.Reader, e
 	return io.MultiReader(&head, io.LimitReader(supervisor, info.Size()), bytes.NewReader(end)), err
 }
 
-// dataArchive returns an empty dataFolder that every user can write to, for "docker cp".
+// dataArchive returns an empty dataDir that every user can write to, for "docker cp".
 func dataArchive() io.Reader {
 	var archive bytes.Buffer
 	w := tar.NewWriter(&archive)
-	folder := &tar.Header{Typeflag: tar.TypeDir, Name: strings.TrimPrefix(dataDir, "/") + "/", Mode: 0o777}
-	_, _ = w.WriteHeader(folder), w.Close() // a fixed header in memory cannot fail
+	dir := &tar.Header{Typeflag: tar.TypeDir, Name: strings.TrimPrefix(dataDir, "/") + "/", Mode: 0o777}
+	_, _ = w.WriteHeader(dir), w.Close() // a fixed header in memory cannot fail
 	return &archive
 }

@@ -48,13 +48,15 @@ func (c imageConfig) settings() lab.Image {
 	default:
 		i.Health = check.Test[1:]
 	}
-	// Docker waits this long before it calls a container unhealthy. Its short limits are for one container.
+	// Wait as long as Docker does before it calls a container unhealthy, but at least 30s, because
+	// short limits assume that only one container starts at a time.
 	const interval, retries = 30 * time.Second, 3
 	i.HealthWithin = max(interval, check.StartPeriod+cmp.Or(check.Interval, interval)*time.Duration(cmp.Or(check.Retries, retries)))
 	return i
 }
 
-// unused names the settings that only a line "image" uses. ownCommand is set if the suite names a program.
+// unused lists the settings of the image that apply only with an "image" line in the suite, and not
+// with --image. ownCommand is set if the suite names a program.
 func (c imageConfig) unused(ownCommand bool) (names []string) {
 	for name, set := range map[string]bool{
 		"ENTRYPOINT": len(c.Entrypoint) > 0 && !ownCommand, "CMD": len(c.Cmd) > 0 && !ownCommand,

@@ -16,7 +16,8 @@ import (
 // containerID matches the mount through which a container gets its host name.
 var containerID = regexp.MustCompile(`/([0-9a-f]{64})/hostname /etc/hostname `)
 
-// ownContainer returns the ID of the container in which this process runs, or "" unless the engine has it.
+// ownContainer returns the ID of the container in which this process runs, or "" unless the engine
+// has it.
 func (e *engine) ownContainer(ctx context.Context) string {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo") // only Linux has it
 	found := containerID.FindSubmatch(mounts)
@@ -27,13 +28,15 @@ func (e *engine) ownContainer(ctx context.Context) string {
 	return id
 }
 
-// addressUnspecified reports whether the flags leave it to the runner how containers reach the coordinator.
+// addressUnspecified reports whether the flags leave the runner to choose the address at which
+// containers reach the coordinator.
 func addressUnspecified(s *lab.Setup, advertise string) bool {
 	host := network.HostOf(s.Listen)
 	return advertise == "" && (!s.ListenSet || host == "" || net.ParseIP(host).IsUnspecified())
 }
 
-// joinNetwork connects the container of this process to the network of a run, and returns its address there.
+// joinNetwork connects the container of this process to the network of a run, and returns its
+// address there.
 func (e *engine) joinNetwork(ctx context.Context, c runClaim) (string, error) {
 	if err := e.mutate(ctx, nil, "network", "connect", c.name, e.ownContainerID); err != nil {
 		return "", fmt.Errorf("the coordinator runs in a container, which must join the network of the run: %w", err)

@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// desktopHost is the name under which engines in a virtual machine offer the loopback address of the
-// computer.
+// desktopHost is the name by which containers reach the host's loopback address if the engine runs
+// in a virtual machine, as in Docker Desktop.
 const desktopHost = "host.docker.internal"
 
 // createNetwork creates the network of a run. It returns the address that this machine has in it, or
@@ -47,8 +47,8 @@ func addressOf(bridge string) string {
 	return ""
 }
 
-// chooseAddresses returns the address at which the coordinator listens, and the value for --advertise. gateway is
-// the result of createNetwork.
+// chooseAddresses returns the address at which the coordinator listens, and the value for
+// --advertise. gateway is the result of createNetwork.
 func chooseAddresses(s *lab.Setup, advertise, gateway string) (listen, host string, err error) {
 	listen = s.Listen
 	if !s.ListenSet && gateway != "" {

@@ -16,16 +16,21 @@ import (
 	"github.com/gofrs/flock"
 )
 
+// This file removes the containers, volume and network of a run, even if its coordinator was
+// killed. Each resource has a label with the name of its run, and each live run holds a file lock.
+// A later run removes the resources whose lock is free.
+
 const (
-	// runLabel marks the containers, the volume and the network of a run. Its value is the name of the
-	// run, with which their own names begin, too.
+	// runLabel marks the containers, the volume and the network of a run. Its value is the name of
+	// the run, which is also the prefix of their names.
 	runLabel = "peerlab.example/run"
-	// abandonedAfter is how long a run of another user or computer may take to start its containers.
+	// abandonedAfter is the age after which a run of another user or host counts as dead if it has
+	// no active containers.
 	abandonedAfter = time.Hour
 )
 
-// A runClaim is the name of a run, and the proof that the run is alive: a locked file with that name.
-// The system unlocks the file when the process ends in any way.
+// runClaim is the name of a run, and the proof that the run is alive: a locked file with that name.
+// The OS releases the lock when the process exits for any reason.
 type runClaim struct {
 	name string
 	lock *flock.Flock // nil if there is no file
@@ -34,8 +39,8 @@ type runClaim struct {
 // runName matches the names of runs. They have the engine's time in seconds, and a random part.
 var runName = regexp.MustCompile(`^peerlab-([0-9a-z]{6,7})-[a-z2-7]{6}$`)
 
-// claimsDir returns the folder for the files of this user on this computer, or "". Computers that
-// share a home folder may not see each other's locks.
+// claimsDir returns the directory for this user's lock files on this host, or "". It is separate
+// for each host, because hosts that share a home directory may not see each other's locks.
 func claimsDir() string {
 	cache, cacheErr := os.UserCacheDir()
 	host, hostErr := os.Hostname()
@@ -59,7 +64,7 @@ func newClaim(dir string, now time.Time) runClaim {
 	return c
 }
 
-// labelFilter returns the label for the things of the run.
+// labelFilter returns the label of the run's resources, as KEY=VALUE.
 func (c runClaim) labelFilter() string { return runLabel + "=" + c.name }
 
 // dockerResource is a container, a volume or a network of a run.
@@ -69,12 +74,12 @@ type dockerResource struct {
 	state, status string
 }
 
-// resourceKinds has the resourceKinds of things in the order of their removal.
+// resourceKinds lists the kinds of resources in the order in which they must be removed.
 var resourceKinds = []string{"container", "volume", "network"}
 
-// list returns the things that have a label. It leaves out those that only have inherited it, such
-// as containers from an image that somebody has made of a peer.
-func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (things []dockerResource, err error) {
+// list returns the resources that have a label. It skips those that only inherited it, such as
+// containers from an image that somebody committed from a peer.
+func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (resources []dockerResource, err error) {
 	for _, kind := range kinds {
 		args, format := []string{kind, "ls", "--filter", "label=" + labeled}, "{{.Name}}||"
 		if kind == "container" {
@@ -86,21 +91,21 @@ func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (thi
 		}
 		for _, line := range lines(out) {
 			if f := strings.Split(line, "|"); len(f) == 4 && runName.MatchString(f[3]) && strings.HasPrefix(f[0], f[3]) {
-				things = append(things, dockerResource{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
+				resources = append(resources, dockerResource{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
 			}
 		}
 	}
-	return things, nil
+	return resources, nil
 }
 
-// remove removes all things of a run, and gives up its claim. After an error, the file stays, so that
-// the next run tries again.
+// remove removes all resources of a run, and releases its claim. After an error, the lock file
+// stays, so that the next run tries again.
 func (e *engine) remove(ctx context.Context, c runClaim) error {
 	e.leaveNetwork(ctx, c)
-	things, err := e.list(ctx, c.labelFilter(), resourceKinds...)
+	resources, err := e.list(ctx, c.labelFilter(), resourceKinds...)
 	for _, kind := range resourceKinds {
 		var names []string
-		for _, t := range things {
+		for _, t := range resources {
 			if t.kind == kind {
 				names = append(names, t.name)
 			}
@@ -126,9 +131,9 @@ func (e *engine) remove(ctx context.Context, c runClaim) error {
 
 // removeAbandoned removes what dead runs have left behind. dir has the files of this user's claims.
 func (e *engine) removeAbandoned(ctx context.Context, dir string, say sayFunc) error {
-	things, err := e.list(ctx, runLabel, resourceKinds...)
+	resources, err := e.list(ctx, runLabel, resourceKinds...)
 	active := map[string]bool{}
-	for _, t := range things {
+	for _, t := range resources {
 		active[t.run] = active[t.run] || !slices.Contains([]string{"", "created", "exited", "dead"}, t.state)
 	}
 	for name, active := range active {
@@ -142,9 +147,9 @@ func (e *engine) removeAbandoned(ctx context.Context, dir string, say sayFunc) e
 	return err
 }
 
-// claimIfDead returns the claim of a run if the run is dead. Without a file, the run belongs to another
-// user or computer. It is then dead if it is old and has no active containers, which end by themselves
-// when they lose their coordinator.
+// claimIfDead takes over the claim of a run if the run is dead, which means that its lock is free.
+// A run without a lock file belongs to another user or host. It counts as dead if it is old and has
+// no active containers, which exit when they lose their coordinator.
 func claimIfDead(dir, name string, active bool, now time.Time) (c runClaim, dead bool) {
 	file := filepath.Join(dir, name)
 	if _, err := os.Stat(file); dir != "" && err == nil {

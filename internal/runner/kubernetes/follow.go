@@ -18,15 +18,16 @@ import (
 
 const (
 	pollInterval = 2 * time.Second
-	// minWatchInterval is the least time between the starts of two watches. Not every user may watch pods.
+	// minWatchInterval is the least time between the starts of two watches. Not every user may
+	// watch pods.
 	minWatchInterval = time.Minute
 )
 
 // indexKey names the annotation or label with the index of a pod's peer.
 const indexKey = "batch.kubernetes.io/job-completion-index"
 
-// follow checks the pods regularly until ctx ends. note receives a description of each new problem,
-// and ended the fate of each pod that has ended.
+// follow polls the state of the pods until ctx ends. It calls note for each new problem, and ended
+// with the reason when a pod has terminated.
 func (j *job) follow(ctx context.Context, note func(string), ended func(name, why string)) {
 	lastError := ""
 	w := j.watch(ctx)
@@ -72,8 +73,8 @@ func (j *job) newProblems() (lines []string) {
 	return lines
 }
 
-// refresh takes the state of the pods from a watch. It lists them if the watch does not know them all. It
-// returns the watch for the next call.
+// refresh updates the state of the pods from a watch. If the watch lacks some, it lists the pods
+// instead. It returns the watch for the next call.
 func (j *job) refresh(ctx context.Context, w *watch) (*watch, error) {
 	if pods, ok := w.pods(j.livePodNames()); ok {
 		j.update(ctx, pods)
@@ -119,8 +120,8 @@ func (j *job) listPods(ctx context.Context) error {
 	return nil
 }
 
-// update takes the pods that exist now. A pod that has ended keeps its state, even if it is deleted later,
-// until another pod replaces it.
+// update records the state of the pods that exist now. A terminated pod keeps its state even if it
+// is deleted later, until another pod replaces it.
 func (j *job) update(ctx context.Context, all []pod) {
 	pods, refusal := map[int]pod{}, ""
 	for _, p := range all {

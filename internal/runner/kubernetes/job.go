@@ -11,8 +11,8 @@ import (
 	"text/template"
 )
 
-// job is the Kubernetes Job of a run, with a pod for each peer. If each peer has its own Job, the first one owns
-// the others. It is safe for concurrent use.
+// job is the Kubernetes Job of a run, with a pod for each peer. If each peer has its own Job, the
+// first one owns the others. It is safe for concurrent use.
 type job struct {
 	cluster    cluster
 	name, uid  string
@@ -23,7 +23,7 @@ type job struct {
 	mu         sync.Mutex // guards the pods of peers
 }
 
-// peerPod is the pod of a peer, as far as it is known.
+// peerPod is the last known state of a peer's pod.
 type peerPod struct {
 	job      *job
 	name     string
@@ -115,7 +115,7 @@ func (j *job) close(ctx context.Context) error {
 		"--interactive=false", "--cascade=background", "--dry-run=none") // a kuberc may have other defaults
 }
 
-// peer returns the place of a peer.
+// peer returns the pod of a peer.
 func (j *job) peer(name string) *peerPod {
 	return j.peers[slices.IndexFunc(j.peers, func(p *peerPod) bool { return p.name == name })]
 }

@@ -7,8 +7,8 @@ import (
 	"text/template"
 )
 
-// This file gives each peer a Job of its own. The pods of one Job cannot have different images, and an Indexed
-// Job chooses their host names.
+// This file gives each peer a Job of its own. That is needed for images and servers, because the
+// pods of one Job cannot have different images, and an Indexed Job chooses their host names.
 
 // ownJob describes the Job of one peer.
 type ownJob struct {
@@ -18,7 +18,8 @@ type ownJob struct {
 	Image    bool   // whether the suite names the image, so that the program runs as its USER
 }
 
-// runLabel has the name of the first Job at all pods of a run whose peers have their own Jobs.
+// runLabel is set on all pods of a run whose peers have their own Jobs. Its value is the name of
+// the first Job.
 const runLabel = "peerlab.example/run"
 
 // userFile is where an init container notes the USER of an image.
@@ -34,7 +35,7 @@ func jobName(run string, index int) string {
 	return fmt.Sprintf("%s-%d", run, index)
 }
 
-// forPeer returns the values for the own Job forPeer a peer.
+// forPeer returns the values for the own Job of a peer.
 func (v *manifestValues) forPeer(index int) *manifestValues {
 	own, peer := *v, v.Peers[index]
 	own.ProgramImage = cmp.Or(v.images[peer], v.ProgramImage)
@@ -44,7 +45,8 @@ func (v *manifestValues) forPeer(index int) *manifestValues {
 	return &own
 }
 
-// needsOwnJobs reports whether the peers are servers or have images, and the manifest knows such Jobs.
+// needsOwnJobs reports whether each peer gets its own Job: the peers are servers or have images,
+// and the manifest uses .Own.
 func (v *manifestValues) needsOwnJobs(manifest *template.Template) bool {
 	if len(v.Peers) == 0 || !v.Server && len(v.images) == 0 {
 		return false

@@ -26,17 +26,17 @@ func (m leakTest) Run() (code int) {
 	return code
 }
 
-// replay is the fake kubectl. Its --kubeconfig is a folder with files such as "create", "get pods"
+// replay is the fake kubectl. Its --kubeconfig is a directory with files such as "create", "get pods"
 // and "logs NAME", which have the output of those commands. If there is a file "create.err", the
 // command "create" prints it to standard error and fails. replay appends its arguments and its
 // input to the file "calls". With --watch, the command is "watch" instead of "get".
 func replay() {
 	args := os.Args[1:]
-	folder := ""
+	dir := ""
 	args = slices.DeleteFunc(args, func(arg string) bool {
 		value, found := strings.CutPrefix(arg, "--kubeconfig=")
 		if found {
-			folder = value
+			dir = value
 		}
 		return found
 	})
@@ -44,17 +44,17 @@ func replay() {
 		args[0] = "watch"
 	}
 	input, _ := io.ReadAll(os.Stdin)
-	calls, err := os.OpenFile(filepath.Join(folder, "calls"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	calls, err := os.OpenFile(filepath.Join(dir, "calls"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		panic(err)
 	}
 	fmt.Fprintln(calls, strings.Join(args, " "), strings.ReplaceAll(string(input), "\n", " "))
 	for _, name := range []string{args[0], args[0] + " " + args[1]} {
-		if complaint, err := os.ReadFile(filepath.Join(folder, name+".err")); err == nil {
+		if complaint, err := os.ReadFile(filepath.Join(dir, name+".err")); err == nil {
 			fmt.Fprint(os.Stderr, string(complaint))
 			os.Exit(1)
 		}
-		if output, err := os.ReadFile(filepath.Join(folder, name)); err == nil {
+		if output, err := os.ReadFile(filepath.Join(dir, name)); err == nil {
 			fmt.Fprint(os.Stdout, string(output))
 			if name == "watch" { // lasts until it is killed, unlike "watch pods"
 				time.Sleep(time.Hour) //nolint:forbidigo // nobody waits for it
@@ -66,11 +66,11 @@ func replay() {
 // recorded returns a cluster with a kubectl that replays these files.
 func recorded(t *testing.T, files map[string]string) cluster {
 	t.Helper()
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for name, text := range files {
-		testfile.Write(t, filepath.Join(folder, name), text)
+		testfile.Write(t, filepath.Join(dir, name), text)
 	}
-	return cluster{Kubeconfig: folder}
+	return cluster{Kubeconfig: dir}
 }
 
 // calls returns the recorded calls of kubectl, one per line.

@@ -21,9 +21,11 @@ import (
 //go:embed peers.yaml
 var DefaultManifest string
 
-// secretDir is the secretDir in which pods find the files of their run.
+// secretDir is the directory in which pods find the files of their run.
 const secretDir = "/etc/peerlab"
 
+// manifestValues is the data for the manifest template. Users' manifests refer to its exported
+// fields.
 type manifestValues struct {
 	Name            string            // a unique name for the Job and the Secret
 	Suite           string            // the title of the suite
@@ -57,7 +59,7 @@ func checkManifest(manifest *template.Template, run *manifestValues) error {
 	case run.Server && sameText(manifest, run, &noServer):
 		return fmt.Errorf("%s cannot run a server, because it does not use .Server; %s", manifest.Name(), advice)
 	case len(run.images) > 0 && !run.needsOwnJobs(manifest):
-		return fmt.Errorf(`%s does not work with an "image" line, because it does not use .Own; %s`, manifest.Name(), advice)
+		return fmt.Errorf(`the manifest %s lacks the template field .Own, which an "image" line needs; %s`, manifest.Name(), advice)
 	case run.ProgramImage != "" && sameText(manifest, run, &noImage):
 		return fmt.Errorf("%s does not work with --program-image, because it does not use .ProgramImage; %s",
 			manifest.Name(), advice)
@@ -83,7 +85,7 @@ func inYAML(v any) (string, error) {
 
 type object map[string]any
 
-// renderObjects executes the template, and returns the Job and the other renderObjects.
+// renderObjects executes the template, and returns the Job and the other objects.
 func renderObjects(manifest *template.Template, run *manifestValues) (job object, others []object, err error) {
 	var text bytes.Buffer
 	if err := manifest.Execute(&text, run); err != nil {

@@ -69,9 +69,9 @@ func (p pod) container() (peer containerStatus) {
 }
 
 const (
-	// problemCompleted is the problem of a pod whose supervisor has ended without an error, as all do after the run.
+	// problemCompleted marks a pod whose supervisor exited with 0, as all do after the run.
 	problemCompleted = "Completed"
-	// problemError is the problem of a pod that has ended with an error, for no reason that the cluster knows.
+	// problemError marks a pod that exited with an error for which the cluster knows no reason.
 	problemError = "Error"
 )
 
@@ -80,6 +80,8 @@ const noRights = "the cluster rejected the pod: a server needs root and NET_ADMI
 	"choose a --namespace that allows them, such as one with the label pod-security.kubernetes.io/enforce=privileged, " +
 	"or use --runner docker or netns"
 
+// podCondition summarizes the status of a pod. text describes its problem, and ended is set if it
+// has terminated or will never start.
 type podCondition struct {
 	// problem is a keyword for the problem. It stays the same when text changes, and is empty if
 	// there is no problem.
@@ -87,6 +89,7 @@ type podCondition struct {
 	ended         bool
 }
 
+// condition derives the summary from the status that Kubernetes reports.
 func (p pod) condition() podCondition {
 	c, status := p.container(), &p.Status
 	switch end := c.State.Terminated; {

@@ -29,7 +29,7 @@ const (
 	linesShown = 12
 )
 
-// pods makes the pods of one run. It implements supervised.Places.
+// pods is the supervised.Launcher that creates the pods of one run.
 type pods struct {
 	runner *Runner
 	run    *lab.Job
@@ -37,8 +37,8 @@ type pods struct {
 
 	stop      context.CancelFunc // stops following the job
 	following sync.WaitGroup
-	// exitReasonDeadline returns the time until which Describe waits. All calls share it, so that many
-	// missing supervisors do not add up.
+	// exitReasonDeadline returns the time until which Describe waits for a pod's exit reason. All
+	// calls share it, so that the waits for many missing supervisors do not add up.
 	exitReasonDeadline func() time.Time
 }
 
@@ -104,7 +104,8 @@ func (p *pods) Describe(name string) []string {
 	return lines
 }
 
-// notPeerlab matches the state of a pod that has ended at once, as it does if --image has another entry point.
+// notPeerlab matches the state of a pod that exited at once, as it does if the entry point of
+// --image is not peerlab.
 var notPeerlab = regexp.MustCompile(`exec: "(peer|copy-self)"|exit code (2|127)\b|in the init container supervisor`)
 
 // describe returns the state of a pod and its last lines.

@@ -32,7 +32,8 @@ const maxSearchTime = 7 * 24 * time.Hour
 // CheckSearch is like Check, for RunSearch.
 func (r *Runner) CheckSearch(s *lab.Setup) error { return r.check(s, "--pods") }
 
-// RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that are lost.
+// RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that
+// are lost.
 func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err error) {
 	v := &manifestValues{
 		Name: newName(s.Title), Suite: s.Title, Image: r.Image, Search: true, DeadlineSeconds: int((s.For + maxSearchTime).Seconds()),
@@ -65,8 +66,8 @@ func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err
 	return err
 }
 
-// followShards reports the problems of the pods, until stop is called. If a supervisor ends with an error before
-// any has attached, its replacement would do the same, so the search fails.
+// followShards reports the problems of the pods, until stop is called. If a supervisor ends with an
+// error before any has attached, its replacement would do the same, so the search fails.
 func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say func(string, ...any)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var following sync.WaitGroup

@@ -12,9 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/system/proctree"
 )
 
-// watch is one run of "kubectl get pods --watch", which prints all pods and then each change. A cluster ends
-// a watch within an hour, or when it has forgotten some changes (410 Gone). The next watch begins with all
-// pods again, so it misses no state.
+// watch is one run of "kubectl get pods --watch", which prints all pods and then each change. A
+// cluster ends a watch within an hour, or when it has forgotten some changes (410 Gone). The next
+// watch begins with all pods again, so it misses no state.
 type watch struct {
 	began   time.Time
 	stop    context.CancelFunc
@@ -24,7 +24,8 @@ type watch struct {
 	seen map[string]pod // guarded by mu; by name, with the deleted ones; nil after the end
 }
 
-// watch starts a watch. It does not say why one fails, because a list then takes its place.
+// watch starts a watch. It does not report errors, because refresh then falls back to listing the
+// pods.
 func (j *job) watch(ctx context.Context) *watch {
 	ctx, stop := context.WithCancel(ctx)
 	w := &watch{began: time.Now(), stop: stop, seen: map[string]pod{}}
@@ -32,7 +33,7 @@ func (j *job) watch(ctx context.Context) *watch {
 	events, out := io.Pipe()
 	cmd.Stdout = out
 	w.running.Go(func() {
-		// As a tree, kubectl ends even if this process is killed.
+		// proctree makes sure that kubectl exits even if this process is killed.
 		if tree, err := proctree.Start(cmd, proctree.Options{}); err == nil {
 			<-tree.Gone()
 		}
@@ -67,8 +68,9 @@ func (w *watch) read(events io.Reader) {
 	w.seen = nil
 }
 
-// pods returns the pods that exist, in the order of their names. ok is false if the watch has ended, has seen
-// no pod, or lacks one of the awaited. That one may have been deleted before the watch began.
+// pods returns the pods that exist, in the order of their names. ok is false if the watch has
+// ended, has seen no pod, or lacks one of the awaited. That one may have been deleted before the
+// watch began.
 func (w *watch) pods(awaited []string) (all []pod, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -42,7 +42,8 @@ func (Runner) Check(s *lab.Setup) error {
 	return nil
 }
 
-// probe tests the kernel only if necessary.
+// probe finds out which faults this kernel supports. It runs at most once, when a suite first needs
+// that.
 var probe = sync.OnceValue(func() netns.Lacks { return netns.Probe(context.Background()) })
 
 var checkRouters = sync.OnceValue(func() error { return netns.CheckRouters(context.Background()) })

@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// routers is the crew.Routers of this runner. It passes the reports of the kernel to the run.
+// routers implements crew.Routers. It records the packets that the kernel's NAT routers report.
 type routers struct {
 	spaces *netns.Namespaces
 

@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// resetPeerDir makes dir the new folder of a peer, with its copies of files next to the suite.
+// resetPeerDir empties a peer's directory, and copies the files into it that the suite gives that
+// peer.
 func (all *Machines) resetPeerDir(name, dir string) error {
 	if err := all.runDir.makeEmpty(dir); err != nil {
 		return err
@@ -24,7 +25,7 @@ func (all *Machines) resetPeerDir(name, dir string) error {
 	return nil
 }
 
-// copyEntry copies a file with its permissions, or makes a folder.
+// copyEntry copies a file with its permissions, or makes a directory.
 func copyEntry(e suite.Entry, to string) error {
 	const forAll = 0o755 // a server may change its user
 	if e.Mode.IsDir() {

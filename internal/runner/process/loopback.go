@@ -19,14 +19,14 @@ type loopback struct {
 	moves bool
 
 	mu        sync.Mutex
-	addresses map[crew.Address]crew.Addresses // guarded by mu
-	current   map[string]crew.Address         // guarded by mu; of each peer
+	addresses map[crew.Address]crew.Addresses // guarded by mu; the host and ports of each address
+	current   map[string]crew.Address         // guarded by mu; the address that each peer has now
 	start     int                             // where the search for ports begins
 	tried     int                             // guarded by mu; the number of ports that it has passed
 }
 
-// The ports of peers are below those that systems give to sockets with port 0, so that no connection
-// takes one while its program is not running.
+// The ports of peers are below the ephemeral range, so that no outgoing connection takes one while
+// its peer is down.
 const firstPort, portCount = 10_000, 22_000
 
 // maxPeers leaves some of these ports to other programs.
@@ -98,8 +98,9 @@ func (l *loopback) Addresses(name string) crew.Addresses {
 
 func (*loopback) Command(_ string, cmd *exec.Cmd) (*exec.Cmd, error) { return cmd, nil }
 
-// Dial takes the name of a peer with the caller's own port for the port of that peer. So bob:$PORT
-// reaches bob, as it does where all machines have the same port.
+// Dial connects to addr on behalf of a peer. The host may be a peer's name. Here each peer has a
+// different $PORT, so the caller's own port is translated to that of the target. Thus bob:$PORT
+// reaches bob, as it does with runners where all machines have the same port.
 func (l *loopback) Dial(ctx context.Context, name, addr string) (net.Conn, error) {
 	if host, port, err := net.SplitHostPort(addr); err == nil && l.port(host) != 0 {
 		if port == strconv.Itoa(l.port(name)) {

@@ -22,7 +22,7 @@ import (
 
 // Network connects the machines of a run.
 type Network interface {
-	// Addresses returns the addresses of a peer, without its folders.
+	// Addresses returns the addresses of a peer, without its directories.
 	Addresses(name string) crew.Addresses
 	// Command changes a command so that it runs in the network of a peer.
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
@@ -44,10 +44,10 @@ type Machines struct {
 
 	// Open sets these fields.
 	runDir   *runDir
-	suiteDir string                     // the folder of the suite
+	suiteDir string                     // the directory of the suite
 	built    map[string]string          // the programs that were built, by the path of their source
 	spare    map[string]*proctree.Spare // the keepers for the clients of each peer
-	data     sync.Map                   // the folder of each peer, as a string
+	data     sync.Map                   // the directory of each peer, as a string
 	disks    disk.Disks                 // used only if the suite breaks disks
 }
 
@@ -59,7 +59,7 @@ func NewMachines(j *lab.Job, n Network) *Machines {
 	}
 }
 
-// Open makes the folders, and builds the programs that are Go source.
+// Open makes the directories, and builds the programs that are Go source.
 func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	if all.job.Verbose {
 		_, _ = fmt.Fprintf(all.job.Out, "coordinator listens on %s\n", p.Bound)
@@ -85,7 +85,8 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	return nil
 }
 
-// makePeerDir makes the folder of a peer. If programs work in it, a disk must have a real path.
+// makePeerDir creates the directory of a peer. working is set if external programs use it as their
+// working directory. Disk faults then need a real mount.
 func (all *Machines) makePeerDir(name string, working bool) (err error) {
 	dir := all.runDir.peerPath(name, "data")
 	switch {
@@ -114,13 +115,13 @@ func (all *Machines) Close(context.Context, bool) error {
 // Machine returns the machine of a peer.
 func (all *Machines) Machine(name string) crew.Machine { return &machine{all, name} }
 
-// machine is a folder and its processes.
+// machine is a directory and its processes.
 type machine struct {
 	*Machines
 	name string
 }
 
-// dir returns the folder of the peer, or "" before Open.
+// dir returns the directory of the peer, or "" before Open.
 func (m *machine) dir() string {
 	stored, _ := m.data.Load(m.name)
 	dir, _ := stored.(string)
@@ -147,7 +148,7 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 	return p, nil
 }
 
-// command returns a command for this system. Programs of the suite work in the peer's folder.
+// command returns a command for this system. Programs of the suite work in the peer's directory.
 func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 	if c.File == "" {
 		cmd, err = m.job.Itself(c.Args...)

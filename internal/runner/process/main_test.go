@@ -80,7 +80,7 @@ func table(conn *grpc.ClientConn) *command.Table {
 	t, err := command.New(
 		spec("greet", func(_ context.Context, env *app.Env) error { _, err := io.WriteString(env.Out, "hello"); return err }),
 		spec("wait", func(ctx context.Context, _ *app.Env) error { <-ctx.Done(); return context.Cause(ctx) }),
-		spec("remember", func(context.Context, *app.Env) error { return os.Mkdir(flagOf(os.Args, "--memory"), 0o700) }), // fails the second time, because the folder exists
+		spec("remember", func(context.Context, *app.Env) error { return os.Mkdir(flagOf(os.Args, "--memory"), 0o700) }), // fails the second time, because the directory exists
 		spec("store", func(context.Context, *app.Env) error {
 			file := filepath.Join(flagOf(os.Args, "--data"), rand.Text()) // a new file, which needs more space
 			return errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, make([]byte, 10_000), 0o600))

@@ -13,19 +13,20 @@ import (
 	"peerlab.example/peerlab/internal/system/disk"
 )
 
-// runDir is the temporary folder for the files of all peers of a run. The run locks a file in it. If
-// the run is killed, the lock is released, and the next run removes the folder.
+// runDir is the temporary directory for the files of all peers of a run. The run locks a file in it. If
+// the run is killed, the lock is released, and the next run removes the directory.
 type runDir struct {
 	root string // peerlab-run-…
 	dir  string // peerlab-run-…/peers/SECRET
 	lock *flock.Flock
-	// worldWritable is set if other users may write to the folders of peers, as servers do that drop their
-	// rights. Nobody else can find these folders, because only the owner can list their parents.
+	// worldWritable is set if other users may write to the peers' directories, which servers need
+	// after they drop root. Strangers cannot find these directories, because the path has a random
+	// part, and only the owner can list its parent.
 	worldWritable bool
 }
 
-// newRunDir creates the folder, and removes the folders of killed runs. foreign says whether the suite
-// names programs. The caller must call close at the end.
+// newRunDir creates the directory, and removes the directories of killed runs. foreign says whether
+// the suite names programs. The caller must call close at the end.
 func newRunDir(foreign bool) (*runDir, error) {
 	removeAbandoned()
 	root, err := os.MkdirTemp("", "peerlab-run-")
@@ -33,7 +34,7 @@ func newRunDir(foreign bool) (*runDir, error) {
 		return nil, fmt.Errorf("create the peers' directory: %w", err)
 	}
 	f := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: foreign && os.Geteuid() == 0}
-	_, _ = f.lock.TryLock() // if the system has no locks, the folder of a killed run stays
+	_, _ = f.lock.TryLock() // if the system has no locks, the directory of a killed run stays
 	if f.dir, err = filepath.Abs(filepath.Join(root, "peers", rand.Text()[:12])); err == nil {
 		err = os.MkdirAll(f.dir, 0o700)
 	}
@@ -43,7 +44,7 @@ func newRunDir(foreign bool) (*runDir, error) {
 	return f, nil
 }
 
-// removeAbandoned removes the folders of killed runs.
+// removeAbandoned removes the directories of killed runs.
 func removeAbandoned() {
 	found, _ := filepath.Glob(filepath.Join(os.TempDir(), "peerlab-run-*", "peers")) // the pattern is valid
 	for _, dir := range found {
@@ -57,10 +58,10 @@ func removeAbandoned() {
 	}
 }
 
-// peerPath returns the path peerPath a file or folder peerPath a peer.
+// peerPath returns the path of a file or directory of a peer.
 func (f *runDir) peerPath(name, what string) string { return filepath.Join(f.dir, name, what) }
 
-// makeEmpty makes dir an makeEmpty folder for a peer.
+// makeEmpty makes dir an empty directory for a peer.
 func (f *runDir) makeEmpty(dir string) error {
 	err := cmp.Or(os.RemoveAll(dir), os.MkdirAll(dir, 0o700))
 	if err != nil || !f.worldWritable {
@@ -72,7 +73,7 @@ func (f *runDir) makeEmpty(dir string) error {
 	return cmp.Or(err, os.Chmod(filepath.Dir(f.dir), searchOnlyMode), os.Chmod(f.root, searchOnlyMode), os.Chmod(dir, 0o777|os.ModeSticky))
 }
 
-// searchOnlyMode is the mode of a folder that all can pass through, but only its owner can list.
+// searchOnlyMode is the mode of a directory that all can pass through, but only its owner can list.
 const searchOnlyMode = 0o711
 
 func (f *runDir) close() error { return errors.Join(f.lock.Close(), os.RemoveAll(f.root)) }

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// TestAbandonedFolders checks that a run removes the folders of killed runs, but no others.
-func TestAbandonedFolders(t *testing.T) {
+// TestAbandonedDirs checks that a run removes the directories of killed runs, but no others.
+func TestAbandonedDirs(t *testing.T) {
 	dir := t.TempDir()
 	t.Setenv("TMPDIR", dir)
 	t.Setenv("TMP", dir) // for Windows
@@ -25,7 +25,7 @@ func TestAbandonedFolders(t *testing.T) {
 	left := func(want int) {
 		t.Helper()
 		if found, _ := filepath.Glob(filepath.Join(dir, "*")); len(found) != want {
-			t.Errorf("got folders %q, want %d", found, want)
+			t.Errorf("got directories %q, want %d", found, want)
 		}
 	}
 	killed, running := begin(), begin()

@@ -1,4 +1,4 @@
-// Package process supplies machines that are folders and processes of this system.
+// Package process supplies machines that are directories and processes of this system.
 package process
 
 import (
@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Can lists the abilities of machines that are folders and processes.
+// Can lists the abilities of machines that are directories and processes.
 var Can = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanKill, suite.CanRestart, suite.CanFreeze, suite.CanDisk,
 	suite.CanBootstrap, suite.CanExecute, suite.CanLog, suite.CanCommand, suite.CanEnv, suite.CanFiles, suite.CanAdd,

@@ -29,8 +29,8 @@ func NewDebugger() *Debugger {
 	return &Debugger{Simulator: Simulator{Fast: true, sources: guest.Sources{}}}
 }
 
-// Command returns the command that runs a job under Delve, in the terminal of this process. It keeps its
-// files in dir. Call Close after use.
+// Command returns the command that runs a job under Delve, in the terminal of this process. It
+// keeps its files in dir. Call Close after use.
 func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.Cmd, error) {
 	if d.RunsUnmodified(j.Suite) {
 		const text = `%s has unmodified programs, which a debugger cannot follow; see their output with "run --fast --logs DIR"`

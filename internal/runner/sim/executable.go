@@ -23,7 +23,7 @@ type executable struct {
 	interpreter *executable
 }
 
-// findExecutable finds a program for a suite in the folder near.
+// findExecutable finds a program for a suite in the directory near.
 func findExecutable(name, near string) (*executable, error) {
 	const mostInterpreters = 4 // as on Linux
 	var first *executable
@@ -49,8 +49,9 @@ func findExecutable(name, near string) (*executable, error) {
 	return first, nil
 }
 
-// resolveShim returns the program that a script such as ~/.pyenv/shims/python3 would start in a folder. The script
-// itself reads the user's settings, and takes hundreds of processes. Any other file is returned as it is.
+// resolveShim returns the program that a version manager's shim, such as ~/.pyenv/shims/python3,
+// would start in dir. Simulating the shim itself would read the user's settings, and start hundreds
+// of processes. Any other file is returned unchanged.
 func resolveShim(file, dir string) (string, error) {
 	root := filepath.Dir(filepath.Dir(file))
 	manager := strings.TrimPrefix(filepath.Base(root), ".")
@@ -71,7 +72,8 @@ func resolveShim(file, dir string) (string, error) {
 
 var versionManagers = []string{"pyenv", "rbenv", "nodenv", "asdf", "mise"}
 
-// interpreterOf returns the program that runs a script, or "" for a binary. For "#!/usr/bin/env python3", that is python3.
+// interpreterOf returns the program that runs a script, or "" for a binary. For "#!/usr/bin/env
+// python3", that is python3.
 func interpreterOf(file string) (string, error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -102,7 +104,8 @@ func isAMD64(head []byte) bool {
 	return bytes.HasPrefix(head, []byte("\x7fELF\x02")) && head[machineAt] == amd64
 }
 
-// installationMarks are patterns. A directory with such a file has a whole runtime, which needs its files.
+// installationMarks are glob patterns that identify the root of an installed runtime, such as a
+// Python environment. Its programs need the files around them.
 var installationMarks = []string{
 	"conda-meta",        // conda, mamba and pixi
 	"pyvenv.cfg",        // a virtual environment
@@ -112,7 +115,8 @@ var installationMarks = []string{
 	"lib/modules",       // a JDK
 }
 
-// installationParts are what machines see of such a directory. It may also be a checkout, or a home.
+// installationParts are the entries of such a root that machines see. The rest stays hidden,
+// because the root may also be a checkout or a home directory.
 var installationParts = []string{"bin", "conf", "etc", "lib", "lib64", "libexec", "pyvenv.cfg", "share", "ssl"}
 
 // installationOf returns the directory of the runtime in whose "bin" a file is, or "".

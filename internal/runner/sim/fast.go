@@ -49,8 +49,8 @@ func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug boo
 	return seeded.Worker(ctx, b, debug)
 }
 
-// fastPool returns a pool for fast runs. itself returns the command that makes this program a FastWorker.
-// worker runs in place of this program, unless it is nil.
+// fastPool returns a pool for fast runs. itself returns the command that makes this program a
+// FastWorker. worker runs in place of this program, unless it is nil.
 func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool {
 	pool := sim.NewPool(func() (*exec.Cmd, error) {
 		cmd, err := itself()
@@ -74,7 +74,7 @@ func executableEnv() string {
 	return seeded.ExecutableVariable + "=" + path
 }
 
-// utcEnv lets a seed give the same run in each time zone.
+// utcEnv makes a seed reproduce the same run in every time zone.
 const utcEnv = "TZ=UTC"
 
 // raceOptions returns the variable that makes a worker exit at its first data race.

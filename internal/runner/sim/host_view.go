@@ -17,17 +17,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// hostView collects what the unmodified programs of a suite see of this computer.
+// hostView collects the host files that the unmodified programs of a suite can see, as mounts.
 //
-// The files of the checkout keep their places relative to each other, so that a program finds ../lib, but they
-// are below sim.SuiteDir. System directories and installed runtimes keep their paths, which are written into
-// their files.
+// Files of the checkout appear below sim.SuiteDir. They keep their relative positions, so that a
+// program finds ../lib. System directories and installed runtimes keep their host paths, because
+// those are hard-coded in their files.
 type hostView struct {
 	sim.Unmodified
 	searched []string // the directories that precede standardPath
 }
 
-// standardPath is the rest of PATH. That of the user would make runs differ.
+// standardPath is the end of PATH on the machines. The user's own PATH would make runs differ
+// between users.
 const standardPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" + sim.ProgramsDir
 
 var systemMounts = sync.OnceValue(machine.SystemMounts)
@@ -62,7 +63,8 @@ func newHostView(of *suite.Suite) *hostView {
 	return v
 }
 
-// rootOf returns the lowest directory that has a suite, and all that the suite names relative to itself.
+// rootOf returns the deepest directory that contains the suite, and all files that it names by
+// relative paths.
 func rootOf(of *suite.Suite) string {
 	root := absolute(of.ProgramDir())
 	include := func(file string) {
@@ -83,8 +85,9 @@ func rootOf(of *suite.Suite) string {
 	return root
 }
 
-// isInCheckout reports whether the absolute path of a program seems to depend on where the suite is, as with
-// "maelstrom test --bin ../node". Both then share a directory, and nothing else needs that path.
+// isInCheckout guesses whether a program with an absolute path belongs to the suite's checkout, as
+// with "maelstrom test --bin ../node". It does if both are in the same top-level directory, and the
+// program is not part of the system, of a runtime, or of an absolute "visible" path.
 func isInCheckout(of *suite.Suite, program string) bool {
 	top, _, _ := strings.Cut(strings.TrimPrefix(absolute(of.ProgramDir()), "/"), "/")
 	keepsPath := func(named suite.Visible) bool { return !named.Near && isInside(program, named.Name) }
@@ -102,7 +105,8 @@ func (v *hostView) inSuite(file string) string {
 	return ""
 }
 
-// pathOf returns the path on machines for a program that has files around it, or else "".
+// pathOf returns the path on the machines for a program that appears with its surrounding files: in
+// the system, the checkout, a mount or a runtime. It returns "" for any other program.
 func (v *hostView) pathOf(file string) string {
 	switch {
 	case isSystem(file) && !isSystem(v.Root): // a suite may be in /, or in /usr/src
@@ -161,8 +165,9 @@ func (v *hostView) addToPath(dir string) {
 	}
 }
 
-// addFile shows an executable at a path, with the runtime that it belongs to. If it is a link, its target
-// gets the same. The chain ends, because findExecutable has opened it.
+// addFile makes the host executable file visible at the path at, together with its runtime. If file
+// is a symlink, it does the same for the target. The recursion ends, because findExecutable has
+// already opened the file, so the links have no loop.
 func (v *hostView) addFile(at, file string) {
 	v.addInstallation(at, file)
 	target, err := os.Readlink(file)
@@ -228,8 +233,8 @@ func withoutLinks(file string) string {
 	return cmp.Or(resolved, file)
 }
 
-// ChangedFiles returns those real files of earlier runs that none of the specs would see in the same way now.
-// For sums, see record.Run.RealFiles.
+// ChangedFiles returns those real files of earlier runs that none of the specs would see in the
+// same way now. For sums, see record.Run.RealFiles.
 func ChangedFiles(specs []sim.Spec, sums map[string]string) []string {
 	changed := slices.Sorted(maps.Keys(sums))
 	for _, spec := range specs {

@@ -10,7 +10,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// Kit has all that a computer without Go needs for the exact runs of a spec.
+// Kit holds the files that a host without a Go toolchain needs to simulate a spec in WebAssembly.
 type Kit struct {
 	// Guest is the path of the guest. For the other fields, see sim.Spec.
 	Guest    string
@@ -26,7 +26,8 @@ func (s *Simulator) Kit(ctx context.Context, setup *lab.Setup, spec sim.Spec) (*
 	return &Kit{Guest: s.workersOf(&spec).guest.File, Programs: spec.Programs, Files: spec.Files}, nil
 }
 
-// Send returns the kit on another computer. send copies a file into a folder of its own there, and returns its path.
+// Send uploads the files of the kit, and returns a kit with their remote paths. send copies one
+// file into a new remote directory, and returns its path.
 func (k *Kit) Send(send func(file string) (string, error)) (_ *Kit, err error) {
 	there := &Kit{Programs: map[string]string{}, Files: k.Files}
 	if there.Guest, err = send(k.Guest); err != nil {

@@ -12,7 +12,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// project returns a folder with the folder app, which has a program in Go, a script and a file.
+// project returns a directory with the directory app, which has a program in Go, a script and a file.
 func project(t *testing.T) string {
 	dir := t.TempDir()
 	for name, text := range map[string]string{"main.go": "package main", "run": "#!/bin/sh", "a.conf": ""} {
@@ -34,7 +34,7 @@ func moved(t *testing.T, file, header string) *sim.Spec {
 	return spec
 }
 
-func TestWorkingFolderDoesNotMatter(t *testing.T) {
+func TestWorkingDirDoesNotMatter(t *testing.T) {
 	dir := project(t)
 	for from, file := range map[string]string{".": "app/a.lab", "app": "a.lab"} {
 		t.Chdir(filepath.Join(dir, from))

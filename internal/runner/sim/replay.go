@@ -17,7 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Replay runs a spec, so that people can open the run at any moment. It must be the only run.
+// Replay runs a spec, and returns a replay that can jump to any time of the run. No other run may
+// use the simulator.
 func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec, book *record.Book) (*sim.Replay, error) {
 	if err := s.Prepare(ctx, setup, spec); err != nil {
 		return nil, err
@@ -30,8 +31,8 @@ func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, 
 	return s.workersOf(&spec).pool.Reread(ctx, spec, run, failed)
 }
 
-// Sums returns short checksums of the programs and of a suite with its files, such as "1f0c22ab-90aa417d".
-// Call it after Prepare or Simulate.
+// Sums returns short checksums of the programs and of a suite with its files, such as
+// "1f0c22ab-90aa417d". Call it after Prepare or Simulate.
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
@@ -62,7 +63,8 @@ func addFile(sum hash.Hash, path string) error {
 	return err
 }
 
-// CheckSums returns an error that says what differs from the program and the suite with these checksums.
+// CheckSums returns an error that says what differs from the program and the suite with these
+// checksums.
 func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 	got, err := s.Sums(of)
 	if err != nil || got == want {

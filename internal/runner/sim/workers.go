@@ -18,7 +18,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// workers run the specs that need the same build of this program.
+// workers is the pool of processes for all specs that need the same build of this program.
 type workers struct {
 	pool  *sim.Pool
 	guest *guest.Guest // nil if all peers are in one process
@@ -69,8 +69,8 @@ func (s *Simulator) Open(ctx context.Context, setup *lab.Setup, spec *sim.Spec) 
 // Its guest and its worker are built like the program itself.
 func ignoresRaceFlag() bool { return gobuild.RaceInFlags() && !gobuild.Self().HasRace() }
 
-// DetectsRaces reports whether the peers of a suite run with the race detector. It does not look into a program
-// that was built with -race before.
+// DetectsRaces reports whether the peers of a suite run with the race detector. It does not look
+// into a program that was built with -race before.
 func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	switch {
 	case !s.EngineFor(of).Fast():
@@ -84,8 +84,8 @@ func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	return len(rebuilt) > 0
 }
 
-// loopAfterInTest is sim.Pool.LoopAfter for WebAssembly in go test. Earlier releases have no limit there, so
-// tests that compute for long must keep passing.
+// loopAfterInTest is sim.Pool.LoopAfter for WebAssembly under go test. It is generous, because
+// earlier releases had no limit there, and tests that compute for long must keep passing.
 const loopAfterInTest = 2 * time.Minute
 
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buildKey) (workers, error) {
@@ -123,8 +123,8 @@ func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error))
 	})
 }
 
-// retainGuest keeps a guest in the cache until Close. It warns of the first guest that is from an unknown version
-// of Go, or whose coverage would be lost.
+// retainGuest keeps a guest in the cache until Close. It prints at most one warning, for a guest
+// that was built with an unknown version of Go, or whose coverage data would be lost.
 func (s *Simulator) retainGuest(setup *lab.Setup, g *guest.Guest) {
 	s.held = append(s.held, g)
 	warning := ""

@@ -17,12 +17,16 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
+// A supervisor dials the coordinator, so it needs no open port. But the coordinator is the one that
+// makes calls. So the stream of Connect is a tunnel: it carries a second gRPC connection in the
+// reverse direction, on which the supervisor serves MachineService.
+
 // callTimeout is how long a supervisor may take to answer, before it counts as lost.
 const callTimeout = time.Minute
 
 var errSupervisorLost = errors.New("its supervisor is lost")
 
-// callError returns the error of a call in plain words.
+// callError converts a gRPC error to an error for users.
 func callError(err error) error {
 	switch s := status.Convert(err); s.Code() {
 	case codes.OK:
@@ -63,8 +67,8 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	return nil
 }
 
-// clientOf returns a client for the other end of a connection, which is as secure as the stream that
-// carries it.
+// clientOf returns a gRPC client that uses conn, the local end of the tunnel. It needs no TLS of
+// its own, because the outer stream protects it.
 func clientOf(conn net.Conn) (*grpc.ClientConn, error) {
 	return grpc.NewClient("passthrough:///supervisor",
 		grpc.WithTransportCredentials(insecure.NewCredentials()),
@@ -92,7 +96,8 @@ func (m *machine) attach(hello *supervisorv1.Hello, conn *grpc.ClientConn, pipe 
 	return nil
 }
 
-// detach makes room for another supervisor, unless the run has begun.
+// detach forgets the supervisor, so that another one can attach. It does nothing once the run has
+// begun.
 func (m *machine) detach() {
 	m.all.mu.Lock()
 	defer m.all.mu.Unlock()

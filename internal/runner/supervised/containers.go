@@ -48,8 +48,9 @@ func (*Containers) Find(of *suite.Suite, path string) error {
 	return runner.Find(of, path)
 }
 
-// EnsureCredentials gives a run its own CA, and a token unless the user has set one. With --insecure, it does
-// nothing. hosts are the names and addresses at which peers reach the coordinator's machine.
+// EnsureCredentials gives a run its own CA, and a token unless the user has set one. With
+// --insecure, it does nothing. hosts are the names and addresses at which peers reach the
+// coordinator's machine.
 func EnsureCredentials(s *lab.Setup, hosts ...string) (err error) {
 	secrets := &s.Secrets
 	switch {
@@ -71,22 +72,22 @@ func EnsureCredentials(s *lab.Setup, hosts ...string) (err error) {
 // attachTimeout is how long a supervisor waits until the network of its container works.
 const attachTimeout = time.Minute
 
-// Launch returns the secrets of a run, as files for a folder in each container, and the flags of
+// Launch returns the secrets of a run, as files for a directory in each container, and the flags of
 // "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
-func Launch(j *lab.Job, p lab.Plan, folder string) (files map[string][]byte, args []string) {
-	files, secrets := secretFiles(j.Setup, folder)
+func Launch(j *lab.Job, p lab.Plan, dir string) (files map[string][]byte, args []string) {
+	files, secrets := secretFiles(j.Setup, dir)
 	return files, append(p.SharedArgs(secrets, attachTimeout), "--supervise")
 }
 
-// secretFiles returns the secrets of a run as files, and their paths in a folder.
-func secretFiles(s *lab.Setup, folder string) (files map[string][]byte, paths daemon.SecurityConfig) {
+// secretFiles returns the secrets of a run as files, and their paths in a directory.
+func secretFiles(s *lab.Setup, dir string) (files map[string][]byte, paths daemon.SecurityConfig) {
 	files = map[string][]byte{}
 	add := func(file string, content []byte) string {
 		if len(content) == 0 {
 			return ""
 		}
 		files[file] = content
-		return folder + "/" + file
+		return dir + "/" + file
 	}
 	return files, daemon.SecurityConfig{
 		TokenFile: add("token", []byte(s.Security.Token())),

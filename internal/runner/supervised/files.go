@@ -17,13 +17,14 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// isSent reports whether machines get a program from the coordinator. They have their own for names in
-// PATH and for paths that the suite spells as absolute, except those of Go source.
+// isSent reports whether the coordinator uploads a program to the machines. It uploads Go source,
+// after building it, and programs next to the suite. Names in PATH and absolute paths refer to the
+// machine's own files.
 func isSent(of *suite.Suite, program string) bool {
 	return runner.IsSource(of, program) || runner.IsNear(of, program)
 }
 
-// fileSender sends the programs and fileSender of a suite to machines. It is safe for concurrent use.
+// fileSender sends the programs and files of a suite to machines. It is safe for concurrent use.
 type fileSender struct {
 	list []suiteFile
 
@@ -31,9 +32,9 @@ type fileSender struct {
 	contents map[[2]string]fileContent // guarded by mu; by path, and for Go source by system
 }
 
-// suiteFile is a program, another suiteFile or a folder of a suite.
+// suiteFile is a program, another file or a directory of a suite.
 type suiteFile struct {
-	path, name      string // on this computer, and relative to the supervisor's folder for files
+	path, name      string // on this computer, and relative to the supervisor's directory for files
 	program, source bool
 }
 
@@ -42,28 +43,29 @@ type fileContent struct {
 	err  error
 }
 
-// newFiles gives the files of each folder a folder of their own on machines.
+// newFiles lists the files to upload. Each local directory gets its own numbered directory on the
+// machines.
 func newFiles(of *suite.Suite) *fileSender {
 	all := &fileSender{contents: map[[2]string]fileContent{}}
-	var folders []string
+	var dirs []string
 	for _, f := range of.Files() {
 		for _, local := range f.Paths {
 			listed := slices.ContainsFunc(all.list, func(o suiteFile) bool { return o.path == local })
 			if listed || f.Program && !isSent(of, local) {
 				continue
 			}
-			whole, _ := filepath.Abs(local) // without a working folder, the suite could not be read
-			if !slices.Contains(folders, filepath.Dir(whole)) {
-				folders = append(folders, filepath.Dir(whole))
+			whole, _ := filepath.Abs(local) // without a working directory, the suite could not be read
+			if !slices.Contains(dirs, filepath.Dir(whole)) {
+				dirs = append(dirs, filepath.Dir(whole))
 			}
-			name := path.Join(fmt.Sprint(slices.Index(folders, filepath.Dir(whole))+1), filepath.Base(whole))
+			name := path.Join(fmt.Sprint(slices.Index(dirs, filepath.Dir(whole))+1), filepath.Base(whole))
 			all.list = append(all.list, suiteFile{local, name, f.Program, f.Program && runner.IsSource(of, local)})
 		}
 	}
 	return all
 }
 
-// send sends all files to a machine, unless its supervisor takes none.
+// send uploads all files to a machine, unless its supervisor is restricted (it lacks --allow-all).
 func (all *fileSender) send(ctx context.Context, m *machine) error {
 	if m.hello.GetRestricted() {
 		return nil
@@ -89,7 +91,8 @@ func (all *fileSender) send(ctx context.Context, m *machine) error {
 	return all.sendCopies(ctx, m)
 }
 
-// entries returns the file itself, and all that a folder has. A program gets the supervisor's default mode.
+// entries returns the file itself, and all that a directory has. A program gets the supervisor's
+// default mode.
 func (f suiteFile) entries() ([]suite.Entry, error) {
 	if f.program {
 		return []suite.Entry{{Name: f.name, From: f.path}}, nil
@@ -101,7 +104,7 @@ func (f suiteFile) entries() ([]suite.Entry, error) {
 	return entries, nil
 }
 
-// sendCopies fills the empty folder of a peer, unless its supervisor takes no copies.
+// sendCopies fills the empty directory of a peer, unless its supervisor takes no copies.
 func (all *fileSender) sendCopies(ctx context.Context, m *machine) error {
 	if !m.hello.GetTakesCopies() {
 		return nil
@@ -128,7 +131,8 @@ func (m *machine) noteMissingCopies() {
 	m.all.job.Book.Write(record.Change{Gap: new(gap.About("copy"))})
 }
 
-// put sends one file, or makes a folder. source is set for Go source, and forPeer for the peer's folder.
+// put sends one file, or makes a directory. source is set for Go source, and forPeer for the peer's
+// directory.
 func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
 	const most = 1 << 20 // below gRPC's limit for a message
 	var data []byte
@@ -136,7 +140,7 @@ func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, sourc
 		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
 			return err
 		}
-	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the folder
+	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the directory
 		return nil
 	}
 	for at := 0; at == 0 || at < len(data); at += most {

@@ -23,8 +23,9 @@ func NoteUnusedFlag(j *lab.Job, flag, image string) {
 	}
 }
 
-// MayNeedImageLine reports whether a suite may have been meant for the program in the image of a flag. A suite
-// for peerlab's own program hints at that with a line "ready" or "command".
+// MayNeedImageLine reports whether the user probably meant to run the program of an image that a
+// flag names, which needs an "image" line. If the suite runs peerlab's own program, only a "ready"
+// or "command" line suggests that.
 func MayNeedImageLine(of *suite.Suite) bool {
 	return len(WithoutImage(of)) > 0 && (!of.NeedsInit() || of.Program.HasActions())
 }

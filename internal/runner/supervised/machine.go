@@ -17,13 +17,14 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// machine is a supervisor at the other end of a stream.
+// machine implements crew.Machine by calling the supervisor of a peer.
 type machine struct {
 	crew.Bare
 	all  *machines
 	name string
 
-	// These fields are nil without a supervisor. all.mu guards them, and they stay once the run has begun.
+	// These fields are nil without a supervisor. all.mu guards them, and they stay once the run has
+	// begun.
 	hello  *supervisorv1.Hello
 	client supervisorv1.MachineServiceClient
 	pipe   net.Conn

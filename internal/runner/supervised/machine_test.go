@@ -44,7 +44,7 @@ func (nowhere) Open(context.Context, lab.Plan, func(name, why string)) error { r
 func (nowhere) Describe(string) []string                                     { return []string{"gone"} }
 func (nowhere) Close(context.Context, bool) error                            { return nil }
 
-// newLab returns the machines for a suite of alice, in a folder that has note.txt and conf.d/key.
+// newLab returns the machines for a suite of alice, in a directory that has note.txt and conf.d/key.
 func newLab(t *testing.T, header string) *machines {
 	t.Helper()
 	dir := t.TempDir()
@@ -130,7 +130,7 @@ func TestFilesOutliveProcesses(t *testing.T) {
 	}
 }
 
-func TestFoldersAndCopies(t *testing.T) {
+func TestDirsAndCopies(t *testing.T) {
 	t.Parallel()
 	all := newLab(t, "program sh ./conf.d conf.d")
 	m := supervise(t.Context(), t, all, false)
@@ -287,7 +287,7 @@ func TestSupervisorReturnsBeforeTheRun(t *testing.T) {
 	}
 }
 
-func TestRestrictedServiceKeepsItsFolder(t *testing.T) {
+func TestRestrictedServiceKeepsItsDir(t *testing.T) {
 	t.Parallel()
 	m := supervise(t.Context(), t, newLab(t, ""), true, "printenv", agent.MachineEnv)
 	p := start(t, m, crew.Command{File: "x", Env: []string{agent.MachineEnv + `={"Data":"elsewhere","Profile":"wan","Links":{"Own":{"alice":{"Up":1}}}}`}})

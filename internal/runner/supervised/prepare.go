@@ -17,7 +17,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// prepare gives each machine the addresses of all, the settings of its image, and the files of the suite.
+// prepare gives each machine the addresses of all, the settings of its image, and the files of the
+// suite.
 func (all *machines) prepare(ctx context.Context) error {
 	shared := all.sharedPeersRequest()
 	return all.each(func(m *machine) (err error) {

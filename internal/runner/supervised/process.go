@@ -78,7 +78,8 @@ func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err
 	return p, nil
 }
 
-// remotePath returns a word with the path on the machine, if the word or its part after "=" is a file of the suite.
+// remotePath replaces the local path of a suite's file with its path on the machine. word is the
+// path, or has the form NAME=PATH. Other words are returned unchanged.
 func (m *machine) remotePath(word string) string {
 	if name, path, _ := strings.Cut(word, "="); m.paths[path] != "" {
 		return name + "=" + m.paths[path]
@@ -104,7 +105,7 @@ func forwardOutput(stream supervisorv1.MachineService_ExecClient, stdout, log io
 	}
 }
 
-// remoteStdin is the standard remoteStdin of a process.
+// remoteStdin is the standard input of a process.
 type remoteStdin struct {
 	mu     sync.Mutex // held while a request is sent
 	stream supervisorv1.MachineService_ExecClient
@@ -143,14 +144,15 @@ type process struct {
 func (p *process) Done() <-chan struct{} { return p.done }
 func (p *process) Status() string        { return p.status }
 
-// Signal gives up a supervisor that does not answer, so that nobody waits for its processes.
+// Signal sends a signal to the process. It disconnects a supervisor that does not answer, so that
+// nobody waits for its processes.
 func (p *process) Signal(s crew.Signal) error {
 	ctx, stop := context.WithTimeout(p.machine.all.run, callTimeout)
 	defer stop()
 	_, err := p.machine.client.Signal(ctx, &supervisorv1.SignalRequest{Id: p.id, Signal: signals[s]})
 	switch {
 	case status.Code(err) == codes.NotFound:
-		if s == crew.Kill { // the crew freezes and thaws with a lock that the last output needs
+		if s == crew.Kill { // a freeze or thaw must not wait: its caller holds a lock that the last output needs
 			<-p.done // its status is on the way
 		}
 		return os.ErrProcessDone
@@ -170,7 +172,8 @@ func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
 	return got.GetValue(), callError(err)
 }
 
-// Tail adds the state of the place after the loss of its supervisor.
+// Tail returns the last n lines of output. If the supervisor was lost, the state of its pod or
+// container comes first.
 func (p *process) Tail(n int) []string {
 	select {
 	case <-p.done:

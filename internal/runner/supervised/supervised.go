@@ -1,5 +1,6 @@
-// Package supervised supplies machines that are supervisors at the other end of a stream: in pods, in
-// containers, or on the computers of people. A runner only makes the places for them.
+// Package supervised controls remote machines through supervisors: processes in pods, in containers
+// or on users' hosts that start and signal peers for the coordinator. A runner only provides a
+// [Launcher] that starts the supervisors.
 //
 //	err := supervised.Run(ctx, job, lab.Lab{Runner: "docker"}, containers, time.Minute)
 package supervised
@@ -24,12 +25,13 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// Launcher makes the pods or containers of a run.
+// Launcher starts the supervisors of a run, for example in pods or containers.
 type Launcher interface {
-	// Open makes a place with a supervisor for each of Suite.Peers. It need not wait for them. Until Close,
-	// it calls ended when a place has ended, or will never begin.
+	// Open starts a supervisor for each of Suite.Peers. It need not wait for them. Until Close, it
+	// calls ended when a pod or container has exited, or will never start.
 	Open(ctx context.Context, p lab.Plan, ended func(name, why string)) error
-	// Describe returns the state and the last lines of a place whose supervisor is missing or lost.
+	// Describe returns the state and the last output of a peer's pod or container, if its
+	// supervisor is missing or lost.
 	Describe(name string) []string
 	// Close is called after the run, unless Open has failed. The supervisors have been told to end.
 	Close(ctx context.Context, failed bool) error
@@ -61,7 +63,7 @@ type machines struct {
 	kernelFaults  bool // whether the kernels of the machines make the faults
 	files         *fileSender
 	byName        map[string]*machine
-	failed        chan launchExit // the first place that has ended
+	failed        chan launchExit // receives the first exit of a pod or container
 
 	arrived chan struct{} // signals that a supervisor has attached
 	mu      sync.Mutex
@@ -85,7 +87,7 @@ func newMachines(j *lab.Job, places Launcher, within time.Duration) *machines {
 	return all
 }
 
-// launchExit says why the place of a peer has ended.
+// launchExit says why the pod or container of a peer has exited.
 type launchExit struct{ name, why string }
 
 func (all *machines) Machine(name string) crew.Machine { return all.byName[name] }
@@ -95,7 +97,7 @@ func (all *machines) Open(ctx context.Context, p lab.Plan) error {
 	return all.launcher.Open(ctx, p, all.onExit)
 }
 
-// onExit notes the end of a place.
+// onExit is called when the pod or container of a peer has exited.
 func (all *machines) onExit(name, why string) {
 	select {
 	case all.failed <- launchExit{name, why}:
@@ -134,7 +136,8 @@ func (all *machines) await(ctx context.Context) error {
 	return all.makeLinks(ctx)
 }
 
-// tryBegin begins the run if all supervisors are there. Otherwise, it returns the peers that have none.
+// tryBegin starts the run if all supervisors have attached. Otherwise, it returns the peers that
+// have none.
 func (all *machines) tryBegin() (missing []string) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -144,7 +147,7 @@ func (all *machines) tryBegin() (missing []string) {
 	return missing
 }
 
-// describe returns the state of the first few of some places.
+// describe returns the state of the pods or containers of the first few names.
 func (all *machines) describe(names ...string) (lines []string) {
 	const most = 5
 	for _, name := range names[:min(len(names), most)] {

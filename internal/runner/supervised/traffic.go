@@ -25,8 +25,8 @@ func (all *machines) traffic(ctx context.Context, name string) (network.Traffic,
 	}, callError(err)
 }
 
-// checkMeter returns an error if a machine cannot count the traffic that the suite needs. At a prompt, only
-// the lines that ask for it fail.
+// checkMeter returns an error if a machine cannot count the traffic that the suite needs. At a
+// prompt, only the lines that ask for it fail.
 func (all *machines) checkMeter(ctx context.Context, name string) error {
 	if !all.kernelFaults || !all.job.Suite.NeedsMeter() || all.job.Suites.Prompt {
 		return nil

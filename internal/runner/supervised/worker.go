@@ -18,14 +18,14 @@ import (
 // selfExe is the path of the supervisor's own program.
 const selfExe = "/proc/self/exe"
 
-// Worker is the supervisor of a container on Linux, while it does a part of a job.
+// Worker is the supervisor of a Linux container that runs one shard of a search.
 type Worker struct {
 	machine machine
 	files   *fileSender
 	sent    int // the number of files
 }
 
-// Send copies a file into a new folder on the worker, and returns its path there.
+// Send copies a file into a new directory on the worker, and returns its path there.
 func (w *Worker) Send(ctx context.Context, file string) (string, error) {
 	w.sent++
 	name := path.Join(strconv.Itoa(w.sent), filepath.Base(file))
@@ -33,8 +33,9 @@ func (w *Worker) Send(ctx context.Context, file string) (string, error) {
 	return path.Join(w.machine.hello.GetFiles(), name), err
 }
 
-// RunItself runs the peerlab of the worker with some input, until read returns. read receives its output, and
-// must know where that ends. If the process ends earlier, read gets an error, never io.EOF.
+// RunItself runs the worker's own peerlab binary with in as its input, and kills it when read
+// returns. read receives the output, and must recognize its end. If the process exits earlier, read
+// gets an error, never io.EOF.
 func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read func(io.Reader) error) error {
 	var following sync.WaitGroup
 	defer following.Wait()
@@ -61,8 +62,8 @@ func (w *Worker) RunItself(ctx context.Context, args []string, in []byte, read f
 	return read(out)
 }
 
-// endError returns the error for a process that has ended too early. A signal comes from outside, such as from
-// a node without memory, so another worker may do better.
+// endError returns the error for a process that exited too early. A signal comes from outside, such
+// as from the OOM killer, so the worker counts as lost, and another one retries its shard.
 func endError(status, log string) error {
 	if status == errSupervisorLost.Error() || strings.HasPrefix(status, "signal") {
 		return errSupervisorLost

@@ -20,11 +20,13 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// Work does one part of a job on a worker. index counts from 0. If the worker is lost, Work must return its error.
+// Work runs one shard on a worker. index counts from 0. If the worker is lost, Work must return its
+// error.
 type Work func(ctx context.Context, index int, w *Worker) error
 
-// Workers gives each part of a job to the supervisor with its name. Unlike the machine of a peer, a worker may
-// come late, and another one may replace it. A supervisor exits with 0 when its part is done.
+// Workers gives each shard of a job to the supervisor with its name. Unlike the machine of a peer,
+// a worker may attach late, and another one may replace it. A supervisor exits with 0 when its
+// shard is done.
 type Workers struct {
 	supervisorv1.UnimplementedSupervisorServiceServer
 	names []string
@@ -43,7 +45,7 @@ type Workers struct {
 	parts   []shardState // guarded by mu
 }
 
-// shardState is the state of one shardState of a job.
+// shardState is the state of one shard of a job.
 type shardState int
 
 const (
@@ -75,8 +77,8 @@ func (all *Workers) Start(ctx context.Context, s *lab.Setup) (addr string, err e
 }
 
 // Launch is like the function Launch. The supervisors reach this machine at addr.
-func (all *Workers) Launch(addr, folder string) (files map[string][]byte, args []string) {
-	files, secrets := secretFiles(all.setup, folder)
+func (all *Workers) Launch(addr, dir string) (files map[string][]byte, args []string) {
+	files, secrets := secretFiles(all.setup, dir)
 	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachTimeout.String()}
 	return files, append(args, lab.SecurityArgs(secrets)...)
 }
@@ -100,8 +102,8 @@ func (all *Workers) Attached() bool {
 	return slices.ContainsFunc(all.parts, func(p shardState) bool { return p != shardPending })
 }
 
-// Wait waits until all parts are done, or one has an error. If no supervisor works for the time within, it gives
-// up, and returns the names of the missing parts.
+// Wait waits until all shards are done, or one fails. If no shard runs for the duration within, it
+// gives up, and returns the names of the unfinished shards.
 func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
 	for {
 		missing, idle := all.missing()
@@ -156,8 +158,8 @@ func (all *Workers) Connect(stream supervisorv1.SupervisorService_ConnectServer)
 	return <-answer
 }
 
-// begin starts the work of a supervisor, and closes its connection afterwards. answer then receives the error
-// with which the supervisor must end.
+// begin starts the work of a supervisor, and closes its connection afterwards. answer then receives
+// the error with which the supervisor must end.
 func (all *Workers) begin(w *Worker) (answer chan error, err error) {
 	all.mu.Lock()
 	defer all.mu.Unlock()

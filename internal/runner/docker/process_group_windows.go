@@ -5,7 +5,7 @@ import (
 	"syscall"
 )
 
-// shelter gives a command its own process group, which does not get Ctrl-C.
-func shelter(cmd *exec.Cmd) {
+// setOwnProcessGroup gives a command its own process group, which does not get Ctrl-C.
+func setOwnProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: syscall.CREATE_NEW_PROCESS_GROUP}
 }

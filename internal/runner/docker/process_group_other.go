@@ -4,4 +4,4 @@ package docker
 
 import "os/exec"
 
-func shelter(*exec.Cmd) {}
+func setOwnProcessGroup(*exec.Cmd) {}
