@@ -70,8 +70,8 @@ type returnPath struct{ route transit.Load }
 
 func (r returnPath) Path(back bool) transit.Path { return r.route.Path(!back) }
 
-// Happened implements Cargo.
-func (p *pipe) Happened(o transit.Event) {
+// HandleEvent implements Cargo.
+func (p *pipe) HandleEvent(o transit.Event) {
 	switch {
 	case o.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
 		if p.arrived += o.Bytes; p.reader.err != nil {
