@@ -44,10 +44,10 @@ func replace(path string, value any) error {
 	if err := os.Rename(file.Name(), path); err != nil {
 		return err
 	}
-	folder, err := os.Open(filepath.Dir(path))
+	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err
 	}
-	_ = folder.Sync() // Windows cannot do this
-	return folder.Close()
+	_ = dir.Sync() // Windows cannot do this
+	return dir.Close()
 }

@@ -79,7 +79,7 @@ func (c *chord) run(ctx context.Context, peer app.Peer, variant protocol, n *nod
 }
 
 // allAnswer reports whether all live peers answer. After a restart, a peer's packets reach only those
-// that have heard of it by gossip. A node that joined before that would take live nodes for dead.
+// that have heard of it by gossip. A node that joined before that would mistake live nodes for dead ones.
 func (c *chord) allAnswer(members []app.Member) bool {
 	for _, m := range members {
 		if !m.Live() {

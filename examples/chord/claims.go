@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// atLeastOneRing demands a cycle of best successors, as soon as there are members.
+// atLeastOneRing checks that the best successors form a cycle, as soon as there are members.
 func atLeastOneRing(w network) error {
 	if len(w) > 0 && len(w.ring()) == 0 {
 		return fmt.Errorf("there is no ring: %w", liveSuccessors(w))
@@ -23,7 +23,7 @@ func atMostOneRing(w network) error {
 	return nil
 }
 
-// orderedRing demands that no member of a ring skips another.
+// orderedRing checks that no member of a ring skips another.
 func orderedRing(w network) error {
 	for _, member := range w.ring() {
 		for _, other := range w.path(member) {
@@ -35,7 +35,7 @@ func orderedRing(w network) error {
 	return nil
 }
 
-// connectedAppendages demands that each member reaches the ring, if there is one.
+// connectedAppendages checks that each member reaches the ring, if there is one.
 func connectedAppendages(w network) error {
 	if err := liveSuccessors(w); err != nil && len(w.ring()) > 0 {
 		return fmt.Errorf("an appendage is cut off from the ring: %w", err)
@@ -43,7 +43,7 @@ func connectedAppendages(w network) error {
 	return nil
 }
 
-// orderedMerges demands that an appendage enters the ring at its proper place. As in Zave's model,
+// orderedMerges checks that an appendage enters the ring at its proper place. As in Zave's model,
 // this ring consists of first successors.
 func orderedMerges(w network) error {
 	firsts := network{}
@@ -61,7 +61,7 @@ func orderedMerges(w network) error {
 	return nil
 }
 
-// orderedAppendages demands that no member skips another on a way into the ring.
+// orderedAppendages checks that no member skips another on a path into the ring.
 func orderedAppendages(w network) error {
 	for _, first := range w.members() {
 		way := prepend(first, w.path(first))
@@ -77,7 +77,7 @@ func orderedAppendages(w network) error {
 	return nil
 }
 
-// validSuccessorList demands that a list skips no live member that the list before it has.
+// validSuccessorList checks that a list skips no live member that the list before it has.
 func validSuccessorList(w network) error {
 	for _, before := range w.members() {
 		member := w[before].Successors[0]

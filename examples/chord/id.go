@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// parseID returns the place of a peer on a circle of 256 identifiers: p3 is at 3.
+// parseID returns the position of a peer on a circle of 256 identifiers: p3 is at 3.
 func parseID(name string) (uint8, error) {
 	n, err := strconv.ParseUint(strings.TrimPrefix(name, "p"), 10, 8)
 	if err != nil || name != nameOf(uint8(n)) {

@@ -23,7 +23,7 @@ func (w network) best(member string) string {
 	return ""
 }
 
-// path returns the members that follow one by best successors, each once.
+// path follows the best successors from a member, and returns each member that it visits once.
 func (w network) path(from string) (path []string) {
 	for next := w.best(from); next != "" && !slices.Contains(path, next); next = w.best(next) {
 		path = append(path, next)

@@ -43,11 +43,11 @@ type transport interface {
 	notify(name string)
 }
 
-// node has what the variants share.
+// node has the state and the steps that all variants share.
 type node struct {
 	transport
 	name   string
-	random *rand.Rand                       // for its steps only, so that they stay the same when explore removes faults
+	random *rand.Rand                       // used only for its steps, so that shrinking does not change them
 	emit   func(step string, fields ...any) // logs a change of the pointers
 
 	mu    sync.Mutex

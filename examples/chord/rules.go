@@ -43,7 +43,7 @@ func rule(checks ...func(network) error) app.Rule {
 	})
 }
 
-// liveSuccessors demands a member, and a live successor in each list.
+// liveSuccessors checks that there is a member, and that each list has a live successor.
 func liveSuccessors(w network) error {
 	if len(w) == 0 {
 		return errors.New("there is no member")
@@ -63,7 +63,7 @@ func enoughPrincipals(w network) error {
 	return nil
 }
 
-// ideal demands that all peers have joined, and that each points to its neighbours.
+// ideal checks that all peers have joined, and that each points to its neighbours.
 func ideal(peers map[string]pointers) error {
 	all := network(peers).members()
 	for i, name := range all {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// A record has its own number, and a checksum of that.
+// A record consists of its sequence number and a checksum.
 const recordSize = 12
 
 func record(number int64) []byte {
@@ -16,7 +16,7 @@ func record(number int64) []byte {
 	return binary.BigEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
 }
 
-// journal is a file of records. It is safe from power loss, but each of its two bugs trusts the disk too much.
+// journal is a file of records. It survives power loss, but has two bugs that a faulty disk reveals.
 type journal struct {
 	file  *os.File
 	count int64
@@ -44,8 +44,8 @@ func openJournal(way string, fixed bool) *journal {
 	return j
 }
 
-// append returns when another record is durable. After a failed sync, Linux forgets that the data is unwritten. So
-// the next sync succeeds, but saves the record only if it was written again.
+// append adds a record, and returns when it is durable. After a failed sync, Linux marks the dirty
+// pages as clean. So the next sync succeeds, but saves the record only if it was written again.
 func (j *journal) append() {
 	j.write()
 	for j.file.Sync() != nil {

@@ -22,7 +22,7 @@ func (v Verdict) Error() string { return string(v) }
 // IsVerdict reports whether an error is or wraps a Verdict.
 func IsVerdict(err error) bool { return errors.As(err, new(Verdict)) }
 
-// Run calls a benchmark with a temporary folder, and with a context that Ctrl-C ends. It prints the
+// Run calls a benchmark with a temporary directory, and with a context that Ctrl-C ends. It prints the
 // error, and returns the exit code: 1 for a Verdict, and 2 for any other error.
 func Run(name string, benchmark func(ctx context.Context, dir string) error) int {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)

@@ -17,10 +17,10 @@ import (
 // Lab is a binary with the command "coordinator". It runs one search at a time.
 type Lab struct {
 	Path string
-	Dir  string // a temporary folder
+	Dir  string // a temporary directory
 }
 
-// Build builds a lab into a temporary folder. The arguments are those of "go build" in the folder source.
+// Build builds a lab into a temporary directory. The arguments are those of "go build" in the directory source.
 func Build(ctx context.Context, dir, source string, args ...string) (Lab, error) {
 	l := Lab{filepath.Join(dir, "lab.exe"), dir} // Windows needs the suffix
 	cmd := exec.CommandContext(ctx, "go", append([]string{"build", "-C", source, "-o", l.Path}, args...)...)

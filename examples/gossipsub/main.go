@@ -5,7 +5,7 @@
 // On port 8080, POST /messages publishes the body, GET /messages lists what has arrived, and GET /peers
 // counts the other peers in the topic.
 //
-// The folder app has gossipsub as an application, for hundreds of peers.
+// The directory app has gossipsub as an application, for hundreds of peers.
 package main
 
 import (
@@ -34,7 +34,7 @@ func main() {
 	h := must(newHost(name))
 	topic := must(must(pubsub.NewGossipSub(ctx, h, pubsub.WithGossipSubParams(params))).Join("news"))
 	for _, other := range flag.Args()[1:] {
-		if other > name { // one of each pair dials
+		if other > name { // only one peer of each pair dials
 			go stayConnected(h, other)
 		}
 	}

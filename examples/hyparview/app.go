@@ -57,7 +57,7 @@ func (o *overlay) Close() error {
 	return o.conn.Close()
 }
 
-// with calls do, unless the application has stopped.
+// with calls do while it holds the lock, unless the application has stopped.
 func (o *overlay) with(do func(*node)) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -81,7 +81,7 @@ func (o *overlay) read() {
 
 func (o *overlay) send(to string, m message) {
 	payload, _ := json.Marshal(m)                                          // a message can always be encoded
-	_, _ = o.conn.WriteTo(payload, app.Addr{Member: to, Service: service}) // the protocols put up with losses
+	_, _ = o.conn.WriteTo(payload, app.Addr{Member: to, Service: service}) // the protocols tolerate packet loss
 }
 
 func (o *overlay) after(d time.Duration, do func()) {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// world is all that a node needs. It calls the node from one goroutine at a time.
+// world is the environment of a node. It calls the node from one goroutine at a time.
 type world interface {
 	send(to string, m message)
 	after(d time.Duration, do func())
@@ -21,14 +21,14 @@ type message struct {
 	TTL    int      `json:"t,omitempty"`
 	Urgent bool     `json:"u,omitempty"`
 	Names  []string `json:"n,omitempty"`
-	ID     string   `json:"i,omitempty"` // of a broadcast
+	ID     string   `json:"i,omitempty"` // the ID of a broadcast
 	Hops   int      `json:"h,omitempty"`
 }
 
 type settings struct {
 	active, passive int  // the sizes of the views
 	flood           bool // no tree: each neighbour gets each broadcast
-	joinAfter       int  // ticks
+	joinAfter       int  // the number of ticks before the first join
 }
 
 // node is one participant. view.go has its HyParView, and tree.go its Plumtree.
@@ -39,14 +39,14 @@ type node struct {
 	random *rand.Rand
 
 	joined     bool
-	joins      int // how many it has sent
+	joins      int // the number of join requests that it has sent
 	ticks      int
 	neighbours []*neighbour // the active view
 	spares     []string     // the passive view
-	asked      string       // the spare whose answer is due
+	asked      string       // the spare whose answer the node is waiting for
 	offered    []string     // the names in the latest shuffle
 
-	copies    int                 // of broadcasts that had arrived before
+	copies    int                 // the number of duplicate broadcasts received
 	delivered map[string]int      // the hops of each broadcast, by ID
 	missing   map[string][]string // by ID, the neighbours that have announced a broadcast that has not arrived
 }
@@ -81,7 +81,7 @@ func (n *node) find(name string) *neighbour {
 	return nil
 }
 
-// names returns the neighbours, but not these.
+// names returns the names of the neighbours, except the given ones.
 func (n *node) names(except ...string) []string {
 	names := []string{}
 	for _, b := range n.neighbours {

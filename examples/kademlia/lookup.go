@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// Route is what a lookup has needed.
+// Route describes the cost of a lookup.
 type Route struct{ Hops, Queries, Timeouts int }
 
 // Find looks up the node with a name.

@@ -37,7 +37,7 @@ type Node struct {
 	self Contact
 	peer app.Peer
 	call func(context.Context, app.Member, request) (reply, error)
-	due  time.Time // of the next maintenance
+	due  time.Time // the time of the next maintenance
 
 	mu     sync.Mutex
 	table  table

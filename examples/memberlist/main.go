@@ -1,5 +1,5 @@
 // Command memberlist is a lab for calling hashicorp/memberlist at the prompt: see docs/library.md.
-// Each peer has a list on sockets of its own, which is separate from peerlab's membership.
+// Each peer runs a memberlist on its own sockets, separately from peerlab's membership.
 package main
 
 import (

@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// store keeps raft's log, votes and snapshots in a folder. It also keeps the log and the votes in
+// store keeps raft's log, votes and snapshots in a directory. It also keeps the log and the votes in
 // memory, and appends each change to a file as a line of JSON. Unlike raft-boltdb, it works in
 // simulations. In production, use raft-boltdb, because this file only grows.
 type store struct {
@@ -36,7 +36,7 @@ type change struct {
 	Number *uint64 `json:",omitempty"` // used instead of Value
 }
 
-// openStore opens the store in a folder, and creates it if necessary.
+// openStore opens the store in a directory, and creates it if necessary.
 func openStore(dir string, log io.Writer) (*store, error) {
 	snapshots, err := raft.NewFileSnapshotStore(dir, 2, log)
 	if err != nil {
@@ -47,9 +47,10 @@ func openStore(dir string, log io.Writer) (*store, error) {
 	if err != nil {
 		return nil, err
 	}
-	if folder, err := os.Open(dir); err == nil { // so that a crash does not lose the new file; Windows cannot do this
-		_ = folder.Sync()
-		_ = folder.Close()
+	// Sync the directory, so that power loss keeps the new file. Windows cannot do this.
+	if d, err := os.Open(dir); err == nil {
+		_ = d.Sync()
+		_ = d.Close()
 	}
 	s := &store{InmemStore: raft.NewInmemStore(), FileSnapshotStore: snapshots, file: file}
 	if err := s.load(); err != nil {

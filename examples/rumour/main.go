@@ -99,14 +99,14 @@ func (n *node) receive() {
 	}
 }
 
-// tell passes a rumour on, beginning with the next round.
+// tell forwards a rumour, starting in the next round.
 func (n *node) tell(r rumour) {
 	r.Hops++
 	packet, _ := json.Marshal(r) // a rumour can always be encoded
 	for range *rounds {
 		time.Sleep(*round)
 		for _, i := range rand.Perm(len(n.others))[:min(*fanout, len(n.others))] {
-			_, _ = n.conn.WriteTo(packet, n.others[i]) // gossip puts up with losses
+			_, _ = n.conn.WriteTo(packet, n.others[i]) // gossip tolerates packet loss
 		}
 	}
 }

@@ -54,7 +54,7 @@ func start(_ context.Context, p app.Peer) (gossip, error) {
 
 func (g gossip) Close() error { return errors.Join(g.Leave(), g.Shutdown()) }
 
-// show shows events and answers queries until serf ends.
+// show prints events and answers queries until serf shuts down.
 func show(p app.Peer, s *serf.Serf, events <-chan serf.Event) {
 	for {
 		select {

@@ -1,5 +1,5 @@
-// Command service is an HTTP server that caches the files of a folder. When an instance changes a
-// file, all others forget it.
+// Command service is an HTTP server that caches the files of a directory. When an instance changes a
+// file, all others evict it from their caches.
 package main
 
 import (
@@ -65,14 +65,15 @@ func (c *cache) Start(_ context.Context, p app.Peer) error { c.peer = p; return 
 func (*cache) Stop(context.Context) error                  { return nil }
 func (*cache) Commands() []app.Spec                        { return nil }
 
-// Receive forgets a file that another instance has changed.
+// Receive evicts a file that another instance has changed.
 func (c *cache) Receive(_ app.Member, name []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	delete(c.files, string(name))
 }
 
-// Observe forgets all files when the group changes. During a split, others may have changed some.
+// Observe clears the cache when the membership changes, because other instances may have changed
+// files during a partition.
 func (c *cache) Observe(app.MemberEvent) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -93,7 +94,7 @@ func (c *cache) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case c.files[name] == nil:
 		c.files[name], err = os.ReadFile(path)
 	}
-	text = c.files[name] // none after a PUT
+	text = c.files[name] // empty after a PUT
 	c.mu.Unlock()
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusNotFound)

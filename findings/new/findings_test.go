@@ -51,12 +51,12 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// build builds the program in a folder and returns the path of the executable.
-func build(t *testing.T, folder string) string {
+// build builds the program in a directory and returns the path of the executable.
+func build(t *testing.T, dir string) string {
 	t.Helper()
 	path := t.TempDir() + "/program"
 	cmd := exec.CommandContext(t.Context(), "go", "build", "-o", path, ".")
-	cmd.Dir = folder
+	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -1,5 +1,5 @@
 // Command published searches for published bugs, and prints the rows of docs/findings.md. Run it in
-// the folder with the suites:
+// the directory with the suites:
 //
 //	go run . [flags] [BUG…]
 //
@@ -42,7 +42,7 @@ type table struct {
 	search, shrink, fixed time.Duration
 }
 
-// print prints a row of Markdown for each named bug, or for all. dir is a temporary folder.
+// print prints a row of Markdown for each named bug, or for all. dir is a temporary directory.
 func (t table) print(ctx context.Context, out io.Writer, dir string, names []string) error {
 	chosen, err := choose(names)
 	if err != nil {
@@ -106,7 +106,7 @@ func choose(names []string) ([]bug, error) {
 	return driver.Choose("bug", slices.Concat(bugs, blind), func(b bug) string { return b.name }, names)
 }
 
-// buildPeerlab builds the peerlab of this checkout into a folder.
+// buildPeerlab builds the peerlab of this checkout into a directory.
 func buildPeerlab(ctx context.Context, dir string) (driver.Lab, error) {
 	lab, err := driver.Build(ctx, dir, "../..", "./cmd/peerlab")
 	if err != nil {

@@ -36,7 +36,7 @@ func (v version) shows(f driver.Failure) bool {
 type result struct {
 	found  bool // the last seed has shown the bug
 	seeds  int
-	empty  int   // how many seeds had nothing to judge
+	empty  int   // how many seeds were inconclusive
 	others []int // the seeds that failed in another way
 	cpu    time.Duration
 }

@@ -13,7 +13,7 @@ import (
 // has left but her process is still running, and dave was killed before he learned that erin was
 // lost.
 func TestBrowserShowsHealthyRun(t *testing.T) {
-	g := newGenerator(1, "goodbye", 4)
+	g := newGenerator(1, "leaving", 4)
 	all := g.Run.Peers
 	for i, name := range all {
 		g.Joined(time.Duration(100+i*10)*ms, name, all[:i])

@@ -21,7 +21,7 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
-// picturesEnv is an environment variable with a folder. Tests save screenshots there for people to
+// picturesEnv is an environment variable with a directory. Tests save screenshots there for people to
 // check.
 const picturesEnv = "PEERLAB_PICTURES"
 
@@ -141,7 +141,7 @@ func (b *tab) scheme(dark bool) {
 	b.frames()
 }
 
-// picture saves a screenshot of the whole page in the folder from picturesEnv.
+// picture saves a screenshot of the whole page in the directory from picturesEnv.
 func (b *tab) picture(name string) {
 	b.t.Helper()
 	b.frames()

@@ -73,7 +73,7 @@ func exits(t *testing.T, cmd *exec.Cmd, code int, patterns ...string) string {
 	return string(out)
 }
 
-// write puts a file into a new folder, and returns its path.
+// write puts a file into a new directory, and returns its path.
 func write(t *testing.T, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)

@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 )
 
-// run runs a program in the folder of this test and returns its output.
+// run runs a program in the directory of this test and returns its output.
 func run(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), name, args...)

@@ -17,7 +17,7 @@ import (
 	"peerlab.example/peerlab/integration/program"
 )
 
-// lab runs the real program with its own state folder.
+// lab runs the real program with its own state directory.
 type lab struct {
 	t       *testing.T
 	peerlab string

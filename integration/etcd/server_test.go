@@ -39,7 +39,7 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// member is a server of an etcd cluster: its name, folder and addresses, and the list of all
+// member is a server of an etcd cluster: its name, directory and addresses, and the list of all
 // members in etcd's notation.
 type member struct {
 	Name, Dir, Peer, Client, Cluster string

@@ -39,7 +39,7 @@ func instructions(t *testing.T, file string) (scripts []string) {
 	return scripts
 }
 
-// paste runs a script in a folder, and returns its output. Each command must succeed.
+// paste runs a script in a directory, and returns its output. Each command must succeed.
 func paste(t *testing.T, c *sandbox.Cluster, dir, namespace, script string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*patience)
@@ -149,7 +149,7 @@ func deployService(t *testing.T, c *sandbox.Cluster, namespace string) {
 	}
 	for _, pod := range pods {
 		if !regexp.MustCompile(` left .* peer=` + pod).MatchString(logs) {
-			t.Errorf("no member got the goodbye of %s:\n%s", pod, logs)
+			t.Errorf("no member saw the graceful leave of %s:\n%s", pod, logs)
 		}
 	}
 	if strings.Contains(logs, " lost ") {

@@ -9,7 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// The suites in this folder must have the same verdict in pods as on other machines.
+// The suites in this directory must have the same verdict in pods as on other machines.
 const examples = "../../examples/"
 
 // TestExamples runs the examples with short timeouts, which a node cannot meet while it starts many

@@ -127,7 +127,7 @@ var trials = []trial{
 	{suite.CanEnv, "env COLOUR = blue", "all call colour"},
 	{suite.CanFiles, `env NOTE = ./script.txt
 		env FILE = copy.txt
-		env FOLDER = copy.d
+		env SUBDIR = copy.d
 		env ORIGINAL = ./copy.d`, `all call note
 		bob call spoil
 		! bob call spoil

@@ -19,7 +19,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// sources is the folder with the programs, relative to the folder of any integration test.
+// sources is the directory with the programs, relative to the directory of any integration test.
 const sources = "../matrix/testdata"
 
 // elsewhere lists the runners whose accepted cells run in the test package of the same name.
@@ -59,7 +59,7 @@ func Suite(t testing.TB, runner, program string, include func(suite.Ability) boo
 	return filepath.Join(write(t, map[string][]string{"all.lab": slices.Concat(s.lines(chosen...))}), "all.lab")
 }
 
-// write puts suites into a new folder, and returns it. Each runner builds their programs in its own
+// write puts suites into a new directory, and returns it. Each runner builds their programs in its own
 // way.
 func write(t testing.TB, files map[string][]string) string {
 	t.Helper()

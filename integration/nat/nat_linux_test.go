@@ -132,7 +132,7 @@ var (
 	blocked    = regexp.MustCompile(`(?m)^ +blocked .*`)
 )
 
-// run runs the trial in a folder that has the programs.
+// run runs the trial in a directory that has the programs.
 func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
 	args := append(strings.Fields("coordinator run "+runner+" "+tt.flags), tt.write(t, dir))
 	cmd := exec.CommandContext(t.Context(), peerlab, args...)
@@ -155,7 +155,7 @@ func (tt trial) run(t *testing.T, peerlab, dir, runner string) {
 	}
 }
 
-// write copies the suite into a folder, with the trial's change, and returns the path of the copy.
+// write copies the suite into a directory, with the trial's change, and returns the path of the copy.
 func (tt trial) write(t *testing.T, dir string) string {
 	text, err := os.ReadFile(filepath.Join(examples, tt.suite))
 	if err != nil || !strings.Contains(string(text), tt.old) {

@@ -16,7 +16,7 @@ import (
 	"peerlab.example/peerlab/internal/testkit/need"
 )
 
-// user runs commands as an ordinary user, in a folder with peerlab.
+// user runs commands as an ordinary user, in a directory with peerlab.
 type user struct{ dir string }
 
 func newUser(t *testing.T) user {

@@ -18,7 +18,7 @@ import (
 func run(t *testing.T, cmd *exec.Cmd) (out string, code int) {
 	t.Helper()
 	if cmd.Args[1] == "maelstrom" {
-		cmd.Dir = t.TempDir() // for the folder "store"
+		cmd.Dir = t.TempDir() // for the directory "store"
 	}
 	text, err := cmd.CombinedOutput()
 	exited := &exec.ExitError{}

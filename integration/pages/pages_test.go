@@ -146,8 +146,8 @@ func (r *reader) console(block string) {
 	r.t.Helper()
 	for _, part := range strings.Split("\n"+block, "\n$ ")[1:] {
 		command, want, _ := strings.Cut(part, "\n")
-		if folder, ok := strings.CutPrefix(command, "cd "); ok { // the next command runs in this folder
-			r.dir = filepath.Join(r.dir, folder)
+		if dir, ok := strings.CutPrefix(command, "cd "); ok { // the next command runs in this directory
+			r.dir = filepath.Join(r.dir, dir)
 			continue
 		}
 		r.run(r.adapt(command), want)

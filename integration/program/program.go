@@ -11,32 +11,32 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-// Simulates is the tag for a program that can simulate with --guest in any folder.
+// Simulates is the tag for a program that can simulate with --guest in any directory.
 const Simulates = "peerlab_guest"
 
 // Peerlab builds cmd/peerlab and returns the path of the program. It is deleted at the end of the test.
 func Peerlab(t testing.TB, tags ...string) string {
 	t.Helper()
-	return Build(t, "../../cmd/peerlab", tags...) // relative to a test's folder
+	return Build(t, "../../cmd/peerlab", tags...) // relative to a test's directory
 }
 
-// Build is like Peerlab for the command in any folder. The program has the name of the folder.
-func Build(t testing.TB, folder string, tags ...string) string {
+// Build is like Peerlab for the command in any directory. The program has the name of the directory.
+func Build(t testing.TB, dir string, tags ...string) string {
 	t.Helper()
-	folder, err := filepath.Abs(folder)
+	dir, err := filepath.Abs(dir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(t.TempDir(), filepath.Base(folder))
-	build(t, folder, path, tags)
+	path := filepath.Join(t.TempDir(), filepath.Base(dir))
+	build(t, dir, path, tags)
 	return path
 }
 
-// Static builds the command in a folder without cgo, so that it runs in any image. It writes the
+// Static builds the command in a directory without cgo, so that it runs in any image. It writes the
 // program to path, which must be absolute.
-func Static(t testing.TB, folder, path string, tags ...string) {
+func Static(t testing.TB, dir, path string, tags ...string) {
 	t.Helper()
-	build(t, folder, path, tags, "CGO_ENABLED=0")
+	build(t, dir, path, tags, "CGO_ENABLED=0")
 }
 
 // Released builds peerlab as a release does: static, and with its guest, so that it simulates without Go.
@@ -62,12 +62,12 @@ func Released(t testing.TB) string {
 
 // build lets "go run" copy a program instead of running it. Go's cache keeps the programs of "go run",
 // but not those of "go build", so all tests together link a program only once.
-func build(t testing.TB, folder, path string, tags []string, env ...string) {
+func build(t testing.TB, dir, path string, tags []string, env ...string) {
 	t.Helper()
 	cmd := exec.Command("go", "run", "-tags="+strings.Join(tags, ","), "-exec=cp", ".", path)
-	cmd.Dir = folder
+	cmd.Dir = dir
 	cmd.Env = append(cmd.Environ(), env...)
 	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("build %s: %v\n%s", folder, err, out)
+		t.Fatalf("build %s: %v\n%s", dir, err, out)
 	}
 }

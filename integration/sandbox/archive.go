@@ -25,11 +25,11 @@ func archive(name string, contents Contents) ([]byte, error) {
 		return nil, err
 	}
 	type object = map[string]any
-	folders, volumes := []tar.Header{{Name: "tmp", Mode: 0o1777}}, object{}
-	for _, folder := range contents.Volumes {
-		folders, volumes[folder] = append(folders, tar.Header{Name: folder[1:], Mode: 0o700, Uid: 999, Gid: 999}), object{}
+	dirs, volumes := []tar.Header{{Name: "tmp", Mode: 0o1777}}, object{}
+	for _, dir := range contents.Volumes {
+		dirs, volumes[dir] = append(dirs, tar.Header{Name: dir[1:], Mode: 0o700, Uid: 999, Gid: 999}), object{}
 	}
-	layer, err := pack(files, folders...)
+	layer, err := pack(files, dirs...)
 	if err != nil {
 		return nil, err
 	}
@@ -102,28 +102,28 @@ func libraries(file string) (paths []string) {
 	return paths
 }
 
-// pack returns a tar archive with files that all users can run, and some further folders.
+// pack returns a tar archive with files that all users can run, and some further directories.
 func pack(files map[string][]byte, further ...tar.Header) ([]byte, error) {
 	var packed bytes.Buffer
 	w := tar.NewWriter(&packed)
-	folders := map[string]tar.Header{}
+	dirs := map[string]tar.Header{}
 	addAbove := func(name string) {
-		for folder := path.Dir(name); folder != "."; folder = path.Dir(folder) {
-			folders[folder] = tar.Header{Mode: 0o755}
+		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
+			dirs[dir] = tar.Header{Mode: 0o755}
 		}
 	}
 	for name, data := range files {
 		packed.Grow(len(data) + 1<<20)
 		addAbove(name)
 	}
-	for _, folder := range further {
-		addAbove(folder.Name)
-		folders[folder.Name] = folder
+	for _, dir := range further {
+		addAbove(dir.Name)
+		dirs[dir.Name] = dir
 	}
-	for _, name := range slices.Sorted(maps.Keys(folders)) {
-		folder := folders[name]
-		folder.Typeflag, folder.Name = tar.TypeDir, name+"/"
-		if err := w.WriteHeader(&folder); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(dirs)) {
+		dir := dirs[name]
+		dir.Typeflag, dir.Name = tar.TypeDir, name+"/"
+		if err := w.WriteHeader(&dir); err != nil {
 			return nil, err
 		}
 	}

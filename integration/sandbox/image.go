@@ -21,7 +21,7 @@ type Contents struct {
 	Files map[string]string
 	// Texts maps paths in the image to their contents.
 	Texts map[string]string
-	// Volumes are folders that belong to the user with the ID 999.
+	// Volumes are directories that belong to the user with the ID 999.
 	Volumes []string
 
 	// These fields are as in a Dockerfile.

@@ -52,7 +52,7 @@ func Docker(t testing.TB) *Sandbox {
 	return s
 }
 
-// Command returns a command that runs inside, in the folder Dir. Signals reach the program itself.
+// Command returns a command that runs inside, in the directory Dir. Signals reach the program itself.
 // Its Env leads kubectl and docker to the sandbox, and its PATH also has go and a static peerlab.
 // To add variables, append to Env.
 func (s *Sandbox) Command(ctx context.Context, name string, args ...string) *exec.Cmd {
@@ -93,7 +93,7 @@ func checkMachine(t testing.TB) {
 	need.Programs(t, "bash", "containerd", "flock", "ip", "iptables", "ldd", "nsenter", "runc", "unshare")
 }
 
-// prepare makes the folder of a sandbox. The script removes it, so that it also goes after a kill.
+// prepare makes the directory of a sandbox. The script removes it, so that it also goes after a kill.
 func prepare(t testing.TB, load ...string) *Sandbox {
 	t.Helper()
 	goEnv, err := exec.Command("go", "env", "GOCACHE", "GOMODCACHE", "GOFLAGS").Output()
@@ -138,7 +138,7 @@ func (s *Sandbox) start(t testing.TB, kind string) {
 			t.Log(s.lastLines("*.log"))
 		}
 		_ = stdin.Close()
-		_ = cmd.Wait() // the folder shows whether the script has cleaned up
+		_ = cmd.Wait() // the directory shows whether the script has cleaned up
 		if _, err := os.Stat(s.dir); err == nil {
 			t.Errorf("the sandbox was not removed:\n%s", s.lastLines("await.log"))
 		}

@@ -1,6 +1,6 @@
 #!/bin/bash
 # Runs a Kubernetes node or a Docker engine in namespaces and cgroups of its own, with no route to
-# the outside. The folder of this file holds all other files. It needs root, and cgroup v1.
+# the outside. The directory of this file holds all other files. It needs root, and cgroup v1.
 #
 #   sandbox.sh run kubernetes|docker   prints "ready" or "failed", and cleans up when its input ends
 #   sandbox.sh in COMMAND...           becomes COMMAND, inside
@@ -40,7 +40,7 @@ join_cgroups() {
     while read -r group; do echo "$BASHPID" >"$group/cgroup.procs"; done <"$DIR/cgroups"
 }
 
-# remove_cgroups FOLDER kills the processes of a sandbox. It fails if a cgroup is still in use.
+# remove_cgroups DIR kills the processes of a sandbox. It fails if a cgroup is still in use.
 remove_cgroups() {
     local group busy=0
     while read -r group; do
@@ -52,7 +52,7 @@ remove_cgroups() {
     return $busy
 }
 
-# remove FOLDER takes a sandbox down. Its mounts and its network end with its processes.
+# remove DIR takes a sandbox down. Its mounts and its network end with its processes.
 remove() { await remove_cgroups "$1" && rm -rf --one-file-system "$1"; }
 
 # remove_abandoned removes the sandboxes whose "run" was killed, and so has lost its lock.

@@ -17,7 +17,7 @@ import (
 )
 
 // TestVictim is the process that TestKilled kills. It starts a container and a command, and prints
-// the folder of its sandbox.
+// the directory of its sandbox.
 func TestVictim(t *testing.T) {
 	if os.Getenv("SANDBOX_VICTIM") == "" {
 		return // only TestKilled runs this test
@@ -56,7 +56,7 @@ func TestKilled(t *testing.T) {
 	}
 }
 
-// startVictim returns the process of TestVictim, and the folder of its sandbox.
+// startVictim returns the process of TestVictim, and the directory of its sandbox.
 func startVictim(t *testing.T) (*os.Process, string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=TestVictim", "-test.v")

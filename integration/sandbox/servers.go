@@ -99,8 +99,8 @@ func (s *Sandbox) PostgresImage(t testing.TB) string {
 	for _, name := range []string{"bin/postgres", "bin/initdb", "bin/psql", "bin/pg_isready", "lib/plpgsql.so", "lib/dict_snowball.so"} {
 		files[home+"/"+name] = home + "/" + name
 	}
-	for _, folder := range []string{"/usr/share/postgresql/" + filepath.Base(home), "/usr/share/zoneinfo/Etc"} {
-		check(t, filepath.WalkDir(folder, func(path string, entry fs.DirEntry, err error) error {
+	for _, dir := range []string{"/usr/share/postgresql/" + filepath.Base(home), "/usr/share/zoneinfo/Etc"} {
+		check(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 			if err == nil && entry.Type().IsRegular() {
 				files[path] = path
 			}

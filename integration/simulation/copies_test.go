@@ -18,7 +18,7 @@ func TestCopiedBeginning(t *testing.T) {
 	if _, err := shared(); err != nil { // builds the guest
 		t.Fatal(err)
 	}
-	h, err := host.New(t.Context(), filepath.Join(folder, "guest.wasm"), filepath.Join(folder, "compiled"))
+	h, err := host.New(t.Context(), filepath.Join(guestDir, "guest.wasm"), filepath.Join(guestDir, "compiled"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,8 +40,8 @@ func TestCopiedBeginning(t *testing.T) {
 	}
 }
 
-// TestAbruptEnd checks that a run without the goodbye of its peers is the same until its cleanup is
-// over, and that peers still say goodbye after a failure.
+// TestAbruptEnd checks that a run whose peers skip the graceful shutdown is the same until its
+// cleanup is over, and that peers still shut down gracefully after a failure.
 func TestAbruptEnd(t *testing.T) {
 	t.Parallel()
 	const src = "peers alice bob\nall init\nexpect all within 10s members alive = 2\n"

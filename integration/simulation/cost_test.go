@@ -16,13 +16,13 @@ import (
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
 
-var against = flag.String("against", "", "`folder` with another version of peerlab's source, for BenchmarkCost")
+var against = flag.String("against", "", "`directory` with another version of peerlab's source, for BenchmarkCost")
 
 // BenchmarkCost measures the CPU time of a seed of whatever-happens.lab without its faults, and what
 // a small edit of an application costs until the next result. Versions take turns, so that they meet
 // the same load.
 //
-//	go test -C integration ./simulation -run - -bench Cost -benchtime 3x -timeout 1h -against FOLDER
+//	go test -C integration ./simulation -run - -bench Cost -benchtime 3x -timeout 1h -against DIR
 func BenchmarkCost(b *testing.B) {
 	versions := []*version{newVersion(b, "", "../..")}
 	if *against != "" {

@@ -18,13 +18,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/host"
 )
 
-// folder has the guest and its compiled code.
-var folder string
+// guestDir has the guest and its compiled code.
+var guestDir string
 
 // shared returns a pool of workers for all tests, because building and compiling the guest takes long.
 var shared = sync.OnceValues(func() (*sim.Pool, error) {
 	wasm, err := guest.Build(context.Background(), "peerlab.example/peerlab/integration/simulation/testdata/lab")
-	if err := errors.Join(err, os.WriteFile(filepath.Join(folder, "guest.wasm"), wasm, 0o600)); err != nil {
+	if err := errors.Join(err, os.WriteFile(filepath.Join(guestDir, "guest.wasm"), wasm, 0o600)); err != nil {
 		return nil, err
 	}
 	pool = newPool()
@@ -36,7 +36,7 @@ var shared = sync.OnceValues(func() (*sim.Pool, error) {
 func newPool(env ...string) *sim.Pool {
 	return sim.NewPool(func() (*exec.Cmd, error) {
 		path, err := os.Executable()
-		cmd := exec.Command(path, workerMode, filepath.Join(folder, "guest.wasm"), filepath.Join(folder, "compiled"))
+		cmd := exec.Command(path, workerMode, filepath.Join(guestDir, "guest.wasm"), filepath.Join(guestDir, "compiled"))
 		cmd.Env = append(cmd.Environ(), env...)
 		return cmd, err
 	})
@@ -60,10 +60,10 @@ func TestMain(m *testing.M) {
 
 func runTests(m *testing.M) int {
 	var err error
-	if folder, err = os.MkdirTemp("", "peerlab-guest-"); err != nil {
+	if guestDir, err = os.MkdirTemp("", "peerlab-guest-"); err != nil {
 		panic(err)
 	}
-	defer func() { _ = os.RemoveAll(folder) }()
+	defer func() { _ = os.RemoveAll(guestDir) }()
 	code := m.Run()
 	if pool != nil {
 		pool.Close()

@@ -51,7 +51,7 @@ func TestService(t *testing.T) {
 	}
 }
 
-// TestSimulation runs the scripts in testdata. $REPO is the folder of the main module, and $GUEST
+// TestSimulation runs the scripts in testdata. $REPO is the directory of the main module, and $GUEST
 // is the file for "--guest".
 func TestSimulation(t *testing.T) {
 	peerlab := program.Peerlab(t, program.Simulates)

@@ -14,7 +14,7 @@ import (
 // result is what one call of explore found.
 type result struct {
 	runs, failed int
-	empty        int    // the runs with nothing to judge
+	empty        int    // the number of inconclusive runs
 	seeds        []int  // those that failed
 	step         string // what failed first
 	faults       int    // after shrinking

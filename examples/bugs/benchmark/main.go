@@ -1,5 +1,5 @@
 // Command benchmark counts how often chaos finds the bug of each program, shrinks some failures, and
-// checks that the twin passes. Run it in the folder with the suites:
+// checks that the twin passes. Run it in the directory with the suites:
 //
 //	go run ./benchmark [flags] [PROGRAM…]
 //	go run ./benchmark --raft|--paxos|--tags [flags] [MISTAKE…]
@@ -68,7 +68,7 @@ type benchmark struct {
 	labs               map[string]driver.Lab // of the programs with mistakes
 }
 
-// run prints a row for each program. Without names, it takes all programs. dir is a temporary folder.
+// run prints a row for each program. Without names, it takes all programs. dir is a temporary directory.
 func (b *benchmark) run(ctx context.Context, out io.Writer, dir string, names []string) error {
 	if b.shrinks < 0 {
 		return fmt.Errorf("--shrink is %d; use 0 or more", b.shrinks)

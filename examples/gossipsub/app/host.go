@@ -26,7 +26,7 @@ import (
 )
 
 // NewHost returns a libp2p host with a new key, which speaks QUIC over a packet socket of the peer.
-// Close it in the application's Stop. This file needs no other, so you can copy it.
+// Close it in the application's Stop. This file is self-contained, so you can copy it.
 //
 // The host's address is /dns/MEMBER/udp/1/quic-v1. Each host can dial such an address, no matter how it
 // has learned it.
@@ -114,7 +114,7 @@ func (*socket) ResolveDNSAddr(context.Context, peer.ID, ma.Multiaddr, int, int) 
 	return nil, errors.ErrUnsupported
 }
 
-// quicHost also closes the socket.
+// quicHost is a host whose Close also closes the socket.
 type quicHost struct {
 	host.Host
 	sockets *quicreuse.ConnManager

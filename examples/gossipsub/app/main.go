@@ -28,7 +28,7 @@ var newGossipsub = app.New("gossipsub", start,
 )
 
 const (
-	idSize  = 8         // so many bytes at the start of a message identify it in events
+	idSize  = 8         // the length of the prefix that identifies a message in events
 	maxSize = 1_000_000 // gossipsub drops messages of 1 MiB and more
 )
 
@@ -40,7 +40,7 @@ type node struct {
 	reading sync.WaitGroup
 }
 
-// LogsMessages keeps packets out of the trace. They are many, and encrypted.
+// LogsMessages keeps packets out of the trace. There are many, and they are encrypted.
 func (*node) LogsMessages() {}
 
 func start(ctx context.Context, p app.Peer) (*node, error) {

@@ -41,7 +41,7 @@ func main() {
 	log.Fatal(http.ListenAndServe("localhost:8080", nil))
 }
 
-// busy lets requests run one at a time.
+// busy serializes the requests.
 var busy sync.Mutex
 
 func handle(path string, do func(ctx context.Context, body string) (string, error)) {

@@ -77,8 +77,8 @@ func (p *puncher) reserve(ctx context.Context, _ peer.ID) (string, error) {
 	return "", err
 }
 
-// punches fails until the host has noticed its public address. It punches no hole for a connection
-// that came earlier.
+// punches fails until the host has learned its public address. The host punches no hole for a
+// connection that was opened before that.
 func (p *puncher) punches(context.Context, peer.ID) (string, error) {
 	if !slices.Contains(p.host.Mux().Protocols(), holepunch.Protocol) {
 		return "", errors.New("knows no public address")

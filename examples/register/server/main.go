@@ -21,7 +21,7 @@ import (
 type server struct {
 	name    string
 	members []string // their addresses
-	local   bool     // whether reads ask nobody else
+	local   bool     // whether reads skip the quorum
 	store   *store
 }
 
@@ -82,7 +82,7 @@ func (s *server) put(key string, value []byte) ([]byte, error) {
 	return nil, err
 }
 
-// offer takes an entry from another member, and answers with the newest one.
+// offer receives an entry from another member, and answers with the newest entry for that key.
 func (s *server) offer(key string, body []byte) ([]byte, error) {
 	var e entry
 	err := json.Unmarshal(body, &e)

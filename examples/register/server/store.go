@@ -16,7 +16,7 @@ type entry struct {
 	Writer, Value string
 }
 
-// newer returns the entry that wins at all members.
+// newer returns the newer of two entries. All members pick the same one.
 func newer(a, b entry) entry {
 	if cmp.Or(cmp.Compare(a.Version, b.Version), cmp.Compare(a.Writer, b.Writer), cmp.Compare(a.Value, b.Value)) > 0 {
 		return a
@@ -61,7 +61,7 @@ func (s *store) merge(key string, e entry) (entry, error) {
 	return e, nil
 }
 
-// save replaces the file, so that a loss of power leaves either the old entries or the new ones.
+// save replaces the file, so that power loss leaves either the old entries or the new ones.
 func (s *store) save(entries map[string]entry) error {
 	text, _ := json.Marshal(entries) // cannot fail
 	if err := cmp.Or(os.WriteFile(s.file+".new", text, 0o600), s.sync(s.file+".new")); err != nil {

@@ -1,4 +1,4 @@
-// Command store writes a file behind the back of the service, for service.lab.
+// Command store writes a file directly, bypassing the service. service.lab uses it.
 //
 //	store NAME TEXT
 package main

@@ -1,10 +1,10 @@
 #!/bin/sh
-# Runs the tests of the current folder inside user-mode-linux: a kernel that is an ordinary process, and that has
+# Runs the tests of the current directory inside user-mode-linux: a kernel that is an ordinary process, and that has
 # netem, for machines whose own kernel lacks it. Arguments go to the test binary.
 #
 #   cd integration/netns && testdata/uml.sh -test.v -test.run Same
 #
-# It needs the package user-mode-linux of Debian, installed or unpacked into the folder UML_ROOT (apt-get
+# It needs the package user-mode-linux of Debian, installed or unpacked into the directory UML_ROOT (apt-get
 # download user-mode-linux; dpkg -x …), and insmod or busybox, which BUSYBOX may name.
 # The machine's files are seen read-only in there. On processors with AMX it takes user-mode-linux 6.13 or
 # newer: older ones have too little room for the registers, and end with "ptrace set fp regs failed".

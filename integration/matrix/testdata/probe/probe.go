@@ -17,7 +17,7 @@ import (
 
 // Probe answers the requests of one peer.
 type Probe struct {
-	// Dir is the peer's folder, Now its clock, and Colour its variable COLOUR.
+	// Dir is the peer's directory, Now its clock, and Colour its variable COLOUR.
 	Dir    string
 	Now    func() time.Time
 	Colour string
@@ -113,7 +113,7 @@ func (p *Probe) lockOften() {
 
 // spoil fails unless the files of the suite have their first content and mode. It then changes the copies.
 func spoil() error {
-	file, inner := os.Getenv("FILE"), filepath.Join(os.Getenv("FOLDER"), "inner.txt")
+	file, inner := os.Getenv("FILE"), filepath.Join(os.Getenv("SUBDIR"), "inner.txt")
 	for _, name := range []string{file, inner, filepath.Join(os.Getenv("ORIGINAL"), "inner.txt")} {
 		info, err := os.Stat(name)
 		if err != nil {
