@@ -54,7 +54,7 @@ jobs:
         with:
           fetch-depth: 0 # some checks compare with earlier commits
           persist-credentials: false
-      # The folder belongs to a user of the host.
+      # The directory belongs to a user of the host.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
@@ -78,3 +78,19 @@ jobs:
           go-version: stable
       - run: go run ./cmd/peerlab run examples/chaos.lab
       - run: go test ./...
+
+  # An early warning: the simulations edit Go's standard library, which each version changes.
+  # A failure here does not fail the run.
+  next-go:
+    if: github.event_name == 'schedule'
+    continue-on-error: true
+    runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: stable
+      - run: .ci/next-go
