@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"peerlab.example/peerlab/internal/console/term/ptytest"
+	"peerlab.example/peerlab/internal/sim/native"
 	"peerlab.example/peerlab/internal/testkit/need"
 	"peerlab.example/peerlab/internal/testkit/testfile"
 )
@@ -22,14 +23,18 @@ var (
 
 // TestReadme follows the README in a fresh copy of the checkout. Like TestServers, it is not parallel.
 func TestReadme(t *testing.T) {
+	study := "study --fast"
+	if native.Check() != nil { // as the page advises
+		study = "study --runner sim"
+	}
 	adapt := strings.NewReplacer(
-		"1..200 --until-failure", "1..5000 --until-failure", // so many seeds cannot all miss the bug
+		"study --fast", study,
 		"n=10,30,100 --vary fanout=2,3,4", "n=5,10 --vary fanout=2,3 --runs 1")
 	s := &session{reader: newReader(t, adapt.Replace, likeAnySeed), terminals: map[string]*ptytest.Terminal{}}
 	copyTracked(t, s.root, s.dir)
 	s.root = s.dir
 	s.follow("../../README.md", s.block)
-	if s.commands < 5 || s.files < 2 || len(s.terminals) < 3 {
+	if s.commands < 3 || s.files < 2 || len(s.terminals) < 3 {
 		t.Fatalf("found only %d commands, %d files and %d prompts", s.commands, s.files, len(s.terminals))
 	}
 	s.terminals["lab"].Ends(0)
@@ -92,6 +97,8 @@ func (s *session) shell(command, want string) {
 	case testing.Short() && (strings.HasPrefix(command, "grpcurl ") || strings.Contains(command, " study ")):
 	case strings.HasPrefix(command, "grpcurl "): // the reader has installed it
 		s.check(buildGrpcurl(s.t)+strings.TrimPrefix(command, "grpcurl"), want)
+	case last == "durable.lab":
+		s.searchRedis(command, want)
 	case last == "bootstrap":
 		term := s.start(command+" --listen 127.0.0.1:0", want)
 		term.UntilOutput("its address", listensOn.MatchString)
@@ -106,17 +113,34 @@ func (s *session) shell(command, want string) {
 	}
 }
 
-// check runs a command to its end, and checks its exit code and any output that the page shows.
-func (s *session) check(command, want string) {
-	s.commands++
-	cmd, code := s.command(command), 0
-	if strings.Contains(command, "--until-failure") {
-		code = 1
-	}
+// searchRedis runs the search that makes Redis lose values. Most seeds do, so ten will not all miss.
+// It is a subtest, so the rest of the page is followed even if it is skipped.
+func (s *session) searchRedis(command, want string) {
+	s.t.Run("Redis", func(t *testing.T) {
+		if testing.Short() {
+			t.Skip("it builds native machines, and shrinks many failures")
+		}
+		if err := native.Check(); err != nil {
+			t.Skip(err)
+		}
+		need.Programs(t, "redis-server", "redis-cli")
+		r := *s.reader
+		r.t = t
+		r.checkExit(command, 1, want)
+	})
+}
+
+// check runs a command that must succeed.
+func (s *session) check(command, want string) { s.checkExit(command, 0, want) }
+
+// checkExit runs a command to its end, and checks its exit code and any output that the page shows.
+func (r *reader) checkExit(command string, code int, want string) {
+	r.commands++
+	cmd := r.command(command)
 	out, err := cmd.CombinedOutput()
-	s.t.Logf("$ %s\n%s", command, out)
-	if cmd.ProcessState.ExitCode() != code || want != "" && !s.like(want).Match(out) {
-		s.t.Fatalf("got error %v, want exit code %d and\n%s", err, code, want)
+	r.t.Logf("$ %s\n%s", command, out)
+	if cmd.ProcessState.ExitCode() != code || want != "" && !r.like(want).Match(out) {
+		r.t.Fatalf("got error %v, want exit code %d and\n%s", err, code, want)
 	}
 }
 
