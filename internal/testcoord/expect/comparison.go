@@ -144,7 +144,7 @@ func (t Comparison) evaluateTruncated(got string) (holds bool, fit Comparability
 	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // without the notice
 	switch {
 	case t.Op == "~":
-		// A match that reaches the cut may are based on $ or \b.
+		// A match that reaches the cut may depend on $ or \b.
 		at := t.Match.FindStringIndex(start)
 		if len(at) > 1 && (at[1] < len(start) || !strings.ContainsAny(t.Match.String(), `$\`)) {
 			return true, Compared

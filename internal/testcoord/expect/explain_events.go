@@ -36,7 +36,7 @@ func (e Event) explain(h *runHistory, peer string, never bool) []reason {
 	return nil
 }
 
-// withTestsOn(e, returns a predicate for another kind of event, which keeps only e's tests of the
+// withTestsOn returns a predicate for another kind of event, which keeps only e's tests of the
 // given fields.
 func withTestsOn(e Event, kind string, fields ...string) Event {
 	tests := slices.DeleteFunc(slices.Clone(e.Tests), func(t Test) bool { return !slices.Contains(fields, t.Field) })

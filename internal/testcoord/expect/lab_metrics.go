@@ -31,7 +31,7 @@ var (
 )
 
 // Metrics returns the metrics of peers with these commands, and then those that peerlab counts. A metric of
-// an application hides the lab's one of the same name.
+// an application hides peerlab's of the same name.
 func Metrics(of *command.Table) []app.Metric {
 	all := slices.Clone(of.Metrics)
 	for _, m := range slices.Concat(trafficMetrics, gaugeMetrics) {

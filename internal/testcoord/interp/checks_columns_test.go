@@ -96,7 +96,7 @@ type play struct {
 	check
 	scenario
 	lines []string
-	// evaluated has the numbers of the lines of the check, for each use that the cell is about.
+	// checked has the numbers of the lines of the check, for each use that the cell is about.
 	checked [][]int
 	cues    map[string]func(*stage) // by the title of their section
 }

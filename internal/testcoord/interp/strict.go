@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// applyStrict is the only place where the "strict" line changes a verdict. In a strict suite, the first
-// warning with a record.Gap.Strict fails a check that has held or was inconclusive. Otherwise such warnings
-// stay warnings.
+// applyStrict is the only place where the "strict" line changes a verdict. In a strict suite, the
+// first warning with record.Warning.Strict set fails a check that has passed or was inconclusive.
+// In other suites, such a warning fails nothing.
 func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 	i := slices.IndexFunc(v.Warnings, record.Warning.IsStrict)
 	if !c.suite.Strict || i < 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {

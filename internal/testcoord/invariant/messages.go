@@ -21,8 +21,8 @@ var guaranteedBy = map[string][]string{
 // ChecksMessages reports whether the invariant is about messages, which includes traced ones.
 func (i *Invariant) ChecksMessages() bool { return guaranteedBy[i.Name] != nil }
 
-// messages returns the events about messages that the invariant can evaluate. warnings says what it cannot evaluate,
-// because the trace had no room for it, or is "".
+// messages returns the events about messages that the invariant can check. gaps says what it cannot
+// check because the trace had no room for it, or is "".
 func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, gaps string) {
 	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {

@@ -93,10 +93,10 @@ func (s *Spec) AllEnv() (all Line) {
 	return all
 }
 
-// NamesProgram reports whether the spec itself has a "program" line or "image".
+// NamesProgram reports whether the spec itself has a "program" or "image" line.
 func (s *Spec) NamesProgram() bool { return len(s.Start) > 0 || s.HasImage() }
 
-// HasImage reports whether the spec itself has a "image" line.
+// HasImage reports whether the spec itself has an "image" line.
 func (s *Spec) HasImage() bool { return s.Image != "" }
 
 // HasCommand reports whether the spec itself defines a command.

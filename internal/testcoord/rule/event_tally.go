@@ -22,7 +22,7 @@ type eventTally struct {
 	probe  expect.Probe   // of any peer
 	events int            // the number of events that the rule is based on
 	peers  []string       // those that count
-	read   map[string]int // the number of events that take has seen, by peer
+	read   map[string]int // the number of events that addEvents has seen, by peer
 	groups []*eventGroup
 	byKey  map[string]*eventGroup
 	open   []*eventGroup // those that may be unmet

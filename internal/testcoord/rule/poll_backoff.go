@@ -11,9 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// pollBackoff slows down the polling of steps with "every D" while nothing happens. The interval
-// grows with the time since the last step, fault, application event or changed answer. It is safe
-// for concurrent use.
+// pollBackoff slows down the polling of steps with "every D" while nothing happens. They poll
+// only once per D if the last step, fault, application event or changed answer is at least D ago.
+// It is safe for concurrent use.
 type pollBackoff struct {
 	mu    sync.Mutex
 	since time.Time     // guarded by mu

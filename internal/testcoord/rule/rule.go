@@ -41,7 +41,7 @@ type Rule struct {
 	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
 	// broken.
 	Limit time.Duration
-	// Every is the polling interval that "every D" sets, or 0. See sleep.Slowed.
+	// Every is the slow polling interval that "every D" sets, or 0. See pollBackoff.
 	Every time.Duration
 	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
 	Until <-chan struct{}
