@@ -66,7 +66,8 @@ func (f *function) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	handler.ServeHTTP(w, r)
 }
 
-// functionPrefix matches paths that begin with the name of the function. Some platforms do not remove it.
+// functionPrefix matches paths that begin with the name of the function. Some platforms do not
+// remove it.
 var functionPrefix = regexp.MustCompile(`^(/[^/]+)/(v1/|openapi\.json$)`)
 
 // start returns the handler of the service, which runs as long as the process.

@@ -14,9 +14,9 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// applyMachineEnv adapts the configuration to the machine that a suite's runner has supplied. Settings of the
-// service stay, except for addresses on loopback, which other machines cannot reach. It returns the links
-// of the run.
+// applyMachineEnv adapts the configuration to the machine that a suite's runner has supplied.
+// Settings of the service stay, except for addresses on loopback, which other machines cannot
+// reach. It returns the links of the run.
 func (cfg *Config) applyMachineEnv() (links network.Links, err error) {
 	text := os.Getenv(agent.MachineEnv)
 	if cfg.Coordinator == "" || text == "" {

@@ -6,7 +6,8 @@ import (
 	"reflect"
 )
 
-// assignTarget is the left side of an assignment: a variable, an element of a map, or a name to define.
+// assignTarget is the left side of an assignment: a variable, an element of a map, or a name to
+// define.
 type assignTarget struct {
 	at         ast.Expr
 	of         reflect.Type // nil for a name

@@ -128,7 +128,8 @@ func (f *frame) checkAborted() {
 	}
 }
 
-// saveLateResult saves the result of an interrupted call. It may be a transaction, which somebody must end.
+// saveLateResult saves the result of an interrupted call. It may be a transaction, which somebody
+// must end.
 func (f *frame) saveLateResult(call *ast.CallExpr, result value) {
 	name := "late"
 	for n := 2; f.globals[name].IsValid(); n++ {

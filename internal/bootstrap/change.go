@@ -21,8 +21,8 @@ const (
 	maxMargin = 500 * time.Millisecond
 )
 
-// changeFunc returns the roster after a change, such as a join. It must be idempotent, because it may be
-// applied several times.
+// changeFunc returns the roster after a change, such as a join. It must be idempotent, because it
+// may be applied several times.
 type changeFunc func(r *bootstrapv1.Roster, now time.Time) *bootstrapv1.Roster
 
 // changeRequest is a change that waits for the store.

@@ -65,8 +65,8 @@ func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method 
 	return out, nil
 }
 
-// tryEach calls try for the endpoints in turn until one answers. It passes the index of the endpoint,
-// and the number of endpoints left to try, including this one.
+// tryEach calls try for the endpoints in turn until one answers. It passes the index of the
+// endpoint, and the number of endpoints left to try, including this one.
 func (f *failover) tryEach(ctx context.Context, try func(at, left int) error) error {
 	n := len(f.endpoints)
 	first := int(f.preferred.Load())

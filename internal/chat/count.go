@@ -22,7 +22,8 @@ var metrics = []app.Metric{
 	{Name: "queued", Labels: []string{"to"}, Help: "messages that a member has not acknowledged yet"},
 }
 
-// countsFor returns the counts for a member, and creates them if necessary. The caller holds the lock.
+// countsFor returns the counts for a member, and creates them if necessary. The caller holds the
+// lock.
 func (c *Chat) countsFor(m app.Member) *counts {
 	if c.counts[m.Name] == nil {
 		c.counts[m.Name] = &counts{}

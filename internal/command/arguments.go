@@ -120,9 +120,9 @@ func FreeText(s *app.Spec) app.Kind {
 	return ""
 }
 
-// FindFreeText finds the free text of a command, in which | and > have no special meaning. It returns the
-// index of the first word of the text, and the kind of the text. If there is no free text, it
-// returns len(words) and "". known is false if the table does not have the command.
+// FindFreeText finds the free text of a command, in which | and > have no special meaning. It
+// returns the index of the first word of the text, and the kind of the text. If there is no free
+// text, it returns len(words) and "". known is false if the table does not have the command.
 func (t *Table) FindFreeText(words []Word) (from int, text app.Kind, known bool) {
 	spec, from := t.Find(words)
 	if spec == nil {

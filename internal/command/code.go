@@ -136,7 +136,7 @@ func EndsInComparison(code string) (compares, alone bool) {
 }
 
 // code reads the Go code after the name of a command, as one word. It stops early at text that
-// cannot be Go: a # comment, a trailing &, or a ; that the same command follows.
+// cannot be Go: a # comment, a trailing &, or a ; followed by the same command.
 func (l *lexer) code(extent CodeExtent, name string) Word {
 	code, open := l.line[l.pos:], false
 	for at, depth := range outsideText(code) {

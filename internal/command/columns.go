@@ -11,8 +11,8 @@ import (
 const (
 	// columnGap is the number of blanks between two columns.
 	columnGap = 2
-	// minColumnWidth is the width below which columns are not shortened. Times, numbers and durations
-	// fit into it.
+	// minColumnWidth is the width below which columns are not shortened. Times, numbers and
+	// durations fit into it.
 	minColumnWidth = 12
 	// shortID is the length of a shortened UUID. It is enough to distinguish a thousand members.
 	shortID = 8

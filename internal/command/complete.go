@@ -76,9 +76,9 @@ func (t *Table) isGroupWord(first string) bool {
 	return len(t.inGroup(strings.TrimPrefix(first, "/"))) > 0
 }
 
-// completeCommand offers the next word of commands that begin with words and prefix. Everyday commands come
-// first. Other first words are sorted by name. Second words keep the order of registration. Aliases
-// are offered only if no name matches.
+// completeCommand offers the next word of commands that begin with words and prefix. Everyday
+// commands come first. Other first words are sorted by name. Second words keep the order of
+// registration. Aliases are offered only if no name matches.
 func (t *Table) completeCommand(words []Word, prefix string) []app.Suggestion {
 	if len(words) > 1 {
 		return nil

@@ -280,9 +280,9 @@ func runAsync[T any](f func() (T, error), panicked func(*PanicError)) <-chan asy
 // completerTimeout is how long a key press waits for a completer. People hardly notice this delay.
 const completerTimeout = 100 * time.Millisecond
 
-// runCompleter returns the offers of an application's completer. It returns nothing if the completer panics
-// or takes longer than completerTimeout. It does not call a completer that is still running, so that slow
-// completers do not accumulate goroutines.
+// runCompleter returns the offers of an application's completer. It returns nothing if the
+// completer panics or takes longer than completerTimeout. It does not call a completer that is
+// still running, so that slow completers do not accumulate goroutines.
 func (t *Table) runCompleter(argument string, complete func() []app.Suggestion) []app.Suggestion {
 	if _, running := t.completing.LoadOrStore(argument, true); running {
 		return nil

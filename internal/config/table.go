@@ -43,7 +43,8 @@ func (t *Table) Keys() []string {
 	return phrase.Each(t.fields, func(f Field) string { return f.Key })
 }
 
-// subset returns a table of some fields. Thousands of simulated peers may share a table, and then share its parts.
+// subset returns a table of some fields. Thousands of simulated peers may share a table, and then
+// share its subsets.
 func (t *Table) subset(keys []string) *Table {
 	name := strings.Join(keys, " ")
 	part, ok := t.subsets.Load(name)

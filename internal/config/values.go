@@ -59,8 +59,8 @@ func (s Settings) set(f Field, text string, layer Layer, from string) error {
 	return err
 }
 
-// minTypoLength is the length of the shortest name that can be a misspelt variable. Shorter names, such
-// as PEERLAB_HOME and PEERLAB_NAME, are similar by chance.
+// minTypoLength is the length of the shortest name that can be a misspelt variable. Shorter names,
+// such as PEERLAB_HOME and PEERLAB_NAME, are similar by chance.
 const minTypoLength = len(EnvPrefix) + 6
 
 // FromEnvironment reads the variables of the fields. environ has the form of os.Environ. Empty

@@ -42,7 +42,8 @@ func (b *Builtins) Specs() []app.Spec {
 	return slices.Concat(sessionCommands(), b.helpCommands(), scriptCommands(), []app.Spec{b.shell()})
 }
 
-// sessionCommands returns the commands that run in the user's own process, even if the peer is remote.
+// sessionCommands returns the commands that run in the user's own process, even if the peer is
+// remote.
 func sessionCommands() []app.Spec {
 	return slices.Concat(settingCommands(), wrapperCommands(), promptCommands())
 }

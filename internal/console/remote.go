@@ -95,8 +95,8 @@ func specOf(c *consolev1.Command) app.Spec {
 // Commands returns the commands of the console and of the peer.
 func (r *Remote) Commands() *command.Table { return r.table }
 
-// runsLocally reports whether the command of a line runs in this process. Help runs at the peer, which
-// can describe all commands.
+// runsLocally reports whether the command of a line runs in this process. Help runs at the peer,
+// which can describe all commands.
 func (r *Remote) runsLocally(line string) bool {
 	words, err := r.table.Syntax().Split(line)
 	if err != nil {

@@ -104,8 +104,8 @@ func (s *Session) executeOne(ctx context.Context, line string, out io.Writer) co
 	return o
 }
 
-// printNote prints a message of the console itself. It writes to standard error if a program reads the
-// results, and otherwise to out.
+// printNote prints a message of the console itself. It writes to standard error if a program reads
+// the results, and otherwise to out.
 func (s *Session) printNote(out io.Writer, text string) {
 	w := s.notes(out)
 	if !s.Output.outTerminal {
@@ -131,8 +131,8 @@ func (s *Session) prompt(out io.Writer) Terminal {
 	return nil
 }
 
-// commandFrame has the session of a running command, and says where the output of the command goes. It is
-// stored in the context of the command.
+// commandFrame has the session of a running command, and says where the output of the command goes.
+// It is stored in the context of the command.
 type commandFrame struct {
 	session    *Session
 	scripts    int               // how many scripts run this command, one inside the other

@@ -86,8 +86,8 @@ func settingCommands() []app.Spec {
 	}
 }
 
-// suggestWithDetails returns a suggestion for each name. The name's list, such as the fields of an event, is
-// the description.
+// suggestWithDetails returns a suggestion for each name. The name's list, such as the fields of an
+// event, is the description.
 func suggestWithDetails(before string, names map[string][]string) []app.Suggestion {
 	var out []app.Suggestion
 	for name, list := range names {
@@ -134,8 +134,8 @@ func (s *Session) settings() app.Table {
 	return t
 }
 
-// misspelledKindNote returns a note if a kind resembles one of peerlab's events, or "". It may still be right,
-// because applications define their own.
+// misspelledKindNote returns a note if a kind resembles one of peerlab's events, or "". It may
+// still be right, because applications define their own.
 func misspelledKindNote(kinds []string) string {
 	known := slices.Sorted(maps.Keys(event.Kinds()))
 	for _, kind := range kinds {

@@ -47,7 +47,8 @@ func wrapperCommands() []app.Spec {
 	}
 }
 
-// nestedResult returns the error of an outer command, such as watch, after its inner command has ended.
+// nestedResult returns the error of an outer command, such as watch, after its inner command has
+// ended.
 func nestedResult(quit bool, err error) error {
 	switch {
 	case err != nil:

@@ -31,8 +31,8 @@ import (
 // round trip each, and the gossip profile wan accepts round trips of up to 3 s.
 const connectTimeout = 10 * time.Second
 
-// maxRedialDelay is the longest wait between two attempts to connect, plus up to a fifth of jitter. It
-// is shorter than the 2 s after which a peer's call to the bootstrap service fails. So calls
+// maxRedialDelay is the longest wait between two attempts to connect, plus up to a fifth of jitter.
+// It is shorter than the 2 s after which a peer's call to the bootstrap service fails. So calls
 // succeed as soon as the service is back.
 const maxRedialDelay = time.Second
 
@@ -52,9 +52,9 @@ const (
 // every peer is connected to every other. Larger reads bypass the buffer.
 const readBuffer = 4 << 10
 
-// flowWindow is how many unread bytes a stream or connection may have in flight. With a fixed window,
-// gRPC does not measure the connection with a ping after almost every message. Such a ping costs
-// more than a small message itself.
+// flowWindow is how many unread bytes a stream or connection may have in flight. With a fixed
+// window, gRPC does not measure the connection with a ping after almost every message. Such a ping
+// costs more than a small message itself.
 const flowWindow = 1 << 20
 
 // Buffers returns a pool of buffers for gRPC. Programs that belong to peerlab use it in the whole
@@ -257,10 +257,10 @@ func (s *Security) dialer(n network.Network) func(ctx context.Context, addr stri
 	}
 }
 
-// alertReadingConn is a connection below TLS that lets the client read why the server hung up. With TLS
-// 1.3, the client finishes its handshake before the server checks the certificate. Its first write
-// may then fail, while the alert "certificate required" still waits to be read. So writes to a
-// closed connection do not fail, and the next read returns the alert.
+// alertReadingConn is a connection below TLS that lets the client read why the server hung up. With
+// TLS 1.3, the client finishes its handshake before the server checks the certificate. Its first
+// write may then fail, while the alert "certificate required" still waits to be read. So writes to
+// a closed connection do not fail, and the next read returns the alert.
 type alertReadingConn struct{ net.Conn }
 
 // Write implements net.Conn.

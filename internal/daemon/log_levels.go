@@ -34,8 +34,8 @@ func (v *levelSet) writes(level zerolog.Level, line []byte) bool {
 	return level >= v.base
 }
 
-// levelSampler drops lines below all levels before they are rendered. A zerolog.Sampler does not know the
-// component, so WriteLevel drops the lines that are below the level of their component.
+// levelSampler drops lines below all levels before they are rendered. A zerolog.Sampler does not
+// know the component, so WriteLevel drops the lines that are below the level of their component.
 type levelSampler struct{ logs *Logs }
 
 func (w levelSampler) Sample(level zerolog.Level) bool { return level >= w.logs.levels.Load().least }

@@ -14,7 +14,8 @@ import (
 // line with a prefix, a NaN or a missing end, and take every word of prose for a key.
 
 const (
-	// maxNesting is the number of nested objects whose fields get names. A deeper object is one value.
+	// maxNesting is the number of nested objects whose fields get names. A deeper object is one
+	// value.
 	maxNesting = 8
 	// longestPrefix limits the name of such an object, which each of its fields repeats.
 	longestPrefix = 200
@@ -192,8 +193,8 @@ func (s *lineScanner) value(ends string) (value string, quoted bool) {
 	return value, quoted
 }
 
-// enclosedLength returns the length of the quotes or brackets with which a text begins, or 0. If they are not
-// closed, it returns the length of the text.
+// enclosedLength returns the length of the quotes or brackets with which a text begins, or 0. If
+// they are not closed, it returns the length of the text.
 func enclosedLength(text string) int {
 	depth, inQuotes := 0, false
 	for i := 0; i < len(text); i++ {

@@ -73,7 +73,8 @@ func View(content []byte) string {
 	return view
 }
 
-// traceBuffer has the events about messages until a coordinator gets them. They are not part of the log.
+// traceBuffer has the events about messages until a coordinator gets them. They are not part of the
+// log.
 type traceBuffer struct {
 	take     func(*eventv1.Event) // see TraceTo; may be nil
 	discards bool

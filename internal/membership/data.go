@@ -32,8 +32,8 @@ type dataKey struct{ app, key string }
 type dataStore struct {
 	clock *Clock
 	self  string // the ID of this member
-	// onChange receives each change, in order. send gossips a change. Both are called with mu held and
-	// must not block.
+	// onChange receives each change, in order. send gossips a change. Both are called with mu held
+	// and must not block.
 	onChange func(dataKey, app.Entry)
 	send     func(dataKey, app.Entry) error
 

@@ -53,7 +53,8 @@ func (d delegate) NotifyLeave(n *memberlist.Node) {
 var versions = [6]uint8{memberlist.ProtocolVersionMin, memberlist.ProtocolVersionMax, memberlist.ProtocolVersion2Compatible}
 
 // maxMembers is how many live members a group may have. A malicious member can announce any number
-// of members. Each costs memory and probes, and all must fit into a full sync (see maxStreamMessage).
+// of members. Each costs memory and probes, and all must fit into a full sync (see
+// maxStreamMessage).
 const maxMembers = 5000
 
 // NotifyAlive rejects invalid announcements, other protocol versions and members that have left.

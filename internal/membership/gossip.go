@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// maxSeenBroadcasts is how many of the latest broadcasts a peer remembers, to deliver each only once.
-	// Copies of a broadcast stop arriving within seconds.
+	// maxSeenBroadcasts is how many of the latest broadcasts a peer remembers, to deliver each only
+	// once. Copies of a broadcast stop arriving within seconds.
 	maxSeenBroadcasts = 1 << 16
 	// maxParked is how many broadcasts may wait until their member is known.
 	maxParked = 256
@@ -58,8 +58,8 @@ func (n *Peer) encode(g *membershipv1.Gossip) ([]byte, error) {
 	return proto.Marshal(g)
 }
 
-// receivedBroadcast handles a broadcast that arrived. It delivers a new broadcast, and passes it on, because
-// memberlist does not.
+// receivedBroadcast handles a broadcast that arrived. It delivers a new broadcast, and passes it
+// on, because memberlist does not.
 func (n *Peer) receivedBroadcast(b []byte) {
 	var g membershipv1.Gossip
 	if proto.Unmarshal(b, &g) != nil || g.GetOrigin() == n.id || len(b) > n.transport.seal.maxBroadcastSize() {

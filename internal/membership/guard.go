@@ -30,8 +30,8 @@ type guard struct {
 	passedOn *lru.Cache
 }
 
-// maxSeenRumours is how many rumours the guard remembers, so that it need not read them again. When 500
-// members start at the same time, they spread a few thousand rumours.
+// maxSeenRumours is how many rumours the guard remembers, so that it need not read them again. When
+// 500 members start at the same time, they spread a few thousand rumours.
 const maxSeenRumours = 4096
 
 func newGuard(n *Peer) *guard {
@@ -104,8 +104,9 @@ func (g *guard) admits(m []byte) bool {
 	return true
 }
 
-// suspectedLongEnough reports whether a peer has been suspect for so long that a live one would have answered.
-// This takes half the shortest time after which memberlist itself declares a suspect dead.
+// suspectedLongEnough reports whether a peer has been suspect for so long that a live one would
+// have answered. This takes half the shortest time after which memberlist itself declares a suspect
+// dead.
 func (g *guard) suspectedLongEnough(node string) bool {
 	e, t := g.view.entry(node), g.Tuning()
 	return e.State == app.Suspect && time.Since(e.since) >= time.Duration(t.SuspicionMult)*t.ProbeInterval/2

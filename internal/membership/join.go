@@ -127,7 +127,8 @@ func (n *Peer) pushPull(addr string) error {
 	return nil
 }
 
-// joinFailureReason extracts the cause from an error of memberlist's Join, which repeats the address.
+// joinFailureReason extracts the cause from an error of memberlist's Join, which repeats the
+// address.
 func joinFailureReason(err error, addr string) string {
 	if list, ok := err.(interface{ WrappedErrors() []error }); ok && len(list.WrappedErrors()) > 0 {
 		err = list.WrappedErrors()[0]

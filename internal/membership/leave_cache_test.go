@@ -73,8 +73,8 @@ func TestShortLives(t *testing.T) {
 	}
 }
 
-// TestOldNews checks that a member that missed a leave message does not bring the leaver back, and gets
-// the leave message in its next full sync.
+// TestOldNews checks that a member that missed a leave message does not bring the leaver back, and
+// gets the leave message in its next full sync.
 func TestOldNews(t *testing.T) {
 	t.Parallel()
 	for what, meanwhile := range map[string]func(l *lab, alice *peer) (asked *peer){
@@ -128,8 +128,8 @@ func TestOldNews(t *testing.T) {
 	}
 }
 
-// TestBroadcastOfAShortLife checks that a broadcast is delivered even if it and the leave message overtake
-// the news that their member has joined.
+// TestBroadcastOfAShortLife checks that a broadcast is delivered even if it and the leave message
+// overtake the news that their member has joined.
 func TestBroadcastOfAShortLife(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {

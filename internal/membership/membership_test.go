@@ -90,8 +90,8 @@ func TestLostAndLeftDiffer(t *testing.T) {
 	})
 }
 
-// TestForgedLeave checks that nodes ignore the leave message of memberlist itself, because anyone can
-// forge it.
+// TestForgedLeave checks that nodes ignore the leave message of memberlist itself, because anyone
+// can forge it.
 func TestForgedLeave(t *testing.T) {
 	t.Parallel()
 	inLab(t, "lan", func(t *testing.T, l *lab) {

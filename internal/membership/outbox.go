@@ -7,11 +7,12 @@ import (
 )
 
 const (
-	// maxQueuedBroadcasts is how many broadcasts may wait to be sent, from this peer and from others.
+	// maxQueuedBroadcasts is how many broadcasts may wait to be sent, from this peer and from
+	// others.
 	maxQueuedBroadcasts = 1024
-	// maxQueuedRelays is how many broadcasts may wait before the peer drops broadcasts from others. The
-	// remaining room is for the peer's own broadcasts, so that a member that floods the group cannot
-	// silence this peer.
+	// maxQueuedRelays is how many broadcasts may wait before the peer drops broadcasts from others.
+	// The remaining room is for the peer's own broadcasts, so that a member that floods the group
+	// cannot silence this peer.
 	maxQueuedRelays = maxQueuedBroadcasts * 7 / 8
 	// broadcastMult is the smallest RetransmitMult for broadcasts. Among 50 members, one broadcast
 	// in 60 misses a member with memberlist's factor of 4, and one in 200,000 with a factor of 8.

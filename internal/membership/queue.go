@@ -2,8 +2,8 @@ package membership
 
 import "sync"
 
-// maxQueuedJobs is the number of waiting jobs at which the peer drops broadcasts from other members, and
-// writes fail with ErrBusy.
+// maxQueuedJobs is the number of waiting jobs at which the peer drops broadcasts from other
+// members, and writes fail with ErrBusy.
 const maxQueuedJobs = 4096
 
 // jobQueue holds jobs for the goroutine that owns the view, in order.

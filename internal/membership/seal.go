@@ -74,9 +74,9 @@ func (s *sealer) maxPacketPayload() int {
 	return n
 }
 
-// maxBroadcastSize is the size of the largest broadcast that fits into a packet. A larger one would wait for
-// ever. The packet also holds the header of a compound message (2), and the length (2) and type (1)
-// of each message.
+// maxBroadcastSize is the size of the largest broadcast that fits into a packet. A larger one would
+// wait for ever. The packet also holds the header of a compound message (2), and the length (2) and
+// type (1) of each message.
 func (s *sealer) maxBroadcastSize() int { return s.maxPacketPayload() - 2 - 2 - 1 }
 
 // additionalData returns the AEAD additional data of a sealed text: the letter for its type, the
@@ -95,7 +95,8 @@ func (s *sealer) open(b, additionalData []byte) ([]byte, cipher.AEAD, error) {
 	return nil, nil, otherToken
 }
 
-// encodedNow returns the time of the machine in seconds. The command "lab clock" does not change it.
+// encodedNow returns the time of the machine in seconds. The command "lab clock" does not change
+// it.
 func encodedNow() []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(time.Now().Unix())) //nolint:gosec // fits until 2106
 }

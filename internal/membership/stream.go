@@ -14,11 +14,11 @@ import (
 )
 
 const (
-	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000 members and
-	// as much data as a group may have.
+	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000
+	// members and as much data as a group may have.
 	maxStreamMessage = 8 << 20
-	// maxReceivingBytes limits the total size of the messages that all streams receive at the same time.
-	// memberlist handles 128 full syncs at once, and most have less than 1 MiB.
+	// maxReceivingBytes limits the total size of the messages that all streams receive at the same
+	// time. memberlist handles 128 full syncs at once, and most have less than 1 MiB.
 	maxReceivingBytes = 128 << 20
 )
 

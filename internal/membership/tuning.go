@@ -99,7 +99,8 @@ type Setting struct {
 	live    bool // it can change while a peer runs
 }
 
-// maxDuration bounds each duration. A longer one is a typing mistake, and the peer would seem to hang.
+// maxDuration bounds each duration. A longer one is a typing mistake, and the peer would seem to
+// hang.
 const maxDuration = 24 * time.Hour
 
 // Fields returns all fields, in a fixed order.

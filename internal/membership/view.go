@@ -10,9 +10,9 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// establishedAfter is the age at which a member counts as established. When two peers with the same name
-// start at almost the same time, the older one keeps the name. An established member keeps its name
-// against any newcomer, whatever the clocks say.
+// establishedAfter is the age at which a member counts as established. When two peers with the same
+// name start at almost the same time, the older one keeps the name. An established member keeps its
+// name against any newcomer, whatever the clocks say.
 const establishedAfter = 10 * time.Second
 
 // entry is what this peer knows of one incarnation of a member.
@@ -184,8 +184,8 @@ func (v *view) find(id string) *entry {
 	return nil
 }
 
-// nameRivals returns the live members that have the same name as m and a better right to it: older ones
-// and, while m joins, also established ones.
+// nameRivals returns the live members that have the same name as m and a better right to it: older
+// ones and, while m joins, also established ones.
 func (v *view) nameRivals(m app.Member, joining bool) (out []app.Member) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

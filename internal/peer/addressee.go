@@ -26,7 +26,7 @@ import (
 //   - a gRPC call in the header addresseeKey;
 //   - a packet through its encryption, or without a token in a tag.
 //
-// Peers of the old release 7e9205a5 omit that, and their traffic is accepted.
+// Peers of release 7e9205a5 omit that, and their traffic is accepted.
 
 const addresseeKey = "peerlab-to-bin"
 

@@ -133,7 +133,8 @@ func (p *Peer) rosterCommand(call func(context.Context) (rosterAnswer, error)) c
 	}
 }
 
-// handleRosterAnswer remembers the roster in an answer, or adds the address of the service to the error.
+// handleRosterAnswer remembers the roster in an answer, or adds the address of the service to the
+// error.
 func (p *Peer) handleRosterAnswer(answer rosterAnswer, err error) (*bootstrapv1.Roster, error) {
 	if err != nil {
 		return nil, fmt.Errorf("bootstrap service %s: %s", p.cfg.BootstrapAddr, daemon.Reason(err))

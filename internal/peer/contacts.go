@@ -123,9 +123,9 @@ func (c *contacts) replace(others []app.Member) {
 	c.members = slices.CompactFunc(c.members, func(a, b app.Member) bool { return a.ID == b.ID })
 }
 
-// setFromRoster makes the peers of a roster the members, in the order in which they arrived. So only
-// one peer finds itself first, even if many start at once, or their clocks differ. A peer outside the
-// roster comes last.
+// setFromRoster makes the peers of a roster the members, in the order in which they arrived. So
+// only one peer finds itself first, even if many start at once, or their clocks differ. A peer
+// outside the roster comes last.
 func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -57,7 +57,8 @@ func (p *Peer) onData(application string, e app.Entry) {
 	}
 }
 
-// writerName returns the name of the member with this ID, or the ID itself if the member is unknown.
+// writerName returns the name of the member with this ID, or the ID itself if the member is
+// unknown.
 func (p *Peer) writerName(id string) string {
 	if m, known := p.membership().Member(id); known {
 		return m.Name

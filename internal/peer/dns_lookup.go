@@ -58,8 +58,8 @@ func (p *Peer) updateFromDNS(ctx context.Context, hurry bool) {
 	}
 }
 
-// refreshDNS runs before membership calls missing addresses, because DNS may have dropped them since
-// the last lookup. It ignores a slow or partial answer.
+// refreshDNS runs before membership calls missing addresses, because DNS may have dropped them
+// since the last lookup. It ignores a slow or partial answer.
 func (p *Peer) refreshDNS(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupShortTimeout)
 	defer cancel()

@@ -18,8 +18,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// maxBookAddrs is how many addresses a peer remembers. The 5,000 members of the largest group have two
-// addresses each.
+// maxBookAddrs is how many addresses a peer remembers. The 5,000 members of the largest group have
+// two addresses each.
 const maxBookAddrs = 1 << 14
 
 // addressBook maps addresses to the names of members, because faults name members but apply to
@@ -125,8 +125,8 @@ func (p *Peer) warnAboutFault(r network.Fault, say Progress) {
 }
 
 // connectBeforeFault prepares a one-way partition. It connects to the members whose traffic to this
-// peer will be blocked. Afterwards the handshake would fail, because it needs both directions, and
-// so messages could not flow in the open direction either.
+// peer will be blocked. A handshake needs both directions, so without these connections, the
+// partition would block messages in the open direction too.
 func (p *Peer) connectBeforeFault(ctx context.Context, r network.Fault) {
 	if !r.OneWay || !r.Kind.Blocks() {
 		return

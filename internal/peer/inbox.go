@@ -53,8 +53,8 @@ func (sender *senderState) closeInbox() {
 	}
 }
 
-// confirmedSender returns what was received from a member. It returns nil if the member has not confirmed
-// the epoch, or has begun a newer one.
+// confirmedSender returns what was received from a member. It returns nil if the member has not
+// confirmed the epoch, or has begun a newer one.
 func (h *host) confirmedSender(id string, epoch uint64) *senderState {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -56,8 +56,8 @@ func (p *Peer) setReady(s groupState) {
 	}
 }
 
-// checkIfFirst runs after each lookup. After assumeFirstAfter, a peer that is alone counts as the first
-// of its group in two cases:
+// checkIfFirst runs after each lookup. After assumeFirstAfter, a peer that is alone counts as the
+// first of its group in two cases:
 //
 //   - DNS lists nobody. It may list only instances that are ready.
 //   - DNS lists this peer, and no member is at the other addresses. They may not have started yet.

@@ -132,8 +132,8 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	}()
 }
 
-// callRecovering calls an application. If the application panics, callRecovering logs and reports the panic, and
-// returns false, so that the peer keeps running.
+// callRecovering calls an application. If the application panics, callRecovering logs and reports
+// the panic, and returns false, so that the peer keeps running.
 func (h *host) callRecovering(callback string, call func()) (ok bool) {
 	defer func() {
 		if !ok {

@@ -14,7 +14,8 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// rosterKeeper helps to fill the roster of the bootstrap service with live members. Each peer has one.
+// rosterKeeper helps to fill the roster of the bootstrap service with live members. Each peer has
+// one.
 //
 //   - The peers in the roster and the oldest other members call Refill three times per lease. This
 //     renews their entry, or adds one if there is room.
@@ -82,8 +83,8 @@ func (k *rosterKeeper) gone(m app.Member) {
 	}
 }
 
-// After a failed call, the keeper waits for keeperBackoffMin, and then twice as long each time, up to
-// keeperBackoffMax. It does the same while isIsolated returns true.
+// After a failed call, the keeper waits for keeperBackoffMin, and then twice as long each time, up
+// to keeperBackoffMax. It does the same while isIsolated returns true.
 const (
 	keeperBackoffMin = time.Second
 	keeperBackoffMax = 30 * time.Second

@@ -141,8 +141,8 @@ func (h *host) flush(ctx context.Context) {
 	h.outboxWorkers.Wait()
 }
 
-// memberGone gives up the messages for and from a member that has left or was lost. If it comes back, it
-// gets a new outbox and a new inbox.
+// memberGone gives up the messages for and from a member that has left or was lost. If it comes
+// back, it gets a new outbox and a new inbox.
 func (h *host) memberGone(m app.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -23,8 +23,8 @@ type endpoint struct {
 	packets bool
 }
 
-// addOpen registers a listener, packet socket or connection of the application. The host closes it when
-// the application stops.
+// addOpen registers a listener, packet socket or connection of the application. The host closes it
+// when the application stops.
 func (h *host) addOpen(c io.Closer, e endpoint) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -20,9 +20,9 @@ func (interruptedError) Is(target error) bool { return target == context.Cancele
 // stepCheckInterval is how long a step waits before it checks why the running step does not end.
 const stepCheckInterval = time.Second
 
-// beginStep waits until no other step runs, and begins a step. A step that leaves the group stops the
-// running step. Any other step fails if the running step waits for a bootstrap service that does not
-// answer. The returned context ends when the peer closes.
+// beginStep waits until no other step runs, and begins a step. A step that leaves the group stops
+// the running step. Any other step fails if the running step waits for a bootstrap service that
+// does not answer. The returned context ends when the peer closes.
 func (p *Peer) beginStep(ctx context.Context, leaving bool) (_ context.Context, release func(), err error) {
 	for waiting := true; waiting; {
 		if stop := p.stopStep.Load(); stop != nil && leaving {

@@ -14,8 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// responseError returns the error in an answer from the service, or from a proxy or platform in front of
-// it.
+// responseError returns the error in an answer from the service, or from a proxy or platform in
+// front of it.
 func (c *Conn) responseError(resp *http.Response, body []byte) error {
 	if t, _, err := mime.ParseMediaType(resp.Header.Get("Content-Type")); err == nil && t == "application/json" {
 		if err := decodeError(body); err != nil {

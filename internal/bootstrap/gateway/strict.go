@@ -178,8 +178,8 @@ func fieldNames(d protoreflect.MessageDescriptor) string {
 	return strings.Join(out, ", ")
 }
 
-// protojsonMessage returns the text of a protojson error with normal spaces. protojson varies its spaces, so
-// that no program relies on the exact text.
+// protojsonMessage returns the text of a protojson error with normal spaces. protojson varies its
+// spaces, so that no program relies on the exact text.
 func protojsonMessage(err error) string {
 	text := strings.ReplaceAll(err.Error(), "\u00a0", " ")
 	return strings.TrimPrefix(text, "proto: ")

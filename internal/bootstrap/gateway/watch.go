@@ -11,8 +11,8 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// pollingWatch is the client's side of a Watch. It polls the roster instead of reading a stream, because
-// many proxies and hosting platforms buffer a response until it is complete.
+// pollingWatch is the client's side of a Watch. It polls the roster instead of reading a stream,
+// because many proxies and hosting platforms buffer a response until it is complete.
 type pollingWatch struct {
 	grpc.ClientStream // nil; clients of a Watch need only the methods below
 

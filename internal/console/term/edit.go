@@ -120,7 +120,8 @@ func argumentLeft(d *prompt.Document) string {
 	return d.GetWordBeforeCursorUntilSeparatorIgnoreNextToCursor(blanks)
 }
 
-// isCombining reports whether a character, such as an accent, combines with the character before it.
+// isCombining reports whether a character, such as an accent, combines with the character before
+// it.
 func isCombining(r rune) bool { return r != '\n' && runewidth.RuneWidth(r) == 0 }
 
 // charLeft returns the character before the cursor, with its accents.

@@ -59,7 +59,8 @@ func (s *historySearch) prompt() string {
 	return fmt.Sprintf("(reverse-i-search)`%s': ", s.text)
 }
 
-// showMatch shows a line that contains the text. older is the number of newer matches that it skips.
+// showMatch shows a line that contains the text. older is the number of newer matches that it
+// skips.
 func (s *historySearch) showMatch(e *editor, older int) {
 	found := matching(s.lines, func(l string) bool { return strings.Contains(l, s.text) })
 	s.older, s.failed = older, older >= len(found)

@@ -80,7 +80,8 @@ func (f *promptLoop) signal(ctx context.Context) error {
 	return nil
 }
 
-// enterEditMode waits until this process is in the foreground, and prepares the terminal for editing.
+// enterEditMode waits until this process is in the foreground, and prepares the terminal for
+// editing.
 func (f *promptLoop) enterEditMode(ctx context.Context) error {
 	if !f.tty.foreground() {
 		f.screen.forget()

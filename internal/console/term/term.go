@@ -75,8 +75,8 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 	return f.loop(ctx)
 }
 
-// promptLoop is a running prompt. The goroutine of Run uses it. While a command runs, cancelOnInterrupt
-// uses it too.
+// promptLoop is a running prompt. The goroutine of Run uses it. While a command runs,
+// cancelOnInterrupt uses it too.
 type promptLoop struct {
 	*console.Session
 	prompt   Prompt

@@ -69,8 +69,8 @@ func (t *tty) set(modes unix.Termios) error {
 	return nil
 }
 
-// commandModes returns the modes for a running command. Typed text is not echoed, and only Ctrl-C sends a
-// signal.
+// commandModes returns the modes for a running command. Typed text is not echoed, and only Ctrl-C
+// sends a signal.
 func (t *tty) commandModes() unix.Termios {
 	m := t.pagerModes()
 	termios.Cfmakeraw(&m)
@@ -79,8 +79,8 @@ func (t *tty) commandModes() unix.Termios {
 	return m
 }
 
-// pagerModes returns the modes for another program, such as a pager. They are the original modes, but no
-// key can stop or kill this process.
+// pagerModes returns the modes for another program, such as a pager. They are the original modes,
+// but no key can stop or kill this process.
 func (t *tty) pagerModes() unix.Termios {
 	m := t.original
 	off := byte(0xff) // turns a control character off

@@ -26,7 +26,8 @@ import (
 const (
 	// maxBatch is the maximum number of events in one message.
 	maxBatch = 256
-	// drainTimeout limits how long the agent waits for the coordinator to receive its last messages.
+	// drainTimeout limits how long the agent waits for the coordinator to receive its last
+	// messages.
 	drainTimeout = 2 * time.Second
 )
 
@@ -112,7 +113,8 @@ type agent struct {
 	cancels  map[uint64]func() // guarded by mu; the running commands
 }
 
-// awaitAdmission waits for the header of the stream, which means that the coordinator accepts the peer.
+// awaitAdmission waits for the header of the stream, which means that the coordinator accepts the
+// peer.
 func (a *agent) awaitAdmission(ctx context.Context) error {
 	md, err := a.stream.Header()
 	if md != nil && err == nil {

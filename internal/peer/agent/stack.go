@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// dumpsPerCommand limits how often the agent reads all stacks before it cancels a command of one
-	// name. That is slow, and a workload may cancel thousands.
+	// dumpsPerCommand limits how often the agent reads all stacks before it cancels a command of
+	// one name. That is slow, and a workload may cancel thousands.
 	dumpsPerCommand = 3
 	// stuckAfter is how long a cancelled command may run before the agent reads all stacks in any
 	// case. The coordinator waits twice as long.
@@ -70,8 +70,8 @@ func (a *agent) claimEarlyDump(r *testcoordv1.Run) bool {
 	return true
 }
 
-// reportCommandPanic sends the stack of a command that panicked. A quiet command has no step that could show
-// the stack, so its error gets the first line.
+// reportCommandPanic sends the stack of a command that panicked. A quiet command has no step that
+// could show the stack, so its error gets the first line.
 func (a *agent) reportCommandPanic(r *testcoordv1.Run, o *command.Outcome) {
 	p, ok := errors.AsType[*command.PanicError](o.Err)
 	if !ok {

@@ -109,8 +109,8 @@ func (c *cluster) anotherMayWork(err error) bool {
 	return code == codes.Unavailable && c.client.ActiveConnection().GetState() != connectivity.TransientFailure
 }
 
-// simplifyError removes the words that gRPC adds to an error. The error of a request that is too large
-// becomes an ErrTooLarge.
+// simplifyError removes the words that gRPC adds to an error. The error of a request that is too
+// large becomes an ErrTooLarge.
 func simplifyError(err error) error {
 	if errors.Is(err, rpctypes.ErrRequestTooLarge) {
 		return fmt.Errorf("%w: %w", bootstrap.ErrTooLarge, err)

@@ -22,8 +22,8 @@ type Faults struct {
 	Other bootstrap.Store
 }
 
-// checkBackendFaults runs a service over a store whose backend fails. Calls must return the reason before their
-// deadline, and must succeed again after the repair.
+// checkBackendFaults runs a service over a store whose backend fails. Calls must return the reason
+// before their deadline, and must succeed again after the repair.
 func checkBackendFaults(t *testing.T, s bootstrap.Store, f Faults) {
 	svc := serve(t, s)
 	other := svc
@@ -63,8 +63,8 @@ func checkBackendFaults(t *testing.T, s bootstrap.Store, f Faults) {
 	}
 }
 
-// wantUnavailable checks that a call fails with UNAVAILABLE before its deadline. A busy machine may need
-// several tries.
+// wantUnavailable checks that a call fails with UNAVAILABLE before its deadline. A busy machine may
+// need several tries.
 func wantUnavailable(t *testing.T, what string, call func(context.Context) error) {
 	t.Helper()
 	eventually(t, what, func() error {
