@@ -7,7 +7,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// faultLimits notes the faults of a run that were weaker than in the default simulation.
+// faultLimits notes the faults of a run that were weaker than on simulated machines.
 type faultLimits struct{ killedWithFiles, skewed, froze atomic.Bool }
 
 // report adds them to the record.
