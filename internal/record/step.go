@@ -133,7 +133,9 @@ func (s Step) sameExecution(o Step) bool {
 type Counts struct {
 	Passed, Failed, Skipped, Running int // steps
 	Problems                         int // such as a peer that died
-	Held, Violated, Inconclusive     int // invariants
+	Held, Violated                   int // invariants
+	// Inconclusive also counts invariants. The data of an index page keeps its older name.
+	Inconclusive int `json:"Unjudged"`
 }
 
 // Count counts steps, problems and invariants.
