@@ -141,7 +141,7 @@ func (g *Generator) shuffledPeers(first string) []string {
 }
 
 // pickKind picks one of the possible kinds by weight, with reservoir sampling. If the run has few
-// faults, each use of a kind lowers its weight, so that all kinds get a turn.
+// faults or the seed is slow, each use of a kind lowers its weight, so that all kinds get a turn.
 func (g *Generator) pickKind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	total := 0.0
 	for _, k := range g.kinds {

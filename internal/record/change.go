@@ -29,7 +29,7 @@ type Change struct {
 	Event *Event `json:",omitempty"`
 	// Operation has ended, or was abandoned.
 	Operation *Operation `json:",omitempty"`
-	// Truth has ended.
+	// Truth is a span that has ended.
 	Truth *ConditionSpan `json:",omitempty"`
 	// Reading differs from the one before it.
 	Reading *Reading `json:",omitempty"`

@@ -35,7 +35,7 @@ type shardMerger struct {
 	*explorer
 	want  Origin
 	first *shardFile        // the others must fit it
-	files map[uint64]string // by the number of their share
+	files map[uint64]string // by the number of their shard
 }
 
 func newMerging(cfg Config, want Origin) *shardMerger {

@@ -17,7 +17,7 @@ type Shard struct {
 	Of     uint64 `json:"of"`
 }
 
-// seed returns the nth seed of the share from first on, counted from 0.
+// seed returns the nth seed of the shard from first on, counted from 0.
 func (s Shard) seed(first, n uint64) uint64 {
 	of := max(s.Of, 1)
 	return first + (s.Number+of-first%of)%of + n*of
@@ -42,7 +42,7 @@ type Origin struct {
 // shardFormat grows when a field of shardFile changes its meaning or is removed.
 const shardFormat = 1
 
-// shardFile is the result of a Share.
+// shardFile is the result of a Shard.
 type shardFile struct {
 	Format int    `json:"shard_format"`
 	Origin Origin `json:"origin"`
@@ -112,7 +112,7 @@ func (e *explorer) shard() *shardFile {
 	return s
 }
 
-// WriteShard writes the findings of a search with a Share, for Merge.
+// WriteShard writes the findings of one shard of a search, for Merge.
 func (f *Findings) WriteShard(w io.Writer, from Origin) error {
 	f.shard.Origin = from
 	return json.NewEncoder(w).Encode(f.shard)

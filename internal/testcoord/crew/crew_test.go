@@ -86,7 +86,7 @@ func TestCrashBeforeClose(t *testing.T) {
 
 // TestLargeEventsAreLimited checks that the stored events have a maximum total size. After the
 // first event that does not fit, even small events are dropped, so that the stored events have no
-// warnings.
+// gaps.
 func TestLargeEventsAreLimited(t *testing.T) {
 	t.Parallel()
 	c := New([]string{"alice"}, Options{Book: record.New(record.Run{})})

@@ -86,7 +86,7 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 const lateHelloGrace = 100 * time.Millisecond
 
 // Took returns how long the peer's latest start or stop took. A start includes init, but not the
-// wait before it. If the peer has never stopped, Took guesses a second for that.
+// wait before it. If the peer has never stopped, Took guesses one second for a stop.
 func (c *Crew) Took(name string, phase chaos.Phase) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -21,7 +21,7 @@ type syncFaults struct {
 type syncFaultLine struct {
 	step    *suite.Step
 	peers   []string
-	reached []func() []string // fault.Outcome.Reached of each round
+	reached []func() []string // fault.StepResult.Reached of each round
 }
 
 func (all *syncFaults) add(step *suite.Step, peers []string, reached func() []string) {
