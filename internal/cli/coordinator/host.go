@@ -4,5 +4,5 @@ package coordinator
 
 import "peerlab.example/peerlab/internal/sim/host"
 
-// runMachines is the worker of exact simulations.
+// runMachines is the worker of the WebAssembly simulation.
 var runMachines = host.Work
