@@ -28,8 +28,7 @@ func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 // enterNamespace does nothing, because these commands have no runner.
 func enterNamespace(*cobra.Command, []string) error { return nil }
 
-// superviseContainer makes "peerlab peer" the supervisor of a pod or container. If the peer is
-// peerlab itself, it gets the same flags, so that flags which users add to a manifest reach it.
+// superviseContainer always fails, because a simulated machine has no supervisor.
 func superviseContainer(context.Context, cmdline.Stdio, *peerFlags) error {
 	return errors.ErrUnsupported
 }

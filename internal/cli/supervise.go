@@ -114,8 +114,8 @@ func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error)
 	}, nil
 }
 
-// superviseContainer makes "peerlab peer" the supervisor of a pod or container. Its own program
-// gets the same flags, so that what people have added to a manifest reaches the peer.
+// superviseContainer makes "peerlab peer" the supervisor of a pod or container. If the peer is
+// peerlab itself, it gets the same flags, so that flags which users add to a manifest reach it.
 func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) error {
 	const port = 8080
 	if code, first, err := supervisor.AsInit(); first {

@@ -79,9 +79,9 @@ func xTicks(a Axis, xs []float64) (marks []axisTick) {
 // yScale is the y axis. It reaches from low to high in steps.
 type yScale struct{ low, high, step float64 }
 
-// newScale returns a y axis that covers all numbers, and 0, or 100% for a fraction. It also covers
-// ends, the bounds of the confidence intervals, but grows by at most half of its range on each side
-// for them, so that the curves stay readable.
+// newScale returns a y axis that covers all numbers. It always includes 0, or for a fraction,
+// 100% instead. ends are the bounds of the confidence intervals. The axis grows to cover them, but
+// by at most half of its range on each side, so that the curves stay readable.
 func newScale(unit record.Unit, numbers, ends []float64) yScale {
 	numbers = append(slices.Clone(numbers), 0)
 	if unit == record.Share {

@@ -146,8 +146,8 @@ func (p pageMeasure) Figures() []string {
 	return phrase.Each([]record.Number{m.Mean, m.Min, m.P50, m.P95, m.P99, m.Max}, m.Format)
 }
 
-// Gaps returns the first gaps of the group, each once. A gap of only some parts begins with their
-// names.
+// Gaps returns the first warnings of the group, each once. A warning that applies to only some
+// parts begins with their names.
 func (g measureGroup) Gaps() []string {
 	var texts []string
 	parts := map[string][]string{}

@@ -69,7 +69,7 @@ type Point struct {
 	Runs     int `json:"runs"`
 	Failed   int `json:"failed"`
 	BrokeOff int `json:"broke_off"`
-	// Gaps are those that belong to no measure.
+	// Gaps holds the warnings that belong to no measure.
 	Gaps []StudyWarning `json:"gaps,omitempty"`
 	// Dir has the report of the run with KeptSeed. It is relative to the study, or "" if no run was
 	// kept.

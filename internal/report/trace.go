@@ -129,7 +129,7 @@ func latenciesOf(ops []record.Operation) map[int]latencySummary {
 	return out
 }
 
-// pageTruth is a record.Truth for the scripts. Times are microseconds.
+// pageTruth is a record.ConditionSpan for the scripts. Times are microseconds.
 type pageTruth struct {
 	Line int    `json:"line"`
 	Text string `json:"text"`

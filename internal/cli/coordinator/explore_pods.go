@@ -39,7 +39,7 @@ type podTask struct {
 	Task *explore.Task
 	// Grid is nil unless the search is a study.
 	Grid *study.Grid
-	// KitOf has indexes into Kits: one for a search, or one for each point of a study.
+	// Kits has a kit for each distinct build.
 	Kits []*runnersim.Kit
 	// KitOf has an index into Kits for each point of a study. For a search, it has one element.
 	KitOf []int

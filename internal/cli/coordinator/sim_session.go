@@ -40,7 +40,7 @@ type simSession struct {
 
 	mu           sync.Mutex
 	lastLogged   time.Time // guarded by mu; when the status was last printed without a terminal
-	latestStatus string    // guarded by mu; the text of status
+	latestStatus string    // guarded by mu; the last text of setStatus
 }
 
 func (s *simSession) addSimFlags(flags *pflag.FlagSet, jobs *int) {

@@ -18,7 +18,7 @@ import (
 // runResults describes a run in Maelstrom's terms.
 type runResults struct {
 	run      *record.Run
-	verdict  record.Result // Held, Broken or Undecided
+	verdict  record.Result // CheckPassed, CheckViolated or Undecided
 	finished bool          // false if the run was interrupted, or its runner failed
 	reasons  []string      // why the run is not valid
 	step     record.Step   // of the workload; empty if it has not ended

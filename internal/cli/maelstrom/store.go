@@ -35,7 +35,7 @@ type store struct {
 	say  func(format string, args ...any)
 
 	runDir    string // of the current run; empty if it is not saved
-	linked    bool   // whether "latest" is a link to directory
+	linked    bool   // whether "latest" is a link to runDir
 	undecided bool   // whether the workload of the latest run had no verdict
 }
 

@@ -105,7 +105,7 @@ type builtin struct {
 	summary   string
 	usage     string // the text that can follow, for help
 	takesArgs bool   // whether text can follow
-	// argsOptional is set if the arguments may be missing, and begin with peers or a flag. A peer
+	// argsOptional is set if the arguments are optional, and begin with peers or a flag. A peer
 	// or a variable may have the same name as such a builtin; see lookupBuiltin.
 	argsOptional bool
 	// yieldsToPeer is set if a peer or group with this name wins whenever the line is a valid

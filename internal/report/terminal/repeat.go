@@ -14,7 +14,7 @@ import (
 type foldedRepeats struct {
 	heads  []record.Step // the outermost repeats that run, and have not been shown
 	lines  []record.Change
-	warned map[string]bool // see isNews
+	warned map[string]bool // see hasNewWarning
 }
 
 // FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round

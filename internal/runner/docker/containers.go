@@ -27,8 +27,8 @@ const (
 	minPollInterval, maxPollInterval = 500 * time.Millisecond, 10 * time.Second
 	// describeTimeout and linesShown limit the description of a container.
 	describeTimeout, linesShown = 20 * time.Second, 12
-	// unprivileged is the user and group for all programs, as in pods. Servers and images that the
-	// suite names start as root instead.
+	// unprivileged is the user and group of a container, as in pods. The containers of servers,
+	// and of images that the suite names, start as root instead.
 	unprivileged = "65532:65532"
 )
 
