@@ -85,7 +85,9 @@ func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []stri
 	return supervise(ctx, std, &f.Common, f.coordinator, f.wait, c)
 }
 
-// hello returns the name and the addresses of the machine.
+// hello returns the supervisor's first message, which has the name and the addresses of the
+// machine. Without --host, the host is the local address of the route to the coordinator. Without
+// --port, the port is one that is free now.
 func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error) {
 	if err := network.CheckAddr(f.coordinator); err != nil {
 		return nil, fmt.Errorf("--coordinator: %w", err)

@@ -84,8 +84,9 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	return cmd
 }
 
-// labSuite returns the file that the arguments of "peerlab lab" name. If they name none, it returns a
-// suite whose peers join.
+// labSuite returns the suite for the arguments of "peerlab lab". If they name a file, src is nil.
+// Otherwise they are peer names or a number of peers, and src is a generated suite in which those
+// peers join the group.
 func labSuite(args []string, profile string) (file string, src []byte, err error) {
 	if i := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(suite.Extensions, filepath.Ext(arg)) }); i >= 0 {
 		if len(args) > 1 {
@@ -117,7 +118,8 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 	return "lab", src, nil
 }
 
-// lab runs a suite, and then the lines of the prompt.
+// lab runs a suite, and then opens a prompt for its peers. With a simulation, it opens the replay
+// of the run instead. file and src come from labSuite.
 func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src []byte) error {
 	f := s.flags
 	f.Suites.Prompt, f.Suites.Params, f.Suites.Read = true, f.set, func(path string) ([]byte, error) {
