@@ -28,8 +28,8 @@ type Carrier struct {
 // Cargo is a packet, or one direction of a connection, that a Carrier transports.
 type Cargo interface {
 	transit.Load
-	// HandleEvent is called when data arrives or is lost. It may send more cargo, but must not
-	// block.
+	// HandleEvent is called for each event of this cargo, such as an arrival or a loss. It may send
+	// more cargo, but must not block.
 	HandleEvent(transit.Event)
 }
 
@@ -94,8 +94,8 @@ func (c *Carrier) deliverAndSetTimer(now time.Duration) {
 	}
 }
 
-// deliverDue delivers all events up to now. ok is true if no timer is set for the next event. The
-// caller must then call deliverDue again after wait.
+// deliverDue delivers all events up to now. ok is true if no timer fires in time for the next
+// event. The caller must then call deliverDue again after wait.
 func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 	if due, ok := c.model.Due(); ok {
 		c.late = max(c.late, now-due)

@@ -105,7 +105,7 @@ func TestParseRuleErrors(t *testing.T) {
 		_, err := ParseFault(text)
 		var re *ParseError
 		if !errors.As(err, &re) {
-			t.Errorf("%.40q: got %v, want a *RuleError", text, err)
+			t.Errorf("%.40q: got %v, want a *ParseError", text, err)
 			continue
 		}
 		if strings.HasPrefix(text, "xx") {
@@ -191,7 +191,7 @@ func FuzzParseRule(f *testing.F) {
 		if err != nil {
 			var re *ParseError
 			if !errors.As(err, &re) || re.Col < 1 || re.Col > len(text)+1 {
-				t.Errorf("%q: got %v, want a *RuleError with a column of the text", text, err)
+				t.Errorf("%q: got %v, want a *ParseError with a column of the text", text, err)
 			}
 			return
 		}

@@ -32,7 +32,7 @@ func (sink) SetDeadline(time.Time) error               { return nil }
 func (sink) SetReadDeadline(time.Time) error           { return nil }
 func (sink) SetWriteDeadline(time.Time) error          { return nil }
 
-// BenchmarkStreamWithoutRules compares writes without Faults and through Faults without faults.
+// BenchmarkStreamWithoutRules compares direct writes with those through an empty Faults.
 func BenchmarkStreamWithoutRules(b *testing.B) {
 	for _, c := range []struct {
 		name string

@@ -110,8 +110,8 @@ func TestConcurrentRuleChanges(t *testing.T) {
 	})
 }
 
-// BenchmarkPacketWithoutRules sends packets without Faults, through Faults without faults, and
-// through Faults with a fault for other peers.
+// BenchmarkPacketWithoutRules sends packets directly, through an empty Faults, and through one with
+// a fault for other peers.
 func BenchmarkPacketWithoutRules(b *testing.B) {
 	sink := sinkNetwork{}
 	others := NewFaults(sink, 1)

@@ -49,10 +49,10 @@ func (l Links) Latency(from, to string) time.Duration {
 // No peer can have this name.
 const Outside = ",coordinator"
 
-// Path returns the latencies, faults and queues from one peer to another. way has the conditions
+// Path returns the latencies, faults and queues from one peer to another. base has the conditions
 // without links and faults.
-func (l Links) Path(way transit.Conditions, faults []Fault, from, to string, ch Channel) transit.Path {
-	return l.path(way, affecting(faults, from, to, ch), from, to)
+func (l Links) Path(base transit.Conditions, faults []Fault, from, to string, ch Channel) transit.Path {
+	return l.path(base, affecting(faults, from, to, ch), from, to)
 }
 
 // Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
@@ -84,8 +84,8 @@ func affecting(faults []Fault, from, to string, ch Channel) (some []*Fault) {
 }
 
 // path is Path for faults that are known to affect this link.
-func (l Links) path(way transit.Conditions, faults []*Fault, from, to string) transit.Path {
-	p := transit.Path{From: from, To: to, Base: way, Local: from == Outside || to == Outside}
+func (l Links) path(base transit.Conditions, faults []*Fault, from, to string) transit.Path {
+	p := transit.Path{From: from, To: to, Base: base, Local: from == Outside || to == Outside}
 	if p.Local {
 		return p
 	}

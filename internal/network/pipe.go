@@ -70,6 +70,9 @@ type returnPath struct{ route transit.Load }
 
 func (r returnPath) Path(back bool) transit.Path { return r.route.Path(!back) }
 
+// A Carrier finds HandleEvent by a type assertion, so the compiler would not notice its absence.
+var _ Cargo = (*pipe)(nil)
+
 // HandleEvent implements Cargo.
 func (p *pipe) HandleEvent(o transit.Event) {
 	switch {

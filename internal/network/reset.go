@@ -59,8 +59,8 @@ func (r *Fault) ResetOne(self string, open []Connection, key uint64) (other stri
 			continue
 		}
 		alike := fmt.Sprintln(c.Other, c.Channel, c.Ports)
-		if lot := KeyedRandom(key, fmt.Sprint(alike, older[alike])); lot >= best {
-			chosen, best = &open[i], lot
+		if score := KeyedRandom(key, fmt.Sprint(alike, older[alike])); score >= best {
+			chosen, best = &open[i], score
 		}
 		older[alike]++
 	}

@@ -48,7 +48,8 @@ func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
 // (1994): a transmission's turn is the number of bytes that each busy flow has sent when the
 // transmission is done. So a flow that sends little hardly waits.
 //
-// Only packets are lost in a queue. A stream stops its window instead; see window.grow.
+// Only packets are lost in a queue. A stream stops its window instead; see
+// congestionWindow.grow.
 type queue struct {
 	key     queueKey
 	serving *transmission
@@ -172,7 +173,7 @@ func (q *queue) dropLastPacket() *transmission {
 	return p
 }
 
-// serve begins to transmit the next transmission, unless the queue is busy.
+// serve starts to send the next transmission, unless the queue is busy.
 func (m *Model) serve(q *queue) {
 	switch {
 	case q.serving != nil:

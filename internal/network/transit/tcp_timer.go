@@ -18,7 +18,7 @@ const (
 
 // retransmitState is the state of a stream's retransmission timer.
 type retransmitState struct {
-	opening bool          // see Knock
+	opening bool          // see OpenHandshake
 	rtt     time.Duration // the latest round trip; 0 before the first
 	since   time.Duration // its latest acknowledgement or timeout, or when it became busy
 	tries   int           // the timeouts since the latest acknowledgement
