@@ -123,10 +123,10 @@ func (w *workerProcess) noteHang(s Hang) {
 	}
 }
 
-// waitOrDetectHang returns false when over is closed. It returns true earlier if the worker hangs.
-// That is so if it has used the CPU time loop without progress, or if it has neither made progress
-// nor used the CPU in patience ticks. So a busy computer raises no false alarm. If loop is 0, every
-// tick without progress counts towards patience.
+// waitOrDetectHang returns false when over is closed, or true as soon as the worker hangs. A worker
+// hangs if it uses as much CPU time as loop without progress, or if patience ticks pass in which it
+// neither makes progress nor uses the CPU. So a busy computer raises no false alarm. If loop is 0,
+// every tick without progress counts towards patience.
 func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
 	used := w.cpuTime()
 	for still, since := 0, used; still < patience; {

@@ -51,12 +51,12 @@ func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) 
 		if n.synced.size == 0 || n.exemptFromFaults() || !choose(at, n.synced.blocks != n.provided) {
 			return
 		}
-		lot := network.KeyedRandom(key, at) >> 1
+		score := network.KeyedRandom(key, at) >> 1
 		if n.synced.blocks.countFilled() > 0 {
-			lot |= 1 << 63
+			score |= 1 << 63
 		}
-		if lot >= best {
-			best, path, file = lot, at, n
+		if score >= best {
+			best, path, file = score, at, n
 		}
 	})
 	return path, file

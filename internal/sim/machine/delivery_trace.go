@@ -11,7 +11,7 @@ type Delivery struct {
 	Fault    string         // the fault that dropped it, or ""
 }
 
-// The values of Fate.What.
+// The values of Delivery.What.
 const (
 	Opened  = "opened"  // a listener has got the connection, or a socket the packet
 	Refused = "refused" // nothing listens at the port

@@ -59,7 +59,7 @@ func (d Description) hold() {
 	}
 }
 
-// Drop closes the descriptions that a message has passed, unless something else keeps it open.
+// Drop closes the descriptions that a message has passed, unless something else keeps them open.
 func (m *Machine) Drop(passed []Passed) {
 	for _, d := range passed {
 		if d.File != nil {

@@ -41,8 +41,8 @@ func (s *Socket) changed() {
 	}
 }
 
-// arrived is wakeHolders for new data, a new connection or an error. It also counts an edge for
-// epoll.
+// arrived wakes the holders of a socket that has got new data, a new connection or an error. It
+// also counts an edge for epoll.
 func (s *Socket) arrived() {
 	s.edges.Arrivals++
 	s.wakeHolders()

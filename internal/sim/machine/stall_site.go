@@ -39,12 +39,12 @@ func NamedSite(text string) StallSite {
 	return StallSite{text: text, hash: h.Sum64()}
 }
 
-// stdlibDirs has the directories of the stdlibDirs library whose code takes locks, or calls other
+// stdlibDirs has the directories of the standard library whose code takes locks, or calls other
 // code. The lack of a dot does not distinguish them from a module such as "store".
 var stdlibDirs = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
 	maps math mime net os path reflect regexp runtime slices sort strings sync syscall text time unique vendor`)
 
 func isStandard(line string) bool {
-	directory, _, _ := strings.Cut(line, "/")
-	return slices.Contains(stdlibDirs, directory)
+	dir, _, _ := strings.Cut(line, "/")
+	return slices.Contains(stdlibDirs, dir)
 }

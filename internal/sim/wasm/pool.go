@@ -53,7 +53,8 @@ type funcFingerprint struct {
 	calls     []int // the functions that it calls directly
 }
 
-// fingerprint returns the fingerprint of function n. place has the number in the core of each function, or -1.
+// fingerprint describes function n without its addresses. place maps each function to its number in
+// the core, or to -1.
 func (m *Module) fingerprint(n int, place []int) (o funcFingerprint) {
 	r := &reader{rest: m.bodies[n]}
 	r.locals()

@@ -80,18 +80,18 @@ func (d *Device) find(self netip.Addr) (netlink.Link, error) {
 // Faults combine as in package network, except for jitter: the kernel varies the delay once, by up to
 // the sum of the jitters. Set ignores Fault.For. Packets that wait obey a new limit, and keep their
 // delay. If the kernel lacks netem, Set injects the faults that do not need it, and returns an error.
-func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
-	if err := checkAddresses(self, peers, links, rules); err != nil {
+func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network.Links, faults []network.Fault) error {
+	if err := checkAddresses(self, peers, links, faults); err != nil {
 		return err
 	}
 	var refused error
-	if i := slices.IndexFunc(rules, delays); i >= 0 {
+	if i := slices.IndexFunc(faults, delays); i >= 0 {
 		if err := checkNetem(); err != nil {
-			refused = fmt.Errorf("%s: %w", rules[i], err)
-			rules = slices.DeleteFunc(slices.Clone(rules), delays)
+			refused = fmt.Errorf("%s: %w", faults[i], err)
+			faults = slices.DeleteFunc(slices.Clone(faults), delays)
 		}
 	}
-	if d.filters == nil && links.Empty() && len(rules) == 0 {
+	if d.filters == nil && links.Empty() && len(faults) == 0 {
 		return refused
 	}
 	if err := d.attach(peers[self].Addr()); err != nil {
@@ -100,13 +100,13 @@ func (d *Device) Set(self string, peers map[string]netip.AddrPort, links network
 	if d.filters == nil {
 		d.filters, d.diverted = map[filter][]hostEntry{}, map[divertedTraffic]bool{}
 	}
-	return errors.Join(d.apply(d.plan(self, peers, links, rules)), refused)
+	return errors.Join(d.apply(d.plan(self, peers, links, faults)), refused)
 }
 
 func delays(r network.Fault) bool { return r.Kind == network.Latency || r.Kind == network.Reorder }
 
 // apply installs a plan in the kernel. The order of the steps matters: a class must exist before a
-// filter sends packets to it, and it loses its limit only after the filters have changed.
+// filter sends packets to it, and an unused class changes only after no filter leads there.
 func (d *Device) apply(p *plan) error {
 	c, err := dial()
 	if err != nil {

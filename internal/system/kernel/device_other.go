@@ -15,8 +15,8 @@ type installed struct{}
 func (*Device) Prepare(netip.Addr) {}
 
 // Set fails, unless there are neither links nor faults.
-func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
-	if len(rules) == 0 && links.Empty() {
+func (*Device) Set(_ string, _ map[string]netip.AddrPort, links network.Links, faults []network.Fault) error {
+	if len(faults) == 0 && links.Empty() {
 		return nil
 	}
 	return errors.New("network faults for servers need Linux")

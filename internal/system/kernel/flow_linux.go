@@ -48,15 +48,15 @@ type flow struct {
 }
 
 // crossing returns the faults that affect packets from one peer to another.
-func crossing(rules []network.Fault, from, to string) []network.Fault {
-	return slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return !r.Crosses(from, to) })
+func crossing(faults []network.Fault, from, to string) []network.Fault {
+	return slices.DeleteFunc(slices.Clone(faults), func(r network.Fault) bool { return !r.Crosses(from, to) })
 }
 
 // flowOf combines the faults for a kind of traffic.
-func flowOf(rules []network.Fault, l trafficKind) (f flow) {
-	for i := range rules {
-		if l.obeys(&rules[i]) {
-			f.add(&rules[i])
+func flowOf(faults []network.Fault, l trafficKind) (f flow) {
+	for i := range faults {
+		if l.obeys(&faults[i]) {
+			f.add(&faults[i])
 		}
 	}
 	return f

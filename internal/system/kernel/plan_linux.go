@@ -36,7 +36,7 @@ type plan struct {
 	*installed
 	self         string
 	links        network.Links
-	rules        []network.Fault
+	faults       []network.Fault
 	fewerClasses bool
 	filters      map[filter][]hostEntry
 	// offload is false if a fault or a link must see each segment of TCP.
@@ -59,10 +59,10 @@ type jobChoices [postpone + 1][numTrafficKinds]randomChoice
 
 var match = filterResult{value: 1}
 
-func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) *plan {
+func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, faults []network.Fault) *plan {
 	p := &plan{
-		installed: &d.installed, self: self, links: links, rules: rules,
-		fewerClasses: needsFewerClasses(self, peers, rules), filters: map[filter][]hostEntry{}, offload: true,
+		installed: &d.installed, self: self, links: links, faults: faults,
+		fewerClasses: needsFewerClasses(self, peers, faults), filters: map[filter][]hostEntry{}, offload: true,
 	}
 	for _, t := range p.trees() {
 		t.begin(len(peers))
@@ -83,10 +83,10 @@ func (d *Device) plan(self string, peers map[string]netip.AddrPort, links networ
 
 // needsFewerClasses reports whether the trees of all peers together would be too large, if each peer had as many
 // limited senders as self.
-func needsFewerClasses(self string, peers map[string]netip.AddrPort, rules []network.Fault) bool {
+func needsFewerClasses(self string, peers map[string]netip.AddrPort, faults []network.Fault) bool {
 	limited := 0
 	for name := range peers {
-		if slices.ContainsFunc(rules, func(r network.Fault) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
+		if slices.ContainsFunc(faults, func(r network.Fault) bool { return r.Kind == network.Bandwidth && r.Crosses(name, self) }) {
 			limited++
 		}
 	}
@@ -107,10 +107,10 @@ func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 
 // leafSpecFor returns the queues that a kind of traffic passes from one peer to another: that of one
 // kind of link, and those of faults.
-func (p *plan) leafSpecFor(rules []network.Fault, from, to string, l trafficKind, link transit.Kind) leafSpec {
+func (p *plan) leafSpecFor(faults []network.Fault, from, to string, l trafficKind, link transit.Kind) leafSpec {
 	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
-	w := leafSpec{traffic: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(rules, onChannel)}
-	for _, q := range p.links.Queues(rules, from, to, l.channel()) {
+	w := leafSpec{traffic: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(faults, onChannel)}
+	for _, q := range p.links.Queues(faults, from, to, l.channel()) {
 		if q.Kind == transit.Limit {
 			w.limits = append(w.limits, q)
 		} else if q.Kind == link {
@@ -136,12 +136,12 @@ func (p *plan) delayed(t *htbTree, w leafSpec, f flow) (c randomChoice) {
 
 // received returns what happens to the packets from a host.
 func (p *plan) received(h remoteHost) (c jobChoices) {
-	rules := crossing(p.rules, h.name, p.self)
+	faults := crossing(p.faults, h.name, p.self)
 	for l := range numTrafficKinds {
 		if h.service() && l != rpc {
 			continue
 		}
-		f, w := flowOf(rules, l), p.leafSpecFor(rules, h.name, p.self, l, transit.Downlink)
+		f, w := flowOf(faults, l), p.leafSpecFor(faults, h.name, p.self, l, transit.Downlink)
 		w.peer, w.cut = h.name, f.loss == 1
 		c[drop][l], c[duplicate][l] = chance(f.loss, stolen), chance(f.duplicate, match.value)
 		if h.service() || l == broadcasts {
@@ -163,12 +163,12 @@ func (p *plan) received(h remoteHost) (c jobChoices) {
 
 // sent returns what happens to the packets to a host.
 func (p *plan) sent(h remoteHost) (c jobChoices) {
-	rules := crossing(p.rules, p.self, h.name)
+	faults := crossing(p.faults, p.self, h.name)
 	for l := range numTrafficKinds {
 		if l == broadcasts || h.service() && l != rpc {
 			continue
 		}
-		f, w := flowOf(rules, l), p.leafSpecFor(rules, p.self, h.name, l, transit.Uplink)
+		f, w := flowOf(faults, l), p.leafSpecFor(faults, p.self, h.name, l, transit.Uplink)
 		w.peer = h.name
 		if f != (flow{}) && f.loss < 1 {
 			p.offload = false
@@ -202,7 +202,7 @@ func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
 		if h.name == network.Bootstrap {
 			continue
 		}
-		limits := p.leafSpecFor(p.rules, p.self, h.name, broadcasts, transit.Uplink).limits
+		limits := p.leafSpecFor(p.faults, p.self, h.name, broadcasts, transit.Uplink).limits
 		if len(limits) == 0 {
 			w.limits = nil
 			break
@@ -242,7 +242,7 @@ func chance(share float64, value uint32) randomChoice {
 
 // checkAddresses returns an error if the kernel cannot tell the packets of an affected link from
 // other packets, such as those of the coordinator.
-func checkAddresses(self string, peers map[string]netip.AddrPort, links network.Links, rules []network.Fault) error {
+func checkAddresses(self string, peers map[string]netip.AddrPort, links network.Links, faults []network.Fault) error {
 	keys, owners := slices.Sorted(maps.Keys(peers)), map[netip.Addr][]string{}
 	for _, key := range keys {
 		addr := peers[key].Addr().Unmap()
@@ -251,7 +251,7 @@ func checkAddresses(self string, peers map[string]netip.AddrPort, links network.
 	for _, other := range keys {
 		name, _, _ := strings.Cut(other, "/")
 		affects := func(r network.Fault) bool { return r.Crosses(self, name) || r.Crosses(name, self) }
-		if name == self || links.Empty() && !slices.ContainsFunc(rules, affects) {
+		if name == self || links.Empty() && !slices.ContainsFunc(faults, affects) {
 			continue
 		}
 		for _, key := range []string{self, other} {

@@ -24,8 +24,8 @@ type filterResult struct {
 	tcp bool
 }
 
-// randomChoice gives the result some to a random fraction of the packets, share, and the result
-// rest to the others.
+// randomChoice splits packets at random. The fraction in share gets the result in some, and the
+// other packets get the result in rest.
 type randomChoice struct {
 	share      float64
 	some, rest filterResult

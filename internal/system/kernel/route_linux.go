@@ -43,8 +43,8 @@ var selectors = []struct {
 }
 
 // Set replaces the missing routes of the peer self. Its arguments are those of Device.Set.
-func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []network.Fault) error {
-	want := missingRoutes(self, peers, rules)
+func (r *Routes) Set(self string, peers map[string]netip.AddrPort, faults []network.Fault) error {
+	want := missingRoutes(self, peers, faults)
 	for n := range r.missing {
 		if want[n] {
 			continue
@@ -70,11 +70,11 @@ func (r *Routes) Set(self string, peers map[string]netip.AddrPort, rules []netwo
 }
 
 // missingRoutes returns the rules that the kernel of a peer needs.
-func missingRoutes(self string, peers map[string]netip.AddrPort, rules []network.Fault) map[noRoute]bool {
+func missingRoutes(self string, peers map[string]netip.AddrPort, faults []network.Fault) map[noRoute]bool {
 	missing := map[noRoute]bool{}
 	for key, at := range peers {
 		name, _, _ := strings.Cut(key, "/") // see Alias
-		refused := func(ch network.Channel) bool { return network.Refusal(rules, self, name, ch) != nil }
+		refused := func(ch network.Channel) bool { return network.Refusal(faults, self, name, ch) != nil }
 		to := netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
 		switch {
 		case name == self || !at.IsValid():

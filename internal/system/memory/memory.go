@@ -21,8 +21,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// ErrShort is the cause of a context that was cancelled for lack of memory. There is no time for a
-// graceful shutdown.
+// ErrShort is the cause of a context that was cancelled for lack of memory. Too little is left for
+// a graceful shutdown.
 var ErrShort = errors.New("out of memory")
 
 // AwaitShortage reports whether memory runs short before ctx ends: less than 1% of room is free, or

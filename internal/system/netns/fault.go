@@ -27,13 +27,13 @@ func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
 // Set replaces all faults, as kernel.Device.Set does. As on a real network, connections stay open, and
 // TCP sends lost packets again. Faults never affect the traffic of the coordinator. After an error, some
 // of the old faults may still be active.
-func (l *Namespaces) Set(ctx context.Context, rules []network.Fault) error {
+func (l *Namespaces) Set(ctx context.Context, faults []network.Fault) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.closed || l.hub == "" {
 		return fmt.Errorf("the lab is not running: %w", net.ErrClosed)
 	}
-	l.rules = rules
+	l.faults = faults
 	return l.apply(ctx)
 }
 
@@ -43,8 +43,8 @@ func (l *Namespaces) apply(ctx context.Context) error {
 	return l.eachPeer(ctx, func(p *peer) error {
 		ns, _ := l.edge(p)
 		return errors.Join(
-			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, l.rules) }),
-			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, l.rules) }),
+			inside(l.Namespace(p.name), func() error { return p.routes.Set(p.name, all, l.faults) }),
+			inside(ns, func() error { return p.device.Set(p.name, addrs, l.links, l.faults) }),
 		)
 	})
 }

@@ -47,7 +47,7 @@ type Namespaces struct {
 	mu     sync.Mutex
 	closed bool                // guarded by mu
 	links  network.Links       // guarded by mu
-	rules  []network.Fault     // guarded by mu
+	faults []network.Fault     // guarded by mu
 	vacant map[netip.Addr]bool // guarded by mu; the addresses that peers have left, and that none has now
 }
 

@@ -17,10 +17,10 @@ import (
 
 // SetFaults implements MachineService.
 func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest) (*supervisorv1.SetFaultsResponse, error) {
-	rules := make([]network.Fault, len(r.GetRules()))
+	faults := make([]network.Fault, len(r.GetRules()))
 	for i, text := range r.GetRules() {
 		var err error
-		if rules[i], err = network.ParseFault(text); err != nil {
+		if faults[i], err = network.ParseFault(text); err != nil {
 			return nil, status.Errorf(codes.InvalidArgument, "%s: %v", text, err)
 		}
 	}
@@ -30,15 +30,15 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 		return nil, status.Error(codes.FailedPrecondition, "kernel fault injection is not enabled on this supervisor")
 	}
 	self := m.Hello.GetName()
-	err := m.routes.Set(self, m.peers, rules)
-	return &supervisorv1.SetFaultsResponse{}, cmp.Or(m.device.Set(self, m.peers, m.links, rules), err)
+	err := m.routes.Set(self, m.peers, faults)
+	return &supervisorv1.SetFaultsResponse{}, cmp.Or(m.device.Set(self, m.peers, m.links, faults), err)
 }
 
 // ResetConnection implements MachineService.
 func (m *machine) ResetConnection(
 	_ context.Context, r *supervisorv1.ResetConnectionRequest,
 ) (*supervisorv1.ResetConnectionResponse, error) {
-	rule, err := network.ParseReset(r.GetRule())
+	fault, err := network.ParseReset(r.GetRule())
 	if err != nil {
 		return nil, status.Errorf(codes.InvalidArgument, "%s: %v", r.GetRule(), err)
 	}
@@ -47,7 +47,7 @@ func (m *machine) ResetConnection(
 	if !m.kernel {
 		return nil, status.Error(codes.FailedPrecondition, "kernel fault injection is not enabled on this supervisor")
 	}
-	other, err := kernel.Reset(m.Hello.GetName(), m.peers, rule, r.GetKey())
+	other, err := kernel.Reset(m.Hello.GetName(), m.peers, fault, r.GetKey())
 	return &supervisorv1.ResetConnectionResponse{Other: other}, err
 }
 

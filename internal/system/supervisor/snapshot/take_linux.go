@@ -30,7 +30,7 @@ type Snapshot struct {
 	watched map[string]map[string]*fileState
 }
 
-// fileState is the state of a fileState, a directory or a link.
+// fileState is the state of a file, a directory or a link.
 type fileState struct {
 	mode         fs.FileMode
 	owner, group int
