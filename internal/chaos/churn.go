@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// Churn describes peers that come and go. Their periods have Weibull distributions.
+// Churn describes peers that come and go: each peer alternates between a period in which it is up
+// and one in which it is down, called an absence. The lengths of both have Weibull distributions.
 type Churn struct {
 	// Up and Down are the mean lengths of the periods.
 	Up, Down time.Duration
@@ -30,13 +31,16 @@ type Absences struct {
 	begun  bool
 }
 
-// Absences returns the absences of one peer during a time. They start in the steady state, so the
-// expected fraction of peers that are up is the same at every moment.
+// Absences returns the absences of one peer during a churn of the given length. They start in the
+// steady state, so the expected fraction of peers that are up is the same at every moment.
 func (c Churn) Absences(random *rand.Rand, length time.Duration) *Absences {
 	return &Absences{churn: c, random: random, length: length}
 }
 
-// Next returns the next absence. Neither time is after the length, so from equals the length if there are no more.
+// Next returns the start and the end of the next absence. Both are capped at the length of the
+// churn, so from equals that length if there are no more absences.
+//
+// The first call starts in the middle of a period, in which the peer may be up or down.
 func (a *Absences) Next() (from, to time.Duration) {
 	up, down := float64(a.churn.Up), float64(a.churn.Down)
 	switch {

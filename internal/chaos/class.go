@@ -37,7 +37,8 @@ func (f Fault) Class(powerCuts bool) Class {
 	return NetworkFault
 }
 
-// Weakened returns the most similar fault whose class is at most to. ok is false if there is none.
+// Weakened returns the most similar fault whose class is no worse than to. For example, a power
+// loss becomes a kill of the process, or a graceful stop. ok is false if there is no such fault.
 func (f Fault) Weakened(to Class, powerCuts bool) (weaker Fault, ok bool) {
 	if to < DiskFault {
 		f.AsNew = false

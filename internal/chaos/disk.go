@@ -17,13 +17,14 @@ const (
 	Sync Kind = "sync"
 )
 
-// DiskKinds are those of them that chaos draws. They are not in All, so a suite must name them.
+// DiskKinds are the kinds of a simulated disk that can be picked at random. They are not in All, so
+// a suite must name them to get them.
 var DiskKinds = []Kind{Failing, Slow, Corrupt}
 
 // OfSimulatedDisk reports whether only a simulated disk has this kind.
 func (k Kind) OfSimulatedDisk() bool { return k == Sync || slices.Contains(DiskKinds, k) }
 
-// diskString is String for these kinds.
+// diskString formats a fault of a simulated disk as a suite writes it: "disk alice slow 1s".
 func (f Fault) diskString() string {
 	line := []string{string(Disk), strings.Join(f.Peers, ","), string(f.Kind)}
 	if f.Kind == Slow {
@@ -35,12 +36,13 @@ func (f Fault) diskString() string {
 	return strings.Join(line, " ")
 }
 
-// diskFault completes a fault of one of the DiskKinds. Its harm mostly shows only when a program reads its files
-// again, so a kill often follows, as a fault of its own.
+// diskFault picks the remaining fields of f, whose kind is one of the DiskKinds. The harm of such a
+// fault mostly shows only when a program reads its files again, so diskFault often plans a kill
+// too, as a separate fault.
 func (g *Generator) diskFault(f Fault, peers []string) Fault {
 	switch f.Kind {
 	case Slow:
-		if g.Length == 0 { // between steps: the fault plus its last sync must fit into Longest
+		if g.Length == 0 { // faults come between steps: this one and its last sync must fit Longest
 			f.For = rounded(f.For / 2)
 		}
 		f.Delay = rounded(g.logUniform(f.For/50, f.For))

@@ -10,7 +10,7 @@ import (
 // TakesDown reports whether the random faults of this kind take peers down.
 func (k Kind) TakesDown() bool { return k.takesAway() || k.Kills() || k.splits() }
 
-// Down returns those of all peers that some faults end, freeze or cut off.
+// Down returns the peers in all that the faults kill, stop, freeze or cut off from the network.
 func Down(all []string, faults ...Fault) []string {
 	var down []string
 	for _, f := range faults {
@@ -35,18 +35,20 @@ func CutOff(all []string, r network.Fault) (cut []string) {
 		return nil
 	}
 	named := network.WithoutRanges(slices.Concat(r.Groups...), all)
+	// Find the side that remains. The group "*" stands for all peers that the rule does not name.
 	var largest []string
-	others := false // whether largest is "*"
+	largestIsOthers := false
 	for _, group := range r.Groups {
-		rest := group[0] == network.Others
+		isOthers := group[0] == network.Others
 		side := phrase.Only(all, network.WithoutRanges(group, all))
-		if rest {
+		if isOthers {
 			side = phrase.Without(all, named)
 		}
-		if len(side) > len(largest) || len(side) == len(largest) && !others {
-			largest, others = side, rest
+		if len(side) > len(largest) || len(side) == len(largest) && !largestIsOthers {
+			largest, largestIsOthers = side, isOthers
 		}
 	}
+	// A peer outside that side is cut off only if the rule really separates it from some peer.
 	rest := phrase.Without(all, largest)
 	if len(named) > 0 && !slices.Contains(named, network.Others) {
 		rest = phrase.Only(rest, named)

@@ -10,11 +10,18 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
+// This file picks the next random fault: its kind, its peers, its length and its options. The
+// functions pass on a shuffled list of peers, and a fault hits the first of them. Some faults also
+// plan a kill for later, which a later call of Draw returns.
+//
+// Each seed has a style. A "rapid" seed has many short faults, and a "slow" one a few long ones. A
+// "rest" is a pause in the faults that lets the system make progress.
+
 // maxNamedPeers is the largest number of peers that a fault names. Their names must fit into a line.
 const maxNamedPeers = 50
 
-// Draw returns the faults that begin at a time: usually one, and none if no fault is possible. If
-// aim is not empty, they hit that peer. free lists the peers that each kind can hit. If allowed
+// Draw returns the faults that begin at the time at: usually one, and none if no fault is possible.
+// If aim is not empty, they hit that peer. free lists the peers that each kind can hit. If allowed
 // rejects the faults, Draw tries fewer or other peers.
 func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
 	defer func() { g.drawn++ }()
@@ -48,7 +55,8 @@ type plannedKill struct {
 	peers []string
 }
 
-// nextPlanned returns the next planned kill and its peers, as far as they are free.
+// nextPlanned removes the earliest planned kill from the plan, and returns it with its victims. It
+// leaves out the victims that are not in free, and returns nothing if none remains.
 func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault, peers []string) {
 	peers, g.planned = phrase.Only(g.planned[0].peers, free), g.planned[1:]
 	if len(peers) == 0 {
@@ -160,7 +168,7 @@ func (g *Generator) pickKind(possible func(Kind) bool) (chosen Kind, ok bool) {
 	return chosen, total > 0
 }
 
-// machineFault completes a fault that is not of the network.
+// machineFault picks the peers and the options of f, whose kind is not a rule of the network.
 func (g *Generator) machineFault(f Fault, peers []string) Fault {
 	f.Peers = peers[:1]
 	switch f.Kind {
@@ -203,24 +211,27 @@ func (g *Generator) killOptions() KillOptions {
 	return KillOptions{Torn: g.Tears && g.chance(tornFraction), Silent: g.Silences && g.chance(silentFraction)}
 }
 
-// networkFaults picks the rule of a network fault. It returns several faults only for a majority
-// ring. everywhere is the probability that the rule affects all links.
+// networkFaults picks the network rule of f. It returns several faults only for a majority ring,
+// which consists of several partitions.
 func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
+	// everywhere is the probability that the rule affects all links, not only those of some peers.
 	r, everywhere := network.Fault{Kind: network.FaultKind(f.Kind)}, 0.0
 	switch f.Kind {
 	case Latency:
 		r.Delay, everywhere = g.pickLength(Latency), latencyEverywhereChance
 		switch {
-		case g.isRapid(): // renewDelays injects the next two forms
+		case g.isRapid(): // a rapid seed has the two forms below in the background instead
 		case !g.Real && g.lowYieldChance(lateMessagesChance): // some messages come long after their timeouts, and the others overtake them
 			// Peers of older releases do not know this form, and a real run may have such peers.
 			f.For = g.clipLength(f.At, g.logUniform(min(time.Second, g.longest()), g.longest()))
 			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), lateEverywhereChance
-		case g.chance(racingMessagesChance): // a time in which messages race
+		case g.chance(racingMessagesChance): // a long jitter, so that messages overtake each other
 			r.Delay, everywhere = rounded(g.logUniform(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), racingEverywhereChance
 			r.Jitter, f.For = r.Delay, max(f.For, g.clipLength(f.At, g.upTo(g.longest())))
 		}
-		if g.Length == 0 { // between steps, whose timeouts leave room only for Longest
+		// Without a Length, the faults come between the steps of a suite. The timeouts of those
+		// steps allow for only Longest extra time, so the fault and its delays must fit into that.
+		if g.Length == 0 {
 			f.For, r.Delay = rounded(f.For/2), rounded(r.Delay/4)
 			r.Jitter = min(r.Jitter, r.Delay)
 		}
@@ -242,7 +253,8 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 			return out
 		}
 	}
-	spares := len(peers) < len(g.Peers) // the links between the other peers must stay intact
+	// If some peers must not be hit, the links between them must stay intact.
+	spares := len(peers) < len(g.Peers)
 	if len(g.Peers) > 1 && (g.Aimed || spares || !g.chance(everywhere)) {
 		r.Groups, r.OneWay = g.pickSides(peers)
 	}
@@ -250,7 +262,9 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 	return []Fault{f}
 }
 
-// pickSides returns the sides of a fault of the network.
+// pickSides returns the two groups of peers between which a network fault applies: usually the
+// first peer and all others. If oneWay is set, it affects only traffic from the first group to the
+// second.
 func (g *Generator) pickSides(peers []string) (sides [][]string, oneWay bool) {
 	sides = [][]string{peers[:1], {network.Others}}
 	switch {

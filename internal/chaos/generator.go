@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Settings limit what a Generator draws.
+// Settings limit the random faults that a Generator picks. Most come from a "chaos" line of a
+// suite.
 type Settings struct {
 	Kinds []Kind
 	// Named are those of the kinds that the suite has asked for by name.
@@ -24,11 +25,14 @@ type Settings struct {
 	Aimed bool
 	// Real is set outside of simulations, where there are few runs and restarts take time.
 	Real bool
-	// Tears and Silences are set if kills may be torn or silent, and Process if all of them end only the process.
+	// Tears allows kills after which the disk keeps a random part of the unsynced writes. Silences
+	// allows kills that leave connections half open. Process makes every kill end only the process,
+	// without a power loss.
 	Tears, Silences, Process bool
-	// Writes is set if interruptions may be Writing.
+	// Writes is set if a kill during a start or a shutdown can be timed to a change of a file.
 	Writes bool
-	// Took returns how long a peer needs for a phase. If it is nil, no kill is an interruption.
+	// Took returns how long a peer needs to start or to shut down. If it is nil, no kill is aimed
+	// at these phases.
 	Took func(peer string, of Phase) time.Duration
 }
 
@@ -37,7 +41,11 @@ func (s *Settings) fewFaults() bool { return s.Real || s.Every > 0 }
 
 // Generator picks the faults of one run. They come in bursts, separated by quiet periods in which
 // the program can recover. Each burst has its own time scale, because the program's timeouts are
-// unknown. Rapid seeds have another rhythm; see rapid.go.
+// unknown.
+//
+// Some seeds have another rhythm: a "slow" seed has a few long faults, and a "rapid" seed has many
+// short ones instead of bursts. If the system makes no progress, the generator also inserts a
+// "rest", a few seconds without faults.
 type Generator struct {
 	Settings
 	rapidStyle
@@ -49,11 +57,11 @@ type Generator struct {
 	rareAfter time.Duration // an event is rare if it has not happened for this long
 
 	burst, drawn int           // how many faults the burst gets, and how many it has
-	scale        time.Duration // of the burst
+	scale        time.Duration // the upper bound for the pauses and lengths of this burst
 	faultsEndAt  time.Duration // when all faults so far are over
-	restDue      time.Duration // from when no fault may delay the next rest; see rest.go
+	restDue      time.Duration // the next rest begins once the faults active at this time end
 
-	count     map[Kind]float64        // the faults so far
+	count     map[Kind]float64        // how often each kind has been picked
 	seen      map[Event]time.Duration // when each event has last happened
 	lastMoved string                  // the peer that has last left an address
 	lastActor string                  // the peer that has last done something rare, such as winning an election
@@ -74,7 +82,7 @@ func New(random *rand.Rand, s Settings) *Generator {
 	return g
 }
 
-// slowFrom is the fault length from which a seed can be slow; see slowFraction.
+// slowFrom is the threshold for slow seeds: a seed can be slow only if faults may last this long.
 const slowFrom = time.Minute
 
 // DefaultLongest is the default limit for the length of a fault. If half of Settings.Length is
@@ -85,7 +93,7 @@ func (g *Generator) longest() time.Duration {
 	return cmp.Or(g.Longest, max(g.Length/2, DefaultLongest))
 }
 
-// Quiet reports whether the next pause is a quiet spell.
+// Quiet reports whether the burst is complete, so that the next pause is a quiet period.
 func (g *Generator) Quiet() bool { return g.Every == 0 && g.drawn >= g.burst }
 
 // Pause returns the time until the next fault.
@@ -101,7 +109,8 @@ func (g *Generator) Pause(now time.Duration) time.Duration {
 	return pause
 }
 
-// gap is like Pause, but ignores rests.
+// gap returns the time until the next fault, without regard to rests. If the current burst is
+// complete, it also picks the size and the time scale of the next one.
 func (g *Generator) gap(now time.Duration) time.Duration {
 	if g.isRapid() {
 		g.nextFaultAt = now + g.rapidGap(now)
@@ -207,7 +216,8 @@ func (g *Generator) logUniform(least, most time.Duration) time.Duration {
 // rounded returns a time with two digits, so that people can read it. It is at least a millisecond.
 func rounded(d time.Duration) time.Duration { return twoDigits(d, time.Millisecond) }
 
-// twoDigits is like rounded, for a least time that is a power of ten.
+// twoDigits truncates d to two significant digits and to a multiple of least, which must be a power
+// of ten. The result is never below least.
 func twoDigits(d, least time.Duration) time.Duration {
 	unit := least
 	for d >= 100*unit {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// Phase is a time in which a peer takes no commands, although it runs.
+// Phase is the start or the shutdown of a peer: its process runs, but takes no commands.
 type Phase string
 
 // The phases, as suites write them.
@@ -30,7 +30,8 @@ func (i Interruption) words() string { return i.After.String() + " " + Into + " 
 // minInterruptDelay is the least time of an interruption. A simulated sync takes at least this long.
 const minInterruptDelay = 100 * time.Microsecond
 
-// interruptiblePhases returns those that chaos may interrupt at a peer.
+// interruptiblePhases returns the phases of a peer that a random kill may hit. A phase must last
+// long enough, unless the kill can be timed to a change of a file (g.Writes).
 func (g *Generator) interruptiblePhases(peer string) (found []Phase) {
 	if g.Took == nil {
 		return nil
@@ -45,14 +46,16 @@ func (g *Generator) interruptiblePhases(peer string) (found []Phase) {
 	return found
 }
 
-// interrupt completes a kill during a phase. The first peer decides the time.
+// interrupt turns f into a kill during a start or a shutdown. It picks the delay from the time that
+// peers[0] needs for that phase.
 func (g *Generator) interrupt(f Fault, peers []string) Fault {
 	f.Kind, f.Peers, f.KillOptions = Kill, g.pickVictims(peers), g.killOptions()
 	phases := g.interruptiblePhases(peers[0])
 	if f.Into = phases[0]; g.chance(interruptStopChance) {
 		f.Into = phases[len(phases)-1]
 	}
-	// The work on files mostly comes first, and is short. The rest of the time goes into waiting for others.
+	// A program mostly works on its files early in a phase, and then waits for other peers. So the
+	// delay is usually log-uniform, which favours early moments.
 	took := g.Took(peers[0], f.Into)
 	instant := took <= minInterruptDelay // only a change of a file can be interrupted then
 	if instant {
@@ -62,6 +65,7 @@ func (g *Generator) interrupt(f Fault, peers []string) Fault {
 	if g.Real || g.chance(uniformInterruptChance) {
 		after = max(minInterruptDelay, g.upTo(took))
 	}
+	// The lowest bit of the random delay serves as a coin flip.
 	f.Writing = g.Writes && (instant || after%2 == 0)
 	f.After = twoDigits(after, 10*time.Microsecond)
 	return f

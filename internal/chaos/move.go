@@ -2,7 +2,8 @@ package chaos
 
 import "strings"
 
-// moveString is String for a fault with Moves.
+// moveString formats a fault after which a peer returns at another address, as a suite writes it:
+// "move alice to bob" for a graceful stop, and "kill alice and move to bob" for a kill.
 func (f Fault) moveString() string {
 	to := ""
 	if f.To != "" {
@@ -15,8 +16,11 @@ func (f Fault) moveString() string {
 	return f.String() + " and " + string(Move) + to
 }
 
-// moves completes a fault of the kind Move. Mostly, a peer inherits an address. The peer that leaves it often goes
-// at the same moment, so the others still expect it there.
+// moves turns f into a stop or a kill after which peers[0] returns at another address.
+//
+// The interesting case is a peer that takes over the address of another. So moves often returns a
+// second fault, in which an heir takes the address of peers[0] at the same moment, while the others
+// still expect peers[0] there. Or peers[0] takes an address of the peer that moved last.
 func (g *Generator) moves(f Fault, peers []string) []Fault {
 	f.Kind, f.Moves, f.Peers = Stop, true, peers[:1]
 	if g.chance(moveByKillChance) {

@@ -12,16 +12,19 @@ import (
 // both sides restart, and have only their files to find the others again. Nothing else happens in
 // the meantime, so an outage is cheap to simulate.
 
-// fitsOutage reports whether an outage can begin at a time. With Every, the suite must name the kind, since an
-// outage holds other faults back.
+// fitsOutage reports whether an outage can begin at the time at. An outage holds other faults back.
+// So if faults should be frequent (a fixed rate in g.Every, or a rapid seed), the suite must ask
+// for outages by name.
 func (g *Generator) fitsOutage(at time.Duration) bool {
 	if (g.Every > 0 || g.isRapid()) && !slices.Contains(g.Kinds, Outage) {
 		return false
 	}
+	// No pause for recovery may be due yet, and enough of the chaos must remain.
 	return !g.Aimed && g.Length > 0 && at < g.restDue && g.Length-at >= min(g.longest(), g.Length)/2
 }
 
-// outage completes the partition of an outage, and plans its kills.
+// outage turns f into the partition of an outage, with the first few peers on one side. It plans
+// one kill for each side, in the second half of the partition.
 func (g *Generator) outage(f Fault, peers []string) Fault {
 	f.Kind, f.For = Partition, rounded(min(g.longest()/2+g.upTo(g.longest()/2), g.Length-f.At))
 	f.OfOutage = true

@@ -15,8 +15,11 @@ import (
 
 // rapidStyle has the choices of a rapid seed. It is zero in other seeds.
 type rapidStyle struct {
-	maxIsolation time.Duration // the longest time for which a peer is isolated or down
-	nextFaultAt  time.Duration // when the next fault begins, unless a rest holds it back
+	// maxIsolation is the longest time for which a peer is isolated or down.
+	maxIsolation time.Duration
+	// nextFaultAt is when the next fault begins, unless a rest holds it back. A rest is a pause in
+	// the faults, which comes when the system makes no progress.
+	nextFaultAt time.Duration
 	// delays are active most of the time, so that other faults meet messages in flight.
 	delays      []network.Fault
 	delaysUntil time.Duration
@@ -62,8 +65,9 @@ func (g *Generator) addDelay(mean time.Duration, percent float64) {
 	g.delays = append(g.delays, network.Fault{Kind: network.Latency, Delay: mean, Jitter: mean, Percent: percent})
 }
 
-// renewDelays returns the delays as faults, unless these are still active. free are the peers whose
-// links chaos may slow down.
+// renewDelays returns the background latencies of the seed as new faults, unless the previous ones
+// are still active. They last at most until the next rest. free lists the peers whose links may be
+// slowed down, and must include all peers.
 func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault) {
 	if at < g.delaysUntil || !slices.Contains(g.Kinds, Latency) || len(free) < len(g.Peers) {
 		return nil
@@ -71,7 +75,7 @@ func (g *Generator) renewDelays(at time.Duration, free []string) (faults []Fault
 	rest, _ := g.rest()
 	length := g.clipLength(at, min(g.longest(), rest-at))
 	g.delaysUntil = at + length
-	if g.Longest > 0 { // renewing them would get around that limit
+	if g.Longest > 0 { // the suite limits the length of faults, and a renewal would evade that
 		g.delaysUntil = never
 	}
 	for _, rule := range g.delays {
@@ -113,14 +117,16 @@ func (g *Generator) rapidGap(now time.Duration) time.Duration {
 	return gap
 }
 
-// rapidFollows implements Follows for a rapid seed, outside of rests. It ignores commands and
-// messages. After a standstill they count as rare, so a fault would stop the system again as soon
-// as it makes progress.
+// rapidFollows reports whether an event triggers the next fault of a rapid seed, and which peer
+// that fault should hit. Only the application's own events, such as an election, are triggers.
+// Commands and messages are not: after a standstill they would count as rare, so a fault would stop
+// the system again as soon as it made progress.
 func (g *Generator) rapidFollows(now time.Duration, e Event, rare bool) (aim string, ok bool) {
 	if e.Own && rare && g.chance(rapidTriggerChance) {
 		return e.Peer, true
 	}
-	return "", now > g.nextFaultAt // work has cancelled the rest for which the fault was waiting
+	// If a fault is overdue, it was waiting for a rest that progress has since cancelled.
+	return "", now > g.nextFaultAt
 }
 
 // Lag returns the time from an event to the fault that follows it. In a rapid seed, the peer often

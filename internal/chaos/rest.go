@@ -15,8 +15,9 @@ import (
 
 const (
 	restLength = 3 * time.Second
-	// The next rest is due after half to all of these times. If a rest shows no work, chaos probably cannot
-	// see the work of this system, and rests less often.
+	// The next rest is due between half of afterWork and afterWork after the latest progress. If a
+	// whole rest passes without progress, chaos probably cannot see the work of this system, so the
+	// longer afterRest applies instead.
 	afterWork = 6 * time.Second
 	afterRest = 15 * time.Second
 
@@ -26,9 +27,11 @@ const (
 // Worked notes that the system has done some work. That ends a rest, and postpones the next.
 func (g *Generator) Worked(now time.Duration) { g.postponeRest(now, afterWork) }
 
+// postponeRest makes the next rest due after a random time between most/2 and most, or never if
+// this run has no rests.
 func (g *Generator) postponeRest(now, most time.Duration) {
 	g.restDue = never
-	if g.slow { // its quiet spells are longer than a rest
+	if g.slow { // a seed with few, long faults already pauses for longer than a rest
 		return
 	}
 	if g.Every == 0 && !g.Aimed && g.Length > 0 { // otherwise, the suite has said when it wants faults

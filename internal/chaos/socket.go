@@ -10,7 +10,7 @@ func (k Kind) splits() bool { return network.FaultKind(k).Blocks() }
 // NeedsTwoPeers reports whether random faults of this kind are always between peers.
 func (k Kind) NeedsTwoPeers() bool { return k.Parts()[0].splits() || k == Reset }
 
-// reset completes the reset of a connection between the peer of a fault and any other one.
+// reset turns f into the reset of a TCP connection between f.Peers and any other peer.
 func reset(f Fault) Fault {
 	rule := network.Fault{Kind: network.Reset, Groups: [][]string{f.Peers, {network.Others}}}
 	return Fault{Kind: Reset, Rule: rule, At: f.At}

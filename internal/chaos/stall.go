@@ -9,9 +9,11 @@ import (
 // nanoseconds. The other goroutines may save that state, or act on it. That usually does harm only
 // if the peer crashes before it has caught up. So a separate kill follows most stalls.
 
-// stall completes a stall, and plans its kill.
+// stall picks the length of the stall f, and usually plans a kill near its end.
 func (g *Generator) stall(f Fault, peers []string) Fault {
-	const least, most = 200 * time.Millisecond, time.Second // long enough for timers, and short for timeouts
+	// A stall is long enough for the program's periodic timers to fire, but shorter than its
+	// timeouts.
+	const least, most = 200 * time.Millisecond, time.Second
 	f.For = g.clipLength(f.At, min(g.logUniform(least, most), g.longest()))
 	if g.Aimed || !slices.Contains(g.Kinds, Kill) || g.chance(stallWithoutKillChance) {
 		return f

@@ -2,6 +2,10 @@ package chaos
 
 // This file has all weights and probabilities of chaos. Uniform choices and time ranges stay beside
 // their code. After a change, run the benchmark in examples/bugs with --count.
+//
+// Each seed picks a style. A "slow" seed has a few long faults, a "rapid" seed has many short ones,
+// and the others have bursts of faults. A fault is "triggered" if it follows an event of the
+// program, such as an election. "Low yield" marks a variant that seldom reveals a bug.
 
 // kindWeights says how often each kind is picked, relative to the others.
 var kindWeights = map[Kind]float64{
@@ -22,7 +26,8 @@ const (
 	namedWeight         = 4.0 // any kind that the suite names
 	realPartitionFactor = 2   // with real peers, Kill and Partition swap weights, and Partition gets this factor
 
-	// The style of a seed. swarmFactor explains the last three.
+	// The style of a seed. As in swarm testing, each seed nearly turns off a random part of the
+	// kinds, which the last three constants control.
 	slowFraction        = 0.5       // the seed has few, long faults, if faults may last slowFrom
 	rapidFraction       = 0.55      // a seed that is not slow is rapid; see rapid.go
 	swarmKeepChance     = 0.5       // the seed keeps the full weight of an ordinary kind
@@ -59,9 +64,9 @@ const (
 
 	// Kills. An untorn kill loses more data, which best reveals a missing sync. A kill that is not
 	// silent is noticed at once, which leaves time for more faults.
-	tornFraction           = 1.0 / 3 // a kill is torn
-	silentFraction         = 1.0 / 4 // a kill is silent
-	interruptStopChance    = 0.35    // an interruption hits the stop, if it could also hit the start
+	tornFraction           = 1.0 / 3 // the disk keeps a random part of the unsynced writes
+	silentFraction         = 1.0 / 4 // the connections of the killed peer stay half open
+	interruptStopChance    = 0.35    // a kill hits a peer's shutdown, if it could also hit its start
 	uniformInterruptChance = 0.3     // its delay is uniform instead of log-uniform
 	stallWithoutKillChance = 0.2     // no kill follows a stall
 	killAfterStallChance   = 0.5     // that kill comes just after the stall, instead of near its end

@@ -23,8 +23,10 @@ type Churn struct {
 	Departure chaos.Fault
 }
 
-// churnRun is the state of a Churn during Play. Its schedule depends only on the random numbers. A
-// peer that returns late also leaves late, but then returns on time, so that delays do not add up.
+// churnRun is the state of a Churn while its step runs. Each peer has a schedule of absences, which
+// depends only on the random numbers. A departure is the kill or stop that begins an absence. A
+// peer that returns late may also leave late, but then returns on time, so that delays do not add
+// up.
 type churnRun struct {
 	Churn
 	play    *faultStep
@@ -84,7 +86,9 @@ func (c *churnRun) advance(a *absence) {
 	c.planned += (a.to - a.from).Seconds()
 }
 
-// begin begins an absence that is due, puts it off, or leaves it out.
+// begin handles an absence that is due. If another fault still occupies the peer, it retries a
+// little later, as long as the absence lasts. Otherwise, it takes the peer down or counts the
+// departure as skipped, and schedules the peer's next absence.
 func (c *churnRun) begin(a *absence) {
 	switch free := c.play.claims.free(a.peer); {
 	case !free && a.from+departureRetryInterval < a.to:
@@ -102,7 +106,7 @@ func (c *churnRun) begin(a *absence) {
 	c.advance(a)
 }
 
-// depart begins a departure, if the limits of other lines allow it.
+// depart takes a peer down, unless that breaks a limit such as "at most 1 down" of another step.
 func (c *churnRun) depart(f chaos.Fault) {
 	d := c.play.newDecision()
 	defer d.close()

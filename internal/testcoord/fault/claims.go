@@ -50,9 +50,9 @@ func (m *monitor) updateWhen(ctx context.Context, try func() bool) error {
 // commands of the suite, which are not written to survive a kill.
 type peerClaims struct {
 	monitor
-	stepUsers     map[string]int  // how many steps use a peer
-	waitingFaults map[string]int  // how many faults wait for it
-	heldByFault   map[string]bool // whether a fault has it
+	stepUsers     map[string]int  // for each peer, how many steps are using it
+	waitingFaults map[string]int  // for each peer, how many faults wait to take it down
+	heldByFault   map[string]bool // the peers that a fault keeps down or frozen
 	// awaited counts the faults that allBack waits for.
 	awaited map[string]int
 }
@@ -141,8 +141,8 @@ func (c *peerClaims) want(name string) (take func(context.Context) (release func
 	}, waits
 }
 
-// reserve makes further steps wait for a peer. It does not wait for those that use it, because they may be
-// waiting for that peer.
+// reserve makes new steps wait for a peer that is restarting, until release is called. It does not
+// wait for the steps that already use the peer, because they may be waiting for its return.
 func (c *peerClaims) reserve(name string) (release func()) {
 	c.update(func() { c.waitingFaults[name]++ })
 	return func() { c.update(func() { c.waitingFaults[name]-- }) }
@@ -162,7 +162,7 @@ func (c *peerClaims) anyAway(names []string) bool {
 	return c.heldByFault[bootstrapClaim] || slices.ContainsFunc(names, func(name string) bool { return c.heldByFault[name] })
 }
 
-// await makes allBack wait for a fault that wants a peer, until over is called.
+// await registers a fault that will take a peer down. allBack waits for it until over is called.
 func (c *peerClaims) await(name string) (over func()) {
 	c.update(func() { c.awaited[name]++ })
 	return func() { c.update(func() { c.awaited[name]-- }) }

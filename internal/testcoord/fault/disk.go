@@ -11,9 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// This file has the faults that only a simulated disk has.
+// This file injects the faults that only a simulated disk has: failing syncs, slow syncs and
+// corrupted data. The begin functions serve a fault that is a step of its own, such as "lab disk
+// alice failing". The play functions serve a fault within a chaos step or a "faults" block. A fault
+// "reaches" a peer if it has an effect there, and a step whose faults reach nothing is inconclusive.
 
-// diskStacks are the kinds of the stacks of a disk. They are independent: a disk can be full, failing and slow.
+// diskStacks are the independent aspects of a disk, which can be full, failing and slow at once.
+// Each aspect has its own stack of overlapping faults, of which the top one applies.
 var diskStacks = []chaos.Kind{chaos.Disk, chaos.Failing, chaos.Slow}
 
 // These texts explain why a fault may reach nothing.
@@ -22,7 +26,8 @@ const (
 	corruptNeeds = `only durable data can be damaged, so wait for the program's sync, or use "lab disk WHO sync"`
 )
 
-// beginSyncFault is Begin for a failing or slow disk.
+// beginSyncFault makes disks fail or slow down their syncs, and schedules the end of that if the
+// fault has a length.
 func (t *Table) beginSyncFault(ctx context.Context, f chaos.Fault) (StepResult, error) {
 	l := &stackedFault{Fault: f}
 	end, err := t.push(ctx, l)
@@ -51,8 +56,9 @@ func (p *faultStep) playSyncFault(ctx context.Context, f chaos.Fault) {
 	})
 }
 
-// applySyncFault is apply for the stacks of failing and slow. Other disks than simulated ones only ever get a
-// repair, which changes nothing.
+// applySyncFault switches a disk's failing or slow syncs from the fault was to the fault l, the new
+// top of the stack. If neither is of that kind, it does nothing. This matters for real disks, which
+// do not support these faults, but do get repairs.
 func (t *Table) applySyncFault(of faultTarget, was, l *stackedFault) error {
 	switch {
 	case was.Kind != of.kind && l.Kind != of.kind:
@@ -92,7 +98,7 @@ func (t *Table) creditSyncs(of faultTarget, s *faultStack) {
 	s.syncs = count
 }
 
-// beginCorruption is Begin for a corruption.
+// beginCorruption damages data at the peers of f. The step is inconclusive if one of them has none.
 func (t *Table) beginCorruption(f chaos.Fault) (StepResult, error) {
 	details, intact, err := t.corrupt(f, t.nextID(f))
 	out := StepResult{Details: details}
@@ -115,8 +121,9 @@ func (p *faultStep) playCorruption(f chaos.Fault) {
 	}
 }
 
-// corrupt damages data at each peer of a fault. intact are the peers that have none. The seed and the ID choose
-// the data, so other faults can be removed.
+// corrupt damages data at each peer of a fault. intact lists the peers that have no data to damage.
+// Only the seed and id choose the data, so the same bytes are hit when shrinking removes other
+// faults.
 func (t *Table) corrupt(f chaos.Fault, id string) (details, intact []string, err error) {
 	err = each(f.Peers, func(name string) error {
 		damage, err := t.crew.Corrupt(name, crew.Corruption{Key: network.KeyedRandom(t.config.Seed, id+name), Glob: f.Glob})
@@ -139,8 +146,9 @@ func nothingToCorrupt(f chaos.Fault, peers []string) string {
 	return text
 }
 
-// limitCorruption limits how many targets get corrupted during the whole run. The damage is
-// permanent, and no program survives it in a majority of its replicas.
+// limitCorruption limits how many targets get corrupted during the whole run. Once the limit is
+// reached, it leaves only the already corrupted peers in free, the candidates for each kind. The
+// damage is permanent, and no program survives it in a majority of its replicas.
 func (d *randomRun) limitCorruption(free map[chaos.Kind][]string) {
 	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
 		_, is := d.play.corrupted.Load(name)

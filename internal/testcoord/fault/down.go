@@ -38,7 +38,8 @@ func newDowntime(crew Crew) *downTracker {
 	return &downTracker{crew: crew, held: map[string]int{}, until: map[string]time.Duration{}, last: map[string]time.Duration{}}
 }
 
-// observe returns those of some peers that are down, and when they come back.
+// observe maps each of the named peers that is down now to the time of its return, or to never if
+// that is unknown.
 func (d *downTracker) observe(names []string) map[string]time.Duration {
 	cut, until := d.cutOff(), map[string]time.Duration{}
 	for _, name := range names {
@@ -87,8 +88,8 @@ func (d *downTracker) refresh(names []string) {
 	}
 }
 
-// hold counts some peers as down, until release is called. It looks only at these, so that its cost does not grow
-// with the run.
+// hold counts the named peers as down until release is called, even if they still run. It refreshes
+// only these peers, so that its cost does not grow with the size of the run.
 func (d *downTracker) hold(names []string) (release func()) {
 	add := func(n int) {
 		d.mu.Lock()
@@ -129,6 +130,7 @@ func (d *downTracker) noteOutage(at time.Duration) {
 	defer d.mu.Unlock()
 	all := d.crew.Present()
 	o, n := outage{at, len(d.observe(all)), len(all), "down or partitioned"}, len(d.outages)
+	// Count the peers that are ended or frozen. The rest of those that are down are cut off.
 	switch len(slices.DeleteFunc(all, d.crew.Awake)) {
 	case 0:
 		o.how = "cut off"
@@ -151,8 +153,8 @@ func (t *Table) Changing(names []string) (done func()) {
 	}
 }
 
-// Hint returns advice for a failure, if faults of Play without limits had taken most peers down before it.
-// Otherwise, it returns "".
+// Hint returns advice for a failure at the given time, if chaos without limits had taken a majority
+// of the peers down before it. Few programs promise to survive that. Otherwise, it returns "".
 func (t *Table) Hint(failure time.Duration) string {
 	t.down.mu.Lock()
 	defer t.down.mu.Unlock()

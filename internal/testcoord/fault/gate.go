@@ -15,17 +15,22 @@ import (
 // because something is late. Invariant: no fault begins while an urgent step runs, and no step
 // starts while a fault is beginning. Otherwise, a correct program could fail the suite.
 type Gate struct {
-	steps  int
+	// steps is about how many steps the suite has.
+	steps int
+	// spared are the peers whose machines get no faults.
 	spared []string
 	claims *peerClaims
-	over   context.Context
-	close  context.CancelFunc
+	// over ends when close is called. No fault begins after that.
+	over  context.Context
+	close context.CancelFunc
 
 	monitor
-	urgent, waitOnly, guarded int  // how many such steps are running
-	beginning                 bool // whether a fault is beginning
-	countdown                 int  // the number of steps until due is called
-	due                       func()
+	// These count the running steps that are urgent, that only wait, and that forbid kills, stops
+	// and moves.
+	urgent, waitOnly, guarded int
+	beginning                 bool   // whether a fault is beginning
+	countdown                 int    // the number of steps until the next fault is due
+	due                       func() // wakes the source of faults when countdown reaches 0
 }
 
 // NewGate returns a gate for about this many steps. Random faults leave the machines of spared peers alone.
@@ -57,6 +62,8 @@ func (g *Gate) Enter(ctx context.Context, onlyWaits, guarded bool) (leave func()
 		}
 	})
 	_ = sleep.For(ctx, stepPause)
+	// Calm counts this step as urgent. The function returned below undoes the count instead of
+	// Calm's.
 	g.Calm(ctx)
 	running := &g.urgent
 	if onlyWaits {
@@ -78,7 +85,7 @@ func (g *Gate) Calm(ctx context.Context) (release func()) {
 	return func() { g.update(func() { g.urgent-- }) }
 }
 
-// faultContext returns a context that ends when the faults must.
+// faultContext returns a child of ctx that also ends when the gate is closed.
 func (g *Gate) faultContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
 	context.AfterFunc(g.over, stop)
@@ -94,7 +101,8 @@ func (g *Gate) awaitGap(ctx context.Context) (done func(), err error) {
 	return func() { g.update(func() { g.beginning = false }) }, err
 }
 
-// dropUnsafe removes the faults that would break the suite's steps from the result of Table.Free.
+// dropUnsafe edits free, the peers that each kind of fault can hit. It removes the spared peers
+// from the faults of machines, and it removes kills, stops and moves while a guarded step runs.
 func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	ofMachines := []chaos.Kind{chaos.Kill, chaos.Stop, chaos.Move, chaos.Freeze, chaos.Disk, chaos.Clock}
 	for _, k := range append(ofMachines, chaos.DiskKinds...) {
@@ -109,9 +117,9 @@ func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	}
 }
 
-// untilSomeStep returns a context that ends before a randomly chosen later step. So even a suite
-// that takes no time gets several faults. done blocks until that step, or until a step that only
-// waits.
+// untilSomeStep returns a context that ends just before a randomly chosen later step. The source of
+// faults cuts its pause short then, so even a suite that takes no time gets several faults. done
+// blocks until that step comes, or until all running steps only wait.
 func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, done func()) {
 	ctx, stop := context.WithCancel(ctx)
 	g.update(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })

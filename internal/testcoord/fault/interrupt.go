@@ -12,8 +12,11 @@ import (
 
 // This file injects kills in the middle of a peer's start or graceful shutdown.
 
-// beginInterruption is Begin for such a kill. A peer that runs is killed before its start.
+// beginInterruption runs a step that kills peers during their start or shutdown. To interrupt the
+// start of a peer that is running, it first kills that peer. The step is inconclusive if a start or
+// a shutdown finishes before its kill.
 func (t *Table) beginInterruption(ctx context.Context, f chaos.Fault) (StepResult, error) {
+	// The peers count as down during this call, and their clock skews end with their processes.
 	defer t.Changing(f.Peers)()
 	t.Forget(chaos.Clock, f.Peers)
 	misses := make([]string, len(f.Peers))
@@ -49,7 +52,8 @@ func (t *Table) interrupt(ctx context.Context, f chaos.Fault, name string) (miss
 	return fmt.Sprintf("the %s of %s finished before the kill, which was due after %s", f.Into, name, f.After), nil
 }
 
-// interruptTimed is like interrupt for a timed fault. It reports whether the kill came in time.
+// interruptTimed calls interrupt for a fault of chaos or of a "faults" block. It reports whether
+// the kill came in time, and notes the fault as skipped otherwise.
 func (p *faultStep) interruptTimed(ctx context.Context, f chaos.Fault, name string) (hit bool, err error) {
 	miss, err := p.interrupt(ctx, f, name)
 	if miss != "" {

@@ -11,8 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Limits describe the failures that a program is built to tolerate, such as "at most 1 down". While
-// the call of Play that has them runs, they also apply to the faults of all other calls.
+// Limits describe the failures that a program is built to tolerate, such as "at most 1 down". A
+// step that injects faults, such as chaos, states them. While that step runs, they also apply to
+// the faults of all concurrent steps.
 type Limits struct {
 	// Text has the limits as the suite spells them, with their line.
 	Text string
@@ -20,11 +21,14 @@ type Limits struct {
 	Most int
 	// Recovery is how long a peer still counts as down after it is back.
 	Recovery time.Duration
-	// Keeping reads the states of some peers, for the limit "keeping RULE". It may be nil.
+	// Keeping implements the limit "keeping RULE", which allows a fault only if RULE would still
+	// hold without its victims. It reads the states of the named peers. It is nil if there is no
+	// such limit.
 	Keeping func(ctx context.Context, names []string) (Survey, error)
 
-	kept      bool   // guarded by the lock of the table, like objection; whether Keeping has allowed a fault
-	objection string // why it has last refused one
+	// Table.mu guards these two fields.
+	kept      bool   // whether the "keeping" rule has ever allowed a fault
+	objection string // why that rule last rejected a fault
 }
 
 // AnyNumber is the value of Limits.Most that sets no limit.
@@ -65,12 +69,12 @@ func (t *Table) neverKept(l *Limits) string {
 	return l.objection
 }
 
-// limitDecision decides which peers may go down at one moment. It holds Table.turn from its first
-// check of the limits until close. So only one decision is made at a time, and two lines cannot
-// both take down the last peer that a limit allows.
+// limitDecision decides whether the limits allow some peers, the victims, to go down now. It holds
+// the lock Table.turn from its first check of the limits until close. So only one decision is made
+// at a time, and two steps cannot both take down the last peer that a limit allows.
 type limitDecision struct {
 	*faultStep
-	hasTurn bool
+	hasTurn bool               // whether it holds Table.turn
 	surveys map[*Limits]Survey // so that each decision asks the peers only once
 	// refusal says why the latest answer was no.
 	refusal string
@@ -87,7 +91,7 @@ func (d *limitDecision) close() {
 	}
 }
 
-// limits waits for the turn of the decision, and returns the limits that apply.
+// limits acquires Table.turn, unless the decision holds it already, and returns the active limits.
 func (d *limitDecision) limits() []*Limits {
 	if !d.hasTurn {
 		d.turn <- struct{}{}
@@ -113,8 +117,9 @@ func (d *limitDecision) allows(victims []string) bool {
 	return d.withinMaxDown(limits, victims) // a step may have taken a peer down while the others answered
 }
 
-// allowsRandom is like allows. Under limits, it also refuses peers that are down already. Otherwise, a
-// single peer would get all faults, and never recover.
+// allowsRandom reports whether the limits allow some random faults. If there are any limits, it
+// also rejects a fault whose victim is down already. Otherwise, a single peer would get all faults,
+// and never recover.
 func (d *limitDecision) allowsRandom(faults ...chaos.Fault) bool {
 	victims := chaos.Down(d.crew.Present(), faults...)
 	if len(victims) == 0 {
@@ -149,8 +154,8 @@ func (d *limitDecision) applyLimits(faults []chaos.Fault) []chaos.Fault {
 	return harmless
 }
 
-// dropOverLimit removes the fault kinds that would exceed "at most N down" from the result of
-// Table.Free.
+// dropOverLimit edits free, the peers that each kind of fault can hit. If "at most N down" is
+// already reached, it removes the kinds that take peers down.
 func (d *limitDecision) dropOverLimit(free map[chaos.Kind][]string, kinds []chaos.Kind) {
 	for _, l := range d.activeLimits() {
 		down := d.down.downOrRecovering(l.Recovery)
@@ -199,7 +204,8 @@ func (d *limitDecision) ruleHoldsWithout(l *Limits, victims []string) bool {
 	return false
 }
 
-// survey asks the peers that are up for the rule of some limits, unless this decision has done so.
+// survey reads the states of the peers that are up, for the "keeping" rule of l. It reads them only
+// once per decision.
 func (d *limitDecision) survey(l *Limits) (_ Survey, err error) {
 	if d.surveys[l] == nil {
 		d.surveys[l], err = l.Keeping(d.stepCtx, phrase.Without(d.crew.Present(), d.down.downOrRecovering(l.Recovery)))

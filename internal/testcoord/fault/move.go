@@ -2,8 +2,9 @@ package fault
 
 import "peerlab.example/peerlab/internal/chaos"
 
-// relocate gives a peer that is about to return another address, if its fault asks for that. If there is none to
-// inherit, the peer gets a fresh one. So a move still happens when a search has removed the faults before it.
+// relocate gives a peer another address before it restarts, if its fault f is a move. The peer
+// takes over a former address of the peer f.To. If none is free, it gets a fresh address, so that
+// the move still happens when shrinking has removed the earlier fault that freed one.
 func (p *faultStep) relocate(f chaos.Fault, name string) error {
 	if !f.Moves {
 		return nil

@@ -15,17 +15,23 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file runs a step that injects many faults over time: chaos, churn or a "faults" block.
+// Table.Play runs such a step, and a Source tells it which faults begin when. A step in a loop runs
+// several times, and each time is a round. Limits, such as "at most 1 down", can reject a fault.
+
 // Span describes a step during which faults are injected.
 type Span struct {
 	record.Place
-	// Length is how long faults begin. If Gate is not nil, it decides that instead.
+	// Length is the time during which new faults may begin. If Gate is not nil, faults instead
+	// begin between other steps, until the gate is closed.
 	Length time.Duration
 	Gate   *Gate
 	// Limits may be nil.
 	Limits *Limits
-	// Deliberate is set if the step exists to take most peers down. A failure then gets no Hint.
+	// Deliberate is set if the step exists to take most peers down. The report of a later failure
+	// then does not advise the user to limit the faults.
 	Deliberate bool
-	// Begun is called when the times of the faults begin to count.
+	// Begun is called once the step has started the clock to which the times of its faults refer.
 	Begun func()
 }
 
@@ -46,13 +52,13 @@ type faultStep struct {
 	earlierRounds time.Duration
 	stepCtx       context.Context // ends if faults must be repaired early
 	fail          context.CancelCauseFunc
-	active        sync.WaitGroup
+	active        sync.WaitGroup // the goroutines of the faults that have not ended
 
 	due        int         // how many faults were due and allowed
 	waited     int         // how many faults had to wait for their peers
 	scripted   bool        // whether the source is a List, so that each skipped fault is reported
 	mustInject bool        // whether the step is inconclusive without an effective fault
-	named      bool        // as in Random
+	named      bool        // whether the line names its target peers, after "at"
 	stalled    bool        // whether one of the faults is a stall
 	churn      *churnRun   // nil unless the source is a Churn
 	reached    atomic.Bool // whether any fault had an effect
@@ -80,11 +86,11 @@ func (t *Table) Play(ctx context.Context, span Span, source Source) (StepResult,
 	p.stepCtx, p.fail = context.WithCancelCause(ctx)
 	defer p.fail(nil)
 	defer t.addLimits(span.Limits)()
-	open, stop := p.injectionContext()
+	injecting, stop := p.injectionContext()
 	defer stop()
 	span.Begun()
-	source.supply(open, p)
-	<-open.Done()
+	source.supply(injecting, p)
+	<-injecting.Done()
 	p.active.Wait()
 	err := context.Cause(p.stepCtx)
 	return p.result(err, ctx.Err() != nil), err
@@ -135,7 +141,9 @@ func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecisio
 	if len(allowed) == 0 {
 		p.noteRefusal(d)
 	}
-	release := p.down.hold(chaos.Down(p.crew.Present(), allowed...)) // until each fault holds its own peers
+	// Count the victims as down before the next decision can begin. Once injected, each fault does
+	// that for its own victims.
+	release := p.down.hold(chaos.Down(p.crew.Present(), allowed...))
 	defer release()
 	d.close()
 	for _, f := range allowed {
@@ -154,7 +162,8 @@ func (p *faultStep) recordFault(f chaos.Fault) {
 	p.config.Book.Write(record.Change{TimedFaults: record.TypedFaults{timed}})
 }
 
-// skip notes why a fault of a List has not happened, unless the step was cut short.
+// skip appends to reasons why the fault f did not happen. It does so only for the faults of a List,
+// and only if the step was not cut short.
 func (p *faultStep) skip(reasons *[]string, f chaos.Fault, why string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -188,9 +197,10 @@ func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error
 	case f.Into == chaos.Stopping:
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
 	case f.Kind == chaos.Stop && p.churn == nil:
+		// Other faults can block a graceful shutdown, so kill the process if it takes too long.
 		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.Length-p.elapsed(), f.For), chaos.KillOptions{Process: true})
 	default:
-		end, err = p.begin(ctx, f, true)
+		end, err = p.begin(ctx, f, true) // true: the fault comes from Play
 	}
 	if p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
@@ -247,8 +257,9 @@ func (p *faultStep) injectAndSchedule(f chaos.Fault) {
 	}
 }
 
-// idOf returns the ID for a rule of the network or a stall. It selects their random numbers, so it must not
-// depend on other faults.
+// idOf returns an ID for a fault. The ID seeds the fault's random choices, such as which packets
+// are lost. It depends only on the fault's text and time, so these choices stay the same when
+// shrinking removes other faults.
 func idOf(f record.TimedFault) string {
 	h := fnv.New32a()
 	_, _ = fmt.Fprint(h, f.What, f.At)
@@ -283,6 +294,7 @@ func (l List) supply(ctx context.Context, p *faultStep) {
 		}
 	}
 	for _, faults := range moments {
+		// Without a gate, a fault that was due within Length still begins if the wait ends late.
 		over := p.sleepUntil(ctx, faults[0].At) != nil && (p.Gate != nil || p.stepCtx.Err() != nil)
 		if over || !p.injectAllowed(ctx, func(d *limitDecision) []chaos.Fault { return d.applyLimits(faults) }) {
 			for _, f := range faults {

@@ -13,7 +13,7 @@ import (
 // resetNeeds explains why a reset may find nothing.
 const resetNeeds = "the peers must have a TCP connection open at that moment"
 
-// beginReset is Begin for a reset.
+// beginReset runs a step that resets one TCP connection. The step is inconclusive if there is none.
 func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (StepResult, error) {
 	ends, err := t.reset(ctx, f, t.nextID(f))
 	switch {
@@ -25,7 +25,8 @@ func (t *Table) beginReset(ctx context.Context, f chaos.Fault) (StepResult, erro
 	return StepResult{Details: []string{fmt.Sprintf("reset a connection between %s and %s", ends[0], ends[1])}}, nil
 }
 
-// playReset resets a connection, and lists the fault only if it has found one.
+// playReset resets a connection for chaos or a "faults" block. It records the fault only if it has
+// found a connection.
 func (p *faultStep) playReset(ctx context.Context, f chaos.Fault) {
 	ends, err := p.reset(ctx, f, idOf(p.timed(f)))
 	if p.failOnError(f, err); ends == nil {
@@ -37,13 +38,16 @@ func (p *faultStep) playReset(ctx context.Context, f chaos.Fault) {
 	p.reached.Store(true)
 }
 
-// reset resets a connection. The seed and the ID choose it, so other faults can be removed.
+// reset resets one of the connections that f selects, and returns the peers at its ends, or nil.
+// Only the seed and id choose it, so the choice stays when shrinking removes other faults.
 func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []string, err error) {
 	return t.crew.ResetConnection(ctx, f.Rule, network.KeyedRandom(t.config.Seed, id))
 }
 
-// dropUnconnectedResets keeps resets away from the peers that are known to have no connection. If that is unknown,
-// another kind comes first, because a step fails if its only fault finds nothing.
+// dropUnconnectedResets edits free, the peers that each kind of random fault can hit, so that
+// resets go only to peers with a connection. If the connections are unknown, it allows no reset
+// until a fault of another kind has had an effect, because a step fails if its only fault finds
+// nothing.
 func (d *randomRun) dropUnconnectedResets(free map[chaos.Kind][]string) {
 	switch {
 	case !slices.Contains(d.Kinds, chaos.Reset):

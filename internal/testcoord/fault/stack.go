@@ -16,28 +16,33 @@ import (
 // one applies. When it ends, the one below applies again. Without the stack, the end of a short
 // fault would also heal a longer one.
 
-// faultTarget is the clock of a peer, one of the diskStacks of its disk, or the bootstrap service.
+// faultTarget is something that has a stack of faults: the clock of a peer, one aspect of its disk
+// (full or read-only, failing, or slow), or the bootstrap service.
 type faultTarget struct {
 	kind chaos.Kind
 	peer string
 }
 
-// faultStack has the active faults of a thing. The last one applies.
+// faultStack has the active faults of one target. The last one applies.
 type faultStack struct {
-	// turn is held during a change, which may take time. Waiting for a mutex would stop virtual time.
-	turn   chan struct{}
-	layers []*stackedFault // changed with turn and with the lock of the table
-	syncs  int             // changed with turn; see creditSyncs
+	// turn is the lock of the stack: send to acquire it, and receive to release it. It is a channel
+	// because a change may take time, and waiting for a mutex would stop virtual time.
+	turn chan struct{}
+	// layers are the faults, oldest first. A writer holds both turn and Table.mu.
+	layers []*stackedFault
+	// syncs is how many syncs of the disk had been failed or delayed when the stack was last
+	// locked. turn guards it.
+	syncs int
 }
 
 // stackedFault is a fault in a stack.
 type stackedFault struct {
 	chaos.Fault
-	played bool
-	hit    sync.Map // the peers at which it has hit a sync
+	played bool     // whether it comes from chaos or a "faults" block, and not from a step of its own
+	hit    sync.Map // the set of peers at which it has failed or delayed a sync
 }
 
-// intact is the state of a thing without faults.
+// intact is the state of a target without faults.
 var intact = &stackedFault{Fault: chaos.Fault{State: chaos.Intact}}
 
 func top(layers []*stackedFault) *stackedFault {
@@ -64,10 +69,11 @@ func (l *stackedFault) targets() (all []faultTarget) {
 	return all
 }
 
-// push puts a fault on the stack of each thing that it hits. A fault without a length replaces the stack.
+// push puts a fault on the stack of each of its targets, and end removes it again. A fault without
+// a length replaces the whole stack.
 func (t *Table) push(ctx context.Context, l *stackedFault) (end func() error, err error) {
-	things := l.targets()
-	err = each(things, func(of faultTarget) error {
+	targets := l.targets()
+	err = each(targets, func(of faultTarget) error {
 		return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault {
 			if l.For == 0 {
 				layers = nil
@@ -76,13 +82,13 @@ func (t *Table) push(ctx context.Context, l *stackedFault) (end func() error, er
 		})
 	})
 	return func() error {
-		return each(things, func(of faultTarget) error {
+		return each(targets, func(of faultTarget) error {
 			return t.remove(context.WithoutCancel(ctx), of, func(other *stackedFault) bool { return other == l })
 		})
 	}, err
 }
 
-// remove ends some faults of a thing.
+// remove ends the matching faults of a target.
 func (t *Table) remove(ctx context.Context, of faultTarget, match func(*stackedFault) bool) error {
 	return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault { return slices.DeleteFunc(layers, match) })
 }
@@ -93,7 +99,9 @@ func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stacked
 	defer func() { <-s.turn }()
 	layers := edit(slices.Clone(s.layers))
 	was, is := top(s.layers), top(layers)
-	// The service refuses to stop twice. That is a mistake only between two lines of the suite.
+	// The bootstrap service returns an error if it is stopped twice. That is the user's mistake
+	// only if two plain steps do it. If chaos or a "faults" block is involved, skip the second
+	// stop.
 	stopped := of.kind == chaos.Bootstrap && was.State == is.State && (was.played || is.played)
 	if was != is && !stopped {
 		err = t.apply(ctx, of, was, is)
@@ -104,6 +112,7 @@ func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stacked
 	return err
 }
 
+// apply changes the real target from the state of the fault was to that of the fault l.
 func (t *Table) apply(ctx context.Context, of faultTarget, was, l *stackedFault) error {
 	switch of.kind {
 	case chaos.Failing, chaos.Slow:
@@ -117,7 +126,7 @@ func (t *Table) apply(ctx context.Context, of faultTarget, was, l *stackedFault)
 	}
 }
 
-// lock returns the stack of a thing. The caller has its turn, and must free it.
+// lock locks the stack of a target, and returns it. The caller unlocks it with <-s.turn.
 func (t *Table) lock(of faultTarget) *faultStack {
 	t.mu.Lock()
 	s := t.stacks[of]
@@ -163,7 +172,7 @@ func (s *faultStack) timed() bool {
 	return s != nil && slices.ContainsFunc(s.layers, func(l *stackedFault) bool { return l.For > 0 })
 }
 
-// hasTimedFault reports whether a thing has a fault that will end by itself.
+// hasTimedFault reports whether a target has a fault that will end by itself.
 func (t *Table) hasTimedFault(of faultTarget) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -178,7 +187,7 @@ func (t *Table) Pending() bool {
 	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*faultStack).timed)
 }
 
-// each calls a function for each peer or thing, and returns all errors.
+// each calls a function for each element, and returns all errors.
 func each[T any](all []T, do func(T) error) error {
 	return errors.Join(phrase.Each(all, do)...)
 }

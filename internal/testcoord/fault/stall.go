@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/chaos"
 )
 
-// beginStall is Begin for a stall.
+// beginStall runs a step that stalls peers: at each, one goroutine pauses at a lock or a file
+// write. The place in the code where it pauses is its site. beginStall calls begun once the stalls
+// are armed, and then waits until each peer has paused a goroutine, or until the fault is over.
 func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (StepResult, error) {
 	type pause struct{ peer, site string }
 	pauses := make(chan pause, len(f.Peers))
@@ -35,8 +37,8 @@ func (t *Table) beginStall(ctx context.Context, f chaos.Fault, begun func()) (St
 	return stallResult(f.Peers, sites), nil
 }
 
-// stall begins a stall at each peer of a fault, and returns an error for those that do not run. The key
-// depends only on the fault itself, so that it keeps its site if other faults are removed.
+// stall arms a stall at each peer of f, and returns an error for those that are down. A hash of the
+// fault selects the site, so the site stays the same when shrinking removes other faults.
 func (t *Table) stall(f chaos.Fault, paused func(peer, site string)) (end func() error, err error) {
 	var ends []func()
 	err = each(f.Peers, func(name string) error {

@@ -7,13 +7,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// StepResult describes the effect of a step's faults.
+// StepResult describes the effect of a step's faults. A step whose faults had no effect has tested
+// nothing, so it must not pass: it gets an inconclusive verdict that says why.
 type StepResult struct {
-	// Faults are those that Play has begun.
+	// Faults are the faults that a chaos step, a churn step or a "faults" block has begun.
 	Faults []record.TimedFault
 	// Details are lines for the report of the step.
 	Details []string
-	// Warnings are the faults of a List that did not happen, unless Verdict names them.
+	// Warnings name the faults of a "faults" block that did not happen, unless Verdict names them.
 	Warnings []record.Warning
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
@@ -31,8 +32,8 @@ func inconclusive(format string, args ...any) *record.Verdict {
 	return new(record.Inconclusive.Verdict(format, args...))
 }
 
-// skippedVerdict returns the verdict for a List that has skipped faults. reasons has a line for
-// each of them.
+// skippedVerdict returns the verdict for a "faults" block that has skipped faults. reasons has a
+// line for each of them.
 func skippedVerdict(result record.Result, reasons []string) *record.Verdict {
 	const shown = 8
 	return &record.Verdict{Result: result, Summary: reasons[0], Details: phrase.FirstLines(reasons[1:], shown)}
@@ -41,6 +42,8 @@ func skippedVerdict(result record.Result, reasons []string) *record.Verdict {
 // result evaluates the step after all its faults have ended. interrupted is set if the step was
 // cancelled.
 func (p *faultStep) result(err error, interrupted bool) StepResult {
+	// neverKept is not empty if a limit "keeping RULE" has rejected every fault that it was asked
+	// about.
 	out, neverKept := StepResult{Faults: p.faults}, p.neverKept(p.Limits)
 	for _, why := range p.skipped {
 		out.Warnings = append(out.Warnings, record.Warning{Kind: record.Unapplied, Text: why})
@@ -48,7 +51,7 @@ func (p *faultStep) result(err error, interrupted bool) StepResult {
 	switch {
 	case len(p.overLimit) > 0 && (err == nil || interrupted):
 		out.Verdict = skippedVerdict(record.Undecided, p.overLimit)
-	case err != nil:
+	case err != nil: // the error is the result
 	case len(p.late) > 0:
 		out.Verdict = skippedVerdict(record.Inconclusive, p.late)
 	case (p.mustInject || p.refused > 0) && !p.reached.Load():

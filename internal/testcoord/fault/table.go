@@ -70,27 +70,35 @@ type Config struct {
 }
 
 // Table has the active faults of a run. It is safe for concurrent use.
+//
+// Faults arrive in two ways. A "fault of the suite" is a step of its own, such as "lab kill alice",
+// and comes through Begin. A "played" fault belongs to a step that injects many faults over time
+// (chaos, churn or a "faults" block), and comes through Play.
 type Table struct {
-	crew           Crew
-	config         Config
-	claims         *peerClaims
-	down           *downTracker
-	turn           chan struct{}   // held by a decision, which may take time
-	timers         sync.WaitGroup  // of the suite's faults
+	crew   Crew
+	config Config
+	claims *peerClaims
+	down   *downTracker
+	// turn is the lock for checking a fault against limits such as "at most 1 down". It is a
+	// channel, because the check may query peers, and waiting for a mutex would stop virtual time.
+	turn           chan struct{}
+	timers         sync.WaitGroup  // the goroutines that wait to end faults of the suite
 	open           context.Context // ends with Close
 	close          context.CancelFunc
-	played         atomic.Int64 // the active faults of Play that take no peer away
+	played         atomic.Int64 // counts the active played faults that end or freeze no peer
 	stalls         atomic.Int64 // the active stalls
 	ending         atomic.Int64 // the peers that restore has yet to bring back
 	latestTakedown sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
-	zeroSizeIDs    sync.Map     // the IDs of faults of size 0, which the network does not know
+	// zeroSizeIDs has the IDs of network faults without an effect, such as a loss of 0%. The
+	// network never gets them, but a later step may still heal them by ID.
+	zeroSizeIDs sync.Map
 
 	corrupted sync.Map // the peers at which a fault has damaged data
 
 	mu     sync.Mutex
 	stacks map[faultTarget]*faultStack    // guarded by mu
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
-	rounds map[string]int                 // guarded by mu; see nextID
+	rounds map[string]int                 // guarded by mu; how often the suite had each fault
 	limits []*Limits                      // guarded by mu; of the running calls of Play
 }
 
@@ -125,7 +133,7 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (StepRes
 		return t.beginCorruption(f)
 	case chaos.Sync:
 		return StepResult{}, each(f.Peers, t.crew.SyncDisk)
-	case "": // its size is 0
+	case "": // a network fault without an effect, such as a loss of 0%, has no kind
 		t.zeroSizeIDs.Store(f.Rule.ID, true)
 		return StepResult{}, nil
 	case chaos.Kill, chaos.Stop, chaos.Freeze:
@@ -139,13 +147,13 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (StepRes
 	if f.Into != "" {
 		out, err = t.beginInterruption(ctx, f)
 	} else {
-		end, err = t.begin(ctx, f, false)
+		end, err = t.begin(ctx, f, false) // false: not a played fault
 	}
 	switch {
-	case f.For == 0:
+	case f.For == 0: // it lasts until a step repairs it
 	case end != nil:
 		t.EndLater(f.For, end)
-	case err == nil && !f.Kind.OfNetwork():
+	case err == nil && !f.Kind.OfNetwork(): // the peers are down or frozen, and must come back
 		for _, name := range f.Peers {
 			t.ending.Add(1)
 			t.EndLater(f.For, func() error { return t.restore(name, &f) })
@@ -166,9 +174,10 @@ func (t *Table) nextID(f chaos.Fault) string {
 // restore thaws or restarts a peer at the end of a fault of the suite, unless a later step has decided otherwise.
 func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	defer t.ending.Add(-1)
+	// Update the record of which peers are down, both now and after the peer is back.
 	defer t.Changing(nil)()
 	switch runs := t.crew.Runs(name); {
-	case !t.latestTakedown.CompareAndDelete(name, after):
+	case !t.latestTakedown.CompareAndDelete(name, after): // a later step has taken over the peer
 	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
 		err = t.crew.ThawAfter(t.open, name, 0)
 	case after.Kind != chaos.Freeze && !runs:
@@ -211,8 +220,8 @@ func (t *Table) EndLater(length time.Duration, end func() error) {
 	})
 }
 
-// begin begins a fault that always reaches its peers. end repairs it, and is nil if there is nothing to repair.
-// played is set for the faults of Play.
+// begin injects one of the simple kinds of faults, which always have an effect, for both Begin and
+// Play. end repairs it, and is nil if there is nothing to repair. played is set if Play calls it.
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
@@ -250,7 +259,8 @@ func (t *Table) UseAny(ctx context.Context, names []string, n int) (taken []stri
 	return t.claims.useAny(ctx, names, n)
 }
 
-// maxActiveFaults limits the faults of Play that are active at once. A peer takes only 256.
+// maxActiveFaults is the number of active played faults from which chaos adds no more network
+// faults. It stays well below the 256 network rules that a peer accepts.
 const maxActiveFaults = 50
 
 // Free returns, for each kind, the peers that a random fault can hit now.
