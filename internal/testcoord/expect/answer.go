@@ -2,15 +2,17 @@ package expect
 
 import "peerlab.example/peerlab/internal/record"
 
-// polledPredicate is a predicate that the coordinator evaluates by sending a command to the peer
-// repeatedly.
+// polledPredicate is a condition that peerlab evaluates by sending a command to the peer again and
+// again, and looking at the latest reply.
 type polledPredicate interface {
-	// probe returns the question, and how to show its answers.
+	// probe returns the command to send, and how to evaluate and describe its replies.
 	probe() Probe
+	// read interprets one reply.
 	read(r record.Reply) *Reading
 }
 
-// AnswerIs is "answer COMMAND [json PATH] OP TEXT" in an expectation.
+// AnswerIs is the predicate "answer COMMAND [json PATH] OP TEXT", such as "answer role = leader".
+// It is true at a peer if the peer's latest reply to the command passes the comparison.
 type AnswerIs struct {
 	Probe Probe
 	eventIndependent
@@ -26,6 +28,7 @@ func (want AnswerIs) read(r record.Reply) *Reading {
 	return &Reading{valued: true, found: s}
 }
 
+// fit reports whether the latest reply could be compared with the expected text at all.
 func (AnswerIs) fit(p *watchedPeer) Comparability {
 	if p.answer == nil {
 		return Untried
@@ -40,6 +43,7 @@ func (AnswerIs) verdict(p *watchedPeer) truthValue {
 	return holds(p.answer.found.True)
 }
 
+// seen describes the latest reply for a failure message.
 func (AnswerIs) seen(p *watchedPeer) string {
 	switch {
 	case p.answer == nil:
@@ -50,8 +54,9 @@ func (AnswerIs) seen(p *watchedPeer) string {
 	return p.answer.found.Seen
 }
 
-// Relapse returns the error of peer i if it runs and has answered before, but its command fails now.
-// Otherwise, it returns "".
+// Relapse returns the error of peer i if its command has worked before, but fails now. It returns
+// "" if the expectation is already decided, if the suite or a fault has stopped the peer, or if the
+// reply merely could not be compared.
 func (w *Watch) Relapse(i int) string {
 	p := w.peers[i]
 	if w.ended() || !p.evaluated || p.answer == nil || p.ignored || p.Status.Away || comparabilityOf(p) == Unfit {

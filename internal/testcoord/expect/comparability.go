@@ -19,10 +19,18 @@ type Comparability byte
 const (
 	Untried  Comparability = iota // there was no answer, or the test compares nothing
 	Compared                      // the test is true or false
-	Near                          // like Compared, but the value is the expected text without a suspicious ending
-	Hidden                        // peers must agree on the value, but a struct in it shows none of its fields
-	Lacking                       // the value is missing, so the test is false; or peers must agree on it, and it is empty
-	Unfit                         // the test is neither true nor false: the value has another type, or is truncated
+	// Near means that the value was compared, and equals the expected text except for an ending
+	// that looks like a typo: the peer says "leader", and the suite says "leader, really".
+	Near
+	// Hidden means that peers must agree on the value, but it contains a struct with only
+	// unexported fields. That is shown as {}, so it would agree with any other.
+	Hidden
+	// Lacking means that the value is missing, so the test is false, or that peers must agree on a
+	// value that is empty.
+	Lacking
+	// Unfit means that the test is neither true nor false, because the value has another type or is
+	// truncated.
+	Unfit
 
 	absent  // a metric has no value, or a log line no level; a check needs at least one
 	present // a log line has a level, but nothing else was compared
@@ -41,9 +49,10 @@ func comparabilityOf(p *watchedPeer) Comparability {
 // ComparabilityLog records which answers or events of a check could be compared. The zero value is
 // ready to use.
 type ComparabilityLog struct {
+	// compared is set once any value was compared, and present once any log line had a level.
 	compared, present bool
-	absent            string // describes the first such answer or event
-	// unfit, lacking, near and hidden describe the latest such answer of each peer.
+	absent            string // describes the first answer or event that was absent
+	// For each of these four outcomes, a map describes each peer's latest answer with that outcome.
 	unfit, lacking, near, hidden map[string]string
 }
 
@@ -79,9 +88,9 @@ func (f *ComparabilityLog) Amend(v *record.Verdict) {
 	switch {
 	case len(f.unfit) > 0:
 		if !f.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
-			details, gaps := v.Details, v.Warnings
+			details, warnings := v.Details, v.Warnings
 			*v = record.InconclusiveVerdict("no value could be compared")
-			v.Kind, v.Details, v.Warnings = Uncomparable, details, gaps
+			v.Kind, v.Details, v.Warnings = Uncomparable, details, warnings
 		}
 		v.Warnings = append(v.Warnings, warningAt("values could not be compared at", f.unfit))
 	case len(f.lacking) > 0 && !f.compared && v.Result == record.CheckPassed:
@@ -95,13 +104,14 @@ func (f *ComparabilityLog) Amend(v *record.Verdict) {
 		v.Warnings = append(v.Warnings, warningAt("the text matches only partially at", f.near))
 	}
 	if len(f.hidden) > 0 && v.Result == record.CheckPassed {
-		gap := warningAt("unexported fields leave nothing to compare in {} at", f.hidden)
-		gap.Text += "; export them, return that struct alone, or select the rest with a json path"
-		v.Warnings = append(v.Warnings, gap.FailsStrict(NoValue))
+		warning := warningAt("unexported fields leave nothing to compare in {} at", f.hidden)
+		warning.Text += "; export them, return that struct alone, or select the rest with a json path"
+		v.Warnings = append(v.Warnings, warning.FailsStrict(NoValue))
 	}
 }
 
-// warningAt returns a warning at some peers, with what the first has as an example.
+// warningAt returns a warning that names the peers in seen, and quotes the first peer's value as an
+// example. what is the start of the sentence, and ends in "at".
 func warningAt(what string, seen map[string]string) record.Warning {
 	peers := slices.Sorted(maps.Keys(seen))
 	example := phrase.Clean(seen[peers[0]])

@@ -15,16 +15,19 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
+// This file compares a value with what a suite line expects. Expected text needs no quotes, and
+// then runs to the end of the line. So words that were meant as syntax can become part of it by
+// mistake, as "within 5s" does in "output = done within 5s". Such words are called a tail.
+
 // Comparison is "OP VALUE" or "~ /RE/", for answers, JSON, fields of events, metrics, measures and variables.
 type Comparison struct {
 	Op   string
 	Want string
-	// Exact is set if Want is in quotes, so that it equals only itself.
+	// Exact is set if Want is in quotes. It is then compared as text, so "1.0" does not equal 1.
 	Exact bool
 	// Match is used instead of Want if Op is "~".
 	Match *regexp.Regexp
-	// Doubt is a note for the failure message, if the end of Want looks like suite syntax rather
-	// than text. See trailingWords.
+	// Doubt is a note for the failure message. It is set if Want seems to end in a tail.
 	Doubt string
 
 	// passesOnTypo is set if Want is unquoted and the check passes whenever the value differs from
@@ -35,7 +38,9 @@ type Comparison struct {
 // Compare compares quantities by their values, and everything else as text. Texts have no order.
 func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
-		if !strings.Contains(t.Match.String(), "bytes") { // /^b/ must not match bytes(pink)
+		// Binary data may be spelled bytes(pink). Remove that wrapper unless the pattern asks for
+		// it, or /^b/ would match it.
+		if !strings.Contains(t.Match.String(), "bytes") {
 			got = valuetext.WithoutEscapes(got)
 		}
 		return t.Match.MatchString(got), nil
@@ -57,8 +62,9 @@ func (t Comparison) Compare(got string) (bool, error) {
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
 }
 
-// SpellingOf chooses which text of a value to compare (see package valuetext). It returns the exact
-// text if the check is written in that form, as in leader(3), and otherwise the shown text.
+// SpellingOf chooses which of a value's two texts to compare. Text is what users normally see, and
+// Exact is an unambiguous spelling, such as leader(3) for leader. It returns Exact only if the
+// check is written in that form.
 func (t Comparison) SpellingOf(v command.Variable) string {
 	inExact := t.Op != "~" && valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want) ||
 		t.Op == "~" && strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
@@ -87,7 +93,7 @@ func isID(text string) bool {
 	return len(text) > 1 && (text[0] == '0' && strings.ContainsAny(text[1:2], "0123456789eEx") || text[0] > '9')
 }
 
-// Holds is false for a value that cannot be compared.
+// Holds reports whether got passes the comparison. It is false if got cannot be compared.
 func (t Comparison) Holds(got string) bool {
 	holds, _ := t.Compare(got)
 	return holds
@@ -104,7 +110,8 @@ func (t Comparison) canCompare(got string) bool {
 // truncatedNote ends the description of an answer that was too long.
 const truncatedNote = ", which was truncated at about 1 MiB"
 
-// evaluate is like Compare, for a text that may be truncated.
+// evaluate reports whether got passes the comparison, and whether it could be compared at all. cut
+// says that got is truncated.
 func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparability) {
 	if cut {
 		return t.evaluateTruncated(got)
@@ -141,7 +148,7 @@ func (t Comparison) Warnings(got string) []record.Warning {
 // evaluateTruncated evaluates a text of which only the start is known. The start can prove a match
 // or a difference, but not a mismatch of a regexp, or equality.
 func (t Comparison) evaluateTruncated(got string) (holds bool, fit Comparability) {
-	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // without the notice
+	start := got[:max(0, strings.LastIndexByte(got, '\n'))] // the last line only says that the text was cut
 	switch {
 	case t.Op == "~":
 		// A match that reaches the cut may depend on $ or \b.
@@ -168,9 +175,10 @@ func (t Comparison) whyUncomparable(fit Comparability, cut bool) string {
 	return fmt.Sprintf(", which %s cannot compare with %s", t.Op, t.Want)
 }
 
-// Seen returns the description of a text that was compared, with the doubt about the line if there is one.
+// Seen returns the description of the compared text got, for a failure message. It appends Doubt,
+// unless got really has the suspected tail.
 func (t Comparison) Seen(description, got string) string {
-	if t.Doubt == "" || t.Holds(got) != (t.Op == "!=") { // the text has the tail
+	if t.Doubt == "" || t.Holds(got) != (t.Op == "!=") {
 		return description
 	}
 	return description + "; " + t.Doubt
@@ -181,9 +189,10 @@ func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error)
 	return env.readComparison(l, example, likely)
 }
 
-// readComparison is like ReadComparison, but ignores trailing words that are less likely than least
-// to be a mistake. Such words become part of the expected text, so the real text never equals it.
-// If that would make the check pass, the line is rejected. Otherwise, a failure mentions the words.
+// readComparison parses a comparison, and looks for a tail. least is how likely a tail must be to
+// count as a mistake. A mistaken tail becomes part of the expected text, so the real text never
+// equals it. If that would make the check pass, the line is rejected. Otherwise, a failure mentions
+// the tail.
 func (env *Env) readComparison(l words.Line, example string, least likelihood) (t Comparison, err error) {
 	value := l.After(1)
 	if l.Is(0, "~") && len(l.Words) > 1 {
@@ -203,7 +212,9 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 		return t, end.asError()
 	}
 	t.Doubt = end.warningText(t.Op + " " + inQuotes(value.Unquoted()))
-	mayBeText := t.passesOnTypo && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;") // as in SQL; the run notices an answer that lacks only this sign
+	// A final semicolon may be real text, as in SQL. It is accepted here, because the run notices
+	// an answer that differs only by it.
+	mayBeText := t.passesOnTypo && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;")
 	if end.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
 		err = words.ErrorAt(end.Col(0), "", "%s", t.Doubt)
 	}

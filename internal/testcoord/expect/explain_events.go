@@ -13,7 +13,8 @@ import (
 // newStates maps the kinds of events about members to the member's new state.
 var newStates = map[string]app.State{"joined": app.Alive, "recovered": app.Alive, "suspected": app.Suspect, "left": app.Left, "lost": app.Lost}
 
-// explain explains why a peer logged too few events, or one that should not have happened.
+// explain returns the reasons why a peer logged too few matching events. If never is set, it
+// explains instead why the peer logged one that the suite forbids.
 func (e Event) explain(h *runHistory, peer string, never bool) []reason {
 	want := e
 	if never {
@@ -73,7 +74,8 @@ func (h *runHistory) explainUnexpected(e record.Event) reason {
 	return withCause(said, h.explainLinkFault(linkTraffic{m.GetFrom(), peer, messages, sent.At, e.At, ""}))
 }
 
-// senders returns the peers whose chat may send the expected message.
+// senders returns the peers that may have sent the expected message with the built-in chat
+// application. It returns nil if the message belongs to another application.
 func (h *runHistory) senders(want Event) []string {
 	if app := requiredValue(want, "app"); app != "" && app != "chat" {
 		return nil

@@ -13,6 +13,7 @@ import (
 
 // This file finds the fault that kept two peers from communicating.
 
+// describePeriod says when a fault was active.
 func describePeriod(e record.Episode) reason {
 	if e.Over {
 		return fact("from %s to %s", runTime(e.From), runTime(e.To))
@@ -20,7 +21,8 @@ func describePeriod(e record.Episode) reason {
 	return fact("since %s", runTime(e.From))
 }
 
-// Kinds of traffic that a rule can be limited to.
+// A network fault can be limited to some channels. These are the channels that membership gossip
+// and the messages of applications use.
 var (
 	gossip   = []network.Channel{network.Packets, network.Streams}
 	messages = []network.Channel{network.RPC}
@@ -34,7 +36,7 @@ type linkTraffic struct {
 	both     string // text to use instead of the two names, such as "them"; may be empty
 }
 
-// has reports whether a peer of the link had a fault during the link's time.
+// has reports whether the fault e affected one of the two peers between from and to.
 func (l linkTraffic) has(e record.Episode) bool {
 	return slices.ContainsFunc(e.At, func(f record.Fault) bool {
 		return (f.Peer == l.a || f.Peer == l.b) && f.From <= l.to && l.from <= f.To
@@ -63,7 +65,8 @@ func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	return reason{}
 }
 
-// cut describes what a partition does to the link. It returns "" if the rule does not cut it.
+// cut describes how a network fault blocks the traffic. It returns "" if the fault does not block
+// it.
 func (l linkTraffic) cut(r network.Fault) string {
 	if !r.Kind.Blocks() || !slices.ContainsFunc(l.traffic, r.On) {
 		return ""

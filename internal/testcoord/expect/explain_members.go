@@ -10,8 +10,8 @@ import (
 
 // This file explains why a peer's membership view differs from what a suite expects.
 
-// explainExtraMembers explains why a peer sees unexpected members. right is the explanation to use if the
-// peer's view is correct.
+// explainExtraMembers explains why a peer sees members that the suite does not expect. If the
+// peer's view is correct, so that the expectation is wrong, it returns the reason in right.
 func (h *runHistory) explainExtraMembers(peer string, names []string, right reason) []reason {
 	if out := h.explainView(peer, names); len(out) > 0 || len(names) == 0 {
 		return out
@@ -30,6 +30,7 @@ func (h *runHistory) explainMissingState(peer string, names []string, want app.S
 			out = append(out, h.explainAbsence(name, h.End))
 		case want == app.Alive:
 			wrong = append(wrong, name)
+		// There is nothing to say about the peer itself, or about a member that it has never seen.
 		case name == peer, m.State == "":
 		case m.State == app.Left:
 			out = append(out, fact("%s left gracefully at %s, so its state is \"left\", not \"%s\"", name, runTime(m.Since), want))
@@ -95,6 +96,7 @@ func describeMemberState(peer string, names []string, m record.Member) reason {
 // explainMemberState explains why a peer saw a member in this state.
 func (h *runHistory) explainMemberState(peer, name string, m record.Member) reason {
 	const slack = 100 * time.Millisecond // other peers may notice the end of a process before the coordinator does
+	// The cause must lie between the peer's first doubt about the member and the change of state.
 	from, to := m.Doubted, m.Since
 	if m.State == "" || m.State == app.Alive { // look for a current fault that hides the change
 		from, to = h.End, h.End

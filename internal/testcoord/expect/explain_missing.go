@@ -24,13 +24,14 @@ func (h *runHistory) explainMissingMessage(to string, senders []string, wanted f
 			arrived[m.GetApp()+" "+m.GetId()] = true
 		}
 	}
+	// sent counts the wanted messages that did arrive, and own those that the peer sent itself.
 	sent, own := 0, 0
 	for _, from := range h.Peers {
 		for _, e := range slices.Backward(h.Of[from]) {
 			m := e.GetSent()
 			switch {
 			case m == nil || !wanted(e.Event):
-			case m.GetVia() != "" && m.GetTo() != "" && m.GetTo() != to: // programs send much to others
+			case m.GetVia() != "" && m.GetTo() != "" && m.GetTo() != to: // a traced message for another peer
 			case from == to:
 				own++
 			case !arrived[m.GetApp()+" "+m.GetId()]:
@@ -70,10 +71,12 @@ func (h *runHistory) explainUndelivered(sent record.Event, to string) reason {
 	from, m := sent.GetNode(), sent.GetSent()
 	said := fact("%s sent the message at %s", from, runTime(sent.At))
 	dropped := h.explainDrop(sent, to)
-	if m.GetVia() != "" && dropped.text != "" { // the trace knows what became of it
+	// A message with "via" was traced by peerlab, so the recorded drop is certainly the cause.
+	if m.GetVia() != "" && dropped.text != "" {
 		return withCause(said, dropped)
 	}
-	if !h.isMemberAt(to, sent.At) && m.GetVia() != "node" { // nodes join no group
+	// Programs that send via "node" never join a membership group, so joining late is no cause.
+	if !h.isMemberAt(to, sent.At) && m.GetVia() != "node" {
 		joined := lastEvent(h.Of[to], func(e record.Event) bool { return e.GetJoined().GetPeer() == to })
 		return fact("%s, before %s joined at %s", said, to, runTime(joined.At))
 	}
@@ -93,6 +96,7 @@ func (h *runHistory) explainUndelivered(sent record.Event, to string) reason {
 	))
 }
 
+// explainExit says why a peer is down at the time of the failure. It is empty if the peer runs.
 func (h *runHistory) explainExit(peer string) reason {
 	if _, running := h.LifeAt(peer, h.End); running {
 		return reason{}
@@ -100,6 +104,7 @@ func (h *runHistory) explainExit(peer string) reason {
 	return h.explainAbsence(peer, h.End)
 }
 
+// explainDrop looks for an event that records the loss of the message on its way to a peer.
 func (h *runHistory) explainDrop(sent record.Event, to string) reason {
 	for _, e := range slices.Concat(h.Of[sent.GetNode()], h.Of[to]) {
 		m, want := e.GetDropped(), sent.GetSent()
@@ -143,6 +148,7 @@ func (h *runHistory) explainStoppedApp(peer, application string, t time.Duration
 // explainMissingData explains why a peer has not seen a change of a replicated key.
 func (h *runHistory) explainMissingData(peer string, want Event) []reason {
 	ofKey := withTestsOn(want, want.Kind, "app", "key").Matches
+	// wrote is the latest write that the suite expects, and other the latest write of any value.
 	wrote, other, key := h.lastWrite(want.Matches), h.lastWrite(ofKey), requiredValue(want, "key")
 	switch {
 	case wrote.Event != nil:

@@ -27,10 +27,12 @@ type Unmet struct {
 	Never bool
 }
 
-// Explain returns the causes of unmet expectations, and their parts. failed is the time of the failure.
-// Do not use it if events are missing, because one of them could be the cause.
+// Explain returns the causes of unmet expectations, both as sentences and split into their parts.
+// failed is the time of the failure. Do not use it if events are missing, because one of them could
+// be the cause.
 func Explain(run *record.Run, failed time.Duration, unmet ...Unmet) (out record.Explanation) {
 	h := newHistory(run, failed)
+	// A root cause is reported only once. The empty root belongs to reasons that say nothing.
 	roots := map[string]bool{"": true}
 	for _, u := range unmet[:min(len(unmet), maxPeers)] {
 		for _, r := range u.Want.explain(h, u.Peer, u.Never) {

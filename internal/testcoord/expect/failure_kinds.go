@@ -6,9 +6,11 @@ import "peerlab.example/peerlab/internal/record"
 const (
 	WrongValue   record.FailureKind = "wrong-value"
 	Uncomparable record.FailureKind = "uncomparable"
-	// NoAnswer also stands for a command that fails, because the client of a peer that hangs may give up.
+	// NoAnswer means that a peer did not reply, or that its command failed. The two are one kind
+	// because the client of a hanging server may give up with an error.
 	NoAnswer record.FailureKind = "no-answer"
-	// NoValue means that a running peer has given no real value to a check of a strict suite.
+	// NoValue means that a running peer gave only an empty, null or incomplete value. That is a
+	// failure only in a strict suite.
 	NoValue record.FailureKind = "no-value"
 	// MissingEvent means that further events could still make the check pass.
 	MissingEvent record.FailureKind = "missing-event"
@@ -28,7 +30,8 @@ func (p *watchedPeer) failureKind() record.FailureKind {
 	return WrongValue
 }
 
-// kindOfUnmet returns the kind for all peers at which the predicate is not true, whatever their order.
+// kindOfUnmet returns one kind of failure for all peers at which the predicate is not true.
+// WrongValue takes precedence over the other kinds, and NoAnswer comes last.
 func (w *Watch) kindOfUnmet() record.FailureKind {
 	kind := NoAnswer
 	for _, p := range w.peers {

@@ -15,6 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file parses field tests, such as from=alice in "expect bob event message from=alice". Most
+// of it recognizes mistakes and the syntax of other languages, because a test that can never match
+// would let a "never" expectation pass.
+
 // Test compares a field of an event or a label of a metric, such as from=alice, text~^hi or term>=3.
 type Test struct {
 	Field string
@@ -24,7 +28,9 @@ type Test struct {
 // Holds reports whether the fields pass the test.
 func (t Test) Holds(fields map[string]string) bool {
 	got, ok := fields[t.Field]
-	if t.Field == "level" && event.LevelNamed(got) != "" { // it counts as it is spelled, and as what it means
+	// A level has two names: the program's spelling, such as WRN, and the standard one, warn.
+	// Either may satisfy the test, but both must satisfy "!=".
+	if t.Field == "level" && event.LevelNamed(got) != "" {
 		spelled, meant := t.Comparison.Holds(got), t.Comparison.Holds(event.LevelNamed(got))
 		return spelled && meant || t.Op != "!=" && (spelled || meant)
 	}
@@ -41,6 +47,7 @@ type testSubject struct {
 }
 
 var (
+	// testShape splits a test into its field, operator and value.
 	testShape = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`(?s)^([^=~<>!][^=~<>]*?)([<>!]=|!~|[=~<>])(.*)$`)
 	})
@@ -48,6 +55,7 @@ var (
 	quotedField = sync.OnceValue(func() *regexp.Regexp {
 		return regexp.MustCompile(`^["']([^"'$\\]+)["']([<>!]=|!~|[=~<>])`)
 	})
+	// secondTest finds another test inside a value, as in a=1,b=2 or a=1&&b=2.
 	secondTest = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[^=]*?(?:,|&&)(\w+)(?:!?=|[~<>])`) })
 )
 
@@ -58,8 +66,9 @@ func beginsWithOperator(l words.Line, i int) bool {
 	return i < len(l.Words) && !l.Words[i].Quoted && strings.IndexAny(strings.TrimPrefix(l.Words[i].Text, "!"), "=~<>") == 0
 }
 
-// joinTests makes one word of each test with spaces, such as "term >= 3". l begins with the kind of event.
-// After "text=", the value is empty.
+// joinTests makes one word of each test that was typed with spaces, such as "term >= 3". The first
+// word of l is the kind of event. "text=" is a complete test with an empty value, so the word after
+// it stays separate.
 func joinTests(l words.Line) words.Line {
 	out := slices.Clone(l.Words[:min(1, len(l.Words))])
 	for i := 1; i < len(l.Words); i++ {
@@ -68,6 +77,7 @@ func joinTests(l words.Line) words.Line {
 			i++
 			w.Text, w.Raw, w.Open = w.Text+l.Words[i].Text, w.Raw+l.Words[i].Raw, w.Open || l.Words[i].Open
 		}
+		// Join the field with its operator. A lone x begins a count, as in "x >= 3".
 		if !hasOperator(w) && !l.Is(i, "x") && beginsWithOperator(l, i+1) {
 			spaced = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""
 			if !spaced || i+2 < len(l.Words) {
@@ -75,10 +85,12 @@ func joinTests(l words.Line) words.Line {
 			}
 		}
 		m := testShape().FindStringSubmatch(w.Text)
+		// Join the operator with its value.
 		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.isOrdering()) {
 			join()
 		}
 		m = testShape().FindStringSubmatch(w.Text)
+		// Join a number with its unit, as in took>500 ms.
 		if len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
 			strings.ContainsAny(m[2], "<>") && !beginsWithOperator(l, i+2) {
 			join()
@@ -89,7 +101,8 @@ func joinTests(l words.Line) words.Line {
 	return l
 }
 
-// addTest parses a test, and appends it to the others. If its value has variables, the test is incomplete.
+// addTest parses a test, and appends it to tests. If the word has run-time variables, only the
+// Field of the new test is set.
 func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, error) {
 	t, err := splitTest(w, s)
 	if s.name == "log_line" && s.noun == "field" && !isLineField(t.Field) && (t.Field != "x" || w.Quoted) {

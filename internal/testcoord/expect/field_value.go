@@ -68,6 +68,7 @@ func (t *Test) normalize(s testSubject, col int) error {
 	if t.Field == "level" && t.isOrdering() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
 		return t.chooseLevels(event.LevelNamed(t.Want), col)
 	}
+	// ours is set for a field of one of peerlab's own events, whose type is known.
 	ours := s.fields != nil && s.noun == "field"
 	number := ours && slices.Contains(integerFields, t.Field)
 	t.Exact = t.Exact || ours && event.IsText(s.name, t.Field)
@@ -94,6 +95,8 @@ func (t *Test) normalize(s testSubject, col int) error {
 // aliases.
 func (t *Test) matchEnum(values []string, col int) error {
 	all := strings.Join(phrase.Each(values, command.Quote), ", ")
+	// means reports whether the test selects a value. is reports whether it selects an alias, which
+	// a regular expression must match as a whole.
 	is := func(word string) bool { return strings.EqualFold(word, t.Want) }
 	means := is
 	if t.Op == "~" {
@@ -123,7 +126,8 @@ func (t *Test) matchEnum(values []string, col int) error {
 	return nil
 }
 
-// chooseLevels turns a test such as level>=warn into one for each of these levels.
+// chooseLevels turns a test such as level>=warn into a regular expression for the levels that pass
+// it, here warn and error.
 func (t *Test) chooseLevels(bound string, col int) error {
 	at := slices.Index(levels, bound)
 	if at < 0 {
@@ -141,5 +145,5 @@ func (t *Test) chooseLevels(bound string, col int) error {
 
 func isNumber(text string) bool {
 	n, err := strconv.ParseFloat(text, 64)
-	return err == nil && n == n
+	return err == nil && n == n // n differs from itself if it is NaN
 }

@@ -14,11 +14,15 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// JQ is an expression in jq. The answers are right if all its results are true.
+// JQ is the jq expression of a rule that a suite declares. Its input is an object that maps each
+// peer's name to its answer to a command. The rule holds if all results of the expression are true.
 type JQ struct {
-	query *gojq.Query // with guards
+	// query is the parsed expression, with calls inserted that limit its memory.
+	query *gojq.Query
+	// reads lists the fields that the expression expects in the answers.
 	reads []string
-	// takesEmpty is set if the expression asks about empty answers.
+	// takesEmpty is set if the expression itself tests for empty answers, which then count as
+	// values.
 	takesEmpty bool
 }
 
@@ -43,7 +47,8 @@ func ParseJQ(src string) (*JQ, error) {
 	return &JQ{query: guarded(query), reads: reads, takesEmpty: takesEmpty}, nil
 }
 
-// check is the Check of the expression.
+// check runs the expression on the answers, with limits on its steps and memory. It returns nil if
+// the rule holds.
 func (e *JQ) check(ctx context.Context, answers map[string]json.RawMessage) error {
 	input, err := decodeAll(answers)
 	if err != nil {

@@ -6,6 +6,9 @@ import (
 	"reflect"
 )
 
+// This file stops a user's jq expression that runs forever or builds huge values. The expression
+// has been rewritten to call guard functions wherever a value can grow, and they report sizes here.
+
 // These limits count steps and bytes instead of measuring time and memory. So an expression has the
 // same result in every run, whatever else the process does.
 const (
@@ -16,8 +19,8 @@ const (
 	// valueBytesPerInputByte for each byte of the answers.
 	minValueBytes          = 64 << 20
 	valueBytesPerInputByte = 16
-	// keptFactor limits the total size of the values that it collects in arrays, as a multiple of
-	// that limit.
+	// keptFactor limits the total size of all values that an expression collects in arrays. The
+	// total may be this many times the limit for one value.
 	keptFactor = 4
 )
 
@@ -32,11 +35,12 @@ const (
 type jqBudget struct {
 	context.Context //nolint:containedctx // it is a context
 
-	steps          int
-	extra          int  // those of the steps that guards have caused
-	maxBytes, kept int  // bytes
+	steps          int  // the steps so far
+	extra          int  // the steps that guards have added, which do not count
+	maxBytes, kept int  // the limit for one value, and the bytes collected in arrays so far
 	full           bool // whether a guard has found a value too large
-	// counted has the values in kept. It holds on to them, so that no other value gets their address.
+	// counted has the values that kept already includes, so that a shared one counts once. It holds
+	// on to them, so that no other value gets their address.
 	counted map[valueAddress]any
 }
 
@@ -93,7 +97,7 @@ func ownSize(v any) int {
 // exceeds limit. If counted is not nil, values in it are skipped, and new ones are added to it.
 func wholeSize(v any, limit int, counted map[valueAddress]any) int {
 	size := ownSize(v)
-	if counted != nil && size > fieldSize { // to remember a smaller one costs more than it has
+	if counted != nil && size > fieldSize { // a map entry would be larger than a smaller value
 		at := valueAddress{reflect.ValueOf(v).Pointer(), size}
 		if counted[at] != nil {
 			return 0

@@ -11,7 +11,7 @@ import (
 // syntax tree of an expression, and inserts calls to guard functions wherever values can grow. A
 // guard returns its input unchanged, and cancels the jqBudget if the value is too large.
 
-// guardedDefinitions replace operators and functions.
+// guardedDefinitions are guarded versions of *, *=, += and map. They precede each expression.
 const guardedDefinitions = `
 	def _guarded_times($b; $a): _guard_repeat($a; $b) | $a * $b | _guard_size;
 	def _guarded_times_to(p; $x): p |= _guarded_times($x; .);
@@ -46,8 +46,9 @@ func guarded(q *gojq.Query) *gojq.Query {
 	return out
 }
 
-// guardRecursion adds up the values that a recursive function makes, because each level holds on to its own.
-// It moves the function into a wrapper, so that the sum begins anew with each call from outside.
+// guardRecursion guards a function if it is recursive. Each level of recursion holds on to its own
+// values, so their sizes must be added up. The function moves into a wrapper of the same name,
+// which resets that sum at each call from outside.
 func guardRecursion(def *gojq.FuncDef) {
 	recursive := false
 	eachNode(def.Body, func(f *gojq.Func) { recursive = recursive || f.Name == def.Name && len(f.Args) == len(def.Args) })
@@ -98,7 +99,9 @@ func guardTerm(t *gojq.Term) {
 		name = fmt.Sprintf("%s/%d", t.Func.Name, len(t.Func.Args))
 	}
 	switch {
-	case t.Array != nil && t.Array.Query != nil && t.Array.Query.Op != gojq.OpComma: // [a, b] may be the state of a loop
+	// Count the elements that an array collects. A literal list such as [a, b] is exempt, because a
+	// loop may rebuild it in each iteration without using more memory.
+	case t.Array != nil && t.Array.Query != nil && t.Array.Query.Op != gojq.OpComma:
 		t.Array.Query = pipe(t.Array.Query, call("_guard_keep"))
 	case name == "setpath/2":
 		t.Func.Args[0] = pipe(t.Func.Args[0], call("_guard_index"))
@@ -128,7 +131,7 @@ func call(name string, args ...*gojq.Query) *gojq.Query {
 func (b *jqBudget) guards() []gojq.CompilerOption {
 	guard := func(name string, arity int, need func(input any, args []any) float64) gojq.CompilerOption {
 		return gojq.WithFunction(name, arity, arity, func(input any, args []any) any {
-			b.steps-- // this one is not the user's
+			b.steps-- // the call of a guard does not count as a step
 			b.full = b.full || need(input, args) > float64(b.maxBytes)
 			return input
 		})
@@ -148,7 +151,9 @@ func (b *jqBudget) guards() []gojq.CompilerOption {
 		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
-			b.extra = min(b.extra+timesSteps, 4*maxJQSteps) // with a generator as a factor, it needs fewer
+			// Refund the steps of the guarded multiplication. The refund is capped, because it is
+			// too high if a factor is a generator.
+			b.extra = min(b.extra+timesSteps, 4*maxJQSteps)
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
 		}),
 	}

@@ -35,7 +35,8 @@ func readPath(text string) (Path, error) {
 	return p, nil
 }
 
-// in is like find, for the result of a command.
+// in returns the value at the path in doc, the JSON result of a command. unshown has what that JSON
+// leaves out: an unambiguous spelling of the result, and whether it had unexported fields.
 func (path Path) in(doc string, unshown command.Unshown) (v command.Variable, err error) {
 	v.Text, err = find(doc, path)
 	if err != nil && unshown.Fields {
@@ -61,7 +62,8 @@ func find(doc string, path Path) (value string, err error) {
 	return string(raw), nil
 }
 
-// follow returns nil if there is no such value. A table is a list of rows, so [].name is a column.
+// follow returns the value that the steps lead to, or nil if there is none. The step "[]" applies
+// the remaining steps to each element, so [].name lists the names of all elements.
 func follow(raw json.RawMessage, steps []string) json.RawMessage {
 	if raw == nil || len(steps) == 0 {
 		return raw

@@ -12,7 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// trafficMetrics are those that peerlab counts for every program, in the order of Metric.In.
+// This file defines the metrics that peerlab measures from outside, so that every program has them:
+// its network traffic, and gauges of its process, such as memory.
+
+// trafficMetrics are the network counters. Their order must match that of the counts in Metric.In.
 var trafficMetrics = []app.Metric{
 	{Name: "net_sent_bytes_total", Help: "bytes that the peer has sent, with headers"},
 	{Name: "net_sent_packets_total", Help: "packets that the peer has sent"},
@@ -20,7 +23,7 @@ var trafficMetrics = []app.Metric{
 	{Name: "net_received_packets_total", Help: "packets that the peer has received"},
 }
 
-// gaugeMetrics are those that peerlab reads from the process of every program, in the order of gauges.
+// gaugeMetrics are read from the program's process. gauges[i] is the source of gaugeMetrics[i].
 var (
 	gaugeMetrics = []app.Metric{
 		{Name: "process_open_sockets", Help: "sockets that the peer's program has open"},
@@ -30,8 +33,8 @@ var (
 	gauges = []crew.Gauge{crew.Sockets, crew.Memory, crew.Goroutines}
 )
 
-// Metrics returns the metrics of peers with these commands, and then those that peerlab counts. A metric of
-// an application hides peerlab's of the same name.
+// Metrics returns the metrics that an application declares in its command table, followed by
+// peerlab's. If both have a metric of the same name, only the application's is returned.
 func Metrics(of *command.Table) []app.Metric {
 	all := slices.Clone(of.Metrics)
 	for _, m := range slices.Concat(trafficMetrics, gaugeMetrics) {
@@ -59,7 +62,7 @@ func (m Metric) Gauge() crew.Gauge {
 	return ""
 }
 
-// In returns the value of a metric of traffic.
+// In returns the counter in t that the metric names. m must be a traffic metric.
 func (m Metric) In(t network.Traffic) float64 {
 	counts := []uint64{t.SentBytes, t.SentPackets, t.ReceivedBytes, t.ReceivedPackets}
 	return float64(counts[slices.Index(metricNames(trafficMetrics), m.Name)])

@@ -10,6 +10,11 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file handles "measure NAME from sent to message". A "sent" event names its receivers, so
+// peerlab knows where the message must arrive. Each send, arrival and drop becomes a measure.Mark.
+// Due is AtOrigin for a round trip, which ends when the sender gets a reply, and AtOthers if the
+// message must reach all other peers.
+
 // ofMessages reports whether the measure is a duration between messages, whose receivers peerlab knows.
 func (m *Measure) ofMessages() bool {
 	return m.Kind == DurationMeasure && m.From.Kind == "sent" && m.To.Kind == "message"
@@ -22,14 +27,16 @@ func (m *Measure) isDrop(e *eventv1.Event) bool {
 
 // messageMarks has the marks of a measure between messages.
 type messageMarks struct {
-	// sent has a mark for each receiver. awaited are those whose own arrival would end the duration.
+	// sent has one mark for each receiver of each message. awaited is the subset for which the
+	// arrival of that same message would match the measure's end event.
 	sent, awaited    []measure.Mark
 	arrived, dropped []measure.Mark
 }
 
 // messageMarks collects the sends, arrivals and drops of the measured messages.
 func (m *Measure) messageMarks(events []record.Event) (all messageMarks) {
-	seen := map[[2]string]bool{} // a copy is no further reply
+	// seen has each receiver and message ID, so that a duplicate does not count as another arrival.
+	seen := map[[2]string]bool{}
 	for _, e := range events {
 		mark := func(id, remote string) measure.Mark {
 			return measure.Mark{Peer: e.GetNode(), At: e.At, Life: e.Life, Text: id, Remote: remote}
@@ -57,7 +64,8 @@ func (m *Measure) messageMarks(events []record.Event) (all messageMarks) {
 	return all
 }
 
-// receivers returns the peers that must receive a message, or reply to it. "" leaves that to Due.
+// receivers returns the peers that must receive a message, or reply to it. A single "" means that
+// the message names nobody, so Due decides at which peers it must arrive.
 func (m *Measure) receivers(sent *eventv1.Message) []string {
 	if len(sent.GetReceivers()) == 0 || m.Due == measure.AtOthers {
 		return []string{sent.GetTo()} // a broadcast is also due at peers that its sender has lost
@@ -68,7 +76,7 @@ func (m *Measure) receivers(sent *eventv1.Message) []string {
 	})
 }
 
-// awaits reports whether the arrival of a message would match To.
+// awaits reports whether the arrival of a message at a receiver would match the end event.
 func (m *Measure) awaits(sent *eventv1.Message, receiver string) bool {
 	if sent.GetVia() != "" && sent.GetTo() == "" { // a traced broadcast arrives with its receiver's name
 		sent = proto.CloneOf(sent)

@@ -50,6 +50,7 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 		return nil, err
 	}
 	switch {
+	// readOptions stores "within" in Window. Without "per FIELD", it is the deadline of a duration.
 	case m.Field == "":
 		m.Within, m.Window = m.Window, 0
 	case m.Window > 0:
@@ -68,7 +69,8 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 	end := findWord(l, 2, valueOptions.Keywords()...)
 	event := joinTests(l.Part(0, end))
 	isField := func(w command.Word) bool { return !hasOperator(w) }
-	if end > 2 && quantity.IsUnit(l.Words[end-1].Text) && !slices.ContainsFunc(event.Words[1:], isField) { // a field such as ms
+	// If no field name is left, joinTests took it for a unit: in "hops>1 ms", the field is ms.
+	if end > 2 && quantity.IsUnit(l.Words[end-1].Text) && !slices.ContainsFunc(event.Words[1:], isField) {
 		event = joinTests(l.Part(0, end-1))
 		event.Words = append(event.Words, l.Words[end-1])
 	}

@@ -17,8 +17,9 @@ type Extras struct {
 	CountsTraced bool
 }
 
-// extras returns what the predicate needs. Traced messages also explain a failure if it does not count
-// them. A kind in a variable may be any.
+// extras returns which expensive events the predicate needs. Traced messages are those that peerlab
+// observes on their way. They are collected even if the predicate does not count them, because they
+// explain a failure. An empty Kind is still in a variable, so it may need anything.
 func (e Event) extras() Extras {
 	traced := slices.Contains([]string{"", "sent", "message", "dropped"}, e.Kind)
 	return Extras{
@@ -28,18 +29,21 @@ func (e Event) extras() Extras {
 	}
 }
 
-// Mentions collects the events that the lines of a suite ask for. It is safe for concurrent use, because
-// a line with variables is parsed again when it runs. A nil Mentions stays empty.
+// Mentions collects the events that the lines of a suite ask for. That decides which expensive
+// events the run collects, and which names are checked for typos after the run. It is safe for
+// concurrent use, because a line with variables is parsed again when it runs. A nil Mentions stays
+// empty.
 type Mentions struct {
 	mu     sync.Mutex
 	extras Extras                 // guarded by mu
-	tests  []runtimeTest          // guarded by mu
+	tests  []runtimeTest          // guarded by mu; field tests to validate after the run
 	lines  map[runtimeTest]string // guarded by mu; the first line with each test
-	names  []eventNameUse         // guarded by mu
-	named  map[eventNameUse]bool  // guarded by mu; the same as a set
-	asked  map[string]bool        // guarded by mu; the kinds of programs in the lines, where "" stands for all
+	names  []eventNameUse         // guarded by mu; names to check for typos after the run
+	named  map[eventNameUse]bool  // guarded by mu; names, as a set
+	asked  map[string]bool        // guarded by mu; the program's own event kinds; "" means all
 }
 
+// add records that line l uses the event predicate e.
 func (m *Mentions) add(e Event, l words.Line) {
 	if m == nil {
 		return
@@ -79,7 +83,7 @@ func (m *Mentions) Extras() Extras {
 	return m.extras
 }
 
-// Asks reports whether a line may need the events of a kind that log lines name.
+// Asks reports whether the suite may need events of this kind, which a program names in its log.
 func (m *Mentions) Asks(kind string) bool {
 	if m == nil {
 		return false
@@ -89,7 +93,7 @@ func (m *Mentions) Asks(kind string) bool {
 	return m.asked[kind] || m.asked[""]
 }
 
-// Mark returns a function that forgets all later lines.
+// Mark returns a function that undoes everything that was added after the call of Mark.
 func (m *Mentions) Mark() (forget func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

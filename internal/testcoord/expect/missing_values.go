@@ -56,7 +56,9 @@ func IsVoid(p *record.Peer, want Predicate) bool {
 	return (&watchedPeer{Peer: p, want: want}).lacksValue()
 }
 
-// ProvesAgreement reports whether peers agree if they all give this answer to their last command.
+// ProvesAgreement reports whether the peer's answer to its last command has enough content that
+// equal answers mean agreement. A void answer does not, nor does a struct whose fields are all
+// hidden.
 func ProvesAgreement(p *record.Peer) bool {
 	s := Path{}.lastSample(p, record.Reply{})
 	return !s.Void && s.Fit != Hidden
@@ -75,11 +77,12 @@ func (w *Watch) Valueless() (out []Sample) {
 	return out
 }
 
-// LacksValue reports whether peer i is running, and lacks a real value now.
+// LacksValue reports whether peer i is running, and lacks a real value now. For "within", only
+// peers that satisfy the predicate count, because the timeout deals with the others.
 func (w *Watch) LacksValue(i int) bool {
 	p := w.peers[i]
 	runs := p.Status.Up && p.Status.Wanted && !p.Status.Away && !p.Status.Frozen
-	return runs && (p.satisfied || w.mustHoldThroughout()) && p.lacksValue() // "within" has its own rules for the others
+	return runs && (p.satisfied || w.mustHoldThroughout()) && p.lacksValue()
 }
 
 // NoValueWarnings returns one warning for the peers that have given no real value, if there are any.
@@ -91,9 +94,9 @@ func NoValueWarnings(lacking []Sample) []record.Warning {
 	for _, s := range lacking {
 		seen[s.Peer] = s.Seen
 	}
-	gap := warningAt("there is no value at", seen)
-	gap.Kind = record.Valueless
-	return []record.Warning{gap.FailsStrict(NoValue)}
+	warning := warningAt("there is no value at", seen)
+	warning.Kind = record.Valueless
+	return []record.Warning{warning.FailsStrict(NoValue)}
 }
 
 // NoteValueless adds a warning about peers that have no value at the end of a check, unless the
@@ -103,12 +106,12 @@ func NoteValueless(v *record.Verdict, lacking []Sample) {
 	if len(lacking) == 0 || v.Result != record.CheckPassed && v.Result != record.Inconclusive {
 		return
 	}
-	gap := NoValueWarnings(lacking)[0]
+	warning := NoValueWarnings(lacking)[0]
 	for i, old := range v.Warnings {
-		if old.Kind == record.Uncompared && slices.Equal(old.Peers, gap.Peers) {
+		if old.Kind == record.Uncompared && slices.Equal(old.Peers, warning.Peers) {
 			v.Warnings[i] = old.FailsStrict(NoValue)
 			return
 		}
 	}
-	v.Warnings = append(v.Warnings, gap)
+	v.Warnings = append(v.Warnings, warning)
 }

@@ -13,6 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
+// A named rule checks the answers of several peers together, for example that at most one claims to
+// be the leader. It has a command that each peer answers, and a function over all answers. An
+// application defines one in Go, and a suite in jq. This file builds the Probe for either: the
+// value that says what to ask each peer, and how to evaluate the replies.
+
 // Check is the function of a named rule. It gets the answers of several peers as JSON, and returns what is
 // wrong with them.
 type Check func(ctx context.Context, answers map[string]json.RawMessage) error
@@ -56,7 +61,9 @@ func ruleProbe(question string, takesEmpty bool) Probe {
 	look := probe.evaluate
 	probe.evaluate = func(p *record.Peer, r record.Reply) Sample {
 		s := look(p, r)
-		if s.Fit == Hidden || takesEmpty && s.Fit == Lacking { // unlike "agree", a function picks what it compares
+		// "agree" warns about a struct with hidden fields, or an empty answer, because it compares
+		// whole answers. A function picks what it compares, so these count as values.
+		if s.Fit == Hidden || takesEmpty && s.Fit == Lacking {
 			s.Fit, s.Void = Compared, false
 		}
 		return s
@@ -64,7 +71,8 @@ func ruleProbe(question string, takesEmpty bool) Probe {
 	return probe
 }
 
-// wholeAnswer returns an answer as JSON. A text that is JSON counts as that, because servers print their answers.
+// wholeAnswer returns an answer as JSON. Text that is valid JSON is taken as JSON, because the
+// client of a server can only print its answer. Other text becomes a JSON string.
 func wholeAnswer(r record.Reply) string {
 	text := strings.TrimSpace(record.Plain(valuetext.WithoutEscapes(r.Result), r.Output))
 	return asJSON(text, quoteJSON(text))

@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file parses what a rule evaluates at each peer. That is either a condition, such as "answer
+// role = leader" in "at most 1 of all answer role = leader", or the value after "agree on". Either
+// may begin with a keyword or with one of the peers' commands, and the two can have the same name.
+
 // ProbeReader parses probes.
 type ProbeReader struct {
 	*Env
@@ -56,6 +60,7 @@ func (r ProbeReader) Value(l words.Line) (Probe, error) {
 		return Probe{}, words.ErrorAt(l.Col(0), "", "missing command, metric or event; example: agree on member count")
 	case l.Is(0, "members") && len(l.Words) == 1 && r.Uncheckable["members"] == "":
 		return Probe{Basis: State, Flush: flush, evaluate: aliveMembers}, nil
+	// A command takes precedence over the keywords below, and is parsed after the switch.
 	case r.beginsCommand(l):
 	case l.Is(0, "event"):
 		return r.events(l.After(1), true)
@@ -79,12 +84,17 @@ func (r ProbeReader) Answer(l words.Line) (Probe, error) {
 // checkArguments returns an error if the command after "agree on" ends with words that are no arguments.
 // Many commands would take them, and all peers would agree on a useless answer.
 func (r ProbeReader) checkArguments(l words.Line) error {
+	// name is the number of words in the command's name.
 	_, name := r.Commands.Find(l.Words)
 	for i := 1; i < len(l.Words); i++ {
 		t, next := tailAt(l, i), l.After(i+1)
 		second, _ := r.Commands.Find(next.Words)
-		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json") // unlike a query in SQL
+		// Right after the command's name or a selector, an operator or "//" is a mistake. Later on
+		// it may be an argument, as in an SQL query.
+		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json")
 		switch {
+		// t is the rest of the line. It looks like suite syntax: a timeout, a comment, "per FIELD"
+		// or a second command.
 		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
 			return words.ErrorAt(t.Col(0), "", "%s", t.warningText("the command in quotes"))
 		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
@@ -126,6 +136,7 @@ func (r ProbeReader) answer(l words.Line) (question string, path Path, err error
 	if l, path, err = cutPath(l); err != nil {
 		return "", path, err
 	}
+	// Split a command in quotes into its words.
 	if len(l.Words) > 0 && l.Words[0].Quoted && !l.Words[0].Open {
 		inner, err := r.Commands.SplitWord(l.Words[0])
 		if err != nil {

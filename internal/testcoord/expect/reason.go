@@ -10,8 +10,12 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// reason is a cause, or empty if the cause is unknown. If several reasons have the same root,
-// such as a partition that two peers noticed, Explain shows only the first.
+// reason is one statement in the explanation of a failure, such as "alice had considered carol lost
+// since 2.93 s". It may have a further reason behind it. The zero value means that the cause is
+// unknown.
+//
+// root identifies the cause at the end of that chain. If several reasons have the same root, such
+// as a partition that two peers noticed, only the first is shown.
 type reason struct {
 	text, root string
 	at         *time.Duration // the first time that the text mentions, or nil
@@ -23,7 +27,7 @@ type runTime time.Duration
 
 func (t runTime) String() string { return record.Seconds(time.Duration(t)) }
 
-// fact returns a reason that is its own root. It takes its time from the arguments.
+// fact formats a reason that has no further cause. Its time is the first one among the arguments.
 func fact(format string, args ...any) reason {
 	text := fmt.Sprintf(format, args...)
 	r := reason{text: text, root: text}

@@ -19,15 +19,17 @@ import (
 // runtimeTest is a test that can be validated only after the run, because programs choose their own
 // fields, views and log formats.
 type runtimeTest struct {
-	// kind is "custom" for the events of applications. own is then their kind, or "" for any.
+	// kind is the kind of event: "shown" (a line in one of an application's views), "log_line", or
+	// "custom" for a program's own events. For "custom", own is the program's name for the kind, or
+	// "" for any.
 	kind, own string
 	field     string
-	// like is the name of a view, or the text of a log line. For a comparison such as term>=3, it
-	// is an example value of the same type.
+	// like is the value that the test wants: the name of a view, or the text of a log line. For a
+	// comparison such as term>=3, it is an example value of the same type.
 	like string
 }
 
-// ownKind returns the kind of a program that the predicate is about, or "" for any.
+// ownKind returns the program's own event kind that the predicate selects, or "" for any.
 func (e Event) ownKind() string {
 	if e.Own {
 		return e.Kind
@@ -69,8 +71,8 @@ func (t Test) exampleValue() string {
 	return "1s"
 }
 
-// Notes returns a note for each test that did not fit any event of its kind. Such a test lets "never" pass
-// whatever happens.
+// Notes returns a note for each test that could not have matched any event of the run, for example
+// because no event had its field.
 func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	if m == nil {
 		return nil
@@ -92,8 +94,8 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	return slices.Compact(notes)
 }
 
-// wrongField says why the test did not fit any event. It returns "" if it did, or without such events of
-// an application.
+// wrongField returns a note if no event had the test's field with a value that it can compare. It
+// returns "" if one did, or if the program emitted no events of that kind.
 func (t runtimeTest) wrongField(events []record.Event) string {
 	names, other := map[string]string{}, ""
 	for _, e := range events {
@@ -122,7 +124,7 @@ func (t runtimeTest) wrongField(events []record.Event) string {
 	return ""
 }
 
-// isAbout reports whether an event has the kind of a test for wrongField.
+// isAbout reports whether an event has the kind that the test applies to.
 func (t runtimeTest) isAbout(e record.Event) bool {
 	if t.kind == "log_line" {
 		return e.GetLogLine() != nil
@@ -131,7 +133,7 @@ func (t runtimeTest) isAbout(e record.Event) bool {
 	return own != nil && (t.own == "" || own.GetKind() == t.own)
 }
 
-// subject returns the name of that kind for people.
+// subject returns the kind of event as a note names it.
 func (t runtimeTest) subject() string {
 	if t.kind == "log_line" {
 		return t.kind
@@ -139,7 +141,7 @@ func (t runtimeTest) subject() string {
 	return cmp.Or(t.own, "of an application")
 }
 
-// wrongView returns a text if only a view with a similar name has shown lines.
+// wrongView returns a note if the wanted view showed no lines, but one with a similar name did.
 func (t runtimeTest) wrongView(events []record.Event) string {
 	views := map[string]bool{}
 	for _, e := range events {

@@ -60,7 +60,7 @@ func semicolon(op string, l words.Line) trailingWords {
 	return trailingWords{l, likely, "remove the semicolon"}
 }
 
-// findWords is findTail for tails of whole words.
+// findWords returns the likeliest tail that consists of whole words, unlike a final semicolon.
 func findWords(op string, value words.Line) (found trailingWords) {
 	if len(value.Words) < 2 {
 		return found

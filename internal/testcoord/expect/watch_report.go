@@ -75,7 +75,8 @@ func (p *watchedPeer) lastEvents(n int) []string {
 	})
 }
 
-// Causes returns the peers that do not meet the expectation, for the function Explain.
+// Causes returns the peers that do not meet the expectation, in the form that the package-level
+// function Explain needs in order to find out why.
 func (w *Watch) Causes() []Unmet {
 	never := w.When == Never
 	var out []Unmet

@@ -6,6 +6,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file produces the verdict of a Watch, which evaluates an expectation at several peers. The
+// predicate must either become true before a deadline ("within"), or hold throughout ("always" and
+// "never"). A peer is Away while a timed fault keeps it killed or frozen, and ignored after the
+// suite has stopped it.
+
 // State returns the verdict, whose Result is empty while the expectation is undecided. Set late at
 // the deadline, to force a decision. If wait is not 0, the expectation will be decided after that
 // time, unless something changes.
@@ -23,7 +28,7 @@ func (w *Watch) State(late bool) (v record.Verdict, wait time.Duration) {
 	return v, 0
 }
 
-// state is State without regard to what could not be compared.
+// state returns the verdict before it is amended for values that could not be compared.
 func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	switch {
 	case late && !w.ended():
@@ -31,6 +36,7 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	case w.ended() || w.since.IsZero():
 		return w.result, 0
 	}
+	// The predicate is true everywhere, but it is an exact count that one more event could break.
 	if left := settleTime - time.Since(w.since); left > 0 {
 		return v, left
 	}
@@ -43,7 +49,7 @@ func (w *Watch) expire() record.Verdict {
 		return record.Verdict{Result: record.CheckPassed, Basis: "skipped because they were down: " + joinNames(down)}
 	}
 	for _, p := range w.peers {
-		if p.ignored { // its time may have run out
+		if p.ignored { // its time to recover from a restart may have run out
 			w.evaluatePeer(p)
 		}
 		switch {
@@ -63,7 +69,9 @@ func (w *Watch) expire() record.Verdict {
 	switch {
 	case w.mustHoldThroughout() && !w.evaluated:
 		return record.InconclusiveVerdict("the peers were down throughout")
-	case w.mustHoldThroughout() || w.unsatisfied == 0: // also if it is suspended, because pauses are short near the end
+	// "within" passes here even if it was suspended to wait for fresher answers. The pauses between
+	// polls are short near the deadline, so the answers are recent.
+	case w.mustHoldThroughout() || w.unsatisfied == 0:
 		return record.Verdict{Result: record.CheckPassed, Basis: w.basis()}
 	}
 	return w.kindOfUnmet().Verdict("timed out after %s", w.Limit)
@@ -77,7 +85,8 @@ func (w *Watch) downPeersIfOthersPass() (names []string) {
 	}
 	remains := false
 	for _, p := range w.peers {
-		unasked := p.want.verdict(p) == unknown && time.Since(p.upSince) < min(w.Limit/2, 2*settleTime) // it has only just returned
+		// unasked is set if the peer came back too recently to have been polled.
+		unasked := p.want.verdict(p) == unknown && time.Since(p.upSince) < min(w.Limit/2, 2*settleTime)
 		switch {
 		case p.satisfied:
 			remains = remains || !p.Status.Away
