@@ -15,6 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
+// This file parses single arguments of a suite line, such as a number or a duration. An argument
+// may contain a run-time variable, whose value is known only when its step runs; such a word has
+// Open set. So most parsers return a Value, which parses the word again at that time.
+
 // Word parses word i. If there is no such word, the error says what is missing, such as "a number".
 func Word[T any](l Line, i int, missing string, parse func(text string) (T, error)) (Value[T], error) {
 	if i >= len(l.Words) {
@@ -29,7 +33,7 @@ func Word[T any](l Line, i int, missing string, parse func(text string) (T, erro
 	})
 }
 
-// Duration parses word i as a duration greater than 0.
+// Duration parses word i as a duration of at least 1 ns.
 func (l Line) Duration(i int) (Value[time.Duration], error) { return l.DurationFrom(i, 1) }
 
 // DurationFrom parses word i as a duration of least or more.
@@ -78,7 +82,8 @@ func (l Line) All() Value[string] {
 	return v
 }
 
-// Variable returns the first word with its exact text, as a variable would hold it.
+// Variable returns the first word as the value of a variable. It keeps the word's Exact text, which
+// is the unambiguous spelling of a value: bytes(hex:ff01) for what is shown as ff01.
 func (l Line) Variable() Value[command.Variable] {
 	v, _ := Read(l, func(l Line) (command.Variable, error) {
 		return command.Variable{Text: l.First(), Exact: l.Words[0].Exact}, nil

@@ -12,6 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// A suite has two sorts of variables. The value of a param is known while the file is parsed, and
+// Split inserts it at once. A run-time variable, such as $SELF, gets its value only when its step
+// runs. Split leaves a placeholder for it in the word's text and marks the word as Open. Bind later
+// replaces the placeholders with the values.
+
 // Line is one line of a file, or a part of it.
 type Line struct {
 	// No is the number of the line, from 1, and Src is its text.
@@ -35,7 +40,8 @@ func Lines(src []byte) []Line {
 // Split splits the line into words.
 func (l *Line) Split(vars command.Lookup) error { return l.SplitWith(nil, vars) }
 
-// SplitWith is like Split, for a line that may have code. There, variables become string literals.
+// SplitWith splits the line into words. syntax says which of them are Go code; in those, each
+// variable becomes a string literal.
 func (l *Line) SplitWith(syntax command.Syntax, vars command.Lookup) error {
 	var err error
 	l.Words, err = syntax.SplitScript(l.Src, vars)
@@ -48,13 +54,15 @@ func (l *Line) SplitWith(syntax command.Syntax, vars command.Lookup) error {
 	return err
 }
 
-// expandCode quotes the values of params. Bind does the same for the other variables.
+// expandCode returns a word of Go code with each param replaced by a string literal. Run-time
+// variables stay placeholders, which Bind quotes later.
 func expandCode(w command.Word, vars command.Lookup) (string, error) {
 	if at := strings.Index(w.Raw, openVar); at >= 0 {
 		return "", ErrorAt(w.Col+at, "", "control character in the line")
 	}
 	return command.ExpandCode(w, func(name string) (string, error) {
 		value, err := vars(name)
+		// For a run-time variable, vars returns the placeholder, which must stay as it is.
 		if value != Variable(name) {
 			value = strconv.Quote(value)
 		}
@@ -131,6 +139,8 @@ func (l Line) Bind(vars Vars) (Line, error) {
 			bound.Text, wrong = expand(w.Text, vars, command.Variable.Literal)
 		} else {
 			bound.Text, wrong = Expand(w.Text, vars)
+			// Also keep the unambiguous spelling of the values, such as bytes(hex:ff01) for ff01.
+			// The second argument of SetExact says whether the whole word is one variable.
 			exact, _ := expand(w.Text, vars, command.Variable.ExactText)
 			bound.SetExact(exact, placeholder.FindString(w.Text) == w.Text)
 		}
@@ -144,7 +154,8 @@ func (l Line) Text() string {
 	return strings.Join(phrase.Each(l.Words, func(w command.Word) string { return w.Text }), " ")
 }
 
-// Unquoted is like Text, but has ${NAME} in the place of a run-time variable.
+// Unquoted returns the words without their quotes, with one space between them, and with ${NAME} in
+// the place of each run-time variable.
 func (l Line) Unquoted() string {
 	return strings.NewReplacer(openVar, "${", closeVar, "}").Replace(l.Text())
 }

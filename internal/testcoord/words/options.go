@@ -9,9 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// This file finds the options in a line of a suite. The difficulty is that a peer may have the same
+// name as the first word of an option, so the parser must decide which of the two a word is.
+
 // Option is a phrase that may appear anywhere after a line's keyword, such as "at most N down". In
-// Form, a word in capitals is a placeholder for a value, and a|b means either word. WHO may match
-// several words.
+// Form, a word in capitals is a placeholder for a value, and a|b means either word. D stands for a
+// duration. WHO stands for a selection of peers, and may match several words.
 type Option struct{ Form, Meaning string }
 
 // Options lists the options of a keyword. If several match, the first one wins.
@@ -29,13 +32,17 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		o, n := all.First(l)
 		word := l.First()
 		if _, err := l.Duration(0); err != nil && n > 0 {
-			word = o.keyword() // it follows the time in "D into start"
+			// The keyword need not be the first word: in "D into start", it follows the duration.
+			word = o.keyword()
 		}
 		name := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
+		// If the last word of the match begins another option, then this option lacks its value. In
+		// "recovery for 1s", "for" is not the value of "recovery".
 		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.endsInDuration(l.After(n-1), m) {
-			n = 0 // its value is missing, as in "recovery for 1s"
+			n = 0
 		}
 		switch {
+		// The word is a peer's name, or no option starts with it, so it belongs to the rest.
 		case name && !o.winsOverPeerName(l, n), n == 0 && len(all.startingWith(l)) == 0:
 			rest.Words, n = append(rest.Words, l.Words[0]), 1
 		case n == 0:
@@ -70,6 +77,7 @@ func (all Options) First(l Line) (Option, int) {
 	return Option{}, 0
 }
 
+// length returns how many words at the start of l match the option's form, or 0 if they do not.
 func (o Option) length(l Line) (n int) {
 	for part := range strings.FieldsSeq(o.Form) {
 		switch {
@@ -87,7 +95,9 @@ func (o Option) length(l Line) (n int) {
 	return n
 }
 
-// winsOverPeerName reports whether the first n words are this option, although a peer has the name of the first.
+// winsOverPeerName reports whether the first n words count as this option, although its keyword is
+// also the name of a peer. They do if the option ends in a valid duration, or if it ends in another
+// value and the line ends there too.
 func (o Option) winsOverPeerName(l Line, n int) bool {
 	if strings.HasSuffix(o.Form, " D") {
 		return o.endsInDuration(l, n)
@@ -104,9 +114,11 @@ func (o Option) endsInDuration(l Line, n int) bool {
 	return err == nil
 }
 
-// canBeKeyword is false for a word in quotes, and for a param that would begin an option.
+// canBeKeyword reports whether a word may match a fixed word of an option's form, at the given
+// position in the option. A word in quotes never does. A variable does, except at the start.
 func canBeKeyword(w command.Word, at int) bool { return !w.Quoted || at > 0 && w.Raw[0] == '$' }
 
+// isValue reports whether a part of a form is a placeholder, such as N.
 func isValue(part string) bool { return part == strings.ToUpper(part) }
 
 // keyword returns the first word of the form that is no value.
@@ -136,7 +148,8 @@ func (g GivenOptions) Spelled(options ...Option) string {
 	return strings.Join(phrase.Each(typed, func(w command.Word) string { return w.Raw }), " ")
 }
 
-// Duration parses the D of an option into to, if the line has the option.
+// Duration parses the duration in option o, and stores it in *to. It does nothing if the line lacks
+// the option.
 func (g GivenOptions) Duration(o Option, least time.Duration, to *Value[time.Duration]) (err error) {
 	if g.Has(o) {
 		*to, err = g[o].DurationFrom(slices.Index(strings.Fields(o.Form), "D"), least)

@@ -17,7 +17,8 @@ type Peers struct {
 	Any    int      // this many random peers
 	Names  []string // without duplicates
 	Except []string // the peers to leave out
-	// Fraction is set for "any 30%" and "any 0". Any is then 1, and Count has the number.
+	// Fraction is set for "any 30%" and "any 0". Any is then 1, only to mark the selection as
+	// random, and the method Count computes the number of peers.
 	Fraction *float64
 }
 
@@ -88,6 +89,7 @@ func (p *Peers) setSize(text string, col int) error {
 	return nil
 }
 
+// peers parses a selection whose words have no variables left.
 func (n *Names) peers(l Line) (out Peers, err error) {
 	for i := 0; i < len(l.Words) && err == nil; i++ {
 		text, col := l.Words[i].Text, l.Col(i)

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
+// A run-time variable, such as $SELF, has no value while a suite is parsed. The text of a word
+// holds a placeholder for it instead. This file defines these placeholders, and the arguments that
+// contain them. To bind an argument is to fill in the values and parse it again.
+
 // Vars returns the value of a variable during the run.
 type Vars func(name string) (command.Variable, error)
 
@@ -37,7 +41,8 @@ func AtPeer(name string, number int, vars Vars) Vars {
 // Value is an argument of a step. An argument with run-time variables is a template: it gets its
 // value when the step runs.
 type Value[T any] struct {
-	// V is the value. In a template, what depends on variables is zero until BindAll.
+	// V is the value. In a template, the parts that depend on variables stay zero until BindAll
+	// sets them.
 	V    T
 	read func(Vars) (T, error) // nil without run-time variables
 }
@@ -137,6 +142,7 @@ func Expand(text string, vars Vars) (string, error) {
 	return expand(text, vars, command.Variable.String)
 }
 
+// expand replaces each placeholder with the text that spell returns for the variable's value.
 func expand(text string, vars Vars, spell func(command.Variable) string) (_ string, err error) {
 	text = placeholder.ReplaceAllStringFunc(text, func(found string) string {
 		value, wrong := vars(strings.Trim(found, openVar+closeVar))
