@@ -8,7 +8,7 @@ plugins:
     opt: paths=source_relative
   - local: [go, tool, -modfile=tools/go.mod, protoc-gen-grpc-gateway]
     out: proto/peerlab/bootstrap/v1/gateway
-    strategy: all # the rules are refused where a folder has not the service that they are for
+    strategy: all # or the HTTP rules would be rejected in each directory that lacks their service
     opt:
       - module=peerlab.example/peerlab/proto/peerlab/bootstrap/v1
       - standalone=true

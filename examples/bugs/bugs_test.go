@@ -80,7 +80,7 @@ func TestLateAccept(t *testing.T) {
 	}
 }
 
-// TestBenchmark runs a quick part of the benchmark, in the default simulation. Each build has other
+// TestBenchmark runs a quick part of the benchmark, in the WebAssembly simulation. Each build has other
 // failing seeds, so only a search through many seeds must find a bug.
 func TestBenchmark(t *testing.T) {
 	if testing.Short() {

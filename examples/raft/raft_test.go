@@ -39,7 +39,7 @@ func TestSuite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && strings.Contains(flags, "--runner sim") {
-				t.Skip("it builds the default simulation")
+				t.Skip("it builds the WebAssembly simulation")
 			}
 			if name == "fast" {
 				needMachines(t)

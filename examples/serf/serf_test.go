@@ -21,7 +21,7 @@ func TestSuite(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			if testing.Short() && strings.Contains(flags, "--runner sim") {
-				t.Skip("it builds the default simulation")
+				t.Skip("it builds the WebAssembly simulation")
 			}
 			t.Parallel()
 			args := append([]string{"coordinator", "run"}, strings.Fields(flags)...)

@@ -256,7 +256,7 @@ func (m *matrix) accepted(c *column, s subject) (accepted []trial) {
 // passes runs trials as one suite.
 func (m *matrix) passes(t *testing.T, c *column, s subject, trials []trial) {
 	if testing.Short() && c == m.columns["sim"] {
-		t.Skip("it builds the default simulation for another application")
+		t.Skip("it builds the WebAssembly simulation for another application")
 	}
 	if c.Name == "attach" && s.name == "fixed-ports" {
 		t.Skip("all supervisors of this test share one network; those in containers do not")

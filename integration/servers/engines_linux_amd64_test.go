@@ -20,7 +20,7 @@ import (
 
 var engines = []struct{ name, flag string }{{"default", "--runner=sim"}, {"native", "--fast"}}
 
-// BenchmarkEngines compares native machines with the default simulation. The engines take turns, so that
+// BenchmarkEngines compares native machines with the WebAssembly simulation. The engines take turns, so that
 // they meet the same load.
 func BenchmarkEngines(b *testing.B) {
 	peerlab := program.Peerlab(b, program.Simulates)

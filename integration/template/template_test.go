@@ -22,7 +22,7 @@ func TestNew(t *testing.T) {
 		t.Errorf("want %q in\n%s", want, out)
 	}
 	run(t, dir, "go", "run", ".", "coordinator", "run", "greeter.lab")
-	if testing.Short() { // the rest builds the default simulation
+	if testing.Short() { // the rest builds the WebAssembly simulation
 		return
 	}
 
