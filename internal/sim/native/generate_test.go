@@ -78,7 +78,7 @@ func TestNameListIsUpToDate(t *testing.T) {
 		for _, value := range slices.Sorted(maps.Keys(byValue)) {
 			entries = append(entries, fmt.Sprintf("%d:%q,", value, byValue[value]))
 		}
-		source += fmt.Sprintf("\nvar %s = names{%q, map[uint64]string{\n%s}}\n", g.variable, g.kind, wrap(entries))
+		source += fmt.Sprintf("\nvar %s = constantNames{%q, map[uint64]string{\n%s}}\n", g.variable, g.kind, wrap(entries))
 	}
 	testfile.Golden(t, "names.go", string(must(format.Source([]byte(source)))), *update)
 }
