@@ -13,6 +13,14 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// This file reads and writes the Firestore documents of the bootstrap service. Each group of peers
+// has one document, which holds its roster: the short list of peers that newcomers join through.
+// One more document, "meta", counts the groups, so that their number can be limited.
+//
+// A full store deletes ("forgets") an empty group to make room for a new one. The revision of a
+// roster must never go back, even if its group is created again. So "meta" also keeps the floor:
+// the highest revision of all forgotten groups, from which every new group starts.
+
 // maxRoster is the largest roster in bytes. Firestore allows 1 MiB for a document, with its name
 // and all fields: https://cloud.google.com/firestore/quotas.
 const maxRoster = 1<<20 - 4<<10
@@ -20,7 +28,7 @@ const maxRoster = 1<<20 - 4<<10
 // groupPrefix begins the ID of each document of a group.
 const groupPrefix = "group:"
 
-// groupState is a group as it is in Firestore.
+// groupState is what was read from Firestore about one group.
 type groupState struct {
 	roster   *bootstrapv1.Roster
 	document *api.DocumentSnapshot
@@ -37,8 +45,9 @@ func (s *store) reference(group string) *api.DocumentRef {
 	return s.documents.Doc(groupPrefix + url.PathEscape(group))
 }
 
-// read returns the state of a group. If the group has no document, a second request gets the
-// document "meta", and again the group, which may exist by now.
+// read returns the state of a group. If the group has no document, a second request reads the
+// document "meta". That request also reads the group again, since it may have been created
+// meanwhile.
 func (s *store) read(ctx context.Context, group string) (*groupState, error) {
 	docs, err := s.client.GetAll(ctx, []*api.DocumentRef{s.reference(group)})
 	if err == nil && !docs[0].Exists() {
@@ -59,8 +68,9 @@ func (s *store) read(ctx context.Context, group string) (*groupState, error) {
 	return g, nil
 }
 
-// makeRoom counts a new group. If there are too many, the new group replaces the one that has been
-// without peers for the longest time.
+// makeRoom prepares g, a new group, to be added. It increments the count of groups or, if the store
+// is full, chooses the group that has been without peers for the longest time to be forgotten. It
+// only changes g; writeMeta stores the result.
 func (s *store) makeRoom(ctx context.Context, g *groupState) error {
 	if g.groups < int64(s.maxGroups) {
 		g.groups++

@@ -39,10 +39,11 @@ func main() {
 	}
 }
 
-// cloud has the options of the clients for Google Cloud. Tests use a fake.
+// cloud holds what tests replace in order to deploy to a fake of Google Cloud.
 type cloud struct {
 	functions, run []option.ClientOption // of the clients for Cloud Functions and Cloud Run
-	source         func(context.Context) ([]byte, error)
+	// source returns the source code of the function as a zip archive.
+	source func(context.Context) ([]byte, error)
 }
 
 // newCommand returns the command line.

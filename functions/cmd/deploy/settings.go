@@ -48,9 +48,10 @@ func (s *settings) add(flags *pflag.FlagSet) {
 	flags.StringVar(&s.runtime, "runtime", "go126", "Go runtime of Google Cloud")
 }
 
-// change returns the function to deploy. An update changes the source, the runtime that the source
-// needs, and the fields whose flags were given. So an update without --token-secret keeps the
-// function protected. deployed is nil if there is no function yet.
+// change returns the description of the function to deploy. deployed is the function that Google
+// Cloud has now, or nil if there is none yet. A new function takes every setting from the flags. An
+// update changes only the source, the runtime that the source needs, and the fields whose flags
+// were given. So an update without --token-secret keeps the function protected.
 func (s *settings) change(p functionLocation, deployed *functionspb.Function, source *functionspb.Source) *functionspb.Function {
 	f := proto.CloneOf(deployed)
 	if f == nil {
