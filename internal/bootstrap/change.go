@@ -11,13 +11,22 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// This file writes changes to rosters. A roster is the short list of peers through which newcomers
+// join a group. Each entry has a lease, which its peer must renew. A change loads the roster,
+// computes the next one, and stores it with a compare-and-swap, since several services may share
+// the store.
+//
+// Each group with pending changes has one worker goroutine, applyQueued, which stores them in
+// batches.
+
 const (
 	// callTimeout limits one call of the store. It is enough for a busy store, and leaves time for
 	// another try if an etcd member does not answer.
 	callTimeout = 2 * time.Second
 	// changeTimeout limits a change whose caller has no deadline.
 	changeTimeout = 10 * time.Second
-	// maxMargin limits the time that is reserved for the answer to a caller with a deadline.
+	// maxMargin limits how long before a caller's deadline we stop waiting for the store, so that
+	// our error still reaches the caller.
 	maxMargin = 500 * time.Millisecond
 )
 
@@ -41,6 +50,7 @@ type changeRequest struct {
 func (s *Service) apply(ctx context.Context, group string, change changeFunc) (*bootstrapv1.Roster, error) {
 	r := &changeRequest{change: change, now: time.Now(), done: make(chan struct{})}
 	s.mu.Lock()
+	// A group has a key in s.waiting, even with no requests, for as long as its worker runs.
 	waiting, busy := s.waiting[group]
 	s.waiting[group] = append(waiting, r)
 	if !busy {
@@ -101,7 +111,7 @@ func (s *Service) commit(group string, batch []*changeRequest) {
 	if changed {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		close(s.changed)
+		close(s.changed) // wakes the Watch streams
 		s.changed = make(chan struct{})
 	}
 }
@@ -117,6 +127,7 @@ func (s *Service) swap(group string, batch []*changeRequest) error {
 			return err
 		}
 		next := base
+		// Peers could not renew their leases while the service or its store was down.
 		if up := s.upSince.Load(); up != nil {
 			next = extendLeasesAfterOutage(base, *up, time.Now())
 		}

@@ -39,19 +39,19 @@ func (c *retryingConn) Invoke(ctx context.Context, method string, args, reply an
 	begun := time.Now()
 	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	var last error
-	for wait := minBackoff; ; wait = min(2*wait, maxBackoff) {
+	var lastUnavailable error
+	for backoff := minBackoff; ; backoff = min(2*backoff, maxBackoff) {
 		err := c.ClientConnInterface.Invoke(ctx, method, args, reply, opts...)
-		switch late := status.Code(err) == codes.DeadlineExceeded; {
-		case late && last != nil:
-			return last // more useful than a timeout
-		case late && errors.Is(ctx.Err(), context.DeadlineExceeded):
+		switch timedOut := status.Code(err) == codes.DeadlineExceeded; {
+		case timedOut && lastUnavailable != nil:
+			return lastUnavailable // more useful than a timeout
+		case timedOut && errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return status.Errorf(codes.DeadlineExceeded, "no answer within %s", time.Since(begun).Round(time.Millisecond))
 		case status.Code(err) != codes.Unavailable:
 			return err
 		}
-		last = err
-		pause := wait/2 + rand.N(wait/2+1)
+		lastUnavailable = err
+		pause := backoff/2 + rand.N(backoff/2+1)
 		if deadline, ok := ctx.Deadline(); ok && time.Until(deadline) <= pause {
 			return err // there is no time for another try
 		}

@@ -36,27 +36,28 @@ func Failover(endpoints ...Endpoint) grpc.ClientConnInterface {
 
 type failover struct {
 	endpoints []Endpoint
-	preferred atomic.Int64
+	preferred atomic.Int64 // index of the endpoint that the next call tries first
 }
 
 // Invoke implements grpc.ClientConnInterface.
 func (f *failover) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	return f.tryEach(ctx, func(at, left int) error {
+	return f.tryEach(ctx, func(index, remaining int) error {
 		ctx := ctx
 		if deadline, ok := ctx.Deadline(); ok {
-			share, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(left))
+			attemptCtx, cancel := context.WithTimeout(ctx, time.Until(deadline)/time.Duration(remaining))
 			defer cancel()
-			ctx = share
+			ctx = attemptCtx
 		}
-		return f.endpoints[at].Conn.Invoke(ctx, method, args, reply, opts...)
+		return f.endpoints[index].Conn.Invoke(ctx, method, args, reply, opts...)
 	})
 }
 
 // NewStream implements grpc.ClientConnInterface.
 func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (out grpc.ClientStream, err error) {
-	err = f.tryEach(ctx, func(at, _ int) error {
-		stream, err := f.endpoints[at].Conn.NewStream(ctx, desc, method, opts...)
-		out = failoverStream{stream, func() { f.preferred.CompareAndSwap(int64(at), int64((at+1)%len(f.endpoints))) }}
+	err = f.tryEach(ctx, func(index, _ int) error {
+		stream, err := f.endpoints[index].Conn.NewStream(ctx, desc, method, opts...)
+		// If the stream breaks, prefer the next endpoint, unless another call has already moved on.
+		out = failoverStream{stream, func() { f.preferred.CompareAndSwap(int64(index), int64((index+1)%len(f.endpoints))) }}
 		return err
 	})
 	if err != nil {
@@ -67,21 +68,21 @@ func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method 
 
 // tryEach calls try for the endpoints in turn until one answers. It passes the index of the
 // endpoint, and the number of endpoints left to try, including this one.
-func (f *failover) tryEach(ctx context.Context, try func(at, left int) error) error {
+func (f *failover) tryEach(ctx context.Context, try func(index, remaining int) error) error {
 	n := len(f.endpoints)
 	first := int(f.preferred.Load())
 	var failures []string
 	for i := range n {
-		at := (first + i) % n
-		err := try(at, n-i)
+		index := (first + i) % n
+		err := try(index, n-i)
 		if errors.Is(ctx.Err(), context.Canceled) {
 			return err
 		}
 		if !unanswered(err) {
-			f.preferred.Store(int64(at))
+			f.preferred.Store(int64(index))
 			return err
 		}
-		failures = append(failures, fmt.Sprintf("%s: %s", f.endpoints[at].Name, daemon.Reason(err)))
+		failures = append(failures, fmt.Sprintf("%s: %s", f.endpoints[index].Name, daemon.Reason(err)))
 	}
 	return status.Error(codes.Unavailable, "no bootstrap service answered: "+strings.Join(failures, "; "))
 }

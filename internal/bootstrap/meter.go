@@ -9,13 +9,14 @@ import (
 // Meter collects the metrics of a service. Its methods must not block, and any goroutine may call
 // them.
 type Meter interface {
-	// StoreCall reports a call of the store: load, swap, groups or healthy. The result is ok,
-	// conflict, too_many_groups, canceled, timeout, closed or error. After a conflict, the change
-	// starts again.
+	// StoreCall reports one call to the store. operation is load, swap, groups or healthy. result
+	// is ok, conflict, too_many_groups, canceled, timeout, closed or error. A conflict means that
+	// another service changed the roster first, so the change is retried.
 	StoreCall(operation, result string, took time.Duration)
 	// LeasesEnded reports entries that were dropped because their leases ended.
 	LeasesEnded(entries int)
-	// Swept reports the number of peers in each group, about once a second unless the store fails.
+	// Swept reports the number of peers in each group after a sweep, the periodic removal of
+	// expired leases. That is about once a second, unless the store fails.
 	Swept(sizes map[string]int)
 	// LimitHit reports a call that was rejected because of max-groups.
 	LimitHit(limit string)

@@ -13,6 +13,10 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// A roster is the short list of peers through which newcomers join a group. It is sorted by join
+// time, oldest first. Each entry has a lease, which its peer must renew. This file has the rules:
+// pure functions, such as Join and Leave, that compute the next roster.
+//
 // The rules below return a new roster with the next revision, or the same pointer if nothing
 // changes. They never modify a roster, because others may be reading it. Each rule except Reset
 // drops entries whose lease has ended.
@@ -22,12 +26,13 @@ func DefaultConfig() *bootstrapv1.Config {
 	return &bootstrapv1.Config{MaxPeers: 2, MinRefillCandidates: 2, Lease: durationpb.New(30 * time.Second)}
 }
 
-// DirectProtocol marks the entries of peers without membership. They have the address of gRPC.
+// DirectProtocol is the protocol in the entry of a peer that runs no membership (gossip) protocol.
+// Such an entry has the address of the peer's gRPC server, instead of a gossip address.
 const DirectProtocol = "peerlab"
 
-// directMaxPeers is the default of max_peers for a group whose first peer has no membership. No
-// failure detector reports the dead entries of such peers, so under churn a roster of two often has
-// no live one.
+// directMaxPeers is the default of max_peers for a group whose first peer uses DirectProtocol. Such
+// peers have no failure detector, so the entry of a dead one stays until its lease ends. Under
+// churn, a roster of only two entries would often have no live peer.
 const directMaxPeers = 10
 
 // Join adds p if there is room. A peer with a known ID gets a new lease, and its protocol and
@@ -52,19 +57,22 @@ func Join(r *bootstrapv1.Roster, p *bootstrapv1.Peer, now time.Time) *bootstrapv
 	if t := p.GetJoinedAt(); t != nil && t.AsTime().Before(now) {
 		joined = t.AsTime()
 	} else if t == nil && p.GetProtocol() == DirectProtocol && len(peers) > 0 {
-		// It must come last even in a tie, or two peers would each find themselves first.
+		// The new peer must sort last, even if the previous one joined at the same time. Otherwise
+		// each of the two could get a roster in which it is the first peer of the group.
 		if last := peers[len(peers)-1].GetJoinedAt().AsTime(); !now.After(last) {
 			joined = last.Add(time.Nanosecond)
 		}
 	}
 	e := newEntry(p, joined, expires)
-	same := slices.IndexFunc(peers, func(p *bootstrapv1.Peer) bool {
+	sameAddr := slices.IndexFunc(peers, func(p *bootstrapv1.Peer) bool {
 		return p.GetHost() == e.GetHost() && p.GetPort() == e.GetPort()
 	})
 	switch {
-	case same >= 0 && bySeniority(peers[same], e) < 0:
-		peers = slices.Delete(peers, same, same+1)
-	case same >= 0 || len(peers) >= int(cfg.GetMaxPeers()):
+	// An older entry has the same address, so the new one replaces it.
+	case sameAddr >= 0 && bySeniority(peers[sameAddr], e) < 0:
+		peers = slices.Delete(peers, sameAddr, sameAddr+1)
+	// A newer entry has the same address, or the roster is full, so p is not added.
+	case sameAddr >= 0 || len(peers) >= int(cfg.GetMaxPeers()):
 		return nextRoster(r, cfg, peers)
 	}
 	i, _ := slices.BinarySearchFunc(peers, e, bySeniority)

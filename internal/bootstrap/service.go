@@ -19,7 +19,7 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Options of a Service. The zero value is usable.
+// Options configures a Service. The zero value is usable.
 type Options struct {
 	// Log gets messages for users: changes of rosters, and failures of the store.
 	Log zerolog.Logger
@@ -30,26 +30,32 @@ type Options struct {
 	Meter Meter
 }
 
-// Service serves the rosters in a Store over gRPC. All state is in the store, so several services
-// may share a store.
+// Service is the gRPC server of the bootstrap service. For each group of peers it serves a roster:
+// a short list of peers through which newcomers join. Each entry has a lease, which its peer must
+// renew. All state is in the Store, so several services may share a store.
 type Service struct {
 	bootstrapv1.UnimplementedBootstrapServiceServer
 
-	store       Store
-	emit        func(*eventv1.Event)
-	meter       Meter
-	log         zerolog.Logger
-	storeErrLog zerolog.Logger // for errors of the store; drops most, because each request may fail
+	store Store
+	emit  func(*eventv1.Event)
+	meter Meter
+	log   zerolog.Logger
+	// storeErrLog logs errors of the store. It is rate-limited, because every request may fail.
+	storeErrLog zerolog.Logger
 
-	ctx     context.Context // ends with Close
-	cancel  context.CancelFunc
-	tasks   sync.WaitGroup
-	upSince atomic.Pointer[time.Time] // since when the service and its store work; nil without Start
+	ctx    context.Context // ends with Close
+	cancel context.CancelFunc
+	tasks  sync.WaitGroup
+	// upSince is when the service started, or when its store last failed. Peers get one lease from
+	// then to renew theirs. It is nil if Start was not called.
+	upSince atomic.Pointer[time.Time]
 
-	mu      sync.Mutex
-	waiting map[string][]*changeRequest // guarded by mu; waiting requests by group; a group has a key while its worker runs
-	idle    *sync.Cond                  // on mu; signalled when a worker ends
-	changed chan struct{}               // guarded by mu; closed and replaced when this service has changed a roster
+	mu sync.Mutex
+	// waiting has the changes that wait for the store, by group. One worker goroutine per group
+	// stores them, and the group has a key for as long as that worker runs. It is guarded by mu.
+	waiting map[string][]*changeRequest
+	idle    *sync.Cond    // on mu; signalled when a worker ends
+	changed chan struct{} // guarded by mu; closed and replaced when this service has changed a roster
 }
 
 // NewService returns a service that uses store. The caller closes the store.
@@ -75,8 +81,9 @@ func OperatorMethods() []string {
 	return []string{bootstrapv1.BootstrapService_Reset_FullMethodName, bootstrapv1.BootstrapService_UpdateConfig_FullMethodName}
 }
 
-// Start begins to drop ended leases in the background. Stored peers get one lease from now to
-// renew theirs, so call Start before the first request.
+// Start begins to drop expired leases in the background. Peers that are already in the store could
+// not renew their leases while the service was down, so they get one lease period from now to do
+// so. Therefore call Start before the first request.
 func (s *Service) Start() {
 	s.upSince.Store(new(time.Now()))
 	s.tasks.Go(s.sweep)
@@ -118,12 +125,15 @@ func (s *Service) Join(ctx context.Context, req *bootstrapv1.JoinRequest) (*boot
 	return &bootstrapv1.JoinResponse{Roster: r, Held: Held(r, req.GetPeer().GetId())}, err
 }
 
-// Refill is Join for a peer that is already a live member.
+// Refill adds a peer that is already a live member of the group, and wants a slot in the roster
+// that has become free. It follows the same rules as Join.
 func (s *Service) Refill(ctx context.Context, req *bootstrapv1.RefillRequest) (*bootstrapv1.RefillResponse, error) {
 	r, err := s.join(ctx, req.GetGroup(), "candidate", req.GetCandidate())
 	return &bootstrapv1.RefillResponse{Roster: r, Held: Held(r, req.GetCandidate().GetId())}, err
 }
 
+// join validates p and adds it to the roster if there is room. field is the name of p in the
+// request, for error messages.
 func (s *Service) join(ctx context.Context, group, field string, p *bootstrapv1.Peer) (*bootstrapv1.Roster, error) {
 	var v violations
 	v.peer(field, p)
@@ -192,7 +202,8 @@ func (s *Service) current(ctx context.Context, group string) (*bootstrapv1.Roste
 	return s.answer(s.loadLive(ctx, group))
 }
 
-// change applies a rule to a group, unless the request has violations.
+// change validates the name of a group, and applies rule to its roster. others lists the invalid
+// fields that the caller found in the rest of the request. If anything is invalid, nothing changes.
 func (s *Service) change(ctx context.Context, group string, others violations, rule changeFunc) (*bootstrapv1.Roster, error) {
 	group, v := checkGroup(group)
 	if err := append(v, others...).err(); err != nil {

@@ -9,6 +9,12 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// A roster lists the peers through which newcomers join a group, and each of its entries has a
+// lease. A sweep goes through all rosters and removes the entries whose leases have expired.
+//
+// Peers cannot renew their leases while the store is down. So a sweep that finds it down sets
+// Service.upSince to now, which gives all peers one more lease period.
+
 // minSweep and maxSweep limit the time between two sweeps. A late sweep does no harm, because calls
 // ignore ended leases.
 const (

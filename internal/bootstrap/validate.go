@@ -165,6 +165,7 @@ func (v *violations) config(c *bootstrapv1.Config, mask *fieldmaskpb.FieldMask) 
 		}
 	}
 	out := &bootstrapv1.Config{}
+	// A mask names the fields to change. Without a mask, all fields that are set change.
 	wanted := func(field string, isSet bool) bool {
 		return slices.Contains(mask.GetPaths(), field) || isSet && len(mask.GetPaths()) == 0
 	}
@@ -184,6 +185,7 @@ func (v *violations) config(c *bootstrapv1.Config, mask *fieldmaskpb.FieldMask) 
 	return out
 }
 
+// count checks that n is a valid number of peers, and returns it.
 func (v *violations) count(field string, n uint32) uint32 {
 	if n < 1 || n > MaxPeers {
 		v.add(field, "must be 1 to %d, not %d", MaxPeers, n)

@@ -60,8 +60,8 @@ func checkName(spec, name string) error {
 		spec, longest)
 }
 
-// lookup calls found for each gossip address that DNS has now, as soon as it arrives. It asks all
-// questions side by side, so one without an answer does not use up the time of the others. A name
+// lookup calls found for each gossip address that DNS has now, as soon as it arrives. It sends all
+// queries concurrently, so that an unanswered one does not use up the time of the others. A name
 // without records is no error, because the first peer of a group may start before DNS lists it.
 func (r *dnsSource) lookup(ctx context.Context, found func(addr string)) error {
 	if r.port != "" {
@@ -91,7 +91,8 @@ func (r *dnsSource) lookupHost(ctx context.Context, host, port string, found fun
 	go func() { v6 <- ask("ip6") }()
 	err4, err6 := ask("ip4"), <-v6
 	if err4 != nil {
-		return unlessMissing(err4) // some servers never answer for AAAA, even if the name does not exist
+		// Ignore err6, because some servers never answer for AAAA, even if the name does not exist.
+		return unlessMissing(err4)
 	}
 	return unlessMissing(err6)
 }

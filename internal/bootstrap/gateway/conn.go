@@ -94,6 +94,9 @@ func (c *Conn) NewStream(ctx context.Context, _ *grpc.StreamDesc, _ string, _ ..
 	return &pollingWatch{conn: c, ctx: ctx}, nil
 }
 
+// request builds the HTTP request for a gRPC method and its request message m. The route of the
+// method says what goes into the JSON body: all of m ("*"), one named field, or nothing (""). The
+// other fields become query parameters.
 func (c *Conn) request(ctx context.Context, method string, m protoreflect.Message) (*http.Request, error) {
 	i := slices.IndexFunc(routes, func(r route) bool { return r.method == path.Base(method) })
 	if i < 0 {

@@ -25,7 +25,7 @@ const DefaultMaxRequestBytes = 64 << 10
 //go:embed bootstrap.swagger.json
 var description []byte
 
-// Options of a handler. The zero value is usable.
+// Options configures a handler. The zero value is usable.
 type Options struct {
 	// MaxRequestBytes limits the length of a body; 0 means DefaultMaxRequestBytes.
 	MaxRequestBytes int64
@@ -111,8 +111,9 @@ func rejectUnrouted(w http.ResponseWriter, req *http.Request, verbs []string) {
 		status.Errorf(codes.Unimplemented, "%s accepts %s, not %s", req.URL.Path, allowed, req.Method))
 }
 
-// earlyErrorConn returns the error of a rejected Watch before the transcoder starts a stream, so
-// that the client gets a normal HTTP error.
+// earlyErrorConn wraps the connection of the transcoder, the generated code that turns HTTP
+// requests into gRPC calls. If the service rejects a Watch, earlyErrorConn returns the error before
+// the transcoder starts to stream the response. So the client gets a normal HTTP error.
 type earlyErrorConn struct {
 	grpc.ClientConnInterface
 }

@@ -13,10 +13,12 @@ import (
 // route is the HTTP form of a gRPC method. TestRoutes compares all routes with the OpenAPI
 // description.
 type route struct {
-	method string // without the service
+	method string // the gRPC method, without the name of the service
 	verb   string
 	path   string
-	body   string // "*" for the whole request, the name of a field, or empty
+	// body says what the HTTP body holds: "*" for the whole gRPC request, the name of one of its
+	// fields, or "" for nothing.
+	body string
 }
 
 var routes = []route{

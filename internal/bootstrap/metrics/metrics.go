@@ -142,10 +142,11 @@ func (m *Metrics) LeasesEnded(entries int) {
 	m.count(entries, "peerlab_bootstrap_leases_ended_total")
 }
 
-// Swept counts a sweep, and takes the sizes of all rosters.
+// Swept counts a sweep, in which the service goes through all groups to remove expired leases.
+// sizes has the number of peers in the roster of each group.
 func (m *Metrics) Swept(sizes map[string]int) {
 	m.setRosters(sizes)
-	m.count(1, "peerlab_bootstrap_sweeps_total") // last, so that it shows that the sizes are new
+	m.count(1, "peerlab_bootstrap_sweeps_total") // last, so that a new count implies new sizes
 }
 
 // maxGroups is the number of groups with their own series. Anybody can create groups, by default up

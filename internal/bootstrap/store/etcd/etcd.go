@@ -19,11 +19,15 @@ import (
 // openTimeout limits Open, and each login.
 const openTimeout = 3 * time.Second
 
-// Store implements bootstrap.Store.
+// Store implements bootstrap.Store in etcd. Each group has a key that holds its roster, and one
+// "meta" key holds the revision from which new groups start. A roster's revision counts its own
+// changes, and is unrelated to etcd's revisions, which the code calls "modified".
 type Store struct {
-	cfg      Config
-	cluster  *cluster
-	creating chan struct{} // has a value while this store creates a group
+	cfg     Config
+	cluster *cluster
+	// creating is a semaphore. Near the limit of groups, it lets this store create only one group
+	// at a time.
+	creating chan struct{}
 }
 
 // Open connects to a cluster. It returns an error if the cluster does not answer, or if the keys
@@ -54,7 +58,8 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// changedAt is true if the revision of the key's last change is modified, or 0 for a missing key.
+// changedAt returns the condition that key was last changed at the etcd revision modified. With
+// modified 0, the condition is that the key does not exist.
 func changedAt(key string, modified int64) clientv3.Cmp {
 	return clientv3.Compare(clientv3.ModRevision(key), "=", modified)
 }
@@ -109,11 +114,11 @@ func (s *Store) CompareAndSwap(ctx context.Context, group string, revision uint6
 	if err != nil {
 		return fmt.Errorf("encode the roster: %w", err)
 	}
-	now, modified, err := s.read(ctx, group)
+	current, modified, err := s.read(ctx, group)
 	switch {
 	case err != nil:
 		return err
-	case now.GetRevision() != revision:
+	case current.GetRevision() != revision:
 		return bootstrap.ErrConflict
 	case modified == 0:
 		return s.create(ctx, group, revision, value)

@@ -15,8 +15,13 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// format is the number of the layout that the package comment describes. The store also reads the
-// meta key of format 1, because Floor has the same meaning there.
+// This file creates groups, and limits their number across all replicas of the service that share
+// one etcd. A full store deletes ("forgets") an empty group to make room for a new one. The
+// revision of a group's roster must never go back, even if the group is created again. So the meta
+// key keeps a floor, from which the revisions of all new groups start.
+
+// format is the version of the layout of keys and values. The store also reads a meta key of format
+// 1, because Floor has the same meaning there.
 const format = 2
 
 func (s *Store) groupKey(name string) string { return s.cfg.Prefix + "/groups/" + name }
@@ -60,7 +65,8 @@ func (s *Store) readMeta(ctx context.Context) (m meta, freeSlots int, err error)
 // is more than the number of groups that all replicas together create at the same time.
 const nearLimitMargin = 1000
 
-// create adds a group whose roster would start at a revision. At the limit, it also removes the
+// create adds a group, with value as its encoded roster. revision is the floor that the caller saw;
+// if the floor has changed since, create returns ErrConflict. At the limit, it also removes the
 // group that has been without peers for longest.
 func (s *Store) create(ctx context.Context, group string, revision uint64, value []byte) error {
 	m, freeSlots, err := s.readMeta(ctx)

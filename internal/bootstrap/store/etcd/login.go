@@ -21,9 +21,11 @@ type login struct {
 	user, password string
 	tasks          sync.WaitGroup
 
-	mu      sync.Mutex
-	token   *string         // nil until a login succeeds; empty if etcd has not enabled logins
-	attempt context.Context // ends with the latest login, or after tryTimeout; its cause is the result
+	mu    sync.Mutex
+	token *string // nil until a login succeeds; empty if etcd has not enabled logins
+	// attempt stands for the latest login, which concurrent calls wait for. It is done when that
+	// login finishes, or after tryTimeout. Its cause is the result: errLoggedIn, or why it failed.
+	attempt context.Context
 }
 
 // intercept logs in before the first call, because etcd would otherwise take the user from the
@@ -87,12 +89,13 @@ var errLoggedIn = errors.New("logged in")
 func (l *login) tokenOrAttempt() (*string, context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	open := l.client.Ctx()
+	clientCtx := l.client.Ctx()
 	switch {
-	case open.Err() != nil:
-		return nil, open
+	// The client is closed, so return an attempt that has already failed.
+	case clientCtx.Err() != nil:
+		return nil, clientCtx
 	case l.token == nil && (l.attempt == nil || l.attempt.Err() != nil):
-		limited, cancel := context.WithTimeout(open, tryTimeout)
+		limited, cancel := context.WithTimeout(clientCtx, tryTimeout)
 		attempt, finish := context.WithCancelCause(limited)
 		l.attempt = attempt
 		l.tasks.Go(func() {
@@ -130,6 +133,7 @@ func (l *login) forget(token *string) {
 
 // wait returns when all logins have ended. The client must be closed, so that no more begin.
 func (l *login) wait() {
-	l.tokenOrAttempt() // waits for a call that is just starting a login
+	// This takes l.mu, and so waits for a call that is just adding a login to l.tasks.
+	l.tokenOrAttempt()
 	l.tasks.Wait()
 }

@@ -10,7 +10,11 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// Store implements bootstrap.Store.
+// Store implements bootstrap.Store. It keeps one roster, a list of peers, for each group.
+//
+// A full store deletes ("forgets") an empty group to make room for a new one. The revision of a
+// roster must never go back, even if its group is created again. So all new groups start from
+// floor, the highest revision of any forgotten group.
 type Store struct {
 	maxGroups int
 	save      func(changed, forgotten *bootstrapv1.Roster) error // nil to save nothing
@@ -21,7 +25,7 @@ type Store struct {
 
 	mu     sync.Mutex
 	groups map[string]*group // guarded by mu
-	floor  uint64            // guarded by mu; the highest revision of a forgotten group, from which unknown groups start
+	floor  uint64            // guarded by mu
 	clock  uint64            // guarded by mu; counts changes
 	closed bool              // guarded by mu
 }
@@ -68,11 +72,11 @@ func (s *Store) Load(ctx context.Context, name string) (*bootstrapv1.Roster, err
 // CompareAndSwap implements bootstrap.Store.
 func (s *Store) CompareAndSwap(ctx context.Context, name string, revision uint64, r *bootstrapv1.Roster) error {
 	defer s.lock(name)()
-	now, err := s.Load(ctx, name)
+	current, err := s.Load(ctx, name)
 	if err != nil {
 		return err
 	}
-	if now.GetRevision() != revision {
+	if current.GetRevision() != revision {
 		return bootstrap.ErrConflict
 	}
 	forgotten, err := s.makeRoom(name)
