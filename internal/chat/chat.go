@@ -1,7 +1,8 @@
 // Package chat is the chat application of peerlab. It sends messages to one member or to all. It
 // uses only package app, like any other application.
 //
-// Peer.Post delivers the messages in order, at most once, and without waiting for slow receivers.
+// It sends with app.Peer.Post, which delivers in order, at most once, and without waiting for slow
+// receivers.
 // Members announce their applications, so each member knows the others in the chat.
 package chat
 
@@ -29,8 +30,8 @@ type Chat struct {
 	mu     sync.Mutex
 	peer   app.Peer           // guarded by mu; nil when not started
 	number uint64             // guarded by mu; the number of the latest message, not reset by Start
-	joined map[string]bool    // guarded by mu; by ID: the members whose joining was shown
-	counts map[string]*counts // guarded by mu; by name
+	joined map[string]bool    // guarded by mu; IDs of members that the user saw join
+	counts map[string]*counts // guarded by mu; message statistics by member name
 }
 
 // message is the payload that members of the chat send to each other. A ping has an empty payload.
@@ -54,10 +55,12 @@ func New() *Chat { return &Chat{} }
 // Name implements app.App.
 func (*Chat) Name() string { return name }
 
-// LogsMessages implements app.MessageLogger.
+// LogsMessages implements app.MessageLogger. It marks that the chat emits its own events about
+// messages.
 func (*Chat) LogsMessages() {}
 
-// NeedsMembership tells the peer that the chat cannot run with the profile none.
+// NeedsMembership is a marker method. It tells the peer that the chat needs the list of members,
+// and so cannot run with the membership profile "none", which turns gossip off.
 func (*Chat) NeedsMembership() {}
 
 // Start implements app.App.

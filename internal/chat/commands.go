@@ -89,7 +89,7 @@ func (c *Chat) command(run func(context.Context, app.Peer, app.Args) (any, error
 	}
 }
 
-// others returns the other members of the chat, sorted by name.
+// others returns the other live members that run the chat, sorted by name.
 func others(peer app.Peer) []app.Member {
 	out := slices.DeleteFunc(peer.Members(), func(m app.Member) bool {
 		return m.Self || !m.Live() || !m.Runs(name)
@@ -98,7 +98,7 @@ func others(peer app.Peer) []app.Member {
 	return out
 }
 
-// names offers the members that a message can reach.
+// names returns the members that a message can reach, for tab completion.
 func (c *Chat) names() (out []app.Suggestion) {
 	c.mu.Lock()
 	peer := c.peer
@@ -146,6 +146,7 @@ func (c *Chat) tell(_ context.Context, peer app.Peer, args app.Args) (any, error
 	return nil, c.send(strings.Join(args.All(textParam.Name), " "), m.Name, []app.Member{m})
 }
 
+// talk switches the prompt to a mode in which each line becomes the argument of "chat msg".
 func (c *Chat) talk(ctx context.Context, env *app.Env, args app.Args) (any, error) {
 	if env.Talk == nil {
 		return nil, errors.New("chat talk needs a prompt; in scripts and suites, use msg")
