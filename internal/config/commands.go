@@ -11,15 +11,18 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// This file defines the console commands that show, set, save and load the settings of a running
+// peer. Each setting is a Field of a Table, and has a key such as log-level.
+
 // Commands returns "config show", "config set", "config save" and "config load".
 func (r *Runtime) Commands() []app.Spec {
 	c := commands{runtime: r, table: r.table, group: "config", subject: "the configuration"}
 	return []app.Spec{c.show(), c.set(), c.save(), c.load()}
 }
 
-// CommandsFor returns show, save and load for some fields, as commands of another group. subject
-// describes the fields in help texts, such as "the timings of membership". alias is a second name
-// of the group.
+// CommandsFor returns the commands show, save and load for only the fields with these keys. group
+// replaces "config" as the first word of the commands, and alias is an old name of that word that
+// still works. subject describes the fields in help texts, such as "the timings of membership".
 func (r *Runtime) CommandsFor(group, alias, subject string, keys []string) []app.Spec {
 	c := commands{runtime: r, table: r.table.subset(keys), group: group, alias: alias, subject: subject}
 	return []app.Spec{c.show(), c.save(), c.load()}
@@ -33,7 +36,8 @@ type commands struct {
 	alias          string // the old name of the group, or ""
 }
 
-// spec gives a command its names, such as "config show" and "showconfig".
+// spec completes s with the name of the command, such as "config show" for the word "show", and
+// with an old name that still works, such as "showconfig".
 func (c commands) spec(word string, s app.Spec) app.Spec {
 	s.Name, s.Group = c.group+" "+word, c.group
 	s.OldNames = []string{word + c.group}
@@ -43,13 +47,13 @@ func (c commands) spec(word string, s app.Spec) app.Spec {
 	return s
 }
 
-// fields offers the keys with their current values.
+// fields returns all keys with their current values, for tab completion.
 func (c commands) fields() []app.Suggestion {
 	values := c.runtime.Values()
 	return phrase.Each(c.table.fields, func(f Field) app.Suggestion { return app.Suggestion{Text: f.Key, Description: values.Get(f.Key)} })
 }
 
-// settable offers the keys that can change while the peer runs.
+// settable returns the keys that can change without a restart, for tab completion.
 func (c commands) settable() []app.Suggestion {
 	var out []app.Suggestion
 	for i, s := range c.fields() {
@@ -64,7 +68,8 @@ func (c commands) settable() []app.Suggestion {
 	return out
 }
 
-// offers returns completions for the value of a field. The field's key is before[0].
+// offers returns the values of a field, for tab completion. before has the arguments that are
+// already typed, so before[0] is the field's key.
 func (c commands) offers(before []string) []app.Suggestion {
 	f, err := c.table.field(before[0])
 	if err != nil {
@@ -144,6 +149,7 @@ func (c commands) set() app.Spec {
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", f.Key, err)
 			}
+			// Strict: a field that cannot change now is an error.
 			changes, err := c.runtime.Apply(Settings{f.Key: {Text: text, Layer: Console}}, true)
 			if err != nil || len(changes) == 0 {
 				return nil, oneLine(err)
@@ -189,6 +195,7 @@ func (c commands) load() app.Spec {
 			if err != nil {
 				return nil, oneLine(err)
 			}
+			// Not strict: a field that cannot change now is only reported.
 			changes, err := c.runtime.Apply(settings, false)
 			if err != nil {
 				return nil, oneLine(err)

@@ -15,7 +15,7 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Levels is the kind of a field that maps names to levels, such as "chat=debug,peer=info". In a
+// Levels is the kind of a field that maps names to log levels, such as "chat=debug,peer=info". In a
 // file, the value can also be a YAML mapping. The other kinds are in package app: Text, Int, Bool,
 // Duration, Enum, File and HostPort.
 const Levels app.Kind = "levels"
@@ -45,8 +45,9 @@ type Field struct {
 	Default string
 	// DefaultDoc describes a default that is only known at the start, for the documentation.
 	DefaultDoc string
-	// Inherit returns a default that depends on other fields, and its origin. It may be nil. Flags
-	// of fields with Inherit are not in --help.
+	// Inherit, if set, computes a default from other fields, which it reads with get. from
+	// describes the origin of that default for users. Flags of fields with Inherit are not in
+	// --help.
 	Inherit func(get func(key string) string) (value, from string)
 	// Values are the allowed values of an Enum, or of each name in Levels.
 	Values []string

@@ -33,7 +33,8 @@ func (t *Table) Load(path string) (Settings, error) {
 	return t.Parse(path, data)
 }
 
-// blanks replaces tabs and no-break spaces, which look like blanks but are none in YAML.
+// blanks replaces tabs and no-break spaces with spaces. They look like indentation, but YAML does
+// not accept them as such. Parse tries again without them if a file is invalid.
 var blanks = strings.NewReplacer("\t", "  ", "\u00a0", " ")
 
 // Parse parses a configuration file. Each error begins with name. After an error, the settings are

@@ -10,14 +10,16 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// Target is a part of a running role, with fields that can change. Get may be called at any time,
-// and Apply by one goroutine at a time.
+// Target connects some fields of the configuration to the part of a running daemon that uses them,
+// such as log-level to the logger. Get may be called at any time, and Apply by one goroutine at a
+// time.
 type Target struct {
-	// Keys are its fields.
+	// Keys are the keys of the fields that this target handles.
 	Keys []string
-	// Get returns the current value of a field. last is the value that was set last.
+	// Get returns the value of a field that is in use now. last is the value that the configuration
+	// has for it. The two differ if a command such as "log level" changed the target directly.
 	Get func(key, last string) string
-	// Apply changes all fields, or none.
+	// Apply sets each of the fields to want(key). After an error, none of them has changed.
 	Apply func(want func(key string) string) error
 }
 
@@ -29,19 +31,22 @@ func Single(key string, get func() string, set func(value string) error) Target 
 	}
 }
 
-// Runtime has the values of a running role. Its methods may be called from any goroutine.
+// Runtime holds the configuration of a running daemon, and changes it through Targets. Its methods
+// may be called from any goroutine.
 type Runtime struct {
 	table       *Table
 	started     func() bool
 	targets     []Target
 	targetByKey map[string]*Target // by key
 
-	mu     sync.Mutex             // held while values change
-	values atomic.Pointer[Values] // without the changes by other commands
+	mu sync.Mutex // held while values change
+	// values is the configuration as of the start or the last Apply. It lacks changes that commands
+	// made to a target directly.
+	values atomic.Pointer[Values]
 }
 
-// NewRuntime returns a Runtime for a role that already uses the values v. started reports whether
-// membership runs, so that fields with WhileStopped cannot change.
+// NewRuntime returns a Runtime for a daemon that already uses the values v. started reports whether
+// the peer is in a group. While it is, fields that are marked WhileStopped cannot change.
 func NewRuntime(v Values, started func() bool, targets ...Target) *Runtime {
 	r := &Runtime{table: v.table, started: started, targets: targets, targetByKey: map[string]*Target{}}
 	for i, t := range targets {
@@ -53,7 +58,8 @@ func NewRuntime(v Values, started func() bool, targets ...Target) *Runtime {
 	return r
 }
 
-// Values returns the current values. They include changes by other commands.
+// Values returns the current values. It asks the targets, so the result includes changes that
+// commands made to them directly.
 func (r *Runtime) Values() Values {
 	values := *r.values.Load()
 	for _, f := range r.table.fields { // a field comes before the fields that inherit from it
@@ -61,12 +67,12 @@ func (r *Runtime) Values() Values {
 		if t == nil {
 			continue
 		}
-		now, _ := f.canonical(t.Get(f.Key, last))
-		if now == last {
+		current, _ := f.canonical(t.Get(f.Key, last))
+		if current == last {
 			continue
 		}
-		values = values.with(Settings{f.Key: {Text: now, Layer: Console}})
-		if values.fallback(f.Key).Text == now {
+		values = values.with(Settings{f.Key: {Text: current, Layer: Console}})
+		if values.fallback(f.Key).Text == current {
 			delete(values.settings, f.Key) // safe, because values.with copied the map
 		}
 	}
@@ -91,25 +97,27 @@ func (r *Runtime) Apply(settings Settings, strict bool) ([]Change, error) {
 		return nil, err
 	}
 	var changes []Change
-	now := Settings{}
+	accepted := Settings{}
 	for _, f := range r.table.fields {
 		value, ok := settings[f.Key]
 		if !ok {
 			continue
 		}
 		if was := before.Get(f.Key); value.Text != was {
-			later := r.restartHint(f, value.Text)
-			if strict && later != "" {
-				return nil, fmt.Errorf("%s: needs restart: %s", f.Key, later)
+			hint := r.restartHint(f, value.Text)
+			if strict && hint != "" {
+				return nil, fmt.Errorf("%s: needs restart: %s", f.Key, hint)
 			}
-			changes = append(changes, Change{Key: f.Key, Was: was, Value: value.Text, Later: later})
-			if later != "" {
+			changes = append(changes, Change{Key: f.Key, Was: was, Value: value.Text, Later: hint})
+			if hint != "" {
 				continue
 			}
 		}
-		now[f.Key] = value // also if it is unchanged, because an inherited value could change with another field
+		// Set even an unchanged value. Otherwise, if it is an inherited default, it could change
+		// together with the field that it inherits from.
+		accepted[f.Key] = value
 	}
-	after := before.with(now)
+	after := before.with(accepted)
 	if err := after.validate(); err != nil {
 		return nil, fmt.Errorf("some fields cannot change now, and the others do not fit without them: %w", err)
 	}

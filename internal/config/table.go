@@ -10,15 +10,16 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Table has all fields of a role. It is immutable.
+// Table lists all settings (fields) of one role of daemon, such as peer or bootstrap. It is
+// immutable.
 type Table struct {
 	// role is the name of the role in saved files, such as "peerlab peer".
 	role   string
 	fields []Field
-	// check finds values that do not fit together. It joins the errors. Each error begins
-	// with a key.
+	// check finds values that do not fit together. It returns its errors with errors.Join, and the
+	// text of each one begins with the key of a field.
 	check   func(get func(key string) string) error
-	subsets sync.Map // see subset
+	subsets sync.Map // caches the results of subset, by their joined keys
 }
 
 // New makes a table of fields. check finds valid values that do not fit together; it may be nil.
@@ -28,6 +29,7 @@ func New(role string, fields []Field, check func(get func(key string) string) er
 	for i, f := range fields {
 		fields[i].Live = cmp.Or(f.Live, AtStart)
 		value, err := f.canonical(f.Default)
+		// Default must be valid and in canonical form, unless the real default is computed later.
 		if f.Summary == "" || f.Group == "" || f.DefaultDoc == "" && f.Inherit == nil && (err != nil || value != f.Default) {
 			panic(fmt.Sprintf("field %q is incomplete, or has an invalid default: %v", f.Key, err))
 		}
@@ -52,7 +54,7 @@ func (t *Table) subset(keys []string) *Table {
 		others := func(f Field) bool { return !slices.Contains(keys, f.Key) }
 		part, _ = t.subsets.LoadOrStore(name, &Table{role: t.role, fields: slices.DeleteFunc(slices.Clone(t.fields), others)})
 	}
-	return part.(*Table) //nolint:forcetypeassert // parts has nothing else
+	return part.(*Table) //nolint:forcetypeassert // subsets has nothing else
 }
 
 func (t *Table) field(key string) (Field, error) {

@@ -16,7 +16,7 @@ import (
 // Layer is where a value came from.
 type Layer string
 
-// The layers.
+// The sources of values. Each takes precedence over those above it.
 const (
 	Default     Layer = "default"
 	File        Layer = "file"
@@ -81,8 +81,8 @@ func (t *Table) FromEnvironment(environ []string) (Settings, error) {
 		case known:
 			texts[key] = text
 		case len(name) >= minTypoLength:
-			if near := phrase.DidYouMean(name, slices.Sorted(maps.Keys(keys))); near != "" {
-				errs = append(errs, fmt.Errorf("%s: unknown setting%s", name, near))
+			if suggestion := phrase.DidYouMean(name, slices.Sorted(maps.Keys(keys))); suggestion != "" {
+				errs = append(errs, fmt.Errorf("%s: unknown setting%s", name, suggestion))
 			}
 		}
 	}
@@ -128,7 +128,8 @@ func (t *Table) Resolve(sources ...Settings) (Values, error) {
 	return v, v.validate()
 }
 
-// validate runs the check of the table, and adds the place of the value to each error.
+// validate checks that the values fit together. It prefixes each error with where the offending
+// value was set, such as "peer.yaml:3:1".
 func (v Values) validate() error {
 	if v.table.check == nil {
 		return nil
@@ -189,6 +190,7 @@ func (v Values) fallback(key string) Value {
 	return Value{Text: text, Layer: Default, From: from}
 }
 
+// with returns a copy of v in which changes override the settings.
 func (v Values) with(changes Settings) Values {
 	settings := maps.Clone(v.settings)
 	maps.Copy(settings, changes)
