@@ -23,14 +23,18 @@ import (
 // The server checks calls in three steps: first the rate, then the token, then the size of the
 // message. Checking the rate first also slows down guessing of tokens. The server checks rate and
 // token before it reads any message, so that strangers cannot fill its memory. Health checks are
-// always answered. For calls through Local, Admit has already checked the rate of the HTTP request.
+// always answered.
+//
+// An HTTP gateway in the same process calls the server through an in-memory connection, which
+// Server.Local returns. Such "local" calls skip the check of the rate, because the gateway has
+// already made it for the HTTP request, with the exported method Server.Admit.
 
 func isHealth(method string) bool {
 	return strings.HasPrefix(method, "/"+grpc_health_v1.Health_ServiceDesc.ServiceName+"/")
 }
 
-// admit checks rate and token of a call by its headers. It must not block, because the whole
-// connection waits for it.
+// admit is gRPC's tap handler. It checks the rate and the token of a call as soon as its headers
+// arrive. It must not block, because the whole connection waits for it.
 func (s *Server) admit(ctx context.Context, call *tap.Info) (context.Context, error) {
 	if isHealth(call.FullMethodName) {
 		return s.healthCalls.add(ctx), nil
@@ -78,9 +82,10 @@ func (o *openCalls) add(ctx context.Context) context.Context {
 	return ctx
 }
 
-// watchClientKey returns the key by which the limit max-watches identifies a client. Peers on this
-// machine share an address, so each of their connections counts as a client. For calls through
-// Local, the key is the address that the gateway has appended to x-forwarded-for.
+// watchClientKey returns the key that identifies a client for max-watches, the limit on open
+// streams. Usually that is the client's IP address. Peers on this machine all share one address, so
+// each of their connections counts as a client. For calls through Local, the key is the address
+// that the gateway has appended to x-forwarded-for.
 func watchClientKey(ctx context.Context) string {
 	p, _ := peer.FromContext(ctx) // gRPC always adds it
 	addr := p.Addr.String()
@@ -127,7 +132,7 @@ func (s *Server) Local() (*grpc.ClientConn, error) {
 // isLocal reports whether a connection was made by Local.
 func isLocal(addr net.Addr) bool { return addr.Network() == "bufconn" }
 
-// localExemptCreds are credentials that local connections do not need.
+// localExemptCreds wraps the server's TLS credentials, so that connections made by Local skip TLS.
 type localExemptCreds struct {
 	credentials.TransportCredentials
 }

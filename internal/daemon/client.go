@@ -39,8 +39,8 @@ const maxRedialDelay = time.Second
 // After keepaliveTime without traffic, gRPC tests a connection that has open calls. It closes the
 // connection if no answer comes within keepaliveTimeout. gRPC does not allow a keepaliveTime below
 // 10 s. Members have many connections to each other, and gossip already detects dead members, so
-// they test less often. The system notices dead connections sooner if something is sent (see
-// network.System).
+// they use the longer keepaliveMembers. While data is being sent, the kernel notices a dead
+// connection sooner.
 const (
 	keepaliveTime    = 10 * time.Second
 	keepaliveMembers = time.Minute
@@ -85,9 +85,10 @@ func DialMember(n network.Network, s *Security, addr string) (*grpc.ClientConn, 
 	return dialWithKeepalive(n, s, addr, keepaliveMembers)
 }
 
-// DialCoordinator is Dial for a peer that may be frozen or asleep. gRPC would close its connection
-// when it wakes up, because the time for an answer has passed before the peer can read the answer.
-// Only the system notices a dead coordinator.
+// DialCoordinator is Dial without keepalive pings, for the connection from a peer to the
+// coordinator of a test. The peer may be frozen or asleep between a ping and its answer. When it
+// wakes up, gRPC would find the ping timed out, and close a healthy connection. So only the
+// operating system notices a dead coordinator.
 func DialCoordinator(n network.Network, s *Security, addr string) (*grpc.ClientConn, error) {
 	return dialWithKeepalive(n, s, addr, never)
 }
@@ -217,7 +218,7 @@ type clientTransport struct {
 
 	mu        sync.Mutex
 	transport *http.Transport // guarded by mu
-	uses      *certificates   // guarded by mu; those of transport
+	uses      *certificates   // guarded by mu; the certificates that transport was made with
 }
 
 // current returns the transport. It makes a new one if the certificates have changed.
@@ -251,7 +252,8 @@ func (s *Security) dialer(n network.Network) func(ctx context.Context, addr stri
 			return nil, err
 		}
 		if s.certificates().client == nil {
-			return struct{ net.Conn }{conn}, nil // hides the socket, for which gRPC would lower TCP_USER_TIMEOUT to 5 s
+			// No TLS. Hide the type of conn, or gRPC would lower its TCP_USER_TIMEOUT to 5 s.
+			return struct{ net.Conn }{conn}, nil
 		}
 		return alertReadingConn{conn}, nil
 	}

@@ -107,30 +107,32 @@ func (w *Watchdog) check() {
 	}
 }
 
+// recordResult stores the result of a check, in words that anybody may see. If it is the first
+// result, or health has changed, it calls cfg.Changed.
 func (w *Watchdog) recordResult(err error) {
-	var now error
+	var publicErr error
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		now = fmt.Errorf("the %s did not answer within %v", w.cfg.What, checkTimeout)
+		publicErr = fmt.Errorf("the %s did not answer within %v", w.cfg.What, checkTimeout)
 	case err != nil:
-		now = fmt.Errorf("the %s fails; see the log", w.cfg.What) // err may name hosts, files and accounts
+		publicErr = fmt.Errorf("the %s fails; see the log", w.cfg.What) // err may name hosts, files and accounts
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.ctx.Err() != nil {
 		return // the check was cancelled
 	}
-	first, changed := errors.Is(w.err, errNotChecked), (w.err == nil) != (now == nil)
-	w.err = now
+	first, changed := errors.Is(w.err, errNotChecked), (w.err == nil) != (publicErr == nil)
+	w.err = publicErr
 	if !first && !changed {
 		return
 	}
-	if now != nil {
+	if publicErr != nil {
 		w.log.Warn().Err(err).Msgf("not healthy: the %s is failing", w.cfg.What)
 	} else if !first {
 		w.log.Info().Msgf("healthy: the %s has recovered", w.cfg.What)
 	}
-	w.cfg.Changed(now == nil)
+	w.cfg.Changed(publicErr == nil)
 }
 
 // Handler answers load balancers: 200 and "ok" while the daemon is healthy, else 503 and the reason.

@@ -50,12 +50,12 @@ func (l Limits) hardBytes() int {
 // limiter enforces limits. It is safe for concurrent use.
 type limiter struct {
 	limits Limits
-	total  *rate.Limiter
-	hit    func(limit string)
+	total  *rate.Limiter      // the rate of all clients together
+	hit    func(limit string) // called with the name of each limit that rejects a call
 
 	mu      sync.Mutex
 	clients map[string]*rate.Limiter // guarded by mu
-	open    int                      // guarded by mu; watches
+	open    int                      // guarded by mu; the number of open streams ("watches")
 	watches map[string]int           // guarded by mu; open watches by client
 }
 
@@ -92,17 +92,17 @@ func take(r *rate.Limiter) time.Duration {
 
 // watch counts a stream of a client until done is called.
 func (l *limiter) watch(client string) (done func(), err error) {
-	most := l.limits.MaxWatches
-	if most == 0 {
+	limit := l.limits.MaxWatches
+	if limit == 0 {
 		return func() {}, nil
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	switch free, own := most-l.open, l.watches[client]; {
+	switch free, clientOpen := limit-l.open, l.watches[client]; {
 	case free <= 0:
-		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%d watches are open", most))
-	case own >= free:
-		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%s has %d watches open, and the last %d are reserved for other clients", client, own, free))
+		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%d watches are open", limit))
+	case clientOpen >= free:
+		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%s has %d watches open, and the last %d are reserved for other clients", client, clientOpen, free))
 	}
 	l.open++
 	l.watches[client]++
@@ -116,6 +116,7 @@ func (l *limiter) watch(client string) (done func(), err error) {
 	}, nil
 }
 
+// size returns an error if the request message m is larger than MaxRequestBytes.
 func (l *limiter) size(m any) error {
 	most := l.limits.MaxRequestBytes
 	if message, ok := m.(proto.Message); ok && most > 0 && proto.Size(message) > most {

@@ -25,10 +25,12 @@ type Logs struct {
 	components []string                 // sorted; components that can have their own level
 	levels     atomic.Pointer[levelSet] // replaced with mu held
 
-	mu   sync.Mutex
-	out  sink     // guarded by mu; formats JSON lines for people, or writes them unchanged
+	mu sync.Mutex
+	// The fields below are guarded by mu. out is standard error. It formats JSON lines for people,
+	// or writes them unchanged.
+	out  sink
 	file sink     // guarded by mu; has no writer if there is no file
-	path string   // guarded by mu; of file
+	path string   // guarded by mu; the path of file
 	tail []string // guarded by mu; the last lines
 
 	diverted map[string]*sink // guarded by mu; replaces out for some components
@@ -63,7 +65,8 @@ func NewLogs(w io.Writer, format, level string, terminal, color bool, components
 	return l, l.SetLevel(level)
 }
 
-// Logger returns a logger that writes to l. Lines below all levels cost next to nothing.
+// Logger returns a logger that writes to l. A line whose level is too low for every component is
+// dropped before it is rendered, and so costs next to nothing.
 func (l *Logs) Logger() zerolog.Logger {
 	return zerolog.New(l).Sample(levelSampler{l}).With().Timestamp().Logger()
 }

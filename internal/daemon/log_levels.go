@@ -10,6 +10,9 @@ import (
 	"github.com/rs/zerolog"
 )
 
+// This file filters log lines by level. There is one base level, and a component (a part of the
+// daemon, such as chat) can have a level of its own that overrides it.
+
 // LogLevels are the levels of the log, lowest first.
 var LogLevels = []string{"trace", "debug", "info", "warn", "error", "disabled"}
 
@@ -34,8 +37,9 @@ func (v *levelSet) writes(level zerolog.Level, line []byte) bool {
 	return level >= v.base
 }
 
-// levelSampler drops lines below all levels before they are rendered. A zerolog.Sampler does not
-// know the component, so WriteLevel drops the lines that are below the level of their component.
+// levelSampler drops a line before it is rendered, if its level is too low for every component. A
+// zerolog.Sampler cannot see the component of a line, so Logs.WriteLevel checks again after
+// rendering.
 type levelSampler struct{ logs *Logs }
 
 func (w levelSampler) Sample(level zerolog.Level) bool { return level >= w.logs.levels.Load().least }

@@ -46,8 +46,8 @@ func (s *Server) reportRejected(method string, err error) {
 	s.observer.CallEnded(method, codeOf(err), 0)
 }
 
-// oversizeReporter is a stats.Handler that reports requests which gRPC rejected because of
-// Limits.hardBytes.
+// oversizeReporter is a stats.Handler that tells the Observer about requests above gRPC's maximum
+// message size. gRPC rejects those itself, before our own check of the size can see them.
 type oversizeReporter struct{ *Server }
 
 func (u oversizeReporter) HandleRPC(ctx context.Context, event stats.RPCStats) {

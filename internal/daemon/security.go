@@ -102,9 +102,9 @@ func (s *Security) outgoingToken() string {
 	return ""
 }
 
-// CheckBind rejects addresses that other machines can reach, unless TLS and a token protect them.
-// The only host name that counts as loopback is "localhost". flag is the setting of addr, for
-// errors.
+// CheckBind rejects a listen address that other machines can reach, unless both TLS and a token
+// protect it, or Insecure is set. The only host name that counts as loopback is "localhost". flag
+// names the setting that addr came from, such as --listen, for error messages.
 func (s *Security) CheckBind(flag, addr string) error {
 	if err := network.CheckAddr(addr); err != nil {
 		return fmt.Errorf("%s: %w", flag, err)

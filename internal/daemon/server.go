@@ -87,10 +87,11 @@ func NewServer(cfg ServerConfig) *Server {
 		grpc.Creds(cfg.Security.serverCredentials()),
 		grpc.ConnectionTimeout(connectTimeout), // clients wait no longer than this
 		grpc.InTapHandle(s.admit),
-		// Clients wait at least 10 s between pings (see Dial). The server accepts twice as many
-		// pings, to be safe.
-		// By default, the server closes connections to clients that were frozen for two hours.
+		// The server never pings. By default it would, and so close connections to clients that
+		// were frozen for two hours.
 		grpc.KeepaliveParams(keepalive.ServerParameters{Time: never}),
+		// Our clients wait at least 10 s between pings. The server accepts twice as many, to be
+		// safe.
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: 5 * time.Second, PermitWithoutStream: true}),
 		grpc.ReadBufferSize(readBuffer),
 		grpc.MaxHeaderListSize(maxHeader), // headers arrive before the token is checked, and gRPC would accept 16 MiB
@@ -180,8 +181,8 @@ func (s *Server) Close() error {
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.Drain()
 	s.close()
-	force := context.AfterFunc(ctx, s.Stop)
-	defer force()
+	cancelForcedStop := context.AfterFunc(ctx, s.Stop)
+	defer cancelForcedStop()
 	s.GracefulStop()
 	s.serving.Wait()
 	if err := s.failed.Load(); err != nil {
@@ -222,6 +223,7 @@ func (s *Server) serveStream(srv any, ss grpc.ServerStream, info *grpc.StreamSer
 		defer done()
 	}
 	err = handler(srv, limitedStream{ServerStream: ss, ctx: ctx, limits: s.limits})
+	// If our shutdown cancelled the handler, and the client is still there, tell it why.
 	if s.closing.Err() != nil && ss.Context().Err() == nil && (errors.Is(err, context.Canceled) || status.Code(err) == codes.Canceled) {
 		return status.Error(codes.Unavailable, "the "+s.cfg.Role+" is shutting down")
 	}

@@ -17,14 +17,15 @@ const (
 
 func (s Setting) with(value string) string { return string(s) + " " + value }
 
-// SettingError is an error that settings have caused. The public package peer replaces their
-// phrases in its text by fields of its Config.
+// SettingError is an error that was caused by the settings in Names. The public package peer uses
+// Names to reword the message for Go programs: it replaces a phrase such as "token file" with the
+// name of the matching field of its Config.
 type SettingError struct {
 	Names []Setting
 	Err   error
 }
 
-// Blame returns err as a SettingError, or nil if err is nil.
+// Blame marks err as caused by the named settings. It returns nil if err is nil.
 func Blame(err error, names ...Setting) error {
 	if err == nil {
 		return nil

@@ -46,6 +46,9 @@ func (s *Security) reloadCertificates(log zerolog.Logger) error {
 	return nil
 }
 
+// readCertificates reads the files that c names, and builds the TLS configurations. The daemon's
+// certificate comes from CertFile or, without that, is signed on the spot with the key of the CA.
+// With neither, the daemon cannot serve TLS. With a CA, servers require certificates of clients.
 func readCertificates(c SecurityConfig) (*certificates, error) {
 	if (c.CertFile == "") != (c.KeyFile == "") {
 		return nil, Blame(errors.New("a TLS certificate needs its key, and a key its certificate: give both or neither"), SettingCert)
@@ -113,7 +116,8 @@ func readCertificates(c SecurityConfig) (*certificates, error) {
 // selfIssuedDays is the validity of the certificate that a daemon makes for itself when it starts.
 const selfIssuedDays = 365
 
-// hostsOf returns the hosts for the certificate of this daemon.
+// hostsOf returns the hosts for the certificate of this daemon. It replaces a wildcard such as
+// 0.0.0.0 with all addresses of the machine.
 func hostsOf(hosts []string) []string {
 	var out []string
 	for _, host := range hosts {

@@ -30,12 +30,16 @@ const minToken = 16
 // peer pays this once for each token.
 const keyRounds = 100_000
 
-// tokens are the tokens in use. Nodes send the first of each kind, and accept all. So a running lab
-// can change its token: add the new one to all files, then make it the first, and then remove the
-// old one.
+// tokens are the shared secrets in use. Lab tokens admit the nodes of one lab, and encrypt their
+// gossip. Operator tokens also allow administrative calls.
+//
+// Nodes send the first token of a kind, and accept all. So a running lab can change its token: add
+// the new one to all files, then make it the first, and then remove the old one.
 type tokens struct {
 	lab, operator []string
-	keys          sync.Map // from a group to a func() []cipher.AEAD
+	// keys caches the gossip keys that are derived from the lab tokens. It maps the name of a group
+	// to a func() []cipher.AEAD.
+	keys sync.Map
 }
 
 // none reports whether there are no tokens. Then everyone is trusted.
@@ -100,7 +104,7 @@ func (s *Security) reloadTokens(log zerolog.Logger) error {
 		return fmt.Errorf("cannot reload the tokens; the old ones stay in use: %w", err)
 	}
 	s.tokens().keys.Range(func(group, _ any) bool {
-		t.gossipKeys(group.(string)) // now, because gossip must not wait for it
+		t.gossipKeys(group.(string)) // derive the new keys now, so that gossip need not wait for them
 		return true
 	})
 	s.current.tokens.Store(t)
