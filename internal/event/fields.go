@@ -14,6 +14,10 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file shows events as a kind with named text fields, so that test suites and filters can
+// match them. The body of an event is the protobuf message in its oneof field "what". An
+// application's own events have the body Custom, which already has a kind and fields.
+
 // Kind returns the kind of an event for suites and filters. It is the name of the field of
 // Event.what, such as "joined" or "message", or the kind that an application chose. An event
 // without a body has the kind "".
@@ -88,6 +92,8 @@ func bodies() protoreflect.OneofDescriptor {
 	return (*eventv1.Event)(nil).ProtoReflect().Descriptor().Oneofs().ByName("what")
 }
 
+// text formats the value of a field. Lists are joined with commas, and the sides of a fault with
+// "|", as in "a,b|c".
 func text(fd protoreflect.FieldDescriptor, v protoreflect.Value) string {
 	if !fd.IsList() {
 		return v.String()

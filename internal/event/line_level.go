@@ -7,6 +7,9 @@ import (
 	"unicode"
 )
 
+// This file detects the log level of a line that any program printed, in any common log format. It
+// normalizes the level to trace, debug, info, warn or error.
+
 // levels has the level for each name that logs use.
 var levels = map[string]string{
 	"trc": "trace", "trace": "trace", "dbg": "debug", "debu": "debug", "debug": "debug",
@@ -57,7 +60,8 @@ func LevelsMentioned(text string) (found []string) {
 	return found
 }
 
-// LevelOf returns the level of a line, or "", and its text.
+// LevelOf returns the level of a line, or "" if it has none. text is the line without the time and
+// level at its start if peerlab itself wrote it, and otherwise the whole line.
 func LevelOf(line string) (level, text string) {
 	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && LevelNamed(m[1]) != "" {
 		return LevelNamed(m[1]), line[len(m[0]):]
@@ -67,16 +71,17 @@ func LevelOf(line string) (level, text string) {
 			return level, line
 		}
 	}
-	for _, place := range levelPatterns() {
-		if m := place.FindStringSubmatch(line); m != nil {
+	for _, pattern := range levelPatterns() {
+		if m := pattern.FindStringSubmatch(line); m != nil {
 			return LevelNamed(m[1]), line
 		}
 	}
 	return LevelIn(scanLine(line, true)), line
 }
 
-// LevelIn returns the level among the fields of a line, or "". A number counts only beside a time, because it may
-// also be the level of a tree.
+// LevelIn returns the level among the fields of a structured line, or "". A numeric level, such as
+// pino's 30, counts only if the line also has the field "time". Otherwise level=30 could mean
+// something else, such as a level of a tree.
 func LevelIn(fields map[string]string) string {
 	for _, name := range levelFields {
 		word := fields[name]

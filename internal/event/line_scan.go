@@ -28,17 +28,21 @@ type lineScanner struct {
 }
 
 // scanLine returns the fields of a log line, or nil. If a JSON object begins or ends the line, the
-// fields come from that object. Otherwise they are the line's key=value pairs.
+// fields come from that object. Otherwise they are the line's key=value pairs. hasLevel says
+// whether the line is known to have a log level.
 //
-// Pairs may also be part of a sentence, as in "retrying with n=3". So after a plain word, in a line
-// without a log level, they count only if there are several and they end the line. In other lines,
-// one of these two conditions is enough.
+// A pair may also be part of a sentence, as in "retrying with n=3", which has no fields. There are
+// two signs that pairs are real fields: there are several, or they end the line. Usually one sign
+// is enough. Both are needed if the line looks like prose, which means that it has no log level,
+// and a plain word comes right before the first pair.
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil
 	}
 	s := lineScanner{rest: line, fields: map[string]string{}}
 	var (
+		// afterWord says that the last token was a plain word before any pair, and endsInPair that
+		// it was a pair. Only the first JSON object of the line is tried.
 		afterWord, endsInPair, triedJSON bool
 		inMessage                        bool // whether a plain word comes before the first pair
 	)
@@ -56,6 +60,7 @@ func scanLine(line string, hasLevel bool) map[string]string {
 				return s.fields
 			}
 		}
+		// A single pair between words is part of a sentence, so drop it.
 		if inMessage && len(s.fields) == 1 {
 			s.fields = map[string]string{}
 		}
@@ -82,10 +87,10 @@ func (s *lineScanner) more() bool {
 	return s.rest != ""
 }
 
-// next reports whether a sign follows.
+// next skips blanks, and reports whether the character sign comes next.
 func (s *lineScanner) next(sign byte) bool { return s.more() && s.rest[0] == sign }
 
-// skip skips a sign, and reports whether it was there.
+// skip consumes the character sign if it comes next, and reports whether it did.
 func (s *lineScanner) skip(sign byte) bool {
 	found := s.next(sign)
 	if found {
@@ -118,8 +123,9 @@ func (s *lineScanner) pair() bool {
 // pythonText matches a text as Python's repr writes it.
 var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 
-// pairValue reads a value of logfmt. Some loggers write [a b] without quotes, and others [10,20). So brackets
-// hold words together only if they are closed, and the first word is no such interval.
+// pairValue reads the value of a key=value pair, which usually ends at a space. Some loggers write
+// a list such as [a b] without quotes, so brackets can hold several words together. They do not if
+// they are never closed, or if the first word is a half-open interval such as [10,20).
 func (s *lineScanner) pairValue() (value string) {
 	if strings.HasPrefix(s.rest, "'") {
 		if m := pythonText.FindStringSubmatch(s.rest); m != nil {
@@ -129,6 +135,7 @@ func (s *lineScanner) pairValue() (value string) {
 	}
 	word, after, _ := strings.Cut(s.rest, " ")
 	if n := enclosedLength(s.rest); n > len(word) && word[0] != '"' {
+		// Unclosed brackets extend to the end of any text, so they would include an added space.
 		closed := enclosedLength(s.rest[:n]+" ") == n
 		if !closed || strings.Count(word, ")") > strings.Count(word, "(") {
 			s.rest = after
@@ -139,7 +146,9 @@ func (s *lineScanner) pairValue() (value string) {
 	return value
 }
 
-// object reads an object of JSON. If it is broken, object keeps the fields before that, and returns false.
+// object reads a JSON object, and adds its fields with prefix before their names. Nested objects
+// give names such as "a.b". If the object is broken, object keeps the fields read so far, and
+// returns false.
 func (s *lineScanner) object(prefix string, depth int) bool {
 	s.skip('{')
 	for !s.skip('}') {
@@ -176,8 +185,8 @@ func (s *lineScanner) member(name string) bool {
 	return true
 }
 
-// value reads a text in quotes, a value in brackets, or else up to one of the signs in ends. Only quotes are
-// removed, so that 007 and 1e3 stay as they are.
+// value reads a quoted string, a value in brackets, or else text up to one of the characters in
+// ends. It only removes quotes, and parses no numbers, so that 007 and 1e3 stay as they are.
 func (s *lineScanner) value(ends string) (value string, quoted bool) {
 	n := enclosedLength(s.rest)
 	if quoted = strings.HasPrefix(s.rest, `"`); !quoted {

@@ -28,8 +28,9 @@ type Log struct {
 	keep  int
 	now   func() time.Time
 	start time.Time
-	skew  atomic.Int64 // nanoseconds
+	skew  atomic.Int64 // nanoseconds that are added to the wall time of events
 
+	// tracing says whether events about single messages are collected in trace, apart from the log.
 	tracing atomic.Bool
 
 	mu     sync.Mutex
@@ -97,6 +98,7 @@ type Reader struct {
 
 // Read returns a reader for the events with a seq larger than after. Read(0) begins with the oldest
 // kept event.
+// The max guards against an overflow of after+1.
 func (l *Log) Read(after uint64) *Reader { return &Reader{log: l, next: max(after, after+1)} }
 
 // Try returns the next event, or nil if it has not been logged yet. missed counts the events before

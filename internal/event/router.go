@@ -7,7 +7,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// RouterDrop returns the event about a packet that a router has dropped. It belongs to the sender.
+// RouterDrop returns the event about a packet that a simulated NAT router has dropped. The node of
+// the event is the packet's sender.
 func RouterDrop(p nat.Packet) *eventv1.Event {
 	return &eventv1.Event{Node: p.From, What: &eventv1.Event_NetTrace{NetTrace: &eventv1.NetTrace{
 		What: "dropped", Protocol: p.Protocol(), From: p.From, To: p.To, Port: uint32(p.Address.Port()), Count: 1,

@@ -10,7 +10,12 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// These are the values of Message.via.
+// This file traces messages. When the coordinator of a test asks for it, a peer records an event
+// for each message that it sends, receives or drops. These "traced" events are kept apart from the
+// "logged" events of the Log: they have no sequence number (seq), and ordinary readers never see
+// them. Reader.Take merges both kinds, in order, for the coordinator.
+
+// These are the values of Message.via, which says how a message was sent.
 const (
 	ViaSend      = "send" // also Post
 	ViaBroadcast = "broadcast"
@@ -22,12 +27,13 @@ const (
 const TraceHeader = "peerlab-trace-messages"
 
 const (
-	// maxTraced is how many events about messages a log traces. It only counts further ones.
+	// maxTraced is how many events a log traces in total. Further ones are only counted.
 	maxTraced = 100_000
 	// batchWait is how long events about packets wait for others, so that they travel together.
 	batchWait = 100 * time.Millisecond
 	// flushWindow is the time after a logged event in which events about packets are sent at once,
-	// without batchWait. The logged event may trigger a fault that kills the peer.
+	// without batchWait. The logged event may trigger a fault that kills the peer, and events that
+	// still waited would then be lost.
 	flushWindow = time.Millisecond
 	// viewBytes limits the view of a message's content.
 	viewBytes = 160
@@ -46,8 +52,8 @@ func MessageOf(e *eventv1.Event) *eventv1.Message {
 	return nil
 }
 
-// TracedVia returns the via of an event about a message that is only traced, and "" for an event of
-// a peer's log. Traced events have no seq.
+// TracedVia returns how the message of a traced event was sent, such as ViaPacket. For a logged
+// event, it returns "".
 func TracedVia(e *eventv1.Event) string {
 	if e.GetSeq() != 0 {
 		return ""
@@ -76,12 +82,12 @@ func View(content []byte) string {
 // traceBuffer has the events about messages until a coordinator gets them. They are not part of the
 // log.
 type traceBuffer struct {
-	take     func(*eventv1.Event) // see TraceTo; may be nil
-	discards bool
-	waiting  []tracedEvent
-	count    int
-	leftOut  uint64
-	timer    *time.Timer // ends batchWait; nil if it does not run
+	take     func(*eventv1.Event) // if set, gets each event instead of waiting
+	discards bool                 // whether take ignores all events
+	waiting  []tracedEvent        // events that Reader.Take has not returned yet
+	count    int                  // all events so far
+	leftOut  uint64               // events beyond maxTraced since the last Reader.Take
+	timer    *time.Timer          // ends batchWait; nil if it does not run
 }
 
 type tracedEvent struct {
@@ -156,7 +162,8 @@ type Batch struct {
 	Events []*eventv1.Event
 	// Missed counts events that the log no longer keeps, and LeftOut those that Trace had no room for.
 	Missed, LeftOut uint64
-	// More is closed when another Take is due, if this batch has no events.
+	// More is closed when new events are ready. After an empty batch, wait for it before the next
+	// Take.
 	More <-chan struct{}
 }
 
