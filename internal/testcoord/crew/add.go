@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file adds peers in the middle of a run, for the step "lab add". Such a peer is known from
+// the start (Options.Later) or is created by Prepare, and it stays down until Add starts it.
+
 // Names returns the names of all peers, also of those that Add has not started yet. The caller must
 // not change them.
 func (c *Crew) Names() []string {
@@ -50,7 +53,7 @@ func (c *Crew) Prepare(name string) error {
 	return nil
 }
 
-// newPeer returns a peer that has not started.
+// newPeer returns a peer that has not started. If later is set, it starts only when Add is called.
 func (c *Crew) newPeer(name string, later bool) *peer {
 	p := &peer{Peer: record.Peer{Name: name, Roster: -1}, awaitsAdd: later, totals: trafficTotals{mu: NewChanMutex()}}
 	p.address = Address{Peer: name}

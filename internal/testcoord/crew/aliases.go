@@ -11,7 +11,11 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// noteAliases keeps the ID and the address with which a peer has joined. The caller holds the lock.
+// A program may refer to another peer by its address or its member ID instead of its name in the
+// suite. This file tracks these aliases, so that checks can tell which peer is meant.
+
+// noteAliases adds the peer's member ID and address to its aliases, if e is the event of its own
+// join. The caller holds Crew.mu.
 func (p *peer) noteAliases(e *eventv1.Event) {
 	if m := e.GetJoined(); m.GetPeer() == p.Name {
 		p.aliases, p.id = append(p.aliases, m.GetId(), m.GetAddr()), m.GetId()
@@ -41,6 +45,7 @@ func (c *Crew) Aliases(name string) []string {
 	at := p.machine.Addresses()
 	add := func(host string) { all = append(all, net.JoinHostPort(host, strconv.Itoa(at.Port))) }
 	add(at.Host)
+	// Behind a NAT router, the others see its public address, which changes with each move.
 	if own, err := netip.ParseAddr(at.Host); err == nil && own.Is4() && c.opt.Routers != nil {
 		for n := range moves + 1 {
 			add(nat.PublicAddr(own, n).String())

@@ -12,8 +12,9 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// The coordinator runs some commands on behalf of a peer: those of Program.Commands, and the
-// queries for gauges and metered traffic.
+// Usually, a peer runs its own commands. But a third-party server cannot, so the coordinator runs
+// some commands on behalf of a peer: those of Program.Commands, such as an HTTP request to the
+// server, and the queries for its resource usage (gauges) and its traffic counters.
 
 // runsAtCoordinator reports whether the coordinator runs this line for a peer.
 func (c *Crew) runsAtCoordinator(p *peer, line string) bool {

@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file derives the failure kind of a crash from the program's output. When in doubt, it
-// ignores a line, because an unrelated line would give one bug many different kinds.
+// This file derives the failure kind of a crash from the program's output. A kind is a short slug,
+// such as "panic-assignment-to-entry-in-nil-map-in-main-put", by which failed runs are grouped. When
+// in doubt, the code ignores a line, because an unrelated line would give one bug many kinds. The
+// parameter peers has the names of all peers, which are left out of a kind.
 
 var (
 	// goFrame matches a call in a stack of Go, and goRuntime the calls that lead from a mistake to its panic.
@@ -83,8 +85,9 @@ func GoPanic(output, peers []string) record.FailureKind {
 	return ""
 }
 
-// lastMessage returns the kind of the last line. If ordinary entries of a log come last, only a report of
-// Rust or Python just before them counts.
+// lastMessage derives a kind from the last line of the output that is not part of a stack or a
+// similar trailer. If that line is an ordinary log entry below the level "error", it explains no
+// crash. Then only a Rust panic or a Python exception in the few lines before it counts.
 func lastMessage(output, peers []string) record.FailureKind {
 	entries := 0
 	for at, line := range slices.Backward(output) {
@@ -106,7 +109,8 @@ func lastMessage(output, peers []string) record.FailureKind {
 	return ""
 }
 
-// reportAt returns a kind if a line is the message of a panic of Rust, or of an exception of Python.
+// reportAt returns a kind if output[at] is the message of a Rust panic or a Python exception, and
+// "" otherwise. It looks at the lines before for the place in the code.
 func reportAt(output []string, at int, peers []string) record.FailureKind {
 	line := output[at]
 	if old := rustPanic().FindStringSubmatch(line); old != nil {

@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// With Options.Respawn, a program that exits on its own is started again, as by a service manager.
+// That could hide a program that crashes again and again. So this file checks at the end of a run
+// that each respawned program finally stays up.
+
 // steadyUptime is how long a program must run to count as staying up. Docker uses the same time.
 const steadyUptime = 10 * time.Second
 
@@ -54,9 +58,10 @@ func (c *Crew) NoteVersion(names []string, version string) {
 	}
 }
 
-// historyOf adds up the respawn histories of all instances of a peer. It tracks uptime for each
-// version, so that a stable old version cannot hide the crash loop of a newer one. Exits that
-// corruption explains do not count.
+// historyOf adds up the respawn histories of all instances of a peer; a new instance begins
+// whenever a step or a fault restarts it. The longest uptime is tracked for each version of the
+// program, so that a stable old version cannot hide the crash loop of a newer one. Exits that
+// corrupted data explains do not count.
 func (c *Crew) historyOf(name string) (sum respawnHistory) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,7 +87,7 @@ func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
 	name, unsteady := i.peer.Name, fmt.Errorf("does not stay up for %s", phrase.Duration(steadyUptime))
 	r, ok := i.process.(*respawningProcess)
 	if !ok || !c.Awake(name) {
-		if c.historyOf(name).longest < steadyUptime { // the run cannot wait for it
+		if c.historyOf(name).longest < steadyUptime { // it is not running, so only its past counts
 			return unsteady
 		}
 		return nil
@@ -96,7 +101,7 @@ func (c *Crew) awaitSteady(ctx context.Context, i *instance) error {
 				err = c.opt.Program.Ready(ctx, name, i.peer.machine)
 			}
 			switch {
-			case isClosed(p.Done()):
+			case isClosed(p.Done()): // it has exited again; wait for the next start
 			case err != nil:
 				return fmt.Errorf("is not ready again (%w)", err)
 			default:

@@ -17,7 +17,7 @@ type SimulatedDisk interface {
 	FailSyncs(fail bool)
 	// DelaySyncs makes each sync take this long. 0 ends that.
 	DelaySyncs(delay time.Duration)
-	// FaultySyncs counts the syncs that these two have hit so far.
+	// FaultySyncs counts the syncs that FailSyncs and DelaySyncs have affected so far.
 	FaultySyncs() FaultySyncs
 	// Corrupt damages durable data. It returns nil if no file has any.
 	Corrupt(Corruption) *Damage
@@ -74,7 +74,9 @@ func (c *Crew) FailSyncs(name string, fail bool) error {
 	return nil
 }
 
-// DelaySyncs changes how long the syncs of a peer take, and records that as a fault. 0 means the normal time.
+// DelaySyncs changes the time that each sync of a peer takes. from is the previous delay and to the
+// new one, where 0 means normal speed. It records the end of the old fault and the start of the
+// new.
 func (c *Crew) DelaySyncs(name string, from, to time.Duration) error {
 	disk, err := c.simulatedDisk(name)
 	if err != nil {

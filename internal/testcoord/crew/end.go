@@ -13,6 +13,10 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
+// This file shuts peers down, during a run and at its end, and reports those that ended badly. An
+// attached peer, which has a gRPC stream to the coordinator, is asked over that stream. Any other
+// program gets SIGTERM. An instance is one process of a peer, and "the lock" is Crew.mu.
+
 // killGrace is how long a process may run after SIGTERM. A cancelled command gets the same time.
 const killGrace = 2 * time.Second
 
@@ -28,7 +32,8 @@ func (i *instance) askToEnd(why string) {
 	}
 }
 
-// end shuts a peer down gracefully. It returns an error if the peer failed or had to be killed.
+// end shuts a peer down gracefully. why is "stop" if a step or a fault asks for that, and "end" at
+// the end of the run. It returns an error if the peer failed or had to be killed.
 func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
@@ -183,7 +188,7 @@ func (c *Crew) Close() {
 					i.endErr = c.end(i, "end")
 				}
 			})
-		case i.process == nil:
+		case i.process == nil: // it has ended, and the crew has no process to clean up
 		case i.endedBy == "quit": // the exit status was not checked yet
 			i.endErr = c.failedAtEnd(i)
 		default: // the stream was lost, but the process may still run
@@ -223,7 +228,8 @@ func namesOf(instances []*instance) []string {
 	return phrase.Each(instances, func(i *instance) string { return i.peer.Name })
 }
 
-// warnOfAllMissed records a warning for each of the first peers whose events the record lacks, and one for the others.
+// warnOfAllMissed warns about the peers that have lost events. The first FailuresShown of them get
+// a warning each, and the others share one.
 func (c *Crew) warnOfAllMissed() {
 	lacking := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return c.peer(name).Missed == 0 })
 	shown := min(len(lacking), FailuresShown)
@@ -253,7 +259,7 @@ func (c *Crew) warnOfMissed(p *peer) {
 func (c *Crew) ReportStart(err error) {
 	c.ReportDeaths()
 	if ended, is := errors.AsType[endedError](err); is && ended.End == "died" {
-		return // its problem has the kind of the crash
+		return // ReportDeaths has just reported it, with the kind of the crash
 	}
 	f, isOwn := errors.AsType[*record.Verdict](err)
 	if !isOwn { // the machine has failed, and only the system's message tells such failures apart

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file records problems, the failures that belong to no step, such as a crash. It also
+// collects the context that a report shows with any failure: earlier faults, and traffic that NAT
+// routers have blocked.
+
 // Facts returns what preceded a failure at some peers: the faults, and the flows that routers had
 // blocked. If peers is empty, it lists the flows of all peers.
 func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) record.Explanation {
@@ -26,8 +30,9 @@ func (c *Crew) Facts(run *record.Run, moment time.Duration, peers []string) reco
 	return out
 }
 
-// newestBlocked describes the newest flows from or to some peers, the oldest first. Of flows that differ
-// only in their addresses, it takes the newest.
+// newestBlocked describes the last few flows that routers blocked before moment, oldest first. It
+// keeps only those from or to the given peers, if any are given. Of flows that differ only in their
+// addresses, it keeps the newest.
 func newestBlocked(flows []nat.Blocked, moment time.Duration, peers []string) []string {
 	const most = 4
 	var shown []nat.Blocked

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// A failure kind is a short slug, such as "timeout" or "error-key-not-found", by which failed runs
+// are grouped. The same bug must give the same kind in every run, so a kind leaves out whatever
+// varies between runs.
+
 // These failure kinds are fixed. Symptom derives all others from the program's message.
 const (
 	// Timeout is the kind of a command that did not end in time.
@@ -89,7 +93,7 @@ func slug(words []string) record.FailureKind {
 	return record.FailureKind(strings.ToLower(strings.Join(words, "-")))
 }
 
-// kind returns the kind of a call that does not have the outcome that it should have.
+// kind returns the failure kind of a command that failed, or that passed although it should fail.
 func (k *call) kind() record.FailureKind {
 	switch {
 	case errors.Is(k.err, ErrNotRun):

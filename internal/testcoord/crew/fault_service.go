@@ -8,13 +8,14 @@ import (
 	faultv1 "peerlab.example/peerlab/proto/peerlab/fault/v1"
 )
 
-// FaultService lists the faults of Options.Faults for the peers, which cannot notice them.
+// FaultService lets peers ask which network faults are active. A peer cannot know that by itself if
+// the faults are applied outside it, for example in the kernel.
 type FaultService struct {
 	faultv1.UnimplementedFaultServiceServer
 	Crew *Crew
 }
 
-// ListFaults returns the active faults. Their texts do not have the IDs.
+// ListFaults returns the active faults. It reports each ID in its own field, and not in the text.
 func (s FaultService) ListFaults(context.Context, *faultv1.ListFaultsRequest) (*faultv1.ListFaultsResponse, error) {
 	var active []network.FaultStatus
 	if s.Crew.opt.Faults != nil {

@@ -12,7 +12,7 @@ import (
 
 // Freeze pauses the processes of peers.
 func (c *Crew) Freeze(_ context.Context, names []string) error {
-	c.faults.mu.Lock() // the peers may be taking a fault of the network
+	c.faults.mu.Lock() // wait until a network fault that is being sent has reached all peers
 	defer c.faults.mu.Unlock()
 	return c.eachRunning(names, func(i *instance) error {
 		c.mu.Lock()
@@ -21,8 +21,8 @@ func (c *Crew) Freeze(_ context.Context, names []string) error {
 	})
 }
 
-// Thaw resumes the processes of frozen peers. Requests that wait for a peer are sent shortly before
-// that.
+// Thaw resumes the processes of frozen peers, and sends them the network faults that they have
+// missed. Requests that wait for a peer are sent shortly before it resumes.
 func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	if err := c.eachRunning(names, c.thaw); err != nil {
 		return err
@@ -69,6 +69,8 @@ func (c *Crew) releaseQueuedRequests(i *instance) {
 	i.announceThaw()
 }
 
+// thaw resumes one process. If requests are waiting for it, it first gives them thawLeadTime to
+// arrive.
 func (c *Crew) thaw(i *instance) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,7 +50,8 @@ func (c *Crew) answerGauge(ctx context.Context, i *instance, g Gauge) command.Ou
 	return command.Outcome{JSON: strconv.FormatUint(n, 10)}
 }
 
-// Read implements Gauged.
+// Read implements Gauged for a program that is restarted after each exit. It reads the latest
+// process.
 func (r *respawningProcess) Read(ctx context.Context, g Gauge) (uint64, error) {
 	p, _ := r.state()
 	return readGauge(ctx, p, g)

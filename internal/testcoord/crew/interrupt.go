@@ -21,7 +21,7 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 		return false, err
 	}
 	c.mu.Lock()
-	i.init = init // for the start after this one
+	i.init = init // so that the next start repeats it, even if this one is killed
 	c.mu.Unlock()
 	return c.interrupt(i, chaos.Starting, after, how, func() error {
 		if err := c.awaitStart(ctx, i); err != nil {
@@ -59,6 +59,8 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 		defer close(over)
 		failure = run()
 	})
+	// There is no kill if run finishes in time, unless it succeeds and leaves a goroutine paused.
+	// There is also none if the process has already exited.
 	if closedWithin(over, after) && (failure != nil || !paused.Load()) || !c.markInterrupted(i, phase) {
 		<-over
 		return false, failure
@@ -81,8 +83,9 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 	return true
 }
 
-// lateHelloGrace is how long a peer that was killed before it attached still counts as ending. Its Hello may be on the way,
-// and must not be taken for that of the next start.
+// lateHelloGrace is how long the crew waits after it has killed a peer that had not yet connected
+// to the coordinator. The peer's first message, the Hello, may still be on the way, and must not be
+// taken for that of its next process.
 const lateHelloGrace = 100 * time.Millisecond
 
 // Took returns how long the peer's latest start or stop took. A start includes init, but not the

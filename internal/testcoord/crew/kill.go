@@ -27,6 +27,8 @@ func (c *Crew) Kill(_ context.Context, names []string, how chaos.KillOptions) er
 	})
 }
 
+// signalFor returns the signal for a kill. After CutPower, the disk loses all unsynced writes, and
+// after Tear, it keeps a random part of them.
 func (c *Crew) signalFor(how chaos.KillOptions) Signal {
 	switch {
 	case how.Torn:
@@ -43,8 +45,9 @@ var (
 	silentKillNames = map[Signal]string{Kill: "silent", CutPower: "silent power cut", Tear: "silent torn power cut"}
 )
 
-// kill kills an instance. For a silent kill, it first unplugs the machine, and kills the process
-// even if that fails.
+// kill kills an instance, and waits for its end. A silent kill first unplugs the machine from the
+// network, so that other peers do not see its connections close. The process is killed even if the
+// unplugging fails.
 func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
 	c.mu.Lock()
 	i.askToEnd("kill")
@@ -55,7 +58,7 @@ func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
 	if silent {
 		err = i.peer.machine.Unplug()
 	}
-	// A process may have ended a moment before it is done, for example during its stop.
+	// It is no error if the process has just exited by itself, for example during its shutdown.
 	if err := i.process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) && !isClosed(i.process.Done()) {
 		return err
 	}

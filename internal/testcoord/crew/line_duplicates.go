@@ -17,7 +17,7 @@ type duplicateFilter map[duplicateKey][]record.Event
 
 type duplicateKey struct {
 	kind   string
-	logged bool
+	logged bool // whether this copy came from a log line
 }
 
 // isDuplicate reports whether e is the second copy of an event. Otherwise, it remembers e.
@@ -39,7 +39,8 @@ func (t *duplicateFilter) isDuplicate(e *eventv1.Event, now time.Duration) bool 
 	return false
 }
 
-// coversFields reports whether the first event has the fields of the second. A line may have more, such as its time.
+// coversFields reports whether the first event has all fields of the second, with the same values.
+// If the second comes from a log line, it may have extra fields, such as its time.
 func coversFields(first, second *eventv1.Event) bool {
 	for name, value := range second.GetCustom().GetFields() {
 		if had, found := first.GetCustom().GetFields()[name]; had != value && (found || !event.FromLine(second)) {

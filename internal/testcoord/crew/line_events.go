@@ -12,7 +12,8 @@ import (
 // peer has a budget for the kinds that the suite needs. All other kinds share one budget, and
 // dropping them affects no check.
 
-// leftOutOfLines is the key in record.Run.LeftOut for events of log lines that no check needs.
+// leftOutOfLines is the key under which record.Run.LeftOut counts the dropped events of log lines
+// that no check needs.
 const leftOutOfLines = "events of log lines"
 
 // maxTrackedKinds limits lineEvents.droppedByKind, because some programs have their whole message in the field "event".
@@ -39,7 +40,7 @@ func (r *eventBudget) admit(e *eventv1.Event, most int) bool {
 type lineEvents struct {
 	neededBudget  eventBudget
 	stored        int               // of all kinds
-	droppedByKind map[string]uint64 // by kind; those that nobody had asked for
+	droppedByKind map[string]uint64 // the dropped events of kinds that the suite did not need
 }
 
 // AskFor tells the crew which kinds of events the suite needs from log lines. Call it again when
@@ -60,7 +61,8 @@ func (c *Crew) AskFor(asks func(kind string) bool) {
 	}
 }
 
-// storeLineEvent stores an event that a log line has named, if there is room. The caller holds the lock.
+// storeLineEvent stores an event that was derived from a log line, if its budget has room. The
+// caller holds Crew.mu.
 func (c *Crew) storeLineEvent(i *instance, e *eventv1.Event) {
 	if i.duplicates.isDuplicate(e, c.Now()) {
 		return
@@ -71,11 +73,11 @@ func (c *Crew) storeLineEvent(i *instance, e *eventv1.Event) {
 	case asked && p.lineEvents.neededBudget.admit(e, c.opt.KeepEvents), !asked && c.unneededBudget.admit(e, c.opt.KeepEvents):
 		p.lineEvents.stored++
 		c.appendEvent(i, e)
-	case asked:
+	case asked: // a check needs it, but it does not fit
 		p.Missed++
 		c.offerToRetainers(i, e)
 		c.notify(p, nil)
-	default:
+	default: // count it, in case a later line of the suite needs its kind
 		if p.lineEvents.droppedByKind == nil {
 			p.lineEvents.droppedByKind = map[string]uint64{}
 		}

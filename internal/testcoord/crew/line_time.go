@@ -39,6 +39,8 @@ func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall
 	if !ok {
 		return 0
 	}
+	// A line that seems late may instead come from a clock that lags. So the clock is trusted once
+	// a line has arrived on time, and no longer once a timestamp predates the process.
 	late := wall.Sub(stamp)
 	switch {
 	case late.Abs() <= record.Skew:
@@ -49,6 +51,7 @@ func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall
 	if !c.trusted {
 		return 0
 	}
+	// The line was written at most one step, the resolution of the timestamp, after that timestamp.
 	c.latest = max(c.latest, now-(max(late, step)-step))
 	return c.latest
 }
@@ -78,13 +81,14 @@ func parseStamp(text string) (stamp time.Time, step time.Duration, ok bool) {
 	const secondDigits, nanoDigits = 10, 19 // from 2001 to 2262
 	digits := whole + fraction
 	nanos, err := strconv.ParseInt((digits + "000000000")[:min(len(digits)+9, nanoDigits)], 10, 64)
+	// The whole part must have 10, 13, 16 or 19 digits, and the fraction must have only digits.
 	if err != nil || len(whole) < secondDigits || len(whole) > nanoDigits || (len(whole)-secondDigits)%3 != 0 || places < len(fraction) {
 		return time.Time{}, 0, false
 	}
 	return time.Unix(0, nanos), lastDigit(len(digits) - secondDigits), true
 }
 
-// lastDigit returns the value of a decimal place of a second.
+// lastDigit returns the resolution of a time with this many decimal places: 1ms for 3, for example.
 func lastDigit(place int) time.Duration {
 	step := time.Second
 	for range min(place, 9) {

@@ -9,6 +9,10 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
+// A suite's "link" lines give the network permanent properties, such as a latency between two
+// peers. If the machines cannot simulate them, each peer does that itself. This file sends them, as
+// Options.Links, to each peer once it has connected to the coordinator.
+
 // applyLinks gives Options.Links to a peer that has attached.
 func (c *Crew) applyLinks(ctx context.Context, name string) error {
 	if c.opt.Links.Empty() {

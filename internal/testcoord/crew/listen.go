@@ -35,9 +35,10 @@ func (c *Crew) notifyListeners(e record.Event) {
 	}
 }
 
-// notifyCommandEnded tells listeners about the end of a command that the coordinator ran for a
-// peer, so that chaos can react to it. A peer logs such an event only for commands that it runs
-// itself. The queries of rules are skipped. The caller holds the lock.
+// notifyCommandEnded tells listeners about the end of a command that the coordinator ran on behalf
+// of a peer, so that chaos can react to it. A peer logs such an event only for commands that it
+// runs itself. Unrecorded commands, such as the queries of rules, have no line and are skipped. The
+// caller holds the lock.
 func (c *Crew) notifyCommandEnded(k *call) {
 	if k.line == "" {
 		return

@@ -12,7 +12,12 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// LeftOutTraces is the key in record.Run.LeftOut for events "net_trace".
+// This file records what is observed of a peer from outside: the lines of its log, and events about
+// its connections. There are two modes. By default, the record keeps only an excerpt of each log,
+// with its first and last lines. If the suite checks log lines, ExposeLogLines makes each of them
+// an ordinary event. "The lock" is Crew.mu.
+
+// LeftOutTraces is the key under which record.Run.LeftOut counts dropped "net_trace" events.
 const LeftOutTraces = "connections and packets"
 
 // logCapturingMachine wraps a Machine, and copies the log of its program into the record.
@@ -40,15 +45,16 @@ func (m logCapturingMachine) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// addLines records lines of a log. The caller holds the lock.
+// addLines records the events of some log lines. A line with a field "event" yields two: the line
+// itself, followed by the event that it names. The caller holds the lock.
 func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
-	var written time.Duration // the event that a line names follows that line
+	var written time.Duration // when the latest line was written; its named event shares that time
 	for _, e := range lines {
 		if line := e.GetLogLine(); line != nil && c.opt.Clocks != SimulatedClocks {
 			wall := time.Now()
 			written = i.lineTimes.written(line, i.From, wall.Sub(c.start), wall)
 		}
-		e.MonoNs = int64(written) // see record.Run.Aligned
+		e.MonoNs = int64(written) // lets the record correct for lines that were read late
 		c.capture(i, e, &i.peer.log)
 	}
 	if warning := i.lines.TruncationWarning(i.peer.Name); warning != nil {

@@ -29,11 +29,12 @@ var colors = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // LogLines turns the output of a process into events. It is not safe for concurrent use.
 type LogLines struct {
-	// Own is set for peerlab's own program. Its lines that only repeat events are left out.
+	// Own is set if the process is peerlab's own program. It logs each of its events as a line too,
+	// and these lines are left out.
 	Own bool
 
-	begun  []byte // a line without its end, up to maxScanBytes
-	length int    // of that line so far
+	begun  []byte // the incomplete last line, cut to maxScanBytes
+	length int    // the uncut length of that line
 	// lossy is set once a line has lost fields, and warned once TruncationWarning has said so.
 	lossy, warned bool
 }
@@ -58,7 +59,8 @@ func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 	return events
 }
 
-// End returns the events of a line that has begun: a log_line, and the event that the line names, if any.
+// End completes the current line, and returns its events: a log_line event, followed by a custom
+// event if the line names one in its field "event".
 func (l *LogLines) End() []*eventv1.Event {
 	begun, length := l.begun, l.length
 	l.begun, l.length = nil, 0
@@ -68,6 +70,8 @@ func (l *LogLines) End() []*eventv1.Event {
 		return nil
 	}
 	line := &eventv1.LogLine{Level: level, Text: printable(text)}
+	// The text is truncated, so parse the fields from the whole line now, and store them
+	// separately.
 	if length > maxLineBytes {
 		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-maxScanBytes)
 		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
@@ -93,7 +97,7 @@ func (l *LogLines) TruncationWarning(peer string) *record.Warning {
 		peer, maxScanBytes>>20, maxFieldsBytes>>10).About("long lines"))
 }
 
-// cutMark returns the end of a text that lacks n bytes, or "".
+// cutMark returns the note to append to a text from which n bytes were cut, or "" if n <= 0.
 func cutMark(n int) string {
 	if n <= 0 {
 		return ""

@@ -37,8 +37,8 @@ type Machine interface {
 
 // Address identifies an address of the run. The runner maps it to a real host and port.
 type Address struct {
-	// Peer is the first peer to use the address, and Round counts that peer's fresh addresses. Each
-	// peer begins with its round 0.
+	// Peer is the first peer to use the address. Round is 0 for the address at which that peer
+	// begins, and grows each time that it moves to a fresh one.
 	Peer  string
 	Round int
 }
@@ -59,7 +59,8 @@ type Addresses struct {
 	Dir, Memory, Logs string
 	// Local is set if the machine is simulated, or is the computer of the coordinator.
 	Local bool
-	// Secrets has the files of the machine with the run's secrets. If it is nil, those of the coordinator work.
+	// Secrets has the paths of the run's secrets on this machine. If it is nil, the coordinator's
+	// paths work there too.
 	Secrets *daemon.SecurityConfig
 }
 
@@ -118,7 +119,7 @@ const (
 	Thaw
 	// These two need Options.PowerCuts.
 	CutPower // like Kill, and its disk loses what was not synced
-	Tear     // like CutPower, but its disk keeps a random part of that
+	Tear     // like CutPower, but its disk keeps a random part of the unsynced data
 )
 
 // Program is the program that the peers of a run execute. See package program.

@@ -11,13 +11,12 @@ import (
 // maxRetainedEvents limits the events of one RetainedEvents, times words.Scale.
 const maxRetainedEvents = 1_000_000
 
-// RetainedEvents keeps the events that a measure needs, when the record has reached its limit and
-// drops them.
+// RetainedEvents keeps the events that one measurement needs after the record of the run is full.
+// The crew offers it each event that the record drops, so that the measurement can still be exact.
 type RetainedEvents struct {
-	crew   *Crew
-	match  func(*eventv1.Event) bool
-	traced bool
-
+	crew      *Crew
+	match     func(*eventv1.Event) bool
+	traced    bool           // whether it also wants the events about single messages between peers
 	events    []record.Event // guarded by the lock of the crew
 	accounted uint64         // guarded by the lock of the crew; how many offered events were kept or did not match
 }
@@ -47,7 +46,8 @@ func (c *Crew) offerToRetainers(i *instance, e *eventv1.Event) {
 	}
 }
 
-// Events returns the events so far. lost counts those that may match, but are neither here nor in the record.
+// Events returns the retained events so far. lost counts the events that might have matched, but
+// are neither here nor in the record.
 func (s *RetainedEvents) Events() (events []record.Event, lost uint64) {
 	s.crew.mu.Lock()
 	defer s.crew.mu.Unlock()

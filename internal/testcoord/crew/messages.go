@@ -12,7 +12,12 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// These limits apply to the traced events about messages of all peers together. See Options.NeedsTrace.
+// With Options.Trace, each message that a peer sends or receives becomes an event, called a traced
+// event. There can be millions, so they have their own limits, and those beyond are only counted.
+// "The lock" is Crew.mu.
+
+// These limits apply to the traced events of all peers together. If the suite checks such events,
+// the limits grow with the number of peers.
 const (
 	KeepMessages     = 250_000
 	keepMessageBytes = 64 << 20
@@ -20,8 +25,8 @@ const (
 
 // messageTrace is the state of message tracing.
 type messageTrace struct {
-	own          record.OwnMessages
-	count, bytes int
+	own          record.OwnMessages // detects messages that the program has already reported itself
+	count, bytes int                // of the stored traced events
 	// leftOut counts the dropped events that the record does not know about yet. written is when
 	// the record was last updated.
 	leftOut uint64
@@ -36,7 +41,8 @@ func (c *Crew) header() metadata.MD {
 	return metadata.Pairs(event.TraceHeader, "1")
 }
 
-// TraceMessage records a traced event about a message of a running peer that does not attach.
+// TraceMessage records a traced event for a running peer that has no gRPC stream on which it could
+// send events itself.
 func (c *Crew) TraceMessage(name string, e *eventv1.Event) {
 	if !c.opt.Trace {
 		return
@@ -78,7 +84,8 @@ func (c *Crew) countOmittedMessages(p *peer, n uint64) {
 	c.notify(p, nil)
 }
 
-// flushOmittedCount brings the record's count of traced events without room up to date. The caller holds the lock.
+// flushOmittedCount adds the newly dropped traced events to the count in the record. The caller
+// holds the lock.
 func (c *Crew) flushOmittedCount() {
 	if m := &c.messages; m.leftOut > 0 {
 		c.opt.Book.Write(record.Change{LeftOut: map[string]uint64{record.MessageEvents: m.leftOut}})

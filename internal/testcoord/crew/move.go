@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file moves peers to other addresses, as happens when a container is rescheduled. A peer gets
+// either a fresh address, or one that another peer had before. Each peer has its own series of
+// fresh addresses, numbered by rounds.
+
 // addressState has the present and past addresses of a peer. Crew.moving guards it, except for
 // arriving, which Crew.mu guards.
 type addressState struct {
@@ -34,7 +38,8 @@ func (c *Crew) reserveAddress(p *peer) {
 	p.arriving = true
 }
 
-// Move is like Restart, but the peers start at other addresses. See Relocate for to.
+// Move restarts peers at other addresses: fresh ones if to is "", and otherwise former addresses of
+// the peer named to.
 func (c *Crew) Move(ctx context.Context, names []string, to string) error {
 	return c.restart(ctx, names, func() error {
 		for _, name := range names {
@@ -99,7 +104,8 @@ func (c *Crew) addressHolder(a Address) (_ *peer, inUse bool) {
 	return nil, false
 }
 
-// moveToFresh gives a peer the next address of its own series. So the moves of other peers do not change it.
+// moveToFresh gives a peer the next unused address of its own series. As each peer has its own
+// series, the moves of other peers do not affect which address it gets.
 func (c *Crew) moveToFresh(p *peer) error {
 	for range Rounds {
 		p.round = (p.round + 1) % Rounds
@@ -123,6 +129,8 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 	if at.Host == from.Host { // the machines differ only in their ports
 		place = net.JoinHostPort(at.Host, strconv.Itoa(at.Port))
 	}
+	// Aliases are the addresses by which others know a peer. p keeps its old ones, but any alias
+	// that points to the new place no longer belongs to the peer that had it before.
 	inherited := func(alias string) bool { return alias == place || alias == at.Gossip || network.HostOf(alias) == place }
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,9 +10,12 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
+// This file lets expectations, rules and measurements look at the peers without changing the record
+// of the run.
+
 // Query runs a command that leaves no operation, event or output in the record. It returns when ctx
-// ends, even if the peer has not answered. If unless is the Result of an earlier reply, the peer
-// may delay its answer until the result differs.
+// ends, even if the peer has not answered, and ok is then false. For long polling, pass the Result
+// of an earlier reply as unless: the peer may then delay its answer until the result differs.
 func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool) {
 	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, true)
 	select {
@@ -57,7 +60,8 @@ func (c *Crew) Observe(names []string, begin func([]*record.Peer) record.Observe
 	return locked, func() { locked(func() { delete(c.observers, o) }) }
 }
 
-// EndOf returns when a process of a peer ended, or the current time if it runs. life is as in a Reply.
+// EndOf returns when a process of a peer ended, or the current time if it still runs. life is the
+// number of the process among those of the peer, counted from 1.
 func (c *Crew) EndOf(name string, life int) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -75,7 +75,7 @@ func (t *OutputTail) Tail(n int) []string {
 
 // These limits apply when the output of a failed process is shown.
 const (
-	tailShown  = 12 // its last lines if it did not panic
+	tailShown  = 12 // how many of its last lines are shown if it did not panic
 	panicShown = 24 // lines of the panic, which begins with the innermost frames
 )
 
@@ -83,8 +83,9 @@ const (
 // SIGTERM, but many servers log "SIGTERM: …".
 var goCrashHeader = regexp.MustCompile(`^(panic|fatal error|SIG(QUIT|ILL|TRAP|ABRT|BUS|FPE|SEGV|STKFLT|EMT|SYS)): `)
 
-// tail returns the output that explains the failure of a process. Programs in other languages get as
-// many lines as a panic, because a stack trace of JavaScript begins with the error.
+// tail returns the output that explains the failure of a process. A program that does not contain
+// peerlab may be in any language. It gets as many lines as a Go panic, because a stack trace of
+// JavaScript, for example, has the error at its top.
 func (c *Crew) tail(p Process) []string {
 	if c.opt.Program.Attaches() {
 		return tail(p, tailShown)

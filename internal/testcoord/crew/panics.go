@@ -18,9 +18,9 @@ type recoveredPanic struct {
 	at      time.Duration
 }
 
-// recordPanic keeps a recovered panic for ReportDeaths. If a step is waiting for the command that
-// panicked, that step handles the panic instead, because it may expect a failure. The caller holds
-// the lock.
+// recordPanic keeps a recovered panic until reportPanics records it as a failure. If a step is
+// waiting for the command that panicked, that step handles the panic instead, because it may expect
+// a failure. The caller holds Crew.mu.
 func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
 	if k := i.calls[m.GetStep()]; k != nil && !k.internal && k.err == nil {
 		k.panicked = true

@@ -17,15 +17,17 @@ import (
 // peer at the other end, or "" if there is no such connection.
 type Resetter func(ctx context.Context, name string, r network.Fault, key uint64) (other string, err error)
 
-// ResetConnection resets one of the connections that a rule selects, and returns the names of its ends. It returns
-// none if there is no such connection. The key chooses among several.
+// ResetConnection resets one of the TCP connections that a rule selects, and returns the names of
+// its two ends, or nil if there is no such connection. key seeds the random choice among several.
 func (c *Crew) ResetConnection(ctx context.Context, r network.Fault, key uint64) (ends []string, err error) {
+	// If the runner cannot reset connections, each peer is asked to reset one of its own.
 	reset, ownFaults := c.opt.Reset, c.opt.Reset == nil
 	if ownFaults {
 		reset = c.askToReset
 	}
 	names := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Up && (!s.Frozen || !ownFaults) })
 	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !r.HasSide(name) })
+	// Try the peers in a random order that depends only on key and on their names.
 	lots := map[string]uint64{}
 	for _, name := range names {
 		lots[name] = network.KeyedRandom(key, name)
@@ -46,8 +48,9 @@ func (c *Crew) ResetConnection(ctx context.Context, r network.Fault, key uint64)
 	return nil, nil
 }
 
-// askToReset is the Resetter for peers that make their own faults. The command fails if it finds no connection, or
-// if another fault takes the peer away.
+// askToReset is the Resetter for peers that simulate faults themselves: it sends the peer a "fault"
+// command. That command fails if it finds no connection, or if another fault takes the peer down.
+// Both cases return "" without an error.
 func (c *Crew) askToReset(ctx context.Context, name string, r network.Fault, _ uint64) (other string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, c.opt.StepTimeout)
 	defer cancel()
@@ -73,9 +76,10 @@ func (c *Crew) noteReset(a, b string) {
 	}
 }
 
-// CheckFault returns an error if the peers make their own faults, and one of them does not know a kind.
+// CheckFault returns an error if the peers simulate faults themselves, and one of them runs an
+// older peerlab that does not know this kind of fault.
 func (c *Crew) CheckFault(ctx context.Context, kind network.FaultKind) error {
-	if c.opt.Faults != nil || c.opt.Reset != nil { // a simulation with --fast has only this version
+	if c.opt.Faults != nil || c.opt.Reset != nil { // the runner injects them, or all peers are this build
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.opt.StepTimeout)

@@ -16,11 +16,13 @@ import (
 
 // respawningProcess is a Process that restarts its program whenever that exits on its own, as a
 // service manager does. The peer counts as up in the meantime, so its commands fail as those of
-// real clients would. Only corrupted data ends the restarts; see stay_down.go.
+// real clients would. It gives up only if a fault has corrupted the program's data and the
+// program keeps exiting. In this file, a "start" is one process of the program, and a "death" is an
+// exit that nobody asked for.
 type respawningProcess struct {
 	crew        *Crew
 	instance    *instance
-	pause       time.Duration
+	pause       time.Duration // between a death and the next start
 	start       startFunc
 	stopping    context.Context // ends when a signal asks the program to end
 	requestStop context.CancelFunc
@@ -37,11 +39,11 @@ type startFunc func(context.Context) (Process, error)
 
 // respawnHistory describes the starts of a respawning process.
 type respawnHistory struct {
-	runs    bool
+	runs    bool // false during the pause after a death
 	frozen  bool
 	since   time.Duration // the latest start, freeze or thaw
-	before  time.Duration // how long the latest start ran until then
-	longest time.Duration // of the starts that are over
+	before  time.Duration // the uptime of the latest start at the time since
+	longest time.Duration // the longest uptime of the starts that are over
 	deaths  int
 	last    string  // the status of the latest death
 	dead    Process // its process
@@ -126,7 +128,8 @@ func (r *respawningProcess) next() Process {
 	}
 	_, h := r.state()
 	r.recordPause(h.last, false)
-	p, err := r.start(context.WithoutCancel(r.stopping)) // without the lock, because the crew holds its own while it freezes
+	// Start without r.mu. The start takes Crew.mu, and a freeze takes r.mu while it holds Crew.mu.
+	p, err := r.start(context.WithoutCancel(r.stopping))
 	r.mu.Lock()
 	if err != nil {
 		r.failed = fmt.Sprintf("%s, and it did not start again: %v", h.last, err)
@@ -185,7 +188,7 @@ func (r *respawningProcess) Signal(s Signal) (err error) {
 	return err
 }
 
-// Stall implements Staller. A stall ends with its start.
+// Stall implements Staller. It pauses a goroutine of the current process, and not of later ones.
 func (r *respawningProcess) Stall(s Stall, paused func(site string)) (end func()) {
 	p, _ := r.state()
 	if staller, ok := p.(Staller); ok {

@@ -8,8 +8,11 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// ForgetRoster calls the function do, which must end the stream of rosters. It then waits until the
-// crew has noticed the end. Otherwise the next steps could still see the old roster.
+// The roster is the bootstrap service's list of the peers that have registered there. The crew
+// follows its size through a gRPC stream, so that expectations can check it.
+
+// ForgetRoster calls do, which must break that stream, for example by stopping the service. It then
+// waits until the crew has noticed. Otherwise the next steps could still see the old roster.
 func (c *Crew) ForgetRoster(ctx context.Context, do func(context.Context) error) error {
 	c.mu.Lock()
 	broke, known := c.rosterEnded, c.roster >= 0

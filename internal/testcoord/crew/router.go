@@ -9,15 +9,17 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// Routers are the routers of a run.
+// Routers are the NAT routers behind which a suite can place its peers.
 type Routers interface {
 	// Reset makes the router of a peer forget its mappings. With move, it gets a new address.
 	Reset(ctx context.Context, name string, move bool) error
-	// Blocked returns the flows that the routers drop, as nat.DropLog does, with times of the run.
+	// Blocked returns the flows that the routers have dropped. Their times count from the start of
+	// the run.
 	Blocked() []nat.Blocked
 }
 
-// ResetRouter makes the router of a peer forget or move, and records that as a fault without a length.
+// ResetRouter makes the router of a peer forget its mappings or move to a new public address, and
+// records that as a fault without a length.
 func (c *Crew) ResetRouter(ctx context.Context, name string, action nat.Action) error {
 	if c.opt.Routers == nil {
 		return errors.ErrUnsupported

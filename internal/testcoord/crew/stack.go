@@ -12,6 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file formats the goroutine stacks that peers send or log when a command panics or hangs, so
+// that a report can show where that happened.
+
 // stackShown limits the lines of the stack that a peer sends for a command.
 const stackShown = 80
 
@@ -30,7 +33,9 @@ func stackDetails(text string) []string {
 	})
 }
 
-// IsAttempt reports whether Try has sent a running command of a peer. See Attempt.Stack.
+// IsAttempt reports whether the running command with the ID step was sent by Try, as the commands
+// of a workload are. The caller of Try gets the stack of such a command, and decides whether to
+// show it.
 func (c *Crew) IsAttempt(name string, step uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,11 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/event"
 )
 
-// Stall is a pause of one goroutine, before a lock, a sync or a change of a file.
+// Stall is a fault that pauses one goroutine of a peer just before a lock, a sync or a change of a
+// file, while the others keep running. The place in the code where it pauses is called its site.
 type Stall struct {
 	// Key selects the site, together with the seed.
 	Key uint64
-	// Length is the time until the stall ends. It includes the wait for a goroutine.
+	// Length is the time until the stall ends. It includes the wait until a goroutine reaches a
+	// site.
 	Length time.Duration
 	// Attached is set if the program contains peerlab, whose own goroutines must not pause.
 	Attached bool
@@ -41,7 +43,8 @@ func (c *Crew) Stall(name string, key uint64, length time.Duration, paused func(
 	return end, err
 }
 
-// stall is Stall for an instance. It returns nil if its process cannot stall.
+// stall begins a stall in one process, and records a fault while a goroutine is paused. It returns
+// nil if the process does not support stalls.
 func (c *Crew) stall(i *instance, s Stall, paused func(site string)) (end func()) {
 	process, ok := i.process.(Staller)
 	if !ok {

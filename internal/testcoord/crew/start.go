@@ -13,6 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file starts peers, and waits until they take commands. A peer that contains peerlab must
+// first attach, that is, connect to the coordinator. Each start creates an instance, which stands
+// for that one process of the peer.
+
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.
 const DefaultStartTimeout = 30 * time.Second
 
@@ -38,6 +42,8 @@ func (c *Crew) withoutDependencies(names []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.ContainsFunc(c.opt.After(name), starts) })
 }
 
+// startWithin starts peers in parallel. If they are not ready within limit, the error lists those
+// that are missing.
 func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Duration) error {
 	limited, stop := context.WithTimeout(ctx, limit)
 	defer stop()
@@ -59,7 +65,7 @@ func (c *Crew) startWithin(ctx context.Context, names []string, limit time.Durat
 // startTimeoutError returns the error for the peers that did not start in time. errs has the result of each name.
 func (c *Crew) startTimeoutError(names []string, errs []error, limit time.Duration) error {
 	var missing, details []string
-	attached := true // whether all have attached, as far as they do that
+	attached := true // false if a peer that should attach has not
 	for n, name := range names {
 		if errs[n] == nil {
 			continue
@@ -112,7 +118,8 @@ func (c *Crew) powerOn(ctx context.Context, name string) (i *instance, err error
 	return i, nil
 }
 
-// awaitStart waits until an instance takes commands, or has ended. An end is an error, unless the peer may stay down.
+// awaitStart waits until an instance takes commands, or has ended. An end is an error, unless the
+// peer stays down because a fault has corrupted its data.
 func (c *Crew) awaitStart(ctx context.Context, i *instance) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -182,7 +189,7 @@ func (c *Crew) awaitLaunch() (waited bool) {
 	}
 }
 
-// launch starts the process of a peer, unless people start the peers.
+// launch starts the process of a peer, unless the user starts the peers by hand.
 func (c *Crew) launch(ctx context.Context, name string) (*instance, error) {
 	waited := c.awaitLaunch()
 	defer func() { <-c.launching }()

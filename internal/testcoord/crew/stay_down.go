@@ -10,8 +10,10 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// A database is right to refuse damaged data. So the crash loop of a corrupted peer does not fail the run: the
-// peer stays down until a step restarts it, and checks treat it like a killed peer.
+// A program that exits on its own can be restarted automatically, which is called a respawn. If it
+// keeps exiting, the run normally fails. But a database is right to refuse data that a fault has
+// corrupted. So such a peer does not fail the run: it stays down until a step restarts it, and
+// checks treat it like a killed peer.
 
 // staysDown is instance.endedBy for such a peer. The record shows that end as a crash.
 const staysDown = "died"
@@ -31,8 +33,8 @@ func (c *Crew) staysDownIfCorrupted(i *instance, p Process) bool {
 	return true
 }
 
-// causesDiskErrors reports whether a fault makes writes or syncs fail. A program that exits meanwhile may well
-// start after the fault.
+// causesDiskErrors reports whether a fault makes writes or syncs fail. While such a fault is
+// active, it may be the reason for the exits, so the respawns go on.
 func causesDiskErrors(f *eventv1.Fault) bool {
 	words := strings.Fields(f.GetRule()) // such as "disk alice slow 1s"
 	return f.GetKind() == event.Disk && words[2] != string(chaos.Slow)

@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file counts the network traffic of peers. A Meter counts for a whole machine, which outlives
+// the peer's processes. So the code takes a reading at each start, and subtracts it later. A "life"
+// is the time from a start of a peer to its end.
+
 // Meter returns what the machine of a peer has sent and received. The counts never decrease.
 type Meter func(ctx context.Context, name string) (network.Traffic, error)
 
@@ -21,7 +25,7 @@ type trafficReading struct {
 	err error
 }
 
-// plus returns r with the growth between two other readings.
+// plus returns r + (to - from).
 func (r trafficReading) plus(from, to trafficReading) trafficReading {
 	r.SentBytes += to.SentBytes - from.SentBytes
 	r.SentPackets += to.SentPackets - from.SentPackets
@@ -43,7 +47,8 @@ func (c *Crew) meter(ctx context.Context, p *peer) trafficReading {
 	return trafficReading{counts, err}
 }
 
-// resetTraffic makes the counts of an instance begin at 0. An error fails only the questions for them.
+// resetTraffic takes the reading from which the counts of a starting process begin. If that fails,
+// the start goes on, and only later queries of the counts return the error.
 func (c *Crew) resetTraffic(ctx context.Context, i *instance) {
 	if c.opt.Meter == nil {
 		return
@@ -52,7 +57,7 @@ func (c *Crew) resetTraffic(ctx context.Context, i *instance) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := c.meter(ctx, i.peer)
-	t.atStart = cmp.Or(t.atStart, &now) // a respawn begins no new life
+	t.atStart = cmp.Or(t.atStart, &now) // an automatic restart after a crash continues the life
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i.trafficAtStart = now
@@ -93,8 +98,8 @@ func (c *Crew) readMeter(ctx context.Context, i *instance) command.Outcome {
 	return command.Outcome{JSON: string(text), Err: err}
 }
 
-// checkTraffic warns about the sockets that a peer's own answer to agent.TrafficQuestion does not
-// cover. The caller holds the lock.
+// checkTraffic inspects the answer of a peer that counts its own traffic. It warns once about each
+// socket that the peer could not count. The caller holds Crew.mu.
 func (c *Crew) checkTraffic(k *call) {
 	if k.done.GetUsage() {
 		k.done.Error = "its peerlab is too old to count traffic; build it with this version"
