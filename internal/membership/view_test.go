@@ -50,7 +50,7 @@ func (s *story) do(step string) {
 	}
 	s.view.list = nil
 	if n := s.view.count(func(m app.Member) bool { return m.State == app.Suspect }); n != suspect {
-		s.t.Errorf("view.number counts %d suspects, want %d", n, suspect)
+		s.t.Errorf("view.count finds %d suspects, want %d", n, suspect)
 	}
 	if d := cmp.Diff(s.view.members(), kept); d != "" {
 		s.t.Errorf("after %q, the kept list is out of date (-want +got):\n%s", step, d)

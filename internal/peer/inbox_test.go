@@ -160,7 +160,7 @@ func mailHandlers() (n int) {
 	stacks := string(all[:runtime.Stack(all, true)])
 	bubble := regexp.MustCompile(`synctest bubble \d+\b.`).FindString(stacks) // the caller's stack comes first
 	for stack := range strings.SplitSeq(stacks, "\n\n") {
-		if strings.Contains(stack, bubble) && strings.Contains(stack, ".receiveMail(") {
+		if strings.Contains(stack, bubble) && strings.Contains(stack, ".receiveAll(") {
 			n++
 		}
 	}

@@ -20,7 +20,7 @@ type walk struct {
 	tuned                                               bool // probe-interval is 300ms
 }
 
-// state returns what Peer.state should return.
+// state returns what Peer.encodeSyncState should return.
 func (w walk) state() string {
 	switch {
 	case !w.created:

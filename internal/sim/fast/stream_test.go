@@ -53,7 +53,7 @@ func TestStreamOfAFrozenPeer(t *testing.T) {
 	})
 }
 
-// TestCommandsEndAtAFrozenPeer checks that virtual time goes on while answers wait, also with more than mostUnsent.
+// TestCommandsEndAtAFrozenPeer checks that virtual time goes on while answers wait, also with more than maxUnsent.
 func TestCommandsEndAtAFrozenPeer(t *testing.T) {
 	t.Parallel()
 	passes(t, specOfText(t, "x.lab", "peers alice\n"+strings.Repeat("alice sleep 1s &\n", maxUnsent+10)+

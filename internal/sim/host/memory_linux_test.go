@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// TestLittleAddressSpace leaves a worker 2 GiB. That is no failure of a suite, so it is no BrokenError.
+// TestLittleAddressSpace leaves a worker 2 GiB. That is no failure of a suite, so it is no AbortError.
 func TestLittleAddressSpace(t *testing.T) {
 	t.Parallel()
 	worker := exec.Command("/proc/self/exe", workerMode, write(t, module("")), t.TempDir())

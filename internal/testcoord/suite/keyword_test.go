@@ -127,7 +127,7 @@ func TestWordsTakeNoNames(t *testing.T) {
 }
 
 // TestKeywordsKeepTheirLines is the other direction: in a suite for a service, no keyword becomes a peer.
-// If it fails for a new keyword, set kind.claims.
+// If it fails for a new keyword, set lineKind.matchesForm.
 func TestKeywordsKeepTheirLines(t *testing.T) {
 	t.Parallel()
 	p := &parser{Options: Options{Table: table()}, suite: &Suite{Program: &program.Spec{Kind: program.Service}}}
