@@ -9,9 +9,11 @@ import (
 // MaxPacket is the largest packet of Peer.ListenPacket in bytes.
 const MaxPacket = 60_000
 
-// Addr is the address of a service at a member. With a name, it stays the same when the member restarts.
+// Addr is the address of a service at a member of the group, such as ada/raft. An address that has
+// the member's name, and not its ID, stays valid when the member restarts.
 type Addr struct {
-	// Member is the member's name or ID. A peer reports names, and without membership IDs.
+	// Member is the member's name or ID. The addresses that a peer reports have names, or IDs if
+	// the peer runs without membership.
 	Member string
 	// Service is the name that the application gave to Peer.Listen or Peer.ListenPacket.
 	Service string

@@ -20,9 +20,9 @@ func Emit(p Peer, kind string, fields ...any) {
 	p.Emit(&eventv1.Event{What: &eventv1.Event_Custom{Custom: e}})
 }
 
-// MessageLogger is implemented by an App that logs the events "sent", "message" and "dropped" itself.
-// In a run, the peer traces the messages and packets of all other Apps.
+// MessageLogger is implemented by an App that logs the events "sent", "message" and "dropped"
+// itself. For all other Apps, the peer logs messages and packets while it takes part in a test run.
 type MessageLogger interface {
-	// LogsMessages is never called.
+	// LogsMessages only marks the type. It is never called.
 	LogsMessages()
 }

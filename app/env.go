@@ -18,8 +18,8 @@ func Getenv(p Peer, name string) string {
 	return p.(interface{ Getenv(name string) string }).Getenv(name)
 }
 
-// Setting parses a variable of [Getenv] as [Func] parses an argument of type T. It returns fallback if
-// the variable is not set, and together with an error.
+// Setting parses a variable of [Getenv] as [Func] parses an argument of type T. If the variable is
+// not set, Setting returns fallback. If it is invalid, Setting returns fallback and an error.
 func Setting[T any](p Peer, name string, fallback T) (T, error) {
 	arg, err := newArgument(&Param{Name: name}, reflect.TypeFor[T](), false)
 	if err != nil {

@@ -24,6 +24,7 @@ func Every(ctx context.Context, period time.Duration, f func(context.Context)) {
 	if period <= 0 {
 		panic(fmt.Sprintf("app.Every: the period is %v; it must be positive", period))
 	}
+	// The context of an application carries the group of its background goroutines.
 	group, ctx := tasks.Of(ctx)
 	group.Go(func() {
 		ctx, cancel := context.WithCancel(ctx)

@@ -57,13 +57,15 @@ func Func(usage, summary string, fn any) Spec {
 	return spec
 }
 
-// Err returns why the function of a [Func] does not fit its usage text. It is nil for all other specs.
+// Err returns why the function of a [Func] does not fit its usage text. It is nil for all other
+// specs.
 func (s Spec) Err() error {
 	switch f := s.fn; {
 	case f == nil:
 		return nil
 	case f.err != nil && f.name != "":
 		return fmt.Errorf("%s: %w", f.name, f.err)
+	// New would have cleared s.fn if it could supply this parameter.
 	case f.receiver != nil:
 		return fmt.Errorf("%s is a %s: the usage text names one argument too few, or app.New must start a %s",
 			f.name, f.value.Type(), f.receiver)
@@ -91,7 +93,8 @@ func parseUsage(usage string) (name string, params []Param) {
 
 // commandFunc is a Go function that runs as a command.
 type commandFunc struct {
-	value    reflect.Value
+	value reflect.Value
+	// name is the function's name in Go, for error messages.
 	name     string
 	receiver reflect.Type  // the type of the parameter that gets the application's value, or nil
 	inputs   []paramSource // one for each parameter
@@ -106,7 +109,8 @@ var (
 	errorType   = reflect.TypeFor[error]()
 )
 
-// spec returns the command. It completes params from the signature.
+// spec returns the command that runs f. It completes params from the function's signature. If they
+// do not fit each other, it sets f.err.
 func (f *commandFunc) spec(name, summary string, params []Param) Spec {
 	s := Spec{Name: name, Summary: summary, Example: name, Params: params, Run: f.run, fn: f}
 	f.err = errors.Join(f.bind(&s), checkResults(f.value.Type()))
@@ -150,7 +154,8 @@ func argumentTypes(signature reflect.Type) []reflect.Type {
 	return slices.DeleteFunc(types, func(t reflect.Type) bool { return t == contextType })
 }
 
-// hasOptions reports whether a function has a variadic parameter whose values cannot be typed.
+// hasOptions reports whether a function has a variadic parameter whose values a user cannot write
+// as text, such as functional options.
 func hasOptions(signature reflect.Type) bool {
 	if !signature.IsVariadic() {
 		return false
@@ -163,9 +168,11 @@ func contextInput(ctx context.Context, _ *Env, _ Args) (reflect.Value, error) {
 	return reflect.ValueOf(ctx), nil
 }
 
-// valueKey is the key under which the context of a command has the reflect.Value of its application.
+// valueKey is a context key. Under it, the context of a command holds the reflect.Value that the
+// application's start function has returned.
 type valueKey struct{}
 
+// valueInput is the paramSource of the parameter that gets the application's value.
 func valueInput(ctx context.Context, _ *Env, _ Args) (reflect.Value, error) {
 	value, ok := ctx.Value(valueKey{}).(reflect.Value)
 	if !ok {

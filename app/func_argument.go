@@ -35,10 +35,13 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error)
 	switch base := valuetext.WithoutPointers(t); {
 	case base.Kind() == reflect.Struct && base.ConvertibleTo(reflect.TypeFor[Member]()):
 		a.kind, a.example = MemberName, "alice"
-	case base.Kind() == reflect.Bool && example != "": // without one, the type parses itself
+	// A bool type has no example if it has its own method for parsing text.
+	case base.Kind() == reflect.Bool && example != "":
 		a.kind = Bool
 	}
 	p.Exact = valuetext.FormFor(t)
+	// The usage text has TEXT...: the rest of the line is one value, so single words cannot be
+	// checked.
 	if p.Repeated && !variadic {
 		p.Kind = Text
 		return a, nil
@@ -48,6 +51,7 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error)
 	return a, nil
 }
 
+// input returns the value of the parameter for one call of the command.
 func (a *funcArgument) input(_ context.Context, env *Env, args Args) (reflect.Value, error) {
 	words := args.All(a.name)
 	if !a.variadic && len(words) > 0 {
@@ -82,6 +86,8 @@ func (a *funcArgument) check(word string) error {
 	return err
 }
 
+// parse converts one word to a value. For a Member it returns an empty value, which setMember fills
+// in later.
 func (a *funcArgument) parse(word string) (reflect.Value, error) {
 	if a.kind != MemberName {
 		return valuetext.Parse(word, a.valueType)
@@ -92,7 +98,8 @@ func (a *funcArgument) parse(word string) (reflect.Value, error) {
 	return reflect.New(a.valueType).Elem(), nil
 }
 
-// setMember looks up a name or an ID. If several members had the name, it takes the newest.
+// setMember stores in v the member whose name or ID is word. If several members had the name, it
+// takes the newest.
 func setMember(v reflect.Value, word string, env *Env) error {
 	if env == nil || env.Members == nil {
 		return errors.New("the environment of the command has no members")

@@ -10,8 +10,13 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// ResultOf converts values into the result of a command, as [Func] does. They may be handles that other
-// goroutines use, so it omits the maps that a lock guards.
+// This file converts Go values to the result of a command, in two steps. Package valuetext first
+// turns them into a tree of objects, slices and plain values, much like decoded JSON. fromTree then
+// turns that tree into the Records, Lists and Tables that users see.
+
+// ResultOf converts values into the result of a command, as [Func] does. Other goroutines may still
+// use the values, and reading a map during a write crashes the process. So the result omits maps
+// that a lock guards.
 func ResultOf(values ...any) (any, error) {
 	return resultOf(context.Background(), phrase.Each(values, reflect.ValueOf), valuetext.Options{Shared: true})
 }
@@ -36,16 +41,21 @@ func resultOf(ctx context.Context, values []reflect.Value, options valuetext.Opt
 	if rows, ok := result.(List); ok && len(values) == 1 {
 		result = asTable(rows, valuetext.WithoutPointers(reflect.TypeOf(values[0].Interface())))
 	}
-	if result == nil { // checks must see this answer, which differs from no result
+	// The function has returned nil. Show that as null, so that a suite can tell it from a command
+	// without a result.
+	if result == nil {
 		result = valuetext.Raw{RawMessage: []byte("null")}
 	}
+	// The code that runs the command may want the tree too, because showing a value can lose
+	// details.
 	if listen, ok := ctx.Value(valuetext.ListenerKey{}).(func(any, valuetext.Result)); ok {
 		listen(result, converted)
 	}
 	return result, nil
 }
 
-// convertResult keeps the shape of a Record or a Table.
+// convertResult builds the tree for a value that already is a Record or a Table, so that it keeps
+// its shape. convert builds the tree of a field or a cell. For all other types, ok is false.
 func convertResult(pointer any, convert func(any) any) (tree any, ok bool) {
 	switch x := pointer.(type) {
 	case *Record:
@@ -63,6 +73,8 @@ func convertResult(pointer any, convert func(any) any) (tree any, ok bool) {
 			}
 			rows = append(rows, object)
 		}
+		// Users see the table. Where the result becomes another command's argument, it is a list of
+		// objects.
 		return valuetext.Either{Shown: table, Exact: rows}, true
 	}
 	return nil, false
@@ -92,7 +104,8 @@ func fromTree(tree any) any {
 	return tree
 }
 
-// asTable returns a Table if the rows come from a slice of structs, and else the rows.
+// asTable returns the rows as a Table if they come from a slice or an array of structs, and
+// otherwise unchanged. of is the Go type that they come from.
 func asTable(rows List, of reflect.Type) any {
 	if of.Kind() != reflect.Slice && of.Kind() != reflect.Array {
 		return rows

@@ -12,17 +12,20 @@ import (
 // Interpreter runs the Go code of a command, from one start of an application to its stop.
 // Package eval implements it. Its methods may run concurrently.
 type Interpreter interface {
-	// Run is like Spec.Run.
+	// Run runs the code and returns the result of the command. It returns when ctx is done.
 	Run(ctx context.Context, env *Env, code string) (any, error)
-	// Complete is like Param.CompleteCode.
+	// Complete gets the code before the cursor, and offers completions. An offer replaces the text
+	// from the offset start on.
 	Complete(code string) (offers []Suggestion, start int)
 }
 
-// Interpreted completes a command for [New] whose only parameter is [Code]. After each start, open
-// gets the context, the peer and the value of the application. Without code, the command starts a
-// mode in which each line is code.
+// Interpreted makes a command for [New] that passes Go code to an [Interpreter]. The only parameter
+// of spec must have the kind [Code]. Each time the application starts, open creates the Interpreter
+// from the application's context, peer and value. If the user gives no code, the command switches
+// the prompt to a mode in which each line is code.
 func Interpreted[T any](spec Spec, open func(context.Context, Peer, T) Interpreter) Spec {
 	needs := reflect.TypeFor[T]()
+	// New removes this error if it starts a value of the right type.
 	spec.fn = &commandFunc{err: fmt.Errorf("it works only in an app.New that starts a %s", needs)}
 	spec.opener = &interpreterOpener{needs, func(ctx context.Context, peer Peer, value reflect.Value) Interpreter {
 		own, _ := reflect.TypeAssert[T](value.Convert(needs)) // fails only for a nil interface
@@ -31,6 +34,8 @@ func Interpreted[T any](spec Spec, open func(context.Context, Peer, T) Interpret
 	return spec
 }
 
+// interpreterOpener creates the Interpreter of a command. needs is the type of the application's
+// value that open expects.
 type interpreterOpener struct {
 	needs reflect.Type
 	open  func(context.Context, Peer, reflect.Value) Interpreter
@@ -46,7 +51,8 @@ func (i *instance) openInterpreters(commands []Spec) {
 	}
 }
 
-// withInterpreter connects a command to the interpreter of the running instance.
+// withInterpreter returns spec with functions that run and complete code in the interpreter of the
+// running application. Each holds the application with enter, so that Stop waits for it.
 func (m *managed) withInterpreter(spec Spec) Spec {
 	spec.Params = slices.Clone(spec.Params)
 	param := &spec.Params[0]
@@ -77,15 +83,18 @@ func (m *managed) withInterpreter(spec Spec) Spec {
 	return spec
 }
 
-// closeGrace is how long Stop still waits for Close when its context is done, if typed code has run.
+// closeGrace is how much longer Stop waits for the application's Close after Stop's context is
+// done. It applies only if a user has run code in an interpreter.
 const closeGrace = 3 * time.Second
 
-// closeOrAbandon is like close, but fails soon after ctx is done if typed code has run. That may have
-// left a transaction open, for which Close would wait forever.
+// closeOrAbandon calls the Close method of the application's value. If a user has run code in an
+// interpreter, it stops waiting closeGrace after ctx is done. That code may have left a transaction
+// open, for which Close would wait forever.
 func (i *instance) closeOrAbandon(ctx context.Context) error {
 	if !i.ranCode.Load() {
 		return i.close(ctx)
 	}
+	// The channel carries a function, so that a panic of Close can be repeated in this goroutine.
 	outcome := make(chan func() error, 1)
 	go func() { // ends with Close
 		defer func() {

@@ -53,8 +53,8 @@ func Methods(group string, of any) []Spec {
 
 const useEval = "call it with eval (package app/eval)"
 
-// WithoutReplacedMethods returns a copy of specs in which a command of [Methods] gives way to another command
-// with its name. [New] and the peer call it, so an application does not have to.
+// WithoutReplacedMethods returns a copy of specs without those commands of [Methods] whose name
+// another command also has. [New] and the peer call it, so an application does not have to.
 func WithoutReplacedMethods(specs []Spec) []Spec {
 	joined := func(name string) string { return strings.ReplaceAll(name, " ", "") } // "dbset" means "db set"
 	taken := map[string]bool{}
@@ -66,6 +66,8 @@ func WithoutReplacedMethods(specs []Spec) []Spec {
 	return slices.DeleteFunc(slices.Clone(specs), func(s Spec) bool { return s.method && taken[joined(s.Name)] })
 }
 
+// skippedCommand returns the command "GROUP skipped", which lists the methods that cannot be
+// commands, each with its reason.
 func skippedCommand(group string, skipped Record) Spec {
 	var names []string
 	for _, f := range skipped {
@@ -80,10 +82,13 @@ func skippedCommand(group string, skipped Record) Spec {
 // methodSource finds the value whose methods are called.
 type methodSource struct {
 	receiverType reflect.Type
-	needs        []reflect.Type // the type of the application's value, or nothing
-	get          func(needed []reflect.Value) reflect.Value
+	// needs has the type of the application's value if get needs that value. Otherwise it is empty.
+	needs []reflect.Type
+	// get returns the receiver. Its argument has one value for each type in needs.
+	get func(needed []reflect.Value) reflect.Value
 }
 
+// newSource interprets the argument "of" of Methods: a function, a nil pointer or a value.
 func newSource(v reflect.Value) (s methodSource, err error) {
 	switch {
 	case !v.IsValid():
@@ -103,6 +108,8 @@ func newSource(v reflect.Value) (s methodSource, err error) {
 	return s, nil
 }
 
+// command returns the command for one method. It wraps the method in an ordinary function, whose
+// first parameter is the application's value if that is needed to find the receiver.
 func (s methodSource) command(name string, method reflect.Method) Spec {
 	signature := method.Type
 	if s.receiverType.Kind() != reflect.Interface { // leave out the receiver

@@ -49,7 +49,8 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 	}
 }
 
-// managed is the App of New.
+// managed is the App that New returns. It adapts a start function and the value that it returns to
+// the interface App, and creates a new instance for each start.
 type managed struct {
 	name      string
 	valueType reflect.Type
@@ -59,8 +60,10 @@ type managed struct {
 
 	mu      sync.Mutex
 	current *instance // guarded by mu; nil while the application is stopped
-	metered *instance // guarded by mu; like current, but it stays until keepCounters
-	counted []Sample  // guarded by mu; the counters of the values that have stopped
+	// metered is the instance whose metrics are reported. Unlike current, it stays set during Stop,
+	// until its last counters have moved to counted. It is guarded by mu.
+	metered *instance
+	counted []Sample // guarded by mu; the counters of the values that have stopped
 }
 
 // instance is an application from one Start to its Stop.
@@ -68,11 +71,13 @@ type instance struct {
 	value    reflect.Value
 	services services
 	tasks    *tasks.Group
-	calls    sync.WaitGroup
-	peer     Peer
+	// calls counts the running commands, for which Stop waits.
+	calls sync.WaitGroup
+	peer  Peer
 
 	interpreters map[string]Interpreter // by command
-	ranCode      atomic.Bool
+	// ranCode is set once a user has run code in one of the interpreters.
+	ranCode atomic.Bool
 }
 
 func (m *managed) Name() string { return m.name }
@@ -81,10 +86,13 @@ func (m *managed) Name() string { return m.name }
 func (m *managed) Package() string { return valuetext.WithoutPointers(m.valueType).PkgPath() }
 
 func (m *managed) Start(ctx context.Context, peer Peer) error {
-	if reflect.PointerTo(m.valueType).NumMethod() > m.valueType.NumMethod() { // such as Close, which nobody would call
+	// Methods with a pointer receiver, such as Close, would silently never be called on a plain
+	// value.
+	if reflect.PointerTo(m.valueType).NumMethod() > m.valueType.NumMethod() {
 		return fmt.Errorf("start returns a %s, which lacks the methods of *%[1]s; return a pointer", m.valueType)
 	}
 	group := tasks.New(ctx)
+	// ctx cancels the application only while it starts. Afterwards, only Stop does.
 	detach := context.AfterFunc(ctx, group.Cancel)
 	value, err := m.start(group.Context(), peer)
 	inTime := detach()
@@ -135,6 +143,7 @@ func (i *instance) close(ctx context.Context) error {
 	return nil
 }
 
+// swap sets the running instance, and returns the one before it. next is nil for a stop.
 func (m *managed) swap(next *instance) (previous *instance) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -145,7 +154,8 @@ func (m *managed) swap(next *instance) (previous *instance) {
 	return previous
 }
 
-// enter returns the running instance, or nil. Stop waits until the caller has called its calls.Done.
+// enter returns the running instance, or nil if the application is stopped. The caller must call
+// calls.Done on the instance when it has finished, because Stop waits for that.
 func (m *managed) enter() *instance {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -155,6 +165,8 @@ func (m *managed) enter() *instance {
 	return m.current
 }
 
+// Commands wraps each command, so that it runs only while the application does, finds the
+// application's value in its context, and is cancelled by Stop.
 func (m *managed) Commands() []Spec {
 	specs := slices.Clone(m.commands)
 	for n := range specs {

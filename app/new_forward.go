@@ -14,7 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// This file forwards the optional interfaces of an App to the value that New has started.
+// New wraps a user's value in an App of the type managed. The peer looks for optional interfaces,
+// such as Observer and Meter, on that App. This file forwards their methods to the value.
 
 // withOptionalInterfaces makes m a Receiver or a MessageLogger only if its value is one. The peer
 // behaves differently when an App has these two interfaces, so managed cannot always implement
@@ -77,7 +78,8 @@ func (m *managed) Changed(e Entry) {
 	}
 }
 
-// Measure may return a counter several times. The peer adds them up.
+// Measure returns the final counters of the values that have stopped, and the samples of the
+// running value. So a counter may appear several times. The peer adds them up.
 func (m *managed) Measure() []Sample {
 	m.mu.Lock()
 	metered, counted := m.metered, m.counted
@@ -85,7 +87,8 @@ func (m *managed) Measure() []Sample {
 	return slices.Concat(counted, metered.measure())
 }
 
-// keepCounters takes the last samples of a value that stops, because a counter must not fall.
+// keepCounters saves the final counters of a value that stops. The next value counts from 0 again,
+// but the counters of an application must never fall.
 func (m *managed) keepCounters(last []Sample) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -171,7 +174,9 @@ func servicesOf(value any) services {
 	return all
 }
 
-// Register registers handlers that look for the running value, because a gRPC server cannot replace a service.
+// Register registers the value's gRPC services with handlers that forward each call to the value
+// that runs at that time. Each start creates a new value, but a gRPC server cannot replace a
+// service.
 func (m *managed) Register(r grpc.ServiceRegistrar) {
 	for name, s := range servicesOf(m.zero()) {
 		s.desc.Methods, s.desc.Streams = slices.Clone(s.desc.Methods), slices.Clone(s.desc.Streams)

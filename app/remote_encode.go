@@ -24,10 +24,15 @@ func encodeIntact(pointer any) ([]byte, error) {
 	return body, nil
 }
 
-// lossCheck visits the parts of a value that encoding/json encodes.
+// lossCheck looks for data that would not survive a round trip through JSON. It visits the parts of
+// a value that encoding/json encodes.
 type lossCheck struct {
-	seen        map[seenPointer]bool // a field that another one shadows may be part of a cycle
-	inInterface bool                 // numbers arrive as float64
+	// seen has the visited pointers. json.Marshal has already rejected cycles, but it skips
+	// shadowed fields, which this check visits, and which may form one.
+	seen map[seenPointer]bool
+	// inInterface is set inside a value of an interface type, where JSON decodes each number as a
+	// float64.
+	inInterface bool
 }
 
 type seenPointer struct {

@@ -100,8 +100,9 @@ type Param struct {
 	CompleteCode func(code string) (offers []Suggestion, start int)
 	// Check rejects a wrong word before the command runs, also when a suite is checked. It may be nil.
 	Check func(word string) error
-	// Exact says which exact texts of variables the parameter gets, such as bytes(hex:ff01) for ff01.
-	// [Func] sets it.
+	// Exact is set by [Func]. A variable that holds a result has the text that users see, such as
+	// ff01, and may have an unambiguous text too, such as bytes(hex:ff01). Exact names the form of
+	// unambiguous text that this parameter gets in place of the visible one.
 	Exact string
 }
 
