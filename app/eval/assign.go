@@ -6,12 +6,19 @@ import (
 	"reflect"
 )
 
+// This file interprets assignments. As everywhere in the interpreter, a value is a reflect.Value,
+// and an error is reported by a panic that ends the typed line.
+
 // assignTarget is the left side of an assignment: a variable, an element of a map, or a name to
 // define.
 type assignTarget struct {
-	at         ast.Expr
-	of         reflect.Type // nil for a name
-	variable   value
+	// at is the expression on the left side.
+	at ast.Expr
+	// of is the type of the target. It is nil for _ and for a name that := defines.
+	of reflect.Type
+	// variable is set if the target is a variable, a field or an element of a slice or array.
+	variable value
+	// inMap and key are set if the target is an element of a map.
 	inMap, key value
 }
 
@@ -20,6 +27,7 @@ func (f *frame) assignment(s *ast.AssignStmt) {
 		if len(s.Lhs) > 1 || len(s.Rhs) > 1 {
 			panic(f.errorf(s, "%s needs one value on each side", s.Tok))
 		}
+		// Package token lists += -= … in the same order as + - …, so this turns += into +.
 		f.update(s.Lhs[0], s.Tok-token.ADD_ASSIGN+token.ADD, s.Rhs[0])
 		return
 	}
@@ -39,8 +47,9 @@ func (f *frame) assignment(s *ast.AssignStmt) {
 	f.store(targets, values)
 }
 
-// reuseVariables lets "a, err := …" assign to the variables that the block has. Where Go would reject
-// the type, the name gets a new variable, so that the names of earlier lines stay free.
+// reuseVariables makes "a, err := …" assign to those variables that the block already has, as Go
+// does. If the new value does not fit the old type, Go rejects the line. Here the name gets a new
+// variable instead, so that users can reuse the names of earlier lines.
 func (f *frame) reuseVariables(targets []assignTarget, values []value) {
 	for i, t := range targets {
 		old := f.findInBlock(nameOf(t.at))
@@ -55,7 +64,9 @@ func (f *frame) update(x ast.Expr, op token.Token, y ast.Expr) {
 	t := f.target(x)
 	operand, old := f.expression(y, t.of), t.variable
 	if t.inMap.IsValid() {
-		f.awaitPrinting(x) // so that store does not wait
+		// Wait now until the map may be written. If store waited, other code could change the
+		// element between this read and that write.
+		f.awaitPrinting(x)
 		old, _ = mapElement(t.inMap, t.key)
 	}
 	f.store([]assignTarget{t}, []value{f.operate(x, op, old, operand, nil)})
@@ -93,7 +104,8 @@ func (f *frame) target(e ast.Expr) assignTarget {
 	return assignTarget{at: e, of: v.Type(), variable: v}
 }
 
-// store assigns nothing unless all values fit.
+// store assigns the values to the targets. It converts all values first, so that it assigns nothing
+// if one does not fit.
 func (f *frame) store(targets []assignTarget, values []value) {
 	for i, t := range targets {
 		if t.of == nil {

@@ -7,6 +7,9 @@ import (
 	"reflect"
 )
 
+// This file interprets calls of Go's built-in functions. A value is a reflect.Value, or a constant
+// wrapped in one. An error is reported by a panic that ends the typed line.
+
 // builtins has the signatures of the built-in functions.
 var builtins = map[string]string{
 	"append": "func([]T, ...T) []T", "cap": "func(v) int", "close": "func(chan T)",
@@ -49,6 +52,7 @@ func (f *frame) builtin(e *ast.CallExpr) []value {
 	return nil
 }
 
+// checkUsage fails the call e unless ok is true. needs describes the right arguments.
 func (f *frame) checkUsage(e *ast.CallExpr, ok bool, needs string) {
 	if !ok {
 		panic(f.errorf(e, "%s needs %s", f.text(e.Fun), needs))
@@ -125,7 +129,8 @@ func (f *frame) appendElements(e *ast.CallExpr) value {
 	return reflect.AppendSlice(snapshot(slice), more)
 }
 
-// sourceSlice evaluates the elements that append or copy reads. Any string can supply bytes.
+// sourceSlice evaluates the slice that append or copy reads from, whose elements have the type of.
+// As in Go, a string can stand for a slice of bytes.
 func (f *frame) sourceSlice(e ast.Expr, of reflect.Type) value {
 	t := reflect.SliceOf(of)
 	v := dynamic(f.expression(e, t))
@@ -153,7 +158,7 @@ func (f *frame) deleteKey(e *ast.CallExpr) {
 	m.SetMapIndex(key, value{})
 }
 
-// minOrMax returns the first argument in the order of op.
+// minOrMax evaluates min if op is <, and max if op is >.
 func (f *frame) minOrMax(e *ast.CallExpr, op token.Token) value {
 	values := f.operands(e, nil)
 	f.checkUsage(e, len(values) > 0, "at least one argument")
@@ -164,6 +169,7 @@ func (f *frame) minOrMax(e *ast.CallExpr, op token.Token) value {
 	return best
 }
 
+// firstInOrder returns the smaller of x and y if op is <, and the larger if op is >.
 func (f *frame) firstInOrder(at ast.Node, op token.Token, x, y value) value {
 	a, xConstant := as[constValue](x)
 	b, yConstant := as[constValue](y)

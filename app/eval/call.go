@@ -6,6 +6,10 @@ import (
 	"slices"
 )
 
+// This file interprets calls. They differ from Go in two ways, to save typing at a prompt: code may
+// omit a context argument, and may ignore a last error result, which then fails the line if it is
+// not nil. So db.Get("k") can stand for v, err := db.Get(ctx, "k").
+
 // call evaluates a call whose results go to count variables. If the last result is an error that no
 // variable takes, call drops it, and fails the line unless it is nil.
 func (f *frame) call(e *ast.CallExpr, count int) []value {
@@ -16,7 +20,9 @@ func (f *frame) call(e *ast.CallExpr, count int) []value {
 	}
 	if err, _ := reflect.TypeAssert[error](results[last]); !results[last].IsNil() {
 		defer f.locatePanic(e)
-		f.unlocked(func() { _ = err.Error() }) // an error that holds a nil pointer must panic here
+		// If err holds a nil pointer, its Error method panics. Provoke that here, where it is
+		// recovered.
+		f.unlocked(func() { _ = err.Error() })
 		panic(failure{err})
 	}
 	return results[:last]
@@ -53,6 +59,8 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	}
 	f.checkAborted()
 	f.unlocked(func() { results = call(args) })
+	// The user has interrupted the line during the call, but the application still runs. Keep a
+	// result that may need closing in a variable.
 	if f.line.abandoned && f.appCtx.Err() == nil && len(results) > 0 && isHandle(results[0]) {
 		f.saveLateResult(e, results[0])
 	}
@@ -75,7 +83,8 @@ func (f *frame) onlyArgument(e *ast.CallExpr) ast.Expr {
 	return e.Args[0]
 }
 
-// operands evaluates the arguments of a call, also in the form f(g()). params are their types, if known.
+// operands evaluates the arguments of a call, also in the form f(g()). params has the types of the
+// parameters, or is nil if they are unknown.
 func (f *frame) operands(e *ast.CallExpr, params []reflect.Type) []value {
 	if len(e.Args) == 1 {
 		if inner, ok := ast.Unparen(e.Args[0]).(*ast.CallExpr); ok {
@@ -94,7 +103,9 @@ func (f *frame) operands(e *ast.CallExpr, params []reflect.Type) []value {
 	})
 }
 
-// arguments returns one value for each parameter, also for a variadic one and for an omitted context.
+// arguments evaluates the arguments for a function of the type t, and returns exactly one value for
+// each parameter. It packs variadic arguments into a slice, and supplies the line's context where
+// the code omits one.
 func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 	params := slices.Collect(t.Ins())
 	packsVariadic := t.IsVariadic() && !e.Ellipsis.IsValid()
@@ -103,6 +114,7 @@ func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 	} else if e.Ellipsis.IsValid() && !t.IsVariadic() {
 		panic(f.errorf(e, "cannot use ... with a %s", typeText(t)))
 	}
+	// written has the parameters for which the code has arguments.
 	written := params
 	if len(e.Args) < len(params) {
 		written = slices.DeleteFunc(slices.Clone(params), func(p reflect.Type) bool { return p == contextType })
@@ -133,6 +145,8 @@ func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 	return args
 }
 
+// isContext reports whether the argument v is meant for a context parameter. mayBeNil says whether
+// nil counts as one.
 func isContext(v value, mayBeNil bool) bool {
 	if v = dynamic(v); !v.IsValid() {
 		return mayBeNil

@@ -11,6 +11,10 @@ import (
 	"strings"
 )
 
+// This file interprets function literals. Interpreted code can call one directly, or pass it to
+// compiled code as a callback, as in db.View(func(tx) { … }). A "line" is one execution of code
+// that the user has typed; interrupting it or failing it cancels its context.
+
 // closure is a function literal with its scope. The literal may omit its types. They are then taken
 // from the function type to which it is assigned.
 type closure struct {
@@ -39,7 +43,8 @@ func parametersOf(list *ast.FieldList) (all []parameter) {
 	return all
 }
 
-// inputsOf returns the parameters of a literal. In func(tx), the parser takes the name for a type.
+// inputsOf returns the parameters of a literal. Go's parser reads func(tx) as an unnamed parameter
+// of the type tx. Unless tx is a basic type, inputsOf makes it a parameter named tx without a type.
 func inputsOf(literal *ast.FuncLit) []parameter {
 	all := parametersOf(literal.Type.Params)
 	for i, p := range all {
@@ -50,7 +55,8 @@ func inputsOf(literal *ast.FuncLit) []parameter {
 	return all
 }
 
-// ownType returns the type that the literal spells out, or nil.
+// ownType returns the function type that the literal declares, or nil if it omits the type of a
+// parameter.
 func (c *closure) ownType() reflect.Type {
 	if slices.ContainsFunc(inputsOf(c.literal), func(p parameter) bool { return p.of == nil }) {
 		return nil
@@ -58,7 +64,7 @@ func (c *closure) ownType() reflect.Type {
 	return c.definedIn.resolveType(c.literal.Type, nil)
 }
 
-// fits reports whether t has the types that the literal does not omit.
+// fits reports whether the literal can be a function of the type t. Omitted types match anything.
 func (c *closure) fits(t reflect.Type) bool {
 	same := func(p parameter, want reflect.Type) bool {
 		return p.of == nil || c.definedIn.resolveType(p.of, want) == want
@@ -81,6 +87,7 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 	if want := len(inputsOf(c.literal)); len(args) != want || e.Ellipsis.IsValid() && c.ownType() == nil {
 		panic(f.errorf(e, "wrong number of arguments: the function takes %d", want))
 	}
+	// Release the interpreter's lock for a moment, so that a long recursion can be interrupted.
 	f.unlocked(func() {})
 	f.checkAborted()
 	if c.literal.Type.Results == nil {
@@ -89,8 +96,11 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 	return c.run(f.line, c.definedIn.resolveType(&ast.FuncType{Results: c.literal.Type.Results}, nil), args)
 }
 
-// run runs the body. If t is not nil, it returns the results of that type. A last error may be omitted,
-// and receives the error of a call that the body does not assign.
+// run runs the body as a part of the line l. t is a function type that gives the types of the
+// results, or nil if they are unknown.
+//
+// If the last result is an error, a return statement may omit it. If a call in the body returns an
+// error that the body does not assign, the function ends and returns that error.
 func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	f := c.definedIn.newBlock()
 	f.line, f.signature = l, t
@@ -112,6 +122,8 @@ func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	var jump token.Token
 	err := f.catch(c.literal, func() { values, jump = f.statements(c.literal.Body.List) })
 	switch {
+	// The function cannot return this error: the code itself has failed, there is no error result,
+	// or the line was aborted.
 	case err != nil && (isCodeError(err) || !returnsError(t) || l.ctx.Err() != nil):
 		panic(failure{err})
 	case err != nil:
@@ -133,6 +145,8 @@ func returnsError(t reflect.Type) bool {
 	return t != nil && t.NumOut() > 0 && t.Out(t.NumOut()-1) == errorType
 }
 
+// zeroResults returns zero values for the results of t, with err as the last one if that is an
+// error. t may be nil.
 func zeroResults(t reflect.Type, err error) (results []value) {
 	for i := 0; t != nil && i < t.NumOut(); i++ {
 		results = append(results, reflect.New(t.Out(i)).Elem())
@@ -175,11 +189,15 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 		in.mu.Lock()
 		defer in.mu.Unlock()
 		l := in.lines[goroutineID()]
+		// No line runs in this goroutine, so it belongs to the library. The callback gets a line of
+		// its own, which ends if the line that passed the callback is aborted.
 		if l == nil {
 			var end func()
 			l, end = in.beginLine(nil)
 			if l.passedBy = passedBy; passedBy.userWaiting() {
-				passedBy.ctxUsed = true // so that only an interruption or a failure ends it
+				// This keeps a normal end of passedBy from cancelling its context, and with it the
+				// callback.
+				passedBy.ctxUsed = true
 				defer context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })()
 			}
 			defer end()

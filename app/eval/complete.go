@@ -13,6 +13,11 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// This file implements Tab completion for Go code. It puts a placeholder name at the cursor, closes
+// the open brackets, and parses the result. Then it infers the types in the syntax tree until it
+// meets the placeholder. For "db.Be", it offers those fields and methods of db's type that begin
+// with Be.
+
 // cursor stands for the unfinished name while the code is parsed.
 const cursor = "_cursor_"
 
@@ -77,7 +82,7 @@ type completer struct {
 	offers map[string]string // the descriptions, by name
 }
 
-// offer adds the names that follow a prefix.
+// offer offers each of the names that begins with prefix, without that prefix.
 func (c *completer) offer(prefix string, names typesByName) {
 	for name, t := range names {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {
@@ -86,7 +91,8 @@ func (c *completer) offer(prefix string, names typesByName) {
 	}
 }
 
-// visit returns the types of a node's values. After a mistake, it goes on with the next node.
+// visit returns the types of a node's values, at least one. hint is the type that the surrounding
+// code expects, or nil. If the node has a mistake, its type is any, and completion goes on.
 func (c *completer) visit(n ast.Node, hint reflect.Type) (types []reflect.Type) {
 	switch n.(type) {
 	case *ast.BlockStmt, *ast.IfStmt, *ast.ForStmt, *ast.RangeStmt, *ast.FuncLit:
@@ -101,6 +107,8 @@ func (c *completer) visit(n ast.Node, hint reflect.Type) (types []reflect.Type) 
 
 func (c *completer) typeOf(e ast.Expr) reflect.Type { return c.visit(e, nil)[0] }
 
+// infer does the work of visit, and collects offers when it meets the cursor. It may panic on wrong
+// code.
 func (c *completer) infer(n ast.Node, hint reflect.Type) []reflect.Type {
 	switch n := n.(type) {
 	case *ast.Ident:
@@ -165,7 +173,8 @@ func (c *completer) selector(e *ast.SelectorExpr) reflect.Type {
 	return members[e.Sel.Name]
 }
 
-// offerPackage adds the predeclared names of a package, and its types that the variables lead to.
+// offerPackage offers the names of a package: its predeclared values and types, and its types that
+// are reachable from the variables. prefix is the package's name and a dot.
 func (c *completer) offerPackage(prefix string) {
 	add := func(name, description string) {
 		if rest, ok := strings.CutPrefix(name, prefix); ok && token.IsExported(rest) {
@@ -183,6 +192,8 @@ func (c *completer) offerPackage(prefix string) {
 	}
 }
 
+// call returns the result types of a call. It visits each argument with its parameter's type as the
+// hint. Contexts are skipped, because code may omit them.
 func (c *completer) call(e *ast.CallExpr) (results []reflect.Type) {
 	var params, given []reflect.Type
 	if t := c.typeOf(e.Fun); t.Kind() == reflect.Func {
@@ -226,7 +237,9 @@ func (c *completer) function(e *ast.FuncLit, hint reflect.Type) {
 	c.visit(e.Body, nil)
 }
 
-// resolveType creates no types, because reflect never frees them. A slice or a map counts as unknown.
+// resolveType returns the named type that e spells or points to. For any other type, such as a
+// slice or a map, it returns hint or any. It must not create types, because package reflect never
+// frees them.
 func (c *completer) resolveType(e ast.Expr, hint reflect.Type) reflect.Type {
 	if pointer, ok := e.(*ast.StarExpr); ok {
 		e = pointer.X

@@ -5,12 +5,16 @@ import (
 	"reflect"
 )
 
+// This file interprets composite literals, such as T{A: 1} and []int{1, 2}. An error is reported by
+// a panic that ends the typed line.
+
 // maxBytes limits one allocation, so that a mistyped size does not end the process.
 const maxBytes = 64 << 20
 
 func maxElements(of reflect.Type) int { return int(maxBytes / max(1, of.Size())) }
 
-// composite evaluates a literal. t is its type if the literal names none, and otherwise a hint.
+// composite evaluates a literal. t is the type that the surrounding code expects, or nil. A literal
+// that names no type gets t. Otherwise t only helps to resolve an ambiguous name.
 func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
 	if array, ok := e.Type.(*ast.ArrayType); ok {
 		if _, counted := array.Len.(*ast.Ellipsis); counted {
@@ -20,12 +24,15 @@ func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
 		}
 	}
 	switch {
-	case e.Type != nil && t != nil && t.Kind() == reflect.Interface: // bytes.Reader is no alias of io.Reader
+	// An interface is no hint: with io.Reader expected, bytes.Reader must not be taken for that
+	// type.
+	case e.Type != nil && t != nil && t.Kind() == reflect.Interface:
 		t = f.resolveType(e.Type, nil)
 	case e.Type != nil:
 		t = f.resolveType(e.Type, t)
 	case t == nil:
 		panic(f.errorf(e, "this literal needs a type"))
+	// As in []*T{{…}}, the literal stands for &T{…}.
 	case t.Kind() == reflect.Pointer && t.Elem().Kind() != reflect.Pointer:
 		return f.composite(e, t.Elem()).Addr()
 	}
@@ -75,6 +82,8 @@ func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 	}
 }
 
+// sliceLiteral evaluates the elements of a slice or array literal, which may have indexes as keys.
+// It returns a slice of at most limit elements of the type of.
 func (f *frame) sliceLiteral(e *ast.CompositeLit, of reflect.Type, limit int) value {
 	elements, next, length := map[int]value{}, 0, 0
 	for _, element := range e.Elts {

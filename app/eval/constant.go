@@ -9,13 +9,18 @@ import (
 	"reflect"
 )
 
+// This file implements Go's constants for the interpreter, with package go/constant. An error is
+// reported by a panic that ends the typed line.
+
 // maxConstantBits is the precision of integer constants, as in Go's compiler.
 const maxConstantBits = 512
 
 // constValue is a constant. Its arithmetic is exact, and an overflow is an error.
 type constValue struct {
 	exact constant.Value
-	of    reflect.Type // the default type, unless typed is set
+	// of is the constant's type if typed is set. Otherwise it is the default type, such as int for
+	// 1.
+	of    reflect.Type
 	typed bool
 }
 
@@ -37,7 +42,8 @@ func (f *frame) basicLiteral(e *ast.BasicLit) value {
 	return f.checkedConstant(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), of: basicTypes[literalTypes[e.Kind]]})
 }
 
-// represent returns the constant as a t, if that changes it by no more than the rounding of a float.
+// represent converts the constant to the type t. ok is false if it does not fit. Rounding to a
+// float is allowed.
 func (c constValue) represent(t reflect.Type) (v value, ok bool) {
 	switch v = reflect.New(t).Elem(); {
 	case !isNumber(c.of) && c.of.Kind() == t.Kind():
@@ -59,7 +65,8 @@ func (c constValue) represent(t reflect.Type) (v value, ok bool) {
 	return snapshot(v), ok
 }
 
-// checkedConstant returns a constant that fits its type.
+// checkedConstant returns c as an operand, and fails if it overflows. A typed constant is rounded
+// to its type.
 func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 	if kind := c.exact.Kind(); kind == constant.Unknown || kind == constant.Int && constant.BitLen(c.exact) > maxConstantBits {
 		panic(f.errorf(at, "constant overflow"))
@@ -77,7 +84,8 @@ func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 	return valueOf(c)
 }
 
-// sameConstantType gives two numbers the type of their sum.
+// sameConstantType converts two numeric constants to their common type, which x + y would have in
+// Go.
 func (f *frame) sameConstantType(at ast.Node, x, y constValue) (constValue, constValue) {
 	result := x
 	if y.typed || !x.typed && cmp.Less(x.of.Kind(), y.of.Kind()) { // int < rune < float64

@@ -7,7 +7,12 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// typeOf returns the type or the default type of an operand. That of nil is any.
+// This file converts operands for assignments and calls. An operand is a reflect.Value. It can also
+// hold a constant (constValue) or a function literal (*closure), whose type depends on where it is
+// used. The zero Value is the untyped nil.
+
+// typeOf returns the type of an operand. An untyped constant has its default type, and nil has the
+// type any.
 func typeOf(v value) reflect.Type {
 	if c, ok := as[constValue](v); ok {
 		return c.of
@@ -60,7 +65,8 @@ func (f *frame) withDefaultType(at ast.Node, v value) value {
 	return v
 }
 
-// convert returns a copy of v for a variable of the type t.
+// convert returns a copy of v that has the type t, as an assignment to a variable of that type
+// would. If that is impossible, it reports an error at the node at.
 func (f *frame) convert(at ast.Node, v value, t reflect.Type) value {
 	if c, ok := as[*closure](v); ok && t != v.Type() {
 		return f.convertClosure(at, c, t)
@@ -88,7 +94,8 @@ func (f *frame) convertClosure(at ast.Node, c *closure, t reflect.Type) value {
 	return f.callback(c, t)
 }
 
-// stringer lets a string be a fmt.Stringer, such as the member of a hash ring. Code cannot declare types.
+// stringer lets interpreted code pass a string where a library wants a fmt.Stringer, for example as
+// the member of a hash ring. The code cannot declare such a type itself.
 type stringer string
 
 func (s stringer) String() string { return string(s) }

@@ -24,7 +24,8 @@ type codeError struct {
 
 func (e *codeError) Error() string { return e.message }
 
-// Mistake reports whether the code itself is wrong, as with an unknown name. A suite never expects that.
+// Mistake reports whether the code itself is wrong, as with an unknown name. A suite that expects a
+// command to fail does not accept such an error.
 func (e *codeError) Mistake() bool { return !e.runtime && e.called == nil }
 
 // Recovered returns the value and the stack of a panic in called code, or nil and nil.
@@ -50,8 +51,8 @@ func (e *codeError) Excerpt() string {
 	return fmt.Sprintf("  %.*s\n  %*s^", maxWidth, before+phrase.Clean(after), utf8.RuneCountInString(before), "")
 }
 
-// failure is the panic that ends interpreted code. It never unwinds the stack of a library, which
-// may hold a lock.
+// failure is the panic value with which the interpreter reports an error and ends the code. It is
+// always recovered before it would unwind the stack of a library, which may hold a lock.
 type failure struct{ err error }
 
 // calledPanic is a panic of the application or a library, as opposed to one of package reflect.
@@ -64,26 +65,30 @@ func (f *frame) errorAt(at ast.Node, format string, args ...any) *codeError {
 	return &codeError{code: f.code, offset: offsetOf(at.Pos()), message: fmt.Sprintf(format, args...)}
 }
 
-// errorf is for a mistake in the code.
+// errorf returns the failure for a mistake in the code, such as a wrong type. The caller panics
+// with it.
 func (f *frame) errorf(at ast.Node, format string, args ...any) failure {
 	return failure{f.errorAt(at, format, args...)}
 }
 
-// runtimeErrorf is for code that may work with other data.
+// runtimeErrorf is like errorf, for valid code that has met the wrong data, such as a nil pointer.
 func (f *frame) runtimeErrorf(at ast.Node, format string, args ...any) failure {
 	err := f.errorAt(at, format, args...)
 	err.runtime = true
 	return failure{err}
 }
 
-// locatePanic is deferred. It gives a position to a panic of a library or of package reflect.
+// locatePanic must be deferred. It turns a panic of a library or of package reflect into a failure
+// at the position of at, and panics again with that.
 func (f *frame) locatePanic(at ast.Node) {
 	switch p := recover().(type) {
 	case nil:
 	case failure:
 		panic(p)
 	case *calledPanic:
-		// After the application has stopped, Close may have caused the panic: it does not wait for such calls.
+		// If no user waits for this line, or for the line that passed this callback, no command can
+		// return the panic, so tell the peer. A panic after the application has stopped is not
+		// reported: Close does not wait for such calls, and may have caused it.
 		if !cmp.Or(f.line.passedBy, f.line).userWaiting() && f.appCtx.Err() == nil {
 			f.reportPanic(p.value)
 		}
@@ -105,7 +110,7 @@ func (in *interpreter) reportPanic(value any) {
 	})
 }
 
-// catch returns the failure of run.
+// catch calls run, and returns the error of the failure or panic that ends it, or nil.
 func (f *frame) catch(at ast.Node, run func()) (err error) {
 	defer func() {
 		if p, ok := recover().(failure); ok {

@@ -45,24 +45,28 @@ type value = reflect.Value
 
 // interpreter has the variables of one running application.
 type interpreter struct {
-	appCtx context.Context   // ends when the application stops
-	show   func(text string) // prints outside a line
+	appCtx context.Context // ends when the application stops
+	// show prints a row at the peer's console, for output that no waiting command can take.
+	show func(text string)
 
 	standard map[string]value // the predeclared values of the standard library
 
 	// mu is held while interpreted code runs, except in calls, in channel operations and between
 	// the rounds of a loop. So concurrent callbacks cannot corrupt a map, which would end the
 	// process.
-	mu       sync.Mutex
-	globals  map[string]value
-	types    typeIndex
-	lines    map[string]*execution // by the ID of the goroutine that runs them
-	calls    int                   // the running function literals
-	printing int                   // the goroutines that read values without mu; see awaitPrinting
+	mu      sync.Mutex
+	globals map[string]value
+	types   typeIndex
+	// lines has the running lines of code, by the ID of the goroutine that runs each.
+	lines map[string]*execution
+	calls int // the running function literals
+	// printing counts the goroutines that are formatting values without holding mu. Interpreted
+	// code does not write to maps meanwhile.
+	printing int
 }
 
-func newInterpreter(life context.Context, variables map[string]any, show func(string)) *interpreter {
-	in := &interpreter{appCtx: life, show: show, globals: map[string]value{}, lines: map[string]*execution{}}
+func newInterpreter(appCtx context.Context, variables map[string]any, show func(string)) *interpreter {
+	in := &interpreter{appCtx: appCtx, show: show, globals: map[string]value{}, lines: map[string]*execution{}}
 	in.types = typeIndex{map[string][]reflect.Type{}, map[reflect.Type]bool{}}
 	in.standard = in.guardedStandard()
 	for name, v := range variables {
@@ -77,7 +81,7 @@ func newInterpreter(life context.Context, variables map[string]any, show func(st
 }
 
 // unlocked releases mu during do, so that other interpreted code can run. All calls of the
-// application and its libraries go through it, so a panic of do is theirs.
+// application and its libraries go through it, so it marks a panic of do as a calledPanic.
 func (in *interpreter) unlocked(do func()) {
 	in.mu.Unlock()
 	defer in.mu.Lock()

@@ -10,10 +10,15 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// anyCount asks for all values of an expression, except an error or an "ok".
+// This file evaluates expressions. A value is a reflect.Value, which may also wrap a constant or a
+// function literal. An error is reported by a panic that ends the typed line.
+
+// anyCount is a count for frame.values. It asks for all values of an expression, except a last
+// error or the "ok" of a map index or a receive.
 const anyCount = -1
 
-// values evaluates an expression for count variables. The caller checks how many it has got.
+// values evaluates an expression that is assigned to count variables. count matters as in Go: m[k]
+// has a second value only if two are wanted. The caller must check how many values it has got.
 func (f *frame) values(e ast.Expr, count int) []value {
 	switch e := ast.Unparen(e).(type) {
 	case *ast.CallExpr:
@@ -41,7 +46,8 @@ func withOK(v value, ok bool, count int) []value {
 	return []value{v}
 }
 
-// list evaluates expressions of one value each. Like Go's compiler, it reads variables after all calls.
+// list evaluates expressions that have one value each. hint returns the expected type of each, or
+// nil. As in compiled Go, variables are read only after all calls in the list have run.
 func (f *frame) list(list []ast.Expr, hint func(i int) reflect.Type) []value {
 	values := make([]value, len(list))
 	for i, e := range list {

@@ -13,20 +13,27 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// This file runs a "line": the code that a user has typed as one eval command. Each line runs in
+// its own goroutine, so that the command can return when the user interrupts it, even if the code
+// is blocked in a call.
+
 // execution is the state of one running line of code. A callback that a library calls in a
 // goroutine of its own gets an execution too.
 type execution struct {
-	// ctx ends if the line is interrupted, or a callback fails it. After a normal end, a library that
-	// has got ctx keeps it until the application stops, so that a watch or a stream stays open.
-	ctx       context.Context
-	abort     context.CancelCauseFunc
+	// ctx is cancelled if the user interrupts the line, or if one of its callbacks fails. When the
+	// line ends normally, ctx is cancelled only if it was never used. Otherwise it lasts until the
+	// application stops, so that a watch or a stream that the line has opened stays open.
+	ctx   context.Context
+	abort context.CancelCauseFunc
+	// ctxUsed is set once ctx was given to the code, or a callback depends on it.
 	ctxUsed   bool
 	out       io.Writer // nil outside a command
 	depth     int       // the nested calls of function literals
 	ended     bool
 	abandoned bool // whether the caller has stopped waiting
 
-	needsNewline bool // whether the output ends within a row
+	// needsNewline is set if the output so far does not end with a newline.
+	needsNewline bool
 
 	passedBy *execution // for a callback, the line that gave it to the library
 }
@@ -96,6 +103,7 @@ func (in *interpreter) Run(ctx context.Context, env *app.Env, code string) (any,
 	}
 }
 
+// result runs the statements, and converts the values of the last one to the result of the command.
 func (f *frame) result(ctx context.Context, body *ast.BlockStmt) (result any) {
 	values, _ := f.statements(body.List)
 	if len(values) > 0 {
@@ -122,6 +130,7 @@ func (f *frame) rejectUncalled(s *ast.ExprStmt, values []value) {
 	}
 }
 
+// checkAborted ends the code if the line's context is cancelled.
 func (f *frame) checkAborted() {
 	if err := context.Cause(f.line.ctx); err != nil {
 		panic(failure{err})

@@ -9,6 +9,10 @@ import (
 	"reflect"
 )
 
+// This file evaluates Go's operators. A value is a reflect.Value, which may also wrap a constant
+// (constValue). A hint is the type that the surrounding code expects of the result, or nil. An
+// error is reported by a panic that ends the typed line.
+
 func isComparison(op token.Token) bool { return op.Precedence() == token.EQL.Precedence() }
 func isShift(op token.Token) bool      { return op == token.SHL || op == token.SHR }
 
@@ -37,6 +41,7 @@ func (f *frame) unary(e *ast.UnaryExpr, hint reflect.Type) value {
 		}
 		c.exact = constant.UnaryOp(e.Op, c.exact, unsignedBits)
 		return f.checkedConstant(e, c)
+	// -x is x * -1, and ^x is x ^ -1.
 	case e.Op == token.SUB:
 		return calculate(token.MUL, x, valueOf(-1).Convert(t))
 	case e.Op == token.XOR:
@@ -54,6 +59,7 @@ func (f *frame) binary(e *ast.BinaryExpr, hint reflect.Type) value {
 	case isComparison(e.Op):
 		hint = nil
 	}
+	// right is the hint for the right operand.
 	x, right := f.expression(e.X, hint), hint
 	if isShift(e.Op) {
 		right = nil
@@ -63,6 +69,7 @@ func (f *frame) binary(e *ast.BinaryExpr, hint reflect.Type) value {
 	return f.operate(&ast.Ident{NamePos: e.OpPos}, e.Op, x, f.expression(e.Y, right), hint)
 }
 
+// operate applies a binary operator, other than && and ||, to evaluated operands.
 func (f *frame) operate(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
 	defer f.locatePanic(at)
 	a, xConstant := as[constValue](x)
@@ -112,6 +119,7 @@ func (f *frame) equal(at ast.Node, x, y value) bool {
 // sameType converts one operand to the type of the other. A string constant can also stand for a named
 // number, such as a duration.
 func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
+	// adapts reports whether v can take the type of other.
 	adapts := func(v, other value) bool {
 		t := typeOf(other)
 		named := isNumber(t) && t.PkgPath() != ""
@@ -126,7 +134,8 @@ func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
 	return f.convert(at, x, t), f.convert(at, y, t)
 }
 
-// toCount returns an index or the count of a shift.
+// toCount converts an index, a size or a shift count to an int. It fails unless v is an integer
+// that is not negative.
 func (f *frame) toCount(at ast.Node, v value) int {
 	const invalid = "this must be an integer that is not negative"
 	if isUntyped(v) {
@@ -168,7 +177,8 @@ func shifted[T int64 | uint64](op token.Token, x T, n uint) T {
 	return x >> n
 }
 
-// calculate works with 64 bits. The conversion of the result wraps around, as the narrow type would.
+// calculate applies op to two operands of the same type. It computes with 64 bits and converts the
+// result back, so an overflow wraps around as it would in a narrower type.
 func calculate(op token.Token, x, y value) value {
 	var result any
 	switch {

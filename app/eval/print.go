@@ -12,6 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
+// This file prints for interpreted code. Output goes to the command that runs the code, or to the
+// peer's console if that command has ended.
+//
+// Formatting a value calls its methods, so it happens without the interpreter's lock mu. Other
+// interpreted code could then write to a map that is being read. To prevent that, the counter
+// printing says how many goroutines are formatting, and writes to maps wait until it is 0.
+
 func (f *frame) print(call ast.Node, values []value) {
 	f.withPlainValues(call, values, func(values []any) error {
 		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
@@ -28,8 +35,9 @@ func (f *frame) print(call ast.Node, values []value) {
 	})
 }
 
-// printText writes to the command that waits for l, or else to the peer's console. l may be nil.
-// The caller does not hold mu.
+// printText writes to the command that waits for the running code l, or else to the peer's console.
+// Output of a callback belongs to the code that passed it. l may be nil. The caller does not hold
+// mu.
 func (in *interpreter) printText(l *execution, text string) {
 	if text == "" {
 		return
@@ -51,7 +59,7 @@ func (in *interpreter) printText(l *execution, text string) {
 	}
 }
 
-// finishOutput ends the last row that fmt.Print has begun.
+// finishOutput adds a newline if the output of l does not end with one, as after fmt.Print.
 func (in *interpreter) finishOutput(l *execution) {
 	in.mu.Lock()
 	needsNewline := l.needsNewline

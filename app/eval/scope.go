@@ -15,15 +15,19 @@ import (
 // report errors by panicking with a failure, which catch recovers.
 type frame struct {
 	*interpreter
-	line      *execution
-	code      string       // the text that positions refer to
-	topLevel  bool         // whether := defines globals
-	locals    *local       // the most recently defined local variable
-	outer     *local       // the value of locals when this block began
-	signature reflect.Type // of the function literal; nil if it has no types, or there is none
+	// line is the execution of the typed line to which the block belongs.
+	line     *execution
+	code     string // the text that positions refer to
+	topLevel bool   // whether := defines globals
+	locals   *local // the most recently defined local variable
+	outer    *local // the value of locals when this block began
+	// signature has the result types of the enclosing function literal. It is nil outside a
+	// literal, or if they are unknown.
+	signature reflect.Type
 }
 
-// local is an element of a list, so that a closure sees only the variables before it.
+// local is a local variable. Variables form a linked list, newest first, so that a closure that
+// keeps the head of the list sees only those defined before it.
 type local struct {
 	name     string
 	variable value
@@ -86,6 +90,7 @@ func (f *frame) find(e ast.Expr) (v value, found bool) {
 	return value{}, name == "nil"
 }
 
+// context returns the line's context for use by the code, and notes that it must outlive the line.
 func (f *frame) context() value {
 	f.line.ctxUsed = true
 	return valueOf(f.line.ctx).Convert(contextType)
@@ -104,6 +109,7 @@ func nameOf(e ast.Expr) string {
 	return ""
 }
 
+// undefined returns the error for an unknown name, with the most helpful advice.
 func (f *frame) undefined(e ast.Expr) failure {
 	name, known := nameOf(e), slices.Sorted(maps.Keys(f.globals))
 	pkg, _, qualified := strings.Cut(name, ".")
@@ -135,6 +141,7 @@ func variableOf(v value) value {
 // snapshot returns a copy that later assignments do not change.
 func snapshot(v value) value {
 	if v.CanAddr() {
+		// Convert copies the value, and the copy has no address.
 		return v.Convert(v.Type())
 	}
 	return v

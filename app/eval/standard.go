@@ -12,6 +12,10 @@ import (
 	"strings"
 )
 
+// This file gives interpreted code a part of Go's standard library, such as strings.Split and
+// time.Second, without imports. The names are in the generated table standardValues. Functions that
+// would be dangerous at a prompt are replaced here.
+
 // standardConstant returns a constant of the generated table. Those of a basic type are untyped.
 func standardConstant(v any) value {
 	x := valueOf(v)
@@ -21,10 +25,12 @@ func standardConstant(v any) value {
 	return valueOf(constValue{constant.MakeInt64(x.Int()), x.Type(), x.Type().PkgPath() != ""})
 }
 
-// standardVariable returns a copy that keeps an interface type, and to which code cannot assign.
+// standardVariable returns the value of a package's variable, such as io.EOF. It takes a pointer so
+// that an interface type is kept. The result is a copy, so code cannot assign to the variable.
 func standardVariable(pointer any) value { return snapshot(valueOf(pointer).Elem()) }
 
-// findStandard returns a value of the standard library, unless the user's own names give e a meaning.
+// findStandard returns the value of the standard library that e names. It finds nothing if e is
+// also a type of the application, or a field or method of a variable.
 func (f *frame) findStandard(e ast.Expr) (value, bool) {
 	v, found := f.standard[nameOf(e)]
 	if !found || f.types.byName[nameOf(e)] != nil || f.isMember(e) {
@@ -46,8 +52,9 @@ func (f *frame) isMember(e ast.Expr) bool {
 	return found && membersOf(typeOf(x))[selector.Sel.Name] != nil
 }
 
-// guardedStandard returns the generated values, with replacements for the functions that could end
-// the process, or write to its standard output, which may carry a protocol.
+// guardedStandard returns the generated values, with replacements for two kinds of functions. Some
+// could crash the process: by allocating too much, or by reading a map that other code writes.
+// Others write to standard output, which may carry a protocol.
 func (in *interpreter) guardedStandard() map[string]value {
 	sprint := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprint(a...) }
 	sprintln := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprintln(a...) }
@@ -86,7 +93,9 @@ func checkRepeat(size, count int) {
 	}
 }
 
-// beginFormat is beginPrinting for package fmt, which would overflow the stack on a cyclic map or slice.
+// beginFormat prepares for passing args to package fmt. It keeps interpreted code from writing to
+// maps until end is called. It panics if an argument contains itself, because fmt would overflow
+// the stack.
 func (in *interpreter) beginFormat(args []any) (end func()) {
 	end = in.beginPrinting()
 	for _, arg := range args {
@@ -98,7 +107,9 @@ func (in *interpreter) beginFormat(args []any) (end func()) {
 	return end
 }
 
-// nestsTooDeeply reads only what package fmt reads: no inner pointers, and no values that format themselves.
+// nestsTooDeeply reports whether v is nested more than maxDepth levels deep, as a cyclic map or
+// slice is. Like package fmt, it follows no inner pointers, and skips values that format
+// themselves.
 func nestsTooDeeply(v value, depth int) bool {
 	if depth > maxDepth {
 		return true

@@ -7,7 +7,13 @@ import (
 	"time"
 )
 
-// noJump is what a statement returns in place of token.RETURN, token.BREAK or token.CONTINUE.
+// This file interprets statements. Each returns its values and a "jump": the token RETURN, BREAK or
+// CONTINUE if it leaves the enclosing block. An error is reported by a panic.
+//
+// Interpreted code holds the interpreter's lock. After each round, a loop releases it with an empty
+// call of f.unlocked, so that other code can run and the user can interrupt the loop.
+
+// noJump is the jump of a statement after which the next statement runs.
 const noJump = token.ILLEGAL
 
 // statements returns the values of a return statement, or else of the last statement.
@@ -122,6 +128,8 @@ func (f *frame) rangeLoop(s *ast.RangeStmt) (results []value, jump token.Token) 
 	return results, jump
 }
 
+// iterate calls round with the one or two values of each round of "range e", until it returns
+// false.
 func (f *frame) iterate(e ast.Expr, round func(...value) bool) {
 	switch x := snapshot(f.concrete(e)); {
 	case x.Kind() == reflect.Chan:
@@ -141,6 +149,8 @@ func (f *frame) iterate(e ast.Expr, round func(...value) bool) {
 	}
 }
 
+// callIterator ranges over an iterator function. That is compiled code, so it runs without the
+// lock, and an error in the loop's body is held back until it has returned.
 func (f *frame) callIterator(at ast.Node, iterator value, round func(...value) bool) {
 	var err error
 	more := true
@@ -153,6 +163,7 @@ func (f *frame) callIterator(at ast.Node, iterator value, round func(...value) b
 		return []value{valueOf(more && err == nil)}
 	})
 	f.unlocked(func() { iterator.Call([]value{yield}) })
+	// Clearing more makes yield do nothing if the iterator calls it later.
 	if more = false; err != nil {
 		panic(failure{err})
 	}
@@ -170,6 +181,8 @@ func (f *frame) receive(channel value) (value, bool) {
 	return f.await(reflect.SelectCase{Dir: reflect.SelectRecv, Chan: channel})
 }
 
+// await sends or receives on a channel without holding the lock. It fails if the line is
+// interrupted meanwhile.
 func (f *frame) await(operation reflect.SelectCase) (v value, ok bool) {
 	f.checkAborted()
 	aborted := reflect.SelectCase{Dir: reflect.SelectRecv, Chan: valueOf(f.line.ctx.Done())}

@@ -8,15 +8,18 @@ import (
 	"go/token"
 )
 
-// wrapper makes statements an expression, for the parser.
+// wrapper is put before the typed code. Go's parser has no entry point for a list of statements, so
+// they are parsed as the body of a function literal.
 const wrapper = "func(){"
 
-// maxNesting and maxDepth keep the stack far below the size at which Go ends the process.
+// maxNesting limits the depth of the syntax tree, and maxDepth that of calls and of printed values.
+// They keep the stack far below the size at which Go ends the process.
 const maxNesting, maxDepth = 100, 500
 
 // maxCalls limits the running function literals of all goroutines.
 const maxCalls = 20_000
 
+// offsetOf converts a position of the parser to an offset in the typed code.
 func offsetOf(pos token.Pos) int { return int(pos) - 1 - len(wrapper) }
 
 func checkSyntax(code string) error {
@@ -24,7 +27,8 @@ func checkSyntax(code string) error {
 	return err
 }
 
-// parse rejects all that is outside the grammar, so that no part of such a line runs.
+// parse parses typed code. It rejects the parts of Go that the interpreter does not support, so
+// that such a line fails before any of it has run.
 func parse(code string) (*ast.BlockStmt, error) {
 	parsed, err := parser.ParseExprFrom(token.NewFileSet(), "", wrapper+code+"\n}", parser.SkipObjectResolution)
 	if list, ok := errors.AsType[scanner.ErrorList](err); ok {

@@ -12,6 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// This file resolves the types that interpreted code names, such as []byte or raft.Server, to
+// reflect.Types. A hint is the type that the surrounding code expects, or nil.
+
 var (
 	anyType     = reflect.TypeFor[any]()
 	errorType   = reflect.TypeFor[error]()
@@ -84,7 +87,8 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// membersOf returns the exported fields and methods of a variable. Methods have no receiver.
+// membersOf returns the types of the exported fields and methods of a variable of the type t, by
+// name. The type of a method omits the receiver.
 func membersOf(t reflect.Type) map[string]reflect.Type {
 	members := fieldsOf(t)
 	if t.Kind() != reflect.Interface && t.Kind() != reflect.Pointer {
@@ -112,7 +116,8 @@ func typeText(t reflect.Type) string {
 	return strings.NewReplacer("[]uint8", "[]byte", "interface {}", "any", "*eval.closure", "func").Replace(t.String())
 }
 
-// isType tells a conversion from a call. A variable may have the name of a package.
+// isType reports whether e names a type, so that e(x) is a conversion and not a call. Variables
+// come first, because one may have the name of a package.
 func (f *frame) isType(e ast.Expr) bool {
 	if _, found := f.find(e); found {
 		return false
@@ -177,13 +182,15 @@ func (f *frame) resolveType(e ast.Expr, hint reflect.Type) reflect.Type {
 	panic(f.errorf(e, "this type is not supported; declare it in the application"))
 }
 
-// namedType lets hint decide if a name is ambiguous, or has another package, as bolt.Tx has for bbolt.Tx.
+// namedType returns the type with the name e. hint decides if several packages of the same name
+// have such a type. It also decides if the code uses an import alias, such as bolt.Tx for bbolt.Tx.
 func (f *frame) namedType(e ast.Expr, hint reflect.Type) reflect.Type {
 	name := f.text(e)
 	if t := basicTypes[name]; t != nil {
 		return t
 	}
 	found := slices.Concat(f.types.byName[name], f.types.byName["main."+name])
+	// Find the named type inside the hint, such as T in []*T.
 	for hint != nil && hint.Name() == "" && len(partsOf(hint)) > 0 {
 		hint = partsOf(hint)[0]
 	}
