@@ -6,6 +6,10 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// This file matches the words of a command line to the flags and positional parameters that the
+// command declares. It does not check the values. The parser uses the result, and so does
+// completion, which also needs to know what may come next.
+
 // argument is a flag with its value, or a value of a parameter.
 type argument struct {
 	// words are the flag and its value, or the words of the value.
@@ -22,8 +26,9 @@ type argument struct {
 type nextArgument struct {
 	param  *app.Param // describes the next value; nil if only flags are possible
 	before []string   // the values of the earlier parameters
-	begun  []Word     // the words that param already has
-	flags  bool       // whether a flag is possible
+	// begun has the words that param has got so far, if it takes several.
+	begun []Word
+	flags bool // whether a flag is possible
 }
 
 // assignArguments assigns the words after the name of a command to its flags and parameters. It
@@ -33,6 +38,7 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArg
 		next.param, next.flags = nil, true
 		if n := len(next.before); n < len(spec.Params) {
 			next.param = &spec.Params[n]
+			// Once the rest of the line is text, a word such as --x is text too.
 			next.flags = !isRest(*next.param) || len(next.begun) == 0 && len(spec.Flags) > 0
 		}
 		if len(words) == 0 {
@@ -101,7 +107,8 @@ func findFlag(spec *app.Spec, text string) *app.Flag {
 	return nil
 }
 
-// isRest reports whether a parameter takes the rest of the line as text.
+// isRest reports whether a parameter takes the rest of the line, as several words of text or as one
+// value.
 func isRest(p app.Param) bool { return p.Repeated && p.Kind == app.Text || takesLine(p) }
 
 // takesLine reports whether a parameter takes the rest of the line as one value.

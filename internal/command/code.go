@@ -13,9 +13,11 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// This file handles arguments of the kind app.Code. Go has its own quotes, so the lexer must know
-// where code begins. It returns the code as one word, and the parser accepts only such a word. So
-// words that were put together from variables never run as code.
+// This file handles commands whose argument is Go code, such as: eval db.Get("k").
+//
+// Go has its own quotes, so the lexer must know where code begins. It returns all the code as one
+// word with Word.Code set, and the parser accepts only such a word as code. This prevents
+// injection: words that were put together from variables never run as code.
 
 // CodeExtent says how much of a line is Go code.
 type CodeExtent int
@@ -35,7 +37,8 @@ func TakesCode(spec *app.Spec) bool {
 	return spec != nil && len(spec.Params) == 1 && spec.Params[0].Kind == app.Code
 }
 
-// CodeFollows reports whether the next word would begin code.
+// CodeFollows reports whether the word after these words would begin code. It also looks into a
+// command whose last argument is another command.
 func (t *Table) CodeFollows(words []Word) bool {
 	if !t.hasCode {
 		return false
@@ -51,7 +54,8 @@ func (t *Table) CodeFollows(words []Word) bool {
 	return t.CodeFollows(at.begun)
 }
 
-// Syntax returns the syntax of "[NAME =] COMMAND". It is nil if no command takes code.
+// Syntax returns the Syntax for lines of the form "COMMAND" or "NAME = COMMAND", which stores the
+// result in a variable. It is nil if no command takes code.
 func (t *Table) Syntax() Syntax {
 	if t == nil || !t.hasCode {
 		return nil
@@ -64,7 +68,8 @@ func (t *Table) Syntax() Syntax {
 	}
 }
 
-// SplitWord splits a command that a suite has in quotes. If variables have added to it, it has no code.
+// SplitWord splits a whole command that a suite has written as one quoted word. If values of
+// variables were inserted into that word, no part of it counts as code.
 func (t *Table) SplitWord(w Word) ([]Word, error) {
 	if w.Bound {
 		return Split(w.Text)
@@ -121,7 +126,8 @@ func outsideText(code string) iter.Seq2[int, int] {
 	}
 }
 
-// EndsInComparison reports whether the last statement of code is a comparison, and whether it is the only one.
+// EndsInComparison reports whether the last statement of code is a comparison, such as n == 3.
+// alone reports whether the code has only one statement.
 func EndsInComparison(code string) (compares, alone bool) {
 	code = strings.TrimRight(code, "; ")
 	var outer []byte // the code outside brackets and strings
@@ -131,6 +137,8 @@ func EndsInComparison(code string) (compares, alone bool) {
 		}
 	}
 	start := strings.LastIndexByte(string(outer), ';') + 1
+	// Remove arrows and shifts, and reduce the comparisons with = to <. Any = that remains is an
+	// assignment.
 	last := strings.NewReplacer("<-", "", "<<", "", ">>", "", "==", "<", "!=", "<", "<=", "<", ">=", "<").Replace(string(outer[start:]))
 	return strings.ContainsAny(last, "<>") && !strings.Contains(last, "=") && !strings.HasSuffix(code, "}"), start == 0
 }
@@ -144,20 +152,25 @@ func (l *lexer) code(extent CodeExtent, name string) Word {
 		blank := c == ' ' || c == '\t'
 		separator := c == '\n' || c == ';' && strings.HasPrefix(strings.TrimLeft(after, " "), name+" ")
 		open = depth > 0
+		// The code ends before a comment or a trailing &. Outside brackets, it also ends at a blank
+		// if it is only one word, and where the next command begins.
 		if blank && l.comments && endsStep(after) || !open && (blank && extent == CodeWord || separator && l.commands) {
 			code = code[:at]
 			break
 		}
 	}
 	first, _, _ := strings.Cut(code, "\n")
-	l.open = open && strings.HasSuffix(strings.TrimSpace(first), "{") // other open brackets are mistakes
+	// The code continues on the next line only if it has opened a block. Other open brackets are
+	// mistakes.
+	l.open = open && strings.HasSuffix(strings.TrimSpace(first), "{")
 	code = strings.TrimRightFunc(code, isBlank)
 	w := Word{Text: code, Raw: code, Col: l.pos + 1, Quoted: true, Code: true}
 	l.pos += len(code)
 	return w
 }
 
-// endsStep reports whether the rest of a line is a comment, a & or both.
+// endsStep reports whether the rest of a line is empty, a # comment, a & (which runs the command in
+// the background), or a & and a comment.
 func endsStep(rest string) bool {
 	if after, background := strings.CutPrefix(rest, "&"); background {
 		rest = strings.TrimSpace(after)
@@ -196,7 +209,8 @@ type codeError interface {
 	Excerpt() string
 }
 
-// codeFailure is an error of typed code that tells its cause.
+// codeFailure is an error of running code that says whether the code was wrong or a function
+// panicked.
 type codeFailure interface {
 	error
 	// Mistake reports whether the code itself is wrong, as with an unknown name.
@@ -205,7 +219,8 @@ type codeFailure interface {
 	Recovered() (value any, stack []byte)
 }
 
-// panicIn returns the panic that a command which runs code has returned as its error, or nil.
+// panicIn returns the panic that err describes, or nil. An interpreter recovers from the panics of
+// the functions that code calls, and returns them as errors.
 func panicIn(err error) *PanicError {
 	code, ok := err.(codeFailure) //nolint:errorlint // a wrapped one comes from an inner command, and was reported
 	if !ok {

@@ -14,14 +14,16 @@ import (
 type Live struct {
 	// Members returns the members of the group.
 	Members func() []app.Member
-	// Offline is set if the commands belong to no running peer, so their completers know no members.
+	// Offline is set if the commands belong to no running peer. Their own completers then know no
+	// members, so names come from Members.
 	Offline bool
 	// Files lists the paths that begin with prefix. It is set only at the peer's own terminal.
 	Files func(prefix string) []app.Suggestion
 }
 
 // Complete offers words for the cursor, which is a byte offset in line. It also returns the offset
-// of the word that an offer replaces. Everyday commands come first. Parse accepts every offer. If
+// of the word that an offer replaces. Commands marked Everyday come first.
+// Parse accepts every offer. If
 // the completer of an application panics or takes more than 100 ms, its offers are missing.
 func (t *Table) Complete(line string, cursor int, live Live) (offers []app.Suggestion, start int) {
 	head := line[:max(0, min(cursor, len(line)))]
@@ -83,6 +85,7 @@ func (t *Table) completeCommand(words []Word, prefix string) []app.Suggestion {
 	if len(words) > 1 {
 		return nil
 	}
+	// Users may type a / before a command. first is the finished first word, with its blank.
 	slash, first := "", ""
 	if len(words) == 1 {
 		first = strings.TrimPrefix(words[0].Text, "/") + " "
@@ -124,6 +127,8 @@ func (t *Table) completeCommand(words []Word, prefix string) []app.Suggestion {
 	return offers
 }
 
+// completeArgument offers values and flags for the unfinished word prefix. words are the finished
+// words after the command's name.
 func (t *Table) completeArgument(spec *app.Spec, words []Word, prefix string, live Live) []app.Suggestion {
 	_, at := assignArguments(spec, words)
 	lead := "" // the part of prefix before the value, such as "--state="
@@ -162,6 +167,8 @@ func Distinct(offers []app.Suggestion) []app.Suggestion {
 	})
 }
 
+// completeValue returns the possible values of the parameter at.param: those of its kind, and those
+// of its own completer.
 func (t *Table) completeValue(spec *app.Spec, at nextArgument, prefix string, live Live) []app.Suggestion {
 	p := at.param
 	if p == nil {

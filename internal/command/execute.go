@@ -24,7 +24,9 @@ type PanicError struct {
 	Value any
 	Stack []byte
 
-	inCode error // the error of typed code that has called the function, or nil
+	// inCode is set if the panic happened in a function that interpreted Go code has called. It has
+	// the position of that call.
+	inCode error
 }
 
 func (e *PanicError) Error() string {
@@ -46,9 +48,10 @@ type Outcome struct {
 	// Err is nil when the command succeeded, and for an empty line.
 	Err error
 	// JSON is the result as one line of JSON, or "" if the command has none.
-	JSON    string
+	JSON string
+	// Unshown has details of the result that JSON loses, such as the exact bytes behind a text.
 	Unshown Unshown
-	// Cut is set if the result is a CutText.
+	// Cut is set if the result is only the start of a longer text.
 	Cut bool
 	// Quit is set when the command asked to quit. Err is then nil, unless the command also failed.
 	Quit bool
@@ -63,7 +66,8 @@ func (o Outcome) Usage() bool {
 	return usage
 }
 
-// WrongCode reports whether typed code had a mistake. Its earlier statements may have run.
+// WrongCode reports whether the command ran Go code that had a mistake, such as an unknown name.
+// The statements before the mistake may have run.
 func (o Outcome) WrongCode() bool {
 	code, ok := errors.AsType[codeFailure](o.Err)
 	return ok && code.Mistake()
@@ -142,8 +146,9 @@ func (x *Executor) ExecuteAs(ctx context.Context, line string, env *app.Env, r R
 	return o
 }
 
-// Repeat runs a line quietly and without output, until it fails or again returns false for its JSON
-// result. This is cheaper than ExecuteAs each time.
+// Repeat runs a line over and over, without output. It stops when the command fails, or when the
+// function again returns false for its result as JSON. This is cheaper than calling ExecuteAs each
+// time.
 func (x *Executor) Repeat(ctx context.Context, line string, again func(json string) bool) Outcome {
 	call, err := x.Table.Parse(line)
 	if call == nil || err != nil {
@@ -200,7 +205,9 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 		}
 	}
 	switch {
-	case errors.Is(ErrQuit, v.err): // the command did not fail
+	// The arguments are swapped on purpose: this matches only ErrQuit itself. An error that wraps
+	// ErrQuit is also a failure.
+	case errors.Is(ErrQuit, v.err):
 		return Outcome{Quit: true}
 	case v.err != nil:
 		return Outcome{Err: v.err, Quit: errors.Is(v.err, ErrQuit)}

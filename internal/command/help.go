@@ -15,6 +15,7 @@ import (
 // be the only argument, and ? is text: "msg ?" sends a question mark.
 func (t *Table) HelpTopic(words []Word) []Word {
 	spec, taken := t.Find(words)
+	// text is set if the command takes the rest of the line as text.
 	text := false
 	switch {
 	case spec != nil:
@@ -169,6 +170,7 @@ func detailLines(s *app.Spec) []string {
 	out := lines[:1]
 	for _, line := range lines[1:] {
 		before := &out[len(out)-1]
+		// Keep the line break next to an empty or indented line, and after a sentence or a colon.
 		if *before == "" || line == "" || (*before)[0] == ' ' || line[0] == ' ' || strings.HasSuffix(*before, ".") || strings.HasSuffix(*before, ":") {
 			out = append(out, line)
 		} else {

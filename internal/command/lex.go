@@ -12,7 +12,8 @@ import (
 type Word struct {
 	// Text is the word without its quotes, and with variables replaced.
 	Text string
-	// Exact is set if variables in the word have an exact text. See Table.WithExactArguments.
+	// Exact is the word with the unambiguous form of each variable, such as bytes(hex:ff01) where
+	// Text has ff01. It is empty if that makes no difference.
 	Exact string
 	// Raw is the word as typed.
 	Raw string
@@ -20,10 +21,10 @@ type Word struct {
 	Col int
 	// Quoted is set when the word begins with a quote or a variable. Such a word is never a flag.
 	Quoted bool
-	// Open is set if variables in the word have no value yet. ParseWords then does not check the
-	// word.
+	// Open is set if the word has variables without a value yet, as when a suite is checked before
+	// it runs. ParseWords then does not check the word.
 	Open bool
-	// Bound is set if the word was Open, and has got its values.
+	// Bound is set if the word was Open, and the values of its variables have since been inserted.
 	Bound bool
 	// Code is set for Go code. The lexer leaves its variables to ExpandCode.
 	Code bool
@@ -38,7 +39,7 @@ type Lookup func(name string) (string, error)
 // such as “ ” and « » work like straight ones.
 func Split(line string) ([]Word, error) { return Syntax(nil).Split(line) }
 
-// Split is like the function Split, for lines that may have code.
+// Split is like the function Split, but returns Go code as one word. s tells where code begins.
 func (s Syntax) Split(line string) ([]Word, error) {
 	return (&lexer{line: line, syntax: s}).split()
 }
@@ -86,8 +87,9 @@ func (s Syntax) Unfinished(line string) bool {
 }
 
 type lexer struct {
-	line     string
-	syntax   Syntax
+	line   string
+	syntax Syntax
+	// comments says whether a # at the start of a word begins a comment.
 	comments bool
 	commands bool   // whether ; and line ends separate commands
 	lookup   Lookup // nil if $ has no meaning
@@ -149,7 +151,7 @@ func (l *lexer) word() (Word, error) {
 	start := l.pos
 	w := Word{Col: start + 1}
 	l.text.Reset()
-	open := true // whether a quote can begin here
+	mayQuote := true // whether a quote can begin here
 	for l.pos < len(l.line) {
 		at := l.pos
 		r, n := utf8.DecodeRuneInString(l.line[at:])
@@ -158,20 +160,20 @@ func (l *lexer) word() (Word, error) {
 		}
 		var err error
 		switch {
-		case open && closing[r] != "" && (r != '’' || strings.Count(l.line[at:], "’") > 1): // not the apostrophe of ’tis
+		case mayQuote && closing[r] != "" && (r != '’' || strings.Count(l.line[at:], "’") > 1): // not the apostrophe of ’tis
 			err = l.quoted()
 			w.Quoted = w.Quoted || at == start
-			open = false
+			mayQuote = false
 		case unicode.IsControl(r):
 			err = usageErrorAt(at, "control character %U in the line", r)
 		case r == '$' && l.lookup != nil:
 			err = l.variable()
 			w.Quoted = w.Quoted || at == start && l.pos > at+1
-			open = false
+			mayQuote = false
 		default:
 			l.text.WriteRune(r)
 			l.pos += n
-			open = r == '=' || r == '~'
+			mayQuote = r == '=' || r == '~'
 		}
 		if err != nil {
 			return w, err

@@ -7,13 +7,18 @@ import (
 	"sync"
 )
 
+// A peer recovers from the panics of its applications, but a test run must still fail because of
+// them. This file reports them to the coordinator, the process that runs the test. A peer has
+// "attached" once it has opened its stream to the coordinator.
+
 // Panic is a panic of an application from which its peer has recovered.
 type Panic struct {
 	// Callback is what the peer had called, such as "Receive".
 	Callback string
 	Value    string
 	Stack    []byte
-	// Step is the coordinator's ID of the command that panicked, or 0. See WithStep.
+	// Step is the ID that the coordinator gave to the command that panicked, or 0 if it was no such
+	// command.
 	Step uint64
 }
 
@@ -50,8 +55,9 @@ func (r *Panics) Report(p Panic) {
 	}
 }
 
-// Forward passes all further panics to send, which reports whether it could send them. It begins with the
-// first earlier panic, because a service starts its applications before it attaches.
+// Forward passes all further panics to send, which reports whether it could send them. If a panic
+// has already happened, Forward sends the first one now: a peer that runs as a service starts its
+// applications before it attaches.
 func (r *Panics) Forward(send func(Panic) bool) {
 	r.mu.Lock()
 	earlier := r.unsent
@@ -62,9 +68,10 @@ func (r *Panics) Forward(send func(Panic) bool) {
 	}
 }
 
-// Err returns an error if the peer has attached to a run, and could not send a panic. Applications stop
-// after the stream has ended, so only the exit of the process can report their last panics. The coordinator
-// recognizes the line "panic: …", as after a crash. r may be nil.
+// Err returns an error if the peer has attached to a run, and could not send a panic. Applications
+// stop after the stream to the coordinator has closed, so a panic at that time can only be reported
+// when the process exits. The error has a line "panic: …", which the coordinator recognizes as it
+// does after a crash. r may be nil.
 func (r *Panics) Err() error {
 	if r == nil {
 		return nil

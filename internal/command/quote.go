@@ -42,6 +42,8 @@ func Quote(s string) string {
 // Join returns a line that Split reads as the same words. Their columns may differ.
 func Join(words []Word) string { return strings.Join(phrase.Each(words, join), " ") }
 
+// join returns one word with the quotes that it needs. A quoted word is never a flag, so in
+// --name=VALUE only the value is quoted.
 func join(w Word) string {
 	if w.Code {
 		return w.Text

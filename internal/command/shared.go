@@ -9,9 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Shared saves memory by letting the peers of one process use one table. Each peer keeps only the
-// Run functions of its commands. Completions come from the first peer, so Shared is not for peers
-// with a prompt.
+// Shared saves memory when many peers run in one process, by letting them share the descriptions of
+// their commands. Each peer's Table keeps only its own Run functions. The completers are those of
+// the first peer, so Shared is not for peers with a prompt.
 type Shared struct {
 	mu    sync.Mutex
 	first *Table // guarded by mu
@@ -19,7 +19,9 @@ type Shared struct {
 
 type runFunc = func(context.Context, *app.Env, app.Args) (any, error)
 
-// New is like the function New. s may be nil. The result has its own commands only for Parse and ParseWords.
+// New returns a table of the specs. If they have the same syntax as those of the table in s, the
+// two share their memory. Only Parse and ParseWords then return commands that run at this peer;
+// other methods return those of the first. If s is nil, nothing is shared.
 func (s *Shared) New(specs ...app.Spec) (*Table, error) {
 	if s == nil {
 		return New(specs...)

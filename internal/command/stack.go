@@ -73,7 +73,8 @@ func UsersCall(calls []uintptr) (function, place string, found bool) {
 	return "", "", false
 }
 
-// UsersLine is UsersCall for a program with another main module. Each call is a line such as "main.f at main.go:7".
+// UsersLine is like UsersCall, for the stack of another program, whose main module is module. calls
+// has one call on each line, such as "main.f at main.go:7".
 func UsersLine(calls, module string) (function, place string, found bool) {
 	for line := range strings.SplitSeq(calls, "\n") {
 		function, place, _ = strings.Cut(line, " at ")
@@ -100,7 +101,8 @@ func framesOf(stack string) (frames []stackFrame) {
 	return frames
 }
 
-// userFrames returns the frames from the first to the last one of the user, or of these packages.
+// userFrames trims frames at both ends, so that they begin and end in the user's code. The given
+// packages count as the user's, too.
 func userFrames(frames []stackFrame, packages ...string) []stackFrame {
 	users := func(f stackFrame) bool { return f.isUserCode() || f.in(packages...) }
 	for len(frames) > 0 && !users(frames[len(frames)-1]) {
@@ -131,12 +133,14 @@ func PanicLines(stack string) []string {
 // CallLines returns a line for each call in a stack. Unlike the stack, they have no IDs and addresses.
 func CallLines(stack string) []string { return phrase.Each(framesOf(stack), stackFrame.String) }
 
-// WaitLines says where the user's goroutines are in these stacks. Commands come first, and equal
-// stacks appear once. The given packages count as the user's, too.
+// WaitLines describes where the user's goroutines are waiting. stacks is a dump of all goroutines,
+// with the caller's first. Goroutines that run commands come first, and equal stacks appear once.
+// The given packages count as the user's, too.
 func WaitLines(stacks string, packages ...string) (lines []string) {
 	type wait struct{ who, state, calls string }
 	counts := map[wait]int{}
 	all := strings.Split(stacks, "\n\n")
+	// Each simulation runs in its own synctest bubble. Skip the goroutines of other simulations.
 	_, ownBubble := stateOf(all[0])
 	for _, stack := range all {
 		frames := framesOf(stack)
@@ -164,8 +168,9 @@ func WaitLines(stacks string, packages ...string) (lines []string) {
 	return lines
 }
 
-// StackLines describes at most two different ones of these stacks, with the calls in libraries. Stacks with
-// the user's code come first.
+// StackLines describes up to two distinct stacks among the given ones. Unlike WaitLines, it also
+// shows the calls that the user's code has made into libraries. Stacks with the user's code come
+// first.
 func StackLines(stacks []string) []string {
 	var users, others []string
 	for _, stack := range stacks {
@@ -197,7 +202,9 @@ func stateOf(stack string) (state, bubble string) {
 
 // AllStacks returns the stacks of all goroutines, up to 16 MiB. It stops the process meanwhile.
 func AllStacks() string {
-	const most, usual = 16 << 20, 2 << 10 // each attempt visits all goroutines, even if the buffer is full
+	// most is the limit, and usual a guess at the size of one stack. Start with a large buffer,
+	// because each attempt visits all goroutines, even if the buffer is full.
+	const most, usual = 16 << 20, 2 << 10
 	for size := min(256<<10+usual*runtime.NumGoroutine(), most); ; size = min(8*size, most) {
 		buf := make([]byte, size)
 		if n := runtime.Stack(buf, true); n < size || size == most {
@@ -206,7 +213,8 @@ func AllStacks() string {
 	}
 }
 
-// StacksIn is AllStacks for the caller, and for the goroutines that are in a function.
+// StacksIn returns the stack of the caller, and those of all goroutines that are inside the given
+// function.
 func StacksIn(function any) string {
 	name := runtime.FuncForPC(reflect.ValueOf(function).Pointer()).Name()
 	all := strings.Split(AllStacks(), "\n\n")

@@ -7,11 +7,14 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// Unshown holds the information that is lost when a result is shown as JSON.
+// Unshown holds the information that is lost when a result is shown as JSON. For example, the bytes
+// 0xff 0x01 and the string "ff01" look the same.
 type Unshown struct {
-	// Exact is the result as JSON in its exact text, or "" if that is the same. See package valuetext.
+	// Exact is the result as JSON in which such values are unambiguous, as in bytes(hex:ff01). It
+	// is "" if the shown JSON is already unambiguous.
 	Exact string
-	// Fields is set if the result hides unexported fields, and Struct if that leaves a struct empty.
+	// Fields is set if the result omits unexported fields. Struct is set if a struct looks empty
+	// for that reason.
 	Fields, Struct bool
 }
 
@@ -32,8 +35,8 @@ func (c *resultRecorder) listen(ctx context.Context) context.Context {
 	})
 }
 
-// unshown describes the result of the command, which is given as JSON. It returns nothing if the
-// command has replaced the converted result by another.
+// unshown returns what the command's result loses. result is the JSON that is shown. If that is not
+// the recorded result, the command has returned something else, and unshown returns the zero value.
 func (c *resultRecorder) unshown(result string) (u Unshown) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -10,16 +10,19 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// Variable is the value of a variable, in a console or a suite.
+// Variable is the value of a variable, in a console or a suite. It may hold the result of one
+// command, for use as an argument of another.
 type Variable struct {
+	// Text is the value as the user has seen it.
 	Text string
-	// Exact is set if Text shows a result ambiguously, as ff01 does for two bytes. See package valuetext.
+	// Exact is an unambiguous form of the value, or "" if Text is unambiguous. For example, two
+	// bytes have the Text ff01, which could also be a string, and the Exact text bytes(hex:ff01).
 	Exact string
 }
 
 func (v Variable) String() string { return v.Text }
 
-// Literal returns the exact value as a string of Go.
+// Literal returns the value as a Go string literal, for use in code. Bytes keep their true value.
 func (v Variable) Literal() string {
 	if v.Exact == "" {
 		return strconv.Quote(v.Text)
@@ -44,8 +47,9 @@ func (w *Word) SetExact(text string, isVariable bool) {
 	}
 }
 
-// WithExactArguments returns a command in which each argument has its exact text, if its parameter
-// needs that. All other parameters get the text that the user has seen, unless a line cannot carry it.
+// WithExactArguments returns the words of a command, and chooses for each argument between the two
+// texts of its variables. A parameter gets the exact text if it asks for that form, or if the
+// visible text has characters that a command line cannot carry. All others get the visible text.
 func (t *Table) WithExactArguments(words []Word) []Word {
 	if !slices.ContainsFunc(words, func(w Word) bool { return w.Exact != "" }) {
 		return words
@@ -56,7 +60,8 @@ func (t *Table) WithExactArguments(words []Word) []Word {
 		return words
 	}
 	args, _ := assignArguments(spec, words[n:])
-	for _, a := range args { // their words are parts of words
+	// a.words is a subslice of words, so the loop changes words in place.
+	for _, a := range args {
 		switch w := &a.words[0]; {
 		case a.param == nil || a.flag:
 		case a.param.Kind == app.Line:
