@@ -41,21 +41,26 @@ func Run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 		std.Out = out
 	}
 	code, err := run(ctx, args, std, apps)
-	failed := out.Err()
-	if failed == nil || errors.Is(err, failed) { // nothing failed, or the command has reported the error
+	writeErr := out.Err()
+	if writeErr == nil || errors.Is(err, writeErr) { // nothing failed, or the command has reported the error
 		return code
 	}
-	if path, ok := errors.AsType[*fs.PathError](failed); ok {
-		failed = path.Err
+	if path, ok := errors.AsType[*fs.PathError](writeErr); ok {
+		writeErr = path.Err
 	}
-	cmdline.NoticePrinter(std.Err)("error: standard output: %v", failed)
+	cmdline.NoticePrinter(std.Err)("error: standard output: %v", writeErr)
 	return cmp.Or(code, cmdline.Failed)
 }
 
+// run executes the command line, and prints its error, if any. It returns the exit code and the
+// error that it has printed.
 func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() app.App) (code int, err error) {
 	cmdline.IgnoreQuit()
+	// parsed becomes true once cobra has accepted the arguments. An error before that is a usage
+	// error.
 	parsed := false
 	root := newRoot(std, apps)
+	// A build that is meant for the simulation may only run the hidden worker commands.
 	if err := network.CheckReal(); err != nil {
 		if cmd, _, _ := root.Find(args); !cmd.Hidden { // workers are hidden commands
 			return cmdline.PrintError(std.Err, cmdline.UsageError(err)), err
@@ -66,8 +71,8 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 		if err := enterNamespace(cmd, args); err != nil {
 			return err
 		}
-		_, own, _ := root.Find(args)
-		warnOfRepeatedFlags(cmd, own, cmdline.NoticePrinter(std.Err))
+		_, cmdArgs, _ := root.Find(args)
+		warnOfRepeatedFlags(cmd, cmdArgs, cmdline.NoticePrinter(std.Err))
 		return nil
 	}
 	root.SetArgs(args)
@@ -81,8 +86,9 @@ func run(ctx context.Context, args []string, std cmdline.Stdio, apps []func() ap
 	code = cmdline.PrintError(std.Err, cmdline.UsageError(usageError(root, args, err)))
 	cmd, _, _ := root.Find(args)
 	cmdline.NoticePrinter(std.Err)("hint: see %s --help", cmdline.Invocation(cmd))
-	if own, wrong := strconv.Atoi(cmd.Annotations[cmdline.UsageCode]); wrong == nil {
-		code = own
+	// A command may declare its own exit code for usage errors.
+	if usageCode, atoiErr := strconv.Atoi(cmd.Annotations[cmdline.UsageCode]); atoiErr == nil {
+		code = usageCode
 	}
 	return code, err
 }

@@ -14,10 +14,14 @@ import (
 	"peerlab.example/peerlab/internal/sim/inside"
 )
 
+// This file is part of the guest: the build of peerlab that runs on the simulated machines of a
+// simulation. It replaces commands.go, and has stubs for what only a real machine can do.
+
 const isGuest = true
 
-// commands returns the commands that run in the machines of a simulation. With fewer packages, these
-// start faster.
+// commands returns the two commands that simulated machines need: one runs a peer, and one runs the
+// test suite. Leaving out the other commands, and so their packages, makes each machine start
+// faster.
 func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	return []*cobra.Command{newPeer(std, apps), {
 		Use: sim.InsideCommand, Short: "run a suite in the coordinator's machine",
@@ -25,7 +29,8 @@ func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	}}
 }
 
-// enterNamespace does nothing, because these commands have no runner.
+// enterNamespace does nothing here. Only "--runner netns" needs a Linux user namespace, and these
+// commands have no such flag.
 func enterNamespace(*cobra.Command, []string) error { return nil }
 
 // superviseContainer always fails, because a simulated machine has no supervisor.

@@ -18,8 +18,12 @@ import (
 	"peerlab.example/peerlab/internal/sim/fast"
 )
 
-// commands returns the commands of the deterministic worker. Its first build compiles all that they
-// import.
+// This file is part of the worker: a build of peerlab with a patched, deterministic Go runtime.
+// peerlab compiles it on demand, and starts it as a child process to simulate peers for --fast and
+// for "peerlab debug". It replaces commands.go.
+
+// commands returns the commands of the worker. The list is minimal, because the user waits while
+// the first build of the worker compiles every package that it imports.
 func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	protonames.RestoreEnv()
 	work := func(context.Context, []string) error {
@@ -43,5 +47,6 @@ func commands(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	return []*cobra.Command{coordinator}
 }
 
-// enterNamespace does nothing, because these commands have no runner.
+// enterNamespace does nothing here. Only "--runner netns" needs a Linux user namespace, and these
+// commands have no such flag.
 func enterNamespace(*cobra.Command, []string) error { return nil }

@@ -127,10 +127,12 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	}
 	if interactive {
 		peer := membershipv1.NewMembershipServiceClient(conn)
+		// Refresh the prompt in the background. The deferred call stops that.
 		defer sleep.Repeat(ctx, promptRefreshInterval, func(ctx context.Context) { view.refresh(ctx, peer) })()
 		first, done := context.WithTimeout(ctx, connectTimeout)
 		defer done()
-		if err := session.FollowShown(first); err != nil { // messages of the peer
+		// Subscribe to the events that the peer shows to its user, such as chat messages.
+		if err := session.FollowShown(first); err != nil {
 			return err
 		}
 		session.History = newHistory()
@@ -166,8 +168,8 @@ func explainConnectError(err error) string {
 	return daemon.Reason(err)
 }
 
-// promptEnd returns the last characters of a prompt, which show whether it is in code mode or talk
-// mode.
+// promptEnd returns the last characters of a prompt, which show how typed lines are read: as code
+// in the named language (code mode), as chat messages (talk mode), or as commands.
 func promptEnd(s *console.Session) string {
 	if name := s.CodeMode(); name != "" {
 		return " " + name + "> "

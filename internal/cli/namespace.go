@@ -12,23 +12,27 @@ import (
 	"peerlab.example/peerlab/internal/system/netns"
 )
 
-// enterNamespace runs a command with --runner netns in a user namespace, unless this process has the
-// rights for that runner. It returns nil if this process is to run the command itself.
+// enterNamespace gets the privileges that "--runner netns" needs to create network namespaces. If
+// this process lacks them, it runs the same command line again as a child in a new user namespace,
+// waits for the child, and returns its exit code as a cmdline.Exit. It returns nil if this process
+// should go on and run the command itself.
 func enterNamespace(cmd *cobra.Command, args []string) error {
-	is := func(name, value string) bool {
+	flagIs := func(name, value string) bool {
 		flag := cmd.Flags().Lookup(name)
 		return flag != nil && flag.Value.String() == value
 	}
-	if !is("runner", "netns") && !is("netns", "true") {
+	if !flagIs("runner", "netns") && !flagIs("netns", "true") {
 		return nil
 	}
-	// Starting this program again repeats the command only if it came from the command line.
+	// The child would get os.Args. If a Go caller has passed other arguments, the child would run a
+	// different command, so none is started.
 	if !slices.Equal(args, os.Args[max(len(os.Args)-len(args), 0):]) {
 		return nil
 	}
-	code, done, err := netns.Enter(cmd.Name() == "lab" || is("keep", "true") || is("step", "true"))
+	// The argument says whether the command opens a prompt, as "lab", --keep and --step do.
+	code, ranInChild, err := netns.Enter(cmd.Name() == "lab" || flagIs("keep", "true") || flagIs("step", "true"))
 	switch {
-	case done:
+	case ranInChild:
 		return cmdline.Exit{Code: code}
 	case err != nil && cmd.Name() == "check":
 		return cmdline.UsageError(err)

@@ -21,8 +21,9 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// attach connects to the coordinator, and runs its commands until the run ends. While the
-// coordinator is unreachable, attach tries again for up to --coordinator-timeout.
+// attach connects the peer to a coordinator, the process that runs a test suite, and executes the
+// commands that the coordinator sends until the test ends. While the coordinator is unreachable,
+// attach tries again for up to --coordinator-timeout.
 func (l *peerProcess) attach(ctx context.Context) error {
 	addr := l.flags.coordinator
 	conn, err := daemon.DialCoordinator(network.System(), l.security, addr)
@@ -35,21 +36,21 @@ func (l *peerProcess) attach(ctx context.Context) error {
 		Name: l.Peer.Name(), Pid: int64(os.Getpid()), Addr: l.Peer.RPCAddr(), Version: daemon.VersionLine(),
 	}
 	attached := false
-	tell := func() {
+	onAttached := func() {
 		attached = true
 		_, _ = fmt.Fprintf(l.output.Command(), "peer %s serves gRPC on %s, attached to the coordinator at %s\n", l.Peer.Name(), l.Peer.RPCAddr(), addr)
 	}
 	if os.Getenv(agent.TrustEnv) == "1" {
 		ctx = command.WithTrust(ctx)
 	}
-	until := time.Now().Add(l.flags.coordinatorTimeout)
+	deadline := time.Now().Add(l.flags.coordinatorTimeout)
 	for {
 		_, err = agent.Attach(ctx, testcoordv1.NewCoordinatorServiceClient(conn), hello, l.Executor, l.Events,
-			agent.WhenAttached(tell), agent.WithLinks(l.Peer.SetLinks), agent.WithTraffic(l.Peer.Traffic))
-		if i := cmdline.Interrupted(ctx); i != nil {
-			return i
+			agent.WhenAttached(onAttached), agent.WithLinks(l.Peer.SetLinks), agent.WithTraffic(l.Peer.Traffic))
+		if interrupted := cmdline.Interrupted(ctx); interrupted != nil {
+			return interrupted
 		}
-		if attached || status.Code(err) != codes.Unavailable || time.Until(until) < attachRetryDelay {
+		if attached || status.Code(err) != codes.Unavailable || time.Until(deadline) < attachRetryDelay {
 			return attachError(addr, attached, err)
 		}
 		_ = sleep.For(ctx, attachRetryDelay) // if ctx has ended, the next attempt fails

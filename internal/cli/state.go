@@ -21,6 +21,9 @@ import (
 	"peerlab.example/peerlab/internal/peer"
 )
 
+// This file manages what peerlab keeps on disk between runs: the console history, the member
+// addresses that a peer has cached, and the data directories of applications.
+
 // stateDir creates and returns the user's directory for the state of peerlab. It follows the XDG Base
 // Directory Specification.
 func stateDir() (string, error) {

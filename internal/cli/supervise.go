@@ -27,6 +27,10 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
+// This file runs a supervisor: a small agent on a machine or in a container that dials the
+// coordinator of a test, and then starts, signals and kills one peer on its behalf. Users start one
+// with "peerlab supervise". Pods and containers run "peerlab peer --supervise".
+
 type superviseFlags struct {
 	cmdline.Common
 	name, coordinator, host string
@@ -61,13 +65,13 @@ func newSupervise(std cmdline.Stdio) *cobra.Command {
 }
 
 // run supervises a peer on a machine that the user manages.
-func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []string) error {
+func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, programArgs []string) error {
 	if f.name == "" || f.coordinator == "" {
 		return cmdline.UsageError(errors.New("--name and --coordinator are required; the coordinator prints them"))
 	}
 	hello, err := f.hello(ctx)
-	if err == nil && len(line) > 0 {
-		line[0], err = proctree.Locate(line[0])
+	if err == nil && len(programArgs) > 0 {
+		programArgs[0], err = proctree.Locate(programArgs[0])
 	}
 	if err != nil {
 		return cmdline.UsageError(err)
@@ -78,7 +82,9 @@ func (f *superviseFlags) run(ctx context.Context, std cmdline.Stdio, line []stri
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
 	hello.Folder = filepath.Join(dir, "data")
-	c := supervisor.Config{Hello: hello, State: dir, Program: line}
+	c := supervisor.Config{Hello: hello, State: dir, Program: programArgs}
+	// Own chooses the arguments if the peer is peerlab itself. asked are the arguments that the
+	// coordinator wants, which are not used unchecked.
 	c.Own = func(asked []string) []string {
 		return program.GuardedArgs(asked, f.name, f.coordinator, hello.GetListen(), c.Memory(), hello.GetFolder(), f.Secrets)
 	}
@@ -120,7 +126,9 @@ func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error)
 // peerlab itself, it gets the same flags, so that flags which users add to a manifest reach it.
 func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) error {
 	const port = 8080
-	if code, first, err := supervisor.AsInit(); first {
+	// As PID 1 of a container, this process only acts as init, and runs the supervisor as its
+	// child.
+	if code, isInit, err := supervisor.AsInit(); isInit {
 		if err == nil && code != 0 {
 			err = cmdline.Exit{Code: code}
 		}
@@ -139,15 +147,16 @@ func superviseContainer(ctx context.Context, std cmdline.Stdio, f *peerFlags) er
 		},
 		State: filepath.Join(dir, ".supervisor"), Container: true, Data: f.data,
 	}
-	own := slices.DeleteFunc(slices.Clone(os.Args[1:]), func(arg string) bool { return arg == "--supervise" })
+	peerArgs := slices.DeleteFunc(slices.Clone(os.Args[1:]), func(arg string) bool { return arg == "--supervise" })
 	if f.memory == "" && os.MkdirAll(c.State, 0o755) == nil { //nolint:gosec // a server may change its user
-		own = append(own, "--memory="+c.Memory())
+		peerArgs = append(peerArgs, "--memory="+c.Memory())
 	}
-	c.Own = func([]string) []string { return own }
+	c.Own = func([]string) []string { return peerArgs }
 	return supervise(ctx, std, &f.Common, f.coordinator, f.coordinatorTimeout, c)
 }
 
-// supervise runs a supervisor. While the coordinator is unreachable, it tries again for some time.
+// supervise runs a supervisor for the coordinator at addr. If the coordinator is unreachable at
+// first, it tries again until wait has passed.
 func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, addr string, wait time.Duration,
 	c supervisor.Config,
 ) error {
@@ -191,14 +200,14 @@ func supervise(ctx context.Context, std cmdline.Stdio, common *cmdline.Common, a
 // absoluteSecrets returns the security settings with absolute paths, because the supervised program
 // runs in another directory.
 func absoluteSecrets(s daemon.SecurityConfig) *supervisorv1.Secrets {
-	whole := func(path string) string {
+	absolute := func(path string) string {
 		if abs, err := filepath.Abs(path); path != "" && err == nil {
 			return abs
 		}
 		return path
 	}
 	return &supervisorv1.Secrets{
-		Token: whole(s.TokenFile), Cert: whole(s.CertFile), Key: whole(s.KeyFile), Ca: whole(s.CAFile), CaKey: whole(s.CAKeyFile),
+		Token: absolute(s.TokenFile), Cert: absolute(s.CertFile), Key: absolute(s.KeyFile), Ca: absolute(s.CAFile), CaKey: absolute(s.CAKeyFile),
 		Insecure: s.Insecure,
 	}
 }

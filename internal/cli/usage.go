@@ -81,7 +81,8 @@ func unknownFlag(root, cmd *cobra.Command, err *pflag.NotExistError) error {
 	return fmt.Errorf("unknown flag %s for %q", typed, cmd.CommandPath())
 }
 
-// allCommands returns the commands below cmd, at any depth, without hidden ones and long forms.
+// allCommands returns the commands below cmd, at any depth. It skips hidden commands, and
+// duplicates such as "coordinator run", which is the same as "run".
 func allCommands(cmd *cobra.Command) (out []*cobra.Command) {
 	for _, c := range cmd.Commands() {
 		if c.IsAvailableCommand() && !hasShortForm(c) {

@@ -19,15 +19,16 @@ import (
 	"peerlab.example/peerlab/internal/peer/workbench"
 )
 
-// Common holds the settings that every role has, such as logging and TLS.
+// Common holds the settings of a command. They include those that peers, the bootstrap service,
+// consoles and coordinators all have, such as logging and TLS.
 type Common struct {
 	config.Values
 	// Secrets are the security settings.
 	Secrets daemon.SecurityConfig
 	// Color says whether the log has colours: auto, always or never. Empty means auto.
 	Color string
-	// components are the parts of the role that can have their own log levels. Only roles with
-	// components have the setting operator-token-file.
+	// components are the parts of the process that can have their own log levels. Only the commands
+	// that have components also have the setting operator-token-file.
 	components []string
 }
 
@@ -163,7 +164,7 @@ func (f *settingFlag) Type() string {
 	}
 }
 
-// AddTune adds the flag --tune.
+// AddTune adds the flag --tune, which overrides a timing of the membership protocol.
 func AddTune(flags *pflag.FlagSet) {
 	flags.StringArray("tune", nil, "override a membership setting, `NAME=VALUE`, such as probe-interval=200ms; repeatable")
 }
