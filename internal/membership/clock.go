@@ -14,21 +14,25 @@ import (
 // limit, a peer whose clock is a year ahead would win every conflict. Kerberos uses 5 minutes too.
 const maxAhead = 5 * time.Minute
 
-// Clock is a hybrid logical clock (Kulkarni et al. 2014). Its stamps follow the wall clock. When
-// the wall clock stands still, goes back or is behind another member, a counter orders the stamps.
-// It is safe for concurrent use.
+// Clock is a hybrid logical clock (Kulkarni et al. 2014). Its stamps order the writes to the
+// group's replicated data. They follow the wall clock. When the wall clock stands still, goes back
+// or is behind that of another member, a counter orders the stamps. It is safe for concurrent use.
 //
-// If the wall clock is wrong, stamps stay near the group's time, the median of the members' clocks.
-// So early versions, which compare stamps with their own clocks, accept them too. These versions do
-// not send their time, and do not count for the median.
+// Members tell each other their time, and the median is "the group's time". If this peer's wall
+// clock is wrong, its stamps still stay near the group's time. So they are also accepted by early
+// versions of peerlab, which compare stamps with their own clocks. Those versions do not send their
+// time, and do not count for the median.
 type Clock struct {
 	start time.Time    // with a monotonic reading; corrections of the wall clock do not change it
 	skew  atomic.Int64 // nanoseconds
 
-	others atomic.Value // []int64: how far other members are ahead of steady, in nanoseconds
+	// others holds a []int64 with the clock of each other member, as its offset from Clock.steady
+	// in nanoseconds.
+	others atomic.Value
 
-	mu   sync.Mutex
-	last app.Stamp // guarded by mu; the largest stamp given or seen, unless it is too far ahead now
+	mu sync.Mutex
+	// last is the largest stamp that this clock has issued or observed. It is guarded by mu.
+	last app.Stamp
 }
 
 // NewClock returns a new clock. A peer keeps its clock when it leaves and joins again.
@@ -37,10 +41,12 @@ func NewClock() *Clock { return &Clock{start: time.Now()} }
 // steady returns a time in Unix nanoseconds that never jumps.
 func (c *Clock) steady() int64 { return c.start.UnixNano() + int64(time.Since(c.start)) }
 
-// groupTime returns the median of the members' clocks. An even number of members has two medians:
-// all members accept stamps near the early one, and stamps near the late one may still be right. If
-// the last stamp is too far ahead of both, a wrong clock made it, and groupTime resets it. The lock
-// is held.
+// groupTime returns the median of the members' clocks, in Unix nanoseconds. An even number of
+// members has two medians, early and late. New stamps must not be far ahead of early, so that all
+// members accept them. Stamps of others are checked against late, which may be the right time.
+//
+// If c.last is too far ahead even of late, a wrong clock made it, and groupTime resets it. The
+// caller holds the lock.
 func (c *Clock) groupTime() (early, late int64) {
 	steady := c.steady()
 	others, _ := c.others.Load().([]int64)
@@ -59,8 +65,9 @@ func (c *Clock) Now() time.Time { return time.Now().Add(time.Duration(c.skew.Loa
 // Skew sets how far the wall clock is ahead of the true time. It simulates a wrong clock.
 func (c *Clock) Skew(d time.Duration) { c.skew.Store(int64(d)) }
 
-// Stamp returns a stamp for the member. It is larger than all stamps that the clock returned or
-// observed before, except those of a wrong clock that was corrected.
+// Stamp returns a new stamp for a write by the member with the ID node. It is larger than all
+// stamps that the clock returned or observed before, except those of a wrong clock that was
+// corrected.
 func (c *Clock) Stamp(node string) app.Stamp {
 	c.mu.Lock()
 	defer c.mu.Unlock()

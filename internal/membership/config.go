@@ -36,14 +36,15 @@ type Config struct {
 	// key encrypts gossip, and all keys decrypt it, so that keys can change while the group runs.
 	// If Keys is nil, gossip is plain text.
 	Keys func() []cipher.AEAD
-	// Seeds returns gossip addresses of possible members, such as those in the roster. The peer
-	// tries them repeatedly while they are not in the view. Seeds must not block.
+	// Seeds returns gossip addresses of possible members, such as those that the bootstrap service
+	// lists. The peer keeps trying those at which it knows no live member. Seeds must not block.
 	Seeds func() []string
-	// MayCall reports whether the peer may look for a seed or a lost member at an address. Another
-	// group may have the address by now. MayCall must not block.
+	// MayCall reports whether the peer may contact an address in search of a seed or a lost member.
+	// That can be unwanted, because another group may use the address by now. MayCall must not
+	// block.
 	MayCall func(addr string) bool
-	// BeforeCalls runs before the peer looks for seeds and lost members. It may take a moment to
-	// bring MayCall up to date.
+	// BeforeCalls runs before each round of such contacts. It may block for a moment, to refresh
+	// the information on which MayCall decides.
 	BeforeCalls func(context.Context)
 	// OnNameTaken is called when an older live member with the same name appears after Join. This
 	// node should then leave. err is an ErrNameTaken. OnNameTaken must not call Close, which waits

@@ -14,6 +14,11 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// This file is the key-value store that all members of a group replicate. Each write gets a stamp
+// from a hybrid logical clock, and is gossiped. A "full sync", in which two members exchange their
+// whole state, repairs what gossip missed. A deletion is kept as a tombstone, so that an older
+// value cannot come back.
+
 const (
 	// maxTombstones is how many deletions a full sync carries.
 	maxTombstones = 1024
@@ -38,7 +43,7 @@ type dataStore struct {
 	send     func(dataKey, app.Entry) error
 
 	mu            sync.Mutex
-	data          map[dataKey]app.Entry // guarded by mu; the latest deletions included
+	data          map[dataKey]app.Entry // guarded by mu; values and the newest tombstones
 	oldTombstones *lru.Cache            // the stamps of older deletions, by dataKey
 	evictions     rejectionLog          // counts the deletions that oldTombstones has evicted
 	total         dataUsage             // guarded by mu
@@ -92,7 +97,7 @@ func (s *dataStore) remove(k dataKey) error {
 
 // write stamps an entry and stores it. The lock is held.
 func (s *dataStore) write(k dataKey, e app.Entry) error {
-	s.clock.observe(s.data[k].Stamp) // the clock may have forgotten it
+	s.clock.observe(s.data[k].Stamp) // the new stamp must exceed the one that it replaces
 	e.Stamp = s.clock.Stamp(s.self)
 	if err := s.send(k, e); err != nil {
 		return fmt.Errorf("key %s: %w", k.key, err)
@@ -103,9 +108,10 @@ func (s *dataStore) write(k dataKey, e app.Entry) error {
 
 // checkQuota returns ErrFull if storing e would exceed a limit. The lock is held.
 //
-// slack multiplies the limits. It is 1 for a write of this member, which may fill half of the
-// group's data. It is dataSlack for a write of another member, which may fill three quarters,
-// because its deletions may still be on their way.
+// There are limits for all data together, and a share of them for each writer. slack is 1 for a
+// write of this member: the total may reach the limits, and the writer half of them. slack is
+// dataSlack for a write of another member: the total may reach twice the limits, and the writer
+// three quarters of them, because its deletions may still be on their way.
 func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	total, own := s.total, s.writers[e.Stamp.Node]
 	if old, ok := s.data[k]; ok && !old.Deleted {
@@ -139,8 +145,8 @@ func (s *dataStore) restampOwnEntries() {
 	}
 }
 
-// merge stores an entry of another member, and reports whether it is new. If relay is set, merge
-// gossips a new entry. A stored entry whose stamp is too far ahead loses against any other.
+// merge stores an entry of another member if it is newer than ours, and reports whether it did. If
+// relay is set, merge then gossips the entry on.
 func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -152,6 +158,8 @@ func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 			_ = s.send(k, old) // a member that missed the deletion has brought the value back
 		}
 	}
+	// Keep the stored entry if e is not newer. The exception is a stored entry whose stamp is too
+	// far in the future, which observe rejects: it came from a wrong clock, and loses to any other.
 	if ok && !newer(e, old) && (e.Stamp == old.Stamp || s.clock.observe(old.Stamp)) {
 		return false, nil
 	}
@@ -210,7 +218,7 @@ func (s *dataStore) count(k dataKey, e app.Entry, sign int) {
 	}
 }
 
-// tombstones returns the number of remembered deletions. The lock is held.
+// tombstones returns the number of deletions in s.data. The lock is held.
 func (s *dataStore) tombstones() int { return len(s.data) - s.total.keys }
 
 // retireOldestTombstone moves the oldest deletion from data to oldTombstones. The lock is held.

@@ -11,19 +11,25 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
+// This file connects the replicated key-value store to the network. Each write is gossiped as one
+// entry. In addition, two members now and then exchange all their entries in a "full sync"
+// (memberlist's push/pull).
+
 // maxSyncRelays is how many new entries of a full sync the peer gossips. After a partition, only a
 // few members sync with the other side, and the others learn the entries from gossip. Further
 // entries spread by full syncs.
 const maxSyncRelays = 128
 
-// Set writes a key of an application, at all members. app.Data has the limits.
+// Set writes a key of an application, at all members. The documentation of app.Data lists the
+// limits on sizes.
 func (n *Peer) Set(application, key string, value []byte) error {
 	return n.store.set(dataKey{application, key}, value)
 }
 
 // Delete removes a key of an application, at all members.
 func (n *Peer) Delete(application, key string) error {
-	if _, err := n.active(); err != nil { // the key may not exist, and then nothing is gossiped
+	// Check here, because deleting a missing key sends no gossip, and so would not fail.
+	if _, err := n.active(); err != nil {
 		return fmt.Errorf("delete %s: %w", key, err)
 	}
 	return n.store.remove(dataKey{application, key})
@@ -75,7 +81,8 @@ func (n *Peer) encodeSyncState(maxLeaves int) []byte {
 	return b
 }
 
-// receivedState handles the entries in a full sync. The guard has handled its leave messages.
+// receivedState merges the entries in a full sync from another member. The leave messages in it
+// were already handled when the stream was read.
 func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
@@ -93,7 +100,8 @@ func (n *Peer) receivedState(b []byte) {
 	}
 }
 
-// merge stores an entry of another member, and reports whether it is new. See dataStore.merge.
+// merge stores an entry of another member, and reports whether it is new. If relay is set, a new
+// entry is gossiped on. An invalid entry is logged.
 func (n *Peer) merge(p *membershipv1.Entry, relay bool) bool {
 	k, e, err := decodeEntry(p)
 	isNew := false

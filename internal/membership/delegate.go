@@ -12,11 +12,17 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// delegate implements memberlist's Delegate, EventDelegate, AliveDelegate and PingDelegate.
+// delegate receives the callbacks of hashicorp/memberlist. It implements its Delegate,
+// EventDelegate, AliveDelegate and PingDelegate.
+//
 // memberlist often holds its locks when it calls these methods. So they never call memberlist and
-// never block. They copy what they need, and put jobs into the queue.
+// never block. They copy what they need, and queue a job for the goroutine that updates the view,
+// which is this peer's own table of members. An "announcement" is the metadata that a member
+// gossips about itself: its addresses, start time and applications.
 type delegate struct{ *Peer }
 
+// NotifyJoin adds a member to the view, delivers broadcasts that arrived before it was known, and
+// checks whether another member has the same name.
 func (d delegate) NotifyJoin(n *memberlist.Node) {
 	d.listed.Add(1)
 	m := d.announced(n)
@@ -32,6 +38,7 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.announced(n) }
 
+// announced queues an update of the view with a node's announcement, and returns it as a member.
 func (d delegate) announced(n *memberlist.Node) app.Member {
 	m, _ := decodeMeta(n) // NotifyAlive has checked it
 	name, meta := n.Name, string(n.Meta)
@@ -42,6 +49,7 @@ func (d delegate) announced(n *memberlist.Node) app.Member {
 // NotifyLeave is called when a peer has left or is lost.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.listed.Add(-1)
+	// Old alive messages about this node may be news again, so stop dropping them as duplicates.
 	d.transport.guard.passedOn.Purge()
 	name := n.Name
 	d.updateView(func() { d.view.dropped(name) })
@@ -60,6 +68,7 @@ const maxMembers = 5000
 // NotifyAlive rejects invalid announcements, other protocol versions and members that have left.
 // memberlist would reject every full sync that has a node with other versions.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
+	// memberlist holds its node lock here, so this is the safe place to change its configuration.
 	d.retune()
 	m, err := d.decode(n)
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
@@ -87,6 +96,8 @@ func (d delegate) decode(n *memberlist.Node) (app.Member, error) {
 	return decodeMeta(n)
 }
 
+// AckPayload returns what this peer adds to each answer to a probe: hashes of its members and of
+// its data, so that the prober notices differences, and its time.
 func (d delegate) AckPayload() []byte {
 	members, _ := d.view.digest()
 	data, _ := d.store.digest()
@@ -94,6 +105,7 @@ func (d delegate) AckPayload() []byte {
 	return b
 }
 
+// NotifyPingComplete handles the answer to one of our probes. payload is the other's AckPayload.
 func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payload []byte) {
 	name, addr := n.Name, n.Address()
 	d.updateView(func() { d.view.probeAcked(name, rtt) })

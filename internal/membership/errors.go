@@ -9,7 +9,8 @@ import (
 
 // Errors that callers can check for.
 var (
-	// ErrNameTaken means that a live member already has the name. Its text follows the name.
+	// ErrNameTaken means that a live member already has the name. Its text continues a message that
+	// begins with the name.
 	ErrNameTaken = errors.New("is taken by a live member")
 	// ErrTooLarge means that a broadcast, an announcement or a value exceeds its size limit.
 	ErrTooLarge = errors.New("too large")

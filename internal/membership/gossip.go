@@ -20,7 +20,8 @@ const (
 
 // Broadcast gossips payload to the application on all other members. Each member receives a
 // broadcast at most once. Broadcasts may arrive in any order. The limit is app.MaxBroadcast bytes.
-// queued gets the number that OnBroadcast reports at the other members.
+// Once the broadcast is queued, each function in queued is called with its sequence number, which
+// OnBroadcast reports at the other members.
 func (n *Peer) Broadcast(application string, payload []byte, queued ...func(seq uint64)) error {
 	if len(payload) > app.MaxBroadcast {
 		return fmt.Errorf("broadcast of %d bytes; the limit is %d: %w", len(payload), app.MaxBroadcast, ErrTooLarge)
@@ -66,6 +67,7 @@ func (n *Peer) receivedBroadcast(b []byte) {
 		return
 	}
 	relay := n.outbox.size() < maxQueuedRelays
+	// A broadcast is an entry of the replicated data, a leave message, or an application's payload.
 	if e := g.GetEntry(); e != nil {
 		n.merge(e, relay)
 		return
@@ -73,14 +75,14 @@ func (n *Peer) receivedBroadcast(b []byte) {
 	if repeated, _ := n.seenBroadcasts.ContainsOrAdd(fingerprint(b), nil); repeated {
 		return
 	}
-	l := g.GetLeave()
-	if l != nil && !n.receivedLeave(l) {
+	leave := g.GetLeave()
+	if leave != nil && !n.receivedLeave(leave) {
 		return
 	}
 	if !relay || !n.outbox.put(b, dataKey{}) {
 		n.dropped.Add(1)
 	}
-	if l != nil {
+	if leave != nil {
 		return
 	}
 	n.whenKnown(g.GetOrigin(), func(from app.Member) {
@@ -88,7 +90,8 @@ func (n *Peer) receivedBroadcast(b []byte) {
 	})
 }
 
-// parkedBroadcast is a broadcast that waits until this peer knows the member with the ID.
+// parkedBroadcast is a broadcast from a member that this peer has not heard of yet. It waits until
+// the member with this ID is known.
 type parkedBroadcast struct {
 	id      string
 	deliver func(app.Member)

@@ -10,23 +10,24 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// guard filters all messages between memberlist and the network.
+// guard filters all messages between hashicorp/memberlist and the network. "Rumours" are SWIM's
+// alive, suspect and dead messages, and the "view" is this peer's own table of members.
 //
-// It drops messages that no honest member sends, because memberlist trusts everything: one packet
-// with the highest incarnation number would make a live member lost forever.
+// The guard drops messages that no honest member sends, because memberlist trusts everything: one
+// packet with the highest incarnation number would make a live member lost forever.
 //
-// It also tells the view about rumours, which are SWIM's alive, suspect and dead messages.
-// memberlist has no callback for suspicions, but it gossips them, so the guard finds them in
-// outgoing packets. Refutations are reported as soon as they arrive, because memberlist's queue
-// (v0.7.0) can lose a message before it is sent.
+// It also tells the view about rumours. memberlist has no callback for suspicions, but it gossips
+// them, so the guard finds them in outgoing packets. Refutations are reported as soon as they
+// arrive, because memberlist's queue (v0.7.0) can lose a message before it is sent.
 type guard struct {
 	*Peer
 	seenRumours *lru.Cache // the fingerprints of rumours that the view knows; memberlist repeats them
 	budget      receiveBudget
 
-	// passedOn has the fingerprints of the announcements that memberlist has passed on. It would
-	// decode and ignore each further copy, so the guard drops them. After memberlist has dropped a
-	// member, an old announcement may be news again, so NotifyLeave empties this cache.
+	// passedOn has the fingerprints of the alive messages that our memberlist has accepted and
+	// gossiped on. It would decode and ignore each further copy, so the guard drops them. After
+	// memberlist has dropped a member, an old alive message may be news again, so NotifyLeave
+	// empties this cache.
 	passedOn *lru.Cache
 }
 
@@ -35,9 +36,9 @@ type guard struct {
 const maxSeenRumours = 4096
 
 func newGuard(n *Peer) *guard {
-	told, _ := lru.New(maxSeenRumours) // fails only for sizes below 1
+	seen, _ := lru.New(maxSeenRumours) // fails only for sizes below 1
 	passedOn, _ := lru.New(maxSeenRumours)
-	return &guard{Peer: n, seenRumours: told, passedOn: passedOn, budget: receiveBudget{sizes: make(map[*stream]int)}}
+	return &guard{Peer: n, seenRumours: seen, passedOn: passedOn, budget: receiveBudget{sizes: make(map[*stream]int)}}
 }
 
 // observeOutgoing passes the alive and suspect messages of an outgoing packet to the view.
@@ -97,7 +98,9 @@ func (g *guard) admits(m []byte) bool {
 		g.seenRumours.Add(key, nil)
 		g.updateView(func() { g.view.applyRumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
-		return false // anyone can forge memberlist's own leave message: see leave_cache.go
+		// This is memberlist's leave message, which anyone can forge. Only our own leave messages
+		// count, because they prove their sender.
+		return false
 	case r.kind == msgDead && !g.suspectedLongEnough(r.Node):
 		m[0] = msgSuspect
 	}
@@ -112,9 +115,10 @@ func (g *guard) suspectedLongEnough(node string) bool {
 	return e.State == app.Suspect && time.Since(e.since) >= time.Duration(t.SuspicionMult)*t.ProbeInterval/2
 }
 
-// refutationMargin is how far the clocks of other members may be behind. This peer refutes a rumour
-// about itself with a higher incarnation number, which must pass their checkIncarnation too. So for
-// rumours about itself, its limit is lower by this margin.
+// refutationMargin is how far the clocks of other members may be behind. checkIncarnation limits
+// incarnation numbers by the clock. When this peer refutes a rumour about itself, it answers with a
+// higher number, which must still be within the limit of the others. So for rumours about itself,
+// its limit is lower by this margin.
 const refutationMargin = 30 * time.Second
 
 // checkIncarnation rejects incarnation numbers that no honest member has reached. They start at 1

@@ -9,6 +9,11 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
+// This file filters what arrives on memberlist's TCP streams, because memberlist trusts all input.
+// The main message there is the "full sync" (push/pull), in which two members exchange their whole
+// state. It consists of a header, one msgpack record for each member, and our own "user state": the
+// replicated data and leave messages.
+
 // filterStreamMessage checks a message from a stream, and returns the message to pass to
 // memberlist. It removes rejected members from a full sync.
 func (g *guard) filterStreamMessage(b []byte) ([]byte, error) {
@@ -100,6 +105,8 @@ func (g *guard) admitsNode(b []byte) bool {
 		return false // only a leave message with the member's secret counts
 	}
 	_, id := splitNodeName(n.Name)
-	g.leaves.touch(id) // the answer to this sync carries the leave message, if there is one
+	// If we know that this member has left, the sender does not. Mark its leave message as recent,
+	// so that our answer to this sync carries it.
+	g.leaves.touch(id)
 	return true
 }

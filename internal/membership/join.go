@@ -15,6 +15,11 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file joins a group, and resolves conflicts of names. To join, a peer does a "full sync" with
+// known members: both exchange their whole state. Members are identified by IDs, which are new at
+// each start, so two of them can claim the same name. Usually the older one has crashed and
+// restarted. A peer finds out by pinging it: if it answers, it keeps the name.
+
 const (
 	// maxNameChecks is how many names are checked at the same time.
 	maxNameChecks = 64
@@ -39,6 +44,7 @@ func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
 	}
 	n.joining.Store(true)
 	defer n.joining.Store(false)
+	// From now on, a background loop keeps trying to reach seeds and lost members.
 	n.healing.Store(true)
 	addrs = slices.Compact(slices.Sorted(slices.Values(addrs)))
 	addrs = slices.DeleteFunc(addrs, func(a string) bool { return a == n.addr })
@@ -152,8 +158,9 @@ func joinFailureReason(err error, addr string) string {
 	}, text)
 }
 
-// claimName returns ErrNameTaken if m must not have its name, because another live member has a
-// better right to it. An older incarnation that does not answer counts as lost.
+// claimName returns ErrNameTaken if another live member has a better right to the name of m. Older
+// members have that right and, if joining is set, so do all that have been in the group for a
+// while. claimName pings each such rival, and marks those that do not answer as lost.
 func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error {
 	asked := make(map[string]bool)
 	for {
@@ -185,6 +192,7 @@ func (n *Peer) checkName(m app.Member) {
 	if mine {
 		m = n.Self()
 	}
+	// Join checks this peer's own name itself, and outside a group the name does not matter.
 	if mine && (n.joining.Load() || !n.healing.Load()) || len(n.view.nameRivals(m, false)) == 0 {
 		return
 	}

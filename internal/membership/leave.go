@@ -27,8 +27,9 @@ const (
 	maxDirectLeaves = 8
 )
 
-// SetMeta announces the applications. It does not wait for other members. Before Start, it prepares
-// the first announcement. It returns ErrTooLarge if the announcement is too long.
+// SetMeta tells the group which applications this peer runs. It does not wait for other members.
+// Before Start, it only stores them for the first announcement. It returns ErrTooLarge if the
+// announcement is too long.
 func (n *Peer) SetMeta(_ context.Context, apps []string) error {
 	n.lifecycleMu.Lock()
 	defer n.lifecycleMu.Unlock()
@@ -41,7 +42,7 @@ func (n *Peer) SetMeta(_ context.Context, apps []string) error {
 		return err
 	}
 	n.view.setApps(m.Apps)
-	_ = n.Announce(0) // fails before Start, which announces the same
+	_ = n.Announce(0) // it fails before Start, but then Start announces the applications
 	return nil
 }
 
@@ -52,6 +53,7 @@ func (n *Peer) Announce(wait time.Duration) error {
 	if err != nil {
 		return fmt.Errorf("announce: %w", err)
 	}
+	// With a timeout of 0, UpdateNode would wait forever.
 	if err := ml.UpdateNode(max(wait, time.Nanosecond)); err != nil && wait > 0 {
 		return fmt.Errorf("gossip has not sent the announcement within %v", wait)
 	}
@@ -83,6 +85,7 @@ func (n *Peer) Leave(ctx context.Context) error {
 	}
 	n.healing.Store(false)
 	alone := n.listed.Load() <= 1
+	// There are two leave messages. Ours proves its sender, and memberlist's own follows below.
 	n.broadcastLeave(ml)
 	n.left.Store(true)
 	if n.TransportDown() {

@@ -16,6 +16,10 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
+// When a member shuts down gracefully, it gossips a leave message. The message contains the secret
+// from which its ID was hashed, so nobody else can forge it. Full syncs, in which two members
+// exchange their whole state, carry such messages too. The "view" is a peer's own table of members.
+//
 // A graceful leave is final, but a stale alive message can arrive at any later time: from gossip,
 // or from a member that was frozen or partitioned. So a peer keeps leave messages in a cache that
 // is separate from its view, even those of members that it never knew, and rejects these members.
@@ -25,7 +29,8 @@ import (
 const (
 	// maxLeaveMessages is how many leave messages a peer remembers. They take about 4 MB.
 	maxLeaveMessages = 16 << 10
-	// leavesAtJoin is how many leave messages a full sync carries for a join, a heal or a repair.
+	// leavesAtJoin is how many leave messages a full sync carries if a peer started it itself: to
+	// join, to reach a lost member, or to repair a difference.
 	leavesAtJoin = 1024
 	// leavesInSync is how many leave messages a periodic full sync carries.
 	leavesInSync = 64
@@ -129,8 +134,9 @@ func (n *Peer) markLeft(id string) bool {
 	return len(events) > 0
 }
 
-// unlist makes memberlist drop a member that has left. memberlist has no method for that, so it
-// gets the message that the member's own memberlist sends.
+// unlist makes memberlist drop a member that has left. memberlist has no method for that. So unlist
+// feeds it a packet with the message that the member's own memberlist sends when it leaves: a dead
+// message about itself.
 func (n *Peer) unlist(node string) {
 	e := n.view.entry(node)
 	if !e.listed {
@@ -150,9 +156,9 @@ func (n *Peer) unlist(node string) {
 	}
 }
 
-// announcedAfterLeave handles an announcement that arrives after its member's leave message. If
-// that message or broadcasts of the member are parked, the peer reports that the member joined and
-// left, and delivers them.
+// announcedAfterLeave handles a member whose alive message arrives only after its leave message.
+// Its broadcasts, or the leave message itself, may be "parked", waiting until the member is known.
+// If so, the peer reports that the member joined and left, and delivers them.
 func (n *Peer) announcedAfterLeave(m app.Member) {
 	if !slices.ContainsFunc(n.parked, func(p parkedBroadcast) bool { return p.id == m.ID }) {
 		return

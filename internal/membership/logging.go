@@ -51,7 +51,8 @@ type rejectionLog struct {
 	logged logThrottle
 }
 
-// add counts a rejection. The caller completes the line for the log, which is nil if it is not due.
+// add counts a rejection, and returns a log event for the caller to complete and send. If this kind
+// was logged recently, the event is nil, which zerolog ignores.
 func (r *rejectionLog) add(kind string) *zerolog.Event {
 	total := r.total.Add(1)
 	if !r.logged.due(kind, refusalPause) {

@@ -14,8 +14,9 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
-// idInName is how many bytes identify the receiver of a packet: the last bytes of its ID. The
-// receiver's name in memberlist ends with the same bytes.
+// idInName is how many bytes of the receiver's ID an encrypted packet carries, so that no other
+// peer accepts it. They are the last bytes of the ID, and so also of the name that nodeName
+// returns.
 const idInName = 8
 
 // nodeName returns the name of a node in memberlist. It contains the ID, so nobody can announce a
@@ -29,8 +30,10 @@ func splitNodeName(node string) (name, id string) {
 	return node[:end], strings.TrimPrefix(node[end:], "~")
 }
 
-// encodeMeta checks and encodes what a node announces about itself. memberlist would panic if it
-// were too large.
+// encodeMeta checks and encodes what a member announces about itself, which memberlist gossips as
+// the node's metadata. memberlist would panic if it were too large. The announcement includes a
+// hash of secret. A member's ID is the hash of that proof and its addresses, so others can verify
+// them.
 func encodeMeta(m app.Member, secret []byte) ([]byte, error) {
 	if err := checkMember(m); err != nil {
 		return nil, fmt.Errorf("announce: %w", err)

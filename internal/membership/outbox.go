@@ -24,7 +24,7 @@ const (
 // TransmitLimitedQueue, which (v0.7.0) can lose one of two messages of the same length.
 type outbox struct {
 	members func() int // the number of members, this peer included; must not block
-	mult    int
+	mult    int        // as memberlist's RetransmitMult: scales how often each message is sent
 
 	mu    sync.Mutex
 	items []queuedBroadcast // guarded by mu
@@ -32,12 +32,14 @@ type outbox struct {
 
 type queuedBroadcast struct {
 	message []byte
-	key     dataKey // the key of the entry in the message; zero for other broadcasts
-	sent    int
+	// key is set if the message carries an entry of the replicated key-value data.
+	key  dataKey
+	sent int // how often the message was sent
 }
 
-// put queues a message, and returns false if too many wait. A message with an entry replaces an
-// older version of the entry. Without other members, put does nothing.
+// put queues a message, and returns false if too many wait. If key is not zero, the message
+// replaces a queued one with the same key, whose value is outdated. Without other members, put does
+// nothing.
 func (o *outbox) put(b []byte, key dataKey) bool {
 	if o.members() <= 1 {
 		return true

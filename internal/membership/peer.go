@@ -19,8 +19,12 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Peer is this peer in its group. Its methods are safe for concurrent use. After Leave or Close,
-// make a new Peer to join again.
+// Peer is the local member of a group. It wraps hashicorp/memberlist (SWIM), and keeps its own
+// table of members, the view. memberlist's callbacks only queue jobs. One goroutine, run, does them
+// in order, and so owns the view.
+//
+// The methods of Peer are safe for concurrent use. After Leave or Close, make a new Peer to join
+// again.
 type Peer struct {
 	cfg       Config
 	log       zerolog.Logger
@@ -30,28 +34,32 @@ type Peer struct {
 
 	addr   string
 	id     string // a UUID, new for each Peer
-	secret []byte // proves that the ID belongs to this peer: see identity.go
+	secret []byte // the ID is its hash; revealed on leaving, to prove who leaves
 	view   *view
-	store  *dataStore
+	store  *dataStore // the replicated key-value data
 
-	leaves leaveCache
+	leaves leaveCache // the leave messages of members that shut down gracefully
 
-	// Broadcasts: see gossip.go.
+	// These fields are for broadcasts.
 	outbox         *outbox
-	seq            atomic.Uint64     // of our last broadcast
-	seenBroadcasts *lru.Cache        // the fingerprints of the latest broadcasts from others
-	parked         []parkedBroadcast // only the goroutine that owns the view uses it
+	seq            atomic.Uint64 // the sequence number of our last broadcast
+	seenBroadcasts *lru.Cache    // the fingerprints of the latest broadcasts from others
+	// parked has broadcasts whose senders are not known yet. Only run's goroutine uses it.
+	parked []parkedBroadcast
 
 	healing       atomic.Bool   // from the first Join until Leave; the peer keeps looking for members
 	joining       atomic.Bool   // during Join, which itself checks that the name is free
 	nameChecks    chan struct{} // has an item for each name that is being checked
 	nameTakenOnce sync.Once     // calls OnNameTaken
 
-	mismatches digestMismatches // only the goroutine that owns the view uses it
-	syncs      atomic.Uint64
-	heals      atomic.Uint64
-	dropped    atomic.Uint64
-	refused    rejectionLog // messages that no honest member sends
+	// mismatches tracks how long other members have disagreed with our hashes of members and data.
+	// Only run's goroutine uses it.
+	mismatches digestMismatches
+	// These counters are for Stats.
+	syncs   atomic.Uint64
+	heals   atomic.Uint64
+	dropped atomic.Uint64
+	refused rejectionLog // messages that no honest member sends
 
 	ctx         context.Context // ends with Close
 	stop        context.CancelFunc
@@ -257,8 +265,8 @@ func (n *Peer) others() []app.Member {
 	return slices.DeleteFunc(slices.Clone(n.Members()), func(m app.Member) bool { return m.Self || !m.Live() })
 }
 
-// Number counts the members that match. After a change, it is cheaper than Members, which then
-// makes a new list. match must not call the peer.
+// Number counts the members that match. It is cheaper than Members, which builds a new list after
+// each change. match must not call the peer.
 func (n *Peer) Number(match func(app.Member) bool) int { return n.view.count(match) }
 
 // Member returns the member with that ID, if this peer knows it. The member may have left or be

@@ -6,7 +6,9 @@ import "sync"
 // members, and writes fail with ErrBusy.
 const maxQueuedJobs = 4096
 
-// jobQueue holds jobs for the goroutine that owns the view, in order.
+// jobQueue is an unbounded FIFO queue of functions. memberlist's callbacks must not block, so they
+// put their work here. One goroutine does it in order, and is the only one to change the peer's
+// table of members.
 type jobQueue struct {
 	ready chan struct{} // has an item after put
 

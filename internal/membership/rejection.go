@@ -13,6 +13,10 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
+// This file tells a peer why its gossip is rejected. Every packet and stream begins with a label
+// such as "peerlab2/default": the version of the protocol and the name of the group. From the label
+// and the encryption, the receiver can tell a wrong version, group or token apart.
+
 // protocol is the version of gossip. Raise it if earlier versions would misunderstand a change.
 const protocol = 2
 
@@ -24,8 +28,11 @@ func labelHeader(group string) []byte {
 
 // rejection says why a packet or stream from outside the group is rejected.
 type rejection struct {
-	reason string // "it" means the other peer
-	answer string // sent to the other peer instead of reason, unless empty; "it" means this peer
+	// reason is for our own log. In it, "it" means the rejected peer.
+	reason string
+	// answer is sent to the rejected peer, where "it" then means us. If it is empty, reason is
+	// sent.
+	answer string
 }
 
 func (r *rejection) Error() string { return r.reason }

@@ -10,11 +10,14 @@ import (
 )
 
 // This is how gossip looks on the wire. Everything begins with a header that anyone can read: the
-// label (see rejection.go) and one byte, plain or sealed. On a stream, the receiver first answers
-// with the same byte. Then each side sends one message, with its size (4 bytes) in front.
+// label, which names the protocol version and the group, and one byte that says whether the rest is
+// plain or sealed (encrypted). On a stream, the receiver first answers with the same byte.
+// Then each side sends one message, with its size (4 bytes) in front.
 //
-// With keys, AES-GCM seals every text with a new random nonce. Additional data bind the text to its
-// place: a letter for its type, earlier nonces of the same stream, and the label. In this overview,
+// With keys, AES-GCM seals every text with a new random nonce. Its additional data keep an attacker
+// from reusing the text elsewhere. They are a letter for the type of text, the earlier nonces of
+// the same stream, and the label. The letters are p (packet), h (hello), a (answer), d (the
+// dialer's message) and r (the receiver's message). In this overview, ‖ concatenates, and
 // seal(x, text) has the additional data x ‖ label.
 //
 //	packet    seal("p", time ‖ receiver ‖ message)
@@ -95,8 +98,8 @@ func (s *sealer) open(b, additionalData []byte) ([]byte, cipher.AEAD, error) {
 	return nil, nil, otherToken
 }
 
-// encodedNow returns the time of the machine in seconds. The command "lab clock" does not change
-// it.
+// encodedNow returns the time of the machine in Unix seconds, as 4 bytes. The simulated clock skew
+// of the command "lab clock" does not affect it.
 func encodedNow() []byte {
 	return binary.BigEndian.AppendUint32(nil, uint32(time.Now().Unix())) //nolint:gosec // fits until 2106
 }

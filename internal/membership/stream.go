@@ -13,6 +13,13 @@ import (
 	"time"
 )
 
+// This file wraps the TCP connections ("streams") of memberlist. A handshake checks that both ends
+// belong to the same group. If the group has keys, the dialer sends an encrypted hello, and the
+// other end an encrypted answer. Then each end sends one message, usually a full sync of its state.
+//
+// The AES-GCM additional data of each part begin with a letter, so that no part can be replayed as
+// another: 'h' for hello, 'a' for answer, 'd' for the dialer's message, 'r' for the receiver's.
+
 const (
 	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000
 	// members and as much data as a group may have.
@@ -22,7 +29,7 @@ const (
 	maxReceivingBytes = 128 << 20
 )
 
-// dial performs the handshake of an outgoing stream. seal.go describes the format.
+// dial performs the handshake of an outgoing stream.
 func (s *sealer) dial(c net.Conn) (*stream, error) {
 	var key cipher.AEAD
 	var hello []byte
@@ -103,6 +110,8 @@ func (s *sealer) readHeader(c net.Conn) error {
 	return nil
 }
 
+// stream returns an encrypted stream after its handshake. out and in are the letters of the
+// outgoing and the incoming message.
 func (s *sealer) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer []byte) *stream {
 	return &stream{
 		Conn: c, key: key, outbound: out == 'd',
@@ -116,7 +125,7 @@ type stream struct {
 	net.Conn
 	t               *transport
 	outbound        bool          // whether this peer opened the stream
-	cancelAutoClose func() bool   // see transport.open
+	cancelAutoClose func() bool   // stops the transport from closing Conn at its shutdown
 	key             cipher.AEAD   // nil without encryption
 	out, in         []byte        // additional data of the messages
 	message         *bytes.Reader // from the other end; nil before the first Read
@@ -172,8 +181,9 @@ func (s *stream) receive() ([]byte, error) {
 	return s.t.guard.filterStreamMessage(text)
 }
 
-// Close closes the stream. memberlist answers a full sync before it adds the members in it, and then
-// closes the stream. So Join waits until the other end has closed. All versions do that.
+// Close closes the stream. memberlist answers a full sync before it adds the members in it, so the
+// answer does not prove that the other end knows us. The close does, in all versions: the accepting
+// end closes only after it has added the members, and a joining peer waits for that.
 func (s *stream) Close() error {
 	g := s.t.guard
 	g.budget.release(s)

@@ -30,10 +30,10 @@ const (
 // no error. memberlist then treats the packet as lost, and tries other ways to reach the member.
 type transport struct {
 	net       network.Network
-	seal      *sealer
+	seal      *sealer      // adds and checks the group's header, and encrypts
 	strangers rejectionLog // packets and streams from outside the group
-	guard     *guard
-	logger    *log.Logger // memberlist's
+	guard     *guard       // drops forged messages
+	logger    *log.Logger  // memberlist's
 	tuning    func() Tuning
 
 	ctx    context.Context // ends with Shutdown
@@ -42,7 +42,7 @@ type transport struct {
 	l      net.Listener
 	packet chan *memberlist.Packet
 	stream chan net.Conn
-	wg     sync.WaitGroup // of the readers
+	wg     sync.WaitGroup // the goroutines that read packets and accept streams
 
 	traffic Traffic
 }
@@ -139,8 +139,9 @@ func (t *transport) handleIncoming(c net.Conn) {
 	}
 }
 
-// open begins a stream on the connection, or closes the connection. Shutdown also closes it, which
-// ends memberlist's goroutine for the stream. memberlist later sets its own deadline.
+// open runs the handshake begin on a connection, within limit, and returns the stream. If that
+// fails, it closes the connection. memberlist later sets its own deadline. Shutdown also closes the
+// connection, which ends memberlist's goroutine for the stream.
 func (t *transport) open(c net.Conn, limit time.Duration, begin func(net.Conn) (*stream, error)) (*stream, error) {
 	_ = c.SetDeadline(time.Now().Add(limit))
 	cancelAutoClose := context.AfterFunc(t.ctx, func() { _ = c.Close() })

@@ -163,8 +163,11 @@ func (f Setting) set(value string) error {
 	return nil
 }
 
-// Validate lists all problems, one per line. If a rule compares two fields, both or neither of them
-// must be able to change while a peer runs. Otherwise, RestoreFixedFields could break the rule.
+// Validate lists all problems, one per line.
+//
+// When you add a rule that compares two fields, both or neither must be changeable while a peer
+// runs. A running peer applies only the changeable fields of a valid Tuning, and the resulting mix
+// of old and new values could otherwise break the rule.
 func (t Tuning) Validate() error {
 	if t.Off && t.Name() == "" {
 		return errors.New("the profile none has no gossip, so it has no timings to change; choose another profile")

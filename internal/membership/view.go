@@ -10,6 +10,12 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// This file is the view: this peer's own table of the members of its group, which it builds from
+// the reports of hashicorp/memberlist. Each start of a peer is a new "incarnation" with a new ID,
+// so several entries can have the same name. One of them "owns" the name, and only that one is
+// shown to users. (SWIM's incarnation numbers are unrelated: they order the rumours about one
+// entry.) An "announcement" is the metadata that a member gossips about itself.
+
 // establishedAfter is the age at which a member counts as established. When two peers with the same
 // name start at almost the same time, the older one keeps the name. An established member keeps its
 // name against any newcomer, whatever the clocks say.
@@ -19,10 +25,10 @@ const establishedAfter = 10 * time.Second
 type entry struct {
 	app.Member               // Apps is replaced as a whole, never changed in place
 	meta           string    // the announcement, as decodeMeta has accepted it
-	hash           uint64    // of the announcement
+	hash           uint64    // hash of the announcement
 	listed         bool      // memberlist lists it as alive or suspect
 	alive, suspect uint32    // SWIM incarnations of the newest alive and suspect rumours
-	since          time.Time // of the latest change of State
+	since          time.Time // when State last changed
 	suspectUntil   time.Time // by then, memberlist has ended the latest suspicion
 	clockOffset    *int64    // how far its clock is ahead of Clock.steady; nil if unknown
 }
@@ -39,7 +45,7 @@ type view struct {
 
 	mu      sync.Mutex
 	entries map[string]*entry // guarded by mu; by memberlist's name
-	ids     entryIndex        // guarded by mu; the same entries by ID, which an attacker can copy
+	ids     entryIndex        // guarded by mu; by ID; an attacker can reuse an ID
 	names   entryIndex        // guarded by mu; the same entries by the name of their member
 	owners  map[string]*entry // guarded by mu; the incarnation that Members shows for each name
 	list    []app.Member      // guarded by mu; what Members returns; nil when out of date

@@ -7,11 +7,12 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
-// Call the methods in this file only in a function passed to update. They change the view, and add
-// the events to report.
+// The view is this peer's own table of the members of its group. The methods in this file apply the
+// reports of hashicorp/memberlist to it, and collect events for applications. Call them only in a
+// function passed to update. An entry is "listed" while memberlist counts it as alive or suspect.
 //
 // A restarted member is another incarnation with the same name. Each name belongs to one
-// incarnation at a time: only this one is listed and reported. When it has left or is lost, another
+// incarnation at a time, its owner: users see only that one. When it has left or is lost, another
 // live incarnation gets the name.
 
 // update changes the view and returns the events to report.
@@ -112,7 +113,7 @@ func (v *view) probeAcked(node string, rtt time.Duration) {
 		return
 	}
 	e.RTT = rtt
-	if e.listed && e.State == app.Lost { // markCrashed was wrong
+	if e.listed && e.State == app.Lost { // it answers, so markCrashed was wrong about it
 		v.setState(e, app.Alive)
 	}
 }
@@ -131,6 +132,7 @@ func (v *view) applyRumour(r rumour) {
 		if e.State != app.Alive && r.Incarnation > e.suspect {
 			v.setState(e, app.Alive)
 		}
+	// A suspect message counts unless a newer alive message has already refuted it.
 	case r.Incarnation >= e.alive:
 		e.suspect = max(e.suspect, r.Incarnation)
 		if e.State == app.Alive {
