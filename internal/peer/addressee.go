@@ -19,14 +19,15 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// Without membership, an ID outlives its peer, and an unrelated peer may get the address. So all
-// traffic says for whom it is meant, and in which group:
+// A peer can run without the membership protocol. Then nobody tells it when another peer stops, and
+// an unrelated peer may take over that address. So all traffic names its addressee, by group and
+// name, and other peers reject it:
 //
-//   - a plain connection in its hello;
+//   - a plain connection in its hello, the first message;
 //   - a gRPC call in the header addresseeKey;
-//   - a packet through its encryption, or without a token in a tag.
+//   - a packet through its encryption or, if the group has no token, in a tag at its start.
 //
-// Peers of release 7e9205a5 omit that, and their traffic is accepted.
+// "Old" peers, those of release 7e9205a5, name no addressee. Their traffic is accepted.
 
 const addresseeKey = "peerlab-to-bin"
 

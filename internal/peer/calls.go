@@ -18,10 +18,14 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file implements app.Remote: remote procedure calls between the instances of an application
+// on different peers. A call is one request packet and one reply or error packet. Nothing is
+// retransmitted, so a lost packet makes the call time out.
+
 const (
 	callService  = "(calls)" // no application can listen for this name
 	callTimeout  = 2 * time.Second
-	maxRequests  = 1024 // that an application has not answered yet
+	maxRequests  = 1024 // limits the requests that an application is handling at once
 	maxCallError = 1024 // bytes
 )
 
@@ -53,9 +57,12 @@ func (p callPacket) encode() ([]byte, error) {
 	return payload, nil
 }
 
+// encodedCall is a handler, or a function that calls one, with its request and reply as bytes. The
+// member is the caller for a handler, and otherwise the peer to call.
 type encodedCall = func(context.Context, app.Member, []byte) ([]byte, error)
 
-// pendingCall includes the ID of the called member, so that no other member can answer.
+// pendingCall identifies a call that waits for its reply. It includes the ID of the called member,
+// so that no other member can answer.
 type pendingCall struct{ member, id string }
 
 // remoteCalls implements app.Remote from one start of an application to its stop. It has no
@@ -68,8 +75,9 @@ type remoteCalls struct {
 	requests atomic.Int32
 	setupErr atomic.Pointer[error] // of the first handler that could not be registered
 	closed   chan struct{}
-	// Requests wait for ready, because a handler may use what Start has yet to assign, such as the result
-	// of app.Remote. The first call ends the wait too, or peers that call each other in Start would deadlock.
+	// ready is closed when incoming requests may be handled. Normally that is after the
+	// application's Start, because a handler may use variables that Start has yet to assign. The
+	// first outgoing call also closes it, or peers that call each other in Start would deadlock.
 	ready    chan struct{}
 	setReady func()
 }
@@ -80,13 +88,15 @@ func newRemoteCalls(h *host, group *tasks.Group) *remoteCalls {
 	return c
 }
 
-// Close ends the pending calls. It follows the application's Stop, which can thus still make calls.
+// Close makes the pending calls fail. It runs after the application's Stop, so Stop can still make
+// calls.
 func (c *remoteCalls) Close() error {
 	close(c.closed)
 	return nil
 }
 
-// Remote is called by app.Remote.
+// Remote registers a handler under a name, and returns a function that calls the handler of that
+// name on any member. app.Remote uses it.
 func (h *host) Remote(name string, handler encodedCall) encodedCall {
 	c := h.currentRun.Load().calls
 	if err := c.register(name, handler); err != nil {
@@ -159,14 +169,15 @@ func (c *remoteCalls) send(to app.Member, kind network.Channel, payload []byte) 
 	return c.host.sendPacket(socket, kind, app.Addr{Member: to.ID, Service: callService}, payload)
 }
 
-// receive never blocks. It calls accepted before the packet has any effect, or returns why it drops it.
+// receive handles a request or a reply, and never blocks. If it drops the packet, it returns why.
+// Otherwise it calls accepted before the packet has any effect.
 func (c *remoteCalls) receive(from app.Member, payload []byte, accepted func()) error {
 	p, ok := parseCallPacket(payload)
 	if !ok {
 		return errors.New("the packet is malformed")
 	}
 	if p.kind != callRequest {
-		accepted() // a late or second reply has arrived, too
+		accepted() // even a late or duplicate reply counts as arrived
 		if replies, ok := c.pending.LoadAndDelete(pendingCall{from.ID, p.id}); ok {
 			replies.(chan callPacket) <- p
 		}

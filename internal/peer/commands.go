@@ -35,7 +35,8 @@ func (p *Peer) Commands() []app.Spec {
 	return specs
 }
 
-// withMembers sets Env.Members for a command that needs it.
+// withMembers wraps a command that takes the name of a member, so that its Env has the list of
+// members.
 func (h *host) withMembers(s app.Spec) app.Spec {
 	run := s.Run
 	if run != nil && slices.ContainsFunc(s.Params, func(p app.Param) bool { return p.Kind == app.MemberName }) {
@@ -95,10 +96,12 @@ func (p *Peer) awaitMembers(ctx context.Context, want int, limit time.Duration) 
 
 func isAlive(m app.Member) bool { return m.State == app.Alive }
 
-// appCommands returns the commands that every application has in addition to its own.
+// appCommands returns "NAME start" and "NAME stop", which every application gets. h runs the
+// application, and own are the commands that it defines itself.
 func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 	name := h.app.Name()
-	oldName := func(word string) []string { // an application may use it for a command of its own
+	// "NAME join" and "NAME leave" are old names, unless the application has such commands itself.
+	oldName := func(word string) []string {
 		if slices.ContainsFunc(own, func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), name+" "+word) }) {
 			return nil
 		}

@@ -14,6 +14,10 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// This file has the console commands "bootstrap ...". They talk to the bootstrap service, which
+// keeps a roster for each group: a short list of peers through which newcomers join. A peer that
+// has a slot in the roster renews its lease with a background task, the keeper.
+
 func (p *Peer) bootstrapCommands() []app.Spec {
 	specs := append(p.rosterSlotCommands(), p.rosterAdminCommands()...)
 	if p.deps.Bootstrap == nil {
