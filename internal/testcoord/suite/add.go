@@ -14,7 +14,7 @@ func init() {
 	}
 }
 
-// Add is "lab add NAME…".
+// Add is the step "lab add NAME…", which starts new peers during the run.
 type Add struct{ Names []string }
 
 func (p *parser) add(l words.Line) (any, error) {
@@ -23,6 +23,7 @@ func (p *parser) add(l words.Line) (any, error) {
 	}
 	a := &Add{}
 	for _, w := range l.Words[1:] {
+		// first has the peers that start with the suite. They cannot be added again.
 		first := phrase.Without(p.Names.Peers, p.suite.Added)
 		found, err := p.Names.Add(w)
 		if err != nil {

@@ -26,11 +26,11 @@ const (
 	Guarded                   // a later step expects an event that this step may cause; a killed peer would miss it
 )
 
-// BetweenPlan is what the parser knows about faults between steps.
+// BetweenPlan says during which part of a suite "between steps" may inject faults.
 type BetweenPlan struct {
 	Step   *Step    // the line "lab chaos" or the "faults" block
 	Last   *Step    // the section at which the faults end, or nil
-	Steps  int      // how often exposed steps run
+	Steps  int      // the number of exposed steps, counting each iteration of a loop
 	Spared []string // peers that get no faults, because that would undo what the suite has done to them
 }
 
@@ -41,7 +41,8 @@ func errDuplicateBetween(first *BetweenPlan) error {
 	return fmt.Errorf("line %d already adds faults between steps", first.Step.Line)
 }
 
-// between plans the faults of a line with the words "between steps".
+// between handles the words "between steps". Once all lines are read, it takes their line out of
+// the suite's steps, because it runs in the background of all of them, and marks the exposed steps.
 func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.atPrompt():
@@ -79,6 +80,7 @@ func eachStep(steps []*Step, times int, visit func(s *Step, times int)) {
 func (b *BetweenPlan) expose(s *Suite, peers []string) {
 	b.Last = lastSection(s.Steps)
 	var group []*Step // the steps since the first command after the latest expectation
+	// open is set once faults may begin, and over once the last section is reached.
 	open, afterExpect := !s.NeedsInit(), true
 	over := false
 	eachStep(s.Steps, 1, func(step *Step, times int) {

@@ -26,6 +26,8 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 		start += max(n, 1)
 	}
 	before, when := l.Cut(start)
+	// Everything from word n on looks like options. From end on, there are only options with a
+	// duration, which are certain.
 	n, end := p.optionsStart(when), len(when.Words)
 	for end > n && isTimeOption(when, end-2) {
 		end -= 2
@@ -50,8 +52,11 @@ func ambiguityNote(predicate words.Line) string {
 	return ""
 }
 
-// optionsStart returns the number of words before those at the end of a line that look like options.
+// optionsStart returns the index at which the options at the end of a line begin, or the length of
+// the line if it has none. It strips one option at a time from the end.
 func (p *parser) optionsStart(l words.Line) int {
+	// A final "process" is an option if another option precedes it, or if the predicate has no
+	// unquoted text that it could belong to.
 	if n := len(l.Words) - 1; n > 2 && l.Is(n, chaos.Process) && !isComparing(l.Words[n-1]) && !p.isName(chaos.Process) {
 		if start := p.optionsStart(l.Part(0, n)); start < n || len(bareText(l.After(1)).Words) == 0 {
 			return start
@@ -91,7 +96,9 @@ func (p *parser) isWholeOption(l words.Line) bool {
 	return err == nil && n == len(l.Words)
 }
 
-// bareText returns the text with which a predicate compares an answer, unless it has quotes or slashes.
+// bareText returns the unquoted text with which a predicate compares an answer, such as "leader" in
+// "answer role = leader". It returns no words if the end of the value is unambiguous, as with
+// quotes, slashes or a number.
 func bareText(l words.Line) (none words.Line) {
 	op := slices.IndexFunc(l.Words, isComparing)
 	if op < 0 || op == len(l.Words)-1 || slices.Contains(expect.Names(), l.First()) {

@@ -18,7 +18,9 @@ func init() {
 	}
 }
 
-// Churn is "lab churn OPTIONS".
+// Churn is the step "lab churn OPTIONS", in which peers leave and return at random. Up and Down are
+// the mean times for which a peer runs and is away, and Shape is the shape of their Weibull
+// distribution.
 type Churn struct {
 	Span     Span
 	Up, Down words.Value[time.Duration]

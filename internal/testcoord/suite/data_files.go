@@ -9,8 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// A server that was once started by hand leaves its data next to the suite. Peers must not change that data,
-// and should not start with it.
+// Files that a suite names are normally copied to the peers, or used in place. But a server that
+// was once started by hand leaves its data next to the suite. Peers must not change that data, and
+// should not start with it. This file recognizes such data by its name.
 
 var (
 	// stateFiles are extensions of files that only a server itself writes. dataFiles may also be its input.
@@ -21,10 +22,12 @@ var (
 )
 
 // isOwnData reports whether name is where the program is configured to store its data, as in "--dir
-// ./data" or "--dbfilename dump.rdb". In all lines, the name then refers to a path in the peer's
-// directory. local is the file or directory of that name next to the suite.
+// ./data" or "--dbfilename dump.rdb". If so, the name refers to a path in each peer's own
+// directory, in all lines of the suite. local is the file or directory of that name next to the
+// suite.
 func (p *parser) isOwnData(name, local string) bool {
-	base := strings.Trim(path.Base(words.BeforeVariables(name)), "-_.0123456789") // of ./data1 and ./data/$SELF
+	// base is "data" for both ./data1 and ./data/$SELF.
+	base := strings.Trim(path.Base(words.BeforeVariables(name)), "-_.0123456789")
 	var settings []string
 	for _, s := range p.suite.Program.All() {
 		settings = slices.Concat(settings, s.Start, s.ImageArgs, s.Env)
@@ -33,6 +36,7 @@ func (p *parser) isOwnData(name, local string) bool {
 		}
 	}
 	for i, word := range settings {
+		// A setting is either "name=value" or "--flag value".
 		setting, value, joined := strings.Cut(word, "=")
 		if !joined && i > 0 && strings.HasPrefix(settings[i-1], "-") && !strings.Contains(settings[i-1], "=") {
 			setting, value = settings[i-1], word

@@ -10,6 +10,8 @@ import (
 	"slices"
 )
 
+// This file lists the files that are copied from the suite's directory to the machine of a peer.
+
 // Limits of a directory that is copied to machines.
 const (
 	maxEntries  = 10_000
@@ -18,14 +20,15 @@ const (
 
 // Entry is a file or a directory for a machine.
 type Entry struct {
-	// Name is its path there, with slashes. From is its path on this computer.
+	// Name is the path on the peer's machine, with slashes. From is the path on this computer.
 	Name, From string
 	// Mode has its permissions, and fs.ModeDir for a directory.
 	Mode fs.FileMode
 }
 
-// List returns a file, or a directory and then all that it has, under a new name. It follows symbolic links,
-// so that no copy leads back to the original. It leaves out sockets, broken links and loops of links.
+// List returns the entries for copying the path from to the path name: one for a file, or a
+// directory followed by everything in it. It follows symbolic links, so that no copy leads back to
+// the original. It leaves out sockets, broken links and loops of links.
 func List(from, name string) ([]Entry, error) {
 	var l dirListing
 	err := l.add(from, name, nil)
@@ -37,7 +40,8 @@ type dirListing struct {
 	bytes   int64
 }
 
-// add adds a file or a directory. above has the directories around it.
+// add adds a file, or a directory with its contents. above has the enclosing directories, and is
+// used to detect loops of links.
 func (l *dirListing) add(from, name string, above []fs.FileInfo) error {
 	if len(above) > 0 && isAbsent(from) {
 		return nil

@@ -10,6 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// A "faults" block lists faults with fixed times, such as "lab kill bob at 2s for 50ms". Its lines
+// use the parsers of the ordinary "lab" steps, but they become entries of one list, and not steps.
+
 func init() {
 	kinds["faults"] = &lineKind{
 		step: true, background: true, traits: HasBody | ListsFaults | ChangesLab | OnlyWaits,
@@ -29,7 +32,9 @@ type Faults struct {
 	Limits Limits
 	List   []chaos.Fault
 
-	Peers []words.Peers // for each fault; only the whole suite tells who "all" are
+	// Peers[i] selects the peers of List[i]. It is resolved later, because "all" may include peers
+	// that later lines declare.
+	Peers []words.Peers
 }
 
 func (p *parser) faults(l words.Line) (any, error) {
@@ -45,7 +50,7 @@ func (p *parser) faults(l words.Line) (any, error) {
 // timedFault parses a line of a "faults" block, and adds it to the block.
 func (p *parser) timedFault(l words.Line) error {
 	block, ok := p.blocks[len(p.blocks)-1].Action.(*Faults)
-	if !ok { // its first line is wrong
+	if !ok { // the line that opens the block had an error
 		block = &Faults{}
 	}
 	rest, given, err := p.cutTimes(l)
@@ -79,6 +84,7 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptio
 	verb := l.After(1).First()
 	own := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
 	rest, given, err = append(own[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
+	// instant is set for a fault without a duration. It holds example arguments for the error.
 	instant := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}[verb]
 	what := verb
 	if _, action := cutDiskAction(rest); verb == "disk" && isInstant(diskKind(action)) {
@@ -96,7 +102,8 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptio
 	return rest, given, err
 }
 
-// blockFault parses the results of cutTimes. The fault lacks its times and its peers.
+// blockFault parses a line of the block, without "lab" and without the options in given. The caller
+// fills in the fault's times and peers.
 func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fault, err error) {
 	if err := l.OneOf("a fault", kindNames(chaos.All)); err != nil {
 		return f, err
@@ -108,6 +115,8 @@ func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fau
 	if err := p.needKind(l.Col(0), f.Kind); err != nil {
 		return f, err
 	}
+	// In a later step, "others" refers to the peers that the previous step named. A line of this
+	// block is not a step, so it must not count.
 	named := p.namesPeers
 	defer func() { p.namesPeers = named }() // "others" does not depend on this line
 	to, err := p.parseMoveTarget(given)

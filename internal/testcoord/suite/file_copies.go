@@ -19,7 +19,8 @@ import (
 // ProgramDir returns the directory from which the main file finds programs and their files.
 func (s *Suite) ProgramDir() string { return cmp.Or(s.near, s.Dir) }
 
-// currentDir is like Suite.ProgramDir, for the current file.
+// currentDir returns the directory against which the file being parsed resolves programs and their
+// files.
 func (p *parser) currentDir() string {
 	if p.file == p.suite.File {
 		return p.suite.ProgramDir()
@@ -36,7 +37,7 @@ type Copy struct {
 	Entries []Entry
 }
 
-// CopiesOf returns what the directory of a peer has at its first start.
+// CopiesOf returns the files to put into a peer's directory before its first start.
 func (s *Suite) CopiesOf(peer string) (entries []Entry) {
 	seen := map[string]bool{} // a suite can name both a directory and a file in it
 	for _, c := range s.Copies {
@@ -79,9 +80,11 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 		p.suite.files = append(p.suite.files, File{Name: whole, Paths: paths})
 		return flag + whole
 	}
+	// A copy normally keeps its name. If that name leads out of the peer's directory, or is taken
+	// by another file, the copy goes into a new subdirectory.
 	copies, written := p.copies(l, whole, name), name
 	leaves := slices.Contains(strings.Split(name, "/"), "..")
-	if len(copies) > 0 && (leaves || slices.ContainsFunc(copies, p.suite.clashes)) { // the copy cannot have this name
+	if len(copies) > 0 && (leaves || slices.ContainsFunc(copies, p.suite.clashes)) {
 		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(whole))
 		copies = p.copies(l, whole, name)
 	}
@@ -109,7 +112,7 @@ func (s *Suite) addCopy(c Copy) {
 	}
 }
 
-// addModules adds the modules of a script.
+// addModules also copies the source files that a copied script imports.
 func (s *Suite) addModules(script Copy) {
 	for _, entries := range modulesOf(script.Entries[0]) {
 		if module := (Copy{script.Peer, entries}); !s.clashes(module) {
@@ -118,13 +121,15 @@ func (s *Suite) addModules(script Copy) {
 	}
 }
 
-// isExplicit reports whether a name asks for the user's own file.
+// isExplicit reports whether a name begins with ./ or ../, which asks for the original and not a
+// copy.
 func isExplicit(name string) bool {
 	return strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../")
 }
 
-// copies returns the copies to make of a path, under a name. Both may contain $SELF and $I. A file
-// that cannot be copied gets only a note, because the word may match a file name by coincidence.
+// copies returns the copies to make of the absolute path whole, under a name. Both may contain
+// $SELF and $I, and then differ between peers. A file that cannot be copied gets only a note,
+// because the word may match a file name by coincidence.
 func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	peers := p.Names.Peers
 	if words.BeforeVariables(whole) == whole && !p.scope.isForBlock() {
@@ -149,7 +154,8 @@ func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
 	return all
 }
 
-// clashes reports whether another file has the name of a copy. An included file can have its own directory.
+// clashes reports whether a different file is already copied under the same name. That can happen
+// because an included suite resolves names against its own directory.
 func (s *Suite) clashes(c Copy) bool {
 	top := c.Entries[0]
 	return slices.ContainsFunc(s.Copies, func(old Copy) bool {

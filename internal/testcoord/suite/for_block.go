@@ -21,13 +21,13 @@ func init() {
 // those of one "for" block.
 type programScope struct {
 	spec      *program.Spec
-	lines     map[string]int // of the keywords that it may have once
-	used      bool           // whether it has a line
+	lines     map[string]int // the line number of each keyword that may appear only once
+	used      bool           // whether the scope has any line yet
 	lastReady sourcePos      // the latest "ready" line
 
 	at    sourcePos  // the first line of a block
-	who   words.Line // the peers of a block; empty for the general lines
-	peers []string   // valid once all lines are parsed
+	who   words.Line // the words after "for"; empty for the top-level scope
+	peers []string   // the peers that who selects; set once all lines are parsed
 }
 
 func newScope(spec *program.Spec) *programScope {
@@ -61,6 +61,7 @@ func (p *parser) parseForBlock(l words.Line) (any, error) {
 	p.parts = append(p.parts, part)
 	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
 	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
+	// Later lines may declare more peers, so find the block's peers only at the end.
 	p.resolveForBlocks = append(p.resolveForBlocks, func() {
 		p.file, p.from = file, from
 		var err error
@@ -127,8 +128,9 @@ func (p *parser) peersInScope() []string {
 	return p.Names.Peers
 }
 
-// checkSelected calls check at the end, with the peers that the current line has selected. It does nothing if
-// only the run knows them.
+// checkSelected calls check once all lines are read, with the peers that the current line has
+// selected. Peers that a later "lab add" starts are left out. It does nothing if the selection is
+// known only at run time.
 func (p *parser) checkSelected(l words.Line, check func(peers []string) error) {
 	who, added := p.selected, p.suite.Added
 	if who == nil || !who.Known() || who.V.Others || p.finished || p.skipped() {
@@ -140,7 +142,8 @@ func (p *parser) checkSelected(l words.Line, check func(peers []string) error) {
 	})
 }
 
-// checkHasCommand reports a command of the suite that a selected peer lacks.
+// checkHasCommand reports an error if a command is defined only in "for" blocks, and the current
+// line sends it to a peer outside those blocks.
 func (p *parser) checkHasCommand(l words.Line, name string) {
 	has := func(s *program.Spec) bool { return s.HasCommand(name) }
 	if has(p.suite.Program) || !p.suite.Program.Any(has) {

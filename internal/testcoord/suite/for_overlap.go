@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// This file detects "for" blocks that overlap, so that a peer would get settings meant for other
-// peers.
+// A block such as "for alice,bob … end" gives some peers their own program and settings. This file
+// detects blocks that overlap, so that a peer would get settings meant for other peers.
 
 // checkOverlap compares a "for" block with an earlier one. A block may override an earlier block
 // that covers all its peers. If the later block covers all peers of the earlier one and more, the
@@ -22,10 +22,13 @@ func (p *parser) checkOverlap(l words.Line, part, earlier *programScope) error {
 	if len(shared) == 0 || len(shared) == len(part.peers) {
 		return nil
 	}
+	// hidden is set if the later block covers every peer of the earlier one, in the same file.
 	hidden := len(shared) == len(earlier.peers) && part.at.file == earlier.at.file
 	before, now := settingsOf(earlier.spec), settingsOf(part.spec)
+	// An image without a "program" line runs its own command. Overriding that may be intended, so
+	// it gets only a note.
 	if _, ok := before["program"]; !ok && earlier.spec.HasImage() {
-		before["program"] = blockSetting{} // the command of the image, which a suite may mean to replace
+		before["program"] = blockSetting{}
 	}
 	for _, name := range slices.Sorted(maps.Keys(now)) {
 		old, ok := before[name]
@@ -68,8 +71,9 @@ func settingsOf(s *program.Spec) map[string]blockSetting {
 	return all
 }
 
-// PeersInheriting returns the peers whose "for" block sets a program, but that inherit this version
-// from earlier lines.
+// PeersInheriting returns those of the peers that have their own program from a "for" block, but
+// get the named version from lines outside it. A restart as that version would replace their
+// program.
 func (s *Suite) PeersInheriting(peers []string, version string) []string {
 	return slices.DeleteFunc(slices.Clone(peers), func(peer string) bool { return !s.Program.Inherits(peer, version) })
 }

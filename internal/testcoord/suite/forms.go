@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file exports the syntax of suite lines, for help and completion. Its source is the table of
+// keywords, whose rows are Markdown for the manual. One row may list several forms, separated by
+// "`, `".
+
 // Form is one form of a line, as the manual describes it.
 type Form struct {
 	Line, Meaning string

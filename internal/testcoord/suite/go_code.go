@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// Some commands take Go code, as in "alice eval len(queue)". The lexer must not split such code as
+// it splits other words, so this file tells it where in a line the code is.
+
 // Syntax says where the lines of the suite have Go code.
 func (s *Suite) Syntax() command.Syntax {
 	if s.parser == nil { // it does not come from Parse
@@ -24,14 +27,16 @@ func (p *parser) syntax() command.Syntax {
 	return p.codeAfter
 }
 
-// codeAfter implements command.Syntax. In a command, code takes the rest of the line. In a check, it is
-// one word, because a comparison may follow.
+// codeAfter reports whether Go code follows the words before, and how far it extends. In a command
+// step, code takes the rest of the line. In a check, it is one word, because a comparison may
+// follow.
 func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 	l := words.Line{Words: before}
 	for len(l.Words) > 0 && strings.HasPrefix(l.Words[0].Raw, "[") {
 		l = l.After(1)
 	}
-	name := len(l.Words) - 1 // where the name of the command begins
+	// name is the index at which the command's name begins. The name has one or two words.
+	name := len(l.Words) - 1
 	if name > 1 && p.Table.CodeFollows(l.Words[name-1:]) {
 		name--
 	}
@@ -50,6 +55,7 @@ func (p *parser) codeAfter(before []command.Word) command.CodeExtent {
 	default:
 		return command.CodeWord
 	}
+	// In a command step, only the peers and a timeout precede the name.
 	_, rest := words.CutPeers(l)
 	if len(rest.Words) == 0 || (rest.Is(0, "within") || p.beginsWithFor(rest)) && p.commandName(rest.After(2)) == "" {
 		return command.CodeRest

@@ -11,14 +11,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Change is "lab stop WHO", "lab thaw WHO" and "lab restart WHO [as NAME]". In a variable, the verb can also be
-// kill or freeze.
+// Change is a step that changes whether peers run: "lab stop WHO", "lab thaw WHO" or "lab restart
+// WHO [as NAME]". A kill or a freeze is normally a Fault, but becomes a Change if the verb is in a
+// run-time variable.
 type Change struct {
 	Verb  words.Value[string]
 	AsNew bool
 	// Version is the program that the peers run from now on, or "".
 	Version string
-	// Moves is set for "lab move", which is a restart at another address. To is the peer that has had it, or "".
+	// Moves is set for "lab move", which is a restart at another address. To is the peer whose
+	// former address is taken over, or "" for a fresh address.
 	Moves bool
 	To    words.Value[string]
 }
@@ -97,6 +99,7 @@ func (p *parser) restartAs(who, as words.Line) (any, error) {
 
 // kill parses "kill WHO", and the words that may follow.
 func (p *parser) kill(l words.Line) (any, error) {
+	// If only one word follows "kill", it is the peer, even if an option has that name.
 	who, given, err := killOptions.Cut(l.After(1), func(word string) bool { return len(l.Words) == 2 || p.isName(word) })
 	if err != nil {
 		return nil, err
@@ -130,8 +133,8 @@ func (p *parser) kill(l words.Line) (any, error) {
 	return &Fault{words.Known(f), length}, cmp.Or(p.parseLabPeers(who), err)
 }
 
-// isName reports whether a word names a peer or a group. Without a "peers" line, a later line may be the
-// first to tell that.
+// isName reports whether a word names a peer or a group. Without a "peers" line, the first use of a
+// name declares it, so isName also looks ahead at the remaining lines.
 func (p *parser) isName(word string) bool {
 	usesAsPeer := func(l words.Line) bool {
 		l = p.peek(l)

@@ -11,15 +11,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Limits are "at most N down", "recovery D" and "keeping RULE", of chaos or of a "faults" block.
+// Limits restrict the faults of "lab chaos" or a "faults" block, so that the system can stay
+// available.
 type Limits struct {
-	Most     words.Value[int]
+	// Most is the N of "at most N down": how many peers may be down at once.
+	Most words.Value[int]
+	// Recovery is the D of "recovery D": how long a peer still counts as down after its fault.
 	Recovery words.Value[time.Duration]
-	Keeping  *words.Value[expect.Probe]
-	// Spelled has these words as the suite spells them, or "".
+	// Keeping is the rule in "keeping RULE", which the remaining peers must satisfy. It may be nil.
+	Keeping *words.Value[expect.Probe]
+	// Spelled has these options as the suite spells them, or "".
 	Spelled string
 
-	Counts bool // whether the line has Most
+	Counts bool // whether the line has "at most N down"
 }
 
 // limits parses the limitOptions of a line.
@@ -38,7 +42,8 @@ func (p *parser) limits(given words.GivenOptions) (a Limits, err error) {
 	return a, cmp.Or(err, given.Duration(optRecovery, 0, &a.Recovery))
 }
 
-// targets parses the "at WHO" of chaos or churn, if the line has it.
+// targets parses the option "at WHO" into *at, if the line has it. step is "chaos" or "churn", for
+// errors.
 func (p *parser) targets(given words.GivenOptions, step string, at *words.Value[words.Peers]) (err error) {
 	l := given[optAt].After(1)
 	switch {
@@ -68,7 +73,8 @@ func (p *parser) checkAllowsFault(a *Chaos, col int) error {
 	return nil
 }
 
-// checkReachesRouter returns an error if "at WHO" allows no fault of routers. It needs all peers of the suite.
+// checkReachesRouter returns an error if chaos has only router faults, and no peer after "at" is
+// behind a router. All peers of the suite must be known.
 func (p *parser) checkReachesRouter(a *Chaos, col int) error {
 	onlyRouters := slices.Equal(a.Kinds, []chaos.Kind{chaos.Router})
 	if onlyRouters && a.HasAt && a.At.Known() && len(p.errs) == 0 && len(p.suite.Routed(a.At.V.Of(p.Names.Peers))) == 0 {

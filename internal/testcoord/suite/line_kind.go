@@ -12,16 +12,17 @@ import (
 // appear, and their rows in the manual.
 type lineKind struct {
 	header     bool    // whether the lines must come before the first step
-	program    bool    // whether a header line describes the program, and has its variables
+	program    bool    // whether the line describes the program, and so may use $PORT and the like
 	step       bool    // whether the line is a step, with conditions and run-time variables
 	background bool    // whether the step can run in the background
 	needs      Ability // the required ability, or "" if every runner can run it
-	traits     Traits  // of each such step
+	traits     Traits  // the traits that each step of this kind gets
 	args       int     // the smallest number of words after the keyword
 	example    string  // a correct line, for the error if args are missing
 	parse      func(p *parser, l words.Line) (any, error)
-	// matchesForm reports whether a line clearly has this keyword's syntax, although it could also
-	// be a command for a service. It may be nil. See parser.mayBeStep.
+	// matchesForm settles an ambiguity. A peer may have the same name as a newer keyword, and some
+	// programs have commands that the parser does not know. So the line could also be a command for
+	// that peer. matchesForm reports whether it clearly has the keyword's syntax. It may be nil.
 	matchesForm func(p *parser, l words.Line) bool
 
 	table   string // the table of docs/reference/suites.md that has the rows; "task generate" writes it
@@ -43,7 +44,8 @@ func (p *parser) parseAs(k *lineKind, l words.Line) (any, error) {
 		return nil, cmp.Or(cannot, words.ErrorAt(l.Col(len(l.Words)), "", "incomplete line; example: %s", k.example))
 	}
 	p.step.traits |= k.traits
-	a, err := k.parse(p, l) // also if the runner cannot run it, because later lines may depend on it
+	// Parse the line even if the runner cannot run it, because later lines may depend on it.
+	a, err := k.parse(p, l)
 	return a, cmp.Or(cannot, err)
 }
 
@@ -53,5 +55,5 @@ func labVerbs() []string { return slices.Sorted(maps.Keys(labKinds)) }
 
 func isBlock(word string) bool { return beginsLine(word) && kinds[word].traits&HasBody != 0 }
 
-// beginsLine reports whether word can be a keyword at the start of lines. See parser.keyword.
+// beginsLine reports whether word is a keyword that can begin a line.
 func beginsLine(word string) bool { return kinds[word] != nil }

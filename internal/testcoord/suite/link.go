@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file parses the header line "link", which sets permanent properties of the network. "link
+// alice up 10Mbit/s" describes a peer's own access link, and "link europe <-> asia latency 80ms"
+// the latency between two groups. The up, down and latency words are called settings.
+
 func init() {
 	kinds["link"] = &lineKind{
 		header: true, args: 1, example: "link alice up 10Mbit/s down 50Mbit/s latency 10ms", parse: (*parser).link,
@@ -65,6 +69,8 @@ func (p *parser) cutSettings(l words.Line) (who, settings words.Line) {
 	isAmount := func(i int) bool { return strings.IndexAny(l.After(i).First(), ".0123456789") == 0 }
 	for i, w := range l.Words {
 		isName := w.Quoted || p.declares(w.Text)
+		// The settings begin at a setting's name (unless it is a peer, with no amount after it), at
+		// an unknown word before an amount, or at a bare amount.
 		if network.IsLinkSetting(w.Text) && (!isName || isAmount(i+1)) || i > 0 && !isName && isAmount(i+1) || isAmount(i) {
 			return l.Cut(i)
 		}
@@ -146,7 +152,8 @@ func (p *parser) addDistance(a, b words.Line, latency time.Duration) (err error)
 	if len(d.A) == 1 && maps.Equal(d.A, d.B) {
 		return words.ErrorAt(b.Col(0), "", "missing second peer of the link")
 	}
-	if links := &p.suite.Links; latency > 0 || len(links.Between) > 0 { // 0 only replaces earlier lines
+	// A latency of 0 is the default, so it matters only if it overrides an earlier line.
+	if links := &p.suite.Links; latency > 0 || len(links.Between) > 0 {
 		links.Between = append(links.Between, d)
 	}
 	return nil

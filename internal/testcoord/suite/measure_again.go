@@ -13,17 +13,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// ExpectAgain is "expect measure NAME [within D] again <= Nx [+ SLACK]". It takes a measure again, and compares
-// the value of each peer with its earlier one.
+// ExpectAgain is "expect measure NAME [within D] again <= Nx [+ SLACK]". It repeats an earlier
+// measure, in order to find leaks. Each peer's new value must be at most Factor times its earlier
+// value, plus Slack.
 type ExpectAgain struct {
 	Name   string
 	Limit  words.Value[time.Duration]
 	Factor words.Value[record.Number]
 	Slack  words.Value[string]
-	Unit   record.Unit // of the measure, as its line gives it
-	Shown  words.Value[string]
+	Unit   record.Unit         // the measure's unit, or "" if it depends on the values
+	Shown  words.Value[string] // the check as typed, for messages
 
-	Source *Step // it measures a value or a rate
+	Source *Step // the earlier "measure" step to repeat
 }
 
 // expectAgain parses a line from the name of the measure on.

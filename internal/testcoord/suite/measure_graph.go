@@ -15,10 +15,12 @@ type Graph struct {
 
 func (p *parser) graph(l words.Line) (_ any, err error) {
 	g := &Graph{Name: l.Words[1].Text}
+	// A graph yields several measures, each named NAME plus a suffix. Declare them first, so that
+	// later lines find their names even if this line has an error.
 	parts := phrase.Each(measure.GraphParts, func(part measure.Part) *expect.Measure {
 		return &expect.Measure{Kind: expect.StepMeasure, Name: g.Name + part.Suffix, Unit: part.Unit}
 	})
-	if err := p.addMeasures(l, parts...); err != nil { // first, so that later lines find the names after a mistake
+	if err := p.addMeasures(l, parts...); err != nil {
 		return nil, err
 	}
 	l = l.After(3)

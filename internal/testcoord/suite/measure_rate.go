@@ -27,6 +27,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	switch {
 	case err != nil:
 		return nil, err
+	// On a server's Prometheus page, any name may be a counter.
 	case !r.Metric.V.Grows() && !r.Metric.V.OfPage:
 		return nil, words.ErrorAt(l.Col(0), "", "%s is not a counter, so it has no rate; use a metric that ends in _total", r.Metric.V.Name)
 	}
@@ -41,6 +42,7 @@ func (p *parser) rate(l words.Line) (any, error) {
 	if err := cmp.Or(err, given.Duration(optFor, 1, &r.Length)); err != nil {
 		return nil, err
 	}
+	// Remember the step, so that "expect measure NAME again" can repeat it.
 	p.repeatable[r.Name] = p.step
 	m := &expect.Measure{Kind: expect.StepMeasure, Name: r.Name, Unit: record.PerSecond, Metric: r.Metric.V.Name}
 	return r, p.addMeasures(l, m)

@@ -12,6 +12,9 @@ func init() {
 	kinds["metrics"].matchesForm = func(_ *parser, l words.Line) bool { return program.Line(textsOf(l.After(1))).IsRequest() }
 }
 
+// metrics parses the header line "metrics ACTION", where ACTION is an HTTP request or a client
+// program that yields a server's Prometheus page. It defines the action as a command of the peers,
+// which checks of metrics then run.
 func (p *parser) metrics(l words.Line) error {
 	if err := p.scope.rejectDuplicate(l); err != nil {
 		return err

@@ -55,7 +55,8 @@ func lengthOf(given words.GivenOptions) (length *words.Value[time.Duration], err
 	return length, given.Duration(optFor, 0, length)
 }
 
-// cutFor is like lengthOf for a line without other options, and also returns its other words.
+// cutFor removes the option "for D" from a line. It returns the other words, and the duration or
+// nil.
 func (p *parser) cutFor(l words.Line) (words.Line, *words.Value[time.Duration], error) {
 	l, given, errCut := words.Options{optFor}.Cut(l, p.declares)
 	length, err := lengthOf(given)
@@ -78,6 +79,7 @@ func (p *parser) joinUnits(l words.Line, keyword string) words.Line {
 	for i := 1; i < len(l.Words) && (keyword == "lab" || keyword == "measure" || !isComparing(l.Words[i])); i++ {
 		isTime := slices.Contains(before, l.Words[i-1].Raw)
 		next, _ := p.Table.Find(l.Words[i+1:])
+		// Do not take the next word for a unit if it is a command or a peer, such as one named "s".
 		if (isTime && next == nil || keyword == "lab") && !p.declares(l.After(i+1).First()) {
 			l = l.JoinUnit(i)
 		}

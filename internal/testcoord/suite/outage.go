@@ -18,7 +18,7 @@ func init() {
 	}
 }
 
-// Outage is "lab outage LINKS for D".
+// Outage is the step "lab outage LINKS for D": a partition during which peers are also restarted.
 type Outage struct {
 	// Split is the partition, with its length.
 	Split words.Value[network.Fault]
@@ -30,6 +30,7 @@ func (p *parser) outage(l words.Line) (any, error) {
 	}
 	p.suite.CutsPower = true
 	split, err := words.Read(l, func(l words.Line) (network.Fault, error) {
+		// An outage has the syntax of a partition, so parse it as one.
 		l.Words = slices.Clone(l.Words)
 		l.Words[0].Text, l.Words[0].Raw = string(network.Partition), string(network.Partition)
 		rule, err := p.rule(l)

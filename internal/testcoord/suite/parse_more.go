@@ -52,7 +52,7 @@ func (s *Suite) ParseMore(text string) (forget func(), err error) {
 	}, err
 }
 
-// Unfinished reports whether a block in the text has no end.
+// Unfinished reports whether a block in the text still lacks its "end".
 func (s *Suite) Unfinished(text string) bool {
 	open := 0
 	for line := range strings.Lines(text) {

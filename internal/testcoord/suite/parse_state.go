@@ -16,7 +16,7 @@ type parser struct {
 	symbolTable
 	parsedSoFar
 	deferredChecks
-	builtIn *command.Table // the commands of peerlab's own program
+	builtIn *command.Table // the built-in commands, without those that the suite defines
 	suite   *Suite
 	errs    Errors
 }
@@ -26,7 +26,7 @@ type parserInput struct {
 	file    string       // the current file
 	lines   []words.Line // the remaining lines of the current file
 	outer   []words.Line // the remaining lines of the files that include it
-	from    []sourcePos  // the lines that include the current file
+	from    []sourcePos  // the "include" lines that lead to the current file
 	bytes   int          // the total size of all files
 	stopped bool         // whether parsing has stopped because of too many mistakes or too much input
 }
@@ -34,8 +34,8 @@ type parserInput struct {
 // parserPosition is the current line, and the blocks around it.
 type parserPosition struct {
 	current  words.Line
-	step     *Step
-	scope    *programScope
+	step     *Step                     // the step that the current line is building
+	scope    *programScope             // where lines such as "program" go: the top level or a "for" block
 	selected *words.Value[words.Peers] // the peers that the line has named, or nil
 	blocks   []*Step                   // the innermost is last
 	rounds   int                       // how often each line in the innermost block runs
@@ -46,19 +46,19 @@ type parserPosition struct {
 type symbolTable struct {
 	vars       map[string]*parsedVariable
 	rules      map[string]*declaredRule
-	defined    map[string]int          // the lines of header words
+	defined    map[string]int          // the line number of each header keyword, to reject duplicates
 	scripts    map[string][]ScriptLine // the commands of executed files, by the name of the file
-	repeatable map[string]*Step        // by the name of their measure
-	sections   []string                // their titles
-	parts      []*programScope         // of all "for" blocks
+	repeatable map[string]*Step        // the "measure" steps that "again" can repeat, by name
+	sections   []string                // the titles of the sections
+	parts      []*programScope         // the scopes of all "for" blocks
 }
 
 // parsedSoFar describes the lines so far.
 type parsedSoFar struct {
-	stepsBySource   map[expect.Source]*Step // see StepAt
+	stepsBySource   map[expect.Source]*Step // the step that each line of the files became
 	texts           map[string]int          // how many steps have each text
-	reportedMissing map[sourcePos]bool      // see checkHasCommand
-	headerNeeds     []Ability               // no condition can skip their lines
+	reportedMissing map[sourcePos]bool      // lines already reported for a command that a peer lacks
+	headerNeeds     []Ability               // what the header lines require of the runner
 	hasSteps        bool                    // whether the current file has a step
 	hasBackground   bool                    // whether a step runs in the background
 	queriesPeers    bool                    // whether a step needs an answer or an event of a peer
@@ -68,7 +68,7 @@ type parsedSoFar struct {
 // deferredChecks is the work that must wait until all lines have been read.
 type deferredChecks struct {
 	resolveForBlocks []func() // find the peers of "for" blocks
-	endChecks        []func() // checks
-	kindCheckQueued  bool     // whether checkProgramsAtEnd was called
+	endChecks        []func() // the checks that atEnd has queued
+	kindCheckQueued  bool     // whether the check of the peers' programs is queued; it runs once
 	finished         bool     // whether Parse has returned
 }

@@ -7,6 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// The line "paths from DIR" makes a suite resolve its relative paths against DIR. peerlab writes it
+// into the copies of a suite that it saves in another directory.
+
 func init() {
 	const example = `paths from "../suites"`
 	kinds["paths"] = &lineKind{header: true, args: 2, example: example, parse: (*parser).paths, table: "header", rows: []docRow{
@@ -19,7 +22,9 @@ func (p *parser) paths(l words.Line) (any, error) {
 	switch {
 	case !l.Is(1, "from"):
 		return nil, words.ErrorAt(l.Col(1), "from", `expected "from" and a directory after "paths"`)
-	case len(p.texts) > 1: // earlier lines have already looked for their files
+	// p.texts has the distinct lines so far, including this one. Earlier lines would already have
+	// resolved their paths against the old directory.
+	case len(p.texts) > 1:
 		return nil, words.ErrorAt(l.Col(0), "", `"paths" must be the first line of the main file`)
 	}
 	p.suite.PathsLine = l.No
@@ -29,7 +34,8 @@ func (p *parser) paths(l words.Line) (any, error) {
 	return nil, l.MustEndAt(3)
 }
 
-// PathsFrom returns the line that lets a file in dir find the files of the suite, or "" if it needs none.
+// PathsFrom returns the "paths from" line that a copy of the suite in dir needs in order to find
+// the suite's files. It returns "" if the copy needs none.
 func (s *Suite) PathsFrom(dir string) string {
 	if len(s.Sources) == 1 && len(s.Files())+len(s.Copies) == 0 {
 		return ""

@@ -12,6 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// A suite does not say which kind of program its peers run; this file infers it from the header.
+// Without a "program" or "image" line, peers run peerlab's own binary. A program that is passed
+// $COORDINATOR is a service, which has peerlab's library inside. Both of these "have a peer". Any
+// other program is a server, or a node that speaks Maelstrom's protocol on stdin and stdout.
+
 // chooseKind decides from the lines so far what the peers are, and which commands they have.
 func (p *parser) chooseKind(l words.Line) error {
 	s := p.suite.Program
@@ -44,7 +49,8 @@ func (p *parser) chooseKind(l words.Line) error {
 // noMembership is why a suite with the profile none cannot ask about members.
 const noMembership = `membership is disabled by "profile none"`
 
-// uncheckable returns expect.Env.Uncheckable for the lines so far.
+// uncheckable returns the predicates, invariants, events and metrics that cannot work with the
+// program as described so far, each with the reason.
 func (p *parser) uncheckable() map[string]string {
 	s := p.suite.Program
 	switch {
@@ -66,7 +72,7 @@ func (p *parser) uncheckable() map[string]string {
 	return all
 }
 
-// withoutPeer returns expect.Env.Uncheckable for a program that has no peer of peerlab inside.
+// withoutPeer returns the checks that cannot work with a server or a node, each with the reason.
 func withoutPeer(s *program.Spec) map[string]string {
 	const noMembers, noRoster = "only peerlab's own program and services support membership", "the program is not passed $BOOTSTRAP"
 	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
@@ -150,6 +156,6 @@ func (p *parser) finalizeProgramKind() {
 	listens := slices.Contains(r.Can, CanServer) && s.Gets(program.VarPort)
 	mayListen := slices.Contains(r.Can, CanOwnPorts)
 	if s.Kind == program.Node && !p.queriesPeers && (listens || mayListen) {
-		s.Kind, p.Table = program.Server, &command.Table{} // without "call" for later lines
+		s.Kind, p.Table = program.Server, &command.Table{} // drop "call", which only nodes have
 	}
 }

@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// This file helps a prompt with the parts of typed lines that suites do not have.
+// This file supports the interactive prompt, at which people type further lines of a running suite.
+// It provides completion, and the shortcuts that only the prompt has.
 
 // Vocabulary has the words that the next typed line can use. Callers must not change it.
 type Vocabulary struct {
@@ -31,9 +32,10 @@ func (s *Suite) Vocabulary() Vocabulary {
 	}
 }
 
-// SetCommands lets later lines use the commands of these versions of peerlab's own program, and the
-// metrics of the first. If two have the same command, the first wins. Rules and models stay, because
-// they are code of this process.
+// SetCommands replaces the built-in commands for later lines. versions has the command tables of
+// the different builds that the peers now run. If two have the same command, the first wins, and
+// the first also supplies the metrics. Rules and models stay, because they are code of this
+// process.
 func (s *Suite) SetCommands(versions []*command.Table) {
 	p := s.parser
 	if len(versions) == 1 && versions[0] == p.builtIn {
@@ -74,8 +76,8 @@ func (s *Suite) Select(list string) ([]string, error) {
 	return peers, err
 }
 
-// TakesPipe reports whether a line is a command of peers after which a | would begin a pipe. As in a
-// console, a | is part of a command that ends with free text, such as a message.
+// TakesPipe reports whether a "|" after this line would begin a pipe. That requires a peer command.
+// If the command ends with free text, such as a chat message, the "|" is part of that text instead.
 func (s *Suite) TakesPipe(line string) bool {
 	l := words.Line{Src: line + " |"}
 	if strings.Contains(line, "\n") || l.Split(nil) != nil || s.parser.keyword(l) != nil {

@@ -10,7 +10,8 @@ import (
 // Latencies returns the names of the simulation's latency profiles. The first is the default.
 func Latencies() []string { return []string{"lan", "wan", "lossy"} }
 
-// Replay is the simulation in which the seed of a suite has failed.
+// Replay names the simulation settings with which a seed once failed. A header line such as "seed
+// 42 replay fast latency wan" records them, and so makes the suite a regression test.
 type Replay struct {
 	Fast    bool
 	Latency string // one of Latencies

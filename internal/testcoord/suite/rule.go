@@ -10,8 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Rule is "[at most|at least] N of WHO … CONDITION", "WHO … agree on VALUE" or "WHO … satisfy NAME". It follows
-// the word expect, sometimes or invariant. An invariant can also be "WHO … CONDITION".
+// Rule is a condition over several peers, such as "at most 1 of all answer role = leader". Its
+// forms are "[at most|at least] N of WHO … CONDITION", "WHO … agree on VALUE" and "WHO … satisfy
+// NAME". It follows the word expect, sometimes or invariant. An invariant can also be "WHO …
+// CONDITION".
 type Rule struct {
 	Form ruleForm
 	// N is the count, or 0 if the form has none.
@@ -54,7 +56,8 @@ func (r *Rule) CheckSize(col, peers int) error {
 	return nil
 }
 
-// CheckLasting returns an error if a probe cannot be used in a rule that must stay true.
+// CheckLasting returns an error if a probe cannot be used in a rule that must stay true. Event
+// counts only grow, so a count such as "x 2" or "x < 3" would change from true to false by itself.
 func CheckLasting(col int, probe expect.Probe) error {
 	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
 		return words.ErrorAt(col, "", `unsupported event count in this rule, because counts only grow; use "x >= N" with N at least 1`)

@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// ExpectRule is "expect RULE [as NAME]" and "sometimes RULE".
+// ExpectRule is a step that waits for a condition over several peers: "expect RULE [as NAME]" or
+// "sometimes RULE". For example, "expect 1 of all answer role = leader as boss" waits until there
+// is exactly one leader, and stores its name in $boss.
 type ExpectRule struct {
 	Rule
 	// As is the variable for the peers that were counted, or for the value on which they agree.
@@ -17,6 +19,7 @@ type ExpectRule struct {
 	Sometimes bool
 }
 
+// expectRule parses "RULE [as NAME]". limit is the timeout if the rule has none.
 func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, err error) {
 	e = &ExpectRule{}
 	n := len(l.Words)

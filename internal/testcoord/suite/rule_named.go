@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// A named rule checks the answers of all peers to one command together. A suite declares one with a
+// jq expression, or an application defines one in Go. Other lines refer to it by name, as in
+// "expect all satisfy NAME".
+
 const ruleExample = `rule one-term = status jq 'map(.term) | unique | length == 1'`
 
 func init() {
@@ -91,7 +95,7 @@ func (p *parser) findRule(l words.Line) (expect.Probe, error) {
 	ofApp, found := p.Commands.Rules[name]
 	all := slices.Concat(slices.Sorted(maps.Keys(p.rules)), slices.Sorted(maps.Keys(p.Commands.Rules)))
 	switch {
-	case declared != nil && declared.jq == nil: // its own line has the error
+	case declared != nil && declared.jq == nil: // the declaration had an error, which is already reported
 		return expect.Probe{}, nil
 	case declared != nil:
 		p.checkHasCommand(l, p.commandName(declared.command))

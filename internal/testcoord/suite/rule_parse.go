@@ -195,7 +195,8 @@ func (p *parser) readCountedClaim(r *Rule, l words.Line) error {
 			"\"agree\" takes peers, not a count; example: all !alice agree on …")
 	case isSatisfy(l):
 		return words.ErrorAt(l.Col(0), "", "\"satisfy\" takes peers, not a count; example: all !alice satisfy …")
-	case r.Form == exactly && !r.N.Known(): // it may be 0 or not, so the words must be safe in both cases
+	// N is a run-time variable and may be 0, so the condition must be valid both ways.
+	case r.Form == exactly && !r.N.Known():
 		return cmp.Or(p.readProbe(r, l, p.negatedProbes().Condition), p.readProbe(r, l, p.probes().Condition))
 	case r.Form == atMost, r.Form == exactly && r.N.V == 0:
 		return p.readProbe(r, l, p.negatedProbes().Condition)
@@ -214,7 +215,9 @@ func (p *parser) probes() expect.ProbeReader {
 	return expect.ProbeReader{Env: &p.Env, Check: p.checkCommand}
 }
 
-// negatedProbes is like probes, for a line that passes if its condition is never true.
+// negatedProbes returns the parser for a line that passes if its condition is never true, such as
+// "at most 1 of …". A typo in the expected text would make such a line pass, so this parser rejects
+// suspicious text instead of only mentioning it.
 func (p *parser) negatedProbes() expect.ProbeReader {
 	return expect.ProbeReader{Env: p.Negated(), Check: p.checkCommand}
 }

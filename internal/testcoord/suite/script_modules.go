@@ -9,12 +9,13 @@ import (
 	"strings"
 )
 
-// This file finds the modules that must be copied together with a script. A command line does not
-// always reveal which argument is the script: "node -r ./pre.js main.js" runs main.js, but "node
-// --trace-warnings ./gen.js main.js" may overwrite it. So such a file is copied, and then needs its
-// modules.
+// This file finds the modules that must be copied to a peer together with a script, such as a
+// Python file and its imports. A script that is recognized on a command line runs in place. But the
+// line does not always reveal it: "node -r ./pre.js main.js" runs main.js, while "node
+// --trace-warnings ./gen.js main.js" may overwrite it. Such a file is copied to be safe, and then
+// needs its modules.
 
-// nodeFiles are what JavaScript finds near a script without naming it.
+// nodeFiles are the files that a JavaScript runtime loads without the script naming them.
 var nodeFiles = []string{"package.json", "node_modules"}
 
 var (
@@ -38,7 +39,9 @@ func modulesOf(script Entry) (found [][]Entry) {
 		isOther := func(e Entry) bool { return !slices.Equal(interpreters[filepath.Ext(e.From)], language) }
 		return slices.DeleteFunc(slices.Clone(entries), isOther)
 	}
-	unnamed := map[string][]Entry{} // by the part of their name before the first dot
+	// unnamed has the nearby files that no code has mentioned yet, by their name up to the first
+	// dot.
+	unnamed := map[string][]Entry{}
 	for _, e := range filesNextTo(script) {
 		if base := path.Base(e.Name); !slices.Contains(nodeFiles, base) {
 			stem, _, _ := strings.Cut(base, ".")
@@ -47,6 +50,7 @@ func modulesOf(script Entry) (found [][]Entry) {
 			found = appendListed(found, e)
 		}
 	}
+	// Search the script for those names. Each source file that is found is searched in turn.
 	var named [][]Entry
 	imported := map[string]bool{}
 	for code := []Entry{script}; len(code) > 0; code = code[1:] {
@@ -60,6 +64,8 @@ func modulesOf(script Entry) (found [][]Entry) {
 		}
 		code = append(code, codeIn(slices.Concat(named[known:]...))...)
 	}
+	// Copy an imported file or package whole. Of anything that is merely mentioned, copy only the
+	// source files.
 	for _, entries := range named {
 		top, code := entries[0], codeIn(entries)
 		if imported[path.Base(top.Name)] && (len(code) > 0 || !top.Mode.IsDir()) {

@@ -27,6 +27,7 @@ var (
 // an unrecognized script is copied together with its modules (see modulesOf).
 func isScript(l words.Line, i int) bool {
 	script := l.Words[i].Text
+	// Walk back over flags and "run" to the word that would be the interpreter.
 	for at, w := range slices.Backward(l.Words[:i]) {
 		isModule := strings.HasPrefix(w.Text, "-m") // as in: python3 -mblack main.py
 		if w.Text == "run" || strings.HasPrefix(w.Text, "-") && !isModule {

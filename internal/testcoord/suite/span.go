@@ -15,7 +15,8 @@ type Span struct {
 	Spelled string
 }
 
-// span parses "for D" or "between steps". step is how the line begins.
+// span parses the option "for D" or "between steps" into s. step is the line's keyword, such as
+// "lab chaos", for errors.
 func (p *parser) span(given words.GivenOptions, step string, s *Span) error {
 	s.Spelled, s.Between = given.Spelled(optFor, optBetween), given.Has(optBetween)
 	switch {

@@ -66,7 +66,8 @@ func (p *parser) waitsFor(peer, goal string, seen map[string]bool) []string {
 	return nil
 }
 
-// shortestPause keeps a program that ends at once from filling the report.
+// shortestPause is the minimum delay of "respawn". It keeps a program that exits immediately from
+// filling the report with restarts.
 const shortestPause = 100 * time.Millisecond
 
 func (p *parser) respawn(l words.Line) error {

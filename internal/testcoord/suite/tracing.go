@@ -6,9 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// NeedsTrace reports whether the run must trace messages. Besides checks, chaos needs them to time
-// its faults. A "faults" block needs them too, so that it produces the same events as the chaos run
-// from which it was generated.
+// NeedsTrace reports whether peerlab must trace messages, that is, record an event for each message
+// between peers. Checks may count these events, and chaos uses them to time its faults. A "faults"
+// block replays a chaos run, so it traces too, in order to produce the same events.
 func (s *Suite) NeedsTrace() bool {
 	isChaos := func(s *Step) bool {
 		_, ok := s.Action.(*Chaos)

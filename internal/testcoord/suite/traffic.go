@@ -9,12 +9,17 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// gaugeNeeds has the ability for each expect.Metric.Gauge of the lab's metrics. Traffic has no gauge.
+// A lab metric is one that peerlab measures from outside the program: its network traffic, or a
+// gauge of its process, such as memory. Not every runner can measure each of them.
+
+// gaugeNeeds maps each gauge to the ability that a runner needs for it. The key "" stands for
+// traffic.
 var gaugeNeeds = map[crew.Gauge]Ability{"": CanCount, crew.Sockets: CanGauge, crew.Memory: CanGauge, crew.Goroutines: CanGoroutines}
 
-// needLabMetric checks a line with a metric of the lab. Later lines may still change the kind of program.
+// needLabMetric checks that this run can measure a lab metric that line l uses. The check waits
+// until all lines are read, because they may still change the kind of program.
 func (p *parser) needLabMetric(l words.Line, m expect.Metric) {
-	if p.step.Is(ReadsLab) { // readAndRecheck reads a line twice
+	if p.step.Is(ReadsLab) { // the line is being parsed a second time
 		return
 	}
 	p.step.traits |= ReadsLab
@@ -26,8 +31,8 @@ func (p *parser) needLabMetric(l words.Line, m expect.Metric) {
 	})
 }
 
-// NeedsMeter reports whether a line may ask for the traffic that the machines count. The messages of nodes
-// pass no machine's network.
+// NeedsMeter reports whether the machines must count their network traffic. They need not for
+// Maelstrom nodes, whose messages go through stdin and stdout instead of the network.
 func (s *Suite) NeedsMeter() bool {
 	return slices.Contains(s.Needs, CanCount) && s.Program.Kind != program.Node && s.Can(CanCount)
 }

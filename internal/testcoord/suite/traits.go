@@ -1,6 +1,8 @@
 package suite
 
-// Traits say what a step is. Its kind and its parser set them.
+// Traits is a set of flags that classify a step, so that other code need not know each type of
+// step. Most come from the step's keyword, and its parser may add more. "between steps" is the
+// option that injects random faults while the other steps of a suite run.
 type Traits uint16
 
 // The traits of steps and blocks.
@@ -17,7 +19,7 @@ const (
 	Heading                        // it begins a section, and does nothing
 
 	HasBody     // it begins a block
-	Repeats     // its block has rounds
+	Repeats     // its block is a loop
 	Concurrent  // the lines of its block run at the same time
 	ListsFaults // the lines of its block are timed faults, not steps
 	RunsLast    // its block runs at the end of the run

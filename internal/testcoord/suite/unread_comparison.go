@@ -23,6 +23,7 @@ func (s *Suite) UnreadComparisons() (warnings []string) {
 		}
 		typed, _ := s.Syntax().SplitScript(step.Text, nil)
 		typed = slices.DeleteFunc(typed, func(w command.Word) bool { return !w.Code && strings.HasPrefix(w.Raw, "[") })
+		// at is the index of the Go code, and name the index of the command's name before it.
 		at := slices.IndexFunc(typed, func(w command.Word) bool { return w.Code })
 		name := at - len(strings.Fields(c.Name))
 		if name < 1 {
@@ -30,6 +31,8 @@ func (s *Suite) UnreadComparisons() (warnings []string) {
 		}
 		before := strings.Join(phrase.Each(typed[:name], func(w command.Word) string { return w.Raw }), " ")
 		who, _, _ := strings.Cut(before, " within ")
+		// alone is set if the comparison is all of the code, so that it can move into an "expect"
+		// line.
 		compares, alone := command.EndsInComparison(typed[at].Raw)
 		if !compares || ReadsAnswer(texts[i+1:], who) || i+1 < len(steps) && steps[i+1].Filter != "" {
 			continue
@@ -51,7 +54,8 @@ func flatSteps(steps []*Step) (flat []*Step) {
 	return flat
 }
 
-// ReadsAnswer reports whether one of the lines may read an output before some peers run their next command.
+// ReadsAnswer reports whether one of the following lines may check the last result of the peers
+// who, with "output" or "json", before their next command replaces it.
 func ReadsAnswer(lines []string, who string) bool {
 	for _, line := range lines {
 		switch typed := strings.Fields(line); {

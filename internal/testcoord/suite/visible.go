@@ -11,14 +11,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// Visible is a word of the "visible" line.
+// Visible is a path or a program from the header line "visible". A program in a simulation sees
+// only a part of the host's files, and this line adds to that part.
 type Visible struct {
 	// Name is an absolute path, or the name of a program in PATH.
 	Name string
 	// Near is set if the suite has written the path relative to itself.
 	Near bool
 
-	at Error // without a message
+	at Error // where the suite names it, for the error if it is missing
 }
 
 // IsProgram reports whether Name is a program in PATH.
@@ -36,7 +37,7 @@ func init() {
 	}
 }
 
-// simulatedPaths belong to each machine.
+// simulatedPaths cannot be made visible, because each simulated machine has its own.
 var simulatedPaths = []string{"/dev", "/proc", "/sys"}
 
 func (p *parser) visible(l words.Line) (any, error) {
@@ -78,8 +79,8 @@ func (s *Suite) FindVisible(find func(Visible) error) error {
 	return nil
 }
 
-// Modules returns the files and directories near a script that it loads, as for a copy of that script. It
-// looks no higher than the suite's directory.
+// Modules returns the files and directories near a script that it may import. It looks no higher
+// than the suite's directory.
 func (s *Suite) Modules(script string) (files []string) {
 	home, _ := filepath.Abs(s.ProgramDir()) // without a working directory, the suite could not be read
 	name, err := filepath.Rel(home, script)

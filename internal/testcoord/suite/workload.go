@@ -9,6 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
+// A workload sends concurrent requests to the peers, and checks the history of their answers. This
+// file parses Maelstrom's workloads, which need a program that speaks its protocol (a node). The
+// workloads "register" and "set" use commands instead, and work with any program.
+
 func init() {
 	kinds["workload"] = &lineKind{
 		step: true, background: true, traits: SendsLoad | OnlyWaits, args: 1, needs: CanLoad, parse: (*parser).workload,
@@ -84,7 +88,8 @@ func settingAt(l words.Line, i int) string {
 	return l.Words[i].Text
 }
 
-// checkRepeats notes each setting that a later one replaces. That is a mistake if it says what must hold.
+// checkRepeats warns about each setting that a later one in the line overrides. For the settings
+// that say what the workload checks, that is an error.
 func (p *parser) checkRepeats(l words.Line) error {
 	latest := map[string]int{} // by setting: the index of its word
 	for i := 2; i+1 < len(l.Words); i += 2 {
@@ -103,8 +108,9 @@ func (p *parser) checkRepeats(l words.Line) error {
 	return nil
 }
 
-// readSetting parses "SETTING VALUE" or "for D" at word i. It leaves variables to the run. others are
-// further words that the line may have there.
+// readSetting parses "SETTING VALUE" or "for D" at word i into s. It skips a setting with run-time
+// variables, which is parsed again when the step runs. others are further keywords that the caller
+// accepts at this position.
 func readSetting(s *workload.Settings, l words.Line, i int, others ...string) error {
 	name := settingAt(l, i)
 	known := slices.Concat(s.Words(), others, []string{"for"})

@@ -10,10 +10,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
-// CommandWorkload is "workload register …" or "workload set …".
+// CommandWorkload is the step "workload register …" or "workload set …". It sends concurrent
+// requests to the peers by running the commands that the line gives, and checks their results. An
+// example is: workload register read "kv get" write "kv set" for 20s.
 type CommandWorkload struct {
-	// Jobs has a job for each way in which the commands may take their arguments, the most likely first.
-	// There are several only if just the peers know the commands. It is empty until variables are bound.
+	// Jobs has one job for each way in which the commands may take their key and value, the most
+	// likely first. There are several only if the parser cannot tell which is right, so that the
+	// run must try them. If the line has run-time variables, Jobs is empty until the step runs.
 	Jobs words.Value[[]workload.Job]
 	At   words.Value[words.Peers]
 	// Skipped is set if a condition skips the step in this run.
@@ -123,6 +126,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 
 // concurrentSteps returns the earlier steps that may still run when the current step begins.
 func (p *parser) concurrentSteps() (running []*Step) {
+	// all is set inside an enclosing "parallel" block, where every step may overlap with this one.
 	var visit func(steps []*Step, all bool)
 	visit = func(steps []*Step, all bool) {
 		for _, s := range steps {
@@ -148,6 +152,7 @@ func Collision(job, other workload.Job) error {
 	if job.IsCounter() && other.IsCounter() {
 		return fmt.Errorf(`the nodes have only one counter, and the workload in line %d also uses it; put "wait" between them`, other.Line)
 	}
+	// lines returns sample command lines of a job. Two jobs with a line in common use the same key.
 	lines := func(j workload.Job) (all []string) {
 		for key := range min(j.KeyCount(), 100) { // the first keys are enough
 			for _, what := range requestsOf[j.Name] {
