@@ -13,18 +13,22 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// settleTime is how much virtual time passes after a run, so that the last probes of memberlist can
-// end.
+// A "bubble" is a group of goroutines that package testing/synctest runs in virtual time. This file
+// runs a simulation in such a bubble, for programs that lack the deterministic runtime of package
+// seeded.
+
+// settleTime is how much virtual time passes after a run, so that the goroutines of memberlist's
+// last probes can exit.
 const settleTime = 2 * time.Minute
 
 // runInBubble runs a simulation in virtual time, as part of the test t. It returns a note
 // about goroutines that have not ended, or "". It panics in case of a deadlock.
-func runInBubble(t *testing.T, run func()) (left string) {
-	over, id := false, ""
+func runInBubble(t *testing.T, run func()) (leaked string) {
+	finished, id := false, ""
 	defer func() {
 		switch p := recover(); {
-		case p != nil && over: // synctest panics if goroutines have not ended
-			left = describeLeakedGoroutines(id, command.AllStacks())
+		case p != nil && finished: // synctest panics if goroutines have not ended
+			leaked = describeLeakedGoroutines(id, command.AllStacks())
 		case p != nil:
 			panic(p)
 		}
@@ -33,7 +37,7 @@ func runInBubble(t *testing.T, run func()) (left string) {
 		id = bubbleID()
 		run()
 		<-time.After(settleTime)
-		over = true
+		finished = true
 	})
 	return ""
 }

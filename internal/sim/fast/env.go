@@ -8,11 +8,12 @@ import (
 	"sync/atomic"
 )
 
-// envWatch finds out whether the variables of a suite have reached its applications.
+// envWatch finds out whether applications have read the variables that a suite sets with "env"
+// lines. All peers share one process, so they get these variables only through app.Getenv.
 type envWatch struct {
 	read       sync.Map    // the names that applications have passed to app.Getenv
 	started    atomic.Bool // an application has started
-	stepFailed atomic.Bool
+	stepFailed atomic.Bool // a step of the suite has failed
 }
 
 // getter returns the function behind app.Getenv, for a peer with these variables as NAME=VALUE. The

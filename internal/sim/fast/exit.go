@@ -21,20 +21,22 @@ import (
 //  3. End its remaining goroutines.
 //  4. Restore the files as they were at the kill.
 
-// A killed peer counts as down after at most killDuration. Its restart waits up to stopTimeout for
-// it to stop. The seeded runtime speeds up its timers to fit that time into another killDuration,
-// so that a slow Stop cannot prevent a quick restart.
+// A killed peer counts as down after at most killDuration of virtual time. But its hidden shutdown
+// may need longer, so a restart waits up to stopTimeout for that. The deterministic runtime
+// (seeded.Built) instead speeds up the peer's timers, so that stopTimeout fits into a second
+// killDuration. Then an application whose Stop method is slow cannot prevent a quick restart.
 const killDuration, stopTimeout = time.Millisecond, 10 * time.Second
 
 const statusKilled = "signal: killed"
 
-// kill ends the process at once, with a status. The caller is in the coordinator's group.
+// kill does step 1, and starts step 2. reap does the rest. status is what Status will return. The
+// caller must run in the coordinator's group of goroutines.
 func (p *process) kill(status string) {
 	if p.dead.Swap(true) {
 		return
 	}
 	p.status = status
-	p.group.SkipDiskAfter(0) // its Stop has little time
+	p.group.SkipDiskAfter(0) // syncs take no time from now on, so that the shutdown is quick
 	p.files, p.filesErr = p.saveFiles()
 	if status == statusKilled && !p.terminated.Load() && p.files.hasData() {
 		p.sim.limits.killedWithFiles.Store(true)
@@ -50,14 +52,15 @@ func (p *process) kill(status string) {
 	close(p.killed)
 }
 
-// reap waits for the end of the process, and cleans up after it.
+// reap runs in its own goroutine for each process. It waits until the peer exits or is killed, and
+// then cleans up. After a kill, it does steps 2 to 4.
 func (p *process) reap() {
 	defer close(p.reaped)
 	select {
 	case <-p.stopped:
 	case <-p.killed:
 	}
-	if !p.dead.Swap(true) {
+	if !p.dead.Swap(true) { // the peer has exited by itself
 		p.status = p.ownStatus
 		p.runAtExit()
 		p.endGoroutines()
@@ -93,6 +96,8 @@ func (p *process) awaitStop(timeout time.Duration) (stopped bool) {
 	}
 }
 
+// endGoroutines stops the remaining goroutines of the process forever. Only the deterministic
+// runtime can do that.
 func (p *process) endGoroutines() {
 	if seeded.Built {
 		synctest.Wait() // most are about to return, which frees their memory
@@ -101,14 +106,16 @@ func (p *process) endGoroutines() {
 	p.group.End()
 }
 
-// explainHang logs where a peer waits that is killed because it ignores crew.Terminate.
+// explainHang writes to the peer's log where goroutines are blocked. It is called before a peer is
+// killed that has not exited after crew.Terminate.
 func (p *process) explainHang() {
 	if lines := p.sim.stacks.waitLines(); len(lines) > 0 {
 		_, _ = fmt.Fprintf(p.peerMachine, "%s does not exit:\n%s\n", p.name, strings.Join(lines, "\n"))
 	}
 }
 
-// Exit implements seeded.System.
+// Exit implements seeded.System. It is called when the peer calls os.Exit, and kills only that
+// peer.
 func (p *process) Exit(code int) {
 	if !p.started.Load() { // the caller is a goroutine of the coordinator
 		return
@@ -123,10 +130,13 @@ func (p *process) Exit(code int) {
 	runtime.Goexit() // deferred calls release locks
 }
 
-// Dead implements seeded.System.
+// Dead implements seeded.System. It reports whether the effects of the process must be hidden,
+// because it is down or the result of the run is already final.
 func (p *process) Dead() bool { return p.dead.Load() || p.sim.cutOff.Load() }
 
-// Discards implements seeded.System. While a killed peer stops, it may change the files that will be restored.
+// Discards implements seeded.System. It reports whether a change to a file must be dropped. While a
+// killed peer shuts down, it may still change the files in its own directory, since step 4 restores
+// those.
 func (p *process) Discards(path string) bool {
 	if !p.Dead() {
 		return false
@@ -134,7 +144,8 @@ func (p *process) Discards(path string) bool {
 	return p.ended.Load() || !strings.HasPrefix(path, p.addrs.Dir+string(filepath.Separator))
 }
 
-// AtExit implements seeded.System.
+// AtExit implements seeded.System. It registers a function that releases a real socket or
+// subprocess when the process exits.
 func (p *process) AtExit(release func() error) {
 	p.mu.Lock()
 	p.atExit = append(p.atExit, release)
@@ -149,7 +160,9 @@ func (p *process) runAtExit() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, release := range p.atExit {
-		go func() { _ = release() }() // Close waits for the socket's readers; it fails if the peer has called it
+		// Closing a socket waits for its readers, so it needs a goroutine. It fails harmlessly if
+		// the peer has closed the socket already.
+		go func() { _ = release() }()
 	}
 	p.atExit = nil
 }
@@ -163,7 +176,7 @@ func (p *process) Write(b []byte) (n int, err error) {
 	return n, err
 }
 
-// Save implements peer.Memory.
+// Save implements peer.Memory. It keeps the state that the peer loads after a restart.
 func (p *process) Save(r peer.Remembered) error {
 	if !p.Dead() {
 		p.remembered.Store(&r)

@@ -24,21 +24,26 @@ const checksPerStackSample = 8
 const socketSamples = 15
 
 // hangDetector notices when the virtual time of a run stops moving, and explains what blocks it.
+// Virtual time moves only when all goroutines of the run are blocked. In a plain synctest bubble, a
+// wait for a mutex or for real I/O does not count as blocked, so it stops the time, too.
 //
-// It never ends a run only because real time has passed, since a long computation or a busy
-// computer looks the same as an endless loop. It does end a deadlock, that is, a hang in which no
-// goroutine can run.
+// The detector never ends a run only because real time has passed, since a long computation or a
+// busy computer looks the same as an endless loop. It does end a deadlock, that is, a hang in which
+// no goroutine can run.
 type hangDetector struct {
-	checksPerSample int                 // see checksPerStackSample
+	checksPerSample int                 // checks between two samples of the stacks
 	show            func(time.Duration) // gets the virtual time at each check
 	onDeadlock      func(why string)    // ends the run
-	// endsSocketWaits is set if the run has no pool, whose own timeout would end it. See socketSamples.
+	// endsSocketWaits makes a long read from a real socket count as a deadlock. It is set if no
+	// pool of workers supervises the run, whose timeout would otherwise end it.
 	endsSocketWaits bool
 
-	start   time.Time              // set by begin
-	bubble  atomic.Pointer[string] // see bubbleID
-	now     atomic.Int64           // the virtual time since start
-	changes atomic.Int64           // of the record; they count as progress, since starting peers takes no virtual time
+	start  time.Time              // set by begin
+	bubble atomic.Pointer[string] // the ID of the run's synctest bubble
+	now    atomic.Int64           // the virtual time since start
+	// changes counts the updates of the run's record. They count as progress, too, because starting
+	// peers takes no virtual time.
+	changes atomic.Int64
 
 	// Only checkProgress uses these.
 	last                  uint64 // the measure of progress at the latest check
@@ -82,6 +87,8 @@ const (
 func (p *hangDetector) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
 	holders, who := goroutinesBlockingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
+	// The run is idle if nothing runs, and those that block the time only wait for each other or
+	// for sockets. The deterministic runtime advances the time during such waits.
 	idle := !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
 		!slices.ContainsFunc(all, isRunning.MatchString) && !slices.ContainsFunc(holders, mayContinue)
 	wasBlocked := p.blocked
@@ -96,7 +103,7 @@ func (p *hangDetector) sample(stacks string) {
 	switch {
 	case p.blocked && wasBlocked, p.endsSocketWaits && p.idle >= socketSamples:
 		p.onDeadlock(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
-	case p.checksWithoutProgress == p.checksPerSample:
+	case p.checksWithoutProgress == p.checksPerSample: // the first sample explains nothing yet
 	case seeded.Built || slices.ContainsFunc(holders, isRunning.MatchString):
 		p.why = explain("computes", busyAdvice)
 	default:
@@ -126,7 +133,10 @@ func awaitsAnswer(stack string) bool {
 	return waitsInIO.MatchString(stack) && !listens.MatchString(stack)
 }
 
-// goroutinesBlockingTime returns the stacks of the goroutines that keep the time of a bubble from moving, and whose they are.
+// goroutinesBlockingTime returns the stacks of the goroutines that keep the virtual time of a
+// bubble from moving. who is the name of their peer, if that is known. With the deterministic
+// runtime, the result is the one goroutine that is allowed to run. Otherwise it is those that
+// synctest does not show as durably blocked.
 func goroutinesBlockingTime(stacks []string, bubble string) (holders []string, who string) {
 	id, peer := seeded.Holder()
 	for _, stack := range stacks {

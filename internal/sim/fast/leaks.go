@@ -15,13 +15,14 @@ import (
 // This file detects goroutine leaks: it compares the goroutines of each peer before the first fault
 // with those after the last step. See sim.Baseline.
 
-// leakWatch keeps the count from before the first fault.
+// leakWatch keeps the goroutine counts from before the first fault.
 type leakWatch struct {
 	mu     sync.Mutex
 	before sim.Baseline // guarded by mu; nil until the first fault
 }
 
-// census lists the goroutines of each running peer. It must be called in seeded.Outside.
+// census lists the goroutines of each running peer that are in the user's code. Call it in
+// seeded.Outside, so that it does not affect the deterministic run.
 func (s *simulation) census() sim.Census {
 	c := sim.Census{}
 	for name, p := range s.machines {
@@ -39,7 +40,8 @@ func (s *simulation) census() sim.Census {
 	return c
 }
 
-// countBeforeFaults is called at each fault. At the first one, it records the baseline.
+// countBeforeFaults is called at each fault. At the first one, it records the baseline. Leaks are
+// detected only with the deterministic runtime, with Spec.Abrupt, and in runs with few peers.
 func (s *simulation) countBeforeFaults() {
 	if !seeded.Built || !s.spec.Abrupt || len(s.machines) > fewPeers {
 		return
@@ -53,9 +55,10 @@ func (s *simulation) countBeforeFaults() {
 	})
 }
 
-// lookForPileUps is called after the last step. If goroutines have piled up, it lets the peers run
-// longer to see whether they stay, and then warns. The peers are cut off from the coordinator
-// meanwhile, and are killed instead of shut down.
+// lookForPileUps is called after the last step. If a peer has many more goroutines than in the
+// baseline (a "pile-up"), it lets the peers run longer to see whether these exit, and warns if they
+// do not. The peers are cut off from the coordinator meanwhile, and are killed instead of shut
+// down.
 func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 	var before sim.Baseline
 	found := false
@@ -68,7 +71,7 @@ func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 	if !found {
 		return
 	}
-	after := func(pause time.Duration) (c sim.Census) {
+	censusAfter := func(pause time.Duration) (c sim.Census) {
 		if sleep.For(ctx, pause) == nil {
 			seeded.Outside(func() { c = s.census() })
 		}
@@ -77,7 +80,7 @@ func (s *simulation) lookForPileUps(ctx context.Context, book *record.Book) {
 	s.crew.SkipGracefulShutdown(func() {
 		sim.WarnOfPileUps(book, s.crew.Now(), func() []record.Warning {
 			s.cutOff.Store(true)
-			return before.LastingPileUps(after(0), after)
+			return before.LastingPileUps(censusAfter(0), censusAfter)
 		})
 	})
 }

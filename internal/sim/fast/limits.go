@@ -7,10 +7,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
-// faultLimits notes the faults of a run that were weaker than on simulated machines.
+// faultLimits notes the faults of a run that this package can inject only in part, so that the user
+// learns what was not tested. Simulated machines have none of these limits.
 type faultLimits struct{ killedWithFiles, skewed, froze atomic.Bool }
 
-// report adds them to the record.
+// report passes a notice for each such fault to follow, which adds it to the record of the run. A
+// killed peer always keeps its unsynced files. Clock skew and freezes are incomplete only without
+// the deterministic runtime.
 func (l *faultLimits) report(follow func(record.Change)) {
 	if l.killedWithFiles.Load() {
 		follow(record.Change{KeptUnsynced: true})

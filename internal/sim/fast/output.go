@@ -11,10 +11,11 @@ import (
 )
 
 // outputPrinter processes what the goroutines of a peer write to standard output and standard
-// error.
+// error. It puts a prefix before each line, and passes the lines on as events for the suite to
+// check.
 type outputPrinter struct {
 	mu      sync.Mutex
-	events  io.Writer // guarded by mu; turns the lines of the current life into events; may be nil
+	events  io.Writer // guarded by mu; turns lines into events of the current process; may be nil
 	midLine bool      // guarded by mu; the latest text did not end with a newline
 }
 
@@ -45,7 +46,8 @@ func (p *outputPrinter) take(prefix, text string) (prefixed []byte) {
 // debugger shows, and which survives a panic.
 func (p *process) Print(text string) { p.print(&p.printer, text) }
 
-// appLog prints the lines of app.Peer.Logger. Its printer makes no events, because the peer does that.
+// appLog is the writer behind app.Peer.Logger. It prints log lines like other output, but its
+// printer makes no events of them, because the peer has done that already.
 type appLog struct {
 	process *process
 	printer outputPrinter
@@ -56,6 +58,8 @@ func (l *appLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// print writes text to the peer's log and to standard error, with the virtual time and the peer's
+// name before each line. It drops the output of a killed peer.
 func (p *process) print(through *outputPrinter, text string) {
 	if p.Dead() {
 		return

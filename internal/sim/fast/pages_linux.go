@@ -10,8 +10,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// useHugePages asks Linux to move Go's heap into huge pages. Each packet touches a little memory of
-// another peer, so most accesses miss the TLB. It ignores errors. Linux before 6.1 refuses the request.
+// useHugePages asks Linux to move Go's heap into huge pages. In a large run, each simulated packet
+// touches the memory of another peer, so with small pages most accesses miss the TLB. It ignores
+// errors; Linux before 6.1 rejects the request.
 func useHugePages() {
 	regions, _ := os.ReadFile("/proc/self/maps")
 	inHeap := uintptr(unsafe.Pointer(unsafe.SliceData(regions)))

@@ -15,27 +15,30 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// peerMachine implements crew.Machine for one peer. It has the state that outlasts a restart, such
-// as the peer.Memory, which replaces a state file.
+// peerMachine implements crew.Machine, through which the coordinator starts one peer and injects
+// faults. It has the state that outlasts a restart of the peer. It also implements peer.Memory, so
+// it keeps what a real peer would write to its state file.
 type peerMachine struct {
 	crew.Bare
 	crew.OutputTail
 	sim         *simulation
 	name        string
 	lastProcess atomic.Pointer[process]
-	member      atomic.Pointer[peer.Peer] // the peer in lastProcess
-	disk        atomic.Pointer[string]    // its state, after SetDisk
-	firstIP     string                    // its first address, which identifies it
-	movedIP     atomic.Pointer[string]    // its address after a move
-	remembered  atomic.Pointer[peer.Remembered]
+	member      atomic.Pointer[peer.Peer]       // the peer in lastProcess
+	disk        atomic.Pointer[string]          // the latest argument of SetDisk, or nil
+	firstIP     string                          // its first address, which identifies it
+	movedIP     atomic.Pointer[string]          // its address after a move
+	remembered  atomic.Pointer[peer.Remembered] // the content of the peer.Memory
 	printer     outputPrinter
 	starts      atomic.Int32
-	// unplugged makes the next kill silent. The network ends the silence when the peer starts.
+	// unplugged makes the next kill silent, like a power loss: the peer's connections are not
+	// reset. The network answers for the peer again when it restarts.
 	unplugged atomic.Bool
 	// executor runs the commands of the peer. It is nil while the peer is down.
 	executor atomic.Pointer[command.Executor]
 }
 
+// Load implements peer.Memory. It returns what an earlier process has saved.
 func (p *peerMachine) Load() (r peer.Remembered, err error) {
 	if kept := p.remembered.Load(); kept != nil {
 		r = *kept
@@ -81,6 +84,8 @@ func (p *peerMachine) awaitReaped() {
 	}
 }
 
+// SetClock skews the peer's wall clock. Only the deterministic runtime can change time.Now for one
+// peer. Without it, only Peer.Clock changes.
 func (p *peerMachine) SetClock(ahead time.Duration) error {
 	p.sim.limits.skewed.Store(true)
 	if seeded.Built {
@@ -101,6 +106,7 @@ func (p *peerMachine) PlugIn() error {
 	return nil
 }
 
+// Wipe deletes the peer's saved state and all its files.
 func (p *peerMachine) Wipe() error {
 	p.awaitReaped()
 	p.remembered.Store(nil)

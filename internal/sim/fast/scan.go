@@ -11,12 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// outputScanner finds the virtual times at which the output of a command changes, for a sim.Scan.
-// It calls the command directly, in the coordinator's group. A request would wake goroutines of the
-// peer, and so change the rest of the run.
+// outputScanner runs a command on a peer at regular intervals of a replay, to find the virtual
+// times at which its output changes. It calls the command directly, from a goroutine of the
+// coordinator. Sending the peer a request would wake its goroutines, and so change the rest of the
+// run.
 type outputScanner struct {
 	sim     *simulation
-	last    string
+	last    string      // the result of the previous call
 	pending chan string // gets the result of a call that has not returned in time, or is nil
 }
 
@@ -49,7 +50,8 @@ func (s *outputScanner) call(ctx context.Context, scan *sim.Scan) string {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 10*sim.ScanEvery) // a killed peer may never release a lock
 	defer cancel()
-	silent := command.Executor{Table: executor.Table, AllowCode: true} // that of the peer would emit an event
+	// The peer's own executor would emit an event for the command.
+	silent := command.Executor{Table: executor.Table, AllowCode: true}
 	var out strings.Builder
 	outcome := silent.Execute(ctx, scan.Command, &app.Env{Out: &out, Remote: true})
 	return fmt.Sprintln(out.String(), outcome.Err)

@@ -18,6 +18,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/seeded"
 )
 
+// This file saves the files of a peer when it is killed, and restores them later. A killed peer's
+// goroutines still run for a while in this process, and what they write must not last.
+
 // dirSnapshot is a copy of a directory tree in memory. A directory comes before its entries.
 type dirSnapshot []savedFile
 
@@ -42,7 +45,7 @@ func (p *peerMachine) saveFiles() (dirSnapshot, error) {
 // restoreFiles replaces the peer's files by the result of saveFiles.
 func (p *peerMachine) restoreFiles(files dirSnapshot, inUse func(path string) bool) (err error) {
 	if state := p.disk.Load(); state != nil {
-		_ = p.sim.disks.Set(p.name, "ok") // if this fails, so does restore
+		_ = p.sim.disks.Set(p.name, "ok") // lift the disk fault; if that fails, so does restore
 		defer func() { err = errors.Join(err, p.sim.disks.Set(p.name, *state)) }()
 	}
 	return files.restore(p.sim.dir(p.name), inUse)
@@ -76,8 +79,9 @@ func (s dirSnapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
-// restore undoes the changes in dir. A file that is in use is replaced, so that an earlier life is left
-// with a deleted file. Others keep their inodes, because a logger in a package variable may have one open.
+// restore undoes the changes in dir since the snapshot. A file that is in use is deleted and
+// written anew, so that the peer's old goroutines keep only the deleted file. Other files keep
+// their inodes, because a logger in a package variable may have one open.
 func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	modes := map[string]fs.FileMode{}
 	for _, f := range s {
@@ -98,7 +102,8 @@ func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	return nil
 }
 
-// isUnchanged compares the contents, because writes to a memory mapping need not change the time of a file.
+// isUnchanged reports whether the file on disk still equals f. It compares the contents, because
+// writes to a memory mapping need not change the modification time.
 func (f savedFile) isUnchanged() bool {
 	if info, err := os.Lstat(f.path); err != nil || info.Size() != f.Size() {
 		return false
@@ -127,7 +132,8 @@ func (f savedFile) write() error {
 	return cmp.Or(err, out.Truncate(f.Size()), out.Close(), os.Chtimes(f.path, time.Time{}, f.ModTime()))
 }
 
-// readChunks skips holes and zeros, because some databases map sparse files of gigabytes.
+// readChunks reads a file in pieces, and returns them by offset. It skips holes and pieces of
+// zeros, because some databases map sparse files of gigabytes.
 func readChunks(path string, size int64) (map[int64][]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -147,7 +153,8 @@ func readChunks(path string, size int64) (map[int64][]byte, error) {
 	return chunks, nil
 }
 
-// nextData skips a hole at an offset, if the system can tell.
+// nextData returns the first offset from at on that is not in a hole. It uses SEEK_DATA, and
+// returns at itself on systems without that.
 func nextData(f *os.File, at, size int64) int64 {
 	seekData, known := map[string]int{"linux": 3, "darwin": 4}[runtime.GOOS]
 	if !known || at >= size {

@@ -8,13 +8,14 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Tracing messages is work for peers, and so changes the run. But a seed must give the same run whether
-// or not the user asks to see events. So a small run always traces, and so does a suite that needs it.
-// For other runs, that would cost too much. Their peers pass the events to a sideTrace instead, which
+// A peer that traces emits an event for each message that it sends or receives. That is work for
+// the peer, and so changes the run. But a seed must give the same run whether or not the user asks
+// to see events. So a small run always traces, and so does a suite that checks such events. In
+// other runs, that would cost too much. Their peers pass the events to a sideTrace instead, which
 // the rest of the run cannot notice.
 
-// sideTrace sends traced events straight to the pool, bypassing the coordinator, if the pool shows
-// events.
+// sideTrace writes traced events straight into the record of the run, bypassing the coordinator. It
+// drops them unless the user has asked to see events.
 type sideTrace struct {
 	sim   *simulation
 	count atomic.Uint64

@@ -12,18 +12,21 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
-// replaySession is a run that a sim.Replay controls. Each request advances it to a later moment,
-// and may run a command there. Between requests, the run is paused. It cannot go back.
+// replaySession is a run that a sim.Replay controls, so that a user can inspect it at a chosen
+// virtual time. Each request advances the run to a later time, and may execute a command there.
+// Between requests, the run is paused. It cannot go back.
+//
+// handleLook runs outside of the simulation, and passes each request to serve, which runs inside.
 type replaySession struct {
 	hangWatch *hangDetector
-	closed    <-chan struct{} // closed when no more requests come
-	looks     chan *sim.ReplayRequest
-	seen      chan *sim.ReplayResult
-	over      chan struct{}   // closed when the run has ended
-	end       *sim.TaskResult // valid when over is closed
+	closed    <-chan struct{}         // closed when no more requests come
+	looks     chan *sim.ReplayRequest // the requests, from handleLook to serve
+	seen      chan *sim.ReplayResult  // their results, from serve to handleLook
+	over      chan struct{}           // closed when the run has ended
+	end       *sim.TaskResult         // valid when over is closed
 
 	mu     sync.Mutex
-	record []byte // guarded by mu
+	record []byte // guarded by mu; the encoded record of the run so far
 }
 
 // startReplay starts the run of a worker, which lasts until ctx ends.
@@ -86,11 +89,13 @@ func (v *replaySession) next() (l *sim.ReplayRequest) {
 	return l
 }
 
-// serve runs inside the simulation, and carries out the requests from handleLook.
+// serve runs inside the simulation, and carries out the requests from handleLook. For each, it lets
+// virtual time pass, starts the request's command line if it has one, and waits up to Wait for the
+// answer.
 func (v *replaySession) serve(ctx context.Context, s *simulation, c *interp.Coordinator) {
 	visitor := sync.OnceValue(func() *sim.Visitor { return sim.NewVisitor(c) })
 	scan := outputScanner{sim: s}
-	var answer chan []byte // of the latest line
+	var answer chan []byte // gets the answer to the latest command line, perhaps in a later request
 	for l := v.next(); l != nil; l = v.next() {
 		until := l.Until
 		if len(l.At) > 0 {

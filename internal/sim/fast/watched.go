@@ -13,9 +13,10 @@ import (
 // ErrOpenConnection is joined to the error for a hang in which the run waits for a real connection.
 var ErrOpenConnection = errors.New("the run has left a real connection open")
 
-// RunWatched runs a spec in this process and in virtual time, and writes its record to a book.
-// After a deadlock, it returns a sim.AbortError, and the run's goroutines stay blocked. For any
-// other hang, it calls slow once with the explanation, and keeps waiting.
+// RunWatched simulates a run in this process, without a worker, and adds its results to book. It
+// watches for hangs meanwhile. After a deadlock, it returns a sim.AbortError, and the run's
+// goroutines stay blocked. For any other hang, it calls slow once with the explanation, and keeps
+// waiting.
 func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book *record.Book, slow func(why string)) error {
 	w := newWorker(&sim.Task{Spec: spec, Peers: book.Run().Peers}, apps, func(time.Duration) {})
 	w.hangs.endsSocketWaits = true
@@ -29,7 +30,8 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 	}
 	result := make(chan error, 1)
 	go func() {
-		err := errors.New("data race") // synctest.Test then ends this goroutine
+		// After a data race, synctest.Test ends this goroutine, and this error is the result.
+		err := errors.New("data race")
 		defer func() { result <- err }()
 		_, err = w.simulate(ctx, s)
 	}()
@@ -44,7 +46,7 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			told = true
 		}
 	}
-	if !w.hangs.blocked {
+	if !w.hangs.blocked { // no deadlock, so a read from a real socket has ended the run
 		stalled = errors.Join(stalled, ErrOpenConnection)
 	}
 	return errors.Join(stalled, s.removeFiles())

@@ -30,10 +30,11 @@ const checkEvery, checkFewEvery = 10 * time.Millisecond, 100 * time.Millisecond
 // goroutines, and growing their stacks would take a tenth of the time.
 const stackBytes = 16 << 10
 
-// With more than manyPeers, a measure alone can compute for seconds, and so does reading all stacks.
+// With more than manyPeers, evaluating one measurement of the suite can take seconds of real time,
+// and so does reading all stacks. The hang detector then samples less often.
 const manyPeers = 1000
 
-// worker runs the only simulation of its process.
+// worker runs one task of a pool, and watches it for hangs. It has its process to itself.
 type worker struct {
 	task     *sim.Task
 	apps     []func() app.App
@@ -83,8 +84,8 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 	return &sim.TaskResult{Seen: &sim.ReplayResult{End: w.stepsEnd}}
 }
 
-// sends reports whether the pool needs a change. The worker has its own record, from which it checks,
-// measures and explains.
+// sends reports whether an update of the record must go to the pool. Events other than faults go
+// there only on request, because the worker evaluates the suite's checks from its own record.
 func (w *worker) sends(c record.Change) bool {
 	spec := w.task.Spec
 	return spec.ShowsEvents || spec.ReadsEvents || c.Event == nil || c.Event.GetFault() != nil
@@ -94,7 +95,7 @@ func (w *worker) sends(c record.Change) bool {
 // applications have left behind end with the process.
 func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string]string, err error) {
 	run := func() {
-		if !seeded.Built { // see seeded.DateEnv
+		if !seeded.Built { // the deterministic runtime starts at that date by itself
 			time.Sleep(time.Until(s.spec.Date))
 		}
 		w.hangs.begin()
@@ -105,7 +106,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		s.stepsEnded = func() { w.stepsEnd = time.Now() }
 		if w.replay != nil {
 			s.joined = func(c *interp.Coordinator) { go w.replay.serve(ctx, s, c) }
-			s.stepsEnded = func() { <-ctx.Done() }
+			s.stepsEnded = func() { <-ctx.Done() } // the peers stay up until the replay ends
 		}
 		logs, err = s.run(ctx)
 	}
@@ -146,14 +147,16 @@ func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
 	}
 }
 
-// recordWriter passes the record of a simulation out of the run.
+// recordWriter writes the encoded record of a simulation to out, without affecting the
+// deterministic run.
 type recordWriter struct {
 	out io.Writer
 	sim *simulation
 }
 
-// Write hides the random name of the peers' directory, which errors and logs often have. The binary
-// lines of a record need a replacement of the same length.
+// Write replaces the random name of the peers' directory by zeros. Errors and logs often contain
+// it, and runs with the same seed must have the same record. The record is partly binary, so the
+// replacement must have the same length.
 func (w recordWriter) Write(lines []byte) (n int, err error) {
 	if name := []byte(w.sim.rootID); len(name) > 0 && bytes.Contains(lines, name) {
 		lines = bytes.ReplaceAll(lines, name, bytes.Repeat([]byte("0"), len(name)))
