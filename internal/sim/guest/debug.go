@@ -15,7 +15,8 @@ import (
 // Sources maps the prefixes of the paths that -trimpath leaves in programs to real directories.
 type Sources map[string]string
 
-// JSON returns the sources as VS Code's substitutePath. A path appears before its prefixes.
+// JSON returns the sources in the format of VS Code's setting substitutePath. The first matching
+// rule wins there, so a path appears before its prefixes.
 func (s Sources) JSON() string {
 	var rules []map[string]string
 	for _, trimmed := range slices.Backward(slices.Sorted(maps.Keys(s))) {
@@ -28,8 +29,9 @@ func (s Sources) JSON() string {
 // listModules prints the module of each package, and whether that package is only a dependency.
 const listModules = "-f={{with .Module}}{{.Path}}\t{{with .Version}}@{{.}}{{end}}\t{{.Dir}}\t{{$.DepOnly}}{{end}}"
 
-// debuggable returns a native target with symbols, whose builds add to s. It turns off optimizations in
-// the program's module and in local ones. If s is nil, it changes nothing.
+// debuggable changes a native build target for a debugger. The build keeps symbols, adds the
+// directories of its modules to s, and turns off optimizations in the main module and in modules
+// outside the module cache. If s is nil, t is returned unchanged.
 func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 	if s == nil {
 		return t
@@ -42,7 +44,7 @@ func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 			return err
 		}
 		s[""] = filepath.Join(j.Root, "src")
-		if strings.HasSuffix(j.Package[0], ".go") { // files have no module
+		if strings.HasSuffix(j.Package[0], ".go") { // a program given as files has no module
 			s["."], j.Flags = j.Dir, append(j.Flags, "-gcflags=-N -l")
 		}
 		for _, line := range slices.Compact(slices.Sorted(strings.Lines(string(out)))) {
@@ -65,8 +67,8 @@ func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 	return t
 }
 
-// buildOwn builds a native guest from this program. For a debugger, it always goes through the
-// build, because only that fills in the Sources.
+// buildOwn builds this program again, for native machines. If its peers are to be debugged, it
+// always builds from the source, because only that fills in c.Debug.
 func (c Config) buildOwn(ctx context.Context, own gobuild.Own, t gobuild.Target) (*gobuild.Built, error) {
 	if c.Debug == nil || !c.Instrumented {
 		return c.Again(ctx, own, t)

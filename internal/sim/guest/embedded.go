@@ -4,11 +4,12 @@ package guest
 
 import "embed"
 
-// complete reports whether this program can run machines itself, without building a host.
+// complete reports whether this program contains the code that runs simulated machines. Other
+// programs must build that code as a separate executable, the host.
 const complete = true
 
-// files has the compressed guest, which `task build` creates. The pattern also matches guest.go,
-// because "go mod vendor" fails if a pattern matches no file.
+// files has the compressed guest, that is, peerlab built as WebAssembly. `task build` creates it.
+// The pattern also matches guest.go, because "go mod vendor" fails if a pattern matches no file.
 //
 //go:embed guest.*
 var files embed.FS

@@ -11,6 +11,9 @@ import (
 	"strings"
 )
 
+// This file turns the output of a failed WebAssembly build into an error for users: which package
+// does not build and why, how the program imports it, and what to do instead.
+
 // What users can do if something does not build for machines.
 const (
 	applicationsAdvice = "run the suite with --fast or --runner netns instead"
@@ -26,7 +29,7 @@ var (
 	unixName      = regexp.MustCompile(`undefined: ((?:syscall|unix)\.\w+)|((?:syscall|unix)\.\w+) has no field|in struct literal of type .*((?:syscall|unix)"?\.\w+)`)
 )
 
-// splitFailures splits the output of a failed build.
+// splitFailures splits the output of a failed build into one part for each package.
 func splitFailures(failed error) (all []buildFailure) {
 	text := failed.Error()
 	for _, at := range slices.Backward(brokenPackage.FindAllStringIndex(text, -1)) {
@@ -55,7 +58,8 @@ func (p *wasmPort) explain(failed error) error {
 	return failed
 }
 
-// withRealNames replaces the names of our copies in the output of the go command.
+// withRealNames rewrites the output of the go command so that it names the user's files, and not
+// the edited temporary copies that were compiled in their place.
 func (p *wasmPort) withRealNames(failed error) error {
 	text := failed.Error()
 	for file := range p.files {
@@ -88,7 +92,7 @@ func failureReason(k *listedPackage, output string) string {
 		return "it needs cgo"
 	case strings.Contains(output, "build constraints exclude"):
 		return "it has no files for wasip1, and none for linux/arm64"
-	case k.own():
+	case k.own(): // the package is the user's, and not a library
 		return ""
 	case missing != nil:
 		return "it needs " + missing[1] + ", which is missing there"

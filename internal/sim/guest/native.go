@@ -14,29 +14,38 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// nativeOverlay connects the runtime of package seeded to package native.
+// This file builds Go programs for native machines, which run them on the real processor and
+// simulate their system calls. The standard library gets three layers of changes: the deterministic
+// runtime of package seeded, a few files that WebAssembly guests use too, and native/overlay.
+
+// nativeOverlay has the files of the standard library that pass a program's system calls and waits
+// to its simulated machine.
 //
 //go:embed native/overlay
 var nativeOverlay embed.FS
 
-// NativeTarget returns the target for programs that run on native machines, with more flags of the go
-// command. They use Linux's code in all packages, so nothing is ported.
+// NativeTarget returns the build target for native machines. flags are added to those of the go
+// command. All packages use their code for Linux, so none needs changes as for WebAssembly.
 func NativeTarget(flags ...string) gobuild.Target {
 	return gobuild.Target{
 		Tags: "peerlab_native,netgo,osusergo", Link: nativeLink, OwnRuntime: true, Compile: compileNative,
-		// The sites of stalls need import paths, and the filter of system calls needs low addresses.
+		// -trimpath: the places where goroutines stall are identified by import paths.
+		// -buildmode=exe: the seccomp filter recognizes the program's code by its low addresses.
 		Flags: append([]string{"-trimpath", "-buildvcs=false", "-buildmode=exe"}, flags...),
 	}
 }
 
-// sharedOverlayFiles has the files of the overlay for WebAssembly that native guests use too, by their new names.
+// sharedOverlayFiles lists the files of the WebAssembly overlay that native guests use too. It maps
+// the path in a native build to the path in that overlay.
 var sharedOverlayFiles = map[string]string{
 	interfaces: "net/interface_stub.go", signals: signals, "time/machine_zones.go": "time/machine_zones.go",
 }
 
-// foreignDirective matches the lines that tie a file to one of the other two overlays.
+// foreignDirective matches the build constraints and go:wasmimport lines in the files that come
+// from package seeded or from the WebAssembly overlay. A native build must remove them.
 var foreignDirective = regexp.MustCompile(`(?m)^//go:(build (peerlab_seeded|(js \|\| )?wasip1)|wasmimport .*\n//go:noescape)$`)
 
+// compileNative builds a job with the changed standard library.
 func compileNative(ctx context.Context, j *gobuild.Job) error {
 	files, err := seeded.Files(j)
 	if err != nil {

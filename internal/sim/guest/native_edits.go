@@ -17,9 +17,13 @@ const (
 	coverage   = "internal/coverage/cfile/emit.go"
 )
 
-// nativeEdits connect the standard library of package seeded to the files in native/overlay.
+// nativeEdits are the small changes to Go's standard library for native machines, which run a
+// program on the real processor and simulate its system calls. They apply on top of the changes of
+// package seeded. Each names a file, a text in it, and the code that goes before, after or in place
+// of that text. The functions that this code calls are in native/overlay. "return;" at the start of
+// a function disables it.
 var nativeEdits = []stdlib.Edit{
-	// One thread, as in WebAssembly.
+	// A program has only one thread, so that the kernel's scheduler cannot affect it.
 	change(proc, `haveSysmon = GOARCH != "wasm"`, "haveSysmon = false"),
 	before(proc, "\tif procresize(procs) != nil {", "procs = 1;"),
 	change(proc, "\tdefaultGOMAXPROCSInit()", ""),
@@ -36,7 +40,8 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", `return fmt.Errorf("`+needsThread+`");`),
 	after("runtime/trace.go", "func StartTrace() error {", `return errorString("`+needsThread+`");`),
 
-	// Turns.
+	// The program connects to the host, the process that simulates its machine, and runs only when
+	// the host lets it.
 	after("runtime/os_linux.go", "func osinit() {", "nativeOpen(); numCPUStartup = 1; return;"), // the rest asks the real kernel
 	before(proc, "\tlast := lastmoduledatap", "nativeStart();"),
 	before(proc, "\tfn := main_main", "nativeMain();"),
@@ -44,13 +49,14 @@ var nativeEdits = []stdlib.Edit{
 		"if nativeBusy() { return seededEntry{g: seededBubble.root.guintptr()} }"),
 	before("sync/seeded_lock.go", "runtime.SeededBeforeLock(", "runtime.NativeStallSite(0);"),
 
-	// The clock and random numbers. The garbage collector has them too, so even addresses repeat.
+	// The clock is virtual and random numbers are fixed, also for the garbage collector. So even
+	// addresses are the same in each run.
 	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"),
 	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
 	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "nativeReadAuxv(tag, val); return;"),
 	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
 
-	// The poller.
+	// The host does the work of the network poller.
 	after(netpoll, "func netpollGenericInit() {", "return;"),
 	after(netpoll, "\tpd.self = pd", "; pd.rt.isFake, pd.wt.isFake = true, true"),
 	before(netpoll, "\t\tgopark(netpollblockcommit,", "nativeAwaitIO(pd, mode);"),
@@ -80,7 +86,7 @@ var nativeEdits = []stdlib.Edit{
 	after(signals, "func hostSignal() int32", hostCall(wire.SysSignal, "0", "0")),
 	after(signals, "func hostWant(signal, how int32) int32", hostCall(wire.SysSignalAction, "signal", "how")),
 
-	// A quick start, also in a slot.
+	// These skip work at the start of a program.
 	change(proc, "\tmoduledataverify()", ""),
 	after("runtime/signal_unix.go", "if t.flags == 0 || t.flags&_SigDefault != 0", " || nativeNeedsNoHandler(i)"),
 	after("runtime/set_vma_name_linux.go", "length uintptr, name string) {", "return;"),
@@ -99,7 +105,8 @@ var nativeEdits = []stdlib.Edit{
 
 const needsThread = "a simulated machine has no thread for a profile or a trace; use --runner process"
 
-// hostCall returns the body of a function that calls the host.
+// hostCall returns the source of a function body that makes the system call trap, which only the
+// simulation has, with the arguments a and b.
 func hostCall(trap int, a, b string) string {
 	return fmt.Sprintf("{ r, _, _ := syscall.RawSyscall(%d, uintptr(%s), uintptr(%s), 0); return int32(r) }", trap, a, b)
 }

@@ -27,7 +27,8 @@ type wasmPort struct {
 
 const xSysUnix = "golang.org/x/sys/unix"
 
-// build builds the program, and ports its packages until that succeeds.
+// build builds the program. After each failure, it ports the packages that may be the cause, and
+// tries again. It begins with the packages that earlier builds had to port.
 func (t *toolchain) build(ctx context.Context) error {
 	packages, err := t.linuxPackages(ctx)
 	if err != nil {
@@ -69,7 +70,8 @@ func (p *wasmPort) find(path string) *listedPackage {
 	return nil
 }
 
-// useOwnReplacements changes the packages whose files for Linux cannot work on a machine.
+// useOwnReplacements supplies our own code for the two libraries whose files for Linux cannot work
+// on a simulated machine: x/sys/unix and go-sockaddr.
 func (p *wasmPort) useOwnReplacements() {
 	if k := p.find(xSysUnix); k != nil && k.Module != nil {
 		p.ported[k] = true
@@ -92,7 +94,8 @@ var (
 	missingNames = regexp.MustCompile(`undefined: (\w+)\.\w+`)
 )
 
-// portedSuffix ends the name of a file whose own name would exclude it from the build.
+// portedSuffix renames a file whose name would exclude it from a build for wasip1: a_linux.go
+// becomes a_linux_ported.go.
 const portedSuffix = "_ported.go"
 
 // useLinuxFiles gives a package its files for Linux, and reports whether that is a change.
@@ -114,7 +117,7 @@ func (p *wasmPort) useLinuxFiles(k *listedPackage) (changed bool, err error) {
 		case linuxSuffix.MatchString(name):
 			p.files[file] = nil
 			file = strings.TrimSuffix(file, ".go") + portedSuffix
-		case !buildLine.Match(text):
+		case !buildLine.Match(text): // the file builds on all systems as it is
 			continue
 		}
 		p.files[file] = forAllSystems(text)
@@ -122,8 +125,9 @@ func (p *wasmPort) useLinuxFiles(k *listedPackage) (changed bool, err error) {
 	return len(p.files) > before, nil
 }
 
-// forAllSystems removes the conditions from the build lines of a file. A version of Go stays, because it
-// selects the language of the file. Text after the package clause may be in a string, and stays, too.
+// forAllSystems removes the build constraints of a file. A constraint on the Go version stays,
+// because it selects the file's language version. Lines after the package clause may be in a
+// string, and stay, too.
 func forAllSystems(text []byte) []byte {
 	head := packageLine.FindIndex(text)[0]
 	versionOnly := func(line []byte) []byte {
@@ -160,7 +164,8 @@ func (p *wasmPort) repair(failed error, known *portCache) (again bool, err error
 	return again, nil
 }
 
-// incompleteImports returns the imports of a package in which the compiler has missed a name.
+// incompleteImports returns the imports of k that lack a name: those for which the compiler's
+// output says "undefined: pkg.Name".
 func (p *wasmPort) incompleteImports(k *listedPackage, output string) (imports []*listedPackage) {
 	for _, found := range missingNames.FindAllStringSubmatch(output, -1) {
 		for _, path := range k.Imports {
@@ -233,7 +238,7 @@ func (p *wasmPort) redirect(ctx context.Context, moved map[string]*module, repla
 		kind = "mod"
 		root, file, _ = strings.Cut(strings.TrimSpace(string(out)), "\n")
 	}
-	if filepath.Dir(file) != p.Tmp { // otherwise it is a copy, which the go command may have to update
+	if filepath.Dir(file) != p.Tmp { // a file in Tmp is a copy already, which go may have to update
 		text, err := os.ReadFile(file)
 		replace[file] = filepath.Join(p.Tmp, "ported."+kind)
 		file = replace[file]

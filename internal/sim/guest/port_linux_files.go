@@ -11,9 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// A package with fallback files for "!linux" builds for wasip1 without being ported. But the simulation
-// would then test other code than runs in production. This file ports such packages where that is
-// safe, and names the others.
+// WebAssembly guests are built for GOOS=wasip1. To "port" a package is to build it from its files
+// for Linux instead. A package with fallback files for "!linux" builds without that, but the
+// simulation would then test other code than runs in production. This file ports such packages
+// where that is safe, and tells the user about the others.
 
 // needsKernel matches code that may build for a machine, but fail at run time: code that uses
 // system calls, /proc and the like, or any third-party library, which might do so.
@@ -38,7 +39,8 @@ func (p *wasmPort) linuxFiles(k *listedPackage) (files []string, dependsOnArch b
 	return files, differs("amd64") || differs("arm64")
 }
 
-// unported returns the packages that lack files for Linux. It leaves out those of peerlab, and what they import.
+// unported returns the packages that have Linux-specific files, and are built without them. It
+// skips peerlab's own packages, and what they import.
 func (p *wasmPort) unported() (all []*listedPackage) {
 	ours := map[string]bool{}
 	for _, k := range slices.Backward(p.packages) {
@@ -56,15 +58,17 @@ func (p *wasmPort) unported() (all []*listedPackage) {
 	return all
 }
 
-// preferLinux ports the user's packages whose files for Linux are plain Go, unless they have their own for wasip1.
+// preferLinux ports each package of the user whose Linux-specific files are the same on all
+// architectures, and do not match needsKernel. It skips a package that has files written for
+// wasip1.
 func (p *wasmPort) preferLinux() error {
 	for _, k := range p.unported() {
-		special := func(name string) bool {
+		mayNeedKernel := func(name string) bool {
 			text, _ := os.ReadFile(filepath.Join(k.Dir, name))
 			return needsKernel.Match(text)
 		}
 		files, dependsOnArch := p.linuxFiles(k)
-		if k.own() && !dependsOnArch && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, special) {
+		if k.own() && !dependsOnArch && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, mayNeedKernel) {
 			if _, err := p.useLinuxFiles(k); err != nil {
 				return err
 			}

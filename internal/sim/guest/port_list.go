@@ -15,6 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
+// A package that does not build for wasip1 is "ported": it is built from its files for Linux
+// instead. This file lists the packages of a program with those files, and caches which of them had
+// to be ported.
+
 // listedPackage is a package, as "go list" describes it for Linux.
 type listedPackage struct {
 	ImportPath, Name, Dir            string
@@ -44,9 +48,9 @@ func (k *listedPackage) sum() string {
 	return gobuild.Sum(all)
 }
 
-// linuxPackages lists the packages of a program, without their test files. It asks for arm64, which
-// has the sizes and the byte order of wasm, and which nearly all libraries know. The tags are those
-// with which libraries do without assembly.
+// linuxPackages lists the packages of a program, without their test files. It asks for linux/arm64,
+// which has the word size and byte order of wasm, and which nearly all libraries support. The tags
+// purego and noasm make libraries avoid assembly.
 func (t *toolchain) linuxPackages(ctx context.Context) ([]*listedPackage, error) {
 	args := slices.Concat([]string{"list"}, t.Flags, []string{
 		"-e", "-deps", fmt.Sprint("-test=", t.Tests), "-tags=" + t.Tags + ",purego,noasm",

@@ -9,8 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// wasmTarget returns the target for WebAssembly guests. The portCache is kept in the directory
-// cache, unless that is "". advice says what to do if a program cannot be built for machines.
+// This file builds Go programs as WebAssembly for simulated machines. Such a build is called a
+// guest.
+
+// wasmTarget returns the build target for WebAssembly. The list of packages that need their Linux
+// files is kept in the directory cache, unless that is "". advice tells the user what to do if the
+// program cannot be built.
 func wasmTarget(cache, advice string) gobuild.Target {
 	compile := func(ctx context.Context, j *gobuild.Job) error {
 		t, err := newToolchain(j, cache, advice)
@@ -30,7 +34,8 @@ func wasmTarget(cache, advice string) gobuild.Target {
 	}
 }
 
-// ownTarget returns the target for a guest. With stamped, its peers know their commit.
+// ownTarget returns the target for a program that contains peerlab itself. With stamped, the build
+// records its commit.
 func ownTarget(cache string, stamped bool) gobuild.Target {
 	t := wasmTarget(cache, applicationsAdvice)
 	t.Tags = "grpcnotrace" // so that the linker can leave out a fifth of the guest
@@ -64,7 +69,8 @@ func Program(ctx context.Context, b gobuild.Builder, name, near string) (*Guest,
 	return g, nil
 }
 
-// BuildNear is like Program, but returns the module itself, and does not compile or cache it.
+// BuildNear builds a program as WebAssembly, and returns the module's bytes. file is relative to
+// the working directory. It caches nothing, and does not compile the module to machine code.
 func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	s, err := gobuild.Find(ctx, file, ".")
 	if err != nil {
@@ -87,6 +93,7 @@ func Build(ctx context.Context, program string) (wasm []byte, err error) {
 	return wasm, cannotBuild("guest", err)
 }
 
+// moduleOf builds a source in a temporary directory, and returns the WebAssembly module.
 func moduleOf(ctx context.Context, s gobuild.Source, t gobuild.Target) ([]byte, error) {
 	tmp, err := os.MkdirTemp("", "peerlab-guest-")
 	if err != nil {

@@ -32,7 +32,9 @@ func standardFiles(root string) (map[string][]byte, error) {
 	return files, nil
 }
 
-// changedFiles returns a line for each file in goabi.Replaced that differs in the Go in the directory root.
+// changedFiles checks the files of the standard library that the simulation replaces as a whole. It
+// returns a line for each that is missing from the GOROOT root, or has another checksum than in the
+// supported releases.
 func changedFiles(root string) (lines []string) {
 	for _, file := range slices.Sorted(maps.Keys(goabi.Replaced)) {
 		text, err := os.ReadFile(filepath.Join(root, "src", file))

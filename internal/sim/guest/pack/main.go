@@ -1,5 +1,6 @@
-// Command pack builds the guest of the simulation and compresses it. The build tag peerlab_guest
-// embeds the file. `task build` runs this command in the directory of the module.
+// Command pack builds the guest, that is, peerlab as WebAssembly for simulated machines, and
+// compresses it. The build tag peerlab_guest embeds the file. `task build` runs this command in the
+// directory of the module.
 package main
 
 import (
