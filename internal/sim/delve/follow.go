@@ -14,8 +14,9 @@ import (
 //go:embed follow.star
 var script string
 
-// Follow makes a command "dlv exec" follow the peers of native machines. It keeps its files in dir.
-// sources is the result of guest.Sources.JSON.
+// Follow changes a command "dlv exec" so that Delve also debugs the processes that a simulation
+// starts for its peers. It adds the script follow.star, and keeps its files in dir. sources is JSON
+// that maps the paths in the programs to source directories, from guest.Sources.JSON.
 func Follow(dlv *exec.Cmd, headless bool, dir, sources string) error {
 	file, commands := filepath.Join(dir, "follow.star"), filepath.Join(dir, "init")
 	flag := "--init=" + commands
@@ -30,7 +31,9 @@ func Follow(dlv *exec.Cmd, headless bool, dir, sources string) error {
 		os.WriteFile(commands, []byte("source "+file+"\n"), 0o600))
 }
 
-// serverOutput holds back the first line of a server, which ends with its address, until client has run.
+// serverOutput is the standard output of a headless Delve server. When the server prints its
+// address, serverOutput first runs client, which loads the script, and only then passes the line
+// on. So the user's debugger cannot connect too early.
 type serverOutput struct {
 	to     io.Writer
 	client *exec.Cmd

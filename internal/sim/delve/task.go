@@ -15,18 +15,19 @@ import (
 // Task tells a worker under Delve what to run.
 type Task struct {
 	sim.Task
-	Suite, File     string
+	Suite, File     string // the name of the suite, and its path
 	Guest, Compiled string // only for native machines; see guest.Guest
 }
 
-// Write writes the file for Run.
+// Write encodes the task into a file, which the debugged process reads with Run.
 func (t *Task) Write(file string) error {
 	var data bytes.Buffer
 	err := gob.NewEncoder(&data).Encode(t)
 	return cmp.Or(err, os.WriteFile(file, data.Bytes(), 0o600))
 }
 
-// Run passes the task in a file to simulate, and shows the run on a screen.
+// Run is called in the debugged process. It reads the task from a file, passes it to simulate, and
+// shows the progress and the result on a screen.
 func Run(file string, screen *terminal.Screen, simulate func(*Task, *record.Book) error) (passed bool, err error) {
 	var t Task
 	data, err := os.ReadFile(file)

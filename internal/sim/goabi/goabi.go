@@ -38,12 +38,14 @@ func Advice() string {
 	return "it supports " + versions() + ": choose one with GOTOOLCHAIN, such as " + Releases[len(Releases)-1]
 }
 
-// Functions.
+// Functions in WebAssembly.
 //
-// A function is a row of segments behind a branch table. It reloads the stack pointer after each
-// call, and a stack moves only while its functions are unwound. A goroutine resumes only after a call,
-// or at the call of DeferReturn. A nil check is a call of Sigpanic, which never returns. Package wasm
-// leaves a function alone if it has another form, or an unknown instruction such as those for SIMD.
+// Go compiles a function into a series of code segments, and a branch table that jumps to the one
+// where it begins or resumes. It reloads the stack pointer after each call, and a stack moves only
+// while its functions are unwound. A goroutine resumes only after a call, or at the call of
+// DeferReturn. A nil check is a call of Sigpanic, which never returns. Package wasm, which
+// optimizes modules, leaves a function alone if it has another form, or an unknown instruction such
+// as those for SIMD.
 //
 // Check: preprocess and assemble in cmd/internal/obj/wasm, and cmd/compile/internal/wasm/ssa.go.
 // TestPassesApply notices if the passes miss many functions, and TestRewriting if they break one.
@@ -77,7 +79,7 @@ func InRuntime(function string) bool {
 	return strings.HasPrefix(function, "runtime.") || strings.HasPrefix(function, "internal_runtime_")
 }
 
-// Modules.
+// WebAssembly modules.
 //
 // A module imports only functions, and random_get is among them. Its one table has all other functions
 // in their order. Each data segment has a constant address. The section "name" has only the names of
@@ -99,7 +101,7 @@ const (
 	MainPath = "\xc1\x07\xe6\xd6\x18\xe6path\t"
 )
 
-// Global variables.
+// The global variables of a WebAssembly module.
 //
 // Check: writeGlobalSec in cmd/link/internal/wasm.
 const (
@@ -113,7 +115,7 @@ const (
 	GlobalG = 2
 )
 
-// Snapshots.
+// Snapshots of a running WebAssembly program.
 //
 // A program has one thread, and waits only in poll_oneoff. The stacks of all goroutines are in linear
 // memory, so that memory and the global variables are the whole state of a program that waits.
@@ -147,7 +149,7 @@ const (
 	FuncUnit   = 32 // _func.cuOffset
 )
 
-// Relocations is the section that lets a program run in a slot.
+// Relocations is the ELF section that lets package slot load a native program at another address.
 //
 // Packages that were compiled for an ordinary executable can be linked with -buildmode=pie. The linker then
 // lists each address in the data in one section, and also writes its value for the addresses of the file.

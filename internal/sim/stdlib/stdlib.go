@@ -113,7 +113,8 @@ func LinkRoot(j *gobuild.Job, dir string) error {
 	return nil
 }
 
-// Build builds a job with the result of Apply. others maps further paths to their replacements.
+// Build runs the build j with files, the result of Apply, in place of those of the standard
+// library. others maps further paths to the files that replace them.
 func Build(ctx context.Context, j *gobuild.Job, files map[string][]byte, others map[string]string) error {
 	replace := map[string]string{}
 	maps.Copy(replace, others)
