@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
+// This file has the console commands "member ...", which take a peer through its life cycle step by
+// step: configure, create, start, join, and leave or shutdown. Commands that are wrapped in
+// p.exclusive run one at a time. The roster is the bootstrap service's short list of members.
+
 func (p *Peer) configureCommand() app.Spec {
 	return app.Spec{
 		Name: "member configure", OldNames: []string{"memberlist configure"},
@@ -148,6 +152,7 @@ func (p *Peer) memberShutdown(ctx context.Context, _ *app.Env, _ app.Args) (any,
 // is in no group, unless it has just interrupted an init.
 func (p *Peer) leaveOrShutdown(ctx context.Context, command string, graceful bool) (any, error) {
 	membersBefore := p.snapshot().members
+	// This interrupts a running step, such as init, and waits for it to end.
 	ctx, release, err := p.beginStep(ctx, true)
 	if err != nil {
 		return nil, err

@@ -14,6 +14,9 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
+// This file has the console commands that only show the state of the peer: "member list", "member
+// info", "status" and the like.
+
 func (p *Peer) memberListCommands() []app.Spec {
 	return []app.Spec{
 		{

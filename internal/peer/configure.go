@@ -13,6 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
+// This file changes the settings of membership, the gossip protocol, while the peer runs. A profile
+// is a named set of timings, such as lan or fast. The profile "none" turns membership off.
+
 // Tuning returns the timings of the running membership, or of the next one.
 func (p *Peer) Tuning() membership.Tuning { return p.config().Tuning }
 
@@ -26,9 +29,9 @@ func (p *Peer) config() Config {
 	return p.cfg
 }
 
-// Configure changes the timings of membership, or nothing if it fails. Some fields cannot change
-// while membership runs. They keep their values until Leave, and Configure returns their names.
-// Configure does not wait for running steps.
+// Configure changes the timings of membership. After an error, nothing has changed. Some fields
+// cannot change while membership runs. They keep their values, and Configure returns their names.
+// It does not wait for a running life-cycle step such as init.
 func (p *Peer) Configure(t membership.Tuning) (needsRestart []string, err error) {
 	if err := t.Validate(); err != nil {
 		return nil, err
@@ -72,7 +75,7 @@ func (p *Peer) SetGossip(addr string) error {
 	if err := changed.checkAddresses(p.deps.Security); err != nil {
 		return err
 	}
-	p.cfg.Gossip = addr // not all of changed: others read cfg without p.mu
+	p.cfg.Gossip = addr // write only this field, because the others are read without p.mu
 	return nil
 }
 

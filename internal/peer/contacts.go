@@ -15,10 +15,13 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// contacts is the directory of a peer without membership. The ID of such a peer is name@ip:port, so
-// a peer that has learned an ID needs to store nothing to reach it. There is no failure detector
-// and no announcement, so each peer counts as alive, and as running the same applications as this
-// one.
+// contacts is the list of known peers for a peer that runs without membership (gossip). It has the
+// same methods as membership.Peer. The contacts usually come from the roster, the short list of
+// peers that the bootstrap service keeps.
+//
+// The ID of such a peer is name@ip:port, so an ID is all that is needed to reach it. There is no
+// failure detector and no gossip, so each peer counts as alive, and as running the same
+// applications as this one.
 type contacts struct {
 	addrBook *addressBook
 	seed     maphash.Seed
@@ -26,9 +29,9 @@ type contacts struct {
 	mu      sync.Mutex
 	self    app.Member   // guarded by mu
 	members []app.Member // guarded by mu; the peers of the roster, and self; replaced, never changed
-	// noted caches the hashes of IDs that Member has already validated and recorded, because each
-	// packet needs two calls. The address selects the entry, so a new name at an address replaces
-	// the old one.
+	// noted is a small hash table of the IDs that Member has already validated and recorded. It
+	// saves time, because Member is called twice for each packet. The hash of the address selects
+	// the slot, which holds the hash of the ID. So a new name at an address replaces the old one.
 	noted [64]uint64 // guarded by mu
 }
 
@@ -69,8 +72,8 @@ func (c *contacts) Number(match func(app.Member) bool) (n int) {
 	return n
 }
 
-// Member parses an ID. It also records the address in the address book, so that faults apply to
-// everything that the peer sends there.
+// Member returns the member that an ID describes. It also records the name and address in the
+// address book, so that injected faults, which name peers, apply to everything sent there.
 func (c *contacts) Member(id string) (app.Member, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -135,7 +138,7 @@ func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 		switch {
 		case idOf(e) == c.self.ID:
 			c.members, listed = append(c.members, c.self), true
-		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name: // not from an earlier start
+		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name: // skip our own old entry
 			c.members = append(c.members, app.Member{
 				ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: startedAt(e), Apps: c.self.Apps,
 			})

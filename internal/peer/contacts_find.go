@@ -11,9 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// This file finds the contacts of a peer without membership: in the roster, in DNS, or in its memory.
+// A peer that runs without membership (gossip) knows only a few other peers, its contacts. This
+// file finds them: in the roster that the bootstrap service keeps, in DNS, or in the file that the
+// peer saved during its previous start.
 
-// maxContacts limits those from DNS and from memory.
+// maxContacts limits the number of contacts that come from DNS or from the previous start.
 const maxContacts = 16
 
 // joinContacts is all that a peer without membership does to join: it finds out whom to contact.
@@ -43,6 +45,7 @@ func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
 	return nil
 }
 
+// createContacts installs the list of contacts, filled with those of the previous start.
 func (p *Peer) createContacts() error {
 	p.tuneMu.Lock()
 	defer p.tuneMu.Unlock()
@@ -79,21 +82,22 @@ func (p *Peer) rememberContacts() {
 	others := slices.DeleteFunc(slices.Clone(p.Members()), func(m app.Member) bool { return m.Self })
 	ids := phrase.Each(others, func(m app.Member) string { return m.ID })
 	ids = append(ids, phrase.Without(p.saved.Contacts, ids)...)
-	now := p.saved
-	now.Contacts = ids[:min(len(ids), maxContacts)]
-	p.save(now)
+	state := p.saved
+	state.Contacts = ids[:min(len(ids), maxContacts)]
+	p.save(state)
 }
 
 // resolveDNSContacts asks the peers that DNS lists for their identities, and makes them the
 // contacts. All peers ask the same few addresses, so they agree on the oldest. Once DNS has
 // answered, the remembered contacts are dropped.
 func (p *Peer) resolveDNSContacts(ctx context.Context) {
-	c, direct := p.directory().(*contacts)
+	c, noMembership := p.directory().(*contacts)
 	listed := p.dns.latest()
-	if !direct || !listed.known {
+	if !noMembership || !listed.known {
 		return
 	}
 	var found []app.Member
+	// Ask maxContacts addresses at a time, until a batch yields a contact.
 	for addrs := range slices.Chunk(listed.others(p.RPCAddr()), maxContacts) {
 		found = make([]app.Member, len(addrs))
 		var asking sync.WaitGroup
@@ -118,15 +122,15 @@ func (p *Peer) resolveDNSContacts(ctx context.Context) {
 // notifyNewContacts gives each Observer a Joined event for the contacts that it does not know yet.
 // Only one goroutine calls it.
 func (p *Peer) notifyNewContacts() {
-	now := p.Members()
+	current := p.Members()
 	for _, h := range p.apps {
 		run := h.currentRun.Load()
 		observer, observes := h.app.(app.Observer)
 		if !observes || run.contacts.Load() == nil {
 			continue
 		}
-		known := *run.contacts.Swap(&now)
-		for _, m := range now {
+		known := *run.contacts.Swap(&current)
+		for _, m := range current {
 			if run.Err() == nil && !slices.ContainsFunc(known, func(k app.Member) bool { return k.ID == m.ID }) {
 				h.callRecovering("Observe", func() { observer.Observe(app.MemberEvent{Change: app.Joined, Member: m}) })
 			}

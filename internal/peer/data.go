@@ -46,8 +46,9 @@ type appClock struct{ peer *Peer }
 func (c appClock) Now() time.Time   { return c.peer.clock.Now() }
 func (c appClock) Stamp() app.Stamp { return c.peer.clock.Stamp(c.peer.self().ID) }
 
-// onData handles each change of the data, including this peer's own. It runs in the same goroutine
-// as onMember.
+// onData handles each change of the replicated data, including this peer's own. It logs an event,
+// and tells the application about changes by other members. It runs on the one goroutine on which
+// membership makes all its callbacks.
 func (p *Peer) onData(application string, e app.Entry) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Data{Data: &eventv1.Data{
 		App: application, Key: e.Key, Value: strings.ToValidUTF8(string(e.Value), "\uFFFD"), Deleted: e.Deleted, By: p.writerName(e.Stamp.Node),

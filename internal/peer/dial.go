@@ -64,14 +64,15 @@ func (p *Peer) disconnect(match func(addr string) bool) {
 	}
 }
 
-// onDemandConn is a gRPC connection of a peer without membership. Such a peer never learns that the
-// other end is gone. So each call borrows the real connection, which is closed after idleAfter
-// without calls.
+// onDemandConn is a gRPC connection of a peer that runs without membership (gossip). Such a peer
+// never learns that the other end is gone, and so would never close the connection. Instead, each
+// call borrows the real connection, which is closed after idleAfter without calls.
 type onDemandConn struct {
 	peer       *Peer
 	name, addr string
 }
 
+// addressed names the intended receiver in the call, because another peer may have its address now.
 func (l onDemandConn) addressed(ctx context.Context) context.Context {
 	return metadata.AppendToOutgoingContext(ctx, addresseeKey, l.peer.qualifiedName(l.name))
 }
@@ -98,6 +99,7 @@ func (l onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, meth
 	return stream, err
 }
 
+// borrow returns the real connection. giveBack restarts its idle timer, and may be called twice.
 func (l onDemandConn) borrow() (_ *memberConn, giveBack func(), err error) {
 	p := l.peer
 	p.mu.Lock()

@@ -13,8 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/membership"
 )
 
-// directory is what a peer knows of its group. It is a *membership.Peer, which knows all members, or
-// with the profile none a *contacts, which knows a few.
+// directory is what a peer knows of its group. Normally it is a *membership.Peer, which learns of
+// all members by gossip. With the profile "none", the peer runs without membership, and it is a
+// *contacts, which knows only a few. The life-cycle step "create" makes the directory.
 type directory interface {
 	Self() app.Member
 	// Members returns a slice that all callers share.
@@ -51,8 +52,9 @@ func (p *Peer) membership() *membership.Peer { return cmp.Or(p.snapshot().gossip
 // callers share the slice and must not change it.
 func (p *Peer) Members() []app.Member { return p.directory().Members() }
 
-// AskMembers returns a copy of Members for an application or a service. If they come from an old
-// roster, the peer asks the bootstrap service again, so that a later call has newer ones.
+// AskMembers returns a copy of Members for an application or a service. Without membership, the
+// members come from the roster, a list that the bootstrap service keeps. If our copy of that is
+// older than one lease, AskMembers has it refreshed in the background, for later calls.
 func (p *Peer) AskMembers() []app.Member {
 	if s := p.snapshot(); !p.hasMembership() && s.keeper != nil && time.Since(s.seenAt) > s.roster.GetConfig().GetLease().AsDuration() {
 		signal(s.keeper.refresh)
@@ -99,7 +101,7 @@ func (p *Peer) lookup(member string) (app.Member, bool) {
 	return d.Named(member)
 }
 
-// find is like lookup, but says why there is no such member.
+// find returns the member with this ID or name, or an error for users that says why there is none.
 func (p *Peer) find(member string) (app.Member, error) {
 	if m, known := p.lookup(member); known {
 		return m, nil

@@ -9,6 +9,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// A peer can find its group through DNS: a name such as shop.example lists the addresses of some
+// members, which serve as seeds for joining. This file keeps the answers of DNS, and decides from
+// them which addresses the peer may contact. Addresses are reused, so one that DNS has dropped may
+// belong to another deployment by now, and the two groups must not merge.
+
 // dnsListing is what a peer knows from DNS.
 type dnsListing struct {
 	name string // such as dns:shop.example:7946
@@ -78,8 +83,9 @@ func (a dnsAnswer) describe(name string) string {
 // someOf lists the first addresses, and counts the rest.
 func someOf(addrs []string) string { return phrase.JoinFirst(addrs, 3, ", ") }
 
-// seedsInDNS returns the addresses that membership tries while it does not know them. Remembered
-// addresses count only until DNS answers, because another deployment may have them by now.
+// seedsInDNS returns the addresses at which membership looks for members: those that DNS lists, and
+// those of "member join". Until DNS first answers, it returns the addresses saved by the previous
+// start instead.
 func (p *Peer) seedsInDNS() []string {
 	own, l := p.self().Addr, p.dns
 	if !l.latest().known {
@@ -90,12 +96,11 @@ func (p *Peer) seedsInDNS() []string {
 	return append(l.last.others(own), l.manual...)
 }
 
-// mayCall reports whether membership may try to reach a member at an address.
+// mayCall reports whether membership may try to reach a lost member or a seed at an address.
 //
-// An address that DNS does not list may belong to another deployment, so it is usually forbidden.
-// Partitions still heal, because the side without a listed member calls the other side. But DNS may
-// list only a few seeds, and all of them may be gone. So two members may also call each other if
-// DNS has never listed either.
+// It may if DNS lists the address, or a user gave it. That is enough to heal a partition, because
+// the side without a listed member calls the other side. But DNS may list only a few seeds, and all
+// of them may be gone. So two members may also call each other if DNS has never listed either.
 func (p *Peer) mayCall(addr string) bool {
 	own, l := p.self().Addr, p.dns
 	l.mu.Lock()

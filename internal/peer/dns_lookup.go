@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
+// This file looks up the addresses of members in DNS, for a peer whose setting "bootstrap" is a
+// name such as dns:shop.example:7946. The peer asks when it joins, and then at intervals.
+
 const (
 	// lookupTimeout is how long one lookup may take.
 	lookupTimeout = 5 * time.Second
@@ -42,15 +45,15 @@ func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []s
 func (p *Peer) updateFromDNS(ctx context.Context, hurry bool) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
-	own := p.self().Addr
-	var enough *time.Timer
+	ownAddr := p.self().Addr
+	var cutShort *time.Timer
 	addrs, err := p.askDNS(limited, func(addr string) {
-		if hurry && enough == nil && addr != own {
-			enough = time.AfterFunc(lookupShortTimeout, cancel)
+		if hurry && cutShort == nil && addr != ownAddr {
+			cutShort = time.AfterFunc(lookupShortTimeout, cancel)
 		}
 	})
-	if enough != nil {
-		enough.Stop()
+	if cutShort != nil {
+		cutShort.Stop()
 	}
 	if ctx.Err() == nil {
 		p.dns.update(addrs, err, p.Members())
@@ -71,7 +74,7 @@ func (p *Peer) refreshDNS(ctx context.Context) {
 // pollDNS repeats the lookup until the peer closes, because members may get new addresses.
 // Membership tries the addresses that it does not know.
 func (p *Peer) pollDNS() {
-	var due time.Time // of the next lookup, unless the peer is alone
+	var due time.Time // the next lookup; a peer that is alone does not wait for it
 	warned := make(map[string]time.Time)
 	warn := func(err error, text string) {
 		if time.Since(warned[text]) >= warnAgain && p.ctx.Err() == nil {

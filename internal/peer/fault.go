@@ -18,6 +18,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file connects a peer to the faults that are injected into its own sockets. A fault rule
+// names peers, as in "partition alice | bob", while sockets know only addresses.
+
 // maxBookAddrs is how many addresses a peer remembers. The 5,000 members of the largest group have
 // two addresses each.
 const maxBookAddrs = 1 << 14
@@ -82,8 +85,8 @@ func (p *Peer) SkewClock(d time.Duration) {
 	p.deps.Events.Skew(d)
 }
 
-// SetLinks gives the peer's sockets the links of a run. It returns the addresses of other sockets of
-// this process, which the links do not affect.
+// SetLinks applies the normal latencies and bandwidths of a test run's network to the peer's
+// sockets. It returns the addresses of other sockets of this process, which they do not affect.
 func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
 	p.faults.SetLinks(links)
 	return p.faults.Strangers()
@@ -92,6 +95,8 @@ func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
 func (p *Peer) onFault(r network.Fault, active bool) {
 	p.deps.Events.Emit(&eventv1.Event{What: &eventv1.Event_Fault{Fault: event.NetworkFault(r, active)}})
 	p.log.Info().Str("rule", r.String()).Bool("active", active).Msg("fault")
+	// The rule selects kinds of messages, such as call:NAME. From now on, log which kinds are
+	// really sent, so that a misspelled one is noticed.
 	if len(r.MessageKinds()) > 0 {
 		p.sent.logTo(p.deps.Events)
 	}

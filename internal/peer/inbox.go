@@ -15,14 +15,20 @@ import (
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
+// This file is the receiving side of Send and Post. It passes the numbered messages of another
+// member to an application, in order and at most once, and acknowledges them. The numbers are valid
+// within an epoch: a secret number that identifies one process of the sender, and that the sender
+// has confirmed. An application receives one message at a time, under the lock host.turn.
+//
 // A busy receiver reads nothing, so a sender's connection may time out again and again. The sender
 // then connects anew, and repeats all unacknowledged messages. Three rules guarantee progress:
 //
 //   - A new connection closes the previous one.
 //   - A message that waits for host.turn keeps its place, even if its connection is closed.
-//   - Repeated messages do not wait for the turn.
+//   - Repeated messages are acknowledged without waiting for host.turn.
 //
-// So a sender has one connection, and at most one more handler, which finishes a single message.
+// So each sender has one open connection, and at most one goroutine of a closed connection, which
+// finishes a single message.
 
 // respondAfter is how long a receiver may process messages before it acknowledges them without a
 // request.
@@ -43,7 +49,7 @@ type senderState struct {
 	inbox  *inbox        // guarded by host.mu; the latest one; nil if the member has not connected since it was gone
 }
 
-// closeInbox closes the member's connection, and abandons the message that waits for the turn. The
+// closeInbox closes the member's connection, and abandons its message that waits for host.turn. The
 // caller holds host.mu. sender may be nil.
 func (sender *senderState) closeInbox() {
 	if sender != nil && sender.inbox != nil {
@@ -101,13 +107,13 @@ type inbox struct {
 	claim  *appv1.ConfirmRequest
 	sender *senderState
 
-	connected  context.Context // ends when the connection must be closed
-	hangUp     context.CancelFunc
-	senderLive context.Context // ends when the sender is gone; its inboxes share it
-	giveUp     context.CancelFunc
+	connected  context.Context    // ends when the connection must be closed
+	hangUp     context.CancelFunc // ends connected
+	senderLive context.Context    // ends when the sender is gone; its inboxes share it
+	giveUp     context.CancelFunc // ends senderLive
 
-	next  *appv1.DeliverResponse // not sent yet
-	since time.Time              // when the work on the messages in next began; zero if next is urgent
+	next  *appv1.DeliverResponse // the acknowledgement that is being collected
+	since time.Time              // when collecting began; zero to send next before the next message
 }
 
 // openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call hangUp.
@@ -182,6 +188,7 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 	if in.connected.Err() != nil {
 		return errHungUp
 	}
+	// If nothing is collected yet, respond sends nothing, and only the timer restarts.
 	if in.next.GetReceived() == 0 || time.Since(in.since) >= respondAfter {
 		if err := in.respond(); err != nil {
 			return err

@@ -19,10 +19,12 @@ import (
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
-// Messages travel on a connection whose hello names an application and no service: see connect.go.
-// It has frames: a DeliverRequest, or in the other direction a DeliverResponse, after its length in
-// four bytes. An empty frame says that no more messages come. The receiver then closes the
-// connection after its last response.
+// This file carries the messages of Send and Post to another member, and the acknowledgements back.
+//
+// They normally travel on a "plain" connection: TCP or TLS without gRPC, which begins with a hello
+// that names the application. Then come frames: a length in four bytes and a DeliverRequest, or in
+// the other direction a DeliverResponse. An empty frame says that no more messages come. The
+// receiver then closes the connection after its last response.
 //
 // The gRPC method Deliver does the same for members that do not know such connections, and for labs
 // with TLS and without a CA. It needs twice the CPU time.
@@ -44,6 +46,8 @@ type receiveStream interface {
 
 // openSendStream opens a message stream to a member. It ends with ctx. All errors have a gRPC code.
 func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, error) {
+	// Try a plain connection first. Fall back to gRPC if we have TLS without a CA, or if the member
+	// answers Unimplemented.
 	if _, err := h.peer.memberTLS(); err == nil {
 		dialCtx, cancel := context.WithTimeout(ctx, sendTimeout)
 		defer cancel()

@@ -8,16 +8,20 @@ import (
 	"time"
 )
 
+// This file decides when a peer is ready, as for a readiness probe of Kubernetes. The hard case is
+// a peer that is alone: it may be the first of its group, or it may just not have found the others.
+// It tells these apart by the addresses that DNS or the bootstrap service's roster lists.
+
 // assumeFirstAfter is how long a peer waits for other members if DNS does not show whether there
 // are any. It covers the 30 s of negative caching in the DNS of Kubernetes, and one more lookup.
 const assumeFirstAfter = 40 * time.Second
 
 // Ready returns nil once the peer has found a member, or knows that it is the first of its group.
-// Otherwise it returns what the peer waits for. One member is enough, because it knows the others,
-// and seeds may name members that have crashed.
+// Otherwise the error says what the peer waits for. One member is enough, because it knows the
+// others, and some listed addresses may belong to members that have crashed.
 //
-// A peer stays ready until it leaves. Otherwise, one broken instance would put the other one of two
-// out of service.
+// A peer stays ready until it leaves. Otherwise, in a group of two, a crash of one instance would
+// take the other out of service too.
 func (p *Peer) Ready() error {
 	s := p.snapshot()
 	switch {
@@ -47,7 +51,7 @@ func (p *Peer) noteReady() {
 	}
 }
 
-// setReady makes the peer ready, unless it has left since s.
+// setReady makes the peer ready, unless it has left the group since the snapshot s was taken.
 func (p *Peer) setReady(s groupState) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -56,8 +60,8 @@ func (p *Peer) setReady(s groupState) {
 	}
 }
 
-// checkIfFirst runs after each lookup. After assumeFirstAfter, a peer that is alone counts as the
-// first of its group in two cases:
+// checkIfFirst runs after each DNS lookup. After assumeFirstAfter, a peer that is alone counts as
+// the first of its group in two cases:
 //
 //   - DNS lists nobody. It may list only instances that are ready.
 //   - DNS lists this peer, and no member is at the other addresses. They may not have started yet.

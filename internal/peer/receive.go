@@ -17,6 +17,10 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file calls an application's Receive, one message at a time. A host runs one application. Its
+// channel "turn" is a lock: whoever has put a value into it may call Receive. It is also held
+// during Start, so that no message arrives earlier.
+
 const (
 	// maxBroadcasts is how many broadcasts can wait for an application.
 	maxBroadcasts = 1024
@@ -37,21 +41,22 @@ type appRun struct {
 	missed []app.MemberEvent  // changes during Start; only membership's goroutine uses it
 	// contacts are the members that the application knows, if it has started without membership.
 	contacts atomic.Pointer[[]app.Member]
-	tasks    *tasks.Group // of app.Every and app.Remote
+	tasks    *tasks.Group // the goroutines of app.Every and app.Remote
 	calls    *remoteCalls
 }
 
-// startReceiving takes the turn and accepts messages. They wait until the caller calls releaseTurn.
+// startReceiving begins a new run of the application, and locks h.turn. Messages are accepted from
+// now on, but wait until the caller calls releaseTurn.
 func (h *host) startReceiving() error {
 	select {
 	case h.turn <- struct{}{}:
 	default:
 		return errBusy
 	}
-	l := &appRun{tasks: tasks.New(context.Background())}
-	l.tasks.Guard, l.calls = h.callRecovering, newRemoteCalls(h, l.tasks)
-	l.Context, l.end = context.WithCancel(context.Background())
-	h.currentRun.Store(l)
+	run := &appRun{tasks: tasks.New(context.Background())}
+	run.tasks.Guard, run.calls = h.callRecovering, newRemoteCalls(h, run.tasks)
+	run.Context, run.end = context.WithCancel(context.Background())
+	h.currentRun.Store(run)
 	return nil
 }
 

@@ -7,6 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
+// This file saves the addresses of some members in Deps.Memory, usually a file. With them, a
+// restarted peer finds its group even if the bootstrap service is down, or if its roster (its short
+// list of members) names only peers on the other side of a partition.
+
 const (
 	// rememberPause bounds how often Memory is written to, because many members may join at once.
 	rememberPause = 20 * time.Millisecond
@@ -78,25 +82,25 @@ func (p *Peer) rememberNow() {
 		p.knownAddrs = nil
 	}
 	p.knownAddrs = toRemember(roster, met, p.knownAddrs)
-	now := Remembered{ID: id}
+	state := Remembered{ID: id}
 	for _, a := range p.knownAddrs {
-		now.Members = append(now.Members, RememberedMember{Name: p.addrBook.name(a), Addr: a})
+		state.Members = append(state.Members, RememberedMember{Name: p.addrBook.name(a), Addr: a})
 	}
 	p.mu.Unlock()
-	p.save(now)
+	p.save(state)
 }
 
 // save writes to Memory if something has changed. The caller holds saveMu.
-func (p *Peer) save(now Remembered) {
-	same := now.ID == p.saved.ID && slices.Equal(now.Members, p.saved.Members) && slices.Equal(now.Contacts, p.saved.Contacts)
+func (p *Peer) save(state Remembered) {
+	same := state.ID == p.saved.ID && slices.Equal(state.Members, p.saved.Members) && slices.Equal(state.Contacts, p.saved.Contacts)
 	if p.deps.Memory == nil || same {
 		return
 	}
-	if err := p.deps.Memory.Save(now); err != nil {
+	if err := p.deps.Memory.Save(state); err != nil {
 		p.log.Warn().Err(err).Msg("cannot cache member addresses")
 		return
 	}
-	p.saved = now
+	p.saved = state
 }
 
 // toRemember chooses the addresses to save: some of the roster, members that this peer has met, the

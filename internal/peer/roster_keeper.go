@@ -14,8 +14,9 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// rosterKeeper helps to fill the roster of the bootstrap service with live members. Each peer has
-// one.
+// rosterKeeper is a peer's background task that keeps the roster filled with live members. The
+// roster is the bootstrap service's short list of peers through which newcomers join. It has
+// max_peers slots, and an entry expires unless its peer renews its lease.
 //
 //   - The peers in the roster and the oldest other members call Refill three times per lease. This
 //     renews their entry, or adds one if there is room.
@@ -27,9 +28,10 @@ import (
 // are older. So at least min_refill_candidates peers ask for a free slot. The other members do not
 // call, and may learn late that max_peers has grown.
 //
-// Without membership, nobody knows who is gone or old. A peer outside the roster then calls after a
-// random time of up to idleLeases, so that a free slot is soon taken, and thousands of peers do not
-// flood the service. It also calls when an application asks for members, at most once per lease.
+// If the peers run without membership (gossip), nobody knows who is gone or old. A peer outside the
+// roster then calls after a random time of up to idleLeases leases, so that a free slot is soon
+// taken, and thousands of peers do not flood the service. It also calls when an application asks
+// for members, at most once per lease.
 type rosterKeeper struct {
 	peer    *Peer
 	self    *bootstrapv1.Peer
@@ -114,7 +116,7 @@ func (k *rosterKeeper) run(ctx context.Context) {
 		}
 		refresh := k.refresh
 		if !answered {
-			refresh = nil // the pauses must grow
+			refresh = nil // while the service is down, applications must not cut the backoff short
 		}
 		select {
 		case <-ctx.Done():
@@ -155,7 +157,8 @@ func (k *rosterKeeper) isIsolated(r *bootstrapv1.Roster) bool {
 func (k *rosterKeeper) call(ctx context.Context) error {
 	p := k.peer
 	r := p.snapshot().roster
-	if r == nil || k.isIsolated(r) && formerEntry(r, k.self) != nil { // a fault may have kept enroll from removing the old entry
+	// enroll also removes our entry from before a crash. A fault may have prevented that earlier.
+	if r == nil || k.isIsolated(r) && formerEntry(r, k.self) != nil {
 		return p.enroll(ctx, k.self)
 	}
 	candidates := int(r.GetConfig().GetMaxPeers()) - 1 + int(r.GetConfig().GetMinRefillCandidates())

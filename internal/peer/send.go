@@ -11,6 +11,10 @@ import (
 	appv1 "peerlab.example/peerlab/proto/peerlab/app/v1"
 )
 
+// This file implements Post and Send, with which an application sends a message to one member. Both
+// put it into that member's outbox, a queue whose goroutine delivers it. Send then waits for the
+// acknowledgement, and Post does not. A host is the part of a peer that runs one application.
+
 const (
 	// maxQueued and maxQueuedBytes limit the messages that wait for one member. Post and Send
 	// reject more with app.ErrFull.
@@ -23,12 +27,13 @@ const (
 )
 
 // post queues a message in the outbox for its receiver.
-func (h *host) post(to app.Member, l *queuedMessage) (_ *outbox, err error) {
+func (h *host) post(to app.Member, msg *queuedMessage) (_ *outbox, err error) {
 	defer func() { err = sendError(to, err) }()
-	size := len(l.GetPayload())
+	size := len(msg.GetPayload())
 	if size > app.MaxSend {
 		return nil, fmt.Errorf("the message has %d bytes; the limit is %d", size, app.MaxSend)
 	}
+	// self and epoch are needed only to give the message an ID in a trace.
 	var self app.Member
 	var epoch uint64
 	if h.tracing() {
@@ -50,16 +55,16 @@ func (h *host) post(to app.Member, l *queuedMessage) (_ *outbox, err error) {
 		return nil, fmt.Errorf("%w: %d bytes wait", app.ErrFull, o.bytes)
 	}
 	h.lastSeq++
-	l.Seq = h.lastSeq
-	l.traced = h.describeQueued(self, to, epoch, l.Message)
-	h.traceSent(l.traced)
-	o.queue = append(o.queue, l)
+	msg.Seq = h.lastSeq
+	msg.traced = h.describeQueued(self, to, epoch, msg.Message)
+	h.traceSent(msg.traced)
+	o.queue = append(o.queue, msg)
 	o.bytes += size
 	signal(o.wake)
 	return o, nil
 }
 
-// outbox returns the outbox for a member. The caller holds mu.
+// outbox returns the outbox for a member, and starts one if there is none. The caller holds mu.
 func (h *host) outbox(to app.Member) (*outbox, error) {
 	if h.open == nil {
 		return nil, app.ErrNotStarted
@@ -81,11 +86,11 @@ func (h *host) outbox(to app.Member) (*outbox, error) {
 }
 
 func (h *host) Post(to app.Member, payload []byte, done func(error)) error {
-	l := &queuedMessage{Message: &appv1.Message{Payload: payload}}
+	msg := &queuedMessage{Message: &appv1.Message{Payload: payload}}
 	if done != nil {
-		l.done = func(err error) { h.callRecovering("the function given to Post", func() { done(err) }) }
+		msg.done = func(err error) { h.callRecovering("the function given to Post", func() { done(err) }) }
 	}
-	_, err := h.post(to, l)
+	_, err := h.post(to, msg)
 	return err
 }
 
@@ -93,17 +98,17 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 	ctx, cancel := withDefaultTimeout(ctx, sendTimeout)
 	defer cancel()
 	received := make(chan error, 1)
-	l := &queuedMessage{Message: &appv1.Message{Payload: payload}, done: func(err error) { received <- err }}
-	o, err := h.post(to, l)
+	msg := &queuedMessage{Message: &appv1.Message{Payload: payload}, done: func(err error) { received <- err }}
+	o, err := h.post(to, msg)
 	if err != nil {
 		return err
 	}
 	select {
 	case err = <-received:
 	case <-ctx.Done():
-		o.remove(func(other *queuedMessage) bool { return other == l }) // the member may already have received it
+		o.remove(func(other *queuedMessage) bool { return other == msg }) // the member may already have received it
 		err = fmt.Errorf("%s: %w", o.explainTimeout(), ctx.Err())
-		h.traceDropped(l.traced, err.Error(), "")
+		h.traceDropped(msg.traced, err.Error(), "")
 	}
 	return sendError(to, err)
 }

@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// sentKinds logs an event the first time that a peer sends each message kind. With these events,
-// the coordinator detects a fault that names a misspelled kind. It cannot ask at the end of the run
+// sentKinds logs an event the first time that a peer sends each kind of message, such as call:vote.
+// A fault can be limited to one kind, and with these events the coordinator of a test notices if
+// that kind is misspelled, because nobody ever sends it. It cannot ask at the end of the run
 // instead, because the sender may be down by then. Nothing is logged until a fault names a kind.
 type sentKinds struct {
 	mu    sync.Mutex

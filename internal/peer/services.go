@@ -16,6 +16,11 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file lets applications listen for connections from other members. An application listens on
+// a service, which is a name and not a port. All such connections arrive at the peer's gRPC port,
+// and their first byte tells them apart from gRPC. A host runs one application, and tracks what it
+// has opened, to close it when the application stops.
+
 // endpoint identifies a listener or packet socket of an application. In host.open, all connections
 // have the zero endpoint.
 type endpoint struct {

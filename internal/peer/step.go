@@ -8,6 +8,9 @@ import (
 	"peerlab.example/peerlab/app"
 )
 
+// A step is one operation of the peer's life cycle, such as init, member join or member leave. Only
+// one step runs at a time: it holds Peer.busy, a channel that is used as a lock.
+
 // ErrInterrupted is returned by a step that was stopped because the peer is leaving the group. It
 // matches context.Canceled.
 var ErrInterrupted error = interruptedError{}
@@ -20,9 +23,10 @@ func (interruptedError) Is(target error) bool { return target == context.Cancele
 // stepCheckInterval is how long a step waits before it checks why the running step does not end.
 const stepCheckInterval = time.Second
 
-// beginStep waits until no other step runs, and begins a step. A step that leaves the group stops
-// the running step. Any other step fails if the running step waits for a bootstrap service that
-// does not answer. The returned context ends when the peer closes.
+// beginStep waits until no other step runs, and takes the lock. The caller calls release when its
+// step is done. If leaving is set, the new step leaves the group, and cancels the running step.
+// Otherwise, beginStep fails if the running step waits for a bootstrap service that does not
+// answer. The returned context ends when the peer closes.
 func (p *Peer) beginStep(ctx context.Context, leaving bool) (_ context.Context, release func(), err error) {
 	for waiting := true; waiting; {
 		if stop := p.stopStep.Load(); stop != nil && leaving {

@@ -11,9 +11,12 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// If a coordinator asks for it, a host traces the messages of its application. The functions that
-// describe a message return nil at other times, and those that trace one then do nothing.
+// If the coordinator of a test asks for it, a peer traces the messages of its applications: it
+// records an event when one is sent, received or dropped. Sender and receiver give a message the
+// same ID, so that reports can match the two ends. While tracing is off, the functions that
+// describe a message return nil, and those that trace one do nothing with nil.
 
+// tracing reports whether to trace this application. An app.MessageLogger logs its messages itself.
 func (h *host) tracing() bool {
 	if !h.peer.deps.Events.Tracing() {
 		return false
@@ -39,9 +42,9 @@ func (h *host) describeQueued(from, to app.Member, epoch uint64, queued *appv1.M
 	return m
 }
 
-// startSuffix returns the part of a message's ID that tells the starts of its sender apart. Only
-// peers without membership need it, since their IDs may stay the same. It reveals only half of the
-// epoch, which is a secret.
+// startSuffix returns the part of a message's ID that differs after a restart of its sender. Only
+// peers without membership need it, since their own IDs may stay the same. epoch is a number that
+// is new for each process. It also authenticates the sender, so only half of it is revealed.
 func (h *host) startSuffix(epoch uint64) string {
 	if h.peer.hasMembership() {
 		return ""
@@ -59,8 +62,9 @@ func (h *host) describeBroadcast(from app.Member, to string, seq uint64, payload
 	return m
 }
 
-// describePacket describes a packet. Packets carry no number, so the ID is a checksum that both ends
-// know. The sender adds a number, and record.Run.Aligned finds that number for the receiver.
+// describePacket describes a packet. Packets carry no sequence number, so the ID is a checksum that
+// both ends can compute. traceSent appends a number to the sender's ID, to tell equal packets
+// apart. The code that reads the recorded run later works out that number for the receiver.
 func (h *host) describePacket(from, to app.Member, service string, payload []byte) *eventv1.Message {
 	if !h.tracing() || h.peer.deps.Events.DiscardsTrace() {
 		return nil
@@ -109,7 +113,8 @@ func (h *host) traceReceived(m *eventv1.Message) {
 	}
 }
 
-// traceDropped does not change m, which may belong to an event "sent".
+// traceDropped traces the loss of a message. fault is the rule that dropped it, or "". It copies m,
+// which may already belong to an event "sent".
 func (h *host) traceDropped(m *eventv1.Message, reason, fault string) {
 	if m == nil {
 		return

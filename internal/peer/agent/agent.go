@@ -1,5 +1,6 @@
-// Package agent connects a peer to the coordinator of a run. It runs the coordinator's commands,
-// and sends back their output and the peer's events.
+// Package agent connects a peer to the coordinator, the process that runs a test suite. Over one
+// gRPC stream, it receives console commands, runs them, and sends back their output and the peer's
+// events. Each command has a number, its step.
 package agent
 
 import (
@@ -68,10 +69,13 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	if a.attached != nil {
 		a.attached()
 	}
-	// In a simulation with --fast, a killed peer runs on for a moment. Its ctx has ended, and its panics do not count.
+	// Report panics to the coordinator, but not after ctx has ended: in a simulation with --fast, a
+	// killed peer runs on for a moment, and its panics do not count.
 	exec.Panics.Forward(func(p command.Panic) bool { return streamCtx.Err() == nil && a.sendPanic(p) })
 	var sending sync.WaitGroup
 	sending.Go(a.sendEvents)
+	// When the work is over, give the last messages drainTimeout to arrive, and then end the
+	// stream.
 	context.AfterFunc(a.work, func() { time.AfterFunc(drainTimeout, giveUp) })
 	a.receive()
 	giveUp()
@@ -97,16 +101,20 @@ type agent struct {
 	stop   context.CancelCauseFunc
 
 	attached  func()                             // may be nil
-	setLinks  func(network.Links) []string       // may be nil; see WithLinks
-	count     func() (network.Traffic, []string) // may be nil; see WithTraffic
-	waitLines func() []string                    // see WithStacks
+	setLinks  func(network.Links) []string       // applies the run's latencies; may be nil
+	count     func() (network.Traffic, []string) // counts the peer's traffic; may be nil
+	waitLines func() []string                    // describes where goroutines wait
 
-	onlyIfStuck func(step uint64) bool // may be nil; see StackOnlyIfStuck
+	// onlyIfStuck reports whether a step's stacks are wanted only if it ignores its cancellation.
+	// It may be nil.
+	onlyIfStuck func(step uint64) bool
 
-	sending    chan struct{} // full during each Send; waiting for a mutex would stop virtual time
-	closed     bool          // guarded by sending; set by CloseSend
+	// sending is a lock that is held during each Send. It is a channel, because a goroutine that
+	// waits for a mutex would keep the virtual time of a simulation from advancing.
+	sending    chan struct{}
+	closed     bool // guarded by sending; set by CloseSend
 	running    sync.WaitGroup
-	stackDumps map[string]int // only for receive; see dumpsPerCommand
+	stackDumps map[string]int // dumps so far, by command name; only receive uses it
 
 	mu       sync.Mutex
 	stopping bool              // guarded by mu; whether to reject new commands
@@ -219,8 +227,10 @@ func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome
 		return a.takeLinks(r.GetLinks())
 	case r.GetLine() == TrafficQuestion && a.count != nil:
 		return a.traffic()
+	// A quiet command only inspects the peer: it prints nothing, and is not logged.
 	case !r.GetQuiet():
 		return a.exec.Execute(ctx, r.GetLine(), env)
+	// Repeat the command until its result differs from Unless.
 	case r.GetUnless() != "":
 		return a.watch(ctx, r)
 	}

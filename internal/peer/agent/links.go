@@ -7,13 +7,15 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// WithLinks lets the coordinator give the peer the links of the run. set returns the addresses of the
-// sockets that the links do not affect.
+// WithLinks lets the coordinator of a test tell the peer the links of the run: the latencies and
+// bandwidth limits of its network when there are no faults. set applies them to the peer's sockets,
+// and returns the addresses of other sockets, which they do not affect.
 func WithLinks(set func(network.Links) (unaffected []string)) Option {
 	return func(a *agent) { a.setLinks = set }
 }
 
-// takeLinks answers Run.links. It has no result if the peer cannot make links.
+// takeLinks applies the links that the coordinator sent as JSON. The outcome has no result if the
+// peer cannot apply links.
 func (a *agent) takeLinks(text string) command.Outcome {
 	var links network.Links
 	if err := json.Unmarshal([]byte(text), &links); err != nil || a.setLinks == nil {

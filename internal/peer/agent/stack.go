@@ -11,12 +11,17 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
+// This file sends stack traces to the coordinator of a test, so that a failure shows where the
+// user's code was. If the coordinator cancels a command, for example at a timeout, the agent dumps
+// the goroutines to show where they wait. If a command panics, it sends the stack of the panic.
+// "Quiet" commands only inspect the peer, and get no dumps.
+
 const (
-	// dumpsPerCommand limits how often the agent reads all stacks before it cancels a command of
-	// one name. That is slow, and a workload may cancel thousands.
+	// dumpsPerCommand limits, for each command name, how often the agent dumps the stacks just
+	// before a cancellation. A dump is slow, and a workload may cancel thousands of commands.
 	dumpsPerCommand = 3
-	// stuckAfter is how long a cancelled command may run before the agent reads all stacks in any
-	// case. The coordinator waits twice as long.
+	// stuckAfter is how long a cancelled command may keep running before it counts as stuck, and
+	// gets a dump despite that limit. The coordinator waits twice as long.
 	stuckAfter = time.Second
 )
 
@@ -24,8 +29,9 @@ const (
 // that share a process.
 func WithStacks(waitLines func() []string) Option { return func(a *agent) { a.waitLines = waitLines } }
 
-// StackOnlyIfStuck takes a function that reports whether the coordinator discards the stack of a command
-// that ends when it is cancelled. The agent then reads the stacks only after stuckAfter.
+// StackOnlyIfStuck avoids dumps that nobody reads. For the steps (command numbers) for which
+// applies returns true, the agent dumps the stacks only if the command still runs stuckAfter after
+// its cancellation.
 func StackOnlyIfStuck(applies func(step uint64) bool) Option {
 	return func(a *agent) { a.onlyIfStuck = applies }
 }

@@ -7,7 +7,8 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// TrafficQuestion is the line with which the coordinator asks for Traffic. No command can have this name.
+// TrafficQuestion is a pseudo-command with which the coordinator of a test asks a peer for its
+// Traffic. No real command can have this name.
 const TrafficQuestion = "(traffic)"
 
 // Traffic is what a peer has sent and received since its start.
@@ -17,7 +18,8 @@ type Traffic struct {
 	Uncounted []string `json:",omitempty"`
 }
 
-// WithTraffic makes the agent answer TrafficQuestion. count also returns Traffic.Uncounted.
+// WithTraffic makes the agent answer TrafficQuestion. count returns the peer's counters, and the
+// addresses of the sockets that they do not cover.
 func WithTraffic(count func() (network.Traffic, []string)) Option {
 	return func(a *agent) { a.count = count }
 }

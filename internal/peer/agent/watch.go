@@ -16,8 +16,10 @@ const (
 	longestPause  = 100 * time.Millisecond
 )
 
-// watch repeats a command until its result changes. This costs far less than polling by the
-// coordinator. Commands and events of applications end a pause early.
+// watch repeats the command of r until its result differs from r.Unless, the result that the
+// coordinator already knows. This costs far less than polling by the coordinator. The pause between
+// two runs ends early if another command ends or an application logs an event, since the result may
+// have changed then.
 func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 	start, early := time.Now(), false
 	return a.exec.Repeat(ctx, r.GetLine(), func(result string) bool {
@@ -26,7 +28,8 @@ func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 		}
 		events := a.log.Read(a.log.Last())
 		pause := min(max(100*time.Since(start), shortestPause), longestPause)
-		if early { // the command itself may cause the events
+		// The watched command itself may cause such events, so keep it from spinning.
+		if early {
 			time.Sleep(pause / 4)
 		}
 		early = awaitActivity(ctx, events, pause)

@@ -18,6 +18,10 @@ import (
 	"peerlab.example/peerlab/internal/peer"
 )
 
+// This file defines the settings of "peerlab peer". Each config.Field becomes a flag, an
+// environment variable and a key of the configuration file. Its Live says whether it can change
+// while the peer runs. A profile is a named set of gossip timings, such as lan or fast.
+
 // DefaultProfile is the gossip profile of peers.
 const DefaultProfile = "local"
 
@@ -131,9 +135,10 @@ func TimingNames() []string {
 	return phrase.Each(new(membership.Tuning).Fields(), func(s membership.Setting) string { return s.Name })
 }
 
-// CommonFields returns the log and security settings, which every role has. level is the default
-// log level, and components are the parts of the role that have log levels of their own. Roles
-// without components do not have the setting operator-token-file.
+// CommonFields returns the log and security settings, which every kind of daemon (role) has. level
+// is the default log level, and components are the parts of the daemon that can have log levels of
+// their own. The settings log-components and operator-token-file exist only if there are
+// components.
 func CommonFields(level string, components ...string) []config.Field {
 	log := []config.Field{
 		{Key: "log-level", Kind: app.Enum, Values: daemon.LogLevels, Default: level, Live: config.Always, Summary: "lowest level to log on standard error"},
@@ -211,7 +216,8 @@ func tuningTarget(p *peer.Peer) config.Target {
 			if i := slices.Index(timings, key); i >= 0 {
 				return now.Fields()[i].Value()
 			}
-			return cmp.Or(now.Name(), last) // single timings may have changed since
+			// The key is "profile". If single timings were changed, they match no profile's name.
+			return cmp.Or(now.Name(), last)
 		},
 		Apply: func(want func(string) string) error {
 			tuning, err := Tuning(want)

@@ -45,9 +45,10 @@ type Config struct {
 	// LogDir is the directory where remote callers may write log files. If it is empty, they may
 	// not write any.
 	LogDir string
-	// NoShell is copied to console.Builtins, which explains it.
+	// NoShell, if not empty, disables the command "shell", and tells users why.
 	NoShell string
-	// Commands saves memory if a process has many peers. It may be nil.
+	// Commands lets many peers in one process share the descriptions of their commands, which saves
+	// memory. It may be nil.
 	Commands *command.Shared
 }
 
@@ -120,8 +121,9 @@ func (l *Workbench) logCommand(line string, o command.Outcome, took time.Duratio
 	l.Events.Emit(&eventv1.Event{What: &eventv1.Event_Command{Command: e}})
 }
 
-// Table returns the commands of a peer with these applications. Use it to check command lines
-// without a running peer.
+// Table returns the commands of a peer with these applications, and their metrics, models and
+// rules. Use it to check command lines without a running peer. It builds a throwaway peer that
+// never starts.
 func Table(apps []func() app.App) (*command.Table, error) {
 	values, err := Settings(apps).Resolve()
 	if err != nil {
@@ -152,7 +154,8 @@ func Table(apps []func() app.App) (*command.Table, error) {
 	return table, errors.Join(err, l.Close())
 }
 
-// rulesOf returns the rules of all applications.
+// rulesOf returns the rules of all applications by name. A rule is a check, written in Go, that a
+// test suite can apply to the results of a command.
 func rulesOf(apps []func() app.App) (map[string]app.Rule, error) {
 	rules, owners := map[string]app.Rule{}, map[string]string{}
 	for _, a := range apps {
