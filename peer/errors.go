@@ -9,9 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/peer"
 )
 
+// The internal packages word their errors for users of the command line, as in "choose another
+// --name". This file rewrites them for users of this package: "choose another Config.Name".
+
 var errNoMember = errors.New("the peer is not in a group")
 
-// flagFields maps the flags of "peerlab peer", which errors name, to fields of Config.
+// flagFields maps flags of "peerlab peer" to fields of Config, where capitalizing is not enough.
 var flagFields = map[string]string{
 	"token-file": "TokenFile", "tls-cert": "TLSCert", "tls-key": "TLSKey", "tls-ca": "TLSCA", "tls-ca-key": "TLSCAKey",
 }

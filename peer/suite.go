@@ -14,9 +14,10 @@ import (
 	testcoordv1 "peerlab.example/peerlab/proto/peerlab/testcoord/v1"
 )
 
-// applyMachineEnv adapts the configuration to the machine that a suite's runner has supplied.
-// Settings of the service stay, except for addresses on loopback, which other machines cannot
-// reach. It returns the links of the run.
+// applyMachineEnv adapts the configuration when the service runs under a test suite, which passes
+// the settings for its machine in an environment variable. The suite's profile wins. Otherwise the
+// service's own settings stay, except for loopback addresses, which other machines cannot reach. It
+// returns the links of the run: the latencies and bandwidth limits of its network.
 func (cfg *Config) applyMachineEnv() (links network.Links, err error) {
 	text := os.Getenv(agent.MachineEnv)
 	if cfg.Coordinator == "" || text == "" {
@@ -32,7 +33,7 @@ func (cfg *Config) applyMachineEnv() (links network.Links, err error) {
 		}
 	}
 	cfg.Data, cfg.Profile, cfg.Insecure = cmp.Or(cfg.Data, m.Data), cmp.Or(m.Profile, cfg.Profile), cfg.Insecure || m.Insecure
-	if cfg.Logger == nil { // the record of the run has standard error
+	if cfg.Logger == nil { // the suite records standard error
 		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil))
 	}
 	cfg.TokenFile = cmp.Or(cfg.TokenFile, m.TokenFile)
