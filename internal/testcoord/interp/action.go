@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// run does what a step says. Its arguments have their values.
+// run executes the action of one step of a suite, such as a command, an expectation or a fault. The
+// caller has already substituted the variables, so the field V of each argument holds its value.
 func (f *stepRunner) run(ctx context.Context, action any) error { //nolint:funlen // one case for each step
 	switch a := action.(type) {
 	case *suite.Add:

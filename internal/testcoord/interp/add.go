@@ -9,6 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// runAdd runs "lab add NAME", which starts new peers in the middle of a run. If the line was typed
+// at the interactive prompt, it also tells the user how the peer joins the others.
 func (f *stepRunner) runAdd(ctx context.Context, a *suite.Add) error {
 	f.lastPeers = a.Names
 	err := f.coord.Add(ctx, a.Names)
@@ -18,7 +20,8 @@ func (f *stepRunner) runAdd(ctx context.Context, a *suite.Add) error {
 	return err
 }
 
-// prepareAdded gets machines for the peers that typed lines add.
+// prepareAdded creates a machine for each peer that a "lab add" typed at the prompt has introduced.
+// The peers of a suite file already have one.
 func (c *Coordinator) prepareAdded() error {
 	for _, name := range phrase.Without(c.suite.Current().Added, c.Names()) {
 		if c.suite.LinksAll {

@@ -14,38 +14,40 @@ import (
 
 // backgroundStep is a step that was started with "&".
 type backgroundStep struct {
-	line   int
+	line   int // its line number in the suite
 	cancel context.CancelCauseFunc
 	good   chan bool // receives whether the step passed
 }
 
-// background starts the current step. It returns when the step has sent its commands, and calls
-// ended when the step is over.
+// background starts the current step in a goroutine. It returns as soon as the step signals that it
+// is under way, for example when it has sent its commands. It calls ended when the step is over.
 func (f *stepRunner) background(ctx context.Context, ended func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	in := f.nested()
 	in.depth = f.depth
 	j := &backgroundStep{line: f.step.Line, cancel: cancel, good: make(chan bool, 1)}
 	*f.jobs = append(*f.jobs, j)
-	begun, begin := context.WithCancel(context.Background())
-	in.begun = begin
+	underWay, signalUnderWay := context.WithCancel(context.Background())
+	in.begun = signalUnderWay
 	in.write(record.Change{Step: &in.rec})
 	go func() { // endJobs waits for this goroutine
 		defer cancel(nil)
 		good := in.end(ctx, in.runAction(ctx))
 		ended()
-		begin()
+		signalUnderWay() // in case the step has ended without that signal
 		j.good <- good
 	}()
-	<-begun.Done()
+	<-underWay.Done()
 	if f.coord.opt.Late != nil {
-		// In the deterministic simulation, the coordinator's work takes no time. Steps of the same
-		// length would end at the same moment, and Go orders such timers randomly.
+		// Late is set only in the deterministic simulation, where the coordinator's work takes no
+		// time. Two steps of the same length would end at the same moment, and Go orders such
+		// timers randomly. So let each step start a nanosecond later.
 		time.Sleep(time.Nanosecond)
 	}
 	f.lastPeers = in.lastPeers
 }
 
+// runWait runs the step "wait", which waits for all background steps.
 func (f *stepRunner) runWait(ctx context.Context) error {
 	failed := f.endJobs(false)
 	if len(failed) == 0 {
@@ -79,8 +81,8 @@ func (f *stepRunner) endJobs(cut bool) (failed []string) {
 	return failed
 }
 
-// Waiting returns what the run is waiting for: names of peers, and line numbers of steps if a step
-// waits for them.
+// Waiting returns what the run is waiting for: the names of busy peers and, while a step such as
+// "wait" is blocked on other steps, the line numbers of these.
 func (c *Coordinator) Waiting() []string {
 	out := c.Crew.Waiting()
 	waiting := func(s *suite.Step) bool { return s.Is(suite.Waits) }

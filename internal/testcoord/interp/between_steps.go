@@ -8,7 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// betweenSteps injects the faults of "between steps". Its methods do nothing on a nil receiver.
+// betweenSteps implements "between steps", which adds faults to a suite that was not written for
+// them. One background step injects the faults for as long as the suite runs, and the Gate lets
+// them begin only when they cannot unfairly fail another step. Its methods do nothing on a nil
+// receiver.
 type betweenSteps struct {
 	*suite.BetweenPlan
 	*fault.Gate
@@ -28,7 +31,9 @@ func (c *Coordinator) newBetween(ctx context.Context) *betweenSteps {
 	return b
 }
 
-// enter lets faults begin before a step. The first exposed step starts them.
+// enter is called before each step, and lets faults begin there. The caller calls leave after the
+// step. Sheltered steps, those before the first fault or after the last, are left alone. The first
+// other step starts the background step that injects the faults.
 func (b *betweenSteps) enter(ctx context.Context, s *suite.Step) (leave func()) {
 	if b == nil || s.Exposure == suite.Sheltered {
 		return func() {}

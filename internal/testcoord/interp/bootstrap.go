@@ -20,6 +20,8 @@ type BootstrapControl interface {
 
 var errForeignBootstrap = errors.New("this run uses a bootstrap service that the coordinator did not start")
 
+// runBootstrap runs "lab bootstrap wipe" or "lab bootstrap slow". The bootstrap service is the
+// registry through which peers find each other.
 func (f *stepRunner) runBootstrap(ctx context.Context, a *suite.Bootstrap) error {
 	switch control := f.coord.opt.Control; {
 	case control == nil:
@@ -31,6 +33,7 @@ func (f *stepRunner) runBootstrap(ctx context.Context, a *suite.Bootstrap) error
 		if err != nil || length == 0 {
 			return err
 		}
+		// Make the service fast again after that time, unless a later step has set another delay.
 		defer f.coord.faults.EndLater(length, func() error {
 			if f.coord.slowed.Load() != a {
 				return nil

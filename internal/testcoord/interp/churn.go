@@ -8,6 +8,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// runChurn runs a churn step, during which the peers after "at" leave and return at random times.
 func (f *stepRunner) runChurn(ctx context.Context, a *suite.Churn) error {
 	if a.At.V.Nobody() {
 		return f.waitWithoutFaults(ctx, a.Span)

@@ -22,6 +22,7 @@ func (f *stepRunner) send(ctx context.Context, c *suite.Command) (crew.Commands,
 	if err != nil {
 		return nil, err
 	}
+	// If the step fails, its explanation depends on whether the command is about membership.
 	f.failure.topic.members = record.NamesMembers(c.Name)
 	limit := f.commandLimit(c)
 	late := fmt.Errorf("not done within %s", limit)
@@ -31,7 +32,7 @@ func (f *stepRunner) send(ctx context.Context, c *suite.Command) (crew.Commands,
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, late)
 	defer cancel()
 	sent := f.coord.Send(ctx, f.names, lines)
-	f.begun()
+	f.begun() // if this step is in the background, the next one may start now
 	trace, err := sent.Wait(c.Mode)
 	f.trace.Add(trace)
 	return sent, err

@@ -17,11 +17,13 @@ type syncFaults struct {
 	lines []*syncFaultLine // guarded by mu
 }
 
-// syncFaultLine is such a line, with all its rounds.
+// syncFaultLine is one such line of the suite. In a loop, it runs several times.
 type syncFaultLine struct {
-	step    *suite.Step
-	peers   []string
-	reached []func() []string // fault.StepResult.Reached of each round
+	step  *suite.Step
+	peers []string
+	// reached has a function for each time that the line ran. It returns the peers at which that
+	// fault has failed or delayed a sync so far.
+	reached []func() []string
 }
 
 func (all *syncFaults) add(step *suite.Step, peers []string, reached func() []string) {
@@ -35,7 +37,7 @@ func (all *syncFaults) add(step *suite.Step, peers []string, reached func() []st
 	l.peers, l.reached = append(l.peers, phrase.Without(peers, l.peers)...), append(l.reached, reached)
 }
 
-// idle returns the peers at which the line has reached no sync.
+// idle returns the peers at which the line has never affected a sync.
 func (l *syncFaultLine) idle() []string {
 	idle := l.peers
 	for _, reached := range l.reached {

@@ -13,7 +13,11 @@ import (
 )
 
 // endCheckQueue holds the invariants, measures and cleanup blocks that are handled after the last
-// step. They come from the suite, and then from the prompt.
+// step. They come from the suite file, and from lines that the user types at the interactive
+// prompt.
+//
+// There are two sorts of invariants. One is checked once, against the record of the run. The other,
+// an invariant rule, samples the peers during the whole run, and is only stopped at the end.
 type endCheckQueue struct {
 	mu      sync.Mutex
 	due     pendingChecks // guarded by mu
@@ -30,7 +34,8 @@ type pendingChecks struct {
 	rules      []heldRule
 }
 
-// heldRule is an invariant rule that watches the peers.
+// heldRule is an invariant rule that a goroutine is evaluating. Closing stop ends that, and the
+// goroutine then sends on verdict.
 type heldRule struct {
 	*suite.InvariantRule
 	stop    chan struct{}
@@ -105,7 +110,8 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 			v.Warnings = got.Warnings
 		}
 		line := record.Invariant{Name: r.Name(), Place: r.Place, Text: r.Text, Start: c.Now()}
-		if v.Result == record.CheckViolated { // so that its consequences come after it
+		// Date the entry at the violation, so that reports list it before the failures it caused.
+		if v.Result == record.CheckViolated {
 			line.Start = v.At
 		}
 		c.recordInvariant(line, v, checkTopic{members: r.Probe.V.AboutMembers()}, false)
@@ -125,7 +131,8 @@ func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant
 	run := c.RecordForChecks()
 	run.Missed = c.Missed()
 	v := i.Check(run)
-	if silent != nil { // the other warnings follow from it
+	// Some peers did not answer the final reads. The other warnings only follow from that.
+	if silent != nil {
 		v.Warnings = silent
 	}
 	if !complete || ctx.Err() != nil {
@@ -134,7 +141,8 @@ func (c *Coordinator) checkInvariant(ctx context.Context, i *invariant.Invariant
 	return v
 }
 
-// noteQuestion remembers the command of an inconclusive check, for checkPeersStillAnswer.
+// noteQuestion remembers the command that got no answer in an inconclusive check, so that it can be
+// sent again at the end of the run.
 func (e *endCheckQueue) noteQuestion(v record.Verdict) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -144,7 +152,8 @@ func (e *endCheckQueue) noteQuestion(v record.Verdict) {
 }
 
 // checkPeersStillAnswer repeats the commands of inconclusive checks, and fails the run if the peers
-// are dead. Otherwise a search, which tolerates inconclusive runs, would miss that.
+// still do not answer. Otherwise a search over many seeds, which tolerates inconclusive runs, would
+// miss a system that is dead for good.
 func (c *Coordinator) checkPeersStillAnswer(ctx context.Context) {
 	c.endChecks.mu.Lock()
 	questions := c.endChecks.questions

@@ -10,6 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// runExpect runs an "expect" step that checks something at each of its peers, such as an event or
+// the output of the latest command.
 func (f *stepRunner) runExpect(ctx context.Context, e *suite.Expect) error {
 	f.failure.topic = checkTopic{members: expect.AboutMembers(e.Predicate.V), awaits: e.When == expect.Within}
 	v, unmet, err := f.watch(ctx, e, f.names)
@@ -38,6 +40,8 @@ func (f *stepRunner) watch(ctx context.Context, e *suite.Expect, names []string)
 	return v, unmet, nil
 }
 
+// runExpectValue runs an "expect" step that compares a value, such as that of a variable, and
+// involves no peer.
 func (f *stepRunner) runExpectValue(e *suite.ExpectValue) error {
 	got := e.Want.V.SpellingOf(e.Got.V)
 	ok, err := e.Want.V.Compare(got)

@@ -15,6 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file builds the explanation that a report shows below a failed step or invariant: the faults
+// before it, the errors that the peers logged, and advice on common mistakes.
+
 // failureInfo is the input for explaining a failed step or invariant.
 type failureInfo struct {
 	topic      checkTopic
@@ -24,9 +27,9 @@ type failureInfo struct {
 	final      bool             // whether to stop even if the step was inconclusive, because later steps need its result
 }
 
-// checkTopic is what a line is about.
+// checkTopic says what a line of the suite checks, which decides what its explanation shows.
 type checkTopic struct {
-	members bool // it is about members, and not about an application
+	members bool // it is about group membership, and not about an application
 	awaits  bool // it waits for a state, so it fails long after its cause
 }
 
@@ -41,7 +44,8 @@ func (fail failureInfo) moment(run *record.Run) time.Duration {
 	return run.Duration
 }
 
-// explainInvariant explains a verdict that is not Held. Its first violation supplies what the verdict lacks.
+// explainInvariant explains the verdict of an invariant that did not pass. If the verdict has no
+// time or no evidence, those of its first violation are used.
 func (c *Coordinator) explainInvariant(v record.Verdict, about checkTopic) record.Explanation {
 	fail := failureInfo{topic: about, violatedAt: v.At, evidence: v.Evidence}
 	if len(v.Violations) > 0 {
@@ -83,14 +87,15 @@ func (f *stepRunner) initHint() string {
 	return fmt.Sprintf("after a restart, run %q to rejoin", strings.Join(peers, ",")+" init")
 }
 
-// programHint returns advice if the current step may have failed because of a private copy. Checks and
-// workloads get none after faults, which make commands fail anyway.
+// programHint returns advice if the current step may have failed because a peer runs a private copy
+// of its program, which lacks the files next to the original. Checks and workloads get no such
+// advice after faults, which make commands fail anyway.
 func (f *stepRunner) programHint(e record.Explanation) string {
 	switch f.step.Action.(type) {
 	case *suite.Change, *suite.Add:
 		down := func(s record.PeerStatus) bool { return s.Wanted && !s.Up }
 		return f.coord.opt.ProgramHint(f.coord.Select(f.coord.Names(), down))
-	case suite.HasCommand:
+	case suite.HasCommand: // a plain command gets advice even after faults
 	default:
 		if len(e.Faults) > 0 {
 			return ""

@@ -10,8 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// lacksFault returns an error for a kind of fault of the network that the machines or the peers turn out to lack.
-// With strict, that is also a kind that a later version of a peer may lack.
+// lacksFault returns an error if this run cannot inject network faults of kind k, because the
+// machines do not support them or a peer runs a peerlab release that is too old. If strict is set,
+// it also returns one if the suite may switch peers to another version, which might be too old.
 func (c *Coordinator) lacksFault(ctx context.Context, k chaos.Kind, strict bool) (err error) {
 	if c.opt.Lacks != nil && (k.OfNetwork() || k == chaos.Reset) {
 		err = c.opt.Lacks(network.FaultKind(k))
@@ -26,6 +27,9 @@ func (c *Coordinator) lacksFault(ctx context.Context, k chaos.Kind, strict bool)
 	return c.CheckFault(ctx, network.FaultKind(k))
 }
 
+// runFault runs a step that injects a single fault, such as a partition or a full disk. Some faults
+// can be checked for an effect only at the end of the run, so it registers them for that, unless
+// the line was typed at the interactive prompt (f.onLiveChange is set).
 func (f *stepRunner) runFault(ctx context.Context, a *suite.Fault) error {
 	one := a.Fault.V
 	one.For = one.Rule.For

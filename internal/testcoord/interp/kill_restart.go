@@ -10,6 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// runChange runs "lab stop", "lab thaw", "lab restart", "lab kill" or "lab freeze". The first three
+// override an earlier timed fault, so they cancel the return of the peers that it has scheduled.
+// The last two run as faults.
 func (f *stepRunner) runChange(ctx context.Context, a *suite.Change) error {
 	switch a.Verb.V {
 	case "stop":
@@ -20,6 +23,8 @@ func (f *stepRunner) runChange(ctx context.Context, a *suite.Change) error {
 		return f.coord.Thaw(ctx, f.names)
 	case "restart":
 		f.coord.faults.CancelRestore(f.names)
+		// The peers count as down during the restart, and their clock skews end with their
+		// processes.
 		defer f.coord.faults.Changing(f.names)()
 		f.coord.faults.Forget(chaos.Clock, f.names)
 		if err := f.setVersion(a); err != nil {
@@ -37,11 +42,14 @@ func (f *stepRunner) runChange(ctx context.Context, a *suite.Change) error {
 	return f.runFault(ctx, &suite.Fault{Fault: words.Known(chaos.Fault{Kind: chaos.Kind(a.Verb.V)})})
 }
 
+// setVersion switches the peers of a restart to another version of the program, if the line names
+// one.
 func (f *stepRunner) setVersion(a *suite.Change) error {
 	if a.Version == "" {
 		return nil
 	}
-	if heirs := f.coord.suite.PeersInheriting(f.names, a.Version); len(heirs) > 0 { // the parser cannot note "others" and variables
+	// The parser points this out too, but cannot if "others" or a variable selects the peers.
+	if heirs := f.coord.suite.PeersInheriting(f.names, a.Version); len(heirs) > 0 {
 		f.trace.Detail("%s overrides the program configured for %s", a.Version, phrase.JoinFirst(heirs, 5, ", "))
 	}
 	f.coord.NoteVersion(f.names, a.Version)

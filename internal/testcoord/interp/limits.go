@@ -20,7 +20,9 @@ func (f *stepRunner) targets(at words.Peers) []string {
 	return names
 }
 
-// limits returns the limits for the table of faults, or nil if the step has none.
+// limits converts the limits of a step that injects faults, such as "at most 1 down", for package
+// fault. It returns nil if the step has none. surveyor evaluates the limit "keeping RULE", which
+// allows a fault only if RULE would still hold without the peers that it takes down.
 func (f *stepRunner) limits(a suite.Limits, surveyor *rule.KeepingChecker) *fault.Limits {
 	if a.Spelled == "" {
 		return nil

@@ -11,7 +11,8 @@ import (
 // Live runs lines that people type while a suite runs, as if the suite continued with them. Only one
 // goroutine may use it.
 type Live struct {
-	// Visiting rejects invariants and cleanup blocks, because the user leaves before the run ends.
+	// Visiting is set if the user has only joined a run and will leave before it ends. Invariants
+	// and cleanup blocks are then rejected, because they run at the end.
 	Visiting bool
 
 	runner *stepRunner
@@ -25,10 +26,12 @@ func (c *Coordinator) Live(tell func(record.Change)) Live {
 }
 
 // Run runs a line or a whole block, and reports whether all steps passed. If the text has mistakes,
-// nothing runs, and the error is of type Errors. Steps in the background continue when Run returns.
-// Invariants and cleanup blocks have their turn at the end of the run, after RunOptions.Keep.
+// nothing runs, and the error describes them. Steps in the background continue when Run returns.
+// Invariants and cleanup blocks are only queued, and run at the end of the run.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	c := l.runner.coord
+	// before is a copy, and now points to the suite that ParseMore extends. forget undoes the
+	// parsing.
 	before, now := *c.suite.Current(), c.suite.Current()
 	forget, err := c.suite.ParseMore(text)
 	if err == nil && l.Visiting && countEndChecks(now) > countEndChecks(&before) {
@@ -47,6 +50,7 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	c.enableLogEvents()
 	c.addEndChecks(context.WithoutCancel(ctx), &before, now, func() {})
 	c.stepsRun.Store(0)
+	// Cancel the steps if ctx ends during this call, but let background steps outlive it.
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
 	return l.runner.steps(running, now.Steps), nil
@@ -62,7 +66,8 @@ func (l Live) Record() *record.Run { return l.runner.coord.Record() }
 // Waiting returns what the run is waiting for.
 func (l Live) Waiting() []string { return l.runner.coord.Waiting() }
 
-// Snapshot reads a record.Reading.Subject at all peers. It returns nil unless that is a command or a metric.
+// Snapshot reads the current value of subject at all peers. subject is a command or a metric,
+// written as after "expect all agree on". For anything else, Snapshot returns nil.
 func (l Live) Snapshot(ctx context.Context, subject string) []record.Reading {
 	c := l.runner.coord
 	forget, err := c.suite.ParseMore("expect all agree on " + subject)

@@ -18,6 +18,13 @@ import (
 // grown is the kind of failure for a number that is too large, compared with its earlier value.
 const grown record.FailureKind = "grown"
 
+// runExpectAgain runs a leak check, such as
+//
+//	expect measure sockets within 1m again <= 2x + 10
+//
+// It repeats the earlier measure step "sockets", and compares each peer's new value with its
+// earlier one, the baseline. Here the factor is 2 and the slack is 10. It keeps measuring until all
+// peers are within their limits, or the time after "within" is over.
 func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) error {
 	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
 		return err
@@ -41,7 +48,7 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 		}
 		now.LeftOut.Add("peers without an earlier value", f.countNewPeers(a, before))
 		v, waited := checkAgainstBaseline(a, before, now, silent, slack), f.coord.Now()-began
-		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a storm outlives a restart
+		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a restart does not hide a high rate
 			v = f.coord.accountForRestarts(v, before, now)
 		}
 		if v.Result == record.CheckPassed || waited >= a.Limit.V {
@@ -111,7 +118,8 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 	return out
 }
 
-// countNewPeers counts the peers that a measure of all has not asked, because they were down or not added yet.
+// countNewPeers counts the peers that have no baseline although the earlier step measured "all",
+// because they were down or not added yet.
 func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) int {
 	which, err := a.Source.Peers.Bind(f.vars)
 	if err != nil || !which.All || which.Any > 0 {

@@ -16,7 +16,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// amountFor is like Amount, for the unit that the values of a measure have turned out to have.
+// amountFor parses a number of the suite, such as "200ms", for comparison with the measure m. unit
+// is the unit that the values of m really have, and declared is the one that the parser assumed. If
+// m has no values, a mismatch is no error.
 func amountFor(text string, m record.Measure, unit, declared record.Unit) (record.Number, error) {
 	n, err := suite.Amount(text, unit, declared)
 	if err != nil && m.Count > 0 {
@@ -25,7 +27,11 @@ func amountFor(text string, m record.Measure, unit, declared record.Unit) (recor
 	return n, nil
 }
 
+// runExpectMeasure runs "expect measure", which compares a statistic of a measure, such as its
+// median, with a bound.
 func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasure) error {
+	// If the line sets an upper bound on a duration, the measure needs that bound to decide how
+	// long to wait for the answers that are still outstanding.
 	var bound record.Number
 	limitsDelay := a.Bound.V.Op[0] == '<' && measure.UnitOf(a.Statistic, a.Measure.Unit) == record.Nanoseconds
 	if limitsDelay {
@@ -35,7 +41,9 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 	if err != nil {
 		return err
 	}
-	if !limitsDelay && a.Measure.Kind == expect.DurationMeasure && m.Missed > 0 { // a lost request must not help
+	// A request without an answer has the value Never. Leave it out here, or it would help to
+	// satisfy a lower bound.
+	if !limitsDelay && a.Measure.Kind == expect.DurationMeasure && m.Missed > 0 {
 		m.Samples = slices.DeleteFunc(slices.Clone(m.Samples), func(s record.Sample) bool { return s.Value == record.Never })
 		m = measure.Summed(m)
 	}
@@ -58,7 +66,9 @@ func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 		v.Details = []string{wanted}
 		return v
 	}
-	// A graph lacks the links of a silent peer. That is the worst case, except for an upper bound on their number.
+	// A peer that did not answer normally fails the check. But in a measure of the overlay graph,
+	// it only lacks its links, which makes the result worse and so is safe. The exception is an
+	// upper bound on the number of links, which missing links would help to meet.
 	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
 	for _, g := range m.Warnings {
 		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {

@@ -15,6 +15,10 @@ import (
 // warningPeers is the number of peers that the text of a warning names.
 const warningPeers = 10
 
+// runGraph runs "measure NAME graph COMMAND". It asks each running peer for its list of neighbours,
+// called its view, builds the overlay graph from these lists, and records measures of that graph,
+// such as its number of components. The step is inconclusive if no peer runs, unless faults have
+// taken the peers down.
 func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	c := f.coord
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
@@ -53,8 +57,9 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	return f.warnOrFail(overlay.Warnings)
 }
 
-// runningLives returns Peer.Starts for each peer that runs. A peer that a fault has killed runs again only after
-// its init.
+// runningLives maps each running peer to the number of times that it has started, so that comparing
+// two results reveals a restart. A peer that a fault has killed counts as running again only once
+// it has repeated its init command.
 func (c *Coordinator) runningLives() map[string]int {
 	lives := map[string]int{}
 	c.Inspect(c.Names(), func(p *record.Peer) {
@@ -70,7 +75,8 @@ type viewReader struct {
 	directory measure.Directory
 	moved     func(peer, id string) bool
 	links     int // the entries that name a peer
-	// silent peers gave no answer, and unreadable ones no whole list. strangers have listed unknown peers.
+	// The peers in silent gave no answer, those in unreadable did not return a complete list, and
+	// those in strangers listed a neighbour that is no peer of this run.
 	silent, unreadable, strangers peerProblems
 	// lacking has the samples of the silent and the unreadable peers.
 	lacking []expect.Sample
@@ -92,7 +98,7 @@ func (f *peerProblems) add(peer, trouble string) {
 func (r *viewReader) read(s expect.Sample) measure.View {
 	entries, err := measure.SplitList(s.Value)
 	switch {
-	case s.Fit == expect.Unfit: // it is cut, or lacks the path
+	case s.Fit == expect.Unfit: // the answer is truncated, or lacks the JSON path
 		r.unreadable.add(s.Peer, s.Seen)
 	case s.Presence != expect.Answered:
 		r.silent.add(s.Peer, s.Seen)
@@ -105,7 +111,8 @@ func (r *viewReader) read(s expect.Sample) measure.View {
 	return measure.View{Peer: s.Peer}
 }
 
-// find returns the peers that the entries in the list of a peer mean.
+// find translates the entries in a peer's list of neighbours, which may be addresses or IDs, to the
+// names of peers. It drops those that it cannot identify.
 func (r *viewReader) find(peer string, entries []string) []string {
 	found := phrase.Each(entries, r.directory.Find)
 	if i := slices.Index(found, ""); i >= 0 {
@@ -139,6 +146,7 @@ func (r *viewReader) useless(running int) error {
 	return nil
 }
 
+// gaps returns a warning for each sort of answer that could not be used.
 func (r *viewReader) gaps() (all []record.Warning) {
 	add := func(kind record.WarningKind, f peerProblems, format string) {
 		if len(f.peers) > 0 {

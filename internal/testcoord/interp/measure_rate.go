@@ -17,6 +17,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// runRate runs "measure NAME rate METRIC for D", which measures how fast a counter grows at each
+// peer. Without any value, the step is inconclusive, unless faults have taken peers down.
 func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 	defer f.coord.measuring.begin(r.Name)()
 	if f.names, err = f.ratePeers(); err != nil {
@@ -68,7 +70,8 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 	return m, nil
 }
 
-// ratePeers is like rulePeers, but "all" also includes the peers that a later step may add.
+// ratePeers returns the peers at which to measure. "all" includes the peers that are down, and
+// those that a later step may add, because they may run before the measurement ends.
 func (f *stepRunner) ratePeers() ([]string, error) {
 	if which, err := f.step.Peers.Bind(f.vars); err == nil && which.All && which.Any == 0 {
 		return which.Of(f.coord.Names()), nil
@@ -88,7 +91,8 @@ type counterSampler struct {
 	unlisted bool
 }
 
-// metered reports whether the peer's machine has the count, which then outlives processes.
+// metered reports whether the counter is kept by the peer's machine instead of its process. It then
+// survives restarts.
 func (c *counterSampler) metered() bool { return c.metric.IsTraffic() && c.coord.opt.Meter != nil }
 
 func (c *counterSampler) begin(ctx context.Context) error {
@@ -107,7 +111,7 @@ func (c *counterSampler) follow(ctx context.Context) error {
 			return err
 		}
 		got, err := c.read(ctx)
-		if err != nil && last { // the next reading makes up for any other
+		if err != nil && last { // if an earlier reading fails, the next one makes up for it
 			return err
 		}
 		if !c.growth.Add(got) {
@@ -142,6 +146,8 @@ func (c *counterSampler) read(ctx context.Context) (measure.Reading, error) {
 	return measure.Reading{At: c.coord.Now(), Uptime: c.coord.Uptime(c.peer).Total, Known: true, Value: c.metric.In(traffic)}, nil
 }
 
+// ask queries the peer's process for the counter. A reading is unknown, without an error, if the
+// peer is down or frozen, or has restarted meanwhile.
 func (c *counterSampler) ask(ctx context.Context) (measure.Reading, error) {
 	limit := c.coord.opt.StepTimeout
 	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", c.peer, limit))

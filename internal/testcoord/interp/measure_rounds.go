@@ -9,16 +9,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// measureRounds holds the results of measure steps, by name. The record gets the first round at once, and the others
-// at the end. To write all samples after each round would cost the square of their number.
+// measureRounds holds the results of measure steps, by name. A step in a loop runs several times,
+// and each result is called a round. The record of the run gets the first round at once, and all
+// rounds together at the end. Writing all samples after each round would take quadratic time.
 type measureRounds struct {
 	mu    sync.Mutex
 	all   map[string][]record.Measure // guarded by mu
-	ended bool                        // guarded by mu; later rounds come from a cleanup or a prompt
+	ended bool                        // guarded by mu; set after the last step of the suite
 }
 
 // addMeasure keeps what a step has measured.
 func (c *Coordinator) addMeasure(m record.Measure) {
+	// Add a warning if a lack of CPU may have distorted the values.
 	m = c.withOverload(m)[0]
 	r := &c.rounds
 	r.mu.Lock()
@@ -39,7 +41,8 @@ func (r *measureRounds) joined(name string) record.Measure {
 	return measure.Joined(r.all[name]...)
 }
 
-// end makes later rounds go into the record at once.
+// end is called after the last step. Later rounds, from a cleanup block or the interactive prompt,
+// go into the record at once.
 func (r *measureRounds) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()

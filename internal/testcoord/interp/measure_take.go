@@ -13,7 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file computes the measures that are based on events, both for checks and for the record.
+// This file computes the measures that are based on events, both for "expect measure" checks and
+// for the final record of the run. A duration measure is the time from one event to another, such
+// as from a request to its reply. A spread measure follows how a message reaches all peers, and has
+// several results, called parts. A step measure is not based on events: a step samples the peers.
 
 // retainEvents keeps the events that these measures need, even beyond the limit of recorded events.
 func (c *Coordinator) retainEvents(measures []*expect.Measure) {
@@ -24,14 +27,15 @@ func (c *Coordinator) retainEvents(measures []*expect.Measure) {
 	}
 }
 
-// closedMeasure caches the result for a prefix of the run's events, if later events cannot change
-// it.
+// closedMeasure caches the result of a measure for the first events of the run. It is stored only
+// when each request among them has its reply, so that later events can be measured separately.
 type closedMeasure struct {
 	measure.Measurement
-	events int
+	events int // how many events it covers
 }
 
-// measureEvents measures the events so far. lost counts those that it may lack.
+// measureEvents computes a measure from the events so far. lost counts the dropped events that it
+// may have needed. check says when a request without a reply counts as overdue.
 func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Measurement, lost uint64) {
 	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
@@ -45,15 +49,17 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	if len(more) > 0 {
 		run.Events = slices.Concat(run.Events, more)
 	}
-	// Real clocks are aligned by all events of a run, and traced messages are paired by them.
+	// In these cases, the cache cannot be used. It takes all events of the run to align real
+	// clocks, and to pair the sending of a traced message with its arrival.
 	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure {
 		return m.Compute(run, c.began, check), lost
 	}
 	return c.measureNew(m, run, check), lost
 }
 
-// measureNew processes only the events since the previous check if it can, so that checks in a loop
-// take linear time. While replies are still pending, only Due may be set in the result.
+// measureNew computes a measure from the cached result and the events since then, if it can, so
+// that checks in a loop take linear time. While replies are still pending, the result may have only
+// Due, the time until which to wait for them.
 func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Measurement) {
 	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
 	earlier, ok := stored.(closedMeasure)
@@ -92,13 +98,13 @@ func (c *Coordinator) measureAfterReplies(
 		}
 		t, lost = c.measureEvents(m, check)
 		if m.Kind == expect.SpreadMeasure {
-			break // later keys are not owed yet
+			break // do not wait for messages that were sent after the check began
 		}
 	}
 	return c.withWarnings(t, lost), lost, nil
 }
 
-// withWarnings returns the parts of a measure with the warnings that the lab has caused.
+// withWarnings returns the parts of a measure, with warnings if CPU was short or events were lost.
 func (c *Coordinator) withWarnings(t measure.Measurement, lost uint64) []record.Measure {
 	parts := c.withOverload(slices.Clone(t.Parts)...)
 	if lost > 0 {
@@ -118,12 +124,13 @@ func (c *Coordinator) awaitPendingReplies(ctx context.Context) {
 	}
 	for _, m := range c.suite.Measures {
 		if m.Kind == expect.DurationMeasure || m.Kind == expect.SpreadMeasure {
-			_, _, _ = c.measureAfterReplies(ctx, m, 0, func() {}) // the measure counts what stays open
+			_, _, _ = c.measureAfterReplies(ctx, m, 0, func() {}) // the measure reports missing replies itself
 		}
 	}
 }
 
-// measureForCheck returns a measure for a check. A part also has the warnings of the whole.
+// measureForCheck returns the current value of m for an "expect measure" step. If m is one part of
+// a larger measure, the result also has the warnings of the whole.
 func (f *stepRunner) measureForCheck(
 	ctx context.Context, m *expect.Measure, bound time.Duration,
 ) (got record.Measure, lost uint64, err error) {
@@ -148,7 +155,8 @@ func findMeasure(all []record.Measure, name string) record.Measure {
 	return record.Measure{Name: name}
 }
 
-// mostDetails limits the samples that only repeat those of other parts. Beyond it, the record has just their summary.
+// mostDetails limits the samples of a part that only repeats the samples of other parts. With more,
+// the record gets just their summary.
 const mostDetails = 10_000
 
 // takeMeasure records a measure at the end of the steps.

@@ -13,6 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// runMeasureValue runs "measure NAME of VALUE", which samples a command or a metric once at each
+// peer. Without any value, the step is inconclusive, unless faults have taken the peers down.
 func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error {
 	defer f.coord.measuring.begin(v.Name)()
 	f.begun()
@@ -33,8 +35,8 @@ func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue)
 	return f.applyVerdict(verdict)
 }
 
-// takeValue asks the peers of the stepRunner. excused is set if faults have taken all of them away. silent has the running
-// peers without an answer.
+// takeValue samples the peers of the current step. excused is set if there is no answer only
+// because faults have taken peers down. silent has the running peers that gave no answer.
 func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
 	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
 	if err != nil {
@@ -62,7 +64,8 @@ func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m re
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }
 
-// voidAnswers returns the answers that are no real values. Among lists, null counts as an empty one.
+// voidAnswers returns the answers that hold no real value, such as null. It leaves out a null that
+// m has counted, as it does when the other answers are lists and null means an empty one.
 func voidAnswers(answers []expect.Sample, m record.Measure) []expect.Sample {
 	measured := byPeer(m.Samples)
 	return slices.DeleteFunc(slices.Clone(answers), func(s expect.Sample) bool {
@@ -71,7 +74,8 @@ func voidAnswers(answers []expect.Sample, m record.Measure) []expect.Sample {
 	})
 }
 
-// explainLack adds to a measure which peers have no value, and what one of them has answered.
+// explainLack notes in m which of the asked peers have no value, with the answer of one as an
+// example.
 func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 	why := "none of the selected peers is running"
 	if len(silent) > 0 {

@@ -11,7 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// namedKinds has the message kinds that faults have named. Only the end of the run tells whether they exist.
+// namedKinds collects the kinds of messages that the faults of a suite select, for example to drop
+// only one type of request. A misspelled kind would silently match nothing, and only the end of the
+// run shows whether any peer has sent it.
 type namedKinds struct {
 	mu    sync.Mutex
 	names []namedKind // guarded by mu
@@ -27,7 +29,7 @@ func (all *namedKinds) add(step *suite.Step, r network.Fault) {
 	defer all.mu.Unlock()
 	for _, kind := range r.MessageKinds() {
 		named := namedKind{step, kind}
-		if r.Kind != "" && !slices.Contains(all.names, named) { // a rule of size 0 has no Kind
+		if r.Kind != "" && !slices.Contains(all.names, named) { // Kind is "" for a no-op, such as a loss of 0%
 			all.names = append(all.names, named)
 		}
 	}

@@ -9,9 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// reportUnmatchedTests warns about event tests that could never have matched, such as those of a
-// misspelled field. If a name is probably misspelled, its line is inconclusive. That fails the run,
-// unless the run is incomplete or has already failed.
+// reportUnmatchedTests looks for lines that test events by a name that never occurred in the run,
+// such as a misspelled field. A line that forbids such an event would pass without checking
+// anything. So it gets a warning, and is inconclusive if the name is probably a typo. The latter
+// needs a run that is complete, has lost no events and has not failed.
 func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
@@ -21,7 +22,7 @@ func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	kind := c.suite.Program.Kind
 	for _, d := range c.suite.Mentions.SuspectNames(run.Events, kind == program.Server || kind == program.Node) {
 		switch s, inFile := c.suite.StepAt(d.Source); {
-		case inFile && s.Action != nil && !ranIn(s, run):
+		case inFile && s.Action != nil && !ranIn(s, run): // the step was skipped
 		case inFile && d.Likely && decides && s.Kind != record.SometimesStep:
 			c.failSpelling(s, d)
 		default:
@@ -31,7 +32,8 @@ func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	}
 }
 
-// failSpelling records a line as inconclusive. A search fails only if that happens in all its runs.
+// failSpelling records a line as inconclusive. That fails a single run, but a search over many
+// seeds fails only if it happens in all of them.
 func (c *Coordinator) failSpelling(s *suite.Step, d expect.SuspectName) {
 	v := record.InconclusiveVerdict(d.Why)
 	v.Help, v.Details = d.Help, []string{"in the line: " + s.Text}

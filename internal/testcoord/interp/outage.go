@@ -13,14 +13,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// runOutage runs a step such as "lab outage alice bob | * for 1h". That is a partition during which
+// the peers on all sides are killed and restarted, after three quarters of the time.
 func (f *stepRunner) runOutage(ctx context.Context, a *suite.Outage) error {
 	split, length := a.Split.V, a.Split.V.For
 	split.For = 0
 	f.coord.namedKinds.add(f.step, split)
 	peers := f.coord.Present()
+	// Unless one side is "*", which means all other peers, only the named peers are killed.
 	if named := network.WithoutRanges(slices.Concat(split.Groups...), peers); !slices.Contains(named, network.Others) {
 		peers = phrase.Only(peers, named)
 	}
+	// The times of a fault.List count on when a step runs again in a loop, so skip the earlier
+	// rounds.
 	before := f.coord.faults.Spent(f.step.Place)
 	return f.runFaultSource(ctx, suite.Span{For: words.Known(length)}, suite.Limits{}, fault.List{
 		{Kind: chaos.Partition, Rule: split, At: before, For: length},

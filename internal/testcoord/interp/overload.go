@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// In a real run, a machine that is short of CPU makes the peers slow, which distorts measured times
+// and can cause timeouts. This file watches for that, and adds warnings to the measures and the
+// run.
+
 // readLoadEvery is the time between two readings of RunOptions.CPUWait.
 const readLoadEvery = 100 * time.Millisecond
 
@@ -50,7 +54,8 @@ func (c *Coordinator) readLoad(use func(*measure.Overload)) {
 	use(&c.overload.times)
 }
 
-// withOverload adds a warning to the parts of a measure that are about time, if the first lacked CPU.
+// withOverload takes the parts of one measure. If CPU was short while parts[0] was measured, it
+// adds a warning to each part that depends on time.
 func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	c.readLoad(func(o *measure.Overload) {
 		gaps := o.Warnings(parts[0])
@@ -63,8 +68,9 @@ func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	return parts
 }
 
-// noteOverload gives the run a warning if its steps or one of its measures have lacked CPU. Peers that start together
-// often do, so their start counts only if they did not get ready.
+// noteOverload gives the run a warning if CPU was short during its steps or one of its measures.
+// ready says whether the peers started successfully. Starting many peers often overloads a machine,
+// so that phase counts only if it failed.
 func (c *Coordinator) noteOverload(ready bool) {
 	var since time.Duration
 	if ready {

@@ -27,6 +27,7 @@ func (f *stepRunner) runParallel(ctx context.Context, body []*suite.Step) bool {
 		in.branch, in.jobs = meet.branches[i], &[]*backgroundStep{}
 		running.Go(func() {
 			good[i] = in.steps(ctx, []*suite.Step{s})
+			// Wait for the background steps of the branch, or interrupt them if it has failed.
 			good[i] = in.endJobs(!good[i] && !f.keepGoing) == nil && good[i]
 			if !good[i] && !f.keepGoing {
 				stop(crew.ErrOther)
@@ -40,7 +41,8 @@ func (f *stepRunner) runParallel(ctx context.Context, body []*suite.Step) bool {
 
 const barrierTimeout = 5 * time.Minute
 
-// barrier waits until all running branches have reached a barrier with the same name.
+// runBarrier waits until all running branches of the parallel block have reached a barrier with the
+// same name.
 func (f *stepRunner) runBarrier(ctx context.Context, a *suite.Barrier) error {
 	select {
 	case err := <-f.branch.arrive(a.Name.V, f.step.Line):

@@ -14,6 +14,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file decides at which peers a step runs. A line selects them by name, or with "all", "any N"
+// for N random peers, or "others" for those that the previous step did not select.
+
 // anyShown is the number of peers that a step names if "any" has chosen them.
 const anyShown = 20
 
@@ -64,8 +67,10 @@ func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ [
 	return out, release, nil
 }
 
-// candidates returns the peers among which a selection without names chooses, in their order. For "any" in a
-// large suite, that is a random sample if enough of it is up, so that the cost does not grow with the suite.
+// candidates returns the peers from which "all", "any" or "others" selects, in the order of the
+// suite. Usually, these are all peers. For "any" in a large suite, it returns only a random sample,
+// provided that enough of the sample is up, so that the cost does not grow with the number of
+// peers.
 func (f *stepRunner) candidates(which words.Peers) []string {
 	const drawsEach = 32
 	names := f.coord.Names()
@@ -85,8 +90,9 @@ func (f *stepRunner) candidates(which words.Peers) []string {
 	return sample
 }
 
-// chooseUp returns n of the names, in their order. It prefers peers that are up. If the step uses its peers, it waits
-// until faults leave it enough, and keeps faults away from them until release is called.
+// chooseUp picks n of the names at random, and returns them in their original order. It prefers
+// peers that are up. If the step sends commands to its peers, chooseUp waits until n of them are
+// free of faults, and keeps kills and freezes away from them until release is called.
 func (f *stepRunner) chooseUp(ctx context.Context, names []string, n int) (_ []string, release func(), err error) {
 	ranked := f.shuffled(names)
 	keep := func(match func(record.PeerStatus) bool) {
@@ -112,7 +118,8 @@ func (f *stepRunner) shuffled(names []string) []string {
 	return phrase.Each(order, func(at int) string { return names[at] })
 }
 
-// random returns the random numbers of the current round for the step with a name and a number.
+// random returns a generator for one step. name and number identify the step, for example by its
+// text and the count of earlier lines with that text. Each round of a loop gets other numbers.
 func (f *stepRunner) random(name string, number int) *rand.Rand {
 	h := fnv.New64a()
 	_, _ = fmt.Fprintf(h, "%s %d %s", name, number, f.round)

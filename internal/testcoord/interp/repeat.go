@@ -31,6 +31,8 @@ func (f *stepRunner) runRepeat(ctx context.Context, a *suite.Repeat, body []*sui
 	return good
 }
 
+// repeatBody runs the rounds of a "repeat" block, and reports whether all passed. It also stops at
+// the limit on the steps of a run. If the block has a variable, that holds the number of the round.
 func (f *stepRunner) repeatBody(ctx context.Context, a *suite.Repeat, body []*suite.Step, times int) bool {
 	good := true
 	for n := 1; n <= times && !skipsRemaining(ctx, good) && f.coord.stepsRun.Load() <= f.coord.maxRuns(); n++ {

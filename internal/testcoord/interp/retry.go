@@ -16,6 +16,8 @@ import (
 
 const retryPause = 100 * time.Millisecond
 
+// runRetry runs a step that repeats a command at each peer until it passes, or until the timeout.
+// If the line has an "until" condition, the answer must also meet that.
 func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	lines, err := f.commandLines(&r.Command)
 	if err != nil {
@@ -63,19 +65,22 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	return &record.Verdict{Summary: err.Error(), Kind: crew.KindOf(err), Details: w.Explain()}
 }
 
-// retry waits for the first attempt of a peer. It repeats the command until it passes and want, if
-// it is not nil, is true. It returns the last answer, and the stack of the first attempt that panicked or
-// hung, below a title.
+// retry runs the attempts at one peer. sent is the first attempt, which is already under way. It
+// repeats the command until it passes and its answer meets want, which may be nil. It returns the
+// last answer, and the stack of the first attempt that panicked or hung, preceded by a title line.
 func (f *stepRunner) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
 	var last error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
+	// slowest is the duration of the slowest attempt, and changed is when the answer last changed.
+	// The pause between attempts can grow while the answer stays the same.
 	var slowest, changed time.Duration
 	for n := 1; ; n++ {
 		start := f.coord.Now()
 		trace, err := sent.Wait(crew.MustPass)
 		got, took := sent.Answer(0), f.coord.Now()-start
-		// The timeout often cuts an attempt that would have ended like the others.
+		// The step's timeout often interrupts an attempt that was no slower than the others. Such
+		// an attempt did not hang, so its stack is not worth showing.
 		cut := ctx.Err() != nil && n > 1 && took <= 2*slowest+retryPause
 		if lines := record.Stack(trace.Details); len(lines) > 0 && stack == nil && !cut {
 			stack = append([]string{fmt.Sprintf("%s, attempt %d: %v", got.Name, n, err)}, lines...)

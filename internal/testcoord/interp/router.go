@@ -11,8 +11,9 @@ import (
 
 var errUnreachable = errors.New(`members behind a router are unreachable; to continue anyway, prefix the line with "?"`)
 
-// joinsBehindRouter reports whether the step must pass, and makes peerlab's own program a member behind a
-// router. Such a step fails, because all that follows would fail in less obvious ways.
+// joinsBehindRouter reports whether the current step makes peerlab's own program join a group from
+// behind a NAT router, and is required to succeed. The other members cannot reach such a peer. The
+// caller then fails this step, because the later ones would fail in less obvious ways.
 func (f *stepRunner) joinsBehindRouter() bool {
 	a, ok := f.step.Action.(suite.HasCommand)
 	if !ok || f.coord.suite.Program.Kind != program.Own || !slices.ContainsFunc(f.names, f.coord.suite.HasRouter) {

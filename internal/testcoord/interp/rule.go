@@ -11,7 +11,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// bindRule returns the rule for some peers, with the values of its variables. lasts is set if it must stay true.
+// A rule is a check across several peers, such as that all agree on a value, or that at most one is
+// the leader. Its probe is what it reads at each peer: a command or a metric. This file prepares a
+// parsed rule for package rule, which evaluates it.
+
+// bindRule returns the rule for the named peers, with its variables replaced by their values. lasts
+// is set if the rule must stay true over time, and not just become true once.
 func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars words.Vars, lasts bool) (*rule.Rule, error) {
 	probes, err := c.bindProbes(r.Probe, names, vars)
 	if err != nil {
@@ -39,10 +44,11 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 	return out, nil
 }
 
-// hold evaluates a rule that must stay true.
+// hold watches a rule that must stay true, and returns its verdict.
 func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
 	v := c.evaluator.Hold(ctx, r)
-	if len(v.Violations) > 0 { // in virtual time, a rule can break at 0, which in a verdict means no time
+	// In virtual time, a rule can break at time 0, but an At of 0 means that the time is unknown.
+	if len(v.Violations) > 0 {
 		v.At = max(v.At, time.Nanosecond)
 	}
 	return v

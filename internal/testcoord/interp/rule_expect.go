@@ -12,6 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// runExpectRule runs an "expect" step whose condition spans several peers, such as "expect all
+// agree on COMMAND". It waits until that rule is true or, for expect.Always, watches that it stays
+// true. The line may store what the rule has found in a variable, e.As.
 func (f *stepRunner) runExpectRule(ctx context.Context, e *suite.ExpectRule) error {
 	names, err := f.rulePeers()
 	if err != nil {
@@ -34,10 +37,12 @@ func (f *stepRunner) runExpectRule(ctx context.Context, e *suite.ExpectRule) err
 	switch value := strings.Join(found, ","); {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
-	case e.Sometimes && v.Result != record.Undecided: // it fails if the peers cannot run its command
+	case e.Sometimes && v.Result != record.Undecided: // "sometimes" fails only if it cannot be evaluated
 		f.noteSeen(v)
 		return nil
 	case v.Result != record.CheckPassed:
+		// Without its variable, later steps cannot run, so even an inconclusive result stops the
+		// suite.
 		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
 	case e.As != "":
 		if err := f.coord.set(e.As, command.Variable{Text: value, Exact: r.ExactValue}); err != nil {

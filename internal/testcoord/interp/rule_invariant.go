@@ -7,7 +7,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// holdInvariant evaluates the rule until stop is closed.
+// holdInvariant watches an invariant that must be true across the peers during the whole run, such
+// as that at most one is the leader. It samples them until stop is closed, and returns the verdict.
 func (c *Coordinator) holdInvariant(ctx context.Context, r *suite.InvariantRule, stop <-chan struct{}) record.Verdict {
 	bound, err := c.bindRule(&r.Rule, r.Line, r.Peers, c.variable, true)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// runScript runs a step that executes a file of commands at each of its peers, in parallel.
 func (f *stepRunner) runScript(ctx context.Context, s *suite.Script) error {
 	if within := s.Within.V; within > 0 {
 		bounded, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("not done within %s", within))
@@ -25,6 +26,8 @@ func (f *stepRunner) runScript(ctx context.Context, s *suite.Script) error {
 	})
 }
 
+// runScriptAt runs the commands of the file at one peer, until the first failure. The name of the
+// file may depend on the peer, and the parser has already loaded its lines.
 func (f *stepRunner) runScriptAt(ctx context.Context, s *suite.Script, name string) error {
 	file, err := s.File.Bind(f.varsAt(name))
 	if err != nil {
@@ -33,7 +36,7 @@ func (f *stepRunner) runScriptAt(ctx context.Context, s *suite.Script, name stri
 	for _, l := range s.Lines[file] {
 		before := len(f.trace.Details)
 		err := f.runCommand(ctx, &suite.Command{Line: words.Known(l.Command)})
-		stack := record.Stack(f.trace.Details[before:]) // the error has the rest
+		stack := record.Stack(f.trace.Details[before:]) // keep only a stack; the error repeats the other details
 		f.trace.Details = append(f.trace.Details[:before], stack...)
 		if err != nil {
 			return fmt.Errorf("%s: %s: %w", name, l.Place, err)

@@ -12,8 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runFaultSource runs a step that begins faults and ends them again.
+// runFaultSource runs a step that injects and heals faults over a span of time: chaos, churn, an
+// outage or a "faults" block. source supplies the faults, and limits, such as "at most 1 down", can
+// reject them. The span is either a duration or, with s.Between, the gaps between the other steps.
 func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
+	// surveyor evaluates the limit "keeping RULE" before each fault.
 	surveyor := f.coord.evaluator.NewKeepingChecker()
 	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
 	_, span.Deliberate = f.step.Action.(*suite.Outage)

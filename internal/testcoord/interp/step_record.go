@@ -27,9 +27,10 @@ func (f *stepRunner) begin(s *suite.Step) {
 // timeLimit is the kind of a step that the timeout of the suite, or of its cleanup, has cut off.
 const timeLimit record.FailureKind = "time-limit"
 
-// end records the end of the current step, and reports whether the run can continue. It can after
-// an inconclusive step, because later steps may find what is wrong. A line typed at the prompt must
-// pass.
+// end records the end of the current step, and reports whether the run can continue. It continues
+// after a step that passed, and also after an inconclusive one, because later steps may find what
+// is wrong. That leniency does not apply to a line typed at the prompt, or to a step whose result
+// later steps need.
 func (f *stepRunner) end(ctx context.Context, err error) bool {
 	s := &f.rec
 	s.Duration = f.coord.Now() - s.Start
@@ -97,7 +98,8 @@ func (f *stepRunner) skipStep(why string) {
 	f.nested().skip(f.step.Body)
 }
 
-// write adds a change to the record, or passes it to tell.
+// write adds a change to the record of the run. For lines typed at the interactive prompt, it
+// passes the change to f.onLiveChange instead.
 func (f *stepRunner) write(c record.Change) {
 	if f.onLiveChange == nil {
 		f.coord.opt.Book.Write(c)

@@ -24,7 +24,7 @@ type stepRunner struct {
 	jobs         *[]*backgroundStep // the background steps that the stepRunner has not waited for
 	branch       *parallelBranch    // the branch of the enclosing parallel block, or nil
 	keepGoing    bool
-	onLiveChange func(record.Change) // receives the steps of Live instead of the record; nil for others
+	onLiveChange func(record.Change) // set only at the interactive prompt; replaces the record
 
 	// These fields belong to the current step.
 	step    *suite.Step
@@ -33,7 +33,8 @@ type stepRunner struct {
 	trace   crew.Trace     // the details that it shows besides its result
 	verdict record.Verdict // its verdict, if it has one
 	failure failureInfo    // what it has noted to explain a failure
-	// begun lets the next steps start while this one continues in the background.
+	// begun is called by a step once it is under way, for example when it has sent its commands. If
+	// the step runs in the background, the next step starts only then.
 	begun func()
 }
 
@@ -49,8 +50,8 @@ func (f *stepRunner) nested() *stepRunner {
 	return &in
 }
 
-// steps runs steps until the first failure, or all of them with KeepGoing. It reports whether all
-// passed. Here and in blocks, an inconclusive step counts as passed; see end.
+// steps runs steps until the first failure, or all of them with keepGoing. It reports whether all
+// passed. An inconclusive step usually counts as passed, so that later steps still run.
 func (f *stepRunner) steps(ctx context.Context, steps []*suite.Step) bool {
 	good := true
 	for i, s := range steps {
@@ -99,6 +100,7 @@ func (f *stepRunner) runStep(ctx context.Context, s *suite.Step) bool {
 		f.coord.beginSection(section.Title)
 		return true
 	}
+	// Skip the step unless all its conditions, such as [sim] or [!linux], are true.
 	for _, cond := range s.Conditions {
 		if slices.Contains(f.coord.opt.Facts, cond.Name) == cond.Not {
 			f.skipStep("not " + cond.String() + " here")
@@ -166,6 +168,8 @@ func (f *stepRunner) runAction(ctx context.Context) (err error) {
 		defer release()
 	}
 	if f.step.Is(suite.ChangesLab) && !f.step.Is(suite.OnlyWaits) {
+		// The step may take peers down or bring them back, so update the list of those that are
+		// down both before and after it.
 		defer f.coord.faults.Changing(nil)()
 	}
 	err = f.run(ctx, a)
@@ -191,15 +195,15 @@ func (f *stepRunner) pause(ctx context.Context) error {
 // forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets its
 // own stepRunner. It returns the first error.
 func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
-	flows, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
+	runners, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
 	var running sync.WaitGroup
 	for i := range f.names {
-		flows[i] = f.nested()
-		running.Go(func() { errs[i] = run(flows[i], i) })
+		runners[i] = f.nested()
+		running.Go(func() { errs[i] = run(runners[i], i) })
 	}
 	running.Wait()
 	var failed []string
-	for i, at := range flows {
+	for i, at := range runners {
 		if errs[i] != nil {
 			failed = append(failed, f.names[i])
 		}

@@ -8,6 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
+// Some warnings say that a check has proved less than it seems to, for example because a peer gave
+// no value. A suite with the line "strict" turns these warnings into failures.
+
 // applyStrict is the only place where the "strict" line changes a verdict. In a strict suite, the
 // first warning with record.Warning.Strict set fails a check that has passed or was inconclusive.
 // In other suites, such a warning fails nothing.
@@ -26,7 +29,8 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 	return v
 }
 
-// warnOrFail is like warn, but one of the warnings may fail a strict suite.
+// warnOrFail adds warnings to the current step. It returns an error if one of them fails a strict
+// suite.
 func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: gaps}); v.Result != record.CheckPassed {
 		return f.applyVerdict(v)
@@ -35,8 +39,10 @@ func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 	return nil
 }
 
-// withValueless adds to the warnings of a measure that some of the asked peers lack a value, unless faults excuse
-// them. If a warning already says so in other words, that one fails a strict suite.
+// withValueless extends the warnings of a measure for the peers that gave no value. lacking has
+// their samples, and asked lists all peers of the measure. A peer that is down or hit by a fault is
+// excused. For each other one, it marks the warning that already names the peer as failing a strict
+// suite, or else adds a new warning.
 func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
 	owing := c.evaluator.UnexcusedMissing(lacking, asked)
 	for i, gap := range gaps {

@@ -24,6 +24,8 @@ func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 		got := sent.Answer(i)
 		values[i] = command.Variable{Text: record.Plain(got.Result, got.Output), Exact: record.Plain(got.Unshown.Exact, "")}
 	}
+	// Exact is the full form of a value whose displayed Text hides something. Two values agree if
+	// either form is equal.
 	differs := func(v command.Variable) bool {
 		return v.Text != values[0].Text && v.ExactText() != values[0].ExactText()
 	}

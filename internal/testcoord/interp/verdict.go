@@ -9,7 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// applyVerdict makes a verdict the result of the step. It returns the verdict as an error unless it is Held.
+// A verdict is the result of a check: passed, violated, inconclusive (there was nothing to check)
+// or undecided (it could not be evaluated). This file turns verdicts into the results of steps and
+// invariants.
+
+// applyVerdict makes a verdict the result of the current step. It returns nil if the check passed,
+// and otherwise the verdict as an error.
 func (f *stepRunner) applyVerdict(v record.Verdict) error {
 	v = f.inconclusiveIfNoEffect(f.coord.applyStrict(v))
 	f.coord.endChecks.noteQuestion(v)
@@ -64,7 +69,8 @@ func (f *stepRunner) applyFaultResult(out fault.StepResult, err error) error {
 	return err
 }
 
-// recordInvariant records the verdict on the line of an invariant.
+// recordInvariant completes line, the record of an invariant, with its verdict, and writes it. If
+// mayBeEmpty is set, an inconclusive verdict counts as OK.
 func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, about checkTopic, mayBeEmpty bool) {
 	v = c.applyStrict(v)
 	c.endChecks.noteQuestion(v)

@@ -41,7 +41,8 @@ const digits = "0123456789"
 // fraction matches what may follow the first digits of a number.
 var fraction = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^(\.\d+)?([eE]\+?\d\d?\b)?`) })
 
-// field returns the first of some fields that a JSON object has, in any case, or else the whole text.
+// field returns the value of the first of the named fields that the JSON object in text has,
+// ignoring case. If text is no such object, it returns text itself.
 func field(text string, names ...string) string {
 	var object map[string]json.RawMessage
 	if !strings.HasPrefix(text, "{") || json.Unmarshal([]byte(text), &object) != nil {
@@ -69,8 +70,8 @@ var missingKeyPattern = sync.OnceValue(func() *regexp.Regexp {
 		`|^404 |^error 20:`) // HTTP and Maelstrom
 })
 
-// saysMissing reports whether the error of a read says that the key has no value. If the suite has given
-// a part of such errors, only that counts.
+// saysMissing reports whether the error of a read says that the key has no value. part is the
+// suite's "missing" setting, a substring of such errors. If it is set, it replaces the heuristics.
 func saysMissing(err, part string) bool {
 	if part != "" {
 		return strings.Contains(err, part)
@@ -84,7 +85,8 @@ var errorResultPattern = sync.OnceValue(func() *regexp.Regexp {
 		`(ERR|READONLY|LOADING|BUSY|MOVED|TRYAGAIN|CLUSTERDOWN|MASTERDOWN|NOREPLICAS|NOAUTH|MISCONF|OOM|WRONGTYPE) )`)
 })
 
-// errorIn returns the error that the result of a type of request has, although its command passed, or "".
+// errorIn returns the error that a command has reported in its result, although it exited
+// successfully, or "". what is the type of the request, such as "write".
 func errorIn(what, result string) string {
 	if inner := field(result, "error"); inner != result && !slices.Contains([]string{"null", `""`, "false", "0"}, inner) {
 		return strings.Trim(inner, `"`)

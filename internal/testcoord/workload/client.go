@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// client sends requests to one node.
+// client is a simulated user that sends one request at a time to one Maelstrom node. As in Jepsen,
+// its thread number is fixed, and its process number identifies it in the history.
 type client struct {
 	*nodeRun
 	thread  int
@@ -61,7 +62,8 @@ func (c *client) do(o *operation) {
 	}
 }
 
-// try sends a request to a node from a new client, and does not record it. field is that of a right answer.
+// try sends a request of the type what to a node from a new client, and does not record it. field
+// names the field that a correct answer has.
 func (r *nodeRun) try(node, what, field string, request fields) *operation {
 	c := &client{nodeRun: r, node: node, conn: r.wire.Client()}
 	defer c.conn.Close()
@@ -128,7 +130,8 @@ func timedOut(err error) bool {
 	return ok && refused.Code == 0
 }
 
-// outcomeOfError returns the outcome of a request that a node has rejected, or did not answer.
+// outcomeOfError decides whether a request that got an error or no answer has certainly failed, or
+// may have taken effect. The special cases by workload follow Maelstrom.
 func (r *nodeRun) outcomeOfError(o *operation, err *maelstrom.Error) record.Outcome {
 	switch r.Name {
 	case "g-set", "g-counter", "pn-counter":
@@ -144,13 +147,15 @@ func (r *nodeRun) outcomeOfError(o *operation, err *maelstrom.Error) record.Outc
 	return record.OutcomeUnknown
 }
 
-// reject notes that an answer is wrong. The note has the name of the node and the error.
+// reject marks the answer of o as malformed, which makes its outcome unknown, and warns. note is
+// the format of the warning, with verbs for the node and for err.
 func (c *client) reject(o *operation, err error, note string) {
 	o.Outcome, o.Err = record.OutcomeUnknown, err.Error()
 	c.wire.WarnOnce(note, c.node, err)
 }
 
-// checkFields returns an error unless the answer has exactly the right field.
+// checkFields returns an error unless the answer has the field o.field and no other. If o.field is
+// "", it must have none.
 func (o *operation) checkFields() error {
 	if o.field != "" && o.answer[o.field] == nil {
 		return fmt.Errorf("%s_ok needs the field %q", o.Type, o.field)

@@ -10,7 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// This file adds the writes of other steps to the history of the workload Register.
+// The workload Register checks that reads and writes of keys are linearizable. Other steps of the
+// suite may write to the same keys, and a read that returns their value must not count as a
+// violation. So this file finds such writes in the record, and adds them to the workload's history.
 
 // otherWrites returns the commands of the run that may write to a key during the workload, although they
 // are not its own. They ran beside it, or ran before it and have an unknown outcome.
@@ -19,6 +21,8 @@ func (w *commandRegister) otherWrites() (others []record.Operation) {
 	for _, o := range w.ops {
 		own[o.Line] = true
 	}
+	// A command counts as a write if it begins like one of our templates, up to the first
+	// placeholder.
 	write, _, _ := strings.Cut(w.Commands["write"], "$")
 	cas, _, _ := strings.Cut(cmp.Or(w.Commands["cas"], write), "$")
 	for _, o := range w.lab.Record().Operations {
@@ -34,6 +38,7 @@ func (w *commandRegister) otherWrites() (others []record.Operation) {
 // workload contain the key in the same form as ours, so they can be filtered. Any other command may
 // affect any key.
 func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.Operation {
+	// Fill the templates with the key and a marker for the values, and cut them at that marker.
 	const mark = -1
 	write, _, _ := strings.Cut(w.Commands.Line("write", key, mark, mark), strconv.Itoa(mark))
 	cas, _, _ := strings.Cut(cmp.Or(w.Commands.Line("cas", key, mark, mark), write), strconv.Itoa(mark))
@@ -45,7 +50,9 @@ func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.
 // registerOf converts the operations on one key for the linearizability checker. It adds the writes
 // of other steps with an unknown outcome.
 func registerOf(ops []*operation, others []record.Operation) (history []invariant.Operation) {
-	late := map[string]string{} // by the result of a read: the value of another command that it has
+	// otherValue caches, for each result of a read, the value of another step's write that it
+	// contains.
+	otherValue := map[string]string{}
 	for _, o := range ops {
 		a := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Value: strconv.Itoa(o.number("value"))}
 		switch n, isRead := answerValue[int](o); {
@@ -55,11 +62,11 @@ func registerOf(ops []*operation, others []record.Operation) (history []invarian
 			a.Old = strconv.Itoa(o.number("from"))
 		case isRead && n != 0:
 			a.Value = strconv.Itoa(n)
-		case isRead:
-			if _, known := late[o.result()]; !known {
-				late[o.result()] = writtenBy(others, o.result())
+		case isRead: // it returned none of the workload's own values
+			if _, known := otherValue[o.result()]; !known {
+				otherValue[o.result()] = writtenBy(others, o.result())
 			}
-			a.Value = cmp.Or(late[o.result()], "the value from before")
+			a.Value = cmp.Or(otherValue[o.result()], "the value from before")
 		}
 		history = append(history, a)
 	}

@@ -37,7 +37,9 @@ func (w *commandRegister) onceWrites() map[int]*operation {
 	return writes
 }
 
-// readOnceKeys reads each write-once key at some peer. If no peer answers for one, it returns those reads.
+// readOnceKeys reads each write-once key at some peer. It sends the first unread key to all peers,
+// to find those that answer, and spreads the other keys over them. If no peer answers within the
+// recovery time, it returns the last reads.
 func (w *commandRegister) readOnceKeys(ctx context.Context) []*operation {
 	keys := slices.Sorted(maps.Keys(w.onceWrites()))
 	return w.probe(ctx, func() []*operation {
@@ -52,10 +54,12 @@ func (w *commandRegister) readOnceKeys(ctx context.Context) []*operation {
 	})
 }
 
-// readUntilFailure reads keys at some peers until each has failed once, and returns the unread keys.
+// readUntilFailure reads keys in batches at the given peers, and drops each peer at its first
+// failure. It returns the keys that are still unread when no peer is left.
 func (w *commandRegister) readUntilFailure(ctx context.Context, peers []string, keys []int) []int {
 	for len(keys) > 0 && len(peers) > 0 {
-		readers := max(1, w.clients(len(w.Peers))*len(peers)/(2*len(w.Peers))) // as in takeClient
+		// Use only these peers' share of the reading clients, which are half of all clients.
+		readers := max(1, w.clients(len(w.Peers))*len(peers)/(2*len(w.Peers)))
 		reads := w.readAt(ctx, peers, keys[:min(len(keys), readers)])
 		keys, peers = keys[len(reads):], withoutFailed(peers, reads)
 		for _, o := range slices.DeleteFunc(reads, (*operation).answered) {
@@ -65,7 +69,7 @@ func (w *commandRegister) readUntilFailure(ctx context.Context, peers []string, 
 	return keys
 }
 
-// readAt deals keys out to peers, and reads them at the same time.
+// readAt assigns the keys to the peers in turn, and reads them all concurrently.
 func (w *commandRegister) readAt(ctx context.Context, peers []string, keys []int) []*operation {
 	reads := make([]*operation, len(keys))
 	for i, key := range keys {

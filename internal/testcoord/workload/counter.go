@@ -12,13 +12,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// counter checks that the final value at each node is the sum of all additions. Those with an unknown
-// outcome may count or not.
+// counter is Maelstrom's workload g-counter or pn-counter. Clients add to one shared counter, and
+// it checks that the final value at each node is the sum of all additions. An addition with an
+// unknown outcome may count or not.
 type counter struct {
 	*nodeRun
-	lowest int // of the additions
+	lowest int // the smallest delta to add: 0, or negative for pn-counter
 
-	starts        []int // what the counter may have been at the start, without the additions in doubt
+	starts        []int // the possible values at the start, not counting uncertainAdds
 	uncertainAdds []int // the additions of earlier workloads with an unknown outcome
 }
 
@@ -59,7 +60,7 @@ func certainDelta(o record.Operation, delta int, doubt *[]int) int {
 	return 0
 }
 
-// subsetSums returns a function that reports whether some of the numbers have a sum.
+// subsetSums returns a function that reports whether some subset of the numbers adds up to sum.
 func subsetSums(numbers []int) func(sum int) bool {
 	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
 	for _, n := range numbers {
@@ -92,6 +93,7 @@ func (w *counter) expected() (sum int, right func(count int) bool) {
 	}
 }
 
+// converged reports whether all successful reads of the latest final round have a possible value.
 func (w *counter) converged() bool {
 	_, right := w.expected()
 	return !slices.ContainsFunc(w.ops[len(w.beforeFinalRound):], func(o *operation) bool {

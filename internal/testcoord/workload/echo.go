@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// echo checks that each answer repeats the text of its request.
+// echo is Maelstrom's workload of that name. It checks that each answer repeats the text of its
+// request.
 type echo struct{ *nodeRun }
 
 func (w echo) next(*client) *operation {
@@ -29,7 +30,7 @@ func (w echo) check() record.Verdict {
 	return record.CheckPassed.Verdict("%d answers, all correct", len(w.ops))
 }
 
-// uniqueIDs checks that no ID is given out twice.
+// uniqueIDs is Maelstrom's workload unique-ids. It checks that no ID is given out twice.
 type uniqueIDs struct{ *nodeRun }
 
 func (uniqueIDs) next(*client) *operation {

@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// A workload must not blame the peers for what a fault that is still active makes impossible. This
+// file decides whether such a fault explains missing answers or missing values. A fault "hinders" a
+// peer if it can keep that peer from doing its work.
+
 // fault is a fault of a run, of any kind.
 type fault = record.Episode
 
@@ -34,7 +38,8 @@ func lastChange(faults []fault) (at time.Duration) {
 	return at
 }
 
-// blocking returns the faults that keep a running peer from getting or storing any value.
+// blocking returns the faults that can completely keep a running peer from getting or storing a
+// value. It leaves out network faults that let some traffic pass, and faults that take a peer down.
 func blocking(faults record.Faults) record.Faults {
 	return slices.DeleteFunc(slices.Clone(faults), func(f fault) bool {
 		r := f.Network
@@ -43,8 +48,8 @@ func blocking(faults record.Faults) record.Faults {
 	})
 }
 
-// excusingFault returns an active fault that may explain why no peer answers, or "". A strict suite accepts fewer
-// faults; see mustAnswer.
+// excusingFault returns the text of an active fault that may explain why no peer answers, or "". It
+// is lenient: a strict suite also applies the narrower test of mustAnswer.
 func (h *history) excusingFault() string {
 	run, active := h.lab.Record(), h.faults().Active()
 	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
@@ -75,9 +80,9 @@ func (h *history) hinderedSince(t time.Duration) bool {
 	})
 }
 
-// lostDespite returns the missing values that count as lost, because no active fault can be
-// blocking them. If it omits a value, holder names a fault that may block it. reads are the
-// successful final reads.
+// lostDespite returns those of the missing values of a set that count as lost, because no active
+// fault separates the peers that lack them from those that may have them. If it leaves a value out,
+// holder is the text of the fault that may block it. reads are the successful final reads.
 func (h *history) lostDespite(missing []trackedValue, reads []*operation) (lost []trackedValue, holder string) {
 	blocks := blocking(h.faults().Active())
 	for _, v := range missing {

@@ -8,7 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// countValues adds the values of a set to the figures. late has the latency of each stable value.
+// The figures are the statistics that a Maelstrom workload reports besides its verdict, such as the
+// number of messages and the latencies of a broadcast.
+
+// countValues adds the values of a set workload to the figures. A value is stable once every later
+// read has it, and late has the time that this took for each stable value.
 func (w *set) countValues(values, lost []trackedValue, late []time.Duration) {
 	f := &w.figures
 	f.Values, f.Stable = len(values), min(len(late), len(values)-len(lost))
@@ -24,7 +28,8 @@ func (w *set) countValues(values, lost []trackedValue, late []time.Duration) {
 	}
 }
 
-// allFigures returns the figures of the workload so far.
+// allFigures returns the figures of the workload so far. r.figures holds the message counts from
+// before the workload, which it subtracts from the current totals.
 func (r *nodeRun) allFigures() *record.Figures {
 	since := func(before record.Traffic, now maelstrom.Traffic) record.Traffic {
 		return record.Traffic{Sent: now.Sent - before.Sent, Received: now.Received - before.Received}

@@ -11,8 +11,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/invariant"
 )
 
-// This file sends the final commands of checks that are not workloads. It retries them in the same
-// way as a workload retries its final reads.
+// Invariants and expectations sometimes need a last answer from the peers at the end of a run. This
+// file sends these commands. It reuses the retry logic of workloads, through an otherwise empty
+// history: wait until the faults are over, and then retry for the recovery time.
 
 // defaultHistory returns an empty history with the default settings of the workload Register.
 func defaultHistory(lab Lab, peers []string) *history {
@@ -61,15 +62,16 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 	return failedVerdict(noRecovery, "", details, "%q still fails at every peer, after %s without faults", line, h.Recovery)
 }
 
-// ReadKeys sends the final reads of a history to the running peers. It repeats each read until it
-// returns a value, or until the default recovery time is over. It records the successful reads, and
-// returns a warning for the peers that should have answered but did not.
+// ReadKeys reads each key of a linearizability invariant once more, at all running peers, so that a
+// lost last write shows. It repeats each read until it returns a value, or until the default
+// recovery time is over. It records the successful reads, and returns a warning for the peers that
+// should have answered but did not.
 func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Warning {
 	h := defaultHistory(lab, peers)
 	if of.AnyServes {
 		h.Serving = "any"
 	}
-	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // as in AskAgain
+	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // a fault may be due to end only much later
 	defer cancel()
 	r := &keyReader{history: h, lines: of.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
 	if !r.round(ctx) {
@@ -87,13 +89,13 @@ func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.Histor
 // keyReader has the state of ReadKeys.
 type keyReader struct {
 	*history
-	lines []string
+	lines []string                         // the read command of each key
 	last  map[string]map[string]*operation // by line and peer: the latest read
 }
 
-// round sends each read to the running peers that have not returned a value for it. It reports
-// whether the reads are complete: each has a value from some peer, and from all peers that must
-// answer. So even excused peers are retried while nobody has answered.
+// round sends each read to the running peers that have not yet returned a value for it. It reports
+// whether the reads are complete. A read is complete when at least one peer has answered it, and so
+// has every peer whose silence no active fault explains.
 func (r *keyReader) round(ctx context.Context) (done bool) {
 	run := r.lab.Record()
 	peers := slices.DeleteFunc(slices.Clone(r.Peers), func(peer string) bool { return !running(run, peer) })

@@ -18,17 +18,21 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// kafka checks logs: each key has a log of messages, which clients append to and read.
+// kafka is Maelstrom's workload of that name. Each key has an append-only log. "send" appends a
+// message and returns its offset, "poll" returns the messages from given offsets on, and
+// "commit_offsets" stores how far a client has read. In the final phase, new clients read all logs
+// from the start. The check looks for messages that are lost, duplicated or out of order.
 type kafka struct {
 	*nodeRun
 	keys     keyPicker
 	complete map[string]bool // guarded by mu; the nodes at which the final phase has read all keys to their end
 }
 
-// listOffsets asks where to continue. In Maelstrom it is part of another operation, which can do without it.
+// listOffsets is the request for the committed offsets, at which a client continues to read. It
+// need never succeed, because Maelstrom sends it only as an optional part of another operation.
 const listOffsets = "list_committed_offsets"
 
-// offsets has an offset of each key.
+// offsets maps keys to offsets in their logs.
 type offsets map[string]int
 
 // message is a message in the log of a key.
@@ -76,12 +80,16 @@ func (w *kafka) next(c *client) *operation {
 	return newRequestFor[int]("offset", "send", fields{"key": strconv.Itoa(key), "msg": w.keys.write(key)})
 }
 
+// perform sends a request, and updates the client's position in each log. After a poll that
+// returned messages, it also commits their offsets.
 func (w *kafka) perform(c *client, o *operation) {
 	if o.Type == "poll" {
 		o.request["offsets"] = maps.Clone(c.offsets)
 	}
 	c.call(o)
-	if committed, ok := answerValue[offsets](o); ok { // the client continues there with new keys
+	// The client switches to the keys that it has asked about. It reads new ones from their
+	// committed offsets, and keeps its position in the others.
+	if committed, ok := answerValue[offsets](o); ok {
 		old := c.offsets
 		c.offsets = offsets{}
 		for _, key := range o.request["keys"].([]string) {
@@ -124,19 +132,21 @@ func (w *kafka) final(ctx context.Context, c *client) {
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && ctx.Err() == nil; {
 		before, position := left(), c.offsets
 		c.do(newRequestFor[entries]("msgs", "poll", nil))
-		c.offsets = position // a client that replaces this one continues here
+		c.offsets = position // keep the position even if a timeout has renewed the client
 		switch left() {
 		case 0:
 			w.mu.Lock()
 			w.complete[c.node] = true
 			w.mu.Unlock()
 			return
-		case before:
+		case before: // no progress
 			_ = sleep.For(ctx, 200*time.Millisecond) // the loop ends with ctx
 		}
 	}
 }
 
+// converged reports whether the final phase has read all logs to their end at some node or, in a
+// strict suite, at each node that must answer.
 func (w *kafka) converged() bool {
 	return len(w.complete) > 0 && (!w.Strict || len(w.mustShowFinalWrite(slices.Collect(maps.Keys(w.complete)))) == 0)
 }
@@ -256,7 +266,8 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 	}
 }
 
-// checkCommits finds nodes that never accept a commit. In Maelstrom, their polls do not count.
+// checkCommits reports a mistake if all commits have failed. Maelstrom does not count a poll whose
+// commit fails.
 func (w *kafka) checkCommits(found mistakes) {
 	var failed []mistake
 	for _, o := range w.ops {
@@ -276,6 +287,8 @@ func (w *kafka) checkCommits(found mistakes) {
 // checkMessages finds messages that were lost, or are in several places, or were read although sending
 // them had failed. It returns the messages of each key by their offsets.
 func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[string]map[int]string {
+	// logs has the message at each offset, places the offset of each message, polled the messages
+	// that a poll returned, and last the highest polled offset of each key.
 	logs, places, polled, last := map[string]map[int]string{}, map[message]int{}, map[message]bool{}, offsets{}
 	for _, o := range w.ops {
 		for _, e := range entriesOf(o) {

@@ -2,12 +2,13 @@ package workload
 
 import "math/rand/v2"
 
-// keyPicker chooses keys and their values. A fixed number of keys is active at a time, one in each
-// slot. After maxWrites writes, a new key takes over the slot.
+// keyPicker chooses the keys and values of a workload's requests. A fixed number of keys is active
+// at a time, one in each slot. After maxWrites writes, a new key takes over the slot. With 3 slots
+// and first = 0, slot 1 has the keys 1, 4, 7 and so on.
 type keyPicker struct {
 	first     int   // the smallest key
-	writes    []int // by slot
-	maxWrites int   // writes of each key
+	writes    []int // the number of writes so far in each slot, over all its keys
+	maxWrites int   // how many writes a key gets before it is replaced
 }
 
 func (r *nodeRun) newKeys() keyPicker { return keyPicker{r.firstKey, make([]int, r.Keys), r.MaxWrites} }

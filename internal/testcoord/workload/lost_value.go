@@ -12,12 +12,15 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// lostValueTrace collects what happened to a lost value, for the details of the failure.
+// lostValueTrace tells the story of one value that a set workload has lost, for the report of the
+// failure: who acknowledged it, who returned it, and who lacks it in the end. Of the embedded
+// fields, add is the request that added the value, known the first operation that confirmed it, and
+// absent a read that lacks it.
 type lostValueTrace struct {
 	trackedValue
 	have, lack []string // the peers whose latest read had the value, and those whose did not
 	forgot     string   // a peer that lacks the value and had it before, or ""
-	behind     []string // see history.laggingPeers
+	behind     []string // the peers that lack values, if replication lag explains all of them
 	lines      []traceLine
 	evidence   record.Evidence
 }
@@ -32,7 +35,7 @@ type traceLine struct {
 func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace {
 	s := &lostValueTrace{trackedValue: v}
 	s.addEvidence(v.add)
-	var forgotten *operation // the latest read with it at a peer that lacks it
+	var forgotten *operation // the latest read that had the value, at a peer that now lacks it
 	for _, id := range peers {
 		switch latest, with := h.values.readers[id].latest, h.values.lastWith(id, v); {
 		case latest == nil:
@@ -67,7 +70,8 @@ func (h *history) traceLostValue(v trackedValue, peers []string) *lostValueTrace
 	return s
 }
 
-// missedSince returns when the last of some peers first missed a value that it never returned again.
+// missedSince returns a time by which all of the peers had lost the value. For each peer, that is
+// the end of its first read after the value was last seen there, or after it was confirmed.
 func (h *history) missedSince(v trackedValue, peers []string) (at time.Duration) {
 	for _, peer := range peers {
 		seen := later(h.values.lastWith(peer, v), v.known)

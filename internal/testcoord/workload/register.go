@@ -12,14 +12,17 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// register checks that the operations on each key are linearizable: some order explains all answers.
+// register is Maelstrom's workload lin-kv. Clients read, write and compare-and-set keys, and it
+// checks that the operations on each key are linearizable.
 type register struct {
 	*nodeRun
-	groups map[int]*keyGroup
-	keys   int
+	groups map[int]*keyGroup // by the number of the group
+	keys   int               // how many keys have been used
 }
 
-// keyGroup has the clients that use a key until enough of them have done so.
+// keyGroup is a group of clients that work on the same key: half of them read, and half write. A
+// client gets a new process number after each unknown outcome. Once too many processes have used
+// the key, the group moves on to a new one, which keeps each history cheap to check.
 type keyGroup struct {
 	key  int
 	used map[int]bool // by process
@@ -48,7 +51,8 @@ func (w *register) next(c *client) *operation {
 // absent is the result of a read if the key does not exist, or if its value is null.
 const absent = "no value"
 
-// perform takes a missing key as the answer to a read. Maelstrom calls that a failure.
+// perform sends a request. A read of a missing key counts as a success without a value, unless the
+// verdict must match that of Maelstrom, which calls it a failure.
 func (w *register) perform(c *client, o *operation) {
 	if c.call(o); o.missedKey() && !w.matchesMaelstrom() {
 		o.Outcome, o.Result, o.value = record.OutcomeOK, new(absent), nil
@@ -78,7 +82,8 @@ func (o *operation) asRegister() invariant.Operation {
 	return out
 }
 
-// histories returns the operations on each key. Each begins with the key's lack of a value.
+// histories returns the operations on each key. Each list begins with an artificial write of
+// absent, which stands for the initial state.
 func (w *register) histories() [][]invariant.Operation {
 	start := record.Operation{Start: -2, End: -1, Outcome: record.OutcomeOK}
 	all := make([][]invariant.Operation, w.keys)
@@ -93,7 +98,7 @@ func (w *register) histories() [][]invariant.Operation {
 }
 
 func (w *register) check() record.Verdict {
-	histories, given := w.histories(), 0
+	histories, givenUp := w.histories(), 0
 	for i, all := range histories {
 		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
 		history := slices.DeleteFunc(slices.Clone(all), func(o invariant.Operation) bool {
@@ -102,7 +107,7 @@ func (w *register) check() record.Verdict {
 		wrong, err := invariant.CheckOrder(history)
 		switch key := w.firstKey + i; {
 		case err != nil:
-			given++
+			givenUp++
 		case wrong != nil:
 			const shown = 6
 			const help = "a node answered with a stale value, or a write was lost. Let one node decide the order, or use lin-kv"
@@ -115,8 +120,8 @@ func (w *register) check() record.Verdict {
 			}
 		}
 	}
-	if given > 0 {
-		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", given, w.keys)
+	if givenUp > 0 {
+		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", givenUp, w.keys)
 	}
 	w.noteWeakEvidence(invariant.Overlap(histories...))
 	return record.CheckPassed.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))

@@ -13,8 +13,9 @@ import (
 // MustSucceed reports whether Maelstrom demands that a type of request succeeds at least once.
 func MustSucceed(what string) bool { return what != listOffsets }
 
-// report adds what Maelstrom demands to a verdict, and the figures of the messages between nodes.
-// before is their number at the start.
+// report completes the verdict of a Maelstrom workload. It adds Maelstrom's demand that each type
+// of request succeeds at least once, and statistics about the messages between nodes. before is the
+// number of these messages at the start of the workload.
 func (r *nodeRun) report(found record.Verdict, before int) record.Verdict {
 	_, byType := count(r.ops)
 	empty := false
@@ -61,7 +62,8 @@ var goals = []struct {
 	{"3e", 20, time.Second, 2 * time.Second},
 }
 
-// spread says how fast values reached all nodes.
+// spread returns the report lines on how fast the values of a broadcast or a set reached all nodes,
+// and which goals that meets. perOp is the number of messages between nodes per operation.
 func (r *nodeRun) spread(perOp float64) []string {
 	median, slowest := r.spreadLatencies[len(r.spreadLatencies)/2], r.spreadLatencies[len(r.spreadLatencies)-1]
 	times := fmt.Sprintf("after %d ms (median), %d ms (maximum)", median.Milliseconds(), slowest.Milliseconds())

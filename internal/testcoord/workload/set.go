@@ -12,13 +12,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// set sends values to some nodes, and checks that all nodes get to know them. It is the workload
-// broadcast or g-set.
+// set is Maelstrom's workload broadcast or g-set. It sends unique values to some nodes, and checks
+// with a final read at each node that all of them have every value.
+//
+// A value is known once a node has acknowledged or returned it, and stable once all later reads
+// have it. For each value, present and absent are the latest reads with and without it.
 type set struct {
 	*nodeRun
-	request    string // for a new value
+	request    string // the type of the request that adds a value
 	list       string // the field with all values in the answer to a read
-	sent       int    // guarded by mu
+	sent       int    // guarded by mu; the number of values so far
 	neighbours map[string][]string
 	silent     []string // the nodes that did not answer the topology
 }
@@ -35,7 +38,7 @@ func (w *set) next(*client) *operation {
 	}
 	number := w.firstValue() + w.sent
 	w.sent++
-	w.wire.Follow(number)
+	w.wire.Follow(number) // trace the messages that carry it, to explain a loss
 	return newRequest(w.request, fields{w.values.field: number})
 }
 
@@ -66,7 +69,8 @@ func (w *set) overdue() []trackedValue {
 	return slices.DeleteFunc(missing, func(v trackedValue) bool { return v.known.endSeq > v.absent.startSeq })
 }
 
-// converged also counts the values that only the latest round has found. They are overdue in the next one.
+// converged reports whether the final reads have all known values. Unlike overdue, it includes the
+// values that became known only during this round, because the next round will demand them.
 func (w *set) converged() bool { return len(w.values.missingIn(w.finalReads()...)) == 0 }
 
 func (w *set) check() record.Verdict {
@@ -139,7 +143,8 @@ func (w *set) warnOfUnexpectedValues(node string, list []int) {
 	}
 }
 
-// noteLargeValues tells about the size of a set's values if no node has returned any.
+// noteLargeValues warns if no read has returned any value of a set. A likely cause is a node that
+// assumes small values, as Maelstrom sends them.
 func (r *nodeRun) noteLargeValues() {
 	if r.values == nil || len(r.values.all) == 0 {
 		return

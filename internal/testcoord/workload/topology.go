@@ -13,9 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/maelstrom"
 )
 
-// begin tells all nodes of the workload broadcast who their neighbours are. As in Maelstrom, a wrong
-// answer ends the workload, unless the wire is lenient. A missing one does not, because a fault may have
-// hit the node.
+// begin tells each node of Maelstrom's broadcast workload who its neighbours are. As in Maelstrom,
+// a wrong answer ends the workload, unless the run tolerates deviations from the protocol
+// (wire.Lenient). A missing answer does not end it, because a fault may have hit the node.
 func (w *set) begin(ctx context.Context) *record.Verdict {
 	if w.Name != "broadcast" {
 		return nil
@@ -64,7 +64,8 @@ func (w *set) askAgain(final []*operation) *record.Verdict {
 		if err == nil {
 			continue
 		}
-		// The node may have been killed or paused since its read.
+		// The node may have been killed or paused since its final read. Blame it only if it still
+		// answers a read, and has not restarted.
 		ctx, stop := context.WithTimeout(context.Background(), clientTimeout)
 		_, down := conn.Call(ctx, id, w.read().request)
 		if stop(); down == nil && started == w.wire.Started(id) && started <= read.Start {

@@ -13,8 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload/txn"
 )
 
-// transactions checks that transactions do not disturb each other more than the consistency models
-// allow.
+// transactions is Maelstrom's workload txn-list-append or txn-rw-register. Clients send
+// transactions of a few reads and writes, and package txn searches the history for the anomalies
+// that the chosen consistency models forbid.
 type transactions struct {
 	*nodeRun
 	write string // the name of a write: append or w
@@ -33,7 +34,7 @@ func (w *transactions) next(*client) *operation {
 	return newRequestFor[json.RawMessage]("txn", "txn", fields{"txn": steps})
 }
 
-// perform checks that the answer belongs to the request.
+// perform sends a transaction, and checks that the steps in the answer match those of the request.
 func (w *transactions) perform(c *client, o *operation) {
 	c.call(o)
 	if !o.Passed() {
@@ -137,7 +138,8 @@ func (w *transactions) check() record.Verdict {
 	return withEvidence(found, shown...)
 }
 
-// forbids reports whether a finding makes the run invalid. It notes mistakes that Maelstrom accepts.
+// forbids reports whether an anomaly fails the run. If the verdict must match Maelstrom's, the
+// anomalies that Maelstrom overlooks only get a warning.
 func (w *transactions) forbids(f txn.Finding) bool {
 	if f.Kind == "garbage-read" && w.write == "w" && w.matchesMaelstrom() {
 		w.wire.WarnOnce("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)

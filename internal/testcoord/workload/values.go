@@ -9,11 +9,13 @@ import (
 
 // trackedValue records what happened to one value of a set.
 type trackedValue struct {
-	number int
-	index  int // in values.all
-	add    *operation
-	known  *operation // after it, all reads should have the value; nil if nobody knows it
-	// The latest reads with and without it, by their start.
+	number int        // the value itself
+	index  int        // in valueTracker.all
+	add    *operation // the request that added it
+	// known is the first operation that confirmed the value: its acknowledged add, or a read that
+	// returned it. All later reads should have the value. It is nil if nothing has confirmed it.
+	known *operation
+	// present and absent are the reads with and without the value that started last.
 	present, absent *operation
 }
 
@@ -21,18 +23,18 @@ type trackedValue struct {
 // so keeping all reads would take quadratic memory. It keeps only the latest reads with and without
 // each value.
 type valueTracker struct {
-	field   string // of the requests that add a value
+	field   string // the field of an add request that holds the value
 	all     []trackedValue
-	indexes map[int]int  // in all, by number
+	indexes map[int]int  // maps each value to its index in all
 	early   map[int]bool // the numbers that a read returned before they were sent
 	readers map[string]*peerReads
 }
 
 // peerReads is what a peer has returned.
 type peerReads struct {
-	latest   *operation   // by its start, of the reads that passed
-	with     []*operation // by the place of a value: the latest read that had it, or nil
-	previous []int        // of the read that ended last, sorted
+	latest   *operation   // the successful read that started last
+	with     []*operation // by the index of a value: the latest read that had it, or nil
+	previous []int        // the sorted values of the read that ended last
 }
 
 func newValues(field string, peers []string) *valueTracker {
