@@ -26,8 +26,8 @@ type Logs struct {
 	levels     atomic.Pointer[levelSet] // replaced with mu held
 
 	mu sync.Mutex
-	// The fields below are guarded by mu. out is standard error. It formats JSON lines for people,
-	// or writes them unchanged.
+	// out is standard error. It formats JSON lines for people, or writes them unchanged. It is
+	// guarded by mu.
 	out  sink
 	file sink     // guarded by mu; has no writer if there is no file
 	path string   // guarded by mu; the path of file
