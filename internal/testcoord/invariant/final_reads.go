@@ -12,16 +12,16 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file makes sure that the last writes of a history are read. Otherwise, losing them would go
-// unnoticed.
+// A history is the list of read and write commands of a run, which is checked for linearizability.
+// This file makes sure that its last writes are read. Otherwise, losing them would go unnoticed.
 
-// FinalReads returns a read for each key with an acknowledged write. It returns none for a model, which
-// does not say how to read.
+// FinalReads returns a read command for each key with an acknowledged write. It returns none if the
+// history is checked with an application's model, which does not say how to read a key.
 func (h *History) FinalReads(run *record.Run) (reads []string) {
 	keys, rest := h.byKey(run), h.lastReadArgs(run)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if write, ok := lastWrite(keys[key]); ok {
-			call, _ := h.table.Parse(write.Line) // access has parsed it
+			call, _ := h.table.Parse(write.Line) // byKey has already parsed it without error
 			args := slices.Concat(arguments(call.Args, h.write.Params[:h.keys]), rest)
 			reads = append(reads, strings.Join(append([]string{h.read.Name}, args...), " "))
 		}
@@ -59,6 +59,7 @@ func lastWrite(ops []Operation) (last Operation, ok bool) {
 	return last, last.Value != ""
 }
 
+// usersOf returns the peers that have run any of the operations.
 func usersOf(run *record.Run, keys map[string][]Operation) []string {
 	used := map[string]bool{}
 	for _, ops := range keys {

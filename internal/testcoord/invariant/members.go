@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file checks the built-in invariants about membership, on the events of a finished run. A
+// life is the time from one start of a peer to the end of that process. Each life has its own
+// member ID.
+
 // exitNoticeDelay is the longest delay before the coordinator notices that a process has ended or left. Other
 // peers may notice earlier.
 const exitNoticeDelay = 2 * time.Second
@@ -54,6 +58,7 @@ func viewsAgree(h *record.History, within time.Duration) (out []record.Violation
 	faults := h.Episodes()
 	times := changes(h, faults)
 	for i, next := range times[1:] {
+		// Check the last instant of each quiet period that lasted for longer than within.
 		if before := next - 1; next-times[i] > within && !faultExplainsSilence(faults, before, h.Peers...) {
 			found, members := disagreement(h, before)
 			out, checked = append(out, found...), checked+min(members, 1)
@@ -92,7 +97,8 @@ func changes(h *record.History, faults record.Faults) []time.Duration {
 	return out
 }
 
-// disagreement returns a violation if members see different members as alive at time t. n is their number.
+// disagreement returns a violation if some member's view differs from the actual members at time t.
+// n is the number of actual members.
 func disagreement(h *record.History, t time.Duration) (found []record.Violation, n int) {
 	var members []string
 	views := map[string][]string{}

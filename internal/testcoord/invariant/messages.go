@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file checks the built-in invariants about the order, duplication and loss of messages. A
+// traced message is one whose events peerlab records itself, and its field Via says how it was
+// sent. A life is one process of a peer, from a start to its end.
+
 // guaranteedBy lists, for each invariant about messages, the sending methods that guarantee it.
 // Other traced messages are ignored. Messages that an application logs itself are always checked.
 var guaranteedBy = map[string][]string{
@@ -21,8 +25,8 @@ var guaranteedBy = map[string][]string{
 // ChecksMessages reports whether the invariant is about messages, which includes traced ones.
 func (i *Invariant) ChecksMessages() bool { return guaranteedBy[i.Name] != nil }
 
-// messages returns the events about messages that the invariant can check. gaps says what it cannot
-// check because the trace had no room for it, or is "".
+// messages returns the events about messages that the invariant can check. If the trace reached its
+// size limit, gaps says that some were not recorded. Otherwise it is "".
 func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, gaps string) {
 	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {
@@ -100,6 +104,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 		}
 	}
 	faults := h.Episodes()
+	// ranOn reports whether a peer kept running for long enough after time t to expect delivery.
 	ranOn := func(peer, other string, t time.Duration) bool {
 		life, running := h.LifeAt(peer, t)
 		return running && life.To-t >= within && !faultExplainsSilence(faults, life.To, peer, other)

@@ -7,14 +7,17 @@ import (
 	"time"
 )
 
-// hasStaleRead reports whether a read returned a value that a write had replaced before the read began.
-// It needs no search, also if values are written several times.
+// hasStaleRead reports whether a read returned a value that a write had replaced before the read
+// began. That proves cheaply that a history is not linearizable, even if values are written several
+// times. It does not apply to operations with a custom model (apply).
 func hasStaleRead(ops []Operation) bool {
 	if slices.ContainsFunc(ops, func(o Operation) bool { return o.apply != nil }) {
 		return false
 	}
-	var done []timeMark                // of the writes that passed: the end, and the start
-	byValue := map[string][]timeMark{} // of all writes: the start, and the latest time of the effect
+	// done has a mark {end, start} for each acknowledged write. byValue has a mark {start, latest
+	// time of effect} for every write.
+	var done []timeMark
+	byValue := map[string][]timeMark{}
 	for _, o := range ops {
 		if !o.Write {
 			continue
@@ -29,6 +32,8 @@ func hasStaleRead(ops []Operation) bool {
 		accumulate(marks)
 	}
 	return slices.ContainsFunc(ops, func(o Operation) bool {
+		// A read is stale if every write of its value that began in time had ended before the start
+		// of some other write, which itself ended before the read began.
 		value, sees := o.observedValue()
 		return sees && o.Passed() && latestBy(byValue[value], o.End) < latestBy(done, o.Start-1)
 	})
@@ -46,7 +51,8 @@ func accumulate(marks []timeMark) {
 	}
 }
 
-// latestBy returns the latest time of the accumulated marks up to a time.
+// latestBy returns the largest second time among the accumulated marks whose first time is at most
+// t.
 func latestBy(marks []timeMark, t time.Duration) time.Duration {
 	n := sort.Search(len(marks), func(i int) bool { return marks[i].at > t })
 	if n == 0 {

@@ -32,7 +32,9 @@ func (o Operation) observedValue() (value string, ok bool) {
 	return o.Value, o.Passed() && !o.noResult
 }
 
-// checkUnique reports whether some order explains all results. sure is false if only a search can tell.
+// checkUnique reports whether some order explains all results. sure is false if only a search can
+// tell: if a value is written twice, or if the answer depends on the register's unknown initial
+// value.
 func checkUnique(ops []Operation) (explained, sure bool) {
 	writes, ok := uniqueWrites(ops)
 	if !ok {
@@ -46,7 +48,8 @@ func checkUnique(ops []Operation) (explained, sure bool) {
 	return false, !inOrder(ops, writes)
 }
 
-// uniqueWrites returns the writes by their values. ok is false if that is not possible.
+// uniqueWrites returns the writes by their values. ok is false if a value is written twice, or if
+// an operation has a custom model.
 func uniqueWrites(ops []Operation) (writes map[string]Operation, ok bool) {
 	writes = map[string]Operation{}
 	for _, o := range ops {
@@ -109,7 +112,8 @@ func (b *opBlock) extend(ops ...Operation) bool {
 	return true
 }
 
-// effectiveValues returns the values that the register must have had.
+// effectiveValues returns the values that the register must have had: those that were read or
+// acknowledged, and the old values of the compare-and-sets that wrote them.
 func effectiveValues(ops []Operation, writes map[string]Operation) map[string]bool {
 	had := map[string]bool{}
 	for _, o := range ops {
@@ -125,7 +129,9 @@ func effectiveValues(ops []Operation, writes map[string]Operation) map[string]bo
 // blocksOf returns the blocks of a history. ok is false if one of them has no valid order.
 func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, ok bool) {
 	had := effectiveValues(ops, writes)
-	reads, swaps := map[string][]Operation{}, map[string]Operation{} // by the value that they find
+	// A swap is a compare-and-set that took effect. Both maps are keyed by the value that was
+	// found.
+	reads, swaps := map[string][]Operation{}, map[string]Operation{}
 	for _, o := range ops {
 		if value, sees := o.observedValue(); sees && !o.Write {
 			reads[value] = append(reads[value], o)
@@ -133,7 +139,9 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 			swaps[value] = o
 		}
 	}
-	left := len(had) // a value remains if two swaps found the same value, or if swaps form a circle
+	// left counts the values that are in no block yet. Some remain if two swaps found the same
+	// value, or if swaps form a cycle.
+	left := len(had)
 	for value := range had {
 		w, written := writes[value]
 		b := opBlock{firstEnd: w.end(), lastStart: w.Start}
