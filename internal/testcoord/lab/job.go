@@ -30,8 +30,8 @@ type Setup struct {
 	// KeepEvents limits the stored events of each peer.
 	Verbose, KeepGoing bool
 	KeepEvents         int
-	// ShowsEvents is set if a report, a page or a prompt has the events of a run. Otherwise, a run traces
-	// messages only for its suite.
+	// ShowsEvents is set if a report, a web page or a prompt displays the events of a run. The run
+	// then always traces messages. Otherwise, it does so only if its suite needs them.
 	ShowsEvents bool
 	// ReadsEvents is set if the events are saved, counted or compared after a run, even without ShowsEvents.
 	ReadsEvents bool
@@ -41,7 +41,8 @@ type Setup struct {
 	ByHand string
 	// Itself returns a command that runs this program with the given arguments.
 	Itself func(args ...string) (*exec.Cmd, error)
-	// For CPUWait, see interp.RunOptions.
+	// CPUWait returns how long processes on this machine have waited for a CPU so far. It is nil if
+	// that is not known.
 	CPUWait func() (time.Duration, error)
 	// Echo receives what programs write to standard error, and Messages what they send to each other
 	// and to clients. Both may be nil.
@@ -63,12 +64,15 @@ type Job struct {
 	// Out receives messages for the user, such as the addresses of servers.
 	Out io.Writer
 	// Join receives the coordinator and the address of its bootstrap service before the run begins.
-	// See interp.RunOptions for Keep, Before and Late. All four may be nil.
-	Join   func(c *interp.Coordinator, bootstrap string)
-	Keep   func(context.Context) bool
+	// It may be nil, and so may the next three.
+	Join func(c *interp.Coordinator, bootstrap string)
+	// Keep is called after the steps, so that the user can inspect the peers before they stop.
+	Keep func(context.Context) bool
+	// Before is called before each step. If it returns an error, the step ends with that error.
 	Before func(context.Context, record.Step) error
-	Late   func() (*suite.Suite, error)
-	// Rebuild builds the suite's programs again, for later starts. It is set during the run, and only
-	// by machines that start peerlab's own program with Itself.
+	// Late is called once the peers have started, and returns another suite to run on them.
+	Late func() (*suite.Suite, error)
+	// Rebuild builds the suite's programs again, so that restarted peers run new code. It is set
+	// during the run, and only by runners that start peerlab's own program with Setup.Itself.
 	Rebuild func(context.Context) error
 }
