@@ -11,8 +11,8 @@ type Image struct {
 	// Health is the command of HEALTHCHECK, and HealthWithin the time until it must pass.
 	Health       []string
 	HealthWithin time.Duration
-	// User and StopSignal are as in a Dockerfile. If the runner cannot see the user, UserFile is the file
-	// in which the supervisor finds it.
+	// User and StopSignal are as in a Dockerfile. If the runner cannot read the image's user,
+	// UserFile names a file in which peerlab's supervisor process in the container finds it.
 	User, UserFile, StopSignal string
 	// Home is the value of ENV HOME, or "".
 	Home string

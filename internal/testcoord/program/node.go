@@ -21,13 +21,14 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// nodeProgram runs programs that speak Maelstrom's protocol. All their messages pass through this
-// process, which can therefore inject network faults on any runner.
+// nodeProgram runs nodes: programs that speak Maelstrom's protocol of JSON lines on stdin and
+// stdout. All their messages pass through this process, which can therefore inject network faults
+// on any runner.
 type nodeProgram struct {
 	*baseProgram
-	wire    *maelstrom.Wire
-	network crew.Faults // of the machines; may be nil
-	echoing sync.Mutex  // guards run.Echo
+	wire    *maelstrom.Wire // routes the messages between nodes
+	network crew.Faults     // injects faults into the machines' network; may be nil
+	echoing sync.Mutex      // guards run.Echo
 }
 
 func newNodes(b *baseProgram) *nodeProgram {
@@ -44,6 +45,7 @@ func newNodes(b *baseProgram) *nodeProgram {
 func (*nodeProgram) Attaches() bool          { return false }
 func (n *nodeProgram) Wire() *maelstrom.Wire { return n.wire }
 
+// Faults returns n itself as the injector of network faults. It passes them on to network.
 func (n *nodeProgram) Faults(network crew.Faults) crew.Faults {
 	n.network = network
 	return n
@@ -109,8 +111,9 @@ func (n *nodeProgram) caller(name string) func(context.Context, maelstrom.Body) 
 	}
 }
 
-// Set replaces the faults between nodes. They also reach sockets that nodes open. Few nodes have any,
-// so partitions are enough where the kernel cannot make the other faults.
+// Set replaces the active network faults with rules. It also applies them to the machines' network,
+// in case nodes open sockets of their own. Few do, so if that network rejects some rules, it gets
+// only the partitions.
 func (n *nodeProgram) Set(ctx context.Context, rules []network.Fault) error {
 	n.wire.SetRules(rules)
 	if n.network == nil || n.network.Set(ctx, rules) == nil {
@@ -119,7 +122,7 @@ func (n *nodeProgram) Set(ctx context.Context, rules []network.Fault) error {
 	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return r.Kind != network.Partition }))
 }
 
-// carried records that a node has sent a message to another, and the fault that drops it.
+// carried records that a node has sent a message. lost names the fault that drops it, or is "".
 func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
 	n.print(m, lost)
 	if !n.betweenNodes(m) {
@@ -133,7 +136,7 @@ func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
 	}
 }
 
-// dropped records that a message is lost after it has waited for a bandwidth.
+// dropped records the loss of a message that was queued behind a bandwidth limit.
 func (n *nodeProgram) dropped(m maelstrom.Message, fault string) {
 	reason := cmp.Or(fault, "too many messages wait for a link")
 	n.print(m, reason)
@@ -160,7 +163,9 @@ func (n *nodeProgram) print(m maelstrom.Message, lost string) {
 	_, _ = fmt.Fprintf(n.run.Messages, "%s → %s  %s\n", m.Src, m.Dest, text)
 }
 
-// arrived records the arrival of a message between nodes. Suites can test the whole body of the first copy.
+// arrived records that a message has reached its destination. taken is false if the node could not
+// receive it. The event for the first copy has the whole body, so that suites can test it. Those
+// for duplicates and losses have only its start.
 func (n *nodeProgram) arrived(m maelstrom.Message, taken bool) {
 	switch {
 	case !n.betweenNodes(m):

@@ -18,9 +18,11 @@ const DefaultProfile = "fast"
 // NoMembership is the profile of peers that run their applications without membership.
 const NoMembership = "none"
 
-// ownProgram is a program made with peerlab.Main. This file is the only place that spells its flags.
+// ownProgram runs the same binary as the coordinator, one made with peerlab.Main, as each peer.
+// This file is the only place that spells its flags.
 type ownProgram struct{ *baseProgram }
 
+// Attaches is true, because the program connects to the coordinator by itself.
 func (ownProgram) Attaches() bool { return true }
 
 func (o ownProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
@@ -29,6 +31,7 @@ func (o ownProgram) Start(ctx context.Context, name string, m crew.Machine) (cre
 		"--listen", at.Listen, "--gossip", at.Gossip, "--memory", at.Memory, "--data", at.Dir, "--log-folder", at.Logs,
 	))
 	c := crew.Command{Args: args}
+	// A peer on the coordinator's own computer, or in a simulation, lets the coordinator run code.
 	if at.Local {
 		c.Env = []string{agent.TrustEnv + "=1"}
 	}
@@ -56,8 +59,9 @@ func runArgs(s *Spec, r *Run, secrets daemon.SecurityConfig) []string {
 	return append(args, ListenerArgs(secrets)...)
 }
 
-// GuardedArgs returns the arguments for a peer on somebody's computer. From asked, it takes only the
-// flags that describe the run, so that the coordinator cannot add others, such as --allow-shell.
+// GuardedArgs returns the arguments for a peer that runs on somebody else's computer. asked has the
+// arguments that the coordinator requested. Only the flags that describe the run are taken from it,
+// so that the coordinator cannot add others, such as --allow-shell.
 func GuardedArgs(asked []string, name, coordinator, listen, memory, data string, secrets daemon.SecurityConfig) []string {
 	args := slices.Concat([]string{"peer"}, logArgs, ListenerArgs(secrets), flags(
 		"--name", name, "--coordinator", coordinator, "--listen", listen, "--gossip", listen, "--memory", memory, "--data", data,
@@ -70,7 +74,8 @@ func GuardedArgs(asked []string, name, coordinator, listen, memory, data string,
 	return args
 }
 
-// ListenerArgs is like SecurityArgs, for a program that may also listen without protection.
+// ListenerArgs returns the security flags for a program that also listens. Besides the token and
+// TLS flags, that includes --insecure if it is set.
 func ListenerArgs(s daemon.SecurityConfig) []string {
 	if s.Insecure {
 		return append(SecurityArgs(s), "--insecure")

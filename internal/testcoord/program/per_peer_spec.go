@@ -6,6 +6,10 @@ import (
 	"strings"
 )
 
+// A suite can give some peers their own program and settings with "for WHO … end". The lines
+// outside such blocks form the general Spec, and each block adds a Part to it. A version is an
+// alternative program that a restart can switch to.
+
 // Part is what a "for" block says about some peers.
 type Part struct {
 	Peers []string
@@ -43,7 +47,8 @@ func (s *Spec) applyPart(part *Spec) {
 	s.Versions = replaceByName(s.Versions, part.Versions, func(v Version) string { return v.Name })
 }
 
-// Inherits reports whether a peer has its program from a part, but a version from lines before that part.
+// Inherits reports whether a "for" block gives a peer its own program, while the named version
+// comes from lines outside or before that block.
 func (s *Spec) Inherits(peer, version string) bool {
 	for _, part := range slices.Backward(s.Parts) {
 		switch {
@@ -114,17 +119,20 @@ func (s *Spec) Version(name string) Line {
 	return nil
 }
 
-// Runs reports whether the spec itself starts a file, at first or as a version.
+// Runs reports whether file is the program of this spec or of one of its versions. It ignores the
+// parts.
 func (s *Spec) Runs(file string) bool {
 	inVersion := slices.ContainsFunc(s.Versions, func(v Version) bool { return v.Start[0] == file })
 	return inVersion || len(s.Start) > 0 && s.Start[0] == file
 }
 
-// TakesNewPeers reports whether a peer that the suite does not know can run. Nodes get the names of all at
-// their start, and other peers need the general program.
+// TakesNewPeers reports whether a peer that the suite does not name can be added during the run.
+// That needs a general program. Maelstrom nodes never allow it, because they get the names of all
+// peers at their start.
 func (s *Spec) TakesNewPeers() bool { return s.Kind == Own || s.Kind != Node && len(s.Start) > 0 }
 
-// CopyHint returns the advice for programs that have failed at some peers, or "" if these have no copies.
+// CopyHint returns advice for peers whose program has failed, in case the cause is that it got a
+// private copy of a file instead of the original. It returns "" if these peers have no copies.
 func (s *Spec) CopyHint(peers []string) string {
 	var names []string
 	for _, peer := range peers {

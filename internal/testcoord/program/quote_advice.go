@@ -5,13 +5,15 @@ import (
 	"slices"
 )
 
-// uses reports whether the argument for a parameter has a place in the command.
+// uses reports whether the command's line or headers contain the placeholder of a parameter. If
+// not, the argument is appended to the line.
 func (c Command) uses(param string) bool {
 	return slices.Concat(c.Line, c.Headers).Has(Parameter(param))
 }
 
-// QuoteAdvice returns advice if quotes keep a parameter literal, probably by mistake, or else "". That is no error,
-// because a server may expect such a text, and a shell may find the variable in its environment.
+// QuoteAdvice returns a warning if single quotes keep a parameter from being replaced, as in
+// "command get key = client '$key'". Otherwise it returns "". That is probably a mistake, but not
+// an error: a server may expect such a text, and a shell may find the variable in its environment.
 func (c Command) QuoteAdvice() string {
 	has := func(pattern string) bool {
 		return slices.ContainsFunc(slices.Concat(c.Line, c.Headers), regexp.MustCompile(pattern).MatchString)

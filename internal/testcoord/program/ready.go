@@ -15,6 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
+// A header line such as "ready redis-cli ping" is a readiness probe. After each start of a peer,
+// its action is repeated until it succeeds, and only then does the peer accept commands.
+
 const (
 	// readyEvery is the usual pause after a failed probe.
 	readyEvery = 50 * time.Millisecond
@@ -23,7 +26,8 @@ const (
 	firstProbeWait = 2 * time.Second
 )
 
-// Within returns the timeout that the spec itself gives a start, or 0 if no "ready" line sets one.
+// Within returns the time that all "ready" lines of this spec may take together, or 0 if none of
+// them sets a timeout.
 func (s *Spec) Within() (sum time.Duration) {
 	if !slices.ContainsFunc(s.Ready, func(p Probe) bool { return p.Within > 0 }) {
 		return 0
@@ -74,7 +78,8 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a 
 			next.Reset(patience)
 			patience *= 2
 		case err := <-results:
-			// A shell may miss a client only because the server has not made it yet.
+			// Give up if the client cannot be started at all. Exit status 126 or 127
+			// (errNotStarted) is retried, because the server may not have created the client yet.
 			if err == nil || errors.Is(err, crew.ErrNotRun) && !errors.Is(err, errNotStarted) {
 				return err
 			}

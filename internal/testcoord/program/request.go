@@ -20,6 +20,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file sends the HTTP requests of a suite, such as "command get key = GET
+// http://localhost:8080/kv/$key". To bind a template is to fill in its variables. In this file,
+// rest is the list of arguments for which the template has no placeholder.
+
 // escapedVars returns the variables of a command, with escape applied to the command's arguments.
 type escapedVars func(escape func(string) string) words.Vars
 
@@ -114,6 +118,8 @@ func request(ctx context.Context, m crew.Machine, a Action, vars escapedVars, re
 		},
 	}
 	answer, err := client.Do(r)
+	// If the first connection failed, the server has seen nothing, so the request certainly had no
+	// effect.
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && !redirected {
 		return nil, app.NoEffect(err)
 	}

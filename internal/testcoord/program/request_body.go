@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// bindBody returns the body of a request with its variables, and with further arguments at its end.
+// bindBody fills in the variables of an HTTP request's body template l, such as {"key":"$key"}. It
+// appends rest, the arguments for which the template has no placeholder.
 func bindBody(l Line, vars escapedVars, rest []string) (string, error) {
 	text, more := strings.Join(l, " "), strings.Join(rest, " ")
 	sample := strings.TrimSpace(withSampleValues(text))
@@ -20,7 +21,7 @@ func bindBody(l Line, vars escapedVars, rest []string) (string, error) {
 			"without single quotes", more)
 	}
 	var err error
-	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) { // there may be several objects
+	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) { // the latter allows a sequence of JSON objects
 		text, err = bindJSON(text, vars)
 	} else {
 		text, err = words.Expand(text, vars(verbatim))
@@ -56,7 +57,7 @@ func bindJSON(text string, vars escapedVars) (string, error) {
 // jsonPosition tracks the position of a scanner in a JSON template.
 type jsonPosition struct {
 	inString bool
-	last     byte // the character before it that is no blank, or 0
+	last     byte // the last non-blank character, or 0 at the start and after a variable
 }
 
 // advance moves the position past a text.
@@ -71,8 +72,8 @@ func (p *jsonPosition) advance(text string) {
 	}
 }
 
-// escape returns an argument for this place. Outside of a string, JSON stays as it is, and other text
-// becomes a string.
+// escape returns an argument as it must be written at this position. Inside a string, it is
+// escaped. Outside, valid JSON stays as it is, and other text becomes a string.
 func (p *jsonPosition) escape(arg string) string {
 	quoted := maelstrom.JSON(arg)
 	isList := json.Valid([]byte("["+arg+"]")) || json.Valid([]byte("{"+arg+"}"))

@@ -53,8 +53,9 @@ func ReadRequest(l words.Line) (a Action, err error) {
 	return a, checkBody(method+" "+l.Words[1].Raw, body)
 }
 
-// checkBody returns an error for a word without quotes that is hardly meant as a part of the body. start
-// has the method and the URL.
+// checkBody returns an error for an unquoted word that was probably not meant as part of the body,
+// such as a header without -H, or a flag of curl. start has the method and the URL, for the
+// message.
 func checkBody(start string, body []command.Word) error {
 	if len(body) == 0 {
 		return nil

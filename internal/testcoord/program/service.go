@@ -11,12 +11,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// serviceProgram is a program with package peer inside.
+// serviceProgram runs a service: a user's own binary that embeds peerlab's package peer.
 type serviceProgram struct{ *baseProgram }
 
+// Attaches is true, because a service connects to the coordinator by itself.
 func (serviceProgram) Attaches() bool { return true }
 
-// Start tells package peer where it runs, so that a service needs no flags for that.
+// Start starts a service. It passes the addresses and secrets in an environment variable that
+// package peer reads, so that the service needs no flags for them.
 func (s serviceProgram) Start(ctx context.Context, name string, m crew.Machine) (crew.Process, error) {
 	at := m.Addresses()
 	secrets, err := s.secrets(at)
@@ -34,7 +36,8 @@ func (s serviceProgram) Start(ctx context.Context, name string, m crew.Machine) 
 	return s.start(ctx, name, m, crew.Command{Env: []string{agent.MachineEnv + "=" + string(text)}})
 }
 
-// secrets returns the files with secrets for a service, which runs in another directory than the coordinator.
+// secrets returns the paths of the token and TLS files for a service. They are absolute, because
+// the service runs in another directory than the coordinator.
 func (s serviceProgram) secrets(at crew.Addresses) (daemon.SecurityConfig, error) {
 	if at.Secrets != nil {
 		return *at.Secrets, nil
