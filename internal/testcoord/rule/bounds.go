@@ -10,6 +10,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
+// This file evaluates a rule, such as "at most 1 of all answer role = leader", on one sample per
+// peer. A sample's Presence is Answered, Silent (the peer runs, but has not answered yet), Absent
+// (it is dead or frozen), or Failed (it is starting, or its command failed). Its Life tells the
+// processes of a restarted peer apart.
+
 // peersShown limits the peers in a message.
 const peersShown = 10
 
@@ -52,7 +57,8 @@ func hasAnswered(s expect.Sample) bool { return s.Presence == expect.Answered }
 
 func isSilent(s expect.Sample) bool { return s.Presence == expect.Silent }
 
-// hasValue leaves out empty answers, with which programs say that they have not decided yet.
+// hasValue reports whether a sample has a value to agree on. An empty or null answer is none,
+// because with it programs say that they have not decided yet.
 func hasValue(s expect.Sample) bool {
 	return s.Presence == expect.Answered && s.Value != "" && s.Value != "null"
 }
@@ -109,8 +115,8 @@ func (r Bounds) isExercised(samples []expect.Sample) bool {
 	return len(filter(samples, isTrue)) >= max(1, r.Least)
 }
 
-// counterexample returns the samples that together contradict the rule, or nil. It only uses peers that have
-// been in their state since the given time.
+// counterexample returns the samples that together contradict the rule, or nil. It uses only peers
+// whose state has not changed after the time since.
 func (r Bounds) counterexample(samples []expect.Sample, since time.Duration) []expect.Sample {
 	steady := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Silent && s.Since <= since })
 	if r.Agree {
@@ -134,7 +140,7 @@ func (r *Rule) describe(against []expect.Sample, when time.Duration) string {
 	if r.Agree {
 		against = slices.Clone(against)
 		other := slices.IndexFunc(against, func(s expect.Sample) bool { return !s.Agrees(against[0]) })
-		against[1], against[other] = against[other], against[1] // so that a shortened list has both
+		against[1], against[other] = against[other], against[1] // the first two then differ, even if the list is cut
 		return at + " " + shortList(phrase.Each(against, func(s expect.Sample) string {
 			return fmt.Sprintf("%s had %s (since %s)", s.Peer, record.Quoted(s.Value), record.Seconds(s.Since))
 		}))

@@ -8,12 +8,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// comparabilityLog records which answers or events of a rule could be compared.
+// comparabilityLog records which answers or events of a rule could be compared, so that the verdict
+// can warn about the others. For example, "> 100" cannot compare the answer "250ms". A round is one
+// sample of each peer. A named rule is a function or a jq expression over the answers of all peers.
 type comparabilityLog struct {
 	expect.ComparabilityLog
 	// latestOnly is set if the verdict is based on the last round alone.
 	latestOnly bool
-	// answered is set once a peer has answered. unseen are the fields of Probe.Reads that no answer has had.
+	// answered is set once any peer has answered. unseen lists the fields that the rule's jq
+	// expression reads, but that no answer has had so far.
 	answered bool
 	unseen   []string
 }
@@ -27,13 +30,13 @@ func (f *comparabilityLog) addRound(samples []expect.Sample, together bool) {
 	spoiled := together && slices.ContainsFunc(samples, func(s expect.Sample) bool { return s.Fit == expect.Unfit })
 	for _, s := range samples {
 		switch {
-		case together && s.Fit == expect.Lacking: // a function also evaluates empty answers
+		case together && s.Fit == expect.Lacking: // an empty answer is valid input for a named rule
 		case !spoiled || s.Fit == expect.Unfit:
 			f.Add(s.Peer, s.Fit, s.Seen)
 		}
 		f.answered = f.answered || hasAnswered(s)
 		f.unseen = slices.DeleteFunc(f.unseen, func(name string) bool {
-			return s.HasField(name) || name == s.Peer && hasAnswered(s) // the expression finds an answer under that name
+			return s.HasField(name) || name == s.Peer && hasAnswered(s) // the input of jq has a field for each peer
 		})
 	}
 }

@@ -19,8 +19,9 @@ import (
 // peers involved (the suspects) are asked again, many times. Each repetition is called a check.
 
 // A suspicion is confirmed once it has survived mostChecks checks, or at least enoughChecks checks
-// that took checkTime together. A slow client may not get that far. If a suspicion has survived
-// fewestChecks and lasted for slowCheckTime, it is decided at the end of the rule; see lasted.
+// that took checkTime together. A slow client may not get that far. So a suspicion that has
+// survived fewestChecks and lasted for slowCheckTime is remembered, and counts as a violation at
+// the end of the rule unless it is likely to be a coincidence.
 const (
 	mostChecks    = 100
 	enoughChecks  = 24
@@ -35,7 +36,8 @@ const (
 	// missTime is how long a peer's command must keep failing before the peer is no longer a
 	// suspect.
 	missTime = time.Second
-	// flushTime is how long the answer to a Flush may take. Rounds do not ask it, so they cannot measure that.
+	// flushTime is the timeout for a Flush, a command that only waits for a peer's pending events.
+	// Normal rounds do not send it, so there is no measured latency to derive a timeout from.
 	flushTime = 500 * time.Millisecond
 )
 
@@ -90,7 +92,7 @@ func (s *unconfirmedViolations) warnings() []record.Warning {
 func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []expect.Sample {
 	start, steady, rule := h.now(), h.samples(), h.bounds
 	suspects := rule.counterexample(steady, since)
-	if suspects == nil || rule.Each { // then one answer is proof
+	if suspects == nil || rule.Each { // if each peer must satisfy the rule, one answer is proof
 		return suspects
 	}
 	probes := maps.Clone(h.rule.Probes)
@@ -98,11 +100,13 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
+	// against is what remains of the suspicion. seen is set if it was credible enough to deserve a
+	// warning when it is refuted.
 	against, seen := suspects, h.answersOverlap(suspects, latest(suspects).Since)
 	n := 0
 	for ; against != nil && h.needsMoreChecks(n, start); n++ {
 		asked := against
-		if rule.Agree { // so that the trails of dropped suspects have no holes
+		if rule.Agree { // keep asking cleared peers, so that their value histories have no gaps
 			asked = filter(h.samples(), hasValue)
 		}
 		refuted := false
@@ -128,8 +132,9 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 	return against
 }
 
-// confirmNamedRule is confirm for a named rule. Its function may ignore a part of an answer, such as a clock, so a
-// new answer alone clears nobody. Instead, the function must reject the answers again after each check. Every
+// confirmNamedRule confirms a suspected violation of a named rule, which is a function over all
+// answers. The function may ignore a part of an answer, such as a clock, so a changed answer alone
+// refutes nothing. Instead, the function must reject the answers again after each check. Every
 // fourth check asks all peers, because some rules hold only for answers of the same moment.
 func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.Verdict) (found checkResult) {
 	start, view := h.now(), h.samples()
@@ -216,7 +221,8 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 	return out
 }
 
-// orKnown replaces a failed Flush by what the events say, so that it refutes no violation.
+// orKnown returns got, unless it is a Flush that failed. It then returns the state that the peer's
+// events show, so that the failure does not refute a violation.
 func (s *sampler) orKnown(ctx context.Context, got expect.Sample) expect.Sample {
 	if probe := s.rule.Probes[got.Peer]; probe.Flush != "" && !hasAnswered(got) {
 		return s.evaluator.sample(ctx, got.Peer, probe, "")

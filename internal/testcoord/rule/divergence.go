@@ -11,9 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file checks agreement on values that keep changing. A peer that lags has the same values as
-// the others, a little later. A peer that has diverged or is stuck has no value in common with them
-// during the rule's grace period.
+// This file checks "agree on" for values that keep changing. A peer that lags has the same values
+// as the others, a little later. A peer that has diverged or is stuck has no value in common with
+// them during the rule's grace period, which is the time that peers get to catch up. A window is
+// the list of one peer's values during that period. A peer with a watch reports changes by itself
+// instead of being polled.
 
 const (
 	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
@@ -41,7 +43,9 @@ func (s *sampler) compare() (c historyComparison) {
 	for _, got := range valued {
 		p := s.peers[got.Peer]
 		heard := p.heardAt
-		if p.isWatching(s.now()) && !p.inFlight { // its watch repeats the command, so news of a change takes as long as an answer
+		// A watching peer would have reported a change within its usual latency, so its value was
+		// still current that long ago.
+		if p.isWatching(s.now()) && !p.inFlight {
 			heard = max(heard, s.now()-p.latency)
 			s.updateHistory(got, heard)
 		}
@@ -80,12 +84,15 @@ func unlinked(first valueWindow, all []valueWindow) []valueWindow {
 	return rest
 }
 
-// divergedPeers returns the samples of the peers that are apart, unless the samples may have missed their common values.
+// divergedPeers returns the samples that prove a divergence, or nil. Peers that are apart prove
+// nothing if their values change so fast that sampling may have missed the common ones.
 func (c historyComparison) divergedPeers(grace time.Duration) []expect.Sample {
 	if c.apart == nil {
 		return nil
 	}
-	// Peers that copy from a fast one may each skip other values, so all must be slow enough.
+	// followed is set if sampling has seen every value of every peer. All peers count, because
+	// those that copy from a fast one may each skip different values. Without that, only a constant
+	// value or two counters give proof.
 	followed := !slices.ContainsFunc(c.windows, func(one valueWindow) bool { return !one.missedNoValue(grace / 2) })
 	first := c.apart[0]
 	proof := []expect.Sample{first.Sample}
@@ -104,8 +111,8 @@ func peersOfWindows(all []valueWindow) []string {
 	return phrase.Each(all, func(one valueWindow) string { return one.Peer })
 }
 
-// checkDivergence looks for divergence in the recent values. It reports whether they show that
-// there is none.
+// checkDivergence sets the verdict if the recent values prove a divergence. It reports whether they
+// show instead that all peers are together.
 func (h *stateInvariant) checkDivergence() (together bool) {
 	c := h.compare()
 	h.differed = h.differed || !c.together
@@ -126,8 +133,9 @@ func (h *stateInvariant) checkDivergence() (together bool) {
 	return c.together
 }
 
-// mayHang reports whether only a watch says that a sample is still right. A peer that hangs reports no change
-// either, so it must answer before it counts as stuck.
+// mayHang reports whether a sample counts as current only because the peer's watch has reported no
+// change. A peer that hangs reports none either, so it must be polled before its value counts as
+// stuck.
 func (s *sampler) mayHang(got expect.Sample) bool {
 	p := s.peers[got.Peer]
 	return p.isWatching(s.now()) && !p.inFlight && p.heardIn < s.rounds

@@ -14,22 +14,23 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// eventTally evaluates a rule about events incrementally. It groups the events by the field after
-// "per". Its cost is linear in the number of events, because it rechecks only the groups that have
+// eventTally evaluates a rule about events, such as "at most 1 of all event elected per term", as
+// the events arrive. It groups them by the field after "per", and the rule must hold in each group.
+// Its cost is linear in the number of events, because it rechecks only the groups that have
 // changed.
 type eventTally struct {
 	*Rule
-	probe  expect.Probe   // of any peer
+	probe  expect.Probe   // the first peer's; the parts used here are the same for all
 	events int            // the number of events that the rule is based on
-	peers  []string       // those that count
+	peers  []string       // the peers that addEvents has added
 	read   map[string]int // the number of events that addEvents has seen, by peer
 	groups []*eventGroup
 	byKey  map[string]*eventGroup
-	open   []*eventGroup // those that may be unmet
-	fresh  []*eventGroup // those that have changed since the last call of breaches
-	found  []record.Violation
-	shared bool   // whether a group has events of two peers
-	lacks  string // describes an event that matched, but lacked a field
+	open   []*eventGroup      // the groups that may not fulfil the rule yet
+	fresh  []*eventGroup      // the groups that have changed since the last call of violations
+	found  []record.Violation // the violations so far
+	shared bool               // whether a group has events of two peers
+	lacks  string             // describes an event that matched, but lacked a field
 }
 
 // eventGroup has the events with one value of Probe.Per.
@@ -44,7 +45,7 @@ type eventGroup struct {
 
 // peerEvents is what one peer has logged in a group.
 type peerEvents struct {
-	n int
+	n int // the number of matching events
 	// reached is the event with which the predicate first became true.
 	reached record.Event
 	// values holds the peer's first two distinct values. That is enough: any value of another peer
@@ -63,7 +64,7 @@ func newTally(r *Rule) *eventTally {
 	return &eventTally{Rule: r, probe: r.probe(), read: map[string]int{}, byKey: map[string]*eventGroup{}}
 }
 
-// has reports whether take has added a peer.
+// has reports whether addEvents has added a peer.
 func (t *eventTally) has(peer string) bool { _, ok := t.read[peer]; return ok }
 
 // addEvents adds a peer and those of its events that are new.
@@ -84,6 +85,7 @@ func (t *eventTally) addEvents(peer string, events []record.Event) {
 	t.read[peer] = len(events)
 }
 
+// changed queues a group to be checked again.
 func (t *eventTally) changed(g *eventGroup) {
 	if !g.open {
 		g.open, t.open = true, append(t.open, g)
@@ -159,7 +161,7 @@ func (t *eventTally) violations() []record.Violation {
 	return t.found
 }
 
-// violationVerdict returns the verdict of a tally that has breaches.
+// violationVerdict returns the verdict of a tally that has violations.
 func (t *eventTally) violationVerdict() record.Verdict {
 	v := record.Violated(t.violations())
 	v.Basis = "checked " + phrase.Counted(t.events, "event")
@@ -274,8 +276,8 @@ func (t *eventTally) disagreement(g *eventGroup) string {
 	return ""
 }
 
-// whyInconclusive returns why the events do not put the rule to the test, or "" if they do. Without "per", a step
-// that allows at most some peers is also right if none logs the event.
+// whyInconclusive returns why the events do not test the rule, or "" if they do. A step such as
+// "expect at most 1 of all event lost", without "per", needs no event in order to pass.
 func (t *eventTally) whyInconclusive() string {
 	needsEvents := t.Agree || t.Most > 0 && (t.isInvariant() || t.probe.Per != "")
 	switch {

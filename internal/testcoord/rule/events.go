@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file evaluates rules about events.
+// This file evaluates rules about events, such as "at most 1 of all event elected per term". A rule
+// either must become true (awaitEvents) or stay true (holdEvents). An eventTally does the counting,
+// and this file feeds it and decides when to stop.
 
 // SeenWithin is how long the events of earlier steps may take to reach the coordinator.
 const SeenWithin = 100 * time.Millisecond
@@ -17,6 +19,7 @@ const SeenWithin = 100 * time.Millisecond
 // steps could change the verdict, it waits SeenWithin for them.
 func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	t, why := newTally(r), ""
+	// fragile is set if one more event could make the rule false again.
 	fragile := r.Agree || r.Most < len(r.Peers) || !t.probe.Event.Count.Lasts()
 	metAt := ev.peers.Now()
 	ev.followEvents(ctx, t, nil, func() bool {
@@ -46,7 +49,8 @@ func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, 
 // event by then, the others get a grace period.
 func (ev *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
 	t, tooFew := newTally(r), ""
-	if r.isInvariant() { // its violation ends nothing, so it can wait
+	// A violated invariant does not stop the run, so all its events can be checked at the end.
+	if r.isInvariant() {
 		<-over
 	} else if tooFew = ev.awaitLeast(ctx, t, SeenWithin); tooFew == "" {
 		ev.followEvents(ctx, t, over, func() bool { return t.violations() == nil })
@@ -68,7 +72,9 @@ func (ev *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct
 	return record.Verdict{Result: record.CheckPassed, Basis: "checked " + phrase.Counted(t.events, "event")}
 }
 
-// awaitLeast waits until enough peers have logged the events so far. It returns what is missing, or "".
+// awaitLeast waits up to limit until the rule's minimum number of peers have logged the event. With
+// "per FIELD", that applies to each value that has appeared so far. It returns what is missing, or
+// "".
 func (ev *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Duration) (tooFew string) {
 	until := ev.peers.Now()
 	limited, stop := context.WithTimeout(ctx, limit)
@@ -82,8 +88,9 @@ func (ev *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.D
 	return tooFew
 }
 
-// followEvents updates a tally, and calls each: now, after new events, from time to time, and at the end. It ends
-// with ctx, with over, or when each returns false.
+// followEvents keeps a tally up to date, and calls each after every update: at the start, after new
+// events, periodically, and at the end. It returns when ctx ends, over is closed, or each returns
+// false.
 func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, each func() bool) {
 	events, stop := ev.peers.Listen(func(e record.Event) bool {
 		probe, ok := t.Probes[e.GetNode()]
@@ -108,7 +115,7 @@ func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-cha
 // updateTally adds the new events of the peers.
 func (ev *Evaluator) updateTally(t *eventTally) {
 	var peers []record.Peer
-	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // events are only appended
+	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // a shallow copy is safe: events are only appended
 	ended := phrase.In(t.Ended)
 	for _, p := range peers {
 		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {

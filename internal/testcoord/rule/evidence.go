@@ -11,7 +11,7 @@ import (
 // violationVerdict returns the verdict for samples that contradict the rule, with its evidence.
 func (s *sampler) violationVerdict(against []expect.Sample, at time.Duration, message string) record.Verdict {
 	for _, one := range against {
-		s.peers[one.Peer].violates = true // so that the record keeps this interval
+		s.peers[one.Peer].violates = true // the report must show this period, even beyond its size limit
 	}
 	if s.rule.Agree {
 		message += firstDifference(against)

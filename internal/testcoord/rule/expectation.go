@@ -13,24 +13,29 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
+// This file runs an expectation such as "expect alice within 5s answer role = leader". An
+// expect.Watch decides the verdict. This file feeds it: for a predicate that needs a command's
+// answer (the question), one goroutine per peer polls. A peer is silent if it runs but does not
+// answer, which is excused if an active fault explains it.
+
 // expectationRun is an expectation that is being evaluated. Unlike a sampler, it sees every event
 // of its peers.
 type expectationRun struct {
 	*expect.Watch
 	evaluator *Evaluator
-	locked    func(do func()) // guards the Watch
+	locked    func(do func()) // runs do with the lock that guards the Watch
 	asking    sync.WaitGroup
-	subject   string // of the readings
+	subject   string // the name under which the polled answers are recorded
 	names     []string
-	hang      *record.Warning // guarded like the Watch; for the first long silence, or nil
+	hang      *record.Warning // guarded by locked; the warning about the first long silence, or nil
 
 	explaining sync.Mutex
 	explains   func(peer string) bool // guarded by explaining; may be nil
 	explained  time.Duration          // guarded by explaining; when explains was made
 }
 
-// isExplained reports whether faults explain the silence of a peer. Peers that are silent together share the
-// work, which grows with their number.
+// isExplained reports whether an active fault explains the silence of a peer. Analyzing the faults
+// is costly with many peers, so the result is cached for samplePause.
 func (w *expectationRun) isExplained(name string, now time.Duration) bool {
 	w.explaining.Lock()
 	defer w.explaining.Unlock()
@@ -125,8 +130,8 @@ func (w *expectationRun) decide(ctx, limited context.Context, news <-chan record
 	}
 }
 
-// unexplainedError returns the error that peer i gives in place of an answer, unless a fault explains it.
-// Only "never" would pass with an error.
+// unexplainedError returns the error that peer i gives in place of an answer, unless a fault
+// explains it. It applies only to "never", which a failing command would otherwise satisfy.
 func (w *expectationRun) unexplainedError(i int) (why string) {
 	w.locked(func() { why = w.Relapse(i) })
 	if why == "" || w.When != expect.Never || w.isExplained(w.names[i], w.evaluator.peers.Now()) {
@@ -168,8 +173,9 @@ func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 	return lacking
 }
 
-// ask repeats the question for peer i until limited ends. The last question may last until ctx ends.
-// A peer whose command fails then gets as much time as a silent one.
+// ask polls peer i until limited ends, which is the expectation's deadline. The last question may
+// take until ctx ends. If the peer still owes a value then, ask retries for up to questionTimeout,
+// the time that a silent peer would get.
 func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
@@ -188,7 +194,9 @@ func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, p
 		w.evaluator.readings.add(w.subject, got, w.evaluator.peers.Now())
 		now, before := w.evaluator.peers.Now(), hung
 		hung = silent && !w.isExplained(name, now)
-		if hung && before { // a fault may have ended only just before the first question did
+		// Warn only after two unanswered questions in a row. The first may have been blocked by a
+		// fault that ended just before its timeout.
+		if hung && before {
 			w.locked(func() { w.hang = cmp.Or(w.hang, hangWarning([]string{name}, now)) })
 		}
 		switch {

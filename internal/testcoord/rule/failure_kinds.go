@@ -7,6 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
+// This file classifies why a rule over several peers has failed. A rule counts the peers at which a
+// condition is true (from Least to Most), requires it at Each peer, or requires that peers Agree on
+// a value. A counterexample is a set of samples that together contradict it.
+
 // The ways in which a rule can fail.
 const (
 	tooManyPeers record.FailureKind = "too-many-peers"
@@ -33,7 +37,7 @@ func (r Bounds) kindOf(against []expect.Sample) record.FailureKind {
 	return tooFewPeers
 }
 
-// kindOfUnmet returns why samples do not meet the rule.
+// kindOfUnmet returns the kind of failure for samples that did not meet the rule in time.
 func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
 	switch against := r.counterexample(samples, forever); {
 	case against != nil:
@@ -44,7 +48,8 @@ func (r Bounds) kindOfUnmet(samples []expect.Sample) record.FailureKind {
 	return noAnswer
 }
 
-// kindOfUnmet returns why the events of a tally without breaches do not meet the rule.
+// kindOfUnmet returns the kind of failure for a rule about events that was not met in time, but has
+// no permanent violation.
 func (t *eventTally) kindOfUnmet() record.FailureKind {
 	tooMany := func(g *eventGroup) bool { return len(t.trueAt(g)) > t.Most }
 	switch {

@@ -11,15 +11,16 @@ import (
 // hangState detects peers that stop answering for a long time while a rule is checked. If they
 // recover in time, the rule passes with a warning, because a restart may have hidden a deadlock.
 type hangState struct {
-	// checked is when the faults were last looked at, and explained when they last explained the silence.
+	// checked is when the active faults were last examined. explained is the last time at which
+	// they explained why the peers did not answer.
 	checked, explained time.Duration
-	warning            *record.Warning // for the first such silence, or nil
+	warning            *record.Warning // about the first long, unexplained silence, or nil
 }
 
 // noteHang prepares a warning if unresponsive peers have blocked the check for long, and no fault
 // explains that.
 func (h *stateInvariant) noteHang(samples []expect.Sample) {
-	const pause = time.Second // explaining is costly with many peers
+	const pause = time.Second // between two examinations, which are costly with many peers
 	now := h.now()
 	if h.hang.warning != nil || now < max(h.blockedSince, h.hang.checked)+pause {
 		return
@@ -29,6 +30,7 @@ func (h *stateInvariant) noteHang(samples []expect.Sample) {
 	if len(silent) == 0 {
 		h.hang.explained = now
 	}
+	// The silence has been unexplained since calm.
 	calm := max(h.blockedSince, h.hang.explained)
 	long := peersOf(filter(silent, func(s expect.Sample) bool { return now > max(calm, h.peers[s.Peer].heardAt)+questionTimeout }))
 	if len(long) > 0 {

@@ -13,7 +13,7 @@ import (
 // maxIntervals limits the intervals of a run. Those that break a rule are always kept.
 const maxIntervals = 20_000
 
-// recordInterval records one interval. breaks is set if it has broken the rule.
+// recordInterval records one interval. breaks is set if the interval is part of a violation.
 func (ev *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
 	if ev.intervals.Add(1) > maxIntervals && !breaks {
 		ev.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
@@ -33,8 +33,9 @@ func (ev *Evaluator) recordEvents(t *eventTally) {
 	}
 }
 
-// endInterval ends the known state of a peer, and records it if the condition was true. The state has
-// lasted until the given time, or until the end of its process.
+// endInterval is called when a peer leaves its last known state. If the condition was true in that
+// state, it records the interval, which lasts until the time to, or until the peer's process ended
+// if that was earlier.
 func (s *sampler) endInterval(p *peerState, to time.Duration) {
 	if p.known.True && !s.rule.Agree {
 		to = min(to, s.evaluator.peers.EndOf(p.known.Peer, p.known.Life))

@@ -13,8 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// KeepingChecker evaluates the rule of the option "keeping RULE" for one step that injects faults.
-// It is safe for concurrent use.
+// KeepingChecker evaluates the option "keeping RULE" for one step that injects faults. Before a
+// fault takes peers down, the step asks whether the remaining peers would still satisfy the rule,
+// for example whether they have a quorum. A real value is an answer that is not empty, null or
+// incomplete. A KeepingChecker is safe for concurrent use.
 type KeepingChecker struct {
 	evaluator *Evaluator
 
@@ -56,6 +58,7 @@ func (s *KeepingChecker) Survey(ctx context.Context, names []string, probes Prob
 	}
 }
 
+// note remembers the samples of a survey for Warnings.
 func (s *KeepingChecker) note(probes Probes, samples []expect.Sample) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +105,7 @@ func (s *KeepingChecker) missingValues(ctx context.Context) []expect.Sample {
 	owing := owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
 	for end := ev.peers.Now() + questionTimeout; ev.Strict; names = peersOf(owing) {
 		samples := ev.SampleAll(ctx, time.Second, names, s.lacking)
-		if ctx.Err() != nil { // the timeout of the suite is no excuse
+		if ctx.Err() != nil { // keep the earlier result if the suite has timed out
 			break
 		}
 		owing = owingAmong(samples)

@@ -6,8 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file finds the running peers that should have given a value by the end of a rule, but have
-// not. See expect.NoteValueless.
+// This file finds the running peers that should have given a real value by the end of a rule, but
+// have not. An error and an empty, null or incomplete answer are no real values. Such peers cause a
+// warning, or a failure in a strict suite, unless an active fault excuses them.
 
 // valueless returns the latest samples of the running peers that have no real value.
 func (s *sampler) valueless() []expect.Sample {
@@ -24,7 +25,7 @@ func (ev *Evaluator) UnexcusedMissing(lacking []expect.Sample, asked []string) [
 
 // unexcused returns the samples whose missing value no active fault explains.
 func (ev *Evaluator) unexcused(lacking []expect.Sample, peers []string) []expect.Sample {
-	if len(lacking) == 0 { // explaining is costly with many peers
+	if len(lacking) == 0 { // analyzing the faults is costly with many peers
 		return nil
 	}
 	excuses := ev.silenceExplainer(ev.book.ActiveFaults(ev.peers.Now()).WithoutDeaths(), peers)
@@ -36,7 +37,7 @@ func (ev *Evaluator) unexcused(lacking []expect.Sample, peers []string) []expect
 func (s *sampler) missingValues() []expect.Sample {
 	needed := func(got expect.Sample) bool { return s.rule.Agree || got.True }
 	lacking := filter(s.valueless(), func(got expect.Sample) bool {
-		return s.evaluator.Strict || s.peers[got.Peer].heardIn > 0 // else the rule has not waited for its answer
+		return s.evaluator.Strict || s.peers[got.Peer].heardIn > 0 // otherwise the rule passed before its first answer
 	})
 	return slices.Concat(filter(lacking, needed), s.evaluator.unexcused(slices.DeleteFunc(lacking, needed), s.rule.Peers))
 }

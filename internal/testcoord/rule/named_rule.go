@@ -12,7 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file evaluates named rules, whose function sees the answers of all peers together.
+// This file evaluates named rules, as in "expect all satisfy NAME". Such a rule is a Go function or
+// a jq expression that sees the answers of all peers together, and accepts (right) or rejects
+// (wrong) them. awaitSatisfied waits until it accepts them, and checkNamedRule checks that it keeps
+// doing so.
 
 const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
@@ -70,6 +73,8 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	if found.wrong != "" && h.wrongSince < 0 {
 		h.wrongSince = h.violationStart(ctx)
 	}
+	// The violation has lasted for longer than the rule tolerates. Peers answer at different
+	// moments, so confirm it with more samples.
 	if found.wrong != "" && h.wrongSince <= min(now-h.tolerance, h.deadline) {
 		suspicion := h.namedRuleViolation(found)
 		found = h.confirmNamedRule(ctx, suspicion)
@@ -82,14 +87,16 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 		h.testedRounds++
 	}
 	samples = h.samples()
+	// The violation is over only if no missing answer could be hiding it.
 	if !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
 		h.wrongSince = -1
 	}
 }
 
-// violationStart returns the time since which the function has rejected the answers. A slow peer
-// may delay the evaluation beyond the rule's deadline. Answers that contain a timestamp always look
-// new, so in that case the answers from before the deadline decide.
+// violationStart returns the time since which the function has rejected the answers. That is
+// normally when an answer last changed. But a slow peer may delay the evaluation beyond the rule's
+// deadline, and answers that contain a timestamp always look new. So if the answers from before the
+// deadline are rejected too, it returns the deadline.
 func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	since := latest(h.samples()).Since
 	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })

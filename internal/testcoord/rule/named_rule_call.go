@@ -16,7 +16,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file calls the function of a named rule, which is the user's code.
+// A named rule is a Go function or a jq expression over the answers of all peers. This file calls
+// it. It is the user's code, so it may panic or hang.
 
 const (
 	// checkTimeout is how long the function of a rule may take.
@@ -52,8 +53,8 @@ func undecided(err error) record.Verdict {
 // samples were not evaluated.
 type checkResult struct {
 	right bool
-	wrong string
-	kind  record.FailureKind // of wrong
+	wrong string             // why the function rejected the answers
+	kind  record.FailureKind // the kind of failure, if wrong is set
 }
 
 // namedRuleChecker calls the function of a rule. It is not safe for concurrent use.
@@ -65,7 +66,8 @@ type namedRuleChecker struct {
 	// resultless is set once an expression has given no result.
 	resultless bool
 
-	answers map[string]string // those of the latest call
+	// answers and found cache the input and the result of the latest call.
+	answers map[string]string
 	found   checkResult
 }
 

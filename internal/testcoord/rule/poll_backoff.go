@@ -11,13 +11,14 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// pollBackoff slows down the polling of steps with "every D" while nothing happens. They poll
-// only once per D if the last step, fault, application event or changed answer is at least D ago.
-// It is safe for concurrent use.
+// pollBackoff slows down polling while nothing happens. A waiting step normally polls every
+// samplePause. If its line says "every D", it polls only once per D after a quiet time of D, in
+// which there was no step, fault, application event or changed answer. It is safe for concurrent
+// use.
 type pollBackoff struct {
 	mu    sync.Mutex
-	since time.Time     // guarded by mu
-	wake  chan struct{} // guarded by mu; nil unless a wait rests
+	since time.Time     // guarded by mu; the start of the quiet time
+	wake  chan struct{} // guarded by mu; closed by reset; nil unless a step has backed off
 }
 
 // reset returns to fast polling, and wakes the steps that have backed off.
@@ -58,6 +59,6 @@ func (l *pollBackoff) extraPause(ctx context.Context, every time.Duration) (extr
 // isNews reports whether an event is a fault or comes from app.Emit. Such events often accompany a
 // change of state.
 func isNews(e record.Event) bool {
-	emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // many servers log each question as an event
+	emitted := e.GetCustom() != nil && !event.FromLine(e.Event) // not log lines: many servers log each poll
 	return emitted || e.GetFault() != nil
 }

@@ -19,17 +19,19 @@ const (
 	readingOverhead = 100
 	// lastReadings is how many readings per peer are kept for a failure once the budget is used up.
 	lastReadings = 20
-	// longPause is longer than the time between two samples of a rule.
+	// longPause is longer than any normal gap between two samples. After a longer gap, a reading
+	// says that nobody was looking.
 	longPause = maxWatchAge + time.Second
 )
 
-// readingLog records how the answers of peers change over time, for the timeline of a failure. It
-// is safe for concurrent use.
+// readingLog records how the answers of peers change over time, for the timeline of a failure. A
+// reading is one such answer, and its subject is the command or metric that was asked for. It is
+// safe for concurrent use.
 type readingLog struct {
 	book *record.Book
 
 	mu     sync.Mutex
-	used   int                         // guarded by mu; the part of readingsBudget
+	used   int                         // guarded by mu; how much of readingsBudget is spent
 	series map[seriesID]*readingSeries // guarded by mu
 }
 
@@ -38,9 +40,9 @@ type seriesID struct{ subject, peer string }
 // readingSeries has the readings of one subject at one peer.
 type readingSeries struct {
 	latest record.Reading
-	number int64            // of the newest sample
-	read   time.Duration    // when that was taken
-	held   []record.Reading // the latest of those that had no room
+	number int64            // the sequence number of the newest sample
+	read   time.Duration    // when the newest sample was taken
+	held   []record.Reading // the latest readings beyond the budget; written only on failure
 }
 
 // add records a sample if it differs from the one before it. A silent peer keeps its reading.
@@ -90,7 +92,7 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	return r
 }
 
-// recordWatch records that a rule has read a subject from a time until now.
+// recordWatch records the period in which a rule has polled a subject: from a time until now.
 func (ev *Evaluator) recordWatch(subject string, from time.Duration) {
 	if subject != "" {
 		ev.book.Write(record.Change{Watch: &record.Watch{Subject: subject, From: from, To: ev.peers.Now()}})

@@ -21,21 +21,31 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// Peers is the part of crew.Crew that an Evaluator uses. Package crew documents the methods.
+// Peers gives an Evaluator access to the peers of a run. crew.Crew implements it.
 type Peers interface {
+	// Now returns the time since the start of the run.
 	Now() time.Duration
+	// EndOf returns when the peer's process number life ended, or Now if it still runs.
 	EndOf(name string, life int) time.Duration
+	// Present returns the peers, without those that "lab add" has not started yet.
 	Present() []string
+	// Query runs the command question without recording it. ok is false if ctx ends first. If
+	// unless is an earlier result, the peer may delay its answer until the result differs.
 	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
+	// Inspect calls look for each peer, under a lock.
 	Inspect(names []string, look func(*record.Peer))
+	// Observe notifies the observer that begin returns of all changes, until stop is called. locked
+	// runs a function under the observer's lock.
 	Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func())
+	// Listen returns a channel of new matching events. It drops events while the channel is full.
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
 }
 
 // Rule is a statement about several peers together.
 type Rule struct {
 	Bounds
-	// Peers has at least one name. The events of those that are also in Ended count only if they return.
+	// Peers has at least one name. Ended lists those that the suite had already stopped when the
+	// rule began. Their events count only if they are started again.
 	Peers, Ended []string
 	Probes       Probes
 	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
@@ -45,7 +55,8 @@ type Rule struct {
 	Every time.Duration
 	// Until is nil unless the rule is an invariant, which must hold until this channel is closed.
 	Until <-chan struct{}
-	// ExactValue is set by Await if the value on which the peers agree has an exact text.
+	// ExactValue is set by Await if the agreed value has an unambiguous spelling that differs from
+	// the displayed one, such as bytes(hex:ff01) for ff01.
 	ExactValue string
 	// Line and Condition describe the rule as typed.
 	Line      int
@@ -58,7 +69,8 @@ type Rule struct {
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
 type Probes map[string]expect.Probe
 
-// subject returns the subject that all probes have. If they differ, it returns their text as typed.
+// subject returns the name under which the probes' answers are recorded. If the probes have
+// different names, it returns typed, which is the condition as the suite spells it.
 func (all Probes) subject(typed string) (subject string) {
 	for _, probe := range all {
 		if subject != "" && probe.Subject != subject {
@@ -117,7 +129,7 @@ type Evaluator struct {
 	backoff   pollBackoff
 
 	mu    sync.Mutex
-	wakes []chan struct{} // guarded by mu; of the invariants about states
+	wakes []chan struct{} // guarded by mu; one for each invariant that polls
 }
 
 // NewEvaluator returns an Evaluator that records in book when the conditions of rules were true.

@@ -9,8 +9,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered. If unless
-// is the Result of an earlier sample, the peer may wait until it has another.
+// This file takes single samples: it sends a probe's command (its Question) to a peer, and
+// evaluates the reply. A sample without an answer is Silent if the peer runs, Absent if it is dead
+// or frozen, and Failed if it is still starting.
+
+// sample evaluates a probe at a peer. It returns when ctx ends, even if the peer has not answered.
+// For long polling, pass the Result of an earlier sample as unless: the peer may then delay its
+// answer until the result differs.
 func (ev *Evaluator) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
 	number := ev.samples.Add(1)
 	reply, answered := record.Reply{}, probe.Question == ""
@@ -25,6 +30,7 @@ func (ev *Evaluator) sample(ctx context.Context, name string, probe expect.Probe
 // sampleOf evaluates a probe with the reply of a peer, if that has answered.
 func (ev *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Reply, answered bool) (s expect.Sample) {
 	ev.peers.Inspect([]string{name}, func(p *record.Peer) {
+		// The reply is outdated if the peer has restarted since it was sent.
 		outdated := probe.Question != "" && reply.Life != p.Starts
 		s = withoutAnswer(p)
 		if s.Presence != expect.Silent || !answered || outdated {

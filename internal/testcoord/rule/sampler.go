@@ -48,7 +48,7 @@ type sampler struct {
 	rule      *Rule
 	peers     map[string]*peerState
 	random    *rand.Rand
-	subject   string // of the readings
+	subject   string // the name under which the answers are recorded
 
 	rounds int
 	// answered is set once enough peers have answered to evaluate the rule.
@@ -67,32 +67,32 @@ type sampler struct {
 	mayBackOff, backedOff bool
 
 	answers chan sampleAnswer
-	changes chan expect.Sample // the ends of watches
+	changes chan expect.Sample // the samples with which watching peers report a change
 	news    <-chan record.Event
 	asking  sync.WaitGroup
 }
 
 // peerState is what a sampler knows about one peer.
 type peerState struct {
-	index        int // in the peers of the rule
+	index        int // the peer's index in Rule.Peers
 	latest       expect.Sample
-	known        expect.Sample // the latest one that is not Silent
-	inTime       expect.Sample // the latest one that began in the rule's time
+	known        expect.Sample // the latest sample that is not Silent (running, but no answer)
+	inTime       expect.Sample // the latest sample whose state began before the deadline
 	everAnswered bool          // whether any sample had an answer
 	hadValue     bool          // whether any sample had a value to agree on
-	ran          bool          // whether any sample was not Absent
-	lastLife     int           // the life of the latest sample with an answer
-	violates     bool          // whether known has broken the rule
+	ran          bool          // whether any sample was not Absent (dead or frozen)
+	lastLife     int           // the number of the peer's process that last answered
+	violates     bool          // whether the sample known is part of a violation
 	inFlight     bool          // whether a question has no answer yet
 	askedAt      time.Duration // when the latest question was sent
 	awaited      time.Duration // when the first question after the latest answer was sent
 	latency      time.Duration // how long the latest answer took
-	heardAt      time.Duration // when known was last seen
+	heardAt      time.Duration // when the sample known was last confirmed
 	history      valueHistory  // only if the peers must agree
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
-	watched  expect.Sample // the peer watches its Result, unless that is ""
+	watched  expect.Sample // the peer reports when this Result changes; "" means no watch
 	noWatch  time.Duration // until when to start no watch
 	outdated bool          // whether the next round must ask in spite of a watch
 	caught   bool          // whether a watch has seen a violation, so that the next round must not ask
@@ -128,6 +128,7 @@ func (s *sampler) now() time.Duration { return s.evaluator.peers.Now() }
 // run calls each after every round, until it returns false or ctx ends. When over is closed, the next round
 // asks all peers. run returns an error if the peers cannot run the command of the rule.
 func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
+	// Without a question, a round costs nothing, so any event but a traced message may start one.
 	free := s.rule.probe().Question == ""
 	news, stop := s.evaluator.peers.Listen(func(e record.Event) bool {
 		return free && event.TracedVia(e.Event) == "" || isNews(e)
@@ -284,11 +285,11 @@ func (s *sampler) collect() {
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
 	p.inFlight, p.latency, p.heardIn = false, a.at-p.askedAt, p.askedIn
-	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a confirmation has overtaken it
+	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a recheck has already got a newer answer
 		return
 	}
 	if p.latest.Presence == expect.Silent && p.awaited <= s.deadline {
-		a.at = min(a.at, s.deadline) // it was due in the rule's time, and nothing else is known of that
+		a.at = min(a.at, s.deadline) // it was asked before the deadline, so it stands for that time
 	}
 	s.setLatest(a.Sample, a.at)
 }
@@ -381,7 +382,7 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 // burstLimiter limits how often a flood of events can start a round.
 type burstLimiter struct {
 	pause time.Duration
-	spent time.Time
+	spent time.Time // advances by pause with each call; calls wait while it is in the future
 }
 
 // wait returns immediately for the first newsBurst calls of a burst, and after that once per pause.

@@ -8,10 +8,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// snapshotTimeout is how long Snapshot waits. A later answer would not be the state of its moment.
+// snapshotTimeout is how long Snapshot waits. A later answer would no longer show the state at the
+// time of the snapshot.
 const snapshotTimeout = 100 * time.Millisecond
 
-// Snapshot asks each peer once, and returns readings without a time. Silent peers have none.
+// Snapshot asks each peer once for its state, and returns the answers without timestamps. It leaves
+// out running peers that do not answer in time.
 func (ev *Evaluator) Snapshot(ctx context.Context, names []string, probes Probes) (out []record.Reading) {
 	for _, got := range ev.SampleAll(ctx, snapshotTimeout, names, probes) {
 		if got.Presence != expect.Silent {

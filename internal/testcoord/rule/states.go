@@ -13,7 +13,12 @@ import (
 	"peerlab.example/peerlab/internal/valuetext"
 )
 
-// This file evaluates rules about states.
+// This file evaluates rules about the current state of the peers, such as "at most 1 of all answer
+// role = leader" or "all agree on member count". It works in rounds, each with one sample per peer.
+// awaitSamples waits until a rule is true, and holdSamples checks that it stays true.
+//
+// A peer is silent if it runs but has not answered, and absent if it is dead or frozen. Silence
+// that an active fault explains is excused.
 
 // awaitSamples samples the peers until the rule is met or ctx ends.
 func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
@@ -41,6 +46,7 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 			r.ExactValue = present[0].Exact
 		}
 		return found, record.Verdict{Result: record.CheckPassed}
+	// Too few peers took part for the rule to be either true or false.
 	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.dependsOnSilent(samples):
 		v = record.InconclusiveVerdict("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
@@ -68,7 +74,7 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 // has really tested the rule. Otherwise a system that never answers would pass.
 type stateInvariant struct {
 	*sampler
-	bounds       Bounds        // those that apply now
+	bounds       Bounds        // the rule's bounds; an invariant's minimum applies only once reached
 	tolerance    time.Duration // how long the rule may be broken
 	testedRounds int           // the number of rounds that have put the rule to the test
 	// blockedSince is the time since which the result has depended on peers that do not answer. It
@@ -103,7 +109,7 @@ func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struc
 	h.deadline = ev.peers.Now() + r.Limit - 1
 	if r.isInvariant() {
 		h.wake, h.tolerance, h.deadline = ev.newWake(), r.Limit, forever
-		h.bounds.Least = 0 // until it has been reached
+		h.bounds.Least = 0 // peers need time to start, so checkRound restores it later
 		if r.Agree {
 			h.tolerance = r.grace()
 		}
@@ -125,7 +131,7 @@ func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struc
 		r.missingValues = h.missingValues()
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
-	if h.verdict.Result != record.CheckViolated { // else the suspicions have come true
+	if h.verdict.Result != record.CheckViolated { // a real violation makes these warnings redundant
 		v.Warnings = slices.Concat(v.Warnings, h.tooFastWarnings(), h.suspicions.warnings())
 	}
 	return v
@@ -257,8 +263,9 @@ func (h *stateInvariant) unexplained(faults record.Faults, samples []expect.Samp
 	return filter(samples, func(s expect.Sample) bool { return !explains(s.Peer) })
 }
 
-// failingPeers returns the peers whose lack of a value fails the rule even without "strict". They get as much time
-// as silent peers.
+// failingPeers returns the peers whose lack of a value fails the rule even in a suite that is not
+// strict. That is so if the result depends on their value, and no fault excuses them. After the end
+// of the rule, they get as much time to answer as silent peers.
 func (h *stateInvariant) failingPeers() []expect.Sample {
 	r, lacking := h.rule, h.withoutValue()
 	switch {

@@ -10,8 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// This file keeps the recent values of a peer, so that divergence.go can tell a peer that lags from
-// one that has diverged.
+// This file keeps the recent values of a peer for "agree on". A peer that only lags has had the
+// same values as the others within the rule's grace period, and one that has diverged has not.
 
 // historySlack is how much history is kept beyond the rule's grace period, because the latest
 // answers may be that old.
@@ -105,7 +105,8 @@ func (t valueHistory) window(latest expect.Sample, from time.Duration) valueWind
 
 func (c valueWindow) moves() bool { return len(c.valueHistory) > 1 }
 
-// passed reports whether a counter has passed the latest value of another peer, perhaps between two samples.
+// passed reports whether this peer's value is a growing counter that has gone through the other
+// peer's latest value, perhaps between two samples.
 func (c valueWindow) passed(other valueWindow) bool {
 	n := other.valueHistory[len(other.valueHistory)-1].number
 	return c.steps > 0 && c.valueHistory[0].number <= n && n <= c.valueHistory[len(c.valueHistory)-1].number
