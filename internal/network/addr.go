@@ -59,29 +59,29 @@ func HostOf(addr string) string {
 	return host
 }
 
-// ResolveHosts replaces host names in the addresses of a peer by IP addresses, because members exchange
-// those. It does not change invalid addresses: peer.New reports them. If by is nil, the system's resolver
-// answers.
-func ResolveHosts(ctx context.Context, by *net.Resolver, listen, gossip, advertise *string) error {
+// ResolveHosts replaces host names by IP addresses in the values of a peer's flags --listen,
+// --gossip and --advertise, because members exchange IP addresses. It does not change invalid
+// addresses: peer.New reports them. If resolver is nil, the system's resolver answers.
+func ResolveHosts(ctx context.Context, resolver *net.Resolver, listen, gossip, advertise *string) error {
 	addr := func(flag string, addr *string) error {
 		if CheckAddr(*addr) != nil {
 			return nil
 		}
 		host, port, _ := net.SplitHostPort(*addr)
-		err := resolveHost(ctx, by, flag, &host)
+		err := resolveHost(ctx, resolver, flag, &host)
 		*addr = net.JoinHostPort(host, port)
 		return err
 	}
-	return errors.Join(addr("--listen", listen), addr("--gossip", gossip), resolveHost(ctx, by, "--advertise", advertise))
+	return errors.Join(addr("--listen", listen), addr("--gossip", gossip), resolveHost(ctx, resolver, "--advertise", advertise))
 }
 
-func resolveHost(ctx context.Context, by *net.Resolver, flag string, host *string) error {
+func resolveHost(ctx context.Context, resolver *net.Resolver, flag string, host *string) error {
 	if *host == "" || net.ParseIP(*host) != nil || strings.ContainsAny(*host, ":%") {
 		return nil // an IP address, or an invalid host
 	}
-	found, err := by.LookupNetIP(ctx, "ip4", *host)
+	found, err := resolver.LookupNetIP(ctx, "ip4", *host)
 	if err != nil {
-		found, err = by.LookupNetIP(ctx, "ip6", *host)
+		found, err = resolver.LookupNetIP(ctx, "ip6", *host)
 	}
 	if err != nil {
 		return fmt.Errorf("%s: no IP address found for %q; give the address itself", flag, *host)

@@ -7,22 +7,26 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// Carrier drives a transit.Model with timers, on a clock that may be virtual. It delivers each
-// packet or stream segment at the time that the model has computed.
+// Carrier runs a transit.Model on a clock, which may be virtual. The model only computes when each
+// packet or stream segment arrives, given the delays, losses and queues of its path. The carrier
+// sets timers, and delivers the data at those times.
 //
 // Callers must hold the lock that they passed to NewCarrier. The carrier holds that lock while it
 // calls a Cargo.
 type Carrier struct {
 	mu    *sync.Mutex
 	model *transit.Model
-	now   func() time.Time // see Memory.SetClock, as for after
+	// now and after are time.Now and time.AfterFunc, unless Memory.SetClock has replaced them.
+	now   func() time.Time
 	after func(time.Duration, func())
-	begin time.Time
-	pipes map[string][]*pipe // by host, for pipesOf; nil unless a Memory owns the carrier
+	begin time.Time // the model counts its time from here
+	// pipes has the pipes (directions of connections) of each host. It is nil unless the carrier
+	// belongs to a Memory, the in-memory network.
+	pipes map[string][]*pipe
 
-	timers     []time.Duration // when its timers fire, the earliest last
-	late       time.Duration   // see Late
-	delivering bool
+	timers     []time.Duration // the times at which the pending timers fire, the earliest last
+	late       time.Duration   // the longest time by which a delivery was overdue
+	delivering bool            // set while HandleEvent may run, so that a Send from there does not recurse
 }
 
 // Cargo is a packet, or one direction of a connection, that a Carrier transports.
@@ -101,8 +105,8 @@ func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 		c.late = max(c.late, now-due)
 	}
 	c.delivering = true
-	for o, ok := c.model.Next(now); ok; o, ok = c.model.Next(now) {
-		o.Load.(Cargo).HandleEvent(o) //nolint:forcetypeassert // the model has no other loads
+	for event, ok := c.model.Next(now); ok; event, ok = c.model.Next(now) {
+		event.Load.(Cargo).HandleEvent(event) //nolint:forcetypeassert // the model has no other loads
 	}
 	c.delivering = false
 	for len(c.timers) > 0 && c.timers[len(c.timers)-1] <= now {
@@ -136,18 +140,18 @@ func (c *Carrier) onTimer() {
 	}
 }
 
-// datagram is a packet of a real socket.
+// datagram is the Cargo for one packet of a real socket.
 type datagram struct {
 	transit.Load
-	deliver func()
-	lostBy  string
+	deliver func() // called when the packet arrives
+	lostBy  string // the ID of the fault that dropped the packet
 }
 
-func (d *datagram) HandleEvent(o transit.Event) {
-	if o.What == transit.Arrived {
+func (d *datagram) HandleEvent(event transit.Event) {
+	if event.What == transit.Arrived {
 		d.deliver()
 	} else {
-		d.lostBy = o.Fault
+		d.lostBy = event.Fault
 	}
 }
 

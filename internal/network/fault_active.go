@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// directedLink is one direction between this peer and another, on one channel.
+// directedLink is one direction between this peer and another, on one channel (a class of traffic,
+// such as packets or RPC).
 type directedLink struct {
 	from, to string // the names of the peers; "" if unknown
 	addr     string // the address of the other peer
@@ -33,11 +34,11 @@ type FaultHits struct {
 	Lost uint64
 }
 
-// activeFault is a fault that has been injected, and not healed yet. HealLink replaces an
-// activeFault with a copy that shares its hitCounts.
+// activeFault is a fault that has been injected, and not healed yet. When Faults.HealLink exempts
+// one link from a fault, it replaces the activeFault with a copy that shares its hitCounts.
 type activeFault struct {
 	Fault
-	numbered bool      // the ID is a number that Set chose
+	numbered bool      // the fault came without an ID, so Faults.Set gave it a number
 	until    time.Time // zero if the fault has no time limit
 	*hitCounts
 }
@@ -92,8 +93,10 @@ func (a *activeFault) count(l directedLink, lost bool) {
 type faultSet struct {
 	list []*activeFault
 
-	mu    sync.Mutex
-	cache map[directedLink][]*activeFault // guarded by mu; caches the results of affecting; nil if the faults name few peers
+	mu sync.Mutex
+	// cache has the results of the method affecting. It is nil if the faults name so few peers that
+	// a search is fast. Guarded by mu.
+	cache map[directedLink][]*activeFault
 }
 
 // If the faults have more than fewNames names, a faultSet remembers its results for up to maxCachedLinks links.
@@ -133,6 +136,8 @@ func (s *faultSet) affecting(l directedLink) []*activeFault {
 	return faults
 }
 
+// search computes the result of affecting without the cache. No fault affects what a peer sends to
+// itself.
 func (s *faultSet) search(l directedLink) (faults []*activeFault) {
 	if l.from != "" && l.from == l.to {
 		return nil

@@ -18,7 +18,8 @@ type ParseError struct {
 	// Word is the wrong word if it should have been one of Choices, and empty otherwise.
 	Word    string
 	Choices []string
-	// Zero is set if the only mistake is an amount or a length of 0. The fault is then complete.
+	// Zero is set if the only mistake is an amount or a duration of 0, as in "loss 0%". The parser
+	// then returns the whole fault along with this error.
 	Zero bool
 }
 

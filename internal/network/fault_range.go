@@ -7,8 +7,9 @@ import (
 	"strings"
 )
 
-// nameRange is a word such as p[1..5000] in a group of a fault. Each peer reads, keeps and logs a fault, so
-// one that spelled out thousands of names would take quadratic time and memory.
+// nameRange is a word such as p[1..5000] in a group of a fault. It stands for the names p1 to
+// p5000. Ranges exist because each peer reads, keeps and logs a fault, so a fault that spelled out
+// thousands of names would take quadratic time and memory.
 type nameRange struct {
 	prefix      string
 	first, last int

@@ -9,6 +9,11 @@ import (
 	"time"
 )
 
+// This file applies network faults to a peer's TCP connections. In a Memory, the in-memory network
+// (f.host is not nil), that network does the work. On real sockets, the bytes of an affected
+// connection take a detour: they pass through an in-memory pipe of the peer's Carrier, which
+// delivers them as late as TCP would under those faults.
+
 const (
 	// maxSendBuffer is how many bytes of a connection can be unsent or unread in one direction before its writer
 	// waits. It is Linux's default limit for the send buffer of a socket (the third value of
@@ -21,8 +26,8 @@ const (
 	linger = 100 * time.Second
 )
 
-// Dial implements Network. If the link is cut, it waits until the cut ends, for at most 30 s. If the
-// address is Unreachable, it fails at once.
+// Dial implements Network. If a partition cuts the link, it waits until the partition ends, for at
+// most 30 s. If an Unreachable fault covers the address, it fails at once.
 func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, error) {
 	route := faultRoute{faults: f, ch: ch, addr: addr}
 	if f.isPassThrough() || f.ctx.Err() != nil {
@@ -41,7 +46,9 @@ func (f *Faults) Dial(ctx context.Context, ch Channel, addr string) (net.Conn, e
 		}
 	}
 	conn, err := route.dial(ctx)
-	if err == nil && f.ctx.Err() != nil { // Close also lifts a cut, perhaps before it ends ctx
+	// Faults.Close heals all partitions, perhaps before ctx is cancelled. A dial that got through
+	// only for that reason must still fail.
+	if err == nil && f.ctx.Err() != nil {
 		return nil, dialError(ctx, string(ch), addr, errors.Join(f.ctx.Err(), conn.Close()))
 	}
 	return conn, err
@@ -61,7 +68,8 @@ func (r faultRoute) dial(ctx context.Context) (net.Conn, error) {
 	return c, nil
 }
 
-// Listen implements Network. Accepted connections pass the peer's link, but have no faults.
+// Listen implements Network. Accepted connections are limited by the bandwidth of the peer's link.
+// They have no faults, because the side that dialled applies those.
 func (f *Faults) Listen(ctx context.Context, addr string) (net.Listener, error) {
 	l, err := f.Network.Listen(ctx, addr)
 	if err != nil || f.host != nil {
@@ -109,7 +117,7 @@ type faultConn struct {
 // is closed. A goroutine moves the bytes between the pipe and the connection.
 type detour struct {
 	*pipe
-	taken atomic.Bool
+	taken atomic.Bool // set once the bytes of this direction go through the pipe
 }
 
 // startDetour starts a detour, unless it has started already. It runs move in a new goroutine, for
@@ -184,7 +192,8 @@ func (c *faultConn) Read(b []byte) (int, error) {
 	return c.in.read(b)
 }
 
-// readInner reads from the real connection, and notices its end.
+// readInner reads from the real connection. When that has ended, it removes it from the peer's list
+// of dialled connections.
 func (c *faultConn) readInner(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -216,16 +225,16 @@ func (c *faultConn) readAhead(first []byte, err error) {
 
 // Close implements net.Conn. Like a kernel, it still sends what was written before.
 func (c *faultConn) Close() error {
-	sends := c.out.taken.Load() || c.route.connNeedsCarrier()
+	flushing := c.out.taken.Load() || c.route.connNeedsCarrier()
 	if c.closed.Swap(true) {
 		return net.ErrClosed
 	}
 	c.faults.dialled.Delete(c)
-	if sends {
+	if flushing {
 		c.startDetour(&c.out, c.send)
-		sends = c.out.end(net.ErrClosed) == nil
+		flushing = c.out.end(net.ErrClosed) == nil
 	}
-	if !sends {
+	if !flushing {
 		c.abort()
 		return nil
 	}
@@ -247,7 +256,8 @@ func (c *faultConn) abortWhenStuck(left int) {
 	})
 }
 
-// CloseWrite is for http.Server; see inboundConn.CloseWrite. It does nothing while bytes may still wait.
+// CloseWrite ends only what this side sends. http.Server uses it, so that clients can read an early
+// answer. It does nothing once writes take the detour, because bytes may still wait there.
 func (c *faultConn) CloseWrite() error {
 	if c.out.taken.Load() {
 		return nil

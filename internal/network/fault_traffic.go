@@ -6,8 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// Traffic returns what the peer has sent and received. In a Memory, that is the traffic of its
-// host. On real sockets, data that bypasses the Carrier is counted with estimated IP and TCP or UDP
+// Traffic returns what the peer has sent and received. In a Memory, the in-memory network, that is
+// the traffic of its host. On real sockets, it is the sum of two counts: the Carrier counts the
+// data that faults or links affect, and f.traffic counts the rest, with estimated IP and TCP or UDP
 // headers, but without acknowledgements.
 func (f *Faults) Traffic() Traffic {
 	if f.host != nil {

@@ -15,7 +15,8 @@ import (
 // connection closes an old one. Connections that never sent anything go first. After them, the
 // source with the most connections loses its quietest one. An honest client connects again.
 //
-// The count of accepted connections serves as a clock. It costs a Read only two atomic loads.
+// The count of accepted connections serves as the clock that tells how long a connection has been
+// quiet. This clock costs a Read only two atomic loads.
 type inboundLimiter struct {
 	maxConns int
 	accepted atomic.Uint64
@@ -93,8 +94,9 @@ func (c *inboundConn) rank(from map[string]int) []uint64 {
 	if heard == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.maxConns)/4 { //nolint:gosec // the limit is positive
 		heard = c.number
 	}
-	others := uint64(evictionSample - from[c.from]) //nolint:gosec // a source has at most the whole sample
-	return []uint64{min(heard, 1), others, heard, c.number}
+	// A source with more connections gets a smaller number, and so sorts first.
+	sourceRank := uint64(evictionSample - from[c.from]) //nolint:gosec // a source has at most the whole sample
+	return []uint64{min(heard, 1), sourceRank, heard, c.number}
 }
 
 func (c *inboundConn) Read(b []byte) (int, error) {

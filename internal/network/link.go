@@ -8,10 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// Links describes the network of a run without its faults. The zero value has no limits and no
-// latency. Links must not change while a network uses it.
+// Links describes the network of a run without its faults: the fixed latencies and bandwidths. The
+// zero value has no limits and no latency. Links must not change while a network uses it.
 type Links struct {
-	// Own has the link of each peer that has one.
+	// Own has, by name, the link that connects each peer to the network. Peers without an entry
+	// have no limits.
 	Own map[string]Link `json:",omitempty"`
 	// Between has the latencies between groups. If several connect two peers, the last one counts.
 	Between []Distance `json:",omitempty"`
@@ -45,8 +46,9 @@ func (l Links) Latency(from, to string) time.Duration {
 	return ends
 }
 
-// Outside is the name of the coordinator. Its traffic passes no link, has no faults, and is not counted.
-// No peer can have this name.
+// Outside is the name that paths use for the coordinator, the process that runs a test. Its traffic
+// passes no link, has no faults, and is not counted. No peer can have this name, because of the
+// comma.
 const Outside = ",coordinator"
 
 // Path returns the latencies, faults and queues from one peer to another. base has the conditions
@@ -55,8 +57,9 @@ func (l Links) Path(base transit.Conditions, faults []Fault, from, to string, ch
 	return l.path(base, affecting(faults, from, to, ch), from, to)
 }
 
-// Queues returns the queues that data must pass from one peer to another, in order: the uplink, the
-// limits of faults, and the downlink. Channels share a limit if it is in the result for each of them.
+// Queues returns the queues that data must pass from one peer to another, in order: the sender's
+// uplink, the queues of Bandwidth faults, and the receiver's downlink. If the results for two
+// channels contain the same queue, those channels share its bandwidth.
 func (l Links) Queues(faults []Fault, from, to string, ch Channel) []transit.Queue {
 	return l.queues(affecting(faults, from, to, ch), from, to)
 }
@@ -83,7 +86,8 @@ func affecting(faults []Fault, from, to string, ch Channel) (some []*Fault) {
 	return some
 }
 
-// path is Path for faults that are known to affect this link.
+// path returns the latencies, faults and queues from one peer to another. Unlike Path, it takes
+// only faults that are known to affect this link.
 func (l Links) path(base transit.Conditions, faults []*Fault, from, to string) transit.Path {
 	p := transit.Path{From: from, To: to, Base: base, Local: from == Outside || to == Outside}
 	if p.Local {
@@ -126,7 +130,8 @@ func bandwidthQueues(faults []*Fault) (queues []transit.Queue) {
 	return queues
 }
 
-// channelBits returns the value for transit.Queue.Channels.
+// channelBits returns the channels that the fault affects as a bit set, with bit i for
+// channelNames[i].
 func (r *Fault) channelBits() (bits uint8) {
 	for i, name := range channelNames {
 		if r.On(Channel(name)) {

@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
-// LinkSettings are the parts of a Link that a line names. The others are zero.
+// LinkSettings are the values that a line such as "link alice up 10Mbit/s" sets. Values that the
+// line does not mention are zero or nil. Up and Down are in bytes per second.
 type LinkSettings struct {
 	Up, Down int64
 	Latency  *time.Duration
@@ -54,7 +55,9 @@ func ParseLinkSettings(text string) (s LinkSettings, err error) {
 	return s, nil
 }
 
-// longestLinkDelay keeps the three latencies of a path within the 4 minutes that the kernel allows.
+// longestLinkDelay limits the latency of a link. A path adds up three of them (the link at each
+// end, and the distance between), and the sum must stay within the 4 minutes that the kernel
+// allows.
 const longestLinkDelay = time.Minute
 
 func (p *faultParser) linkLatency(text string) time.Duration {
@@ -68,7 +71,8 @@ func (p *faultParser) linkLatency(text string) time.Duration {
 	return delay
 }
 
-// Kinds returns the kinds of faults that need the same parts of a kernel as the links do.
+// Kinds returns Bandwidth if some link limits bandwidth, and Latency if some link has a latency. A
+// kernel that can inject those kinds of faults can also enforce the links.
 func (l Links) Kinds() (kinds []FaultKind) {
 	limits, delays := false, slices.ContainsFunc(l.Between, func(d Distance) bool { return d.Latency > 0 })
 	for _, own := range l.Own {

@@ -9,6 +9,10 @@ import (
 	"unsafe"
 )
 
+// This file is built into peers that run on a simulated machine. There the host, which is the
+// simulator, injects network faults outside the peer's process, so the peer has to ask it why a
+// packet was dropped.
+
 // asking is locked from a send until the host has said whether it dropped that packet, because the
 // host remembers only the latest one. It also caches the latest answer, because a partition of many
 // peers is slow to decode.
@@ -27,6 +31,7 @@ func askMachine(c *faultPacketConn, send func() (*Fault, error)) (droppedBy *Fau
 	if droppedBy != nil || !ok {
 		return droppedBy, err
 	}
+	// The first call returns the size of the fault's JSON, and the second one fetches it.
 	if size := hostDroppedBy(uint32(local.Port), nil, 0); size > 0 {
 		text := make([]byte, size)
 		hostDroppedBy(uint32(local.Port), unsafe.Pointer(&text[0]), size)

@@ -2,8 +2,9 @@ package network
 
 import "unsafe"
 
-// hostDroppedBy returns the size of the JSON of the fault that has dropped the latest packet from a port at
-// once, or 0. It writes that JSON if it has room.
+// hostDroppedBy asks the simulator which fault has dropped the latest packet from a port as it was
+// sent. It returns the size of that fault's JSON, or 0 if there is none. It writes the JSON to buf
+// if it fits into room bytes.
 //
 //go:wasmimport machine dropped_by
 func hostDroppedBy(port uint32, buf unsafe.Pointer, room uint32) uint32

@@ -14,11 +14,13 @@ import (
 // and is a Network. Nothing takes time unless SetConditions or SetLinks says so. All waiting is on channels and
 // conditions, so Memory runs in virtual time (testing/synctest).
 type Memory struct {
-	carrier    *Carrier
-	conditions func(from, to string) transit.Conditions // see SetConditions
-	names      func(ip string) string                   // see SetLinks
-	links      Links
-	unplugged  map[string]bool // guarded by the lock of carrier; the hosts that KillSilently has killed
+	carrier *Carrier
+	// conditions returns the base latency and loss between two IP addresses.
+	conditions func(from, to string) transit.Conditions
+	// names returns the name of the peer at an IP address, under which links has its link.
+	names     func(ip string) string
+	links     Links
+	unplugged map[string]bool // guarded by the lock of carrier; the hosts that KillSilently has killed
 	// A host is identified by its first IP address, even after Move. firstAddrOf maps an address to
 	// the host that has last moved there, and currentAddrOf maps a host to its current address. The
 	// lock of carrier guards both.
@@ -26,7 +28,7 @@ type Memory struct {
 
 	mu        sync.Mutex                       // may be taken with the lock of carrier held
 	hosts     map[string]*memoryHost           // guarded by mu; by IP address
-	lastPort  int                              // guarded by mu; see nextAddr
+	lastPort  int                              // guarded by mu; counts the ports that were assigned automatically
 	packets   map[memoryAddr]*memoryPacketConn // guarded by mu
 	listeners map[memoryAddr]*memoryListener   // guarded by mu
 }
@@ -42,8 +44,9 @@ func NewMemory() *Memory {
 	}
 }
 
-// SetClock replaces time.Now and time.AfterFunc for the data in flight, which must not depend on
-// the clock or the life of its sender. Call it before the network is used.
+// SetClock replaces time.Now and time.AfterFunc for the data in flight. Data must arrive on time
+// even if its sender has a skewed clock, or has been killed. Call SetClock before the network is
+// used.
 func (m *Memory) SetClock(now func() time.Time, after func(time.Duration, func())) {
 	m.carrier.now, m.carrier.after, m.carrier.begin = now, after, now()
 }
@@ -97,7 +100,8 @@ func (m *Memory) KillSilently(ip string) {
 	m.Kill(ip)
 }
 
-// forgetClosed silences the connections that a host has closed, but whose end has not arrived.
+// forgetClosed handles the connections that a silently killed host had already closed, but whose
+// FIN has not arrived yet. It discards that FIN, so the other ends learn nothing.
 func (m *Memory) forgetClosed(h *memoryHost) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()

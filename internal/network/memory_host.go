@@ -15,18 +15,23 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// memoryHost is the network of the processes that currently run on one host.
+// memoryHost is the Network of the processes that currently run on one host of a Memory, the
+// in-memory network. After Memory.Kill, a new memoryHost takes its place.
 type memoryHost struct {
 	memory *Memory
 	ip     string
 
-	alive  context.Context // ends with Kill
-	kill   context.CancelFunc
-	open   map[any]func() error          // guarded by memory.mu; ends each open socket
-	frozen atomic.Pointer[chan struct{}] // nil unless the host is frozen; closed when it thaws
+	alive context.Context // ends with Kill
+	kill  context.CancelFunc
+	// open maps each open socket to the function that ends it when the host is killed. Guarded by
+	// memory.mu.
+	open map[any]func() error
+	// frozen is nil unless Memory.Freeze has paused the host. The channel is closed when it
+	// resumes.
+	frozen atomic.Pointer[chan struct{}]
 }
 
-// awaitThaw waits while the host is frozen, or until done is closed.
+// awaitThaw waits while the host is paused by Memory.Freeze, or until done is closed.
 func (h *memoryHost) awaitThaw(done <-chan struct{}) error {
 	if thawed := h.frozen.Load(); thawed != nil {
 		select {
@@ -152,7 +157,7 @@ func (h *memoryHost) dial(ctx context.Context, to memoryRoute) (*memoryConn, err
 			return c, err
 		}
 		select {
-		case <-time.After(transit.FirstTimeout):
+		case <-time.After(transit.FirstTimeout): // as TCP waits before it repeats a SYN
 		case <-ctx.Done():
 			return nil, ctx.Err()
 		}
@@ -176,8 +181,8 @@ func (h *memoryHost) connect(to memoryRoute) (*memoryConn, error) {
 	case len(l.backlog) == cap(l.backlog):
 		return nil, errBacklogFull
 	}
-	near, far := newConns(h, l.host, h.nextAddr(), to)
-	h.open[near], l.host.open[far] = near.reset, far.reset
-	l.backlog <- far
-	return near, nil
+	client, server := newConns(h, l.host, h.nextAddr(), to)
+	h.open[client], l.host.open[server] = client.reset, server.reset
+	l.backlog <- server
+	return client, nil
 }

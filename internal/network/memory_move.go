@@ -2,8 +2,10 @@ package network
 
 import "cmp"
 
-// Move gives a host an unused address. The host is identified by its first address, and must have no processes.
-// Its name, its links and its traffic follow it. Nothing answers at the old address, until a host moves there.
+// Move gives a host of the in-memory network a new IP address, which must be unused. first is the
+// address with which the host began, and which always identifies it. The host must have no
+// processes. It keeps its name, its links and its traffic counters. Nothing answers at the old
+// address, until a host moves there.
 func (m *Memory) Move(first, to string) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()

@@ -14,11 +14,12 @@ func (m *Memory) SetConditions(seed uint64, between func(from, to string) transi
 	m.carrier.SetSeed(seed)
 }
 
-// SetLinks gives the peers their uplinks and downlinks. names returns the name of the peer at an IP
-// address, or Outside. Call SetLinks before the network is used.
+// SetLinks gives the peers their fixed latencies and bandwidths. names returns the name of the peer
+// at an IP address, or Outside for the coordinator. Call SetLinks before the network is used.
 func (m *Memory) SetLinks(names func(ip string) string, links Links) { m.names, m.links = names, links }
 
-// Traffic returns what the host with this first address has sent and received since the network began.
+// Traffic returns what a host has sent and received since the network began. ip is the address with
+// which the host began, even if it has moved since.
 func (m *Memory) Traffic(ip string) Traffic {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
@@ -29,19 +30,23 @@ func (m *Memory) Traffic(ip string) Traffic {
 type memoryRoute struct {
 	memory   *Memory
 	from, to string
-	faults   faultRoute // of the peer that sends the packet, or dials the connection
+	// faults selects the faults of the peer that sends the packet, or dials the connection.
+	faults faultRoute
 }
 
 func (h *memoryHost) route(to faultRoute) memoryRoute {
 	return memoryRoute{h.memory, h.ip, HostOf(to.addr), to}
 }
 
-// Path implements transit.Load.
+// Path implements transit.Load. It returns the latencies, faults and queues of the route or, with
+// back, of its return path.
 func (r memoryRoute) Path(back bool) transit.Path {
 	m, from, to := r.memory, r.from, r.to
 	if back {
 		from, to = to, from
 	}
+	// The path is silent, and drops everything, if one end was killed silently, or if the receiver
+	// has moved away from its address. Traffic within one host passes no link.
 	links, local, silent := m.links, from == to, m.unplugged[from] || m.unplugged[to] || m.vacant(to)
 	if from, to = m.firstAddr(from), m.firstAddr(to); from == to {
 		links = Links{}
@@ -57,11 +62,13 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	return p
 }
 
-// abortSlowed ends the connections that the faults of a peer affect. The other ends lose what has not arrived.
+// abortSlowed ends the connections that a peer has dialled and that its faults affect. It is called
+// when the peer's Faults are closed. The other ends lose what has not arrived.
 func (m *Memory) abortSlowed(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	for _, p := range m.carrier.pipesOf(m.firstAddr(f.host.ip)) {
+		// Only the pipe from the dialler has the route itself. The other one has its return path.
 		route, dials := p.Load.(memoryRoute)
 		if !dials {
 			route, _ = p.reverse.Load.(memoryRoute)

@@ -15,7 +15,7 @@ const (
 	// a small TCP socket. It must not be 0: both ends of a gRPC connection write first, and would
 	// wait for each other.
 	window = 256 << 10
-	// The keep-alive that Go gives a connection.
+	// The interval and the number of the keep-alive probes that Go sets on a TCP connection.
 	keepAliveEvery, keepAliveProbes = 15 * time.Second, 9
 )
 
@@ -50,14 +50,17 @@ func (l *memoryListener) Close() error {
 	return nil
 }
 
-// memoryConn is one end of a connection in memory.
+// memoryConn is one end of a connection in memory. It reads from the pipe in, and writes to the
+// pipe out. In the comments below, "the lock" is that of the network's Carrier, which guards all
+// pipes.
 type memoryConn struct {
 	pipePair
 	host          *memoryHost // of the process at this end
 	local, remote memoryAddr
 }
 
-func newConns(from, to *memoryHost, local memoryAddr, route memoryRoute) (near, far *memoryConn) {
+// newConns returns both ends of a new connection. local is the address of the client.
+func newConns(from, to *memoryHost, local memoryAddr, route memoryRoute) (client, server *memoryConn) {
 	remote := memoryAddr(route.faults.addr)
 	there, back := from.memory.carrier.newPipes(route, window)
 	return &memoryConn{pipePair{back, there}, from, local, remote}, &memoryConn{pipePair{there, back}, to, remote, local}
@@ -78,8 +81,8 @@ func (c *memoryConn) Write(b []byte) (int, error) {
 	return c.out.write(b)
 }
 
-// Close ends both directions. The other end can still read what was written. Its writes fail when the
-// end has arrived.
+// Close ends both directions. The other end can still read what was written. Its writes fail once
+// the FIN has reached it.
 func (c *memoryConn) Close() error {
 	return c.closeWith(func() {
 		c.out.closedBy = c
@@ -100,6 +103,7 @@ func (c *memoryConn) closeWith(tell func()) error {
 		return net.ErrClosed
 	}
 	c.in.stopReading()
+	// Once the FIN has reached the other end, its writes fail with EPIPE.
 	c.out.atEnd = func() { c.in.drop(nil, opError("write", c.local, syscall.EPIPE)) }
 	if c.out.ended {
 		c.out.atEnd()
@@ -139,7 +143,8 @@ func (c *memoryConn) dropSilently() {
 	c.awaitProbe(keepAliveProbes)
 }
 
-// sendReset tells the other end that this one is gone, unless an end was sent already. The lock is held.
+// sendReset tells the other end that this one is gone, unless a FIN or a reset was sent already.
+// The lock is held.
 func (c *memoryConn) sendReset() {
 	if c.out.endErr == nil {
 		c.out.sendEnd(opError("read", c.local, syscall.ECONNRESET))

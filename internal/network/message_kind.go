@@ -6,8 +6,10 @@ import (
 	"sync"
 )
 
-// A message kind is a channel inside Packets. Only the sender knows the kind of a packet, so a fault for
-// one works only in the sender's Faults, and not in a network outside the peers.
+// A Channel is a class of traffic that a fault can select: Packets, Streams or RPC. A message kind
+// is a narrower channel inside Packets, such as "call:get" for the requests to the handler "get".
+// Only the sender knows the kind of a packet. So a fault for a kind works only if the sending peer
+// applies it, and not if a kernel or a simulator outside the peers does.
 
 // App is the message kind of all packets of applications. It includes the kinds of Call and Reply.
 const App Channel = "app"

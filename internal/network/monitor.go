@@ -16,9 +16,9 @@ type monitor struct {
 // init sets the lock.
 func (m *monitor) init(mu *sync.Mutex) { m.mu, m.changed.L = mu, mu }
 
-// waiterState is the state of the readers or of the writers.
+// waiterState is the state of one side of a socket: that of its readers, or that of its writers.
 type waiterState struct {
-	err      error     // for all further calls; nil while this side is open
+	err      error     // the error that all further calls get; nil while this side is open
 	deadline time.Time // the deadline of calls; zero means never
 }
 

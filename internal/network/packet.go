@@ -18,7 +18,7 @@ const maxUnread = 1024
 // and for deadlines. Write deadlines have no effect, because Put never waits.
 type PacketQueue struct {
 	monitor
-	lock    sync.Mutex  // is mu
+	lock    sync.Mutex  // the mutex to which monitor.mu points
 	reader  waiterState // guarded by mu
 	packets []packet    // guarded by mu
 }
@@ -104,7 +104,7 @@ type memoryPacketConn struct {
 	*PacketQueue
 	host *memoryHost
 	addr memoryAddr
-	from net.Addr // addr, for the packets that it sends
+	from net.Addr // addr as an interface value, converted once for all packets that it sends
 }
 
 func (c *memoryPacketConn) ReadFrom(b []byte) (int, net.Addr, error) {
@@ -128,7 +128,9 @@ func (c *memoryPacketConn) WriteTo(b []byte, to net.Addr) (int, error) {
 	return len(b), nil
 }
 
-// sendWith sends a packet that has the faults of a route. It is otherwise like PacketSocket.Send.
+// sendWith sends a packet without copying it, and applies the faults of the route. It returns the
+// fault that has dropped the packet at once, if any. For an Unreachable fault, it also returns an
+// error.
 func (c *memoryPacketConn) sendWith(data []byte, to faultRoute) (droppedBy *Fault, err error) {
 	if err := cmp.Or(c.host.awaitThaw(nil), c.Err()); err != nil {
 		return nil, err
@@ -148,7 +150,7 @@ func (c *memoryPacketConn) sendWith(data []byte, to faultRoute) (droppedBy *Faul
 type memoryPacket struct {
 	memoryRoute
 	packet packet
-	lostBy string
+	lostBy string // the ID of the fault that has dropped it
 }
 
 // HandleEvent implements Cargo.

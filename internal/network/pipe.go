@@ -12,8 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// pipe is one direction of a connection. It keeps the bytes, and its carrier decides when they arrive.
-// The lock of the carrier guards it.
+// pipe is one direction of a connection. It keeps the bytes, while the TCP model of its Carrier,
+// which knows only their number, decides when they arrive. "The end" is the FIN or reset that
+// follows the last byte. "The lock" is that of the carrier, and guards the pipe.
 type pipe struct {
 	monitor
 	carrier      *Carrier
@@ -21,13 +22,13 @@ type pipe struct {
 	reverse      *pipe
 	capacity     int // how many bytes can be unsent or unread before writers wait
 
-	stream         transit.Stream // 0 until something is sent
+	stream         transit.Stream // its ID in the model; 0 until something is sent
 	data           []byte         // written, and not read yet
 	arrived        int            // how much of data can be read
 	endErr         error          // what readers get after the data; nil until the end is sent
 	ended          bool           // whether the end has arrived
 	reader, writer waiterState
-	closedBy       *memoryConn // in a Memory, the end that has written and is closed now
+	closedBy       *memoryConn // in a Memory, the connection that wrote to this pipe, once it is closed
 
 	// atEnd is called when the end arrives, and atData when bytes do. Both may be nil.
 	atEnd, atData func()
@@ -52,7 +53,9 @@ func (c *Carrier) registerPipe(p *pipe) {
 	path := p.Path(false)
 	for _, host := range []string{path.From, path.To} {
 		pipes := c.pipes[host]
-		if len(pipes) == cap(pipes) { // forgets the closed ones
+		// Before the slice grows, remove the closed pipes, and make room for as many again as
+		// remain.
+		if len(pipes) == cap(pipes) {
 			pipes = c.pipesOf(host)
 			pipes = slices.Grow(pipes, len(pipes))
 		}
@@ -192,15 +195,16 @@ func (p *pipe) sendEnd(err error) {
 	p.send(func(m *transit.Model, now time.Duration) { m.End(now, p.stream) })
 }
 
-// abort is drop for callers without the lock.
+// abort takes the lock, and calls drop.
 func (p *pipe) abort(read, write error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.drop(read, write)
 }
 
-// drop throws away everything that is not read, and closes the sides whose error is not nil. A side that
-// has ended keeps its error. The lock is held.
+// drop throws away everything that is not read. From then on, readers get the error read, and
+// writers get the error write. A nil error leaves that side open, and a side that is closed already
+// keeps its error. The lock is held.
 func (p *pipe) drop(read, write error) {
 	p.carrier.model.Close(p.stream)
 	p.stream, p.data, p.arrived = 0, nil, 0
@@ -217,7 +221,8 @@ func (e pipePair) SetDeadline(t time.Time) error {
 	return errors.Join(e.SetReadDeadline(t), e.SetWriteDeadline(t))
 }
 
-// handshake takes the lock, and waits for the round trip that opens a connection.
+// handshake waits for the round trip that opens a connection. The SYN and the SYN-ACK are each a
+// pipe without data, whose reader gets io.EOF when it arrives. The caller must not hold the lock.
 func (c *Carrier) handshake(ctx context.Context, route transit.Load) error {
 	there, back := c.newPipes(route, 0)
 	for _, p := range []*pipe{there, back} {

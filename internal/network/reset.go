@@ -13,6 +13,10 @@ import (
 	"time"
 )
 
+// This file implements the fault "reset", as in "reset alice <-> bob". It ends one open TCP
+// connection between the named peers, and both ends get ECONNRESET. Unlike other faults, it happens
+// once and does not last.
+
 // ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseFault. The result
 // only selects connections; see Fault.ResetOne. Errors are *ParseError.
 func ParseReset(text string) (Fault, error) { return parseFault(text, []string{string(Reset)}) }
@@ -45,11 +49,14 @@ type Connection struct {
 // ToPeer reports whether the other end is a peer.
 func (c Connection) ToPeer() bool { return c.Other != "" && c.Other != Outside && c.Other != Bootstrap }
 
-// ResetOne resets one of the connections of the peer self that the fault selects. It returns the name of the
-// other end, or "" if the fault selects none. open has the oldest first.
+// ResetOne resets one connection of the peer self, among those that the fault selects. open lists
+// the peer's connections, the oldest first. It returns the name of the other end, or "" if the
+// fault selects none.
 //
-// The key determines the choice: the connection with the highest KeyedRandom wins. So connections
-// to other peers or ports can come and go without changing the order of the rest.
+// The choice is random, but reproducible: each connection gets a score from KeyedRandom, and the
+// highest wins. The score depends only on the key, on the connection's ends, and on how many older
+// connections have the same ends. So connections to other peers or ports can come and go without
+// changing the order of the rest.
 func (r *Fault) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
 	var chosen *Connection
 	var best uint64
@@ -81,6 +88,8 @@ func KeyedRandom(key uint64, name string) uint64 {
 func (f *Faults) Connections() (open []Connection) {
 	resolve := f.names.Load().resolve
 	if f.host != nil {
+		// Accepted connections are listed too, but without a name, because their remote port
+		// identifies no peer.
 		return f.host.memory.connections(f.host.ip, resolve) // the remote port of an accepted one has no name
 	}
 	since := map[*faultConn]time.Time{}
@@ -111,8 +120,8 @@ func (c *faultConn) resetError(op string) error {
 	return &net.OpError{Op: op, Net: "tcp", Source: c.LocalAddr(), Addr: c.RemoteAddr(), Err: err}
 }
 
-// Connections returns the open connections of a host. SetLinks has the names. After a reset, both ends get
-// ECONNRESET.
+// Connections returns the open connections of a host. The other ends are named by the function that
+// was passed to SetLinks. After a reset, both ends get ECONNRESET.
 func (m *Memory) Connections(ip string) []Connection {
 	return m.connections(ip, func(addr string) string {
 		m.carrier.mu.Lock()
@@ -121,7 +130,8 @@ func (m *Memory) Connections(ip string) []Connection {
 	})
 }
 
-// connections is Connections with a function that names the other end by its address.
+// connections returns the open connections of a host. name returns the name of the peer at a remote
+// address.
 func (m *Memory) connections(ip string, name func(addr string) string) (open []Connection) {
 	for _, c := range m.established(ip) {
 		route, dials := c.out.Load.(memoryRoute)

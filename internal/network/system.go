@@ -38,7 +38,9 @@ func (system) Listen(ctx context.Context, addr string) (net.Listener, error) {
 		return nil, err
 	}
 	c := net.ListenConfig{Control: giveUpUnacked} // accepted connections inherit it
-	c.SetMultipathTCP(false)                      // the function strangers could not read the options of such a socket
+	// Without Multipath TCP, because the function strangers, which looks for listeners that bypass
+	// System, could not read the options of such a socket.
+	c.SetMultipathTCP(false)
 	l, err := c.Listen(ctx, "tcp", withLoopback(addr))
 	if err != nil {
 		return nil, explainBind(addr, err)

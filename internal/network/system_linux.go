@@ -10,17 +10,19 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// giveUpUnacked applies tcpUserTimeout to a socket. It is the Control function of dialers and
-// listeners.
+// giveUpUnacked makes the kernel close a connection whose data stays unacknowledged for
+// tcpUserTimeout. It is the Control function of dialers and listeners.
 func giveUpUnacked(_, _ string, c syscall.RawConn) error {
-	var set error
+	var setErr error
 	err := c.Control(func(fd uintptr) {
-		set = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(tcpUserTimeout.Milliseconds()))
+		setErr = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_USER_TIMEOUT, int(tcpUserTimeout.Milliseconds()))
 	})
-	return errors.Join(err, set)
+	return errors.Join(err, setErr)
 }
 
-// strangers returns the addresses at which this process accepts TCP connections without System.
+// strangers returns the addresses at which this process accepts TCP connections that bypass the
+// Network of System, and so escape its faults. It recognizes the listeners of System by the timeout
+// that giveUpUnacked has set on them.
 func strangers() (addrs []string) {
 	files, _ := os.ReadDir("/proc/self/fd")
 	for _, f := range files {
