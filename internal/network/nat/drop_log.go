@@ -10,9 +10,10 @@ import (
 // maxFlows limits the flows in a DropLog. A full log is cleared.
 const maxFlows = 4096
 
-// DropLog remembers the flows whose packets routers drop, so that a failure can be explained. It
-// forgets a flow when a packet of it passes. The zero value is empty. It is not safe for concurrent
-// use.
+// DropLog remembers the flows whose packets NAT routers drop, so that a failure can be explained.
+// Here a flow is all packets with the same Packet value: the same router, ends, protocol, address
+// and reason. The log forgets a flow when a packet of it passes. The zero value is empty. It is not
+// safe for concurrent use.
 type DropLog struct {
 	dropped map[Packet]dropTimes
 }
@@ -38,6 +39,7 @@ func (l *DropLog) Add(now time.Duration, p Packet) {
 	if l.dropped == nil {
 		l.dropped = map[Packet]dropTimes{}
 	}
+	// The packet has passed, so forget its earlier drops, whatever their reason was.
 	if p.Why == "" {
 		for _, p.Why = range Reasons {
 			delete(l.dropped, p)

@@ -10,8 +10,9 @@ import (
 type Reason string
 
 // The reasons. A router names the first that applies.
+// In the comments, "it" is the packet, and "the peer" is the one behind the router.
 const (
-	Private   Reason = "private"    // it is for the peer's own address
+	Private   Reason = "private"    // it is addressed to the peer's private address
 	Moved     Reason = "moved"      // it is for an earlier address of the router
 	Incoming  Reason = "incoming"   // it opens a TCP connection from outside
 	Ended     Reason = "ended"      // its mapping was idle for too long, or the router has forgotten it
@@ -25,8 +26,9 @@ var Reasons = []Reason{Moved, Ended, Incoming, OtherPort, Unasked, Private}
 // Packet describes a packet that has reached a router. Routers report all packets that they drop.
 // Of those that they let in, they report UDP packets, and the SYN-ACK of a TCP connection.
 type Packet struct {
-	// Router is the peer behind the router. From has sent the packet to the peer To. From is Router only
-	// if that peer has sent on a TCP connection whose mapping has ended.
+	// Router is the name of the peer behind the router. From and To name the sender and the
+	// receiver. Usually the packet comes from outside. From equals Router only if that peer has
+	// sent on a TCP connection whose NAT mapping has expired.
 	Router, From, To string
 	TCP              bool
 	// Address is the destination of the packet, as its sender wrote it.
@@ -46,12 +48,12 @@ func (p Packet) Protocol() string {
 // String says in words which packet a router has dropped, and why.
 func (p Packet) String() string { return p.What() + ", because " + p.Because() }
 
-// What is the first half of String.
+// What says which packet a router has dropped.
 func (p Packet) What() string {
 	return fmt.Sprintf("%s's router dropped %s for %s from %s", p.Router, strings.ToUpper(p.Protocol()), p.Address, p.From)
 }
 
-// Because is the second half of String.
+// Because says why the router has dropped the packet.
 func (p Packet) Because() string {
 	switch p.Why {
 	case Private:
@@ -67,5 +69,5 @@ func (p Packet) Because() string {
 	case Unasked:
 		return p.Router + " had sent nothing to that address"
 	}
-	return string(p.Why) // from a later version
+	return string(p.Why) // an unknown reason, from a later version of peerlab
 }

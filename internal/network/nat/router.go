@@ -47,8 +47,9 @@ const DefaultIdle = 2 * time.Minute
 // PublicAddrs has the public addresses of all routers.
 var PublicAddrs = netip.MustParsePrefix("100.64.0.0/10")
 
-// PublicAddr returns the address of a peer's router after some moves. It has the last two bytes of the
-// peer's own address, so faults can recognize the peer. After 64 moves, addresses repeat.
+// PublicAddr returns the address of a peer's router after it has changed its address moves times.
+// It has the last two bytes of the peer's own address, so faults can recognize the peer. After 64
+// moves, addresses repeat.
 func PublicAddr(own netip.Addr, moves int) netip.Addr {
 	b := own.As4()
 	return netip.AddrFrom4([4]byte{100, byte(64 + moves%64), b[2], b[3]})
