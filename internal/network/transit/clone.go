@@ -5,10 +5,12 @@ import (
 	"slices"
 )
 
-// Clone returns a copy that behaves identically. load returns the copy of a load. Both models share
-// the slices of each Path, which never change.
+// Clone returns a deep copy of the model, which behaves identically. A Load (a packet or a stream)
+// belongs to the model's owner, so the function load must return the owner's copy of it. Both
+// models share the slices of each Path, which never change.
 func (m *Model) Clone(load func(Load) Load) *Model {
 	n := clone(m)
+	// A transmission can be in several lists at once, and must be copied only once.
 	copyOf := map[*transmission]*transmission{nil: nil}
 	copyAll := func(all []*transmission) (copies []*transmission) {
 		for _, p := range all {

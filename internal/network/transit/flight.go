@@ -8,25 +8,29 @@ import (
 	"time"
 )
 
-// A flight is the part of a path between the queues of the sender and those of the receiver. This
-// file applies latency, loss, duplication and reordering there.
+// A transmission (a packet, a TCP segment or an acknowledgement) passes three stages: the bandwidth
+// queues of the sender, its flight across the network, and the queue of the receiver. This file
+// models the flight, where latency, loss, duplication and reordering happen.
+//
+// To reorder a packet, the model holds it back until the next packet between the same hosts has
+// overtaken it. A cut is a fault that drops everything, such as a partition.
 
-// HeldBack is how long a packet waits for another one to overtake it. It is shorter than memberlist's
-// default probe timeout.
+// HeldBack is the longest time that a packet waits for another one to overtake it. It is shorter
+// than memberlist's default probe timeout.
 const HeldBack = 100 * time.Millisecond
 
 // inFlight is the state of a transmission during its flight.
 type inFlight struct {
 	due    time.Duration // when it would arrive without faults
-	delays []faultDelay  // by the faults that still last
+	delays []faultDelay  // what each fault that is still active adds
 	held   bool          // whether it waits to be overtaken
 }
 
 // faultDelay is what one fault adds to a flight.
 type faultDelay struct {
-	by   Fault
-	late time.Duration
-	held bool
+	by   Fault         // the fault
+	late time.Duration // the latency that it adds
+	held bool          // whether it holds the packet back
 }
 
 // arrivalTime returns when the flight ends, unless the packet waits to be overtaken.
@@ -77,6 +81,7 @@ func (m *Model) linkStateOf(key linkKey) *linkState {
 	return w
 }
 
+// sampleEffect draws what a fault does to a transmission, from that fault's own random numbers.
 func (m *Model) sampleEffect(p *transmission, f Fault) sampledEffect {
 	if f.constant() {
 		return sampledEffect{late: f.Delay}
@@ -91,14 +96,15 @@ func (m *Model) startFlight(p *transmission) {
 		m.lose(p, by)
 		return
 	}
-	plain := m.sampleEffect(p, Fault{Conditions: p.path.Base})
-	if plain.lost {
+	base := m.sampleEffect(p, Fault{Conditions: p.path.Base})
+	if base.lost {
 		m.lose(p, Fault{})
 		return
 	}
-	p.passed, p.due, p.held = flightRank, m.now+plain.late, plain.held
+	// Setting passed to flightRank records that the sender's queues are behind it.
+	p.passed, p.due, p.held = flightRank, m.now+base.late, base.held
 	copies := 1
-	if plain.twice {
+	if base.twice {
 		copies++
 	}
 	for _, f := range p.path.Faults {
@@ -111,7 +117,7 @@ func (m *Model) startFlight(p *transmission) {
 			copies *= 2
 		}
 		if drawn != (sampledEffect{}) {
-			p.hit(f.ID, false)
+			p.hit(f.ID, false) // count that the fault has affected it without losing it
 			p.delays, p.held = append(p.delays, faultDelay{f, drawn.late, drawn.held}), p.held || drawn.held
 		}
 	}
@@ -190,5 +196,5 @@ func (m *Model) endFlight(p *transmission) {
 	m.forward(p)
 }
 
-// Flying returns how many packets are late because of a latency. Their number has no limit.
+// Flying returns how many packets are in flight. The model does not limit their number.
 func (m *Model) Flying() int { return m.flying }

@@ -5,20 +5,23 @@ import (
 	"time"
 )
 
-// Model tracks all data in transit. It is not safe for concurrent use. Times count from any fixed
-// moment.
+// Model tracks all data in transit, as a discrete-event simulation. It is not safe for concurrent
+// use. Times count from any fixed moment.
+//
+// Data passes the bandwidth queues of its sender, then its flight, where it is delayed or lost, and
+// then the queue of its receiver. A cut is a fault that drops everything, such as a partition.
 type Model struct {
 	seed     uint64
 	now      time.Duration
 	count    uint64          // how often schedule was called
 	agenda   eventHeap       // what is in flight, what each queue is sending, and the timers
-	events   []Event         // for Next
+	events   []Event         // what has happened, and Next has not returned yet
 	freeList []*transmission // packets that have arrived, for Send to use again
 
-	queues  map[queueKey]*queue // those that are busy
-	links   map[linkKey]*linkState
+	queues  map[queueKey]*queue          // the queues that are not empty
+	links   map[linkKey]*linkState       // the random numbers of each pair of hosts and fault
 	held    map[hostPair][]*transmission // the packets that wait to be overtaken
-	flying  int                          // see Flying
+	flying  int                          // how many packets are in flight
 	traffic map[string]*Traffic
 
 	streams    map[Stream]*stream
@@ -42,13 +45,14 @@ func New(seed uint64) *Model {
 type Event struct {
 	Load Load
 	What What
-	// Bytes belongs to Arrived, for a stream.
+	// Bytes is set if What is Arrived and the Load is a stream. It is how many bytes have arrived.
 	Bytes int
-	// Fault belongs to Lost. It is "" if no fault is the cause.
+	// Fault is set if What is Lost. It is the ID of the fault that caused the loss, or "" if none
+	// did.
 	Fault string
 }
 
-// What is the kind of an Outcome.
+// What is the kind of an Event.
 type What int
 
 // The kinds of events.
@@ -65,7 +69,7 @@ type transmission struct {
 	load    Load
 	path    Path
 	stream  Stream
-	segment segment // that it carries, or acknowledges
+	segment segment // the segment that it carries, or acknowledges
 	size    int     // its bytes without headers
 	packets int     // how many IP packets it stands for
 
@@ -73,8 +77,10 @@ type transmission struct {
 	order uint64        // breaks ties in Model.agenda
 	index int           // its place in Model.agenda
 
-	passed  int  // the rank of the last queue that it has entered, or flightRank
-	counted bool // as sent
+	// passed tells how far it has come on its path, whose stages have increasing ranks. It is the
+	// rank of the last queue that it has entered, or flightRank.
+	passed  int
+	counted bool // whether its sender's Traffic includes it already
 	inQueue
 	inFlight
 }
@@ -125,7 +131,7 @@ func (m *Model) Due() (at time.Duration, ok bool) {
 }
 
 // Next returns the next event up to a time. ok is false if there is none.
-func (m *Model) Next(now time.Duration) (o Event, ok bool) {
+func (m *Model) Next(now time.Duration) (event Event, ok bool) {
 	for len(m.events) == 0 && len(m.agenda) > 0 && m.agenda[0].at <= now {
 		p := m.agenda[0]
 		m.cancel(p)
@@ -140,18 +146,18 @@ func (m *Model) Next(now time.Duration) (o Event, ok bool) {
 		}
 	}
 	if len(m.events) == 0 {
-		return o, false
+		return event, false
 	}
-	o, m.events[0] = m.events[0], Event{}
+	event, m.events[0] = m.events[0], Event{}
 	if len(m.events) == 1 {
 		m.events = m.events[:0] // keeps the room for the next
 	} else {
 		m.events = m.events[1:]
 	}
-	return o, true
+	return event, true
 }
 
-func (m *Model) report(o Event) { m.events = append(m.events, o) }
+func (m *Model) report(event Event) { m.events = append(m.events, event) }
 
 // forward moves a transmission to the next stage of its path: a queue, its flight, or its receiver.
 func (m *Model) forward(p *transmission) {
@@ -198,6 +204,8 @@ func (m *Model) lose(p *transmission, by Fault) {
 	}
 }
 
+// hit tells the path's owner that the fault with this ID has affected the transmission, and whether
+// it has dropped a packet. Acknowledgements do not count.
 func (p *transmission) hit(fault string, lost bool) {
 	if fault != "" && p.path.Hit != nil && p.kind != isAck {
 		p.path.Hit(fault, lost)

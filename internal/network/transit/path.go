@@ -17,24 +17,29 @@ type Load interface {
 type Path struct {
 	// From and To identify the hosts.
 	From, To string
-	// Base has the conditions without faults. Their jitter does not reorder packets.
+	// Base has the conditions without faults. Its jitter does not reorder packets.
 	Base   Conditions
 	Faults []Fault
-	// Queues are in the order of their kinds, and of Queue.Channels.
+	// Queues are the bandwidth limits on the path, sorted by Kind, and then by Channels.
 	Queues []Queue
-	// LinkRoom replaces the Room of the uplink and the downlink, if it is larger.
+	// LinkRoom raises the number of bytes that may wait in the queues of the uplink and the
+	// downlink. It applies if it is larger than Queue.Room.
 	LinkRoom int64
-	// Local is set if the data is no traffic between peers. It has no slow start, and is not counted.
+	// Local is set if the data is not traffic between peers, for example on loopback. Such data has
+	// no TCP slow start, and is not counted in Traffic.
 	Local bool
-	// Copied is set for each copy of a broadcast, which counts as sent only once.
+	// Copied is set for the extra copies of a broadcast. They do not count as sent, so that the
+	// broadcast counts only once.
 	Copied bool
-	// Releases is set if the delay of a packet ends with its fault. A stream's delay always does.
+	// Releases is set if a packet that a fault delays stops waiting when that fault is healed. The
+	// segments of a stream always do.
 	Releases bool
 	// Hit may be nil. It is called when a fault affects a packet or a segment.
 	Hit func(fault string, lost bool)
 }
 
-// Fault is what one fault does on a path, unless it is a queue. Its ID selects its random numbers.
+// Fault is the delay or loss that one fault causes on a path. A bandwidth fault is a Queue instead.
+// Each ID has its own stream of random numbers.
 type Fault struct {
 	ID string
 	Conditions
@@ -56,7 +61,8 @@ func (p *Path) isCut() bool {
 	return cut
 }
 
-// delay returns the latency of most data.
+// delay returns the usual latency of the path. It omits jitter, and faults that delay only a
+// fraction of the data.
 func (p *Path) delay() time.Duration {
 	sum := p.Base.Delay
 	for _, f := range p.Faults {

@@ -10,7 +10,8 @@ import (
 // Queue is a place where data waits for a limited bandwidth.
 type Queue struct {
 	Kind Kind
-	// Channels tells the limits of one pair of hosts apart. It has a bit for each channel that shares the queue.
+	// Channels is a bit set of the traffic classes (packets, streams, RPC) that share the queue. It
+	// distinguishes several Limit queues between the same two hosts.
 	Channels uint8
 	// BytesPerSecond is above 0.
 	BytesPerSecond int64
@@ -23,13 +24,14 @@ type Kind uint8
 
 // The kinds of queues.
 const (
-	Uplink   Kind = iota + 1 // all that a host sends
-	Limit                    // what one host sends to another
-	Downlink                 // all that a host receives
+	Uplink   Kind = iota + 1 // the sender's link, shared by all that the host sends
+	Limit                    // a bandwidth fault, shared by what one host sends to another
+	Downlink                 // the receiver's link, shared by all that the host receives
 )
 
-// Room returns how many bytes of packets may wait before further ones are lost. The largest datagram
-// always fits. A link holds a quarter of a second, as routers do, so that protocols such as QUIC can fill it.
+// Room returns how many bytes of packets may wait before further ones are lost. The largest
+// datagram always fits. An uplink or downlink buffers a quarter of a second of data, as routers do,
+// so that protocols such as QUIC can use its full bandwidth.
 func (q Queue) Room() int64 {
 	const least = 64 << 10
 	if q.Kind == Limit {
@@ -38,25 +40,28 @@ func (q Queue) Room() int64 {
 	return max(least, q.BytesPerSecond/4)
 }
 
-// flightRank is the rank of the flight, which comes just before the downlink.
+// flightRank is the rank of the flight: the stage of a path where data crosses the network, and is
+// delayed or lost. It comes after all other queues, and just before the downlink.
 const flightRank = int(Downlink)<<8 - 1
 
 // rank orders the queues of a path. Data passes them from the lowest rank to the highest.
 func (q Queue) rank() int { return int(q.Kind)<<8 | int(q.Channels) }
 
-// queue shares a bandwidth fairly between flows. It is the self-clocked fair queueing of Golestani
-// (1994): a transmission's turn is the number of bytes that each busy flow has sent when the
-// transmission is done. So a flow that sends little hardly waits.
+// queue shares a bandwidth fairly between flows, by the self-clocked fair queueing of Golestani
+// (1994). Each transmission (a packet or a segment) gets a "turn", which is its virtual finish time
+// in bytes. That is its size plus the later of two turns: that of the previous transmission of its
+// flow, and that of the transmission being sent. The lowest turn is sent first. So a flow that
+// sends little hardly waits.
 //
-// Only packets are lost in a queue. A stream stops its window instead; see
-// congestionWindow.grow.
+// Only packets are lost in a full queue. A stream never loses a segment here: its congestion window
+// stops growing instead.
 type queue struct {
 	key     queueKey
-	serving *transmission
+	serving *transmission   // the transmission that is being sent
 	waiting []*transmission // sorted by turn
-	turn    int64           // that of serving
+	turn    int64           // the turn of the transmission that is being sent
 	last    map[flow]int64  // the turn of the last transmission of each flow that has had to wait
-	bytes   int64           // of the packets, also of the one that it serves
+	bytes   int64           // the size of all packets here, including one that is being sent
 }
 
 type queueKey struct {
@@ -72,16 +77,17 @@ type flow struct {
 
 // inQueue is the state of a transmission in its queues.
 type inQueue struct {
-	queue   *queue // nil unless it is in one
-	limit   Queue
-	turn    int64
-	entered time.Duration
-	waited  time.Duration // in all queues so far
+	queue   *queue        // nil unless it is in one
+	limit   Queue         // the settings of that queue
+	turn    int64         // its virtual finish time there
+	entered time.Duration // when it entered that queue
+	waited  time.Duration // how long it has spent in all queues so far
 }
 
 func (p *transmission) flow() flow { return flow{p.pair(), p.stream} }
 
-// cost returns the bytes of a transmission for its queue. Only links count headers.
+// cost returns the bytes of a transmission for its queue. Uplinks and downlinks count the headers,
+// and a Limit does not.
 func (p *transmission) cost() int64 {
 	if p.limit.Kind == Limit {
 		return int64(p.size)
@@ -89,8 +95,11 @@ func (p *transmission) cost() int64 {
 	return int64(p.bytesOnWire())
 }
 
-// nextQueue returns the queue that a transmission enters next, unless it flies or arrives first. What a cut
-// drops does not wait for a limit. Acknowledgements never wait, since a fair queue would let them pass.
+// nextQueue returns the queue that a transmission enters next. It returns false if the next stage
+// is not a queue, but the flight or the arrival.
+//
+// Data that a partition is going to drop skips the Limit queues. Acknowledgements skip all queues,
+// since a fair queue would let them pass at once.
 func (p *transmission) nextQueue() (Queue, bool) {
 	for _, q := range p.path.Queues {
 		if q.rank() > p.passed && p.kind != isAck && (q.Kind != Limit || !p.path.isCut()) {
@@ -125,7 +134,7 @@ func (m *Model) enterQueue(p *transmission, limit Queue) {
 		m.lose(dropped, Fault{ID: dropped.limit.Fault})
 	}
 	if p.queue != nil && p.cost() > 0 {
-		p.hit(limit.Fault, false)
+		p.hit(limit.Fault, false) // count that the bandwidth fault has affected it without losing it
 	}
 	m.serve(q)
 }
@@ -147,8 +156,8 @@ func (q *queue) add(p *transmission) {
 	}
 }
 
-// release updates the queue for a transmission that leaves it. The caller removes that from serving
-// or waiting.
+// release updates the queue's counters for a transmission that leaves it. The caller removes the
+// transmission from q.serving or q.waiting.
 func (q *queue) release(p *transmission) {
 	p.queue = nil
 	if p.kind == isPacket {
@@ -159,7 +168,8 @@ func (q *queue) release(p *transmission) {
 	}
 }
 
-// dropLastPacket removes the packet that would wait longest, which is one of the flow that sends most.
+// dropLastPacket removes the packet that would wait longest. It belongs to the flow that sends
+// most.
 func (q *queue) dropLastPacket() *transmission {
 	i := len(q.waiting) - 1
 	for q.waiting[i].kind != isPacket {
@@ -196,8 +206,8 @@ func (m *Model) leaveQueue(p *transmission) {
 	m.forward(p)
 }
 
-// EmptyUplink forgets the packets that wait for the uplink of a host. They have no Outcome, and do not
-// count as sent. The host must have no streams.
+// EmptyUplink forgets the packets that wait for the uplink of a host. They cause no Event, and do
+// not count as sent. The host must have no streams.
 func (m *Model) EmptyUplink(host string) {
 	key := queueKey{hostPair{from: host}, Queue{Kind: Uplink}.rank()}
 	if q := m.queues[key]; q != nil {

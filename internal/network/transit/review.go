@@ -17,9 +17,14 @@ func (m *Model) ReviewHost(now time.Duration, host string) {
 	m.review(now, func(p hostPair) bool { return p.from == host || p.to == host })
 }
 
+// review updates the data between the pairs of hosts for which changed returns true. That data is
+// in one of three states: in flight across the network, in a bandwidth queue, or in a stream that
+// is stalled by a loss. Everything is sorted first, so that the result is deterministic.
 func (m *Model) review(now time.Duration, changed func(hostPair) bool) {
 	m.now = max(m.now, now)
 	affected := func(p *transmission) bool { return changed(p.pair()) }
+	// Of each queue, the agenda has only the transmission that is being sent. served collects
+	// those. evicted collects the transmissions whose queue no longer applies.
 	var served, flights, evicted []*transmission
 	for _, p := range m.agenda {
 		switch {
@@ -61,13 +66,14 @@ func (m *Model) reviewFlights(flights []*transmission) {
 	}
 	for _, p := range flights {
 		path := p.load.Path(p.kind == isAck)
-		path.From, path.To = p.path.From, p.path.To // which are keys of Model.held
+		path.From, path.To = p.path.From, p.path.To // the hosts must not change, because they are keys of Model.held
 		p.path = path
 		switch {
 		case p.kind != isPacket:
 			p.endDelays()
 			p.at = m.inOrder(p)
-		case path.Releases && p.endDelays():
+		case path.Releases && p.endDelays(): // a packet whose delaying fault was healed
+			// A "held" packet waits to be overtaken, because of a fault that reorders.
 			if !slices.ContainsFunc(p.delays, func(d faultDelay) bool { return d.held }) {
 				m.unhold(p)
 				p.at = max(p.arrivalTime(), m.now)
@@ -118,12 +124,13 @@ func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 	return evicted
 }
 
-// reviewLimit gives a waiting transmission its new path, and reports whether it stays in its queue. If the
-// path has other limits than before, the transmission passes all of them.
+// reviewLimit gives a waiting transmission its new path, and reports whether it stays in its queue.
+// If it waits in the queue of a bandwidth fault, and the path now has a different set of queues, it
+// starts again just after the uplink, and passes all the new ones.
 func (p *transmission) reviewLimit() (stays bool) {
 	before := p.path
 	p.path = p.load.Path(false)
-	p.path.From, p.path.To = before.From, before.To // which are keys of the queue
+	p.path.From, p.path.To = before.From, before.To // the hosts must not change, because they are keys of the queue
 	sameRank := func(a, b Queue) bool { return a.rank() == b.rank() }
 	if p.limit.Kind == Limit && !slices.EqualFunc(before.Queues, p.path.Queues, sameRank) {
 		p.passed = Queue{Kind: Uplink}.rank()

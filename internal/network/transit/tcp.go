@@ -20,11 +20,12 @@ const (
 	burst = 10 * MSS
 	// quickAcks is how many segments a receiver answers one by one at first (TCP_MAX_QUICKACKS).
 	quickAcks = 16
-	// localWindow is the window on a Path that is Local.
+	// localWindow is the fixed window on a Path that is Local, which has no congestion control.
 	localWindow = 256 << 10
 )
 
-// Stream identifies one direction of a connection. No stream is 0. Methods ignore a closed stream.
+// Stream identifies one direction of a connection. The value 0 is never used. Methods ignore a
+// closed stream.
 type Stream int
 
 // stream is the state of both ends of one direction of a connection. Its sequence numbers begin at
@@ -33,14 +34,14 @@ type stream struct {
 	id   Stream
 	load Load
 
-	written, next int         // the bytes so far, and the first that was never sent
-	ends          bool        // whether the end follows the written bytes
-	count         int         // the segments that were sent so far
-	sent          []segment   // sent and not acknowledged, the oldest first
-	unackedBytes  int         // their bytes
-	toRetransmit  []byteRange // lost, and to be sent again
-	inTransit     int         // its segments and acknowledgements
-	lastArrival   time.Duration
+	written, next int           // how many bytes were written, and the first that was never sent
+	ends          bool          // whether a FIN follows the written bytes
+	count         int           // the segments that were sent so far
+	sent          []segment     // sent and not acknowledged, the oldest first
+	unackedBytes  int           // their bytes
+	toRetransmit  []byteRange   // lost, and to be sent again
+	inTransit     int           // how many of its segments and acknowledgements are on their way
+	lastArrival   time.Duration // when its latest segment arrives; no later one may overtake it
 	congestionWindow
 	retransmitState
 
@@ -52,7 +53,8 @@ type stream struct {
 // byteRange is a range of the bytes of a stream.
 type byteRange struct{ from, to int }
 
-// segment is one transmission of a span.
+// segment is one transmission of a byte range. A retransmission is a new segment, with a new
+// number.
 type segment struct {
 	byteRange
 	number int
@@ -164,7 +166,8 @@ func (s *stream) hasMore() bool {
 	return len(s.toRetransmit) > 0 || s.next < s.written || s.ends && s.next == s.written
 }
 
-// nextSpan returns a lost span, or else at most n new bytes, or else the end.
+// nextSpan returns the bytes to send next: a lost range, or else at most n new bytes, or else the
+// FIN.
 func (s *stream) nextSpan(n int) byteRange {
 	if len(s.toRetransmit) > 0 {
 		return s.toRetransmit[0]
@@ -185,22 +188,22 @@ func segmentSize(p *Path) int {
 	return int(max(MSS, size-size%MSS))
 }
 
-func (m *Model) transmit(s *stream, what byteRange, path Path) {
+func (m *Model) transmit(s *stream, span byteRange, path Path) {
 	s.count++
-	sent := segment{what, s.count, m.now}
+	sent := segment{span, s.count, m.now}
 	s.sent = append(s.sent, sent)
-	s.unackedBytes += what.to - what.from
+	s.unackedBytes += span.to - span.from
 	s.used = s.unackedBytes
 	s.inTransit++
 	delete(m.stalled, s.id)
-	size := min(what.to, s.written) - what.from
+	size := min(span.to, s.written) - span.from
 	packets, _ := SegmentBytes(size)
 	m.forward(&transmission{kind: isSegment, load: s.load, path: path, stream: s.id, segment: sent, size: size, packets: packets})
 }
 
-// has reports whether the receiver has a span.
-func (s *stream) has(what byteRange) bool {
-	return what.from < s.arrived || s.outOfOrder[what.from] != 0
+// has reports whether the receiver has a byte range.
+func (s *stream) has(span byteRange) bool {
+	return span.from < s.arrived || s.outOfOrder[span.from] != 0
 }
 
 // receive handles the arrival of a segment.
@@ -236,9 +239,10 @@ func (m *Model) receive(s *stream, p *transmission) {
 	m.forward(ack)
 }
 
-// delaysAck reports whether the receiver leaves the answer to the next segment. Linux answers only each
-// second full segment, unless there is a gap. So under loss, a small window often gets no answer at all.
-// before is the value of arrived before the segment.
+// delaysAck reports whether the receiver delays its acknowledgement until the next segment arrives.
+// After the first quickAcks segments, Linux acknowledges only every second full segment, unless
+// there is a gap. So under loss, a small window often gets no acknowledgement at all. before is the
+// value that s.arrived had before the segment got.
 func (s *stream) delaysAck(got segment, before int) bool {
 	inOrder := got.byteRange == byteRange{before, s.arrived} && len(s.outOfOrder) == 0
 	return inOrder && got.to-got.from == MSS && before >= quickAcks*MSS && got.number < s.count && !s.owesAck
@@ -253,13 +257,13 @@ func (m *Model) acknowledge(s *stream, ack *transmission) {
 		s.since, s.tries = m.now, 0
 		m.stopTimer(s)
 	}
-	begins := lost > 0 && !s.inRecovery(s.firstUnacked())
-	if begins {
+	entersRecovery := lost > 0 && !s.inRecovery(s.firstUnacked())
+	if entersRecovery {
 		s.shrink(s.next)
 	} else {
 		s.grow(m.now, delivered, s.firstUnacked(), s.rtt, ack.waited)
 	}
-	m.resumeSending(s, begins)
+	m.resumeSending(s, entersRecovery)
 }
 
 // resolveSent removes the segments up to a number from s.sent. It queues the lost ones for

@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// This file models TCP's retransmission timer for a stream, which is one direction of a connection.
+// The model sees both ends, so it starts the timer only when no acknowledgement can come any more.
+// Such a stream is "stalled". A cut is a fault that drops everything, such as a partition.
+
 // The timeouts of Linux.
 const (
 	// MinTimeout is the least time that TCP waits for a late acknowledgement (TCP_RTO_MIN).
@@ -18,22 +22,24 @@ const (
 
 // retransmitState is the state of a stream's retransmission timer.
 type retransmitState struct {
-	opening bool          // see OpenHandshake
+	opening bool          // whether the stream is only a SYN or a SYN-ACK
 	rtt     time.Duration // the latest round trip; 0 before the first
-	since   time.Duration // its latest acknowledgement or timeout, or when it became busy
-	tries   int           // the timeouts since the latest acknowledgement
-	probed  int           // the number of its latest probe
-	lostBy  Fault         // the cause of its latest loss
-	timer   *transmission
+	// since is the time from which the timer counts: the latest acknowledgement or timeout, or the
+	// moment when an idle stream began to send.
+	since  time.Duration
+	tries  int   // the timeouts since the latest acknowledgement
+	probed int   // the segment number of the latest tail loss probe
+	lostBy Fault // the cause of its latest loss
+	timer  *transmission
 }
 
-// SYNTimeout returns how long TCP waits for the answer to a SYN that it has repeated so often.
+// SYNTimeout returns how long TCP waits for the answer to a SYN after tries retransmissions.
 func SYNTimeout(tries int) time.Duration {
 	const linear = 4 // net.ipv4.tcp_syn_linear_timeouts, since Linux 6.5
 	return min(FirstTimeout<<min(max(tries-linear, 0), 10), maxTimeout)
 }
 
-// timeout returns how long a stream waits before it begins again with one segment.
+// timeout returns the retransmission timeout (RTO), which doubles with each try.
 func (r *retransmitState) timeout() time.Duration {
 	first := r.rtt + max(MinTimeout, r.rtt)
 	if r.opening {
@@ -51,7 +57,8 @@ func (s *stream) receiverMissesData() bool {
 	return slices.ContainsFunc(s.sent, func(sent segment) bool { return !s.has(sent.byteRange) })
 }
 
-// lossLasts reports whether the cause of the latest loss is still there.
+// lossLasts reports whether the cause of the latest loss is still there, on the path or on the
+// return path. A loss that no fault has caused can always happen again.
 func (s *stream) lossLasts(there, back *Path) bool {
 	return s.lostBy == Fault{} || slices.Contains(there.Faults, s.lostBy) || slices.Contains(back.Faults, s.lostBy)
 }
@@ -74,7 +81,7 @@ func (m *Model) armRetransmitTimer(s *stream) {
 		return
 	}
 	if s.rtt == 0 {
-		s.rtt = there.delay() + back.delay() // as the opening has measured it
+		s.rtt = there.delay() + back.delay() // the round trip that the handshake would have measured
 	}
 	wait := s.timeout()
 	if s.sendsTailProbe() {
@@ -91,9 +98,10 @@ func (m *Model) stopTimer(s *stream) {
 	}
 }
 
-// timeOut sends one segment, to get an acknowledgement. Unless that is a probe, the window collapses.
+// timeOut handles the expiry of the timer. It sends one segment, to get an acknowledgement. Unless
+// that is a tail loss probe, the congestion window shrinks to one segment.
 func (m *Model) timeOut(s *stream) {
-	if s.timer = nil; s.inTransit > 0 { // a later write may still bring one
+	if s.timer = nil; s.inTransit > 0 { // data that was written meanwhile may still bring an acknowledgement
 		return
 	}
 	last := s.sent[len(s.sent)-1].byteRange

@@ -17,13 +17,13 @@ const (
 // congestionWindow is the congestion control of a stream: slow start, and then CUBIC (RFC 9438). Unlike Linux, it
 // counts bytes, so a small write takes only a small part of it.
 type congestionWindow struct {
-	size      float64
+	size      float64 // the window (cwnd), in segments
 	threshold float64 // where slow start ends
-	used      int     // the bytes in flight after the latest transmission
-	recovery  int     // losses before this byte belong to the latest one
+	used      int     // how many bytes were unacknowledged after the latest transmission
+	recovery  int     // losses before this byte count as part of the latest loss event
 
 	peak  float64       // the size at the latest loss
-	epoch time.Duration // when the curve reaches peak again; only valid if reno is above 0
+	epoch time.Duration // when CUBIC's curve reaches peak again; only valid if reno is above 0
 	reno  float64       // the size that Reno would have; 0 before the curve begins
 }
 
@@ -40,15 +40,16 @@ func (w *congestionWindow) inRecovery(firstUnacked int) bool { return firstUnack
 // grow enlarges the window after bytes were acknowledged. waited is the part of their round trip
 // that they have spent in queues.
 //
-// A window grows only while it is used, and until it fills its link. The link is full when bytes wait
-// longer than they fly. Linux ends the growth at that point by losses or by its own short queues.
+// A window grows only while the sender uses it, and until it fills its link. The link counts as
+// full when bytes spend more than half of their round trip in queues. Linux ends the growth at that
+// point by losses or by its own short queues.
 func (w *congestionWindow) grow(now time.Duration, bytes, firstUnacked int, rtt, waited time.Duration) {
 	delivered, used := float64(bytes)/MSS, float64(w.used)/MSS
 	switch {
-	case 2*waited > rtt && w.size >= initialWindow:
-	case w.size < w.threshold:
+	case 2*waited > rtt && w.size >= initialWindow: // the link is full
+	case w.size < w.threshold: // slow start
 		w.size = min(w.size+delivered, max(w.size, 2*used), w.threshold)
-	case used+1 > math.Floor(w.size) && !w.inRecovery(firstUnacked):
+	case used+1 > math.Floor(w.size) && !w.inRecovery(firstUnacked): // the window is used up
 		w.size = min(w.followCurve(now, delivered, rtt), largestWindow)
 	}
 }
