@@ -27,16 +27,17 @@ import (
 // Runner waits until people have started the peers.
 type Runner struct {
 	*runner.Remote
-	supervised bool
-	// bound has the addresses and the group of the first run. Later runs use them again, so that
-	// people can use the same commands.
+	supervised bool // the flag --supervised
+	// bound has the addresses and the name of the peer group of the first run. Later runs use them
+	// again, so that people can start their peers with the same commands.
 	bound lab.Plan
 }
 
 // About describes the runner.
 func (r *Runner) About() suite.Runner { return About(r.supervised) }
 
-// About describes the runner with or without --supervised.
+// About describes what the runner can do, with or without --supervised. In Why, the key "" has the
+// default reason for a missing ability.
 func About(supervisors bool) suite.Runner {
 	if supervisors {
 		const why = "because peerlab does not manage the machines"
@@ -56,7 +57,8 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 		"wait for \"peerlab supervise\" on each machine, so peers can be killed and restarted")
 }
 
-// Find accepts every program, because the owner of a machine may name another one.
+// Find accepts every program without looking for it, because the person who starts a peer on a
+// machine may run another program there.
 func (*Runner) Find(*suite.Suite, string) error { return nil }
 
 // Check returns an error if the flags contradict each other.

@@ -9,8 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// supervisors implements supervised.Launcher for supervisors that users start by hand. It only
-// prints their commands.
+// supervisors implements supervised.Launcher for supervisors that users start by hand. A supervisor
+// is a "peerlab supervise" process on a peer's machine, which starts and kills the peer for the
+// coordinator. This launcher only prints the commands that start them.
 type supervisors struct {
 	job    *lab.Job
 	runner *Runner
