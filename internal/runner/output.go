@@ -16,14 +16,15 @@ import (
 // a file.
 type Output struct {
 	crew.OutputTail
-	copy   io.Writer   // may be nil
+	copy   io.Writer   // the command's own log, which also gets the output; may be nil
 	log    *os.File    // nil if the output is not saved
 	failed func(error) // called with the first error of log
 	once   sync.Once
 }
 
-// OpenOutput returns the output for a process of a peer. If the job saves logs, it saves that of
-// the peer's program. Call Close after the last write.
+// OpenOutput returns the output for a process of a peer. If the job has a directory for logs, the
+// output of the peer's main program is also appended to PEER.log there, but not that of client
+// commands. Call Close after the last write.
 func OpenOutput(j *lab.Job, peer string, c crew.Command) (*Output, error) {
 	if j.Logs == "" || c.Role == crew.Client {
 		return &Output{copy: c.Log}, nil

@@ -14,7 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Find returns an error if this system has no such program, or cannot build it.
+// Find returns an error if this system has no such program, or cannot build it. path is a program
+// that the suite names.
 func Find(of *suite.Suite, path string) error {
 	if !IsSource(of, path) {
 		_, err := proctree.Locate(path)
@@ -30,17 +31,19 @@ func Find(of *suite.Suite, path string) error {
 	return err
 }
 
-// IsSource reports whether a program of a suite must be built. A name without a directory is in PATH.
+// IsSource reports whether a program of a suite must be built, because path is Go source or an
+// import path. A bare name without a directory means an executable in PATH.
 func IsSource(of *suite.Suite, path string) bool {
 	return strings.ContainsRune(path, filepath.Separator) && suite.IsSource(path) || IsNear(of, path) && gobuild.IsImport(path)
 }
 
-// IsNear reports whether a suite names a program by a path that is relative to the suite.
+// IsNear reports whether the suite wrote this path relative to its own directory, as in "program
+// ./server".
 func IsNear(of *suite.Suite, path string) bool {
 	return slices.ContainsFunc(of.Files(), func(f suite.File) bool { return f.Near && slices.Contains(f.Paths, path) })
 }
 
-// Build builds a program of the job's suite into a file. See IsSource.
+// Build builds a Go program that the job's suite names, for the platform t, and writes it to file.
 func Build(ctx context.Context, j *lab.Job, path string, t gobuild.Target, file string) error {
 	source, err := gobuild.Find(ctx, path, j.Suite.ProgramDir())
 	if err == nil {

@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Runner supplies the machines of runs.
+// Runner supplies the machines on which the peers of a test suite run, for example processes,
+// containers or simulated machines. The flag --runner selects one.
 type Runner interface {
 	// About returns the runner's name and abilities.
 	About() suite.Runner
@@ -49,7 +50,7 @@ func (Defaults) Check(*lab.Setup) error { return nil }
 // Lacks reports no missing ability.
 func (Defaults) Lacks(suite.Ability) error { return nil }
 
-// Find finds no program.
+// Find returns errors.ErrUnsupported, for runners that cannot run external programs.
 func (Defaults) Find(*suite.Suite, string) error { return errors.ErrUnsupported }
 
 // ReproduceFlags returns no flags.
