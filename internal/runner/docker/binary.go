@@ -13,14 +13,16 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// findSupervisor returns the path of this program as a static binary for the engine. named is the
-// value of --supervisor. Call release after use.
-func findSupervisor(ctx context.Context, named, arch string, say sayFunc) (file string, release func(), err error) {
-	if named != "" {
-		if err := checkBinary(named, arch); err != nil {
-			return "", nil, usage("--supervisor %s: %w", named, err)
+// findSupervisor returns the path of a static Linux binary of peerlab for the architecture arch.
+// Each container runs it as its supervisor, the first process, which starts the peer. It is the
+// file named by --supervisor, or else this executable if it fits, or else a new build. Call release
+// after use.
+func findSupervisor(ctx context.Context, flagValue, arch string, say sayFunc) (file string, release func(), err error) {
+	if flagValue != "" {
+		if err := checkBinary(flagValue, arch); err != nil {
+			return "", nil, usage("--supervisor %s: %w", flagValue, err)
 		}
-		return named, func() {}, nil
+		return flagValue, func() {}, nil
 	}
 	if self, err := os.Executable(); err == nil && checkBinary(self, arch) == nil {
 		return self, func() {}, nil

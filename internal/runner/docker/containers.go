@@ -36,14 +36,16 @@ const (
 // given up.
 var coordinatorUnreachable = regexp.MustCompile(`^$|error: coordinator \S+: `)
 
-// containers is the supervised.Launcher of a run. It does not remove the containers; engine.remove
-// does.
+// containers starts and watches the containers of a run, one for each peer. It implements
+// supervised.Launcher. The first process of each container is a supervisor: a copy of peerlab that
+// connects to the coordinator, and starts the peer's program. The containers are not removed here,
+// but by engine.remove.
 type containers struct {
 	engine     *engine
-	claim      runClaim
+	claim      runClaim // has the run's name, which labels and prefixes all its resources
 	job        *lab.Job
 	imageOf    func(peer string) string
-	supervisor string
+	supervisor string // the path of the supervisor's binary
 	// advice says what to do if containers cannot reach the coordinator.
 	advice string
 	stop   func() // ends watch; set by Open
@@ -109,13 +111,14 @@ func (c *containers) fillSharedVolume(ctx context.Context, secrets map[string][]
 // start starts the container of the peer with an index.
 func (c *containers) start(ctx context.Context, index int, peer string, args []string) error {
 	rights := []string{"--user", unprivileged, "--cap-drop=ALL", "--security-opt=no-new-privileges"}
-	if own := c.job.Suite.Program.Of(peer); own.IsServer() {
+	if program := c.job.Suite.Program.Of(peer); program.IsServer() {
 		rights = []string{"--user=0:0", "--cap-add=NET_ADMIN"}
-	} else if own.HasImage() { // the supervisor changes to its USER
+	} else if program.HasImage() { // the supervisor changes to its USER
 		rights = []string{"--user=0:0"}
 	}
-	// The peer's name may not lead to its address, for example if it is "localhost". No peer can have
-	// the name of this host, which begins with a digit.
+	// The container gets a second host name to listen on, because the peer's own name may not
+	// resolve to its address, for example if it is "localhost". The second name begins with a
+	// digit, so no peer can have it.
 	name, host := c.nameOf(peer), strconv.Itoa(index)+"-peerlab"
 	err := c.engine.mutate(ctx, nil, slices.Concat(c.createArgs(name, ",readonly"), rights, []string{
 		"--network", c.claim.name, "--hostname", peer, "--network-alias", peer, "--network-alias", host,

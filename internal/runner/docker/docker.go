@@ -32,10 +32,10 @@ type Runner struct {
 
 	preparing  sync.Mutex // held by prepare, which sets the fields below
 	engine     *engine
-	claims     string // the directory with the files of claims, or ""
-	supervisor string
+	claims     string                 // the directory with the lock files that mark runs as alive, or ""
+	supervisor string                 // the path of the binary that the containers start
 	configs    map[string]imageConfig // by image; fetchImages adds to it
-	release    func()                 // lets the cache delete the supervisor
+	release    func()                 // lets the build cache delete that binary
 }
 
 // About describes the runner.
@@ -121,6 +121,8 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	c := newClaim(r.claims, r.engine.now())
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
+	// The engine's bridge is not visible here, and this process runs in one of its containers. So
+	// that container joins the network of the run.
 	if err == nil && gateway == "" && r.engine.ownContainerID != "" && addressUnspecified(j.Setup, r.Advertise) {
 		gateway, err = r.engine.joinNetwork(ctx, c)
 	}
@@ -135,14 +137,14 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	if j, err = withCertificateFor(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
 		return err
 	}
-	places := &containers{
+	launcher := &containers{
 		engine: r.engine, claim: c, job: j, supervisor: r.supervisor, advice: adviceFor(gateway),
 		imageOf: func(peer string) string { return r.imageOf(j.Suite, peer) },
 	}
 	return supervised.Run(ctx, j, lab.Lab{
 		Runner: Name, Images: images, Service: r.Bootstrap, Reach: remote.Reach, Near: true,
 		Coordinator: lab.Place{Listen: listen}, Bootstrap: lab.Place{Listen: net.JoinHostPort(network.HostOf(listen), "0")},
-	}, places, r.Timeout)
+	}, launcher, r.Timeout)
 }
 
 // withCertificateFor returns a copy of a job whose certificate is valid for some hosts. They are

@@ -18,18 +18,19 @@ import (
 // commandTimeout limits all commands except "pull".
 const commandTimeout = 2 * time.Minute
 
-// sayFunc is lab.Setup.Say.
+// sayFunc prints a note for the user.
 type sayFunc = func(format string, args ...any)
 
 // engine is the container engine that the docker command finds.
 type engine struct {
 	// run runs the docker command, and returns its standard output.
 	run func(ctx context.Context, c dockerCall) (string, error)
-	// arch is the engine's GOARCH, and ahead is how far its clock is ahead of ours. Both are set by
-	// connect.
+	// arch is the engine's GOARCH, and clockOffset is how far its clock is ahead of ours. Both are
+	// set by connect.
 	arch        string
 	clockOffset time.Duration
-	// podman is set for that engine, and own is the result of ownContainer. Both are set by connect.
+	// podman is set if the engine is podman. ownContainerID is the container of this engine in
+	// which this process runs, or "". Both are set by connect.
 	podman         bool
 	ownContainerID string
 }
@@ -97,7 +98,8 @@ func (e *engine) now() time.Time { return time.Now().Add(e.clockOffset) }
 
 // connect checks that the engine answers, and that it runs Linux containers.
 func (e *engine) connect(ctx context.Context) error {
-	// Under the name docker, podman prints that in lower case. The next command reports errors.
+	// When podman is installed as "docker", it prints "docker version" in lower case, unlike
+	// Docker. Errors are ignored here, because the next command reports them.
 	if client, _ := e.query(ctx, "--version"); strings.HasPrefix(client, "podman") || strings.HasPrefix(client, "docker version") {
 		return usage(`the command "docker" is podman, which is not supported; use Docker, or --runner netns`)
 	}

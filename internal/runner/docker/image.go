@@ -17,7 +17,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// imageConfig is the part "Config" in the output of "docker image inspect".
+// imageConfig is the part "Config" in the output of "docker image inspect". A run uses these
+// settings only for an image that an "image" line of the suite names. An image from the flag
+// --image supplies only files and environment variables.
 type imageConfig struct {
 	Entrypoint, Cmd, Shell, Env  []string
 	User, WorkingDir, StopSignal string
@@ -108,7 +110,7 @@ func (r *Runner) fetchImages(ctx context.Context, of *suite.Suite, say sayFunc) 
 	defer r.preparing.Unlock()
 	named := map[string]lab.Image{}
 	for _, peer := range of.Peers {
-		own, name := of.Program.Of(peer), r.imageOf(of, peer)
+		program, name := of.Program.Of(peer), r.imageOf(of, peer)
 		if _, known := r.configs[name]; !known {
 			c, err := r.engine.fetch(ctx, name, say)
 			if err != nil {
@@ -116,11 +118,11 @@ func (r *Runner) fetchImages(ctx context.Context, of *suite.Suite, say sayFunc) 
 			}
 			r.configs[name] = c
 		}
-		if !own.HasImage() {
+		if !program.HasImage() {
 			continue
 		}
 		named[name] = r.configs[name].settings()
-		if len(own.Start)+len(named[name].Command(own.ImageArgs)) == 0 {
+		if len(program.Start)+len(named[name].Command(program.ImageArgs)) == 0 {
 			return nil, usage(`the image %s has no ENTRYPOINT or CMD; add a "program" line`, name)
 		}
 	}

@@ -49,7 +49,7 @@ func (e *engine) joinNetwork(ctx context.Context, c runClaim) (string, error) {
 	return address, nil
 }
 
-// leaveNetwork undoes join, because the engine removes no network that has a container.
+// leaveNetwork undoes joinNetwork, because the engine removes no network that has a container.
 func (e *engine) leaveNetwork(ctx context.Context, c runClaim) {
 	if e.ownContainerID != "" {
 		_ = e.mutate(ctx, nil, "network", "disconnect", c.name, e.ownContainerID) // fails if it has not joined

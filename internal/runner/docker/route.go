@@ -31,8 +31,8 @@ func (e *engine) createNetwork(ctx context.Context, c runClaim) (gateway string,
 	return addressOf(fmt.Sprintf("br-%.12s", id)), nil
 }
 
-// addressOf returns the IPv4 address of an interface of this machine, or "". The name of the bridge is
-// better proof than its address, which another engine on this machine may use as well.
+// addressOf returns the IPv4 address of a bridge of this machine, or "" if there is no such bridge.
+// It looks for the bridge by name, because another engine on this machine may use the same address.
 func addressOf(bridge string) string {
 	link, err := net.InterfaceByName(bridge)
 	if err != nil {
@@ -47,8 +47,9 @@ func addressOf(bridge string) string {
 	return ""
 }
 
-// chooseAddresses returns the address at which the coordinator listens, and the value for
-// --advertise. gateway is the result of createNetwork.
+// chooseAddresses returns the address at which the coordinator listens, and the host that
+// containers dial to reach it. advertise is the user's --advertise. gateway is this machine's
+// address in the network of the run, or "" if it has none.
 func chooseAddresses(s *lab.Setup, advertise, gateway string) (listen, host string, err error) {
 	listen = s.Listen
 	if !s.ListenSet && gateway != "" {
