@@ -18,8 +18,8 @@ import (
 
 const (
 	pollInterval = 2 * time.Second
-	// minWatchInterval is the least time between the starts of two watches. Not every user may
-	// watch pods.
+	// minWatchInterval is the least time between the starts of two watches. A watch ends at once if
+	// the user has no permission to watch pods, and should not be retried at every poll.
 	minWatchInterval = time.Minute
 )
 
@@ -27,7 +27,8 @@ const (
 const indexKey = "batch.kubernetes.io/job-completion-index"
 
 // follow polls the state of the pods until ctx ends. It calls note for each new problem, and ended
-// with the reason when a pod has terminated.
+// with the reason when a pod has terminated. It reads the state from a "kubectl get --watch" where
+// it can, and lists the pods otherwise.
 func (j *job) follow(ctx context.Context, note func(string), ended func(name, why string)) {
 	lastError := ""
 	w := j.watch(ctx)
@@ -73,8 +74,8 @@ func (j *job) newProblems() (lines []string) {
 	return lines
 }
 
-// refresh updates the state of the pods from a watch. If the watch lacks some, it lists the pods
-// instead. It returns the watch for the next call.
+// refresh updates the state of the pods from a watch. If the watch lacks one of the live pods,
+// refresh lists the pods instead. It returns the watch for the next call, which may be a new one.
 func (j *job) refresh(ctx context.Context, w *watch) (*watch, error) {
 	if pods, ok := w.pods(j.livePodNames()); ok {
 		j.update(ctx, pods)
@@ -138,36 +139,36 @@ func (j *job) update(ctx context.Context, all []pod) {
 	for i, p := range j.peers {
 		now, exists := pods[i]
 		switch {
-		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
+		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp: // a newer pod has replaced it
 			p.pod = now
-		case p.pod.condition().ended:
+		case p.pod.condition().ended: // it keeps its final state
 		case exists:
 			p.pod = now
-		case p.pod.Metadata.Name != "":
+		case p.pod.Metadata.Name != "": // it was seen earlier, and is gone now
 			p.pod.deleted = true
-		default:
+		default: // the cluster has never created it
 			p.pod.refusal, p.pod.lacksRights = refusal, j.server && aboutRights.MatchString(refusal)
 		}
 	}
 }
 
-// aboutRights matches the refusals of Pod Security, of OpenShift and of common policies, if a pod asks
-// for too much.
+// aboutRights matches the messages with which Pod Security, OpenShift and common policies reject a
+// pod that asks for too many privileges.
 var aboutRights = regexp.MustCompile(`(?i)PodSecurity|security context|NET_ADMIN|capabilit|runAs|as.(non.?)?root`)
 
 // findRefusal returns why the cluster refuses to create the first pod that is missing, or "".
 func (j *job) findRefusal(ctx context.Context, pods map[int]pod) string {
-	maker := "uid=" + j.uid
+	jobSelector := "uid=" + j.uid
 	if j.jobPerPeer {
 		missing := 0
 		for pods[missing].Metadata.Name != "" {
 			missing++
 		}
-		maker = "name=" + jobName(j.name, missing)
+		jobSelector = "name=" + jobName(j.name, missing)
 	}
 	var answer bytes.Buffer
 	err := j.cluster.run(ctx, nil, &answer, "get", "events",
-		"--field-selector=reason=FailedCreate,involvedObject."+maker,
+		"--field-selector=reason=FailedCreate,involvedObject."+jobSelector,
 		"--output=jsonpath={.items[-1:].reason}: {.items[-1:].message}")
 	if err != nil {
 		return "" // there is no event, or this user may not read events

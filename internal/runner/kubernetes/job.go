@@ -16,7 +16,7 @@ import (
 type job struct {
 	cluster    cluster
 	name, uid  string
-	server     bool // whether the pods ask for the rights of a server, or for root
+	server     bool // whether the pods ask for root, or for the privileges of a third-party server
 	replaces   bool // whether the cluster replaces a pod that has failed
 	jobPerPeer bool // whether each peer has its own Job
 	peers      []*peerPod
@@ -70,9 +70,10 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	return j, nil
 }
 
-// createOthers makes the Job the owner of the other objects, and creates them. Even if this program
-// is killed, the Job ends at its time limit, and the cluster later deletes it with these objects.
-// The pods start when their Secret exists.
+// createOthers makes the Job the owner of the other objects, and creates them. answer is what
+// kubectl printed when it created the Job: its name, namespace and UID. Even if this program is
+// killed, the Job ends at its time limit, and the cluster later deletes it with these objects. The
+// pods start when their Secret exists.
 func (j *job) createOthers(ctx context.Context, answer string, others []object) error {
 	if _, err := fmt.Sscan(answer, &j.name, &j.cluster.Namespace, &j.uid); err != nil {
 		return fmt.Errorf("kubectl create: %w", err)

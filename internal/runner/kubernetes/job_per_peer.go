@@ -7,14 +7,15 @@ import (
 	"text/template"
 )
 
-// This file gives each peer a Job of its own. That is needed for images and servers, because the
-// pods of one Job cannot have different images, and an Indexed Job chooses their host names.
+// Normally one Indexed Job has the pods of all peers. This file gives each peer a Job of its own
+// instead. That is needed if the suite names images or runs third-party servers, because the pods
+// of one Job cannot have different images, and an Indexed Job chooses their host names.
 
 // ownJob describes the Job of one peer.
 type ownJob struct {
-	Name     string // of the Job
-	Index    int    // of the peer in the suite
-	Hostname string // "" if no pod can have the name of the peer
+	Name     string // the name of the Job
+	Index    int    // the position of the peer in the suite
+	Hostname string // the peer's name, or "" if that is not a valid host name for a pod
 	Image    bool   // whether the suite names the image, so that the program runs as its USER
 }
 
@@ -35,18 +36,19 @@ func jobName(run string, index int) string {
 	return fmt.Sprintf("%s-%d", run, index)
 }
 
-// forPeer returns the values for the own Job of a peer.
+// forPeer returns the values with which the manifest template renders the Job of one peer.
 func (v *manifestValues) forPeer(index int) *manifestValues {
-	own, peer := *v, v.Peers[index]
-	own.ProgramImage = cmp.Or(v.images[peer], v.ProgramImage)
-	own.Own = &ownJob{
+	values, peer := *v, v.Peers[index]
+	values.ProgramImage = cmp.Or(v.images[peer], v.ProgramImage)
+	values.Own = &ownJob{
 		Name: jobName(v.Name, index), Index: index, Hostname: hostname.FindString(peer), Image: v.images[peer] != "",
 	}
-	return &own
+	return &values
 }
 
 // needsOwnJobs reports whether each peer gets its own Job: the peers are servers or have images,
-// and the manifest uses .Own.
+// and the manifest template uses .Own. It tests the latter by rendering the template with and
+// without that value.
 func (v *manifestValues) needsOwnJobs(manifest *template.Template) bool {
 	if len(v.Peers) == 0 || !v.Server && len(v.images) == 0 {
 		return false
@@ -56,7 +58,8 @@ func (v *manifestValues) needsOwnJobs(manifest *template.Template) bool {
 	return !sameText(manifest, v.forPeer(0), shared)
 }
 
-// renderJobPerPeer is like objects, but adds the Jobs of all further peers to the other objects.
+// renderJobPerPeer renders the manifest once for each peer. It returns the Job of the first peer,
+// and all other objects, which include the Jobs of the other peers.
 func renderJobPerPeer(manifest *template.Template, run *manifestValues) (first object, others []object, err error) {
 	first, others, err = renderObjects(manifest, run.forPeer(0))
 	for i := 1; i < len(run.Peers) && err == nil; i++ {

@@ -59,7 +59,7 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 // certificates for the run, and a token if the user has not set one.
 func (r *Runner) Check(s *lab.Setup) error { return r.check(s, "--runner kubernetes") }
 
-// check is Check for the flag that asks for pods.
+// check implements Check. flag is the flag that made this run use pods; error messages quote it.
 func (r *Runner) check(s *lab.Setup, flag string) error {
 	usage := func(text string) error { return &runner.UsageError{Err: errors.New(text)} }
 	switch {

@@ -27,19 +27,21 @@ const secretDir = "/etc/peerlab"
 // manifestValues is the data for the manifest template. Users' manifests refer to its exported
 // fields.
 type manifestValues struct {
-	Name            string            // a unique name for the Job and the Secret
-	Suite           string            // the title of the suite
-	Peers           []string          // the Job has a pod for each
-	Image           string            // the container image whose entry point is peerlab
-	ProgramImage    string            // the container image of the program, or "" if it runs in Image
-	Server          bool              // whether the program is a server, whose supervisor needs rights
-	Search          bool              // whether the pods simulate the shards of a search, instead of being peers
+	Name         string   // a unique name for the Job and the Secret
+	Suite        string   // the title of the suite
+	Peers        []string // the Job has a pod for each
+	Image        string   // the container image whose entry point is peerlab
+	ProgramImage string   // the container image of the program, or "" if it runs in Image
+	Server       bool     // whether the program is a third-party server, which needs root and NET_ADMIN
+	// Search is set if the pods are not peers, but run simulations. Each then has one shard (a part
+	// of the seeds) of a search for failures.
+	Search          bool
 	Args            []string          // the arguments that all supervisors share
 	Files           map[string][]byte // the contents of the Secret, by file name
 	DeadlineSeconds int               // the time limit of the Job, in case it is never deleted
 	Own             *ownJob           // set if the Job is only for one peer
 
-	images map[string]string // by peer, for those whose suite names an image
+	images map[string]string // the image of each peer for which the suite names one
 }
 
 // parseManifest parses a template like DefaultManifest. Errors include the given name.
@@ -48,7 +50,8 @@ func parseManifest(name, text string) (*template.Template, error) {
 }
 
 // checkManifest returns an error if a manifest ignores a value that the run depends on. Manifests
-// that were saved from an older peerlab do not know all values.
+// that were saved from an older peerlab do not know all values. A manifest ignores a value if it
+// renders the same text with and without it.
 func checkManifest(manifest *template.Template, run *manifestValues) error {
 	const advice = `save a new one with "peerlab coordinator manifest", and reapply your changes`
 	noServer, noImage, noSearch := *run, *run, *run
@@ -117,8 +120,8 @@ func renderObjects(manifest *template.Template, run *manifestValues) (job object
 	}
 }
 
-// asKubectl changes the values that kubectl reads as in YAML 1.1: a plain yes or off is a boolean,
-// and a date is text.
+// asKubectl makes a document mean what it means to kubectl, which reads YAML 1.1: an unquoted yes
+// or off is a boolean, and a date is text.
 func asKubectl(n *yaml.Node) {
 	var value bool
 	switch tag := n.ShortTag(); {

@@ -28,7 +28,7 @@ type pod struct {
 	}
 	deleted     bool   // whether the cluster does not list it any more
 	refusal     string // why the cluster refuses to create it
-	lacksRights bool   // whether it refuses the rights of a server
+	lacksRights bool   // whether it refuses because the pod asks for root or NET_ADMIN
 }
 
 // containerStatus is the state of a container. Exactly one field of State is set.
@@ -94,7 +94,7 @@ func (p pod) condition() podCondition {
 	c, status := p.container(), &p.Status
 	switch end := c.State.Terminated; {
 	case p.lacksRights:
-		return podCondition{text: noRights, ended: true} // no problem to report, because it fails the run
+		return podCondition{text: noRights, ended: true} // problem stays empty, because the run fails with this text anyway
 	case p.refusal != "":
 		return podCondition{problem: "FailedCreate", text: p.refusal}
 	case p.deleted || p.Metadata.DeletionTimestamp != "":

@@ -32,8 +32,8 @@ const (
 // pods is the supervised.Launcher that creates the pods of one run.
 type pods struct {
 	runner *Runner
-	run    *lab.Job
-	job    *job // nil before Open
+	run    *lab.Job // the run of the suite
+	job    *job     // its Kubernetes Job; nil before Open
 
 	stop      context.CancelFunc // stops following the job
 	following sync.WaitGroup
@@ -42,7 +42,8 @@ type pods struct {
 	exitReasonDeadline func() time.Time
 }
 
-// launch creates a job. It adds a file for each pod, in which that pod finds its name.
+// launch creates the Kubernetes Job. It adds a file for each pod to the Secret, such as 0.yaml, in
+// which the pod with that index finds its peer's name.
 func (r *Runner) launch(ctx context.Context, v *manifestValues) (*job, error) {
 	for i, name := range v.Peers {
 		v.Files[strconv.Itoa(i)+".yaml"] = fmt.Appendf(nil, "version: 1\nname: %q\n", name)
@@ -141,7 +142,7 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 	return p.job.close(ctx)
 }
 
-// values returns the values for the manifest.
+// values returns the data for the manifest template.
 func (p *pods) values(a lab.Plan) *manifestValues {
 	of := p.run.Suite
 	files, args := supervised.Launch(p.run, a, secretDir)

@@ -13,12 +13,13 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// Search is a search whose shards run in pods.
+// Search describes a search for failing seeds that runs in a cluster. The search is split into
+// shards, and each shard runs its simulations in one pod.
 type Search struct {
-	// Title is that of the suite.
+	// Title is the title of the suite.
 	Title  string
 	Shards int
-	// For is the time of the search, or 0.
+	// For is how long the search runs, or 0 if it has no time limit.
 	For time.Duration
 	// Work runs a shard. It is called again if its pod is lost.
 	Work supervised.Work
@@ -26,10 +27,11 @@ type Search struct {
 	Say func(format string, args ...any)
 }
 
-// maxSearchTime limits the Job of a search beyond Search.For, in case it is never deleted.
+// maxSearchTime is added to Search.For to get the deadline of the Job, in case it is never deleted.
 const maxSearchTime = 7 * 24 * time.Hour
 
-// CheckSearch is like Check, for RunSearch.
+// CheckSearch returns an error if the flags do not allow RunSearch. Without --insecure, it also
+// creates the certificates and the token.
 func (r *Runner) CheckSearch(s *lab.Setup) error { return r.check(s, "--pods") }
 
 // RunSearch runs the shards as an Indexed Job, and then deletes it. The cluster replaces pods that
@@ -66,8 +68,9 @@ func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err
 	return err
 }
 
-// followShards reports the problems of the pods, until stop is called. If a supervisor ends with an
-// error before any has attached, its replacement would do the same, so the search fails.
+// followShards reports the problems of the pods, until stop is called. Each pod runs a supervisor,
+// which attaches (connects) to this process. If one exits with an error before any has attached,
+// its replacement would do the same, so the search fails.
 func (j *job) followShards(ctx context.Context, workers *supervised.Workers, say func(string, ...any)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var following sync.WaitGroup

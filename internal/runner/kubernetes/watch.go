@@ -68,9 +68,9 @@ func (w *watch) read(events io.Reader) {
 	w.seen = nil
 }
 
-// pods returns the pods that exist, in the order of their names. ok is false if the watch has
-// ended, has seen no pod, or lacks one of the awaited. That one may have been deleted before the
-// watch began.
+// pods returns the pods that exist, in the order of their names. awaited names the pods that the
+// caller expects. ok is false if the watch has ended, has seen no pod, or has not seen an awaited
+// one, which may have been deleted before the watch began.
 func (w *watch) pods(awaited []string) (all []pod, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
