@@ -25,6 +25,8 @@ import (
 type Runner struct{ process.Runner }
 
 // About describes the runner.
+// Beyond the abilities of local processes and the network faults, namespaces give each peer its own
+// ports, NAT routers, traffic counters, and silent kills (without FIN or RST).
 func (Runner) About() suite.Runner {
 	own := []suite.Ability{suite.CanOwnPorts, suite.CanRoute, suite.CanCount, suite.CanSilence}
 	return suite.Runner{Name: "netns", Can: slices.Concat(process.Can, suite.NetworkFaults, own), MaxPeers: netns.MaxPeers}
@@ -46,6 +48,7 @@ func (Runner) Check(s *lab.Setup) error {
 // that.
 var probe = sync.OnceValue(func() netns.Lacks { return netns.Probe(context.Background()) })
 
+// These checks also run at most once. They test NAT routers, traffic counters and silent kills.
 var checkRouters = sync.OnceValue(func() error { return netns.CheckRouters(context.Background()) })
 
 var checkMeters = sync.OnceValue(func() error { return netns.CheckMeters(context.Background()) })
@@ -111,7 +114,7 @@ func (Runner) Run(ctx context.Context, j *lab.Job) (err error) {
 	}.Run(ctx, j)
 }
 
-// port is $PORT of every machine.
+// port is the value of $PORT on every machine: the port on which a suite's program should listen.
 const port = 8080
 
 // namespaces is the process.Network of this runner.
