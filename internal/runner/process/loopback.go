@@ -13,16 +13,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// loopback is the Network of machines that share the loopback address.
+// loopback is the Network of machines that share the loopback address. They differ only in their
+// ports. So when a suite moves a peer to another address, the peer gets other ports. A crew.Address
+// is the logical name of such an address, and crew.Addresses has its real host and ports.
 type loopback struct {
 	ip    string
-	moves bool
+	moves bool // whether the suite moves peers
 
 	mu        sync.Mutex
 	addresses map[crew.Address]crew.Addresses // guarded by mu; the host and ports of each address
 	current   map[string]crew.Address         // guarded by mu; the address that each peer has now
 	start     int                             // where the search for ports begins
-	tried     int                             // guarded by mu; the number of ports that it has passed
+	tried     int                             // guarded by mu; how many ports the search has tried
 }
 
 // The ports of peers are below the ephemeral range, so that no outgoing connection takes one while
@@ -52,7 +54,9 @@ func (l *loopback) Move(name string, to crew.Address) (err error) {
 	defer l.mu.Unlock()
 	if _, known := l.addresses[to]; !known {
 		place, gossip := crew.Addresses{Host: l.ip}, 0
-		if place.Port, err = l.freePort(); err == nil && l.moves { // so that a member can inherit that one, too
+		// If peers move, the address also gets a fixed gossip port, so that a peer that takes over
+		// the address takes over that port too.
+		if place.Port, err = l.freePort(); err == nil && l.moves {
 			gossip, err = l.freePort()
 			place.Gossip = net.JoinHostPort(l.ip, strconv.Itoa(gossip))
 		}

@@ -26,15 +26,16 @@ type Network interface {
 	Addresses(name string) crew.Addresses
 	// Command changes a command so that it runs in the network of a peer.
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
-	// Dial is crew.Machine.Dial for a peer.
+	// Dial opens a TCP connection to addr from the machine of a peer.
 	Dial(ctx context.Context, name, addr string) (net.Conn, error)
-	// Unplug, PlugIn and Move are those of crew.Machine for a peer.
+	// Unplug drops all traffic of a peer, and PlugIn ends that. Move gives the peer another
+	// address.
 	Unplug(name string) error
 	PlugIn(name string) error
 	Move(name string, to crew.Address) error
 }
 
-// Machines are the machines of one run.
+// Machines are the machines of one run. Each is a directory and some processes on this computer.
 type Machines struct {
 	job     *lab.Job
 	network Network
@@ -44,11 +45,13 @@ type Machines struct {
 
 	// Open sets these fields.
 	runDir   *runDir
-	suiteDir string                     // the directory of the suite
-	built    map[string]string          // the programs that were built, by the path of their source
-	spare    map[string]*proctree.Spare // the keepers for the clients of each peer
-	data     sync.Map                   // the directory of each peer, as a string
-	disks    disk.Disks                 // used only if the suite breaks disks
+	suiteDir string            // the directory of the suite
+	built    map[string]string // the programs that were built, by the path of their source
+	// spare has, for each peer, idle helper processes ("keepers") that start its client commands,
+	// and kill them if this process dies.
+	spare map[string]*proctree.Spare
+	data  sync.Map   // the directory of each peer, as a string
+	disks disk.Disks // used only if the suite breaks disks
 }
 
 // NewMachines returns the machines of a run.
@@ -85,13 +88,14 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	return nil
 }
 
-// makePeerDir creates the directory of a peer. working is set if external programs use it as their
-// working directory. Disk faults then need a real mount.
-func (all *Machines) makePeerDir(name string, working bool) (err error) {
+// makePeerDir creates the directory of a peer, on a disk of its own if the suite has disk faults.
+// isWorkDir is set if external programs use it as their working directory. That disk then needs a
+// real mount.
+func (all *Machines) makePeerDir(name string, isWorkDir bool) (err error) {
 	dir := all.runDir.peerPath(name, "data")
 	switch {
 	case !slices.Contains(all.job.Suite.Needs, suite.CanDisk):
-	case working:
+	case isWorkDir:
 		if dir, err = all.disks.Mount(name, dir); err != nil {
 			return fmt.Errorf("disk of %s: %w", name, err)
 		}
@@ -148,7 +152,8 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 	return p, nil
 }
 
-// command returns a command for this system. Programs of the suite work in the peer's directory.
+// command returns the OS command for c. An empty c.File means peerlab itself. Programs of the suite
+// run in the peer's directory.
 func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
 	if c.File == "" {
 		cmd, err = m.job.Itself(c.Args...)

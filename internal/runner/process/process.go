@@ -43,8 +43,9 @@ func (m *machine) start(cmd *exec.Cmd, c crew.Command) (*process, error) {
 	return &process{tree, out}, nil
 }
 
-// startTree starts a process whose output goes to out, except the standard output if c has a writer
-// for it.
+// startTree starts a process, and tracks all its descendants. Its output goes to out. Its standard
+// output goes elsewhere if c has a writer for that: c.Stdout, or the result of c.Connect, which
+// also gets the standard input.
 func (m *machine) startTree(cmd *exec.Cmd, c crew.Command, out io.Writer) (*proctree.Tree, error) {
 	cmd.Stdout, cmd.Stderr = c.Stdout, out
 	if c.Connect != nil {
@@ -66,13 +67,16 @@ func (m *machine) startTree(cmd *exec.Cmd, c crew.Command, out io.Writer) (*proc
 	if c.Role == crew.Client {
 		opt.Spare = m.spare[m.name]
 	}
-	if c.File != "" { // this program stays in its process group, and starts faster without a keeper
+	// An external program is started by a keeper, a helper process that tracks its descendants.
+	// peerlab itself (c.File is "") needs none, because it stays in its process group, and starts
+	// faster without one.
+	if c.File != "" {
 		opt.Itself = m.job.Itself
 	}
 	return proctree.Start(cmd, opt)
 }
 
-// process is a started program with the end of its output.
+// process is a started program with the last lines of its output.
 type process struct {
 	*proctree.Tree
 	*runner.Output
@@ -80,7 +84,7 @@ type process struct {
 
 func (p *process) Signal(s crew.Signal) error { return p.Tree.Signal(signals[s]) }
 
-// Read implements crew.Gauged.
+// Read implements crew.Gauged. It returns the number of open sockets, or the memory in use.
 func (p *process) Read(_ context.Context, g crew.Gauge) (uint64, error) {
 	switch g {
 	case crew.Sockets:

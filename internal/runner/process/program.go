@@ -27,6 +27,7 @@ func (Runner) Settings(of *suite.Suite) record.Settings {
 		file, err := proctree.Locate(path)
 		return err == nil && gobuild.ReadBinary(file).HasRace()
 	}
+	// If the peers run this very program, its own build counts too.
 	inSelf := of.Program.IsOwn() && gobuild.Self().HasRace()
 	return record.Settings{Race: inSelf || slices.ContainsFunc(of.Programs(), hasRace)}
 }
@@ -45,7 +46,8 @@ func (all *Machines) build(ctx context.Context, programs []string) error {
 		if runtime.GOOS == "windows" {
 			name += ".exe"
 		}
-		file := all.runDir.peerPath(fmt.Sprint(",built", len(all.built)), name) // no peer has this name
+		// The file goes into the directory of a made-up peer. No real peer has a comma in its name.
+		file := all.runDir.peerPath(fmt.Sprint(",built", len(all.built)), name)
 		if err := runner.Build(ctx, all.job, path, gobuild.Target{}, file); err != nil {
 			return err
 		}

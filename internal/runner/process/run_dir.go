@@ -25,15 +25,15 @@ type runDir struct {
 	worldWritable bool
 }
 
-// newRunDir creates the directory, and removes the directories of killed runs. foreign says whether
-// the suite names programs. The caller must call close at the end.
-func newRunDir(foreign bool) (*runDir, error) {
+// newRunDir creates the directory, and removes the directories of killed runs. hasPrograms says
+// whether the suite runs external programs. The caller must call close at the end.
+func newRunDir(hasPrograms bool) (*runDir, error) {
 	removeAbandoned()
 	root, err := os.MkdirTemp("", "peerlab-run-")
 	if err != nil {
 		return nil, fmt.Errorf("create the peers' directory: %w", err)
 	}
-	f := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: foreign && os.Geteuid() == 0}
+	f := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: hasPrograms && os.Geteuid() == 0}
 	_, _ = f.lock.TryLock() // if the system has no locks, the directory of a killed run stays
 	if f.dir, err = filepath.Abs(filepath.Join(root, "peers", rand.Text()[:12])); err == nil {
 		err = os.MkdirAll(f.dir, 0o700)

@@ -35,7 +35,8 @@ func (Runner) About() suite.Runner {
 	}}
 }
 
-// Lacks returns an error if this system cannot break disks, or freeze or read processes.
+// Lacks returns an error if this system cannot inject disk faults, freeze processes, or measure
+// their memory and sockets.
 func (Runner) Lacks(a suite.Ability) error {
 	switch {
 	case a == suite.CanDisk:
