@@ -17,14 +17,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// Debugger runs fast simulations under Delve.
+// Debugger runs a simulation of --fast under Delve, the Go debugger. Delve starts a worker: a build
+// of peerlab that reads the suite and the seed from a task file, and simulates that one run.
 type Debugger struct {
 	Simulator
 	// Listen is the address for an editor, or "" for Delve's own prompt.
 	Listen string
 }
 
-// NewDebugger returns a debugger. Call its LatencyFlag next.
+// NewDebugger returns a debugger. The caller must then register the flag --latency with
+// LatencyFlag.
 func NewDebugger() *Debugger {
 	return &Debugger{Simulator: Simulator{Fast: true, sources: guest.Sources{}}}
 }
@@ -60,6 +62,7 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	if d.Listen != "" {
 		mode = []string{"--headless", "--listen", d.Listen}
 	}
+	// Turn "peerlab ARGS" into "dlv exec MODE WORKER -- ARGS".
 	cmd.Path, cmd.Args = dlv, slices.Concat([]string{dlv, "exec"}, mode, []string{worker, "--"}, cmd.Args[1:])
 	cmd.Env = append(cmd.Environ(), utcEnv, raceOptions(), "TMPDIR="+dir) // Delve may kill the worker before it cleans up
 	cmd.Env = append(cmd.Env, executableEnv(), seeded.DateEnv(spec.Date))
@@ -73,7 +76,8 @@ func (d *Debugger) Command(ctx context.Context, j *lab.Job, dir string) (*exec.C
 	return cmd, delve.Follow(cmd, d.Listen != "", dir, d.sources.JSON())
 }
 
-// build completes a task, and returns the program that runs it.
+// build builds the worker, and returns its path. If the peers run on native machines (simulated
+// machines that run Linux programs), it also adds the peers' program, the guest, to the task.
 func (d *Debugger) build(ctx context.Context, setup *lab.Setup, task *delve.Task) (worker string, err error) {
 	if task.Spec.Engine != sim.NativeMachines {
 		if d.worker, err = d.buildWorker(ctx, setup, true); err != nil {

@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/system/proctree"
 )
 
-// executable is a program of this computer that machines can run unmodified.
+// executable is a program of this computer that simulated machines can run unmodified, that is,
+// without rebuilding it from source.
 type executable struct {
 	file   string // an absolute path, perhaps of a link
 	inPath bool   // whether it was found by its name
@@ -23,14 +24,17 @@ type executable struct {
 	interpreter *executable
 }
 
-// findExecutable finds a program for a suite in the directory near.
-func findExecutable(name, near string) (*executable, error) {
+// findExecutable finds a program, and the chain of interpreters that it needs if it is a script.
+// suiteDir is the directory of the suite, which selects the version behind a shim.
+func findExecutable(name, suiteDir string) (*executable, error) {
 	const mostInterpreters = 4 // as on Linux
 	var first *executable
+	// next points to where the executable of this round goes: first, or the interpreter of the
+	// last.
 	for next, depth := &first, 0; name != ""; depth++ {
 		file, err := proctree.Locate(name)
 		if err == nil {
-			file, err = resolveShim(file, near)
+			file, err = resolveShim(file, suiteDir)
 		}
 		switch {
 		case err != nil && first != nil:
@@ -94,7 +98,7 @@ func interpreterOf(file string) (string, error) {
 		return words[0], nil
 	default:
 		isProgram := func(word string) bool { return word[0] != '-' && !strings.Contains(word, "=") }
-		return words[1+slices.IndexFunc(words[1:], isProgram)], nil // without one, env itself
+		return words[1+slices.IndexFunc(words[1:], isProgram)], nil // without a program, the index is 0, which is env itself
 	}
 }
 

@@ -16,6 +16,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
+// With --fast, all peers of a simulation can run in one process, called a worker. A run is
+// deterministic only if the worker is a special build of this program, whose Go runtime takes its
+// scheduling and random numbers from the seed. This file builds that worker, and starts it.
+
 // openFast makes the pool for runs in one process. If the deterministic worker cannot be built, this
 // program takes its place.
 func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (*sim.Pool, error) {
@@ -23,7 +27,7 @@ func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (*sim.Pool, 
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if s.workerErr != nil && !s.inTest() { // see WorkerErr
+	if s.workerErr != nil && !s.inTest() { // a test gets the error from WorkerErr instead
 		setup.Say("runs with --fast are not deterministic: %v", s.workerErr)
 	}
 	args := append(slices.Clone(s.TestArgs), "coordinator", sim.FastWorker)
@@ -35,11 +39,13 @@ func (s *Simulator) openFast(ctx context.Context, setup *lab.Setup) (*sim.Pool, 
 // WorkerErr returns why Open could not build the deterministic worker. A test reports that itself.
 func (s *Simulator) WorkerErr() error { return s.workerErr }
 
+// buildWorker builds the deterministic worker, or finds it in the cache. With debug, the build is
+// for a debugger.
 func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug bool) (*gobuild.Built, error) {
 	switch {
 	case s.NoBuild:
 		return nil, errors.New("--no-build is set")
-	case testing.Testing() && !s.inTest(): // it may act as several programs
+	case testing.Testing() && !s.inTest(): // a test binary may act as several programs, so it cannot be rebuilt as one
 		return nil, errors.New("this is a test binary; use package labtest instead")
 	}
 	b, err := gobuild.UserBuilder(setup.Say)
@@ -49,8 +55,8 @@ func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug boo
 	return seeded.Worker(ctx, b, debug)
 }
 
-// fastPool returns a pool for fast runs. itself returns the command that makes this program a
-// FastWorker. worker runs in place of this program, unless it is nil.
+// fastPool returns a pool of worker processes. itself returns the command that starts this program
+// as a worker. If worker is not nil, that binary runs instead, with the same arguments.
 func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool {
 	pool := sim.NewPool(func() (*exec.Cmd, error) {
 		cmd, err := itself()
@@ -63,7 +69,7 @@ func fastPool(worker *gobuild.Built, itself func() (*exec.Cmd, error)) *sim.Pool
 		cmd.Env = append(cmd.Environ(), raceOptions())
 		return cmd, nil
 	})
-	pool.Once = true
+	pool.Once = true // each process simulates only one run
 	pool.Env = func(spec *sim.Spec) []string { return []string{seeded.DateEnv(spec.Date)} }
 	return pool
 }
@@ -82,7 +88,8 @@ func raceOptions() string {
 	return "GORACE=" + os.Getenv("GORACE") + " halt_on_error=1 exitcode=66 log_path=stderr atexit_sleep_ms=0"
 }
 
-// NeedDeterminism returns an error for a flag if a seed does not reproduce its run. Call it after Open.
+// NeedDeterminism returns an error if runs are not deterministic. flag is the flag that needs them
+// to be, such as --verify. Call it after Open.
 func (s *Simulator) NeedDeterminism(flag string) error {
 	if s.Engine().Deterministic() {
 		return nil

@@ -17,7 +17,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// hostView collects the host files that the unmodified programs of a suite can see, as mounts.
+// hostView decides which files of this computer (the host) the simulated machines can see, and at
+// which paths. It is needed for programs that run unmodified, such as a Python script, which needs
+// its interpreter and libraries. The result is a list of mounts. In this file, the variable file is
+// a path on the host, and at is a path on the machines.
 //
 // Files of the checkout appear below sim.SuiteDir. They keep their relative positions, so that a
 // program finds ../lib. System directories and installed runtimes keep their host paths, because
@@ -37,13 +40,14 @@ func isSystem(file string) bool {
 	return slices.ContainsFunc(systemMounts(), func(m machine.Mount) bool { return isInside(file, m.Path) })
 }
 
-// newHostView returns a view with the system directories, and with the lines "visible".
+// newHostView returns a view with the system directories, and with the files and programs that the
+// suite lists in "visible" lines.
 func newHostView(of *suite.Suite) *hostView {
 	v := &hostView{Unmodified: sim.Unmodified{Commands: map[string][]string{}, Near: absolute(of.ProgramDir()), Root: rootOf(of)}}
 	v.Mounts = phrase.Each(systemMounts(), func(m machine.Mount) sim.Mount { return sim.Mount(m) })
 	for _, named := range of.Visible {
 		switch {
-		case named.Near:
+		case named.Near: // a path relative to the suite
 			v.mount(v.inSuite(named.Name), named.Name)
 		case !named.IsProgram():
 			v.mount(named.Name, named.Name)
@@ -132,7 +136,8 @@ func (v *hostView) add(m sim.Mount) {
 	}
 }
 
-// addCommand adds a program that the suite starts under a key of Commands.
+// addCommand adds a program that the suite starts. It records the command line that starts it on a
+// machine in v.Commands, under the path by which the suite's lines refer to it.
 func (v *hostView) addCommand(of *suite.Suite, key string, e *executable) {
 	at := v.addProgram(e)
 	if v.Commands[key] = []string{at}; !e.inPath && !isSystem(at) {
@@ -192,6 +197,7 @@ func (v *hostView) addFile(at, file string) {
 	v.addFile(nextAt, next)
 }
 
+// addInstallation mounts the runtime, such as a Python environment, to which a program belongs.
 func (v *hostView) addInstallation(at, file string) {
 	dir := installationOf(file)
 	if dir == "" {
@@ -206,7 +212,8 @@ func (v *hostView) addInstallation(at, file string) {
 	}
 }
 
-// addModules adds what a script at a path on machines loads from its surroundings.
+// addModules mounts the modules that a script loads from the directories around it. at is the path
+// of the script on the machines.
 func (v *hostView) addModules(of *suite.Suite, at, script string) {
 	for _, module := range of.Modules(script) {
 		name, _ := filepath.Rel(filepath.Dir(script), module) // both are absolute
@@ -233,8 +240,9 @@ func withoutLinks(file string) string {
 	return cmp.Or(resolved, file)
 }
 
-// ChangedFiles returns those real files of earlier runs that none of the specs would see in the
-// same way now. For sums, see record.Run.RealFiles.
+// ChangedFiles returns the host files that have changed since earlier runs read them. sums has the
+// checksum that each file had then, by its path on the machines. A file counts as unchanged if it
+// still has that checksum in the view of at least one spec.
 func ChangedFiles(specs []sim.Spec, sums map[string]string) []string {
 	changed := slices.Sorted(maps.Keys(sums))
 	for _, spec := range specs {

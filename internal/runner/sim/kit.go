@@ -10,15 +10,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/lab"
 )
 
-// Kit holds the files that a host without a Go toolchain needs to simulate a spec in WebAssembly.
+// Kit holds the files that another computer needs to run a simulation in WebAssembly, if it has no
+// Go toolchain. A sim.Spec describes the simulation.
 type Kit struct {
-	// Guest is the path of the guest. For the other fields, see sim.Spec.
-	Guest    string
+	// Guest is the path of this program as WebAssembly, which the simulated machines run.
+	Guest string
+	// Programs maps the path of each of the suite's programs on the machines to its built file.
 	Programs map[string]string
-	Files    []sim.File
+	// Files are the other files that the suite gives to the machines.
+	Files []sim.File
 }
 
-// Kit builds the kit for a spec. Its files stay until Close. Fast runs have no kit.
+// Kit builds the kit for a spec. Its files exist until the Simulator is closed. Runs with --fast
+// have no kit.
 func (s *Simulator) Kit(ctx context.Context, setup *lab.Setup, spec sim.Spec) (*Kit, error) {
 	if err := s.Prepare(ctx, setup, &spec); err != nil {
 		return nil, err
@@ -44,7 +48,8 @@ func (k *Kit) Send(send func(file string) (string, error)) (_ *Kit, err error) {
 // Complete adds the programs and files to a spec.
 func (k *Kit) Complete(spec *sim.Spec) { spec.Programs, spec.Files = k.Programs, k.Files }
 
-// Open returns the pool that runs completed specs. For itself, see lab.Setup.
+// Open returns a pool of worker processes, which run specs after Complete. itself returns the
+// command that runs this program with some arguments.
 func (k *Kit) Open(itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
 	compiled := filepath.Join(filepath.Dir(k.Guest), "compiled")
 	return machinePool(&guest.Guest{File: k.Guest, Compiled: compiled}, itself)

@@ -17,6 +17,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file supports running a simulation again: to step through it, or to learn more about a
+// failure. The same seed gives the same run only with the same programs and suite, so a printed
+// command carries their checksums.
+
 // Replay runs a spec, and returns a replay that can jump to any time of the run. No other run may
 // use the simulator.
 func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec, book *record.Book) (*sim.Replay, error) {
@@ -26,13 +30,15 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 	return s.workersOf(spec).pool.Replay(ctx, spec, book)
 }
 
-// Reread is sim.Pool.Reread for a spec that Simulate has got.
+// Reread simulates a failed run again, to read the state of the peers at the failed step. The spec
+// must have been passed to Simulate before.
 func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, failed *record.Step) []record.Reading {
 	return s.workersOf(&spec).pool.Reread(ctx, spec, run, failed)
 }
 
-// Sums returns short checksums of the programs and of a suite with its files, such as
-// "1f0c22ab-90aa417d". Call it after Prepare or Simulate.
+// Sums returns two short checksums, such as "1f0c22ab-90aa417d". The first covers peerlab and the
+// suite's programs, and the second the suite's text and its other files. Call it after Prepare or
+// Simulate.
 func (s *Simulator) Sums(of *suite.Suite) (string, error) {
 	programs, text := sha256.New(), sha256.New()
 	text.Write(bytes.Join(of.Sources, []byte{0}))
@@ -63,8 +69,8 @@ func addFile(sum hash.Hash, path string) error {
 	return err
 }
 
-// CheckSums returns an error that says what differs from the program and the suite with these
-// checksums.
+// CheckSums compares want, an earlier result of Sums, with the current checksums. Its error says
+// whether the programs or the suite have changed.
 func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 	got, err := s.Sums(of)
 	if err != nil || got == want {
@@ -74,16 +80,16 @@ func (s *Simulator) CheckSums(want string, of *suite.Suite) error {
 	if !ok || len(want) != len(got) {
 		return fmt.Errorf("invalid checksum pair %q; example: %s", want, got)
 	}
-	var other []string
+	var changed []string
 	if !strings.HasPrefix(got, program+"-") {
-		other = append(other, strings.Join(append([]string{"this program"}, slices.Compact(of.Programs())...), " or "))
+		changed = append(changed, strings.Join(append([]string{"this program"}, slices.Compact(of.Programs())...), " or "))
 	}
 	if !strings.HasSuffix(got, "-"+text) {
 		name := of.File
 		if slices.Contains(of.Needs, suite.CanFiles) {
 			name += " or a file it references"
 		}
-		other = append(other, name)
+		changed = append(changed, name)
 	}
-	return fmt.Errorf("changed since the original run: %s; rerun the suite to get a new command", strings.Join(other, ", "))
+	return fmt.Errorf("changed since the original run: %s; rerun the suite to get a new command", strings.Join(changed, ", "))
 }

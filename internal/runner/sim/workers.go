@@ -18,13 +18,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// Simulations run in worker processes. If the peers run on simulated machines, the workers need a
+// guest: a build of this program for those machines, as WebAssembly or as native code. This file
+// finds or builds the guests, and keeps a pool of workers for each.
+
 // workers is the pool of processes for all specs that need the same build of this program.
 type workers struct {
 	pool  *sim.Pool
 	guest *guest.Guest // nil if all peers are in one process
 }
 
-// buildKey tells the builds of a Simulator apart. For its fields, see guest.Config.
+// buildKey tells the builds of a Simulator apart. native means native code instead of WebAssembly.
+// instrumented is set if the peers themselves run the native guest. unmodified is set if the
+// machines also run programs that were not rebuilt for the simulation.
 type buildKey struct{ native, instrumented, unmodified bool }
 
 func keyOf(spec *sim.Spec) buildKey {
@@ -84,8 +90,9 @@ func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	return len(rebuilt) > 0
 }
 
-// loopAfterInTest is sim.Pool.LoopAfter for WebAssembly under go test. It is generous, because
-// earlier releases had no limit there, and tests that compute for long must keep passing.
+// loopAfterInTest is how long a WebAssembly peer may compute under go test before it counts as an
+// endless loop. It is generous, because earlier releases had no limit there, and tests that compute
+// for long must keep passing.
 const loopAfterInTest = 2 * time.Minute
 
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buildKey) (workers, error) {
@@ -112,7 +119,8 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 	return workers{pool, g}, nil
 }
 
-// machinePool returns a pool that runs a guest on machines. For itself, see lab.Setup.
+// machinePool returns a pool of workers that run a guest on machines. itself returns the command
+// that runs this program with some arguments.
 func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error)) *sim.Pool {
 	return sim.NewPool(func() (*exec.Cmd, error) {
 		cmd, err := itself("coordinator", Worker, g.File, g.Compiled)
