@@ -17,9 +17,10 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// A supervisor dials the coordinator, so it needs no open port. But the coordinator is the one that
-// makes calls. So the stream of Connect is a tunnel: it carries a second gRPC connection in the
-// reverse direction, on which the supervisor serves MachineService.
+// A supervisor is the process on a remote machine that starts and signals a peer for the
+// coordinator. It dials the coordinator, so it needs no open port. But the coordinator is the one
+// that makes calls. So the stream of Connect is a tunnel: it carries a second gRPC connection in
+// the reverse direction, on which the supervisor serves MachineService.
 
 // callTimeout is how long a supervisor may take to answer, before it counts as lost.
 const callTimeout = time.Minute
@@ -50,20 +51,21 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 		return status.Errorf(codes.NotFound, "unknown peer %q; the suite has %s",
 			phrase.Shorten(phrase.Clean(name)), phrase.JoinFirst(all.job.Suite.Peers, 10, ", "))
 	}
-	near, far := net.Pipe()
-	conn, err := clientOf(far)
+	relayEnd, clientEnd := net.Pipe()
+	conn, err := clientOf(clientEnd)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	if err := m.attach(first.GetHello(), conn, near); err != nil {
+	if err := m.attach(first.GetHello(), conn, relayEnd); err != nil {
 		return err
 	}
 	defer m.detach()
 	defer context.AfterFunc(all.run, m.disconnect)()
+	// An empty response tells the supervisor that it is accepted.
 	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
 	conn.Connect()
-	supervisor.Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
+	supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
 	return nil
 }
 

@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Anywhere lists the abilities of all machines with a supervisor.
+// Anywhere lists what suites can do on any machine that has a supervisor, the peerlab process that
+// starts and signals a peer for the coordinator.
 var Anywhere = []suite.Ability{
 	suite.CanService, suite.CanNode, suite.CanServer, suite.CanOwnPorts,
 	suite.CanKill, suite.CanRestart, suite.CanAdd, suite.CanFreeze,
@@ -72,8 +73,9 @@ func EnsureCredentials(s *lab.Setup, hosts ...string) (err error) {
 // attachTimeout is how long a supervisor waits until the network of its container works.
 const attachTimeout = time.Minute
 
-// Launch returns the secrets of a run, as files for a directory in each container, and the flags of
-// "peerlab peer" that make it the supervisor there. Each also needs its name, addresses and --data.
+// Launch returns what each container needs to start its supervisor. files are the secrets of the
+// run, which must be put into dir. args are the flags that make "peerlab peer" a supervisor. The
+// caller must add each container's name, addresses and --data.
 func Launch(j *lab.Job, p lab.Plan, dir string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(j.Setup, dir)
 	return files, append(p.SharedArgs(secrets, attachTimeout), "--supervise")

@@ -17,6 +17,11 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
+// This file uploads the programs and files of a suite to the supervisors, which start the peers on
+// remote machines. Files that command lines name go into the supervisor's directory for files.
+// "Copies" are files that the suite puts into one peer's own directory. m.hello is the supervisor's
+// first message, which says what it supports.
+
 // isSent reports whether the coordinator uploads a program to the machines. It uploads Go source,
 // after building it, and programs next to the suite. Names in PATH and absolute paths refer to the
 // machine's own files.
@@ -29,13 +34,13 @@ type fileSender struct {
 	list []suiteFile
 
 	mu       sync.Mutex
-	contents map[[2]string]fileContent // guarded by mu; by path, and for Go source by system
+	contents map[[2]string]fileContent // guarded by mu; a cache by {path, OS/ARCH}, the latter only for Go source
 }
 
 // suiteFile is a program, another file or a directory of a suite.
 type suiteFile struct {
 	path, name      string // on this computer, and relative to the supervisor's directory for files
-	program, source bool
+	program, source bool   // whether it is a program, and whether that must be built from Go source
 }
 
 type fileContent struct {
@@ -91,8 +96,8 @@ func (all *fileSender) send(ctx context.Context, m *machine) error {
 	return all.sendCopies(ctx, m)
 }
 
-// entries returns the file itself, and all that a directory has. A program gets the supervisor's
-// default mode.
+// entries returns the file itself and, if it is a directory, everything in it. A program gets the
+// supervisor's default mode.
 func (f suiteFile) entries() ([]suite.Entry, error) {
 	if f.program {
 		return []suite.Entry{{Name: f.name, From: f.path}}, nil
@@ -131,8 +136,8 @@ func (m *machine) noteMissingCopies() {
 	m.all.job.Book.Write(record.Change{Gap: new(gap.About("copy"))})
 }
 
-// put sends one file, or makes a directory. source is set for Go source, and forPeer for the peer's
-// directory.
+// put sends one file, or makes a directory. If source is set, e is Go source, and put sends the
+// built program. If forPeer is set, e goes into the peer's own directory.
 func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
 	const most = 1 << 20 // below gRPC's limit for a message
 	var data []byte
@@ -140,7 +145,9 @@ func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, sourc
 		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
 			return err
 		}
-	} else if !m.hello.GetTakesCopies() { // it would make a file; the files inside make the directory
+		// An older supervisor would create a file instead of a directory. Skip it: sending the files
+		// inside creates the directory.
+	} else if !m.hello.GetTakesCopies() {
 		return nil
 	}
 	for at := 0; at == 0 || at < len(data); at += most {
@@ -179,7 +186,8 @@ func (all *fileSender) read(ctx context.Context, f suiteFile, m *machine) ([]byt
 	return c.data, c.err
 }
 
-// build returns a program that needs nothing from the image of a machine.
+// build builds Go source for the machine's platform. The result is statically linked, so it needs
+// nothing from the machine's image.
 func (m *machine) build(ctx context.Context, source string) ([]byte, error) {
 	dir, err := os.MkdirTemp("", "peerlab-build-")
 	if err != nil {

@@ -10,7 +10,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// WithoutImage returns the peers for which the suite has no line "image". Flags name theirs.
+// A peer's container image comes from an "image" line in the suite, or else from a flag such as
+// --image. Only with the line does the run use the image's own settings, such as USER and WORKDIR.
+// This file has the notes and hints for users who mix up the two.
+
+// WithoutImage returns the peers for which the suite has no "image" line. They get the flag's
+// image.
 func WithoutImage(of *suite.Suite) []string {
 	return slices.DeleteFunc(slices.Clone(of.Peers), func(peer string) bool { return of.Program.Of(peer).HasImage() })
 }

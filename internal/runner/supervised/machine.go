@@ -17,21 +17,23 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// machine implements crew.Machine by calling the supervisor of a peer.
+// machine implements crew.Machine by calling the supervisor of a peer: the peerlab process on a
+// remote machine that starts and signals the peer's processes.
 type machine struct {
 	crew.Bare
 	all  *machines
 	name string
 
-	// These fields are nil without a supervisor. all.mu guards them, and they stay once the run has
-	// begun.
+	// These fields are the supervisor's first message, which describes its machine, the client for
+	// its calls, and the connection to it. They are nil while no supervisor is connected. all.mu
+	// guards them, and they do not change once the run has begun.
 	hello  *supervisorv1.Hello
 	client supervisorv1.MachineServiceClient
 	pipe   net.Conn
 
 	// prepare sets these fields.
-	prepared *supervisorv1.SetPeersResponse
-	paths    map[string]string // on the machine, by the path in the suite
+	prepared *supervisorv1.SetPeersResponse // the supervisor's answer, which says what it supports
+	paths    map[string]string              // maps the local path of each uploaded file to its path on the machine
 }
 
 func (m *machine) Addresses() crew.Addresses {
@@ -50,6 +52,7 @@ func (m *machine) Addresses() crew.Addresses {
 	}
 }
 
+// Wipe deletes the peer's files, and uploads again those that the suite copies into its directory.
 func (m *machine) Wipe() error {
 	ctx, stop := context.WithTimeout(m.all.run, callTimeout)
 	defer stop()
@@ -57,7 +60,10 @@ func (m *machine) Wipe() error {
 	if err != nil {
 		return callError(err)
 	}
-	if m.all.images != nil && !answer.GetWhole() { // only the runners of containers have images
+	// In a container, Wipe should also undo changes outside the peer's directory. If it has not,
+	// that is an error for a peer with its own image, and for a server whose older supervisor
+	// reports no host name. Otherwise it is a warning. Only the runners of containers have images.
+	if m.all.images != nil && !answer.GetWhole() {
 		const why = "was not wiped outside $DIR: the supervisor is an older peerlab, or is not PID 1 in its container"
 		if m.image() != nil || m.all.kernelFaults && m.hello.GetHostname() == "" {
 			return fmt.Errorf("%s %s", m.name, why)
@@ -67,6 +73,7 @@ func (m *machine) Wipe() error {
 	return m.all.files.sendCopies(m.all.run, m)
 }
 
+// Unplug drops all traffic of the peer, as if its cable were pulled. PlugIn ends that.
 func (m *machine) Unplug() error { return m.setPlug(true) }
 func (m *machine) PlugIn() error { return m.setPlug(false) }
 
@@ -80,6 +87,7 @@ func (m *machine) setPlug(unplugged bool) error {
 	return callError(err)
 }
 
+// Dial lets the supervisor open a TCP connection from its machine, and relays the bytes over gRPC.
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 	open, end := context.WithCancel(m.all.run)
 	defer context.AfterFunc(ctx, end)() // ctx limits only the attempt
@@ -92,13 +100,15 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		end()
 		return nil, dialError(addr, err)
 	}
-	near, far := net.Pipe()
-	go func() { // until the run ends; package http may still dial while Close waits
+	callerEnd, relayEnd := net.Pipe()
+	// The relay lasts until the run ends at the latest. Close does not wait for it, because package
+	// http may still dial while Close waits.
+	go func() {
 		defer end()
-		supervisor.Relay(far, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
+		supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
 	}()
-	context.AfterFunc(open, func() { _ = far.Close() })
-	return near, nil
+	context.AfterFunc(open, func() { _ = relayEnd.Close() })
+	return callerEnd, nil
 }
 
 // dialError words a failure as package net does.

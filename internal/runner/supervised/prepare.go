@@ -17,8 +17,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// prepare gives each machine the addresses of all, the settings of its image, and the files of the
-// suite.
+// prepare sends each machine's supervisor the addresses of all peers, the settings of its container
+// image, and the files of the suite. It fails if a supervisor is too old for what the suite needs.
 func (all *machines) prepare(ctx context.Context) error {
 	shared := all.sharedPeersRequest()
 	return all.each(func(m *machine) (err error) {
@@ -36,7 +36,9 @@ func (all *machines) prepare(ctx context.Context) error {
 		if err := all.checkMeter(ctx, m.name); err != nil {
 			return err
 		}
-		if all.job.Suite.Silences { // try it, so that the run fails before its first step
+		// The suite kills peers silently, which needs Unplug. Try it now, so that the run fails
+		// before its first step.
+		if all.job.Suite.Silences {
 			if err := cmp.Or(m.Unplug(), m.PlugIn()); err != nil {
 				return err
 			}
@@ -46,7 +48,8 @@ func (all *machines) prepare(ctx context.Context) error {
 	})
 }
 
-// makeLinks lets the kernels of the prepared machines make the links of the suite.
+// makeLinks lets the kernels of the prepared machines enforce the fixed latencies and bandwidths of
+// the suite's "link" lines.
 func (all *machines) makeLinks(ctx context.Context) error {
 	links := all.job.Suite.Links
 	if !all.kernelFaults || links.Empty() {
@@ -57,7 +60,7 @@ func (all *machines) makeLinks(ctx context.Context) error {
 			return fmt.Errorf("configure link %s: %w", kind, err)
 		}
 	}
-	if err := all.Set(ctx, nil); err != nil {
+	if err := all.Set(ctx, nil); err != nil { // setting no faults installs only the links
 		return fmt.Errorf("links: %w", err)
 	}
 	return nil
@@ -97,14 +100,14 @@ func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 
 // image returns the settings for a peer that runs an image of the suite, or nil.
 func (m *machine) image() *supervisorv1.Image {
-	own := m.all.job.Suite.Program.Of(m.name)
-	image, ok := m.all.images[own.Image]
+	program := m.all.job.Suite.Program.Of(m.name)
+	image, ok := m.all.images[program.Image]
 	if !ok {
 		return nil
 	}
 	return &supervisorv1.Image{
 		User: image.User, UserFile: image.UserFile, Home: image.Home,
-		StopSignal: cmp.Or(own.StopSignal, image.StopSignal),
+		StopSignal: cmp.Or(program.StopSignal, image.StopSignal),
 	}
 }
 
@@ -120,7 +123,8 @@ func (all *machines) lacks(kind network.FaultKind) error {
 		if all.kernelFaults && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
 			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; upgrade it"
 		}
-		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok { // see kernel.Probe
+		// The reason has arrived as text. If it ends like os.ErrPermission, wrap that error again.
+		if denied, ok := strings.CutSuffix(phrase.Clean(why), os.ErrPermission.Error()); ok {
 			return fmt.Errorf("%s%w", denied, os.ErrPermission)
 		}
 		if why != "" {

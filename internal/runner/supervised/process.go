@@ -36,7 +36,8 @@ var (
 	}
 )
 
-// Exec starts a process, which ends with the run at the latest.
+// Exec lets the machine's supervisor start a process, which ends with the run at the latest. One
+// gRPC stream carries the request, the input, the output and the exit status.
 func (m *machine) Exec(ctx context.Context, c crew.Command) (_ crew.Process, err error) {
 	log, err := runner.OpenOutput(m.all.job, m.name, c)
 	if err != nil {
@@ -132,7 +133,7 @@ func (in *remoteStdin) Close() error {
 	return in.stream.CloseSend()
 }
 
-// process is a process on a machine, with the end of its output.
+// process is a process on a machine, with the last lines of its output.
 type process struct {
 	*runner.Output
 	machine *machine
@@ -152,7 +153,9 @@ func (p *process) Signal(s crew.Signal) error {
 	_, err := p.machine.client.Signal(ctx, &supervisorv1.SignalRequest{Id: p.id, Signal: signals[s]})
 	switch {
 	case status.Code(err) == codes.NotFound:
-		if s == crew.Kill { // a freeze or thaw must not wait: its caller holds a lock that the last output needs
+		// The process has exited, and its status is on the way. Only a kill waits for it. The
+		// caller of a freeze or thaw holds a lock that is needed to deliver the last output.
+		if s == crew.Kill {
 			<-p.done // its status is on the way
 		}
 		return os.ErrProcessDone

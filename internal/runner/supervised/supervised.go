@@ -37,13 +37,16 @@ type Launcher interface {
 	Close(ctx context.Context, failed bool) error
 }
 
-// Run runs a suite. l has the addresses of the run. within limits the wait for the supervisors.
-func Run(ctx context.Context, j *lab.Job, l lab.Lab, places Launcher, within time.Duration) error {
-	all := newMachines(j, places, within)
+// Run runs a suite on the machines whose supervisors the launcher starts. l has the addresses of
+// the run. within limits the wait for the supervisors.
+func Run(ctx context.Context, j *lab.Job, l lab.Lab, launcher Launcher, within time.Duration) error {
+	all := newMachines(j, launcher, within)
 	defer all.end()
 	all.images = l.Images
 	l.Machines, l.Await, l.Lacks, l.Clocks = all, all.await, all.lacks, crew.SeparateClocks
 	l.Register = func(s grpc.ServiceRegistrar) { supervisorv1.RegisterSupervisorServiceServer(s, all) }
+	// Third-party servers cannot inject network faults themselves, so their machines' kernels do
+	// it.
 	if j.Suite.Program.IsServer() && j.Suite.Can(suite.CanPartition) {
 		l.Faults, l.Reset, l.Linked, all.kernelFaults = all, all.resetConnection, true, true
 	}
@@ -75,9 +78,9 @@ type machines struct {
 	bootstrap string // set by Open
 }
 
-func newMachines(j *lab.Job, places Launcher, within time.Duration) *machines {
+func newMachines(j *lab.Job, launcher Launcher, within time.Duration) *machines {
 	all := &machines{
-		job: j, launcher: places, attachTimeout: within, files: newFiles(j.Suite), byName: map[string]*machine{},
+		job: j, launcher: launcher, attachTimeout: within, files: newFiles(j.Suite), byName: map[string]*machine{},
 		failed: make(chan launchExit, 1), arrived: make(chan struct{}, 1),
 	}
 	for _, name := range j.Suite.Peers {
@@ -185,7 +188,8 @@ func (all *machines) Set(ctx context.Context, rules []network.Fault) error {
 	})
 }
 
-// resetConnection is the crew.Resetter of the kernels.
+// resetConnection lets the kernel of a peer's machine reset one TCP connection that the fault r
+// selects. key decides which. It returns the name of the other end.
 func (all *machines) resetConnection(ctx context.Context, name string, r network.Fault, key uint64) (string, error) {
 	if err := all.lacks(network.Reset); err != nil {
 		return "", err

@@ -11,7 +11,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// traffic is the crew.Meter for servers, whose kernels count.
+// traffic returns what a peer has sent and received. It is used for third-party servers, which do
+// not count that themselves, so it asks the supervisor on their machine for the kernel's counters.
 func (all *machines) traffic(ctx context.Context, name string) (network.Traffic, error) {
 	ctx, stop := context.WithTimeout(ctx, callTimeout)
 	defer stop()
@@ -25,8 +26,8 @@ func (all *machines) traffic(ctx context.Context, name string) (network.Traffic,
 	}, callError(err)
 }
 
-// checkMeter returns an error if a machine cannot count the traffic that the suite needs. At a
-// prompt, only the lines that ask for it fail.
+// checkMeter returns an error if a machine cannot count the traffic that the suite needs. It skips
+// the check in an interactive session, where only the commands that need the counters should fail.
 func (all *machines) checkMeter(ctx context.Context, name string) error {
 	if !all.kernelFaults || !all.job.Suite.NeedsMeter() || all.job.Suites.Prompt {
 		return nil

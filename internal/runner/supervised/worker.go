@@ -18,11 +18,12 @@ import (
 // selfExe is the path of the supervisor's own program.
 const selfExe = "/proc/self/exe"
 
-// Worker is the supervisor of a Linux container that runs one shard of a search.
+// Worker is the coordinator's handle on a Linux container that runs one shard (a part of the seeds)
+// of a search for failures. It calls the supervisor, the peerlab process in that container.
 type Worker struct {
 	machine machine
 	files   *fileSender
-	sent    int // the number of files
+	sent    int // how many files were sent; numbers their directories
 }
 
 // Send copies a file into a new directory on the worker, and returns its path there.

@@ -20,20 +20,22 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// Work runs one shard on a worker. index counts from 0. If the worker is lost, Work must return its
-// error.
+// Work runs one shard, which is a part of a job, on a worker. index is that of the shard, from 0.
+// If a method of w fails because the worker is lost, Work must return that error, so that the shard
+// is run again.
 type Work func(ctx context.Context, index int, w *Worker) error
 
-// Workers gives each shard of a job to the supervisor with its name. Unlike the machine of a peer,
-// a worker may attach late, and another one may replace it. A supervisor exits with 0 when its
-// shard is done.
+// Workers distributes the shards of a job, such as a search over many seeds, to remote containers.
+// Each container runs a supervisor, a peerlab process that connects (attaches) with the name of its
+// shard. Unlike the machine of a peer, a worker may attach late, and another one may replace it. A
+// supervisor exits with 0 when its shard is done.
 type Workers struct {
 	supervisorv1.UnimplementedSupervisorServiceServer
 	names []string
 	work  Work
 	files *fileSender
 
-	// Start sets these fields. The cause of job is the first error.
+	// Start sets these fields. The context job ends at the first error, which becomes its cause.
 	setup  *lab.Setup
 	server *daemon.Server
 	job    context.Context
@@ -42,7 +44,7 @@ type Workers struct {
 	working sync.WaitGroup
 	changed chan struct{} // signals a change of parts
 	mu      sync.Mutex
-	parts   []shardState // guarded by mu
+	parts   []shardState // guarded by mu; the state of each shard, in the order of names
 }
 
 // shardState is the state of one shard of a job.
@@ -55,7 +57,7 @@ const (
 	shardFinished
 )
 
-// NewWorkers returns the workers for a job with these parts.
+// NewWorkers returns the workers for a job whose shards have these names.
 func NewWorkers(names []string, work Work) *Workers {
 	return &Workers{
 		names: names, work: work, files: &fileSender{contents: map[[2]string]fileContent{}},
@@ -76,7 +78,8 @@ func (all *Workers) Start(ctx context.Context, s *lab.Setup) (addr string, err e
 	return all.server.Addr(), nil
 }
 
-// Launch is like the function Launch. The supervisors reach this machine at addr.
+// Launch returns what each container needs to start its supervisor: the secrets, as files for the
+// directory dir, and the flags. The supervisors reach this machine at addr.
 func (all *Workers) Launch(addr, dir string) (files map[string][]byte, args []string) {
 	files, secrets := secretFiles(all.setup, dir)
 	args = []string{"--supervise", "--coordinator", addr, "--coordinator-timeout", attachTimeout.String()}
@@ -124,7 +127,7 @@ func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
 	}
 }
 
-// missing returns the parts that are not finished, and whether none of them is under way.
+// missing returns the shards that are not finished, and whether none of them is running.
 func (all *Workers) missing() (names []string, idle bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
@@ -136,25 +139,26 @@ func (all *Workers) missing() (names []string, idle bool) {
 	return names, !slices.Contains(all.parts, shardRunning)
 }
 
-// Connect implements SupervisorService.
+// Connect implements SupervisorService. The supervisor's stream is a tunnel for a second gRPC
+// connection in the reverse direction, on which this process calls the supervisor.
 func (all *Workers) Connect(stream supervisorv1.SupervisorService_ConnectServer) error {
 	first, err := stream.Recv()
 	if err != nil {
 		return err
 	}
-	near, far := net.Pipe()
-	conn, err := clientOf(far)
+	relayEnd, clientEnd := net.Pipe()
+	conn, err := clientOf(clientEnd)
 	if err != nil {
 		return err
 	}
 	defer func() { _ = conn.Close() }()
-	w := &Worker{files: all.files, machine: machine{hello: first.GetHello(), client: supervisorv1.NewMachineServiceClient(conn), pipe: near}}
+	w := &Worker{files: all.files, machine: machine{hello: first.GetHello(), client: supervisorv1.NewMachineServiceClient(conn), pipe: relayEnd}}
 	answer, err := all.begin(w)
 	if err != nil {
 		return err
 	}
 	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
-	supervisor.Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
+	supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
 	return <-answer
 }
 
@@ -199,7 +203,7 @@ func (all *Workers) finish(index int, err error) error {
 	return nil
 }
 
-// set changes the state of a part. The lock is held.
+// set changes the state of a shard. The lock is held.
 func (all *Workers) set(index int, p shardState) {
 	all.parts[index] = p
 	select {
