@@ -38,28 +38,29 @@ func (d *Disks) of(name string) (*disk, error) {
 	return one, nil
 }
 
-// Dir returns the path of a directory on the disk of a peer. It does not create the directory. If this
-// system cannot have such disks, it returns other.
-func (d *Disks) Dir(name, other string) string {
+// Dir returns the path of a directory on the disk of a peer. It does not create the directory. If
+// this system cannot have such disks, it returns fallback.
+func (d *Disks) Dir(name, fallback string) string {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	one, err := d.of(name)
 	if err != nil {
-		return other
+		return fallback
 	}
 	return filepath.Join(one.path(), "files")
 }
 
-// Mount is like Dir, but mounts the disk at other, because a working directory needs a real path. If this
-// process is killed, the disk stays until Sweep.
-func (d *Disks) Mount(name, other string) (string, error) {
+// Mount mounts the disk of a peer at dir, and returns a directory on it. Unlike the result of Dir,
+// that is a real path, as a working directory needs. If this system cannot have such disks, it
+// returns dir. If this process is killed, the disk stays mounted until Sweep.
+func (d *Disks) Mount(name, dir string) (string, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	one, err := d.of(name)
 	if err != nil {
-		return other, nil //nolint:nilerr // Set reports it
+		return dir, nil //nolint:nilerr // Set reports it
 	}
-	return filepath.Join(other, "files"), one.mount(other)
+	return filepath.Join(dir, "files"), one.mount(dir)
 }
 
 // Set makes the disk of a peer full, readonly or ok.

@@ -41,7 +41,7 @@ func create() (*disk, error) {
 	return d, nil
 }
 
-// path works in other processes, too.
+// path returns a path to the root of the disk through /proc, which works in other processes, too.
 func (d *disk) path() string { return fmt.Sprintf("/proc/%d/fd/%d", os.Getpid(), d.root) }
 
 func (d *disk) mount(dir string) error {
@@ -69,9 +69,12 @@ func Sweep(dir string) {
 	}
 }
 
+// set makes the disk "full", "readonly" or "ok".
 func (d *disk) set(state string) error {
 	var err error
-	for range 100 { // a full disk gets too small a size if the peer is just writing
+	// A disk is made full by shrinking it to its used size. That fails with EINVAL if the peer
+	// writes more in the meantime, so try again.
+	for range 100 {
 		if err = d.try(state); !errors.Is(err, unix.EINVAL) {
 			break
 		}
@@ -82,6 +85,7 @@ func (d *disk) set(state string) error {
 	return err
 }
 
+// try makes one attempt to reconfigure the tmpfs for a state.
 func (d *disk) try(state string) error {
 	var s unix.Statfs_t
 	if err := unix.Fstatfs(d.root, &s); err != nil {
