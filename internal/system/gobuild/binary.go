@@ -21,7 +21,8 @@ import (
 // looseFiles is the import path of a program that was built from a list of files.
 const looseFiles = "command-line-arguments"
 
-// Binary is what a program from the go command tells about its source.
+// Binary is an executable that the go command has built. Its methods read the build information in
+// it, and find its source again, so that it can be rebuilt for another target.
 type Binary struct {
 	Program string // the import path of its main package
 
@@ -31,7 +32,7 @@ type Binary struct {
 
 // ReadBinary returns nil if a file is not a program in Go.
 func ReadBinary(file string) *Binary {
-	if runtime.GOOS == "wasip1" { // so that the linker leaves the readers out of the guest
+	if runtime.GOOS == "wasip1" { // this constant condition keeps the parsers out of WebAssembly builds
 		return nil
 	}
 	info, err := buildinfo.ReadFile(file)
@@ -100,9 +101,10 @@ func (b *Binary) lines() *gosym.Table {
 	return nil
 }
 
-// lineTables returns the parts of a program that may be its table of lines. That table begins with the
-// same bytes in every format of executables, also in stripped ones. Other data may have them too, and
-// package gosym would believe any number of functions after them.
+// lineTables returns the parts of a program that may be its line table (pclntab). That table begins
+// with the same magic bytes in every executable format, also in stripped files. Other data may
+// contain those bytes too, so a match is skipped if the function count after it is impossibly
+// large. Package gosym would trust any count.
 func lineTables(program []byte) iter.Seq[[]byte] {
 	const magic, header = "\xf1\xff\xff\xff\x00\x00", 8 // then the sizes of an instruction and a pointer
 	return func(yield func([]byte) bool) {
@@ -120,8 +122,8 @@ func lineTables(program []byte) iter.Seq[[]byte] {
 	}
 }
 
-// module returns the directory of a module in which the program can be built, or "". It prefers the place
-// where the binary was built. Then it tries the directories in near, and those above them.
+// module returns the directory of a module in which the program can be built, or "". It prefers the
+// directory where the binary was built. Then it tries the directories in near, and their parents.
 func (b *Binary) module(ctx context.Context, near ...string) string {
 	var places []string
 	if b.info != nil {
@@ -146,7 +148,8 @@ func (b *Binary) module(ctx context.Context, near ...string) string {
 	return firstMatch(places, b.isRequiredBy)
 }
 
-// notFound returns the error for a program without a module. where says where its source must be.
+// notFound returns the error for a program whose module was not found. where is advice on where its
+// source must be.
 func (b *Binary) notFound(where string) error {
 	if b.info != nil && b.info.Main.Sum != "" {
 		module := b.info.Main.Path + "@" + b.info.Main.Version

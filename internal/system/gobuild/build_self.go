@@ -10,7 +10,8 @@ import (
 	"time"
 )
 
-// Own describes a build that a running program makes from its own source.
+// Own describes a build that a running program makes from its own source, for example as
+// WebAssembly or for Linux.
 type Own struct {
 	*Binary
 	Tests bool // the binary is a test
@@ -18,19 +19,21 @@ type Own struct {
 	Helper string
 	// Unchanged makes it an error if the source has changed since the binary was built.
 	Unchanged bool
-	// Note tells the user that the build begins. Many versions of a binary share a helper, so its note is
-	// said only once.
+	// Note tells the user that the build begins. For a Helper, it is printed only at the first
+	// build, because many versions of a binary share the same helper.
 	Note string
 }
 
-// Again rebuilds a running program for another target, into the cache. If the source is the
-// binary's, the ID of the binary becomes a shortcut to the result. Later calls then need neither Go
-// nor the source.
+// Again rebuilds a running program for another target, into the cache. If the source has not
+// changed since the binary was built, the cache also records a "shortcut" from the binary's build
+// ID to the result. Later calls then need neither Go nor the source.
 func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	id, err := programID(o.file)
 	if err != nil {
 		return nil, fmt.Errorf("read this program: %w", err)
 	}
+	// These are two labels for the cache: one that all versions of the binary share, and one for
+	// this version.
 	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch, t.Tags, t.Flags)
 	vars := Source{binary: o.Binary, helper: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
 	thisVersion, built := anyVersion+id+vars, builtAt(o.file)
