@@ -25,7 +25,7 @@ func (want AnswerIs) read(r record.Reply) *Reading {
 	if s.Presence == Failed && !s.hasValue {
 		return &Reading{Err: s.Seen, found: s}
 	}
-	return &Reading{valued: true, found: s}
+	return &Reading{hasValue: true, found: s}
 }
 
 // fit reports whether the latest reply could be compared with the expected text at all.

@@ -52,11 +52,11 @@ func metricNames(all []app.Metric) []string {
 }
 
 // IsTraffic reports whether the metric is the traffic that peerlab counts.
-func (m Metric) IsTraffic() bool { return m.ofLab && m.Gauge() == "" }
+func (m Metric) IsTraffic() bool { return m.measuredByLab && m.Gauge() == "" }
 
 // Gauge returns the gauge that peerlab reads for the metric, or "".
 func (m Metric) Gauge() crew.Gauge {
-	if i := slices.IndexFunc(gaugeMetrics, func(g app.Metric) bool { return g.Name == m.Name }); m.ofLab && i >= 0 {
+	if i := slices.IndexFunc(gaugeMetrics, func(g app.Metric) bool { return g.Name == m.Name }); m.measuredByLab && i >= 0 {
 		return gauges[i]
 	}
 	return ""

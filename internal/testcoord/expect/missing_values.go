@@ -41,7 +41,7 @@ var spellsEmpty = regexp.MustCompile(`(^|[^[])\^(\\s\*)?\$|\(\||\|\)`)
 func (p *watchedPeer) lacksValue() bool {
 	switch want := p.want.(type) {
 	case polledPredicate:
-		return p.answer == nil || !p.answer.valued || p.answer.Unlisted || p.answer.found.Void || comparabilityOf(p) == Unfit
+		return p.answer == nil || !p.answer.hasValue || p.answer.Unlisted || p.answer.found.Void || comparabilityOf(p) == Unfit
 	case Output:
 		return !p.Ran || want.lacksValue(want.text(p)) || comparabilityOf(p) == Unfit
 	case JSON:

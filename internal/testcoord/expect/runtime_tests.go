@@ -20,10 +20,10 @@ import (
 // fields, views and log formats.
 type runtimeTest struct {
 	// kind is the kind of event: "shown" (a line in one of an application's views), "log_line", or
-	// "custom" for a program's own events. For "custom", own is the program's name for the kind, or
+	// "custom" for a program's ownKind events. For "custom", ownKind is the program's name for the kind, or
 	// "" for any.
-	kind, own string
-	field     string
+	kind, ownKind string
+	field         string
 	// like is the value that the test wants: the name of a view, or the text of a log line. For a
 	// comparison such as term>=3, it is an example value of the same type.
 	like string
@@ -130,7 +130,7 @@ func (t runtimeTest) isAbout(e record.Event) bool {
 		return e.GetLogLine() != nil
 	}
 	own := e.GetCustom()
-	return own != nil && (t.own == "" || own.GetKind() == t.own)
+	return own != nil && (t.ownKind == "" || own.GetKind() == t.ownKind)
 }
 
 // subject returns the kind of event as a note names it.
@@ -138,7 +138,7 @@ func (t runtimeTest) subject() string {
 	if t.kind == "log_line" {
 		return t.kind
 	}
-	return cmp.Or(t.own, "of an application")
+	return cmp.Or(t.ownKind, "of an application")
 }
 
 // wrongView returns a note if the wanted view showed no lines, but one with a similar name did.

@@ -20,17 +20,17 @@ import (
 // changed.
 type eventTally struct {
 	*Rule
-	probe  expect.Probe   // the first peer's; the parts used here are the same for all
-	events int            // the number of events that the rule is based on
-	peers  []string       // the peers that addEvents has added
-	read   map[string]int // the number of events that addEvents has seen, by peer
-	groups []*eventGroup
-	byKey  map[string]*eventGroup
-	open   []*eventGroup      // the groups that may not fulfil the rule yet
-	fresh  []*eventGroup      // the groups that have changed since the last call of violations
-	found  []record.Violation // the violations so far
-	shared bool               // whether a group has events of two peers
-	lacks  string             // describes an event that matched, but lacked a field
+	probe        expect.Probe   // the first peer's; the parts used here are the same for all
+	events       int            // the number of events that the rule is based on
+	peers        []string       // the peers that addEvents has added
+	read         map[string]int // the number of events that addEvents has seen, by peer
+	groups       []*eventGroup
+	byKey        map[string]*eventGroup
+	open         []*eventGroup      // the groups that may not fulfil the rule yet
+	fresh        []*eventGroup      // the groups that have changed since the last call of violations
+	found        []record.Violation // the violations so far
+	shared       bool               // whether a group has events of two peers
+	missingField string             // describes an event that matched, but lacked a field
 }
 
 // eventGroup has the events with one value of Probe.Per.
@@ -99,9 +99,9 @@ func (t *eventTally) add(peer string, e record.Event) {
 	fields := expect.FieldsOf(e.Event)
 	for _, name := range append([]string{t.probe.Per}, t.probe.Fields...) {
 		if _, ok := fields[name]; !ok && name != "" {
-			t.lacks = fmt.Sprintf("the event %s has no field %q, only %s",
+			t.missingField = fmt.Sprintf("the event %s has no field %q, only %s",
 				t.probe.Event.Kind, name, phrase.Clean(strings.Join(slices.Sorted(maps.Keys(fields)), ", ")))
-			t.comparability.Add(peer, expect.Unfit, t.lacks)
+			t.comparability.Add(peer, expect.Unfit, t.missingField)
 			return
 		}
 	}
@@ -281,8 +281,8 @@ func (t *eventTally) disagreement(g *eventGroup) string {
 func (t *eventTally) whyInconclusive() string {
 	needsEvents := t.Agree || t.Most > 0 && (t.isInvariant() || t.probe.Per != "")
 	switch {
-	case t.events == 0 && t.lacks != "":
-		return t.lacks
+	case t.events == 0 && t.missingField != "":
+		return t.missingField
 	case t.events == 0 && needsEvents:
 		return "no peer logged a matching event"
 	case t.Agree && !t.shared:

@@ -29,9 +29,9 @@ type expectationRun struct {
 	names     []string
 	hang      *record.Warning // guarded by locked; the warning about the first long silence, or nil
 
-	explaining sync.Mutex
-	explains   func(peer string) bool // guarded by explaining; may be nil
-	explained  time.Duration          // guarded by explaining; when explains was made
+	explaining     sync.Mutex
+	explains       func(peer string) bool // guarded by explaining; may be nil
+	explainsMadeAt time.Duration          // guarded by explaining; when explains was made
 }
 
 // isExplained reports whether an active fault explains the silence of a peer. Analyzing the faults
@@ -39,8 +39,8 @@ type expectationRun struct {
 func (w *expectationRun) isExplained(name string, now time.Duration) bool {
 	w.explaining.Lock()
 	defer w.explaining.Unlock()
-	if w.explains == nil || now > w.explained+samplePause {
-		w.explains, w.explained = w.evaluator.silenceExplainer(w.evaluator.book.ActiveFaults(now), w.names), now
+	if w.explains == nil || now > w.explainsMadeAt+samplePause {
+		w.explains, w.explainsMadeAt = w.evaluator.silenceExplainer(w.evaluator.book.ActiveFaults(now), w.names), now
 	}
 	return w.explains(name)
 }

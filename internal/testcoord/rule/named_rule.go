@@ -99,7 +99,7 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 // deadline are rejected too, it returns the deadline.
 func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	since := latest(h.samples()).Since
-	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].inTime })
+	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].beforeDeadline })
 	if since > h.deadline && h.checker.check(ctx, inTime).wrong != "" {
 		return h.deadline
 	}

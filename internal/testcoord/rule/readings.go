@@ -39,10 +39,10 @@ type seriesID struct{ subject, peer string }
 
 // readingSeries has the readings of one subject at one peer.
 type readingSeries struct {
-	latest record.Reading
-	number int64            // the sequence number of the newest sample
-	read   time.Duration    // when the newest sample was taken
-	held   []record.Reading // the latest readings beyond the budget; written only on failure
+	latest    record.Reading
+	number    int64            // the sequence number of the newest sample
+	sampledAt time.Duration    // when the newest sample was taken
+	held      []record.Reading // the latest readings beyond the budget; written only on failure
 }
 
 // add records a sample if it differs from the one before it. A silent peer keeps its reading.
@@ -59,10 +59,10 @@ func (r *readingLog) add(subject string, got expect.Sample, at time.Duration) {
 		return
 	}
 	now := readingOf(subject, got, max(at, s.latest.At))
-	if pause := now.At - s.read; s.latest.Peer != "" && pause > longPause {
+	if pause := now.At - s.sampledAt; s.latest.Peer != "" && pause > longPause {
 		now.Unread = pause
 	}
-	s.number, s.read = got.Number, now.At
+	s.number, s.sampledAt = got.Number, now.At
 	if now.Value == s.latest.Value && now.Lack == s.latest.Lack {
 		return
 	}

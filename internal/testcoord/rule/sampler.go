@@ -74,33 +74,33 @@ type sampler struct {
 
 // peerState is what a sampler knows about one peer.
 type peerState struct {
-	index        int // the peer's index in Rule.Peers
-	latest       expect.Sample
-	known        expect.Sample // the latest sample that is not Silent (running, but no answer)
-	inTime       expect.Sample // the latest sample whose state began before the deadline
-	everAnswered bool          // whether any sample had an answer
-	hadValue     bool          // whether any sample had a value to agree on
-	ran          bool          // whether any sample was not Absent (dead or frozen)
-	lastLife     int           // the number of the peer's process that last answered
-	violates     bool          // whether the sample known is part of a violation
-	inFlight     bool          // whether a question has no answer yet
-	askedAt      time.Duration // when the latest question was sent
-	awaited      time.Duration // when the first question after the latest answer was sent
-	latency      time.Duration // how long the latest answer took
-	heardAt      time.Duration // when the sample known was last confirmed
-	history      valueHistory  // only if the peers must agree
+	index          int // the peer's index in Rule.Peers
+	latest         expect.Sample
+	known          expect.Sample // the latest sample that is not Silent (running, but no answer)
+	beforeDeadline expect.Sample // the latest sample whose state began before the deadline
+	everAnswered   bool          // whether any sample had an answer
+	hadValue       bool          // whether any sample had a value to agree on
+	ran            bool          // whether any sample was not Absent (dead or frozen)
+	lastLife       int           // the number of the peer's process that last answered
+	violates       bool          // whether the sample known is part of a violation
+	inFlight       bool          // whether a question has no answer yet
+	askedAt        time.Duration // when the latest question was sent
+	waitingSince   time.Duration // when the first question after the latest answer was sent
+	latency        time.Duration // how long the latest answer took
+	heardAt        time.Duration // when the sample known was last confirmed
+	history        valueHistory  // only if the peers must agree
 
 	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
 
-	watched  expect.Sample // the peer reports when this Result changes; "" means no watch
-	noWatch  time.Duration // until when to start no watch
-	outdated bool          // whether the next round must ask in spite of a watch
-	caught   bool          // whether a watch has seen a violation, so that the next round must not ask
+	watched      expect.Sample // the peer reports when this Result changes; "" means no watch
+	noWatchUntil time.Duration // until when to start no watch
+	mustAsk      bool          // whether the next round must ask in spite of a watch
+	sawViolation bool          // whether a watch has seen a violation, so that the next round must not ask
 }
 
 // isWatching reports whether the peer will tell when its latest sample is no longer right.
 func (p *peerState) isWatching(now time.Duration) bool {
-	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.outdated && now-p.askedAt < maxWatchAge
+	return p.watched.Result != "" && p.watched.Result == p.latest.Result && !p.mustAsk && now-p.askedAt < maxWatchAge
 }
 
 // answerTimeout is how long an answer may take before the peer counts as silent.
@@ -179,7 +179,7 @@ func (s *sampler) hasStaleAnswer() bool {
 // forceAsking makes the next round ask the peers that watch their state, too.
 func (s *sampler) forceAsking() {
 	for _, p := range s.peers {
-		p.outdated = true
+		p.mustAsk = true
 	}
 }
 
@@ -204,8 +204,8 @@ func (s *sampler) round(ctx context.Context) {
 	var awaited []*peerState
 	for _, name := range s.rule.Peers {
 		p := s.peers[name]
-		if p.caught {
-			p.caught = false
+		if p.sawViolation {
+			p.sawViolation = false
 		} else if !p.inFlight && !p.isWatching(s.now()) {
 			if s.ask(ctx, name); p.latency < samplePause {
 				awaited = append(awaited, p)
@@ -236,9 +236,9 @@ func (s *sampler) round(ctx context.Context) {
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.inFlight, p.outdated, p.askedAt, p.askedIn = true, false, s.now(), s.rounds
+	p.inFlight, p.mustAsk, p.askedAt, p.askedIn = true, false, s.now(), s.rounds
 	if p.latest.Presence != expect.Silent {
-		p.awaited = p.askedAt
+		p.waitingSince = p.askedAt
 	}
 	s.asking.Go(func() {
 		limited, cancel := context.WithTimeout(ctx, questionTimeout)
@@ -252,7 +252,7 @@ func (s *sampler) ask(ctx context.Context, name string) {
 // watch tells a peer to report when its latest result changes.
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
-	if !s.mayBackOff && p.watched.Result == "" && result != "" && s.now() >= p.noWatch {
+	if !s.mayBackOff && p.watched.Result == "" && result != "" && s.now() >= p.noWatchUntil {
 		p.watched = p.latest
 		s.asking.Go(func() { s.changes <- s.evaluator.sample(ctx, name, s.rule.Probes[name], result) })
 	}
@@ -263,11 +263,11 @@ func (s *sampler) watch(ctx context.Context, name string) {
 func (s *sampler) watchEnded(got expect.Sample) {
 	p := s.peers[got.Peer]
 	if !s.rule.countsPeers() || got.Result != "" && s.rule.sameState(p.watched, got) {
-		p.noWatch = s.now() + watchPause
+		p.noWatchUntil = s.now() + watchPause
 	}
 	p.watched = expect.Sample{}
-	p.caught = s.rule.Each && got.True
-	if p.caught {
+	p.sawViolation = s.rule.Each && got.True
+	if p.sawViolation {
 		s.setLatest(got, s.now())
 	}
 }
@@ -288,7 +288,7 @@ func (s *sampler) receive(a sampleAnswer) {
 	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a recheck has already got a newer answer
 		return
 	}
-	if p.latest.Presence == expect.Silent && p.awaited <= s.deadline {
+	if p.latest.Presence == expect.Silent && p.waitingSince <= s.deadline {
 		a.at = min(a.at, s.deadline) // it was asked before the deadline, so it stands for that time
 	}
 	s.setLatest(a.Sample, a.at)
@@ -318,7 +318,7 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
 	}
 	if got.Since <= s.deadline {
-		p.inTime = got
+		p.beforeDeadline = got
 	}
 	p.everAnswered = p.everAnswered || got.Presence == expect.Answered
 	p.hadValue = p.hadValue || hasValue(got)

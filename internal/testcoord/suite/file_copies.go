@@ -17,7 +17,7 @@ import (
 // and a plain "NAME" gives each peer a private copy in its own directory.
 
 // ProgramDir returns the directory from which the main file finds programs and their files.
-func (s *Suite) ProgramDir() string { return cmp.Or(s.near, s.Dir) }
+func (s *Suite) ProgramDir() string { return cmp.Or(s.programDir, s.Dir) }
 
 // currentDir returns the directory against which the file being parsed resolves programs and their
 // files.

@@ -57,8 +57,8 @@ func (p *parser) parseForBlock(l words.Line) (any, error) {
 	}
 	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
 	part.at, part.who = sourcePos{p.file, l.No}, l.After(1)
-	earlier := p.parts
-	p.parts = append(p.parts, part)
+	earlier := p.forBlocks
+	p.forBlocks = append(p.forBlocks, part)
 	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
 	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
 	// Later lines may declare more peers, so find the block's peers only at the end.

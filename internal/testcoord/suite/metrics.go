@@ -22,7 +22,7 @@ func (p *parser) metrics(l words.Line) error {
 	action, err := p.action(l.After(1), expect.MetricsPage)
 	if err == nil {
 		p.needAtEnd(l, CanCommand)
-		p.suite.used[expect.MetricsPage] = true
+		p.suite.neededClients[expect.MetricsPage] = true
 		p.scope.spec.Commands = append(p.scope.spec.Commands, program.Command{Name: expect.MetricsPage, Action: action})
 	}
 	return err

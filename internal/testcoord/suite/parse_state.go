@@ -44,13 +44,13 @@ type parserPosition struct {
 
 // symbolTable has what earlier lines have declared.
 type symbolTable struct {
-	vars       map[string]*parsedVariable
-	rules      map[string]*declaredRule
-	defined    map[string]int          // the line number of each header keyword, to reject duplicates
-	scripts    map[string][]ScriptLine // the commands of executed files, by the name of the file
-	repeatable map[string]*Step        // the "measure" steps that "again" can repeat, by name
-	sections   []string                // the titles of the sections
-	parts      []*programScope         // the scopes of all "for" blocks
+	vars        map[string]*parsedVariable
+	rules       map[string]*declaredRule
+	headerLines map[string]int          // the line number of each header keyword, to reject duplicates
+	scripts     map[string][]ScriptLine // the commands of executed files, by the name of the file
+	repeatable  map[string]*Step        // the "measure" steps that "again" can repeat, by name
+	sections    []string                // the titles of the sections
+	forBlocks   []*programScope         // the scopes of all "for" blocks
 }
 
 // parsedSoFar describes the lines so far.

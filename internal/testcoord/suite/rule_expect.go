@@ -29,7 +29,7 @@ func (p *parser) expectRule(l words.Line, limit time.Duration) (e *ExpectRule, e
 			return nil, err
 		}
 		e.As = l.Words[n-1].Text
-		if p.vars[e.As] != nil && p.vars[e.As].round {
+		if p.vars[e.As] != nil && p.vars[e.As].isLoopCounter {
 			return nil, words.ErrorAt(l.Col(n-1), "", "$%s is the loop counter and cannot be set", e.As)
 		}
 		p.vars[e.As], l = &parsedVariable{}, l.Part(0, n-2)
