@@ -22,9 +22,9 @@ type Live struct {
 }
 
 // Complete offers words for the cursor, which is a byte offset in line. It also returns the offset
-// of the word that an offer replaces. Commands marked Everyday come first.
-// Parse accepts every offer. If
-// the completer of an application panics or takes more than 100 ms, its offers are missing.
+// of the word that an offer replaces. Commands marked Everyday come first. Parse accepts every
+// offer. If the completer of an application panics or takes more than 100 ms, its offers are
+// missing.
 func (t *Table) Complete(line string, cursor int, live Live) (offers []app.Suggestion, start int) {
 	head := line[:max(0, min(cursor, len(line)))]
 	if before, from, found := t.Syntax().CodeAtEnd(head); found {
