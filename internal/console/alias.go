@@ -13,6 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// This file implements the aliases of a console. After "alias lost = member list --state lost", a
+// user can type "lost" in place of that command.
+
 // maxAliases limits how many aliases are expanded in one command.
 const maxAliases = 8
 
@@ -28,11 +31,15 @@ func (s *Session) expandAlias(line string) (string, error) {
 	return s.expandWith(aliases, line)
 }
 
+// expandWith is expandAlias with the given aliases. It repeats, because an alias may begin with
+// another.
 func (s *Session) expandWith(aliases map[string]string, line string) (string, error) {
 	table := s.Engine.Commands()
 	from := 0 // where the innermost command begins
 	for range maxAliases {
 		for {
+			// Skip commands such as watch, whose argument is another command. The second argument
+			// is a cursor, here at the end of the line.
 			inner := table.Inner(line[from:], len(line)-from)
 			if inner == 0 {
 				break
@@ -44,6 +51,7 @@ func (s *Session) expandWith(aliases map[string]string, line string) (string, er
 			return line, nil // the caller finds the mistake
 		}
 		text, ok := aliases[words[0].Raw]
+		// "NAME = …" assigns to a variable, even if NAME is also an alias.
 		if !ok || len(words) > 1 && words[1].Raw == "=" {
 			return line, nil
 		}
@@ -79,6 +87,7 @@ func runAlias(_ context.Context, f *commandFrame, args app.Args) (any, error) {
 	}
 	aliases := maps.Clone(s.aliases)
 	aliases[name] = line
+	// Reject an alias that would expand forever.
 	if _, err := s.expandWith(aliases, name); err != nil {
 		return nil, err
 	}

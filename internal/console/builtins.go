@@ -16,7 +16,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// Builtins are the commands of the console itself. Bind gives them the table that help describes.
+// Builtins are the commands of the console itself, such as help, set and quit. help describes the
+// table of all commands, which can be built only from these. So call Specs first, build the table,
+// and then pass it to Bind.
 type Builtins struct {
 	// AllowShell lets remote callers use the command shell.
 	AllowShell bool
@@ -26,8 +28,9 @@ type Builtins struct {
 	table *command.Table
 }
 
-// Bind sets the table that help describes, and records which of its commands have moved. Call it
-// before the first command runs.
+// Bind sets the table that help describes. It also fills table.Moved with advice for words that
+// users may try here, but that are not commands of a console. Call it before the first command
+// runs.
 func (b *Builtins) Bind(table *command.Table) {
 	b.table = table
 	table.Moved = movedToSuites()
@@ -177,8 +180,8 @@ func scriptCommands() []app.Spec {
 	}
 }
 
-// movedToSuites returns advice for users who type keywords of suites at a prompt, or the
-// prototype's test commands. Suites still accept these commands.
+// movedToSuites returns advice by word, for users who type something at a prompt that works only in
+// a suite (a test file): a keyword, or one of the test commands of peerlab's prototype.
 func movedToSuites() map[string]string {
 	suite := fmt.Sprintf("%q", Executable()+" coordinator run SUITE")
 	expect := "expectations belong in suites; run one with " + suite + ", or look here with member list and status"

@@ -9,7 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// This file has what a session does for commands that take Go code, such as eval.
+// This file implements code mode. A user enters it by typing a command that takes Go code, such as
+// eval, without any code. Each following line is then passed to that command, unless it begins with
+// a /. Session.talk holds the name of the command, or "" outside the mode. A chat conversation uses
+// the same field, with a command that takes text.
 
 func (s *Session) syntax() command.Syntax { return s.Engine.Commands().Syntax() }
 
@@ -17,7 +20,7 @@ func (s *Session) takesCode(name string) bool {
 	return name != "" && command.TakesCode(s.Engine.Commands().Lookup(name))
 }
 
-// CodeMode returns the command that gets each line as code, or "".
+// CodeMode returns the command that gets each typed line as code, or "" outside code mode.
 func (s *Session) CodeMode() string {
 	if to := s.talkingTo(); s.takesCode(to) {
 		return to
@@ -52,8 +55,8 @@ func (s *Session) executeCode(ctx context.Context, to, text string, out io.Write
 	return o
 }
 
-// ownCodeMode starts a script outside code mode. restore returns the prompt to its earlier mode,
-// whatever mode the script has entered.
+// ownCodeMode gives a script a code mode of its own: it leaves code mode while the script starts.
+// restore returns the prompt to its earlier mode, whatever mode the script has entered.
 func (s *Session) ownCodeMode() (restore func()) {
 	before, inMode := s.talkingTo(), s.CodeMode() != ""
 	if inMode {

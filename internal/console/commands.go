@@ -11,6 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
+// This file splits the text that a user has typed into commands, and runs them. Two modes change
+// how text is read. In a conversation, each line is sent as a chat message. In code mode, each line
+// is Go code. In both, a line that begins with / is a command. If Session.Language is set, that
+// handles all text instead.
+
 // Unfinished reports whether a command continues in the next line: a quote is open, or the text
 // ends with a \.
 func (s *Session) Unfinished(text string) bool {
@@ -31,6 +36,7 @@ func (s *Session) Lacks(text string) bool {
 	}
 	_, err := s.Engine.Commands().Parse(text)
 	usage, wrong := errors.AsType[*command.UsageError](err)
+	// The parser reports a missing argument at a column after the end of the text.
 	return wrong && usage.Cause == nil && s.CodeMode() == "" && usage.Col > len(text)
 }
 
@@ -76,10 +82,9 @@ type commandSpan struct {
 	at   int
 }
 
-// split splits a text into commands at each ; and line end outside quotes. If always is false,
-// there are two exceptions. In the free text of a command such as msg, a ; separates only at the
-// end or before another command, so "msg see you ;)" is one message. Text for a shell is never
-// split.
+// split splits a text into commands at each ; and line end outside quotes. Unless always is set,
+// there are two exceptions. A ; in the text of a message separates only at the end of the line or
+// before another command, so "msg see you ;)" is one message. And text for a shell is never split.
 func (s *Session) split(line string, always bool) []commandSpan {
 	var out []commandSpan
 	at := 0
@@ -96,10 +101,14 @@ func (s *Session) split(line string, always bool) []commandSpan {
 
 // separates reports whether a ; between two texts separates commands.
 func (s *Session) separates(before, after string) bool {
+	// p.text is the kind of argument that takes the rest of the command before the ;, if it has
+	// one.
 	switch p := s.partsOf(before); {
 	case p.text == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
 		return false // the text is for a shell
-	case p.text == app.Code: // after an alias, which the lexer does not know
+	// The lexer keeps code whole, unless its command is behind an alias. Then the ; belongs to the
+	// code, except before another command that takes code.
+	case p.text == app.Code:
 		return s.partsOf(after).text == app.Code
 	case p.text == app.Text:
 		return strings.TrimSpace(after) == "" || s.isCommandLine(after)
@@ -141,7 +150,8 @@ func (s *Session) talkingTo() string {
 	return to
 }
 
-// talk implements app.Env.Talk.
+// talk starts a conversation or code mode, in which each typed line goes to command. It is the Talk
+// function of a command's app.Env.
 func (f *commandFrame) talk(command string) {
 	f.session.talk.Store(command)
 	if f.session.takesCode(command) {
@@ -153,7 +163,8 @@ func (f *commandFrame) talk(command string) {
 	fmt.Fprintln(f.out, "Each line is now sent as a message. Commands begin with /, such as /help.\n/quit or Ctrl-D ends the conversation.")
 }
 
-// executeChatLine runs a line of a conversation. quit ends only the conversation, not the console.
+// executeChatLine runs a line of a conversation. to is the command that sends a message. /quit ends
+// only the conversation, not the console.
 func (s *Session) executeChatLine(ctx context.Context, to, line string, out io.Writer) command.Outcome {
 	text := strings.TrimSpace(line)
 	switch {

@@ -32,6 +32,8 @@ func (s *Session) Complete(ctx context.Context, line string, cursor int) (offers
 	return s.complete(ctx, line, cursor)
 }
 
+// complete completes a line of commands. It handles what only the session knows: several commands
+// in a line, aliases, variables and redirections. The engine completes the command itself.
 func (s *Session) complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int) {
 	head := line[:cursor]
 	start = strings.LastIndexByte(head, ' ') + 1
@@ -42,7 +44,9 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 	if from := s.innerCommand(head, start, words); from > 0 {
 		offers, start = s.complete(ctx, line[from:], cursor-from)
 		start += from
-		if head[from-1] == ';' { // after free text, a word that is no command would become a part of that text
+		// After the text of a message, a ; separates only if a command follows. Drop the offers
+		// that would become a part of that text.
+		if head[from-1] == ';' {
 			n := len(s.split(head, false))
 			offers = slices.DeleteFunc(offers, func(o app.Suggestion) bool { return len(s.split(head[:start]+o.Text, false)) < n })
 		}
@@ -71,8 +75,8 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 	return command.Distinct(append(own, offers...)), start
 }
 
-// offerNames offers what the table does not know: variables, aliases, and the next kind of event in
-// a list. last is the word at the cursor, and words are the words before it.
+// offerNames offers the names that the table of commands does not know: variables, aliases, and the
+// next kind of event in a list. last is the word at the cursor, and words are the words before it.
 func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -62,7 +62,8 @@ func ClientEvents(client eventv1.EventServiceClient) EventSource {
 	}
 }
 
-// eventFeed reads events in the background.
+// eventFeed runs one subscription to events in a background goroutine, and lets it be replaced or
+// stopped.
 type eventFeed struct {
 	mu     sync.Mutex
 	kinds  []string           // guarded by mu, like all below; empty for all kinds
@@ -121,6 +122,7 @@ func (f *eventFeed) end() {
 	}
 }
 
+// showEvents prints the peer's events of these kinds from now on, for the command "events on".
 func (s *Session) showEvents(ctx context.Context, kinds []string) error {
 	if s.Events == nil {
 		return errors.New("this console has no events")
@@ -150,8 +152,9 @@ func (s *Session) showAll(next EventStream, show func(*eventv1.Event)) error {
 // reconnectDelay is how long FollowShown waits before it reconnects.
 const reconnectDelay = 2 * time.Second
 
-// FollowShown shows the lines that a remote peer shows its own user, such as messages, until Close.
-// ctx limits only the first connection. If the connection is lost, FollowShown reconnects.
+// FollowShown prints the lines that a remote peer shows to its own user, such as chat messages. The
+// peer logs each as an event "shown". It goes on until Close, and reconnects if the connection is
+// lost. ctx limits only the first connection.
 func (s *Session) FollowShown(ctx context.Context) error {
 	kinds := []string{"shown"}
 	return s.shown.start(ctx, s.Events, kinds, func(ctx context.Context, next EventStream) {

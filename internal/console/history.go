@@ -13,11 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/textfile"
 )
 
-// NewHistory keeps the newest historyCap lines of the file. It shortens the file if there are more
-// than twice as many.
+// historyCap is how many of the file's newest lines are loaded. If the file has more than twice as
+// many, it is shortened to them.
 const historyCap = 1000
 
-// lineEnd replaces line ends in entries, because the file has one line per entry.
+// lineEnd stands for a newline inside an entry, because the file has one line per entry.
 const lineEnd = "\v"
 
 // History holds the lines typed at a prompt, and saves them in a file that only the user can read.
@@ -71,6 +71,7 @@ func (h *History) load() error {
 	return nil
 }
 
+// inFile returns an entry as a line of the file.
 func inFile(line string) string { return strings.ReplaceAll(line, "\n", lineEnd) + "\n" }
 
 // Add appends a line, unless it begins with a blank or repeats the previous line. After an error,

@@ -149,6 +149,8 @@ func (o *Output) ask(prompt string) {
 	_, _ = io.WriteString(o.err, phrase.Clean(prompt)) // reading fails too if the terminal is gone
 }
 
+// result writes a line to standard output. wait says whether to wait for a slow prompt, or to drop
+// the line.
 func (o *Output) result(line string, wait bool) {
 	if !o.resultsOnly.Load() {
 		line = Wrap(line, terminalWidth(o.out))
@@ -156,6 +158,7 @@ func (o *Output) result(line string, wait bool) {
 	o.print(o.out, true, line, wait)
 }
 
+// note is like result, for standard error.
 func (o *Output) note(line string, wait bool) {
 	o.print(o.err, o.outTerminal && o.errTerminal, Wrap(line, terminalWidth(o.err)), wait)
 }

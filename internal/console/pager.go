@@ -11,8 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// page shows a text with the pager if the text is for the prompt t and longer than its window. It
-// reports whether it did so.
+// page shows text in the user's pager if it is longer than the window of the terminal t, and
+// reports whether it did so. t is nil if the text does not go to a terminal.
 func (s *Session) page(ctx context.Context, text string, t Terminal) bool {
 	if t == nil || s.Option("pager") == "off" {
 		return false
@@ -23,6 +23,7 @@ func (s *Session) page(ctx context.Context, text string, t Terminal) bool {
 	}
 	text = cleanLines(text, cols)
 	name := cmp.Or(os.Getenv("PAGER"), "less -FRX")
+	// The added word keeps the index valid if $PAGER has only blanks.
 	_, err := exec.LookPath(strings.Fields(name + " ?")[0])
 	if err != nil || strings.Count(text, "\n") < rows {
 		return false

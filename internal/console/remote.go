@@ -29,8 +29,9 @@ const (
 	completePause = 2 * time.Second
 )
 
-// Remote is the Engine of a remote peer. The console's own commands (quit, history, set, execute …)
-// run in this process, so quit works when the peer is gone, and execute reads local files.
+// Remote is the Engine of a remote console: it runs commands at another peer, over gRPC. The
+// console's own commands (quit, history, set, execute …) run in this process, so quit works when
+// the peer is gone, and execute reads local files.
 type Remote struct {
 	client      consolev1.ConsoleServiceClient
 	local       *command.Executor
@@ -58,13 +59,16 @@ func NewRemote(ctx context.Context, client consolev1.ConsoleServiceClient) (*Rem
 	return &Remote{client: client, local: &command.Executor{Table: own, Live: command.Live{Files: CompleteFiles}}, table: table}, nil
 }
 
-// specOf converts a command of the peer to a spec for the parser.
+// specOf builds an approximate spec from the peer's description of a command. The peer checks the
+// arguments. The console needs only to know where free text begins, in which | and > are not
+// special, and which form of a variable's value each parameter takes (Exact).
 func specOf(c *consolev1.Command) app.Spec {
 	s := app.Spec{
 		Name: c.GetName(), Aliases: c.GetAliases(), Summary: c.GetSummary(), Example: c.GetExample(),
 		Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, errNoSession }, // the peer runs it
 	}
 	rest := app.Param{Name: "text", Optional: true}
+	// The synopsis is "NAME ARG [OPTIONAL] REST…". Take the required parameters from it.
 	for _, name := range strings.Fields(strings.TrimPrefix(c.GetSynopsis(), c.GetName())) {
 		if rest.Optional = name[0] == '['; rest.Optional || strings.HasSuffix(name, "…") {
 			break
@@ -127,7 +131,8 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 		}
 		switch part := m.GetPart().(type) {
 		case *consolev1.ExecResponse_End:
-			// Only accept a command of the peer here. A hostile peer could name a local command.
+			// The command wants all further typed lines to go to the command "to", as in a chat.
+			// Accept only a command of the peer, because a hostile peer could name a local one.
 			if to := part.End.GetTalk(); to != "" && env.Talk != nil && r.table.Lookup(to) != nil && !r.runsLocally(to) {
 				env.Talk(to)
 			}

@@ -52,6 +52,7 @@ func (s *Session) RunLines(ctx context.Context, name, commands string, out io.Wr
 	return err
 }
 
+// scriptRunner runs the lines of one script, and counts those that fail.
 type scriptRunner struct {
 	session     *Session
 	name        string
@@ -71,6 +72,8 @@ func (s *Session) script(name string, out io.Writer) *scriptRunner {
 func (p *scriptRunner) run(ctx context.Context, r io.Reader) (quit bool, err error) {
 	done := make(chan struct{})
 	defer close(done)
+	// The script begins outside the mode in which lines are Go code, and the prompt gets its mode
+	// back afterwards.
 	defer p.session.ownCodeMode()()
 	lines := readLines(r, done)
 	for n := 1; ; n++ {
@@ -91,6 +94,7 @@ func (p *scriptRunner) run(ctx context.Context, r io.Reader) (quit bool, err err
 	}
 }
 
+// line runs the commands of line number n.
 func (p *scriptRunner) line(ctx context.Context, n int, line string) (quit bool, err error) {
 	if p.before != nil {
 		if err := p.before(ctx, line); err != nil {
@@ -235,7 +239,8 @@ func readLines(r io.Reader, done <-chan struct{}) <-chan scannedLine {
 	return lines
 }
 
-// splitLines is like bufio.ScanLines, but until the first LF, a CR also ends a line.
+// splitLines is like bufio.ScanLines, but also accepts input whose lines end with a bare CR. Once
+// it has seen an LF, a CR alone no longer ends a line.
 func splitLines() bufio.SplitFunc {
 	afterCR, hasLF := false, false
 	return func(data []byte, atEOF bool) (advance int, line []byte, err error) {

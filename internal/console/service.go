@@ -85,6 +85,8 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 	result := command.NewBounded(sendText(func(text string) error {
 		return send(&consolev1.ExecResponse{Part: &consolev1.ExecResponse_Output{Output: text}})
 	}), maxRemoteOutput)
+	// notes takes the command's progress. It is sent apart from the result if a program reads that,
+	// or if the client asks for it.
 	notes := result
 	if format != command.FormatTable || req.GetNotesApart() {
 		notes = command.NewBounded(sendText(func(text string) error {
@@ -92,6 +94,8 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 		}), maxRemoteOutput)
 	}
 	env := &app.Env{Out: notes, Remote: true}
+	// A command such as chat may ask that the client send it all further typed lines. Its name goes
+	// back in the last message.
 	var talk atomic.Value
 	if req.GetPrompt() {
 		env.Talk = func(command string) { talk.Store(command) }
@@ -107,6 +111,7 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 	return send(&consolev1.ExecResponse{Part: &consolev1.ExecResponse_End{End: end}})
 }
 
+// endOf returns the last message of Exec, with the command's result or error.
 func endOf(o command.Outcome) *consolev1.ExecEnd {
 	end := &consolev1.ExecEnd{ResultJson: strings.ToValidUTF8(o.JSON, "\ufffd"), Usage: o.Usage(), Quit: o.Quit}
 	if len(o.JSON)+len(o.Unshown.Exact) <= 3*maxRemoteOutput { // below gRPC's limit
@@ -146,6 +151,7 @@ func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consol
 	})}, nil
 }
 
+// rest tells clients how a command reads the rest of its line, by the kind of its last parameter.
 var rest = map[app.Kind]consolev1.Rest{
 	"": consolev1.Rest_REST_WORDS, app.Text: consolev1.Rest_REST_TEXT, app.Raw: consolev1.Rest_REST_RAW,
 	app.Code: consolev1.Rest_REST_RAW, // older consoles then expand no variables in it

@@ -25,18 +25,22 @@ type Engine interface {
 	// ExecuteAs runs one command. It writes progress to env.Out and the result to r.To. It returns
 	// soon after ctx has ended.
 	ExecuteAs(ctx context.Context, line string, env *app.Env, r command.Rendering) command.Outcome
-	// Complete does the same as Session.Complete.
+	// Complete offers words for the cursor, a byte offset in line. An offer replaces the text from
+	// start on.
 	Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int)
 	// Commands returns the commands that the engine can run.
 	Commands() *command.Table
 }
 
-// Language runs and completes what users type, in place of an Engine. Its methods are like those of
-// Session.
+// Language replaces the console's commands with another language, for a prompt that is not a
+// peer's.
 type Language interface {
+	// Execute runs typed text, and writes its output to out.
 	Execute(ctx context.Context, text string, out io.Writer) command.Outcome
 	Complete(ctx context.Context, line string, cursor int) (offers []app.Suggestion, start int)
+	// Unfinished reports whether the text continues in the next line.
 	Unfinished(text string) bool
+	// Lacks reports whether an argument is missing at the end of the text.
 	Lacks(text string) bool
 }
 
@@ -67,14 +71,17 @@ type Session struct {
 	// History has the lines typed at the prompt. It is nil without a prompt.
 	History *History
 
-	feed  eventFeed    // started by "events on"
-	shown eventFeed    // started by FollowShown
-	talk  atomic.Value // a string; see talkingTo
+	feed eventFeed // started by "events on"
+	// shown follows the lines that a remote peer shows to its own user.
+	shown eventFeed
+	// talk holds the name of the command that gets each typed line, as in a chat, or "".
+	talk atomic.Value
 
 	mu      sync.Mutex
 	vars    map[string]command.Variable // guarded by mu, like all below
 	aliases map[string]string           // immutable; each change stores a new map
-	options map[string]string           // see optionValues
+	// options has the current value of each option, such as "output".
+	options map[string]string
 }
 
 // NewSession makes a console. Close ends it.
@@ -91,6 +98,7 @@ func (s *Session) Close() {
 	s.shown.stop()
 }
 
+// executeOne parses and runs a single command or assignment.
 func (s *Session) executeOne(ctx context.Context, line string, out io.Writer) command.Outcome {
 	st, err := s.parseAliased(line)
 	if err != nil || st == nil {
@@ -159,8 +167,10 @@ func frameOf(ctx context.Context) *commandFrame {
 	return f
 }
 
-// run runs a statement and delivers its result. out is the usual output.
+// run runs a statement, and delivers its result to the screen, a variable, a file or a pipe. out is
+// the screen, or whatever captures it.
 func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command.Outcome {
+	// The statement is NAME = VALUE, and has no command.
 	if st.line == "" {
 		if st.near != "" {
 			s.printNote(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.near))
@@ -187,22 +197,24 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 	o := f.execute(ctx, st.line)
 	if usage, ok := errors.AsType[*command.UsageError](o.Err); ok {
 		usage.Col = st.column(usage.Col)
-		for word := range strings.FieldsSeq(st.line) { // such as list|grep, which is one word
+		// A | or > needs blanks around it. If the error is about a word such as list|grep, say so.
+		for word := range strings.FieldsSeq(st.line) {
 			if at := strings.IndexAny(word, "|>"); at >= 0 && strings.Trim(word, "|>") != "" && usage.Cause == nil && strings.Contains(usage.Msg, word) {
 				*usage = command.UsageError{Col: usage.Col, Msg: fmt.Sprintf("put blanks around the %c in %q", word[at], word)}
 			}
 		}
 	}
-	text, printed := result.close(), progress.close()
-	if len(text) == 0 && o.Err == nil {
-		text, printed = printed, nil // a command without a result, such as shell
+	resultText, progressText := result.close(), progress.close()
+	// For a command without a result, such as shell, redirect what it has printed instead.
+	if len(resultText) == 0 && o.Err == nil {
+		resultText, progressText = progressText, nil
 	}
-	_, err := notes.Write(printed)
-	if o.Err == nil && !f.redirected && s.page(ctx, string(text), s.prompt(out)) {
+	_, err := notes.Write(progressText)
+	if o.Err == nil && !f.redirected && s.page(ctx, string(resultText), s.prompt(out)) {
 		return o
 	}
 	if o.Err == nil || st.target.kind == toScreen {
-		err = cmp.Or(err, s.deliver(ctx, st.target, text, o.Unshown.Exact, out))
+		err = cmp.Or(err, s.deliver(ctx, st.target, resultText, o.Unshown.Exact, out))
 	}
 	o.Err = cmp.Or(o.Err, err)
 	return o

@@ -17,7 +17,8 @@ import (
 // errNoSession is returned by session commands that run outside a console.
 var errNoSession = errors.New("this works only at a console")
 
-// inSession adapts run to the field Run of an app.Spec. It takes the frame from the context.
+// inSession adapts run to the field Run of an app.Spec. It passes run the commandFrame from the
+// context, which has the console's session and the command's output.
 func inSession(run func(ctx context.Context, f *commandFrame, args app.Args) (any, error)) func(context.Context, *app.Env, app.Args) (any, error) {
 	return func(ctx context.Context, _ *app.Env, args app.Args) (any, error) {
 		f := frameOf(ctx)
@@ -134,8 +135,8 @@ func (s *Session) settings() app.Table {
 	return t
 }
 
-// misspelledKindNote returns a note if a kind resembles one of peerlab's events, or "". It may
-// still be right, because applications define their own.
+// misspelledKindNote returns a note if one of the kinds looks like a misspelling of a kind of
+// peerlab's own events, or "". That is no error, because applications define their own kinds.
 func misspelledKindNote(kinds []string) string {
 	known := slices.Sorted(maps.Keys(event.Kinds()))
 	for _, kind := range kinds {

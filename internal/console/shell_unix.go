@@ -12,9 +12,14 @@ import (
 	"time"
 )
 
+// This file makes sure that the programs of a shell command do not outlive this process, even if it
+// crashes. A "guard" does that: a small sh process that waits for this process to end, and then
+// kills the command's process group.
+
 // runGroup runs a command in its own process group, and kills the group if ctx ends first. Programs
 // that the command leaves in the background are killed when this process ends, even if it crashes.
 func runGroup(ctx context.Context, cmd *exec.Cmd) error {
+	// The first guard leads the new group, so it exists before the command starts.
 	guard, err := startGuard("0")
 	if err != nil {
 		return err
@@ -25,7 +30,9 @@ func runGroup(ctx context.Context, cmd *exec.Cmd) error {
 	err = cmd.Run()
 	_ = guard.Process.Kill()
 	_ = guard.Wait()
-	if ctx.Err() == nil && syscall.Kill(-group, 0) == nil { // programs run in the background
+	// If the command has left programs in the background, the group still exists. Start a second
+	// guard outside the group, so that we can see when the group is empty.
+	if ctx.Err() == nil && syscall.Kill(-group, 0) == nil {
 		if rest, err := startGuard(fmt.Sprintf("-%d", group)); err == nil {
 			go stopGuardAfterGroup(group, rest)
 		}
@@ -37,7 +44,8 @@ func runGroup(ctx context.Context, cmd *exec.Cmd) error {
 func stopGuardAfterGroup(group int, guard *exec.Cmd) {
 	for syscall.Kill(-group, 0) == nil {
 		time.Sleep(100 * time.Millisecond)
-		_, _ = syscall.Wait4(-group, nil, syscall.WNOHANG, nil) // the first process of a container inherits them
+		// As the first process of a container, we inherit orphans, and must reap them.
+		_, _ = syscall.Wait4(-group, nil, syscall.WNOHANG, nil)
 	}
 	_ = guard.Process.Kill()
 	_ = guard.Wait()
@@ -50,8 +58,8 @@ var lifeline = sync.OnceValues(func() (ends [2]*os.File, err error) {
 	return ends, err
 })
 
-// startGuard starts a shell in a new process group. When this process ends, the shell kills what the
-// argument of kill names: 0 is its own group.
+// startGuard starts a guard in a new process group. When this process ends, the guard runs "kill -9
+// whom". whom is 0 for the guard's own group, or -N for the group N.
 func startGuard(whom string) (*exec.Cmd, error) {
 	ends, err := lifeline()
 	if err != nil {

@@ -12,12 +12,18 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// This file parses one statement of a console: "COMMAND", "COMMAND > FILE", "COMMAND | PROGRAM",
+// "NAME = COMMAND" or "NAME = VALUE". It removes the assignment and the redirection, and replaces
+// variables. The engine, which runs commands here or at a remote peer, gets only the plain command.
+
 // statement is a parsed line: a command or a value, and where its result goes.
 type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
 	target resultTarget
 	value  command.Variable // what to set the variable to
-	near   string           // the command that the user may have meant, or ""
+	// near is set if the value of an assignment looks like a misspelled command. It is that
+	// command.
+	near string
 	// columns maps the columns of line to columns of the typed line, for errors. It is empty if
 	// they are equal.
 	columns []columnMapping
@@ -61,6 +67,7 @@ func (s *Session) parse(line string) (*statement, error) {
 		if len(p.words) == 0 {
 			return nil, &command.UsageError{Col: len(line) + 1, Msg: "a command or a value is missing after " + p.variable + " ="}
 		}
+		// A single word that is quoted, or is no command, is a value.
 		if len(p.words) == 1 && len(p.redirect) == 0 && (!p.known || p.words[0].Quoted) {
 			words, err = s.splitVars(line)
 			if err != nil {
@@ -86,7 +93,9 @@ type statementParts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
 	redirect []command.Word // the |, > or >> after the command, and the words after it
-	// free, text and known are the results of command.Table.FindFreeText.
+	// Some commands take the rest of the line as text, in which | and > are not special. free is
+	// the index in words where that text begins, or len(words). text is its kind, or "". known is
+	// set if words begin with a command that exists.
 	free  int
 	text  app.Kind
 	known bool
@@ -111,7 +120,7 @@ func (s *Session) splitStatement(words []command.Word) statementParts {
 	return p
 }
 
-// redirect sets the target. to begins with a |, > or >>.
+// redirect sets st.target from the words of a redirection, which begin with |, > or >>.
 func (s *Session) redirect(st *statement, line string, to []command.Word) error {
 	sign, at, after := to[0].Raw, to[0].Col, to[1:]
 	switch {
@@ -135,11 +144,13 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 	return nil
 }
 
-// expand sets the line for the engine. It replaces the variables in all words except raw text.
+// expand sets st.line to the command with its variables replaced. Text for a shell stays as typed.
+// In Go code, a variable becomes a string literal.
 func (s *Session) expand(st *statement, line string, p statementParts) error {
 	first, last := p.words[0], p.words[len(p.words)-1]
 	end := last.Col - 1 + len(last.Raw)
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
+	// raw is the offset where shell text or code begins.
 	raw := end
 	if p.text == app.Raw || p.text == app.Code {
 		raw = p.words[p.free].Col - 1
@@ -166,13 +177,16 @@ func (s *Session) expand(st *statement, line string, p statementParts) error {
 	}
 	st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: raw + 1})
 	st.line = strings.TrimSpace(st.line + rest)
+	// The line has become a command with code only through its variables. Data must not run as
+	// code.
 	if _, _, found := s.syntax().CodeAtEnd(st.line); found && !last.Code {
 		return command.IndirectCode(first.Col)
 	}
 	return nil
 }
 
-// splitVars splits a line, and replaces its variables.
+// splitVars splits a line, and replaces its variables. It does so twice, because a variable has the
+// text that users see, and may also have an unambiguous one, such as bytes(hex:ff01).
 func (s *Session) splitVars(line string) ([]command.Word, error) {
 	words, err := command.SplitVars(line, s.lookup(command.Variable.String))
 	exact, _ := command.SplitVars(line, s.lookup(command.Variable.ExactText))

@@ -15,7 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// resultTarget is the destination of the result of a statement.
+// resultTarget is where the result of a command goes: the screen, a variable (NAME = …), a file (>
+// FILE) or a shell command (| PROGRAM).
 type resultTarget struct {
 	kind targetKind
 	what string // a variable, a path or a shell command
@@ -79,8 +80,9 @@ func (r *resultBuffer) Write(p []byte) (int, error) {
 	return r.buf.Write(p)
 }
 
-// deliver takes the result of a statement to its target. exact is as in command.Unshown, and out is
-// the usual output.
+// deliver takes the result of a statement to its target. exact is the result as JSON with
+// unambiguous values, such as bytes(hex:ff01), or "". Only a variable keeps it. out is the usual
+// output.
 func (s *Session) deliver(ctx context.Context, to resultTarget, result []byte, exact string, out io.Writer) error {
 	switch to.kind {
 	case toVariable:

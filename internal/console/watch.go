@@ -69,6 +69,7 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	}
 	screen := f.session.prompt(f.results) // nil if results are appended
 	if screen != nil {
+		// When the watch ends, leave the last result on the screen.
 		defer screen.Block(nil)
 	}
 	tick := time.NewTicker(every)
@@ -101,8 +102,9 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	}
 }
 
-// collect runs a command and returns its result or its error as text. If all is set, the text also
-// has the progress. An error ends the watch, because the next run would end the same way.
+// collect runs a command once for watch, and returns its result as text. If all is set, the text
+// also has its progress and its error. collect itself fails only if the line is invalid or the
+// command asks to quit, because each further run would do the same.
 func (f *commandFrame) collect(ctx context.Context, line string, all bool) (string, error) {
 	var text resultBuffer
 	inner := *f
