@@ -10,8 +10,12 @@ import (
 	"syscall"
 )
 
-// crashMonitor saves the modes of the terminal, and waits for a crash report on descriptor 3. Only
-// our modes lack the quit key (see tty.pagerModes), so it leaves those of another job alone.
+// crashMonitor is a shell script. It saves the modes of the terminal, says so on descriptor 3, and
+// waits there for a crash report. Then it restores the modes, prints $1, and reads the rest of the
+// report.
+//
+// It restores them only if the quit key is undefined. Our prompt turns that key off, so other modes
+// belong to another job, and must stay.
 const crashMonitor = `
 found=$(stty -g) || exit
 echo >&3
@@ -22,9 +26,9 @@ exec cat <&3 >/dev/null`
 // restoreOnCrash starts a process that restores the terminal if this one crashes before stop is
 // called. A panic in another goroutine, or a fatal error, runs none of our deferred calls.
 //
-// The modes must be back before this process exits, because shells such as bash adopt those that
-// they find. So the runtime copies its report to a socket with tiny buffers, and blocks there until
-// the monitor has done its work and reads the rest.
+// The modes must be back before this process exits, because shells such as bash adopt the modes
+// that they find. So Go's runtime copies its crash report to a socket with tiny buffers, and blocks
+// there until the monitor has done its work and reads the rest.
 func (t *tty) restoreOnCrash() (stop func(), err error) {
 	ours, theirs, err := tinySocketPair()
 	if err != nil {

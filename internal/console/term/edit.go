@@ -10,6 +10,7 @@ import (
 	runewidth "github.com/mattn/go-runewidth"
 )
 
+// editor is the text that the user is typing, with its cursor and its undo history.
 type editor struct {
 	*prompt.Buffer
 	cut     string             // the text that Ctrl-Y inserts
@@ -36,6 +37,7 @@ func (e *editor) replace(before, after, text string) {
 	}
 	typed := before+after == ""
 	if !typed || !e.typing || strings.HasPrefix(text, " ") {
+		// Begin a new undo step, unless the user is only typing on within a word.
 		e.earlier = append(e.earlier, e.Document())
 	}
 	e.typing = typed
@@ -60,6 +62,8 @@ func (e *editor) undo() {
 // textSelector returns a part of the text that begins or ends at the cursor.
 type textSelector func(*prompt.Document) string
 
+// cutLeft returns a key action that cuts the selected text before the cursor. cutRight, goLeft and
+// goRight are similar.
 func cutLeft(p textSelector) func(*editor)  { return func(e *editor) { e.kill(p(e.Document()), "") } }
 func cutRight(p textSelector) func(*editor) { return func(e *editor) { e.kill("", p(e.Document())) } }
 

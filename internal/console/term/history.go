@@ -11,7 +11,8 @@ import (
 	prompt "github.com/c-bata/go-prompt"
 )
 
-// historyCursor goes through the lines of the history that begin with the typed text.
+// historyCursor implements the keys Up and Down. It goes through the lines of the history that
+// begin with the typed text.
 type historyCursor struct {
 	lines []string // oldest first; the last one is the typed text
 	at    int      // the index of the line that is shown
@@ -19,6 +20,7 @@ type historyCursor struct {
 
 // move shows the previous line (step -1) or the next one (step 1).
 func (r *historyCursor) move(e *editor, history func() []string, step int) {
+	// Start a new walk if there is none, or if the user has edited the line that is shown.
 	if len(r.lines) == 0 || r.lines[r.at] != e.Text() {
 		r.lines = append(linesWithPrefix(history(), e.Text()), e.Text())
 		r.at = len(r.lines) - 1

@@ -26,6 +26,7 @@ func arrange(text []rune, at, cols int) layout {
 	var l layout
 	row, width := "", 0
 	feed := func() {
+		// This ends the current row, and begins an empty one.
 		l.rows = append(l.rows, row)
 		row, width = "", 0
 	}

@@ -60,6 +60,7 @@ func (f *promptLoop) choose(step int) {
 	}
 }
 
+// dismiss removes the selected offer from the text, and restores what the user had typed.
 func (f *promptLoop) dismiss() {
 	if f.popup.selected > 0 {
 		f.editor.undo()
@@ -87,6 +88,7 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 	indent := strings.Repeat(" ", max(0, min(at-1, cols-3-textWidth-descWidth-2)))
 	var out []string
 	for i, o := range shown {
+		// text and about are the colours of the offer and of its description.
 		text, about := offerColor, aboutColor
 		switch selected := p.first+i+1 == p.selected; {
 		case color && selected:

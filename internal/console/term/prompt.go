@@ -19,6 +19,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
+// This file reads and edits one line at the prompt. It takes keys from the terminal (f.tty),
+// applies them to the text (f.editor), the completions (f.popup) or the history search (f.search),
+// and redraws the prompt (f.screen).
+
 const (
 	// pollWait is how long to wait for a key before checking for signals.
 	pollWait = 50 * time.Millisecond
@@ -35,6 +39,7 @@ func (f *promptLoop) read(ctx context.Context) (string, error) {
 	f.popup, f.recall, f.search, f.first = popup{}, historyCursor{}, nil, 0
 	err := f.enterEditMode(ctx)
 	for err == nil && ctx.Err() == nil {
+		// Draw only when no more input is waiting, so that a paste is not drawn key by key.
 		if !time.Now().Before(f.nextDraw) && len(f.tty.keys) == 0 && !f.tty.ready(0) {
 			f.draw()
 			f.nextDraw = time.Now().Add(refreshEvery)
@@ -61,6 +66,7 @@ func (f *promptLoop) read(ctx context.Context) (string, error) {
 	return "", err
 }
 
+// signal handles one pending signal, if there is any.
 func (f *promptLoop) signal(ctx context.Context) error {
 	select {
 	case s := <-f.signals:
@@ -69,9 +75,12 @@ func (f *promptLoop) signal(ctx context.Context) error {
 			f.clear()
 			f.nextDraw = time.Now()
 		case syscall.SIGWINCH:
+			// Hold back output until the prompt has been drawn for the new size.
 			f.screen.pause(false)
 			f.nextDraw = time.Now().Add(resizeDebounce)
-		case syscall.SIGCONT: // the shell may have changed the terminal's settings, and written to it
+		// While this process was stopped, the shell may have changed the terminal's settings and
+		// moved the cursor. The argument of pause says that the cursor has moved.
+		case syscall.SIGCONT:
 			f.screen.pause(true)
 			return f.enterEditMode(ctx)
 		}
@@ -170,7 +179,8 @@ func (f *promptLoop) handlePopupKey(key prompt.Key) bool {
 	case key == prompt.BackTab && f.popup.open, key == prompt.Up && chosen:
 		f.fetchOffers()
 		f.choose(-1)
-	case key == prompt.Enter && chosen && f.Lacks(f.editor.Text()): // take the offer, and go on typing
+	// The command still lacks an argument, so Enter takes the offer and does not run the line.
+	case key == prompt.Enter && chosen && f.Lacks(f.editor.Text()):
 		f.editor.insert(" ")
 		f.popup = popup{open: true}
 	case key == prompt.Escape && chosen:

@@ -34,7 +34,8 @@ func Available() bool {
 	return tty.Close() == nil
 }
 
-// InBackground reports whether file is the terminal of another job, and Run cannot wait for it.
+// InBackground reports whether file is a terminal that belongs to another job, and Run is not
+// available. Run would wait until this process is in the foreground, but a plain read cannot.
 func InBackground(file *os.File) bool {
 	t := &tty{File: file, fd: int(file.Fd())}
 	return !Available() && xterm.IsTerminal(t.fd) && !t.foreground()
@@ -75,13 +76,14 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 	return f.loop(ctx)
 }
 
-// promptLoop is a running prompt. The goroutine of Run uses it. While a command runs,
-// cancelOnInterrupt uses it too.
+// promptLoop is a running prompt. Only the goroutine of Run uses it, except that cancelOnInterrupt
+// handles its signals while a command runs.
 type promptLoop struct {
 	*console.Session
-	prompt   Prompt
-	color    bool
-	talk     *console.History // the history of conversations; it is not saved
+	prompt Prompt
+	color  bool
+	// talk has the lines typed in a chat conversation. They are not saved.
+	talk     *console.History
 	tty      *tty
 	screen   *screen
 	signals  chan os.Signal
@@ -123,6 +125,8 @@ func (f *promptLoop) loop(ctx context.Context) error {
 	}
 }
 
+// run expands a reference to the history, such as !!, adds the line to the history, and runs it.
+// Ctrl-C cancels the command.
 func (f *promptLoop) run(ctx context.Context, text string) (quit bool, err error) {
 	if err := f.tty.run(); err != nil {
 		return false, err

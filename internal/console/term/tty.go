@@ -163,6 +163,7 @@ func (t *tty) fill(wait time.Duration) error {
 	}
 	keys, rest := splitKeys(t.partial, !ready)
 	t.partial = bytes.Clone(rest)
+	// Collect the keys between pasteBegin and pasteEnd into one key of text.
 	for _, key := range keys {
 		switch {
 		case key == pasteBegin:
@@ -170,6 +171,8 @@ func (t *tty) fill(wait time.Duration) error {
 		case key == pasteEnd:
 			lines := strings.FieldsFunc(t.pasted, func(r rune) bool { return r == '\r' })
 			t.pasting, key = false, strings.Join(lines, "\n")
+			// A single pasted line that ends with a newline runs at once, as if the user had
+			// pressed Enter. Several lines become one text.
 			if len(lines) == 1 && strings.HasSuffix(t.pasted, "\r") {
 				t.keys, key = append(t.keys, key), "\r"
 			}
