@@ -65,7 +65,8 @@ func Start(t testing.TB, cmd *exec.Cmd, rows, cols int) *Terminal {
 	p.before = p.modes()
 	cmd.Stdin, cmd.Stdout, cmd.Stderr = slave, slave, slave
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true, Setctty: true}
-	cmd.Env = append(cmd.Environ(), "XTERM_VERSION=vt10x", "TMUX=") // neither wraps lines again
+	// Tell the program that this terminal, like xterm, does not wrap lines again after a resize.
+	cmd.Env = append(cmd.Environ(), "XTERM_VERSION=vt10x", "TMUX=")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
