@@ -35,6 +35,7 @@ func Parse(text string) (q Quantity, ok bool) {
 		return Quantity{n, Number}, !math.IsNaN(n)
 	}
 	number, unit := cut(text)
+	// Reject a text without a number or a unit, or with a second number, such as "1 2".
 	if second, _ := cut(unit); number == "" || unit == "" || second != "" {
 		return q, false
 	}
@@ -111,10 +112,12 @@ func Compare(value, bound string) (order int, ok bool) {
 		return 0, false
 	}
 	v, ok := Parse(value)
+	// Quantity{} is a plain 0.
 	if !ok || v.Kind != b.Kind && v != (Quantity{}) && b != (Quantity{}) && (v.Kind != Number || b.Kind != Percentage) {
 		return 0, false
 	}
-	if v == b { // large whole numbers, such as IDs, may differ all the same
+	// Large integers, such as IDs, can round to the same float. Compare them exactly.
+	if v == b {
 		m, wholeM := new(big.Int).SetString(value, 10)
 		n, wholeN := new(big.Int).SetString(bound, 10)
 		if wholeM && wholeN {
