@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// Backoff returns the interval between two polls of a condition that has not changed for the
-// duration calm. That is a fiftieth of calm, but at least usual. The interval shrinks again near
-// the deadline of ctx, so that a change just before the deadline is not missed.
+// Backoff returns how long to wait before polling a condition again. calm is how long the condition
+// has not changed, and usual is the shortest interval. The result is a fiftieth of calm, so polling
+// slows down while nothing happens. It shrinks again near the deadline of ctx, so that a change
+// just before the deadline is not missed.
 func Backoff(ctx context.Context, usual, calm time.Duration) time.Duration {
 	pause := calm / backoffDivisor
 	if end, ok := ctx.Deadline(); ok {
