@@ -10,13 +10,17 @@ import (
 
 // Group is a set of goroutines that stop together. It is safe for concurrent use.
 type Group struct {
-	// Guard calls f, and may recover from its panic. It reports whether f has returned.
+	// Guard calls f, and may recover from its panic. name describes f in the report of a panic. It
+	// returns false if f has panicked.
 	Guard func(name string, f func()) bool
 
 	ctx    context.Context
 	cancel context.CancelFunc
 
-	children       context.Context // the parent of the contexts of child groups
+	// A child group belongs to an application that runs inside this group's application. Its
+	// context derives from children, and not from ctx, so that Stop can decide whether to cancel
+	// it.
+	children       context.Context
 	cancelChildren context.CancelFunc
 
 	mu      sync.Mutex
@@ -26,10 +30,12 @@ type Group struct {
 
 type groupKey struct{}
 
-// owner is the value of groupKey.
+// owner is what a context holds under groupKey.
 type owner struct {
 	group *Group
-	done  <-chan struct{} // of the context that stands for the whole life of the group
+	// done is the Done channel of the context that was passed to Attach. Of uses it to recognize
+	// that context.
+	done <-chan struct{}
 }
 
 // New returns a group. If ctx carries a group, the new one is its child, and has its Guard.
@@ -54,9 +60,12 @@ func (g *Group) Attach(ctx context.Context) context.Context {
 	return context.WithValue(ctx, groupKey{}, owner{g, ctx.Done()})
 }
 
-// Of returns the group that ctx carries, or a new one, and the context for new work. If ctx has the
-// same cancellation as the context that was passed to Attach, the work ignores that cancellation. A
-// deadline that the caller has added since then still applies.
+// Of returns the group that ctx carries, or a new group if it has none. It also returns the context
+// in which new work should run.
+//
+// The context that was passed to Attach may be only a startup timeout, which must not end the work.
+// So if ctx has that same cancellation, Of removes it. If the caller has since derived a context
+// with its own cancellation or deadline, that applies.
 func Of(ctx context.Context) (*Group, context.Context) {
 	o, ok := ctx.Value(groupKey{}).(owner)
 	switch {
@@ -95,9 +104,10 @@ func (g *Group) finish() {
 // Cancel ends the context of g.
 func (g *Group) Cancel() { g.cancel() }
 
-// Stop cancels g, and waits for its goroutines until ctx is done. If there are any, it also cancels the
-// children, for which they may be waiting. Otherwise a child lives until its own Stop, so that an
-// application that is stopping can still use the application inside it.
+// Stop cancels g, and waits for its goroutines until ctx is done. If some are still running, it
+// also cancels the child groups, because the goroutines may be waiting for them. Otherwise a child
+// lives until its own Stop, so that an application that is stopping can still use the application
+// inside it.
 func (g *Group) Stop(ctx context.Context) error {
 	g.cancel()
 	g.mu.Lock()
