@@ -8,7 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Point is a sample with its rank: the number of values up to it.
+// This file prepares the samples of a measure for charts: a cumulative distribution, and a
+// histogram. A sample with the value Never stands for something that did not arrive, and is not
+// drawn.
+
+// Point is a sample with its rank: the number of values up to and including it, in ascending order.
 type Point struct {
 	record.Sample
 	Rank int
@@ -31,9 +35,11 @@ func ranked(samples []record.Sample) []Point {
 	return points
 }
 
-// Curve returns the samples in ascending order, without those that are Never. If there are more than
-// steps, it returns at most 2·steps+2 of them, with the smallest and the largest value. The others
-// differ from a point before them by less than 1/steps, both of the ranks and of the range of values.
+// Curve returns the points of the cumulative distribution of the samples, in ascending order and
+// without those that are Never. If there are more than steps, it thins them out to at most
+// 2·steps+2, and keeps the smallest and the largest value. It omits a point only if that is close
+// to an earlier one: within 1/steps of the total count in rank, and within 1/steps of the range in
+// value.
 func Curve(samples []record.Sample, steps int) []Point {
 	all := ranked(samples)
 	if len(all) <= steps {
@@ -45,7 +51,7 @@ func Curve(samples []record.Sample, steps int) []Point {
 	}
 	var kept []Point
 	for i, p := range all[:len(all)-1] {
-		// The last of equal values has their whole share.
+		// Of equal values, take only the last, whose rank counts them all.
 		if all[i+1].Value > p.Value && (len(kept) == 0 || far(p, kept[len(kept)-1])) {
 			kept = append(kept, p)
 		}
@@ -84,8 +90,9 @@ func HistogramOf(samples []record.Sample, bins int) Histogram {
 	return h
 }
 
-// binWidth returns 1, 2 or 5 times a power of ten, and at least 1 for whole numbers. If all values are
-// equal, it returns their size.
+// binWidth returns a round width that divides the range of values into about that many bins: 1, 2
+// or 5 times a power of ten, and at least 1 for whole numbers. If all values are equal, it returns
+// their magnitude.
 func binWidth(sorted []Point, bins int) float64 {
 	const tiny = 1e-300
 	least, most := float64(sorted[0].Value), float64(sorted[len(sorted)-1].Value)

@@ -9,7 +9,8 @@ import (
 
 // Estimate is the mean of a figure over several runs.
 type Estimate struct {
-	// Mean is Never if the figure is Never in any run. Never counts these runs.
+	// Mean is record.Never, an infinite delay, if the figure has that value in any run. The field
+	// Never counts those runs.
 	Mean  record.Number `json:"mean"`
 	Never int           `json:"never,omitempty"`
 	// Margin is the distance from Mean to each end of its 95 % confidence interval. It is Never if there is
@@ -20,8 +21,9 @@ type Estimate struct {
 	High record.Number `json:"high"`
 }
 
-// OverRuns returns the estimate for one figure of each run. There must be at least one. The samples within a
-// run depend on each other, so an interval over pooled samples would be too narrow.
+// OverRuns returns the mean of figures, which has one figure from each run, and at least one. It
+// does not pool the samples of the runs: those within a run depend on each other, so the confidence
+// interval would be too narrow.
 func OverRuns(figures []record.Number) Estimate {
 	s := summarize(phrase.Each(figures, func(n record.Number) record.Sample { return record.Sample{Value: n} }))
 	e := Estimate{Mean: s.Mean, Never: s.Missed, Margin: record.Never, Low: s.Min, High: s.Max}

@@ -10,10 +10,15 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// MaxPathStarts limits the peers from which paths start, so that their cost stays linear in the links.
+// This file measures the shape of an overlay network, such as a gossip mesh or a DHT. Each running
+// peer lists its neighbours. From those lists, it computes components, degrees, path lengths and
+// clustering.
+
+// MaxPathStarts limits the number of peers from which shortest paths are computed, so that the cost
+// stays linear in the number of links.
 const MaxPathStarts = 1000
 
-// View is what a running peer says about an overlay.
+// View is the list of neighbours that one running peer has reported.
 type View struct {
 	Peer string
 	// Neighbours are the names of peers. They may repeat, and include the peer itself.
@@ -57,7 +62,8 @@ func (o Overlay) Analyse() (record.Graph, []record.Measure) {
 	return record.Graph{Name: o.Name, At: o.At, Nodes: g.nodes}, all
 }
 
-// graph numbers the running peers as Views does. The peers that are down follow them.
+// graph is an overlay with numbered peers. A running peer's number is its index in Views. Peers
+// that are down, but still listed as neighbours, get the numbers after those.
 type graph struct {
 	Overlay
 	nodes []record.GraphNode
@@ -121,6 +127,7 @@ func (g *graph) components() record.Measure {
 	return record.Measure{Samples: []record.Sample{g.sample("", float64(len(g.sizes)))}}
 }
 
+// largest measures the fraction of the running peers that are in the largest component.
 func (g *graph) largest() record.Measure {
 	return record.Measure{Samples: []record.Sample{g.sample("", float64(g.sizes[0])/float64(len(g.Views)))}}
 }
@@ -137,6 +144,7 @@ func (g *graph) degree() record.Measure {
 	return g.ofViews(func(peer int) float64 { return float64(len(g.running(peer))) })
 }
 
+// dead measures how many of each peer's neighbours are down.
 func (g *graph) dead() record.Measure {
 	return g.ofViews(func(peer int) float64 { return float64(len(g.nodes[peer].Neighbours) - len(g.running(peer))) })
 }
@@ -160,7 +168,8 @@ func (g *graph) clustering() record.Measure {
 	})
 }
 
-// path has one sample for each length, with the number of ordered pairs that are so far apart.
+// path measures the lengths of shortest paths. It has one sample for each length, weighted by the
+// number of ordered pairs of peers at that distance. Pairs without a path have the value Never.
 func (g *graph) path() (m record.Measure) {
 	n := len(g.Views)
 	starts := rand.New(rand.NewPCG(g.Seed, 0)).Perm(n)[:min(n, MaxPathStarts)]

@@ -5,7 +5,8 @@ import "slices"
 // adjacencyList is an undirected graph. It has the neighbours of each node, in ascending order.
 type adjacencyList [][]int
 
-// breadthFirstSearch is a breadth-first search that can be used again, at the cost of only the nodes that it reaches.
+// breadthFirstSearch can run many searches on one graph. Each costs only as much as the nodes that
+// it reaches.
 type breadthFirstSearch struct {
 	links    adjacencyList
 	distance []int // from the latest start; -1 for a node that was not reached
@@ -52,7 +53,8 @@ func (l adjacencyList) components() (all [][]int) {
 
 // triangles returns, for each node, the number of links between its neighbours.
 func (l adjacencyList) triangles() []int {
-	// Each triangle is found once, from its node with the fewest links. So a hub does not cost the square of its links.
+	// onward directs each link to its node with more links. So each triangle is found once, from
+	// its node with the fewest links, and a hub does not cost the square of its links.
 	onward := make(adjacencyList, len(l))
 	for a, near := range l {
 		for _, b := range near {
@@ -61,6 +63,7 @@ func (l adjacencyList) triangles() []int {
 			}
 		}
 	}
+	// linkedTo[b] is a if b is in onward[a], for the current node a.
 	counts, linkedTo := make([]int, len(l)), slices.Repeat([]int{-1}, len(l))
 	for a, near := range onward {
 		for _, b := range near {

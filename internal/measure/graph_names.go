@@ -12,6 +12,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// To measure an overlay, peerlab asks each peer for its neighbours. Programs print them in many
+// forms: as names, IDs, host:port, URLs or multiaddrs. This file splits such an answer into
+// entries, and finds the peer that each entry means.
+
 // SplitList returns the entries of a JSON list, or the words of a plain text.
 func SplitList(answer string) ([]string, error) {
 	var list []json.RawMessage
@@ -30,7 +34,8 @@ func SplitList(answer string) ([]string, error) {
 	return entries, nil
 }
 
-// splitText also takes lists as programs print them, such as [alice bob] and {'alice', 'bob'}.
+// splitText splits a plain text into words. It also accepts lists as programs print them, such as
+// [alice bob] and {'alice', 'bob'}.
 func splitText(text string) []string {
 	if len(text) > 1 && text[0] == '[' && text[len(text)-1] == ']' {
 		text = text[1 : len(text)-1] // other brackets belong to IPv6 addresses

@@ -8,17 +8,24 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Latency measures durations whose line says where or when each start must end.
+// This file measures the time from "start" events to "end" events, such as from a request to its
+// reply, if the suite says where or how soon each start must end. A Mark is one such event, and its
+// Text is its ID. An end that is overdue gives a sample with the value Never, an infinite delay.
+
+// Latency describes one such measurement.
 type Latency struct {
 	Scope
 	// Within is the time in which each start must get its end. If it is 0, a missing end does not
 	// count as Never.
 	Within time.Duration
-	// Due says where each start must end. It is "" if an end at any peer is enough.
+	// Due says where each start must end: at its own peer (AtOrigin), or at all others (AtOthers).
+	// It is "" if an end at any peer is enough.
 	Due Due
-	// SameID is set if each end is known to have the ID of its start. Otherwise, see shareIDs.
+	// SameID is set if each end is known to have the ID of its start. Otherwise, Take guesses that
+	// from the events.
 	SameID bool
-	// Until is as in Requests.
+	// Until is when the check began. It waits for the ends of earlier starts, but not for those of
+	// later ones.
 	Until time.Duration
 }
 
@@ -29,6 +36,7 @@ func (l Latency) Take(run *record.Run, starts, ends []Mark) Measurement {
 	q.starts, q.ends = group(starts, l.queueOf), group(ends, l.queueOf)
 	openUntil := map[Mark]time.Duration{} // until then, a start with the same ID is a retry
 	for _, start := range starts {
+		// A request is identified by its start without the time.
 		request := start
 		if request.At = 0; !l.SameID || start.Text == "" || start.At >= openUntil[request] {
 			openUntil[request] = q.matchStart(start)
@@ -55,7 +63,10 @@ func (l Latency) queueOf(m Mark) peerKey {
 // endQueues is the state of Latency.Take.
 type endQueues struct {
 	Latency
-	now, due     time.Duration
+	// now is the time of the run so far. due is the last deadline for which the check must still
+	// wait.
+	now, due time.Duration
+	// lives says when each peer was up. chosen has the peers whose values count.
 	lives        livesByPeer
 	chosen       map[string]bool
 	starts, ends map[peerKey][]Mark // ends has only those that are still unused
@@ -65,6 +76,7 @@ type endQueues struct {
 
 // matchStart adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
 func (q *endQueues) matchStart(start Mark) (last time.Duration) {
+	// eachOwes is set if each of the peers must have an end. Otherwise one end is enough.
 	peers, eachOwes, answered := q.endPeers(start), q.Due != "" || start.Remote != "", false
 	for _, name := range peers {
 		if end, ok := q.takeEnd(start, name); ok {
@@ -118,6 +130,8 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 		return end, false
 	}
 	end = ends[0]
+	// The peer has restarted since the start. If the new process has a start of its own, the end
+	// belongs to that.
 	if end.restartedSince(start) && ofProcess(since(q.starts[queue], start.At), end)[0].Life > start.Life {
 		return end, false
 	}
@@ -125,13 +139,15 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 	return end, true
 }
 
-// miss counts an end as Never if it is overdue, and one of the peers has stayed up. It returns the deadline.
+// miss handles a start without an end, and returns its deadline. If the deadline has passed, and
+// one of the peers has stayed up until then, it adds a sample with the value Never.
 func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
 	deadline = start.At + q.Within
 	up := slices.IndexFunc(peers, func(name string) bool {
 		return q.lives.upThroughout(name, start.At, min(deadline, q.now))
 	})
 	switch {
+	// The start belongs to the warm-up, and does not count.
 	case start.At < q.Since:
 	case q.Within == 0 || up < 0:
 		q.notOverdue++

@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file finds out, from the events of a run, how fast information spread: when each peer
+// learned that a member had joined, left or was lost, or received a broadcast message.
+
 // News is something that spread among the peers: a change of a member, or a message for several peers.
 type News struct {
 	// Kind names the events by which peers learned it: "joined", "left", "lost" or "message".
@@ -17,13 +20,15 @@ type News struct {
 	Peer, Text string
 	// Cause is when the process of a lost member ended, or when a message was sent. It is nil if unknown.
 	Cause *time.Duration
-	// Knew has a sample for each peer that learned it, in the order of time. All count from the first.
+	// Knew has a sample for each peer that learned it, in the order of time. Its value is the time
+	// since the first peer did.
 	Knew []record.Sample
 	// Due is the number of peers that could have learned it.
 	Due int
 }
 
-// Until returns how long it took until a fraction of the due peers knew, or Never.
+// Until returns how long it took until the given fraction of the Due peers knew. It returns Never
+// if too few learned it.
 func (n News) Until(share float64) record.Number {
 	if r := rank(share, n.Due); r <= len(n.Knew) {
 		return n.Knew[r-1].Value
@@ -68,8 +73,9 @@ func (r *pendingNews) addReceiver(e record.Event) {
 	}
 }
 
-// memberNews returns the changes of members that several peers could learn. A change is new if a peer
-// reports it again, or if no peer has reported it for a while.
+// memberNews groups the events about members into pieces of news, and returns those that several
+// peers could learn. An event begins a new piece if its peer has already reported the same change,
+// or if no peer has reported that change for 30 s.
 func memberNews(events []record.Event, up uptimes) (out []News) {
 	const quiet = 30 * time.Second
 	var all []*pendingNews
@@ -95,8 +101,8 @@ func memberNews(events []record.Event, up uptimes) (out []News) {
 	return out
 }
 
-// amongRunning completes the news about a member. It is due at the peers that ran when it came up, but
-// not at the member that has gone.
+// amongRunning sets Due and Cause of news about a member. Only peers that were running when the
+// first peer learned it count. A member that has left or was lost does not count itself.
 func (n News) amongRunning(up uptimes) News {
 	start, gone := n.Knew[0].To, n.Kind != "joined"
 	n.Knew = slices.DeleteFunc(n.Knew, func(s record.Sample) bool {
@@ -137,6 +143,7 @@ func messageNews(events []record.Event) (out []News) {
 			r.dropped++
 		case e.GetMessage() != nil:
 			r.addReceiver(e)
+		// The remaining events are "sent". This one has a single receiver.
 		case len(m.GetReceivers()) == 0 && m.GetTo() != "":
 			r.Cause, r.Due = new(e.At), 1
 		default:
@@ -154,8 +161,9 @@ func messageNews(events []record.Event) (out []News) {
 
 // uptimes says when the peers of a run were running.
 type uptimes struct {
-	lives        map[string][]record.Life // of each peer, in the order of time
-	starts, ends []time.Duration          // of all lives, sorted
+	// lives has the processes of each peer, in the order of time. A restart begins a new one.
+	lives        map[string][]record.Life
+	starts, ends []time.Duration // of all lives, sorted
 }
 
 // newUptimes takes a peer without recorded lives to be always running.

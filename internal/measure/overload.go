@@ -8,13 +8,19 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// The machine counts as overloaded between two readings if processes waited for a CPU for half of
-// that time. Overload distorts a period if it covers a quarter of it. It distorts a measure if it
-// affects enough values to change the p95.
+// With real processes, a machine that lacks CPU makes everything seem slow. This file finds the
+// periods of overload from Linux's counter of CPU pressure, and warns about measurements that they
+// distort.
+
 const (
+	// waitingFraction is the part of the time between two readings for which processes must have
+	// waited for a CPU, so that the machine counts as overloaded.
 	waitingFraction = 0.5
-	periodFraction  = 0.25
-	valuesFraction  = 0.05
+	// periodFraction is the part of a period that overload must cover to distort it.
+	periodFraction = 0.25
+	// valuesFraction is the part of a measure's values that must be distorted for a warning. It is
+	// enough to change the p95.
+	valuesFraction = 0.05
 	// shortestOverload is the least overload that distorts a run. A start or a restart of a few peers takes less.
 	shortestOverload = time.Second
 )
@@ -55,7 +61,8 @@ func (o *Overload) until(t time.Duration) time.Duration {
 }
 
 func (o *Overload) distorts(from, to time.Duration) bool {
-	from = min(from, to-1) // a moment counts, too
+	// Give a period without a length one nanosecond, so that it can be distorted too.
+	from = min(from, to-1)
 	return float64(o.until(to)-o.until(from)) >= periodFraction*float64(to-from)
 }
 
@@ -69,7 +76,8 @@ func (o *Overload) Warnings(m record.Measure) []record.Warning {
 	}
 	distorted := 0
 	for _, s := range m.Samples {
-		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never { // a program has reported it
+		// A program has reported this duration at its end. Work out when it began.
+		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never {
 			s.From -= time.Duration(s.Value)
 		}
 		if o.distorts(s.From, s.To) {

@@ -7,6 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file computes the rate of a counter, such as messages per second, from repeated readings at
+// each peer. A counter starts again at 0 when its peer restarts. The time from one such start to
+// the next is called a life.
+
 // Reading is an attempt to read a counter at a peer.
 type Reading struct {
 	// At is the time of the run. Uptime is how long the peer has been up so far, in all its lives.
@@ -19,14 +23,16 @@ type Reading struct {
 	Value float64
 }
 
-// Growth adds up how much a counter has grown at one peer. It leaves out the time after the last value of a life,
-// because nobody knows what the peer has done then.
+// Growth adds up how much a counter has grown at one peer, and over how much uptime. The time
+// between the last reading of a life and its end does not count, because the growth during it is
+// unknown.
 type Growth struct {
 	peer          string
 	first, latest Reading
 	base          Reading // the next value is compared with it, if it is Known
 	sum           float64
-	counted       time.Duration
+	// counted is the uptime during which the counter grew by sum.
+	counted time.Duration
 }
 
 // NewGrowth begins with the first reading at a peer.
@@ -53,7 +59,8 @@ func (g *Growth) Add(r Reading) bool {
 	return true
 }
 
-// Unbroken returns how long the current life has been followed. It is 0 if the latest reading has no value.
+// Unbroken returns for how long the counter has been observed without a restart. It is 0 if the
+// latest reading has no value.
 func (g *Growth) Unbroken() time.Duration {
 	if !g.latest.Known {
 		return 0
@@ -64,7 +71,9 @@ func (g *Growth) Unbroken() time.Duration {
 // Rate returns the growth per second at each peer.
 func Rate(name string, peers []*Growth) record.Measure {
 	m := record.Measure{Name: name, Unit: record.PerSecond}
-	var unread time.Duration // a peer cannot be asked once it has ended or frozen
+	// unread is the uptime whose growth is unknown, because a peer cannot be asked once it has
+	// ended or frozen.
+	var unread time.Duration
 	for _, g := range peers {
 		if g.counted == 0 {
 			continue

@@ -2,12 +2,18 @@ package measure
 
 import "slices"
 
-// findQuestions maps each reply to the request that it answers. A reply has its own ID, so pairing
-// by ID would measure only the return path. It returns nil unless the chosen peers receive only
-// replies: at most one from each other peer for each of their starts.
+// A suite may measure from sending a message to receiving one at the same peer, and mean the round
+// trip. But the reply is a message with its own ID, so pairing events by ID would measure only the
+// return path. This file detects that case. A "start" is the sending of a message, an "end" is an
+// arrival, and the Text of either is the message's ID.
+
+// findQuestions maps the arrival of each reply to the sending of the request that it answers. byID
+// has the starts by ID. It returns nil unless the suite has named the peers to measure, and all
+// that these receive looks like replies: at most one message from each other peer for each of their
+// starts.
 //
-// This guess takes an unrelated message for a reply, but suites rely on it. A line with "within" or "at" says what
-// it means, and goes to Latency instead.
+// This guess can take an unrelated message for a reply, but existing suites rely on it. A "measure"
+// line with "within" or "at" states its meaning, and does not use the guess.
 func (p *pairing) findQuestions(byID map[string][]Mark) map[Mark]Mark {
 	if !p.Chosen {
 		return nil
@@ -23,6 +29,7 @@ func (p *pairing) findQuestions(byID map[string][]Mark) map[Mark]Mark {
 		bySender := group(p.ends[name], senderOf)
 		delete(bySender, "")
 		for sender, ends := range bySender {
+			// asked has the peer's messages that the sender has received, or may have.
 			asked := slices.DeleteFunc(slices.Clone(p.own[name]), func(start Mark) bool {
 				got := receivers[start.Text] // none if the measure has only the ends of replies
 				return len(got) > 0 && !slices.Contains(got, sender)

@@ -14,13 +14,14 @@ func New(name string, unit record.Unit, samples []record.Sample) record.Measure 
 	return Summed(record.Measure{Name: name, Unit: unit, Samples: samples})
 }
 
-// Summed returns a measure with its summary brought up to date.
+// Summed returns m with its statistics computed from its samples.
 func Summed(m record.Measure) record.Measure {
 	m.Rate, m.Summary = m.Unit == record.PerSecond, summarize(m.Samples)
 	return m
 }
 
-// Joined returns one measure with the samples and the warnings of several rounds.
+// Joined returns one measure with the samples and the warnings of several rounds, as when a suite
+// repeats a "measure" line in a loop.
 func Joined(rounds ...record.Measure) (all record.Measure) {
 	for _, round := range rounds {
 		all = extend(all, round)
@@ -47,8 +48,9 @@ func extend(m, later record.Measure) record.Measure {
 	return later
 }
 
-// Continued appends the measurement of later events to a closed one. ok is false if all events must
-// be measured together instead.
+// Continued appends the measurement of later events to t, which must be Closed: none of its events
+// still waits for a result. ok is false if the two cannot be combined, so that all events must be
+// measured again together.
 func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
 	if first := later.Parts[0]; !later.Closed || len(first.Warnings) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
 		return t, false
@@ -60,8 +62,9 @@ func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
 	return later, true
 }
 
-// joinWarnings keeps only the first few warnings of each sort, so that a long repeat does not bury a measure in warnings.
-// The step of each round has all its warnings.
+// joinWarnings adds the warnings of a later round to the earlier ones. It keeps only the first few
+// of each kind and topic, so that a long loop does not bury a measure in warnings. The record of
+// each round still has all of its own.
 func joinWarnings(earlier, later []record.Warning) []record.Warning {
 	const kept = 3
 	all := slices.Clone(earlier)
@@ -89,7 +92,8 @@ func rank(part float64, n int) int {
 	return max(int(math.Ceil(part*float64(n)-rounding)), 1)
 }
 
-// summarize counts equal values, because a few samples can stand for millions of values.
+// summarize computes the statistics of samples. It works on the counts of distinct values, because
+// a few weighted samples can stand for millions of values.
 func summarize(samples []record.Sample) (out record.Summary) {
 	if len(samples) == 0 {
 		return out
@@ -102,6 +106,7 @@ func summarize(samples []record.Sample) (out record.Summary) {
 	lastRanks := make([]int, len(sorted))
 	var sum record.Number
 	for i, value := range sorted {
+		// Never is infinite, so it comes last, and the sum so far has all finite values.
 		if value == record.Never && out.Count > 0 {
 			out.MeanSuccessful = sum / record.Number(out.Count)
 		}

@@ -11,7 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// FieldValues is like Values, for a field of the events s.From. A field whose name ends in _ns has durations.
+// This file measures numbers that peers report themselves: in the answers to a command, or in a
+// field of their events. A Mark is one such answer or field, with its peer, its time and its Text.
+
+// FieldValues measures one field of the events of the kind s.From. The Text of each mark is that
+// field, or "" if the event lacks it. If the field's name ends in _ns, its numbers are durations.
 func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 	unit := record.Unitless
 	if strings.HasSuffix(field, "_ns") {
@@ -33,8 +37,10 @@ func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 	return m
 }
 
-// Values returns the numbers in the texts of some marks. Plain numbers get this unit. If the first value is
-// a duration such as "1.5ms", the measure has durations. A list in JSON stands for its length.
+// Values parses the text of each mark as a number, and returns a measure of them. A plain number
+// has the given unit. The first valid value sets the unit of the measure, so "1.5ms" makes it one
+// of durations. Values in another unit are omitted with a warning. A JSON list stands for its
+// length.
 func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 	chosen := setOf(s.Peers)
 	m := record.Measure{Name: s.Name, Unit: unit}
