@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// The record of a test run grows through small updates, called changes. A Book applies each change
+// to its Run, and passes it on to followers, such as the terminal and the live web page.
+
 // Change is one update about a run. Exactly one field is set.
 type Change struct {
 	// Begin describes the run before its first step.
@@ -18,38 +21,40 @@ type Change struct {
 	// Section starts a section. SectionEnd is the same section with its duration.
 	Section    *Section `json:",omitempty"`
 	SectionEnd *Section `json:",omitempty"`
-	// Block is the first line of a block. It is not a step.
+	// Block is the line that opens a block of the suite, such as a repeat. It is not a step.
 	Block *Step `json:",omitempty"`
-	// Repeated is the first line of a repeat that has ended, with its status and duration.
+	// Repeated is the opening line of a repeat block that has ended, with its status and duration.
 	Repeated *Step `json:",omitempty"`
 	// Step has started if its status is Running. Otherwise it has ended.
 	Step *Step `json:",omitempty"`
-	// Life has started, changed its state, or ended.
+	// Life is a process of a peer that has started, changed its state, or ended.
 	Life  *Life  `json:",omitempty"`
 	Event *Event `json:",omitempty"`
-	// Operation has ended, or was abandoned.
+	// Operation is a command at a peer that has ended, or was abandoned.
 	Operation *Operation `json:",omitempty"`
-	// Truth is a span that has ended.
+	// Truth is a finished period during which the condition of a rule was true at a peer.
 	Truth *ConditionSpan `json:",omitempty"`
-	// Reading differs from the one before it.
+	// Reading is a peer's state that a rule has sampled. It differs from the previous one.
 	Reading *Reading `json:",omitempty"`
-	// Watch has ended.
+	// Watch is a finished period during which a rule was sampling states.
 	Watch *Watch `json:",omitempty"`
-	// LeftOut is added to Run.LeftOut.
+	// LeftOut counts further items that the record has no room for, by a plural such as "log
+	// lines".
 	LeftOut map[string]uint64 `json:",omitempty"`
-	// TimedFaults are due.
+	// TimedFaults are scheduled faults whose time has come.
 	TimedFaults TypedFaults `json:",omitempty"`
 	Problem     *Problem    `json:",omitempty"`
 	Invariant   *Invariant  `json:",omitempty"`
-	// Measure replaces an earlier one of its name.
+	// Measure adds a measure, or replaces an earlier one with the same name.
 	Measure *Measure `json:",omitempty"`
 	Graph   *Graph   `json:",omitempty"`
 	// Gap is a warning that belongs to no step or invariant. People who watch the run see it as a
 	// note.
 	Gap *Warning `json:",omitempty"`
-	// KeptUnsynced sets Run.KeptUnsynced.
+	// KeptUnsynced says that a killed peer may have kept data that it had not synced.
 	KeptUnsynced bool `json:",omitempty"`
-	// RealFiles replaces Run.RealFiles.
+	// RealFiles has the checksums of all files of the host that simulated programs have read so
+	// far.
 	RealFiles map[string]string `json:",omitempty"`
 	// Say and Note are lines for people who watch the run. A Note is printed after the word "note".
 	Say  string `json:",omitempty"`
@@ -78,8 +83,9 @@ type Book struct {
 	// Verbose keeps the output of commands that passed. Set it before the first Write.
 	Verbose bool
 	// Reread, if it is not nil, is called for each failed step before the followers see that step.
-	// It may improve the step's explanation, and returns readings for Run.AddReadings. Set it
-	// before the first Write.
+	// It may improve the step's explanation. It returns states of peers that the run did not
+	// sample, for example from a rerun, and these are added to the run. Set it before the first
+	// Write.
 	Reread    func(*Run, *Step) []Reading
 	followers []func(Change)
 

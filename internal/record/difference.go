@@ -55,7 +55,8 @@ func differences(field, from, to string, depth int) (out []Difference) {
 
 func hasLines(text string) bool { return strings.Contains(strings.TrimSpace(text), "\n") }
 
-// lineDifferences compares two texts by the names of their lines.
+// lineDifferences compares two texts line by line. It matches lines by their names, such as "role"
+// in "role:master".
 func lineDifferences(field, from, to string) (out []Difference) {
 	oldNames, old := namedLines(from)
 	names, values := namedLines(to)
@@ -95,8 +96,8 @@ func parseBoth[T any](prefix, from, to string) (a, b T, ok bool) {
 	return a, b, ok
 }
 
-// String returns, for example, `succs ["p5","p6"] → ["p5"]`. Of long values, it shows the place where they
-// begin to differ.
+// String returns, for example, `succs ["p5","p6"] → ["p5"]`. If the values are long, it shows the
+// part where they begin to differ.
 func (d Difference) String() string {
 	const most, before = 60, 15
 	from, to := []rune(cmp.Or(d.From, "(none)")), []rune(cmp.Or(d.To, "(none)"))

@@ -69,11 +69,16 @@ type processKey struct {
 	n    int
 }
 
-// Aligned returns the events of all peers in the order in which they happened. Because events
-// arrive with different delays, it uses the peers' monotonic clocks. It shifts the clock of each
-// process so that the event with the shortest delay keeps its arrival time. Events that the
-// coordinator has added keep their time, except lines with a time of their own. Each message
-// appears once, and has one ID at both ends.
+// Aligned returns the events of all peers in the order in which they happened, with corrected
+// times.
+//
+// Events reach the coordinator with different delays, so Aligned uses the peers' monotonic clocks.
+// It shifts the clock of each process so that its event with the shortest delay keeps its arrival
+// time. Events that the coordinator has added keep their time, except log lines that have a
+// timestamp.
+//
+// A message that was both traced and logged by its application appears only once. A packet has the
+// same ID at its sender and its receiver.
 func (r *Run) Aligned() []Event {
 	shifts := map[processKey]time.Duration{}
 	for _, e := range r.Events {
@@ -96,7 +101,8 @@ func (r *Run) Aligned() []Event {
 	return out
 }
 
-// OfLine reports whether the event is a log line, or was derived from the field "event" of one.
+// OfLine reports whether the event comes from a program's output: it is a log line, or was made
+// from a log line that has a field "event".
 func (e Event) OfLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
 
 // alignLines moves log lines to the time at which they were written. If that time is known, MonoNs
@@ -111,7 +117,8 @@ func alignLines(events []Event) {
 		of := processKey{e.GetNode(), e.Life}
 		if written := time.Duration(e.GetMonoNs()); written != 0 {
 			events[i].At, next[of] = written, e
-		} else if later, ok := next[of]; ok && e.At <= later.At { // an Excerpt stores some lines out of order
+		} else if later, ok := next[of]; ok && e.At <= later.At {
+			// The times are compared because the record stores some lines of a long log out of order.
 			events[i].At = min(e.At, time.Duration(later.GetMonoNs()))
 		}
 	}
@@ -122,11 +129,11 @@ type History struct {
 	End time.Duration
 	// Peers are the names of all peers, in the order of the suite.
 	Peers []string
-	// Events are in the order in which they happened. Of groups them by peer. Neither has the
-	// events that are CapturedOutside.
+	// Events are in the order in which they happened. Of has the same events, by peer. Both omit
+	// log lines and traces of connections and packets.
 	Events []Event
 	Of     map[string][]Event
-	// Lives has the lives of each peer, in order. A life that has not ended lasts until End.
+	// Lives has the processes of each peer, in order. One that has not ended lasts until End.
 	Lives map[string][]Life
 
 	faults []Fault // in the order in which they started
@@ -142,6 +149,7 @@ func (r *Run) Until(end time.Duration) *History {
 		if !l.Ended() || l.To > end {
 			l.To, l.End = end, ""
 		}
+		// At the time end, the process was still starting.
 		if l.Ready > end || l.neverReady() && !l.Ended() {
 			l.Ready, l.State = 0, Starting
 		}

@@ -17,17 +17,19 @@ type Evidence struct {
 	Events []Event `json:"events,omitempty"`
 	// Peers are those whose states have broken a rule.
 	Peers []string `json:"peers,omitempty"`
-	// Subject names the readings that the rule checked.
+	// Subject names the state that the rule has sampled, such as "metric leader".
 	Subject string `json:"subject,omitempty"`
-	// Asked lists the peers that the rule covers. The readings of other peers may be out of date.
+	// Asked lists the peers that the rule covers. The sampled states of other peers may be out of
+	// date.
 	Asked []string `json:"asked,omitempty"`
-	// Described is set if the details of the verdict show the latest of these readings in full.
+	// Described is set if the text of the failure already shows the latest of these states in full.
 	Described bool `json:"-"`
 	// Loss is set if an acknowledged value is gone.
 	Loss *Loss `json:"-"`
 }
 
-// Loss is the time in which a value was lost: from its write until reads first missed it for good.
+// Loss is the period in which an acknowledged value was lost. From is the time of its write. To is
+// the time from which all reads have missed it.
 type Loss struct{ From, To time.Duration }
 
 // Evidence returns the operations and events of the violation, and the messages of these events.
@@ -58,7 +60,8 @@ func (e *Evidence) Complete() (at time.Duration) {
 		return 0
 	}
 	for _, o := range e.Operations {
-		if at = max(at, o.Start); o.Passed() { // the end of other operations shows nothing
+		// A failed or unanswered operation proves nothing by its end, so only its start counts.
+		if at = max(at, o.Start); o.Passed() {
 			at = max(at, o.End)
 		}
 	}

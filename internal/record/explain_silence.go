@@ -16,17 +16,19 @@ import (
 
 // Silence describes a check in which peers did not answer.
 type Silence struct {
-	// Asked are the peers of the check, and All are the peers of the run. A correct peer may block
-	// on any one peer in Asked, and on a majority of either list. Both may be empty.
+	// Asked are the peers that the check covers, and All are all peers of the run. A correct peer
+	// may have to wait for any one peer in Asked, and for a majority of either list. Both may be
+	// empty.
 	Asked, All []string
-	// Errors is set if errors count as silence, too. A wrong clock, or the death or broken disk of another peer,
-	// lets commands fail, but does not let them hang.
+	// Errors is set if an error also counts as not answering. More faults then explain it: a wrong
+	// clock, or the death or broken disk of another peer, can make commands fail, but not hang.
 	Errors bool
 }
 
 // Explainer returns a function that finds a fault which explains the silence of a peer. That
 // function returns false if no fault does. Explainer treats all faults as active.
 func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
+	// withoutMajority finds a fault that leaves no connected majority, which excuses every peer.
 	withoutMajority := sync.OnceValues(func() (Episode, bool) {
 		// Exactly half of the asked peers can still have a majority together with others.
 		if size, e := all.largestGroup(s.Asked); 2*size < len(s.Asked) {
@@ -38,6 +40,7 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	asked := phrase.In(s.Asked)
 	return func(peer string) (Episode, bool) {
 		for _, e := range all {
+			// awaited is set if the fault halts a peer for which this one may be waiting.
 			awaited := (s.Errors || e.Kind == event.Freeze || e.Kind == event.Stall) && asked(e.haltedPeer())
 			mayRefuse := s.Errors && e.Kind == event.Clock && e.machinePeer() == peer
 			if awaited || mayRefuse || e.Hinders(peer) {
@@ -48,12 +51,14 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 	}
 }
 
-// Hinders reports whether the fault halts a peer, or is severe on one of its links.
+// Hinders reports whether the fault halts the peer, or severely degrades one of its links.
 func (e Episode) Hinders(peer string) bool {
 	if e.Network.Kind == "" {
 		return e.haltedPeer() == peer
 	}
-	if len(e.Sides) == 0 { // it hits all links of some peers, so at least one link of each other peer
+	// The fault names no groups, so it hits all links of the peers that have it. Every other peer
+	// has a link to those.
+	if len(e.Sides) == 0 {
 		return severe(e.Network)
 	}
 	named := slices.Concat(e.Sides...)
@@ -132,8 +137,9 @@ func (all Faults) OfNetwork() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Network.Kind == "" })
 }
 
-// WithoutDeaths leaves out the peers that have exited by themselves. One that stays down after corruption
-// would otherwise excuse the others for the rest of the run.
+// WithoutDeaths omits the episodes in which a peer was down because it had crashed by itself. A
+// peer that stays down after its disk was corrupted would otherwise excuse the others for the rest
+// of the run.
 func (all Faults) WithoutDeaths() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Kind == Death })
 }
@@ -141,6 +147,8 @@ func (all Faults) WithoutDeaths() Faults {
 // Active returns the faults that have not ended.
 func (all Faults) Active() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool {
-		return e.Over || e.Due > 0 && e.To >= e.Due+time.Second // a frozen peer never reports the end
+		// A frozen peer never reports the end of a timed fault, so count that as over a second
+		// after it was due to end.
+		return e.Over || e.Due > 0 && e.To >= e.Due+time.Second
 	})
 }

@@ -10,31 +10,33 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Explanation has what the record knows about a failure.
+// Explanation is the context of a failure that is shown to the user: its causes, the faults before
+// it, and the states of the peers.
 type Explanation struct {
 	// Moment is when the failure happened. A check may report it much later.
 	Moment time.Duration `json:"moment_ns,omitempty"`
 	// Peers are the peers at which it happened, as far as they are known.
 	Peers []string `json:"peers,omitempty"`
-	// Causes are the causes of the failure.
+	// Causes has a line for each cause of the failure that is known.
 	Causes []string `json:"causes,omitempty"`
 	// Parts has the statements of all causes. Within a cause, each statement explains the one before.
 	Parts []Part `json:"parts,omitempty"`
-	// Faults are the faults before Moment, as Faults.Lines returns them.
+	// Faults describes the latest faults before Moment, one on each line.
 	Faults []string `json:"faults,omitempty"`
-	// Timeline is set if the states that a rule checked have changed. It is the result of
-	// Timeline.Lines, so it includes the faults. States shows these states at Moment, unless the
-	// step's details already do.
+	// Timeline is set if the states that a rule checked have changed. It lists those changes and
+	// the faults in the order of time. States shows each peer's state at Moment, unless the step's
+	// details already do.
 	Timeline []string `json:"timeline,omitempty"`
 	States   []string `json:"states,omitempty"`
-	// Blocked are the newest flows of Peers that routers had blocked by then.
+	// Blocked describes the newest network flows of Peers that simulated routers had blocked before
+	// Moment.
 	Blocked []string `json:"blocked,omitempty"`
-	// Logged are the last errors that Peers had logged by then, as ErrorLines returns them.
+	// Logged has the last errors that Peers had logged before Moment.
 	Logged []string `json:"logged,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
 	AboutMembers bool `json:"about_members,omitempty"`
-	// LastChange is set if a state never came true. It is the result of Run.LastChange, which may be long
-	// before Moment.
+	// LastChange is set if the suite waited in vain for a state. It is the last time at which the
+	// application did anything, which may be long before Moment.
 	LastChange *Part `json:"last_change,omitempty"`
 	// Hint is advice about the faults, or "".
 	Hint string `json:"hint,omitempty"`
@@ -80,7 +82,8 @@ func (e Explanation) Lines() []string {
 // Seconds formats a time of the run. States and faults may last only milliseconds.
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.3f s", t.Seconds()) }
 
-// Faults are episodes in the order of their starts.
+// Faults is a list of episodes, in the order of their starts. An episode is one fault from its
+// start to its end, at all peers that it affected.
 type Faults []Episode
 
 // FaultsBefore returns the faults that matter for a moment: all that had begun by then, in the state
@@ -90,7 +93,8 @@ func (r *Run) FaultsBefore(moment time.Duration) Faults {
 	return slices.DeleteFunc(r.Until(moment).Episodes(), func(e Episode) bool { return e.Kind == Quit })
 }
 
-// Rules returns the rules that are active at some peer, with their IDs.
+// Rules returns the fault rules, such as one for packet loss, that are still active at some peer.
+// Each text includes the rule's ID.
 func (all Faults) Rules() (rules []string) {
 	for _, e := range all {
 		for _, f := range e.At {
@@ -136,9 +140,10 @@ func (all Faults) Lines() (lines []string) {
 	return lines
 }
 
-// LinesAround is like Lines, but selects the faults that most likely caused a loss. The best
-// candidates took a peer down during the loss. Next are the other faults during it, and then those
-// after it, because a value may still have been in flight when a read first missed it.
+// LinesAround is like Lines, but selects the faults that most likely caused the loss of an
+// acknowledged value. The best candidates took a peer down while the value was lost. Next are the
+// other faults of that period, and then those after it, because a value may still have been in
+// transit when a read first missed it.
 func (all Faults) LinesAround(loss Loss) []string {
 	const down, during, after, before = 0, 1, 2, 3
 	rank := func(e Episode) (class int, distance time.Duration) {
@@ -167,7 +172,8 @@ func (all Faults) LinesAround(loss Loss) []string {
 	return lines
 }
 
-// Until returns the fault without its start, such as "loss 10% at bob, until 2.500 s".
+// Until describes the fault with its end but without its start, such as "loss 10% at bob, until
+// 2.500 s".
 func (e Episode) Until(format func(time.Duration) string) string {
 	if e.Over && !e.instant() {
 		return e.description() + ", until " + format(e.To)

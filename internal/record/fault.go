@@ -11,6 +11,11 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// This file reconstructs the faults of a run from its events. Each peer logs an event when a fault
+// rule, such as "loss 10%", starts or ends there. Two such events make a Fault. The Faults of the
+// same rule at all peers make an Episode. A period in which a peer was down is an Episode too. A
+// "life" is one process of a peer, from its start to its exit.
+
 // Fault is a fault at one process of a peer. Each peer logs a fault by itself.
 type Fault struct {
 	Peer, Rule string
@@ -20,7 +25,8 @@ type Fault struct {
 
 	fields *eventv1.Fault
 	life   int
-	healed bool // whether an event has ended it
+	// healed is set if an event has ended the fault, as opposed to the exit of its process.
+	healed bool
 }
 
 // findFaults pairs the start and end events of faults, and stores the result in h.faults.
@@ -66,9 +72,10 @@ type Episode struct {
 	Kind string
 	// Text is the fault without its ID and length, such as "loss 10%" or "kill alice".
 	Text string
-	// How says what a kill has ended, such as "power cut". See Life.Kill.
+	// How says in which way a peer was killed, such as "power cut".
 	How string
-	// Network is the rule as it was first set, without its ID. Other faults have a rule without a kind.
+	// Network is the rule of a network fault as it was first set, without its ID. For all other
+	// faults, its Kind is empty.
 	Network network.Fault
 	// Sides are the groups of peers that the fault names. With OneWay, the fault affects only the
 	// traffic that the first group sends.
@@ -91,9 +98,10 @@ type Episode struct {
 // During reports whether the episode overlaps a stretch of time.
 func (e Episode) During(from, to time.Duration) bool { return e.From <= to && from <= e.To }
 
-// Episodes returns the faults in the order of their starts. Equal faults are one episode if they overlap
-// in time, or if only a restart lies between them. A peer that has ended is down until it is ready again.
-// Nothing else interprets the events about faults.
+// Episodes returns the faults in the order of their starts. Equal faults are one episode if they
+// overlap in time, or if only a restart lies between them. A peer that has exited counts as down
+// until it is ready again. All other code gets its faults from here, and does not interpret their
+// events itself.
 func (h *History) Episodes() (out Faults) {
 	latest := map[string]int{} // indexes in out, by text
 	for _, f := range h.faults {
@@ -113,7 +121,9 @@ func (h *History) Episodes() (out Faults) {
 		}
 	}
 	out = append(out, h.outages()...)
-	rank := map[string]int{event.Move: 1} // a peer ends before it moves, which may take no time
+	// A peer exits before it moves to another address. Both may have the same time, so sort the
+	// move last.
+	rank := map[string]int{event.Move: 1}
 	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Or(cmp.Compare(a.From, b.From), rank[a.Kind]-rank[b.Kind]) })
 	return out
 }
@@ -140,7 +150,8 @@ func episodeOf(f Fault) Episode {
 	return e
 }
 
-// affectedSubset computes e.Only.
+// affectedSubset returns the peers that had the fault, if its rule names no peers and some running
+// peer did not have it. Otherwise it returns nil.
 func (h *History) affectedSubset(e Episode) []string {
 	if len(e.Sides) > 0 {
 		return nil
@@ -155,7 +166,8 @@ func (h *History) affectedSubset(e Episode) []string {
 	return nil
 }
 
-// continuesAfterRestart reports whether a peer has lost a fault with its process, and got it again at its next start.
+// continuesAfterRestart reports whether f continues the episode e: the peer had the fault until its
+// previous process exited, and got it again as soon as it had restarted.
 func (h *History) continuesAfterRestart(e Episode, f Fault) bool {
 	const soon = time.Second
 	lives := h.Lives[f.Peer]
@@ -163,7 +175,8 @@ func (h *History) continuesAfterRestart(e Episode, f Fault) bool {
 	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].readyTime()+soon && slices.ContainsFunc(e.At, lost)
 }
 
-// readyTime is Ready, or From if that is unknown, as in older records. It is To if the process never took commands.
+// readyTime returns when the process began to take commands. Older records lack that time, so it is
+// then the start. For a process that was killed while it started, it is the end.
 func (l Life) readyTime() time.Duration {
 	if l.neverReady() {
 		return l.To
@@ -174,7 +187,9 @@ func (l Life) readyTime() time.Duration {
 // UpDuring reports whether the process was up for the whole interval, and so was expected to
 // answer. A frozen or partitioned process counts as up.
 func (l Life) UpDuring(from, to time.Duration) bool {
-	ready := l.Ready > 0 || l.From == 0 && l.State != Starting // in virtual time, a start can take no time
+	// Ready is 0 for a process that is not ready. But in virtual time, the first one can be ready
+	// at time 0.
+	ready := l.Ready > 0 || l.From == 0 && l.State != Starting
 	return ready && l.Ready <= from && to <= l.To
 }
 

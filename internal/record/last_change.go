@@ -9,6 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
+// If a suite waits in vain for some state, it helps to know when the system stopped making
+// progress. This file finds that moment. It uses events, and "readings": the states that rules have
+// sampled at peers. The subject of a reading is the command or metric that was sampled.
+
 // NamesMembers reports whether a command, or the subject of readings, belongs to peerlab's own gossip.
 func NamesMembers(line string) bool {
 	first, rest, _ := strings.Cut(line, " ")
@@ -19,10 +23,13 @@ func NamesMembers(line string) bool {
 }
 
 // LastChange returns the application's last change up to a moment, or nil. A change is an event
-// that the application logged, or a reading that differs in a field that is not restless. If
-// members is set, LastChange looks at membership changes instead.
+// that the application logged, or a reading that differs from the previous one. Fields that change
+// all the time, such as clocks, do not count. If members is set, LastChange looks at membership
+// changes instead.
 func (r *Run) LastChange(moment time.Duration, members bool) (last *Part) {
 	var certain time.Duration // the earliest time at which last can have happened
+	// A reading shows only that a change happened between earliest and at. Prefer the change that
+	// is certainly the latest.
 	take := func(earliest, at time.Duration, text string) {
 		if last == nil || earliest > certain {
 			last, certain = &Part{At: &at, Text: text}, earliest

@@ -22,8 +22,9 @@ type Member struct {
 	// Since is when State last changed. Doubted is when the member last stopped being alive.
 	Since, Doubted time.Duration
 
-	stateByID map[string]app.State // by ID
-	ownID     string               // the current ID, if this member is the peer itself
+	// stateByID has the state of each process that has had this name.
+	stateByID map[string]app.State
+	ownID     string // the current ID, if this member is the peer itself
 }
 
 // Take updates the members with an event of the peer. A peer that leaves forgets all members.
@@ -44,6 +45,7 @@ func (v Members) Take(e Event) {
 		m.stateByID = map[string]app.State{}
 	}
 	m.stateByID[about.GetId()] = state
+	// The name is alive if any of its processes is, or else suspect if any is.
 	for _, s := range m.stateByID {
 		if s == app.Alive || s == app.Suspect && state != app.Alive {
 			state = s

@@ -11,6 +11,10 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
+// A run has two sources of events about messages. The peer traces all messages and packets, and
+// some applications also log their own. This file removes the duplicates, and matches each packet's
+// arrival with its sending.
+
 // MessageEvents is the key in Run.LeftOut for traced events about messages.
 const MessageEvents = "events about messages"
 
@@ -26,8 +30,8 @@ func (o OwnMessages) Take(e *eventv1.Event) {
 	}
 }
 
-// Repeats reports whether e is a traced event of an application in the set. If the set has an
-// application without a name, that is true for all traced events.
+// Repeats reports whether e is a traced event that duplicates one which its application logs
+// itself. If the set has an application without a name, that is true for all traced events.
 func (o OwnMessages) Repeats(e *eventv1.Event) bool {
 	return event.TracedVia(e) != "" && (o[event.MessageOf(e).GetApp()] || o[""])
 }
@@ -43,7 +47,9 @@ func withoutRepeats(events []Event) []Event {
 
 // identicalPackets are the "sent" events of packets with the same sender, receiver and content.
 type identicalPackets struct {
-	unsent   []Event // not sent yet
+	// unsent has the packets that are sent after the time reached so far. inFlight has those that
+	// were sent and have not arrived. arrived is the one that arrived last.
+	unsent   []Event
 	inFlight []Event
 	arrived  Event // the latest
 }

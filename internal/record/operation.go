@@ -32,21 +32,23 @@ type Operation struct {
 	Start time.Duration `json:"start_ns"`
 	// End is 0 if the end is unknown, because the peer died or the command was abandoned.
 	End time.Duration `json:"end_ns,omitempty"`
-	// Outcome is empty in the records of older releases. See Decided.
+	// Outcome is empty in the records of older releases. The method Decided derives it.
 	Outcome Outcome `json:"outcome,omitempty"`
-	// Result is the result as Plain returns it. It is nil if the command has no result.
+	// Result is a string without its quotes, or any other value as JSON. It is nil if the command
+	// has no result.
 	Result *string `json:"result,omitempty"`
-	// Cut is set if Result lacks its end. Stored runs do not have it.
+	// Cut is set if Result was truncated. It is not stored.
 	Cut bool `json:"-"`
-	// Difference replaces the result of a long read of a set. It compares it with the peer's previous read.
+	// Difference replaces Result for a read of a large set. It says how the set differs from that
+	// of the peer's previous read.
 	Difference string `json:"difference,omitempty"`
 	// Err is why the command failed, or why its result is unknown. A workload may understand an error as
 	// an answer, such as "key not found".
 	Err string `json:"error,omitempty"`
 	// NoEffect is set if the outcome is OutcomeFailed.
 	NoEffect bool `json:"no_effect,omitempty"`
-	// Workload is the line of the workload that has sent it, or 0. Type is the type of its request, such
-	// as "read".
+	// Workload is the line number of the suite's workload that has sent the request, or 0. Type is
+	// the type of the request, such as "read".
 	Workload int    `json:"workload,omitempty"`
 	Type     string `json:"type,omitempty"`
 	// Mistake is set if the peer rejected the line or its code. TimedOut is set if the command was
@@ -54,7 +56,8 @@ type Operation struct {
 	Mistake, TimedOut bool `json:"-"`
 }
 
-// Decided returns the operation with an outcome. If it has none, its other fields decide.
+// Decided returns the operation with its Outcome set. If that is empty, it is derived from the
+// other fields.
 func (o Operation) Decided() Operation {
 	switch {
 	case o.Outcome != "":

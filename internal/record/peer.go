@@ -2,13 +2,13 @@ package record
 
 import "peerlab.example/peerlab/internal/command"
 
-// Peer has the known state of a peer while a run goes on.
+// Peer is what the coordinator of a test knows about one peer while the run goes on.
 type Peer struct {
 	Name   string
 	Status PeerStatus
 	// Starts is the number of its processes so far.
 	Starts int
-	// Events are the events of all lives of the peer.
+	// Events are the events of all processes of the peer.
 	Events []Event
 	// Missed is the number of events that were lost or not stored.
 	Missed uint64
@@ -22,16 +22,17 @@ type Peer struct {
 	Commands            int
 	Ran                 bool
 	Output, Result, Err string
-	Unshown             command.Unshown
-	Cut                 Cut
+	// Unshown has the details that Result loses as JSON, such as the exact bytes behind a text.
+	Unshown command.Unshown
+	Cut     Cut
 	// Roster is the size of the roster at the bootstrap service, or -1 if it is unknown.
 	Roster int
 }
 
 // PeerStatus describes whether a peer is running.
 type PeerStatus struct {
-	// Up is set if the peer is attached, and Gone if it has ended. A frozen peer is up, but does not
-	// answer.
+	// Up is set if the peer is connected to the coordinator, and Gone if it has exited. A frozen
+	// peer is up, but does not answer.
 	Up, Frozen, Gone bool
 	// Wanted is false if the suite has ended the peer, or is ending it.
 	Wanted bool
@@ -46,10 +47,10 @@ type Reply struct {
 	Err, Result, Output string
 	Unshown             command.Unshown
 	Cut                 Cut
-	// Life is the value of Peer.Starts for the process that has answered.
+	// Life identifies the process that has answered: it is the value that Peer.Starts had for it.
 	Life int
-	// Invalid is set if the peer cannot run the command at all. Watchable is set if it can wait until the
-	// Result changes.
+	// Invalid is set if the peer cannot run the command at all. Watchable is set if the peer can
+	// itself repeat the command until the Result changes, which saves polling.
 	Invalid, Watchable bool
 	// WrongCode is set if the Go code of the command has a mistake, such as an unknown name.
 	WrongCode bool
@@ -63,6 +64,6 @@ type Cut struct{ Output, Result bool }
 type Observer interface {
 	// See is called after each change of any peer. e is its new event, or nil.
 	See(p *Peer, e *Event)
-	// Unmet returns the peers that it waits for.
+	// Unmet returns the peers at which the observer's condition is not met yet.
 	Unmet() []string
 }

@@ -20,8 +20,9 @@ func (p FoldedEvent) Repeats() string {
 	return fmt.Sprintf(" (%d times until %s)", p.Count, Seconds(p.Until))
 }
 
-// FoldPolling folds the events of a command that a process has repeated with the same error or none, and with no
-// other command in between.
+// FoldPolling shortens a list of events in which a command was polled. If a process ran the same
+// command several times in a row, each time with the same error or with none, those events become
+// one.
 func FoldPolling(events []Event) (out []FoldedEvent) {
 	latest := map[processKey]int{} // the index in out of the latest command
 	for _, e := range events {

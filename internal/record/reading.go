@@ -2,8 +2,8 @@ package record
 
 import "time"
 
-// Reading is the state that a rule has found at a peer. It lasts until the next reading of the same subject
-// at that peer.
+// Reading is the state of a peer that a rule of a suite has sampled, such as the answer to a
+// command. It holds until the next reading of the same subject at that peer.
 type Reading struct {
 	// Subject is what was read, such as "chord state" or "metric leader". Rules that ask the same share
 	// their readings.
@@ -19,7 +19,8 @@ type Reading struct {
 	Unread time.Duration `json:"unread_ns,omitempty"`
 }
 
-// Watch is a time during which a rule has read a subject. At other times, a state may have changed unseen.
+// Watch is a period during which a rule was sampling a subject. At other times, a state may have
+// changed unseen.
 type Watch struct {
 	Subject string        `json:"subject"`
 	From    time.Duration `json:"from_ns"`

@@ -9,7 +9,7 @@ import (
 )
 
 // Results returns the steps that have ended, and then the other results of the run in the form of
-// steps: problems, invariants, and an interruption. Outside is true for these.
+// steps: problems, invariants, and an interruption. Step.Outside tells these from real steps.
 func (r *Run) Results() []Step {
 	out := slices.Clone(r.Steps)
 	for _, p := range r.Problems {
@@ -26,7 +26,8 @@ func (r *Run) Results() []Step {
 }
 
 // Failures returns the results that failed, in the order of their times. Later failures are often
-// only consequences of the first. So a crash or a panic precedes the steps that fail at the same moment.
+// only consequences of the first. For the same reason, a crash or a panic comes before the steps
+// that fail at the same moment.
 func (r *Run) Failures() []Step {
 	failed := slices.DeleteFunc(r.Results(), func(s Step) bool { return s.Status != Failed })
 	rank := func(s Step) int {
@@ -94,8 +95,9 @@ func (i Invariant) Step() Step {
 	return s
 }
 
-// FailureTime returns the time at which a prompt shows the first failure, or 0 if it is unknown. That can
-// be long before the end of the step, because a workload checks its answers only when it ends. r may be nil.
+// FailureTime returns the time at which to pause a replay of the run, so that a debugging prompt
+// shows its first failure. It returns 0 if that is unknown. The time can be long before the end of
+// the failed step, because a workload checks its answers only when it ends. r may be nil.
 func (r *Run) FailureTime() time.Duration {
 	const margin = 200 * time.Microsecond // an event takes a moment to reach the record, and printed times are rounded
 	if r == nil {

@@ -8,12 +8,15 @@ import (
 
 // Settings are the choices, besides suite, runner and seed, on which a result is based.
 type Settings struct {
-	// Mode is "default" or "fast" for a simulation, and otherwise empty, as is Latency.
+	// Mode is "default" or "fast" for a simulation, and Latency is the delay of its network. Both
+	// are empty for other runs.
 	Mode    string `json:"mode,omitempty"`
 	Latency string `json:"latency,omitempty"`
-	// Engine is NativeMachines, or empty for the usual engine of the mode.
+	// Engine is NativeMachines, or empty if the simulation runs its programs in the usual way of
+	// its mode.
 	Engine string `json:"engine,omitempty"`
-	// Rebuilt and Unmodified are the programs of the suite, by how NativeMachines have run them.
+	// Rebuilt and Unmodified are set with NativeMachines. They list the programs of the suite that
+	// were compiled again for the simulation, and those that ran as they are.
 	Rebuilt    []string `json:"rebuilt,omitempty"`
 	Unmodified []string `json:"unmodified,omitempty"`
 	// Deterministic is set if the simulation can reproduce a seed.
@@ -25,19 +28,21 @@ type Settings struct {
 	Params map[string]string `json:"params,omitempty"`
 }
 
-// NativeMachines is Settings.Engine for a suite that needs machines in the mode "fast".
+// NativeMachines is the Engine of a suite that needs simulated machines in the mode "fast". Its
+// programs then run as native processes.
 const NativeMachines = "native machines"
 
 // NotDeterministic is the topic of a warning that clears Settings.Deterministic for its run.
 const NotDeterministic = "determinism"
 
-// OwnFault is the topic of a warning that shows a bug in peerlab.
+// OwnFault is the topic of a warning about a bug in peerlab itself.
 const OwnFault = "peerlab"
 
 // Setting is a setting as people read it.
 type Setting struct{ Name, Value string }
 
-// OfEngine returns how the programs have run, the further checks, and the engine if the suite has chosen one.
+// OfEngine returns the settings that say how the programs have run: which were rebuilt, which extra
+// checks were enabled, and the engine. It omits empty ones.
 func (s Settings) OfEngine() []Setting {
 	var checks []string
 	if s.Verify {

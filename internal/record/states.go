@@ -8,6 +8,10 @@ import (
 	"time"
 )
 
+// A rule of a suite samples some state at each peer, such as the answer to a command. The "subject"
+// names that state, and each sample is a Reading. This file turns the readings into a list of
+// changes, for the explanation of a failure.
+
 // States has the readings of one subject up to a moment.
 type States struct {
 	// Latest has the reading of each peer at that moment.
@@ -21,13 +25,14 @@ type States struct {
 // Transition is a reading, and how it differs from the one before it at that peer.
 type Transition struct {
 	Reading
-	// Fresh is set if the peer had no value just before. Differences then refer to its last value, if any.
+	// Fresh is set if the peer's previous reading had no value, as after a restart, or if there is
+	// none. Differences then refer to its last value, if any.
 	Fresh       bool
 	Differences []Difference
 }
 
-// States returns the readings of a subject up to a moment. Their values are Readable, and have names
-// in place of the IDs of members.
+// States returns the readings of a subject up to a moment. Their values are prepared for people:
+// JSON inside a string is unquoted, and the IDs of members are replaced with names.
 func (r *Run) States(subject string, moment time.Duration) States {
 	s := States{Latest: map[string]Reading{}}
 	values := map[string]string{} // the last value of each peer
@@ -82,10 +87,12 @@ type changeRate struct {
 // changes. A field that only grows is probably a clock or a counter, so a low rate is enough. Other
 // fields need a much higher rate, because real state also changes often during faults.
 func findRestlessFields(all []Transition) (fields []string) {
+	// course has the changes of one field. falls is set if one of them was not a growth.
 	type course struct {
 		times map[string][]time.Duration // of its changes, by peer
 		falls bool
 	}
+	// answering is for how long each peer was seen to have a value.
 	courses, answering := map[string]*course{}, map[string]time.Duration{}
 	previous := map[string]Reading{}
 	for _, t := range all {
@@ -107,6 +114,7 @@ func findRestlessFields(all []Transition) (fields []string) {
 		}
 	}
 	for field, c := range courses {
+		// The first rate is for fields that only grow, and the second for all.
 		if !c.falls && (changeRate{6, 5 * time.Second}).reachedBy(c.times, answering) || (changeRate{20, time.Second}).reachedBy(c.times, answering) {
 			fields = append(fields, field)
 		}

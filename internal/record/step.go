@@ -53,11 +53,12 @@ type Step struct {
 	CheckResult
 	// Outputs has the output of failed commands, and in verbose runs of all commands.
 	Outputs []Output `json:"outputs,omitempty"`
-	// Filter is the text of a test filter, with its peer: see suite.Step.
+	// Filter is set if the step checks a "testfilter" line, a command from peerlab's prototype. It
+	// has the peer and the text of that filter.
 	Filter string `json:"filter,omitempty"`
 	// Seen is set if the step is "sometimes …", and was true.
 	Seen bool `json:"seen,omitempty"`
-	// Figures are set if the step is a workload for nodes, and has a verdict.
+	// Figures has the counts of a workload for Maelstrom nodes, once that has a verdict.
 	Figures *Figures `json:"figures,omitempty"`
 	Explanation
 }
@@ -125,6 +126,8 @@ func (s Step) withShortOutputs() Step {
 // Explained returns the explanation of a failure, and then Lines.
 func (s Step) Explained() []string { return append(s.Explanation.Lines(), s.Lines()...) }
 
+// sameExecution reports whether two steps are the same run of the same line, perhaps with another
+// status.
 func (s Step) sameExecution(o Step) bool {
 	return s.Line == o.Line && s.Start == o.Start && s.File == o.File && s.Round == o.Round
 }

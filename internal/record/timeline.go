@@ -13,7 +13,8 @@ import (
 )
 
 // This file builds the timeline of a failed rule: the latest state changes of the peers,
-// interleaved with the faults.
+// interleaved with the faults. The states come from "readings": the samples that the rule has taken
+// at each peer. Fields that change all the time, such as clocks, are called restless, and are hidden.
 
 // These limits keep the description of a failure short.
 const (
@@ -34,6 +35,7 @@ type Timeline struct {
 	// States has a line for each peer.
 	States []string
 
+	// leftOut describes what there was no room for, such as "3 earlier faults".
 	leftOut []string
 }
 
@@ -47,12 +49,14 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	}
 	peers := states.peersToShow(r.Peers, evidence.Peers)
 	changes, most := states.describeChanges(peers, faults), changesShown
-	if len(changes) == 0 { // show the restless fields, since they hide nothing
+	// Only restless fields have changed, if any. Show them, since they cannot bury anything.
+	if len(changes) == 0 {
 		states.Restless, most = nil, leastChanges
 		changes = states.describeChanges(peers, faults)
 	}
 	faults = faults.mergeSimultaneousKills()
 	out.States = states.Lines(r.Peers, evidence.Peers)
+	// Show only changes since the first fault, and of those only the latest.
 	sinceFaults := slices.IndexFunc(changes, func(c Part) bool { return len(faults) > 0 && *c.At >= faults[0].From })
 	out.Changes, out.Faults = selectShown(changes[max(0, sinceFaults, len(changes)-most):], faults)
 
@@ -71,8 +75,8 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	return out
 }
 
-// selectShown returns the changes and the faults to show together. If the faults between the changes are too many,
-// both begin later.
+// selectShown returns the changes and the faults to show together. If too many faults happened
+// since the first change, it keeps only the latest, and drops changes from before those.
 func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
@@ -132,7 +136,8 @@ func (t Timeline) LeftOut() string {
 	return "not shown: " + strings.Join(t.leftOut, "; ")
 }
 
-// Lines returns the latest reading of each of all peers. If they are too many, it prefers those of first.
+// Lines returns a line with the latest reading of each peer. all has the names of all peers, in
+// order. If they are too many, it prefers the peers in first.
 func (s States) Lines(all, first []string) []string {
 	shown := s.peersToShow(all, first)
 	lines := phrase.Each(shown, func(peer string) string {
@@ -144,7 +149,8 @@ func (s States) Lines(all, first []string) []string {
 	return lines
 }
 
-// peersToShow returns as many peers with readings as there is room for, in the order of all. It prefers those of first.
+// peersToShow returns as many peers with readings as there is room for, in the order of the list
+// all. It prefers the peers in the list first.
 func (s States) peersToShow(all, first []string) []string {
 	chosen := map[string]bool{}
 	for _, peer := range slices.Concat(first, all) {
@@ -181,9 +187,12 @@ func (r Reading) uncertaintyRemark() string {
 	return fmt.Sprintf(" (or earlier: not sampled since %s)", Seconds(r.At-r.Unread))
 }
 
-// describeChanges describes the transitions of some peers. It leaves out restless fields, and what the faults say already.
+// describeChanges returns a line for each change at these peers. It omits restless fields, a peer's
+// first reading, and missing answers that a fault explains.
 func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
-	begun, lacked := map[string]bool{}, map[string]bool{} // lacked is set after a Lack that no fault explains
+	// begun has the peers with an earlier reading. lacked has those that last gave no answer,
+	// without a fault to explain it.
+	begun, lacked := map[string]bool{}, map[string]bool{}
 	for _, t := range s.Transitions {
 		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.explainSilence(t.Peer, t.At) {
 			continue

@@ -8,7 +8,8 @@ import (
 
 // A rule samples states only while it runs, so the record lacks the states during earlier faults. A
 // simulation can get them by rerunning the seed. This file chooses the moments for such reruns, and
-// merges their readings into the run.
+// merges their samples ("readings") into the run. The "subject" of a rule is the state that it
+// samples, such as the answer to a command.
 
 // unreadSince returns when the subject of a failed step was last sampled before that step began.
 func (r *Run) unreadSince(failed Step) (since time.Duration) {
@@ -45,9 +46,11 @@ func (r *Run) UnreadMoments(failed Step) (moments []time.Duration) {
 func (r *Run) AddReadings(failed Step, more []Reading) {
 	all, since := slices.Concat(more, r.Readings), r.unreadSince(failed)
 	for i := range more {
+		// The state may have changed at any time since it was last sampled.
 		all[i].Unread = all[i].At - since
 	}
 	slices.SortStableFunc(all, func(a, b Reading) int { return cmp.Compare(a.At, b.At) })
+	// Keep only the readings that differ from the previous one of their subject and peer.
 	latest := map[[2]string]Reading{}
 	r.Readings = nil // copies of the run share the old slice
 	for _, now := range all {

@@ -9,6 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/event"
 )
 
+// A run can pass without having tested much: if killed peers never lose unsynced data, or if hardly
+// any request succeeds during faults. This file writes the line "not tested: …" that tells the user
+// so.
+
 // InjectedFaults returns the faults of a run, without the exits and respawns that its programs
 // caused themselves.
 func (r *Run) InjectedFaults() Faults {
@@ -23,8 +27,8 @@ type RequestCounts struct {
 	OK       int `json:"ok"`
 }
 
-// RequestsDuring counts the requests of workloads that overlapped a fault. A request without an end stays
-// open, so one that a kill has cut off counts too.
+// RequestsDuring counts the requests of workloads that overlapped a fault. A request without an end
+// counts as lasting forever, so one that a kill has cut off is included.
 func RequestsDuring(faults Faults, operations []Operation) (n RequestCounts) {
 	for _, o := range operations {
 		overlaps := func(e Episode) bool { return e.During(o.Start, cmp.Or(o.End, e.To)) }
@@ -46,7 +50,8 @@ func (n RequestCounts) fewSucceeded() bool {
 	return n.Requests >= enough && 100*n.OK < percent*n.Requests
 }
 
-// Untested returns the line that says what a pass has not tested, or "". For keptUnsynced, see Run.
+// Untested returns the line that says what a passed run has not tested, or "". keptUnsynced is set
+// if killed peers may have kept data that they had not synced.
 func Untested(keptUnsynced bool, duringFaults RequestCounts) string {
 	var parts []string
 	if keptUnsynced {

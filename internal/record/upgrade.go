@@ -41,7 +41,8 @@ func (g *Gossip) upgrade() {
 	}
 }
 
-// oldResult returns "" unless the step is known to have had a verdict.
+// oldResult derives the Result of a step that an earlier release has saved without one. It returns
+// "" unless the step is known to have been a check.
 func (s *Step) oldResult() Result {
 	switch {
 	case s.OnlyInconclusive:

@@ -55,8 +55,8 @@ type Verdict struct {
 	Violations []Violation
 	// Evidence may be nil.
 	Evidence *Evidence
-	// Question is a command that the check has sent, or "". After an inconclusive check, sending it
-	// again shows whether the peers answer at all.
+	// Question is a command that the check has sent to the peers, or "". If the check was
+	// inconclusive, the caller can send it again to see whether the peers answer at all.
 	Question string
 }
 
@@ -99,8 +99,8 @@ func (r Result) Verdict(format string, args ...any) Verdict {
 // MostViolations limits the violations of a verdict.
 const MostViolations = 20
 
-// Violated returns the verdict CheckViolated for violations, of which the first is the earliest. It keeps only
-// the first ones.
+// Violated returns the verdict CheckViolated for a list of violations, which must begin with the
+// earliest. It keeps at most MostViolations of them.
 func Violated(all []Violation) Verdict {
 	first := all[0]
 	return Verdict{

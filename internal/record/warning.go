@@ -19,19 +19,21 @@ type Warning struct {
 	// Text describes it with its peers and numbers.
 	Text string `json:"text"`
 	// Strict is the kind of failure that this warning becomes in a suite with the line "strict", or
-	// "" if it stays a warning. Checks report such warnings in all suites, and the interpreter
-	// turns them into failures.
+	// "" if it stays a warning. A check sets it without knowing the suite. The code that runs a
+	// strict suite then turns the warning into a failure.
 	Strict FailureKind `json:"strict_failure_kind,omitempty"`
 }
 
-// WarningKind is the sort of a warning. A search groups the warnings of a line by it.
+// WarningKind is the category of a warning. A search over many seeds groups the warnings of each
+// line of a suite by it.
 type WarningKind string
 
 // The kinds of warnings.
 const (
 	// Silent means that running peers gave no answer.
 	Silent WarningKind = "silent"
-	// Uncompared means that answers or events did not fit the test, or were cut.
+	// Uncompared means that answers or events were not checked, because they had the wrong form or
+	// were truncated.
 	Uncompared WarningKind = "uncompared"
 	// Valueless means that running peers had no real value at the end of a check, such as an error or null.
 	Valueless WarningKind = "valueless"
@@ -82,7 +84,8 @@ func (g Warning) FailsStrict(kind FailureKind) Warning {
 // IsStrict reports whether the warning fails a strict suite.
 func (g Warning) IsStrict() bool { return g.Strict != "" }
 
-// Unsupported returns the warnings of that kind, the latest first. They may explain any failure of the run.
+// Unsupported returns the warnings about features that the simulation lacks, the latest first. They
+// may explain any failure of the run.
 func (r *Run) Unsupported() []Warning {
 	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Warning) bool { return g.Kind != Unsupported })
 }

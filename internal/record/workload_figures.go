@@ -2,13 +2,14 @@ package record
 
 import "time"
 
-// Figures are what a workload for nodes has counted.
+// Figures are the counts of a Maelstrom workload, in which clients send JSON requests to server
+// nodes.
 type Figures struct {
 	// Clients counts the messages from and to clients, and Servers all others.
 	Clients Traffic `json:"clients"`
 	Servers Traffic `json:"servers"`
-	// Values is the number of values that the workloads broadcast and g-set have sent. Stable counts
-	// those that stayed visible, and Lost lists those that did not.
+	// Values is the number of values that a "broadcast" or "g-set" workload has sent. Stable counts
+	// those that stayed visible to reads, and Lost lists those that did not.
 	Values int   `json:"values,omitempty"`
 	Stable int   `json:"stable,omitempty"`
 	Lost   []int `json:"lost,omitempty"`
