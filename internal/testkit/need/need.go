@@ -38,8 +38,8 @@ func Unix(t testing.TB, feature string) {
 	}
 }
 
-// Provided takes the result of trying something that CI provides. An error skips the test, or fails it
-// in CI as root.
+// Provided checks err, the result of trying something that the CI machine is set up to provide. An
+// error skips the test. In CI as root, it fails the test instead.
 func Provided(t testing.TB, err error) {
 	t.Helper()
 	switch {
@@ -51,8 +51,9 @@ func Provided(t testing.TB, err error) {
 	}
 }
 
-// Kernel takes the result of trying a feature of the kernel, which even CI may lack. An error of the
-// type Lack skips the test. A missing program counts as in Programs, and other errors fail the test.
+// Kernel checks err, the result of trying a kernel feature that even CI may lack. An error of the
+// type Lack skips the test. So does a missing program, except in CI as root. All other errors fail
+// the test.
 func Kernel[Lack error](t testing.TB, err error) {
 	t.Helper()
 	_, lacking := errors.AsType[Lack](err)
