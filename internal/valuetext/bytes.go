@@ -12,13 +12,19 @@ import (
 	"unicode/utf8"
 )
 
-// The exact text has two escapes: bytes(hex:ff01) for binary data, and bytes(blue) for bytes that
-// JSON would read as base64. An escape counts only around content that needs it, so that all other
-// input stays literal. Content that looks like an escape needs one.
+// A value has two texts. People see the "shown" text, which can be ambiguous: ff01 is a word, and also
+// two binary bytes. The "exact" text can be parsed back, because it marks bytes with an escape:
+//
+//   - bytes(hex:ff01) is for binary data.
+//   - bytes(blue) is for the four bytes of "blue" inside JSON, which would decode them as base64.
+//
+// Input is read as an escape only if its content needs one, so bytes(hex:41) and bytes(a b) are plain
+// text. A string that happens to look like a valid escape is itself escaped.
 
 var escape = regexp.MustCompile(`bytes\([^()]+\)`)
 
-// WithoutEscapes spells the bytes in an exact text as results show them. JSON stays valid.
+// WithoutEscapes replaces each escape in an exact text with the shown text of its bytes. If text is
+// JSON, so is the result.
 func WithoutEscapes(text string) string {
 	if !strings.Contains(text, "bytes(") {
 		return text
@@ -47,6 +53,7 @@ func showBytes(content string) string {
 
 func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
 
+// convertString returns s, or its shown and exact texts if they differ.
 func (c *converter) convertString(s string) any {
 	if !utf8.ValidString(s) || Unescape(s) != s {
 		return c.either(s, fmt.Sprintf("bytes(hex:%x)", s))
@@ -54,6 +61,7 @@ func (c *converter) convertString(s string) any {
 	return s
 }
 
+// convertBytes is like convertString, for a slice of bytes. at says whether it appears inside JSON.
 func (c *converter) convertBytes(s string, at textPosition) any {
 	switch {
 	case NeedsEscape(s):

@@ -17,23 +17,30 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// These limits stop a graph of pointers, which has exponentially many paths.
+// This file converts a Go value to a tree of objects, lists and plain values, much like decoded
+// JSON. The tree gives two texts: the "shown" one for people, and the "exact" one that can be
+// parsed back. Where they differ, as for binary bytes, the tree has an Either with both.
+
+// These limits stop the conversion of a graph of pointers, which can have exponentially many paths.
 const (
 	maxValues = 1_000_000
 	maxDepth  = 1000
 )
 
-// textPosition says where a value appears in the text, which determines how Parse reads it. Bytes
-// are read as base64 only inJSON.
+// textPosition says where a value appears in the text, which determines how it will be parsed. Only
+// in the position inJSON is a string for bytes read as base64.
 type textPosition int
 
 const (
+	// asWord is a whole argument, or the key of a map.
 	asWord textPosition = iota
+	// inJSON is a part of a JSON value whose Go type is known.
 	inJSON
-	untyped // below an interface in JSON
+	// untyped is a part of a JSON value that is stored in an interface.
+	untyped
 )
 
-// valueContext describes the path from a result to a value.
+// valueContext describes the path from the top-level value to the one that is being converted.
 type valueContext struct {
 	position textPosition
 	inField  bool // an exported field leads to it
@@ -61,6 +68,7 @@ type visitedRef struct {
 	length int
 }
 
+// either returns a leaf with these two texts, or a plain string if they are equal.
 func (c *converter) either(shown, exact string) any {
 	if shown == exact {
 		return shown
@@ -69,6 +77,8 @@ func (c *converter) either(shown, exact string) any {
 	return Either{shown, exact}
 }
 
+// notShownObject returns the placeholder for a value that cannot be read safely. It names only the
+// type.
 func notShownObject(v reflect.Value) Object { return Object{{notShown, v.Type().String()}} }
 
 func (c *converter) convert(v reflect.Value, at valueContext) any {
@@ -114,6 +124,8 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 		}
 	}
 	_, isError := pointer.(error)
+	// The value is in an unexported field, and its method might race with other goroutines or
+	// deadlock.
 	if at.private && l.printsItself && !isError && !mayCall(v.Type(), at) {
 		return notShownObject(v), true
 	}
@@ -130,7 +142,9 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 	case error:
 		return x.Error(), true
 	}
-	if len(l.public) > 0 && !at.private { // as in encoding/json; checks can read fields, but not parts of a text
+	// Prefer exported fields to a String method, as encoding/json does. A suite can check a field,
+	// but not a part of a text.
+	if len(l.public) > 0 && !at.private {
 		return nil, false
 	}
 	switch x := pointer.(type) {
@@ -147,7 +161,8 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 	return nil, false
 }
 
-// convertLogged converts the parts of a log value. Its String method would print their secrets.
+// convertLogged converts a slog.Value part by part, so that each part can redact itself. Its String
+// method would print their secrets.
 func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 	at.inField = true
 	v = v.Resolve()
@@ -157,13 +172,15 @@ func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 	return Object(phrase.Each(v.Group(), func(a slog.Attr) Field { return Field{a.Key, c.convertLogged(a.Value, at)} }))
 }
 
+// byKind converts a value that has no method for showing itself.
 func (c *converter) byKind(v reflect.Value, at valueContext) any {
 	inner := at
 	inner.position = max(at.position, inJSON)
 	switch t, kind := v.Type(), v.Kind(); {
 	case kind == reflect.Struct:
 		return c.convertStruct(v, inner)
-	case kind == reflect.Map && at.racy && !v.IsNil(): // a concurrent write would end the process
+	// Reading a map while another goroutine writes it would crash the process.
+	case kind == reflect.Map && at.racy && !v.IsNil():
 		return notShownObject(v)
 	case kind == reflect.Map:
 		return c.convertMap(v, inner)

@@ -8,7 +8,11 @@ import (
 	"time"
 )
 
-// maxEnum limits the search for a name. Reflection cannot list the constants of a type.
+// This file prints and parses integer types that have a String method, such as a state with the
+// name "leader". Reflection cannot list the constants of a type. So to parse a name, it calls
+// String on 0, 1, 2 and so on until the name comes up.
+
+// maxEnum is the largest number that is tried in the search for a name.
 const maxEnum = 1024
 
 // enumCache caches the names of integer types that have a String method.
@@ -23,8 +27,8 @@ var lastNumber = regexp.MustCompile(`(-?\d+)\D*$`)
 
 func isInteger(v reflect.Value) bool { return v.CanInt() || v.CanUint() }
 
-// format returns the name of v. If that also means another value, the exact text adds the number:
-// unknown(7).
+// format returns the name of v, and an exact text that parses back to v. The two are equal unless
+// the name also stands for another value. The exact text then adds the number, as in unknown(7).
 func (e enumCache) format(v reflect.Value) (name, exact string) {
 	name, ok := nameOf(v)
 	if !ok {
@@ -34,7 +38,9 @@ func (e enumCache) format(v reflect.Value) (name, exact string) {
 	var ambiguous bool
 	if setInteger(other, name) == nil || e.set(other, name) {
 		ambiguous = !other.Equal(v)
-	} else { // such as a rounded size
+	} else {
+		// The name cannot be parsed, as with a rounded size. It is ambiguous if a neighbour of v
+		// has it too.
 		ambiguous = setIfNamed(other, digitsAfter(v, 1), name) || setIfNamed(other, digitsAfter(v, -1), name)
 	}
 	if ambiguous {
@@ -43,7 +49,8 @@ func (e enumCache) format(v reflect.Value) (name, exact string) {
 	return name, name
 }
 
-// set looks for the value that prints as word. It changes v even if there is none.
+// set stores in v the value whose name is word, and reports whether there is one. It changes v even
+// if there is none.
 func (e enumCache) set(v reflect.Value, word string) bool {
 	if e[v.Type()] == nil {
 		e[v.Type()] = &enumNames{lowest: map[string]int{}}
@@ -62,7 +69,8 @@ func (e enumCache) set(v reflect.Value, word string) bool {
 	}
 }
 
-// setFromDigits tries the numbers that word contains, as in node-5000, 1f3a or 1.5s.
+// setFromDigits finds a value beyond maxEnum, by trying the number that its name contains, as in
+// node-5000, 1f3a or 1.5s.
 func setFromDigits(v reflect.Value, word string) bool {
 	if match := lastNumber.FindStringSubmatch(word); match != nil {
 		if setIfNamed(v, match[1], word) || match[1][0] == '-' && setIfNamed(v, match[1][1:], word) {
@@ -76,6 +84,8 @@ func setFromDigits(v reflect.Value, word string) bool {
 	return err == nil && setIfNamed(v, fmt.Sprint(int64(d)), word)
 }
 
+// setIfNamed sets v to the number in digits, and reports whether word is its name, or its exact
+// text.
 func setIfNamed(v reflect.Value, digits, word string) bool {
 	if setInteger(v, digits) != nil {
 		return false
@@ -84,7 +94,8 @@ func setIfNamed(v reflect.Value, digits, word string) bool {
 	return ok && (word == name || word == name+"("+digits+")")
 }
 
-// nameOf calls String, which often panics for a number that is no constant.
+// nameOf returns the result of v's String method. ok is false if that panics, as it often does for
+// a number that is not a constant of the type.
 func nameOf(v reflect.Value) (name string, ok bool) {
 	defer func() { _ = recover() }()
 	s, _ := reflect.TypeAssert[fmt.Stringer](v.Addr())

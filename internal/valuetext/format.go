@@ -1,11 +1,14 @@
 // Package valuetext converts between Go values and the text that people read and type.
 //
 // A scalar is a bare word, such as blue, 1.5s or leader. Anything else is JSON whose leaves are such
-// words. Results, checks and reports have the shown text. It can be ambiguous: ff01 is a word, and
-// also two binary bytes. So variables also keep the exact text, here bytes(hex:ff01). [Parse] reads
-// that, and also what encoding/json accepts for the type.
+// words.
 //
-// Both texts omit dynamic types, functions, channels, private fields (see struct.go), and the
+// Each value has two texts. Results, checks and reports have the "shown" text. It can be ambiguous:
+// ff01 is a word, and also two binary bytes. So a variable that holds a result also keeps the "exact"
+// text, here bytes(hex:ff01). [Parse] reads that, and also what encoding/json accepts for the type.
+// [Convert] turns a value into a tree, from which both texts can be made.
+//
+// Both texts omit dynamic types, functions, channels, most unexported fields, and the
 // difference between nil and empty. A type that prints itself decides what else is lost.
 package valuetext
 
@@ -42,7 +45,8 @@ func Incomplete(text string) bool { return strings.Contains(text, `"`+notShown+`
 
 // Options say how to convert a value.
 type Options struct {
-	// Shared is set if the value may be a handle that other goroutines use: see [Incomplete].
+	// Shared is set if other goroutines may be using the value. Parts that cannot be read safely,
+	// such as maps behind a lock, are then replaced by a placeholder.
 	Shared bool
 	// Unexported is set if the reader may see the unexported fields of every struct.
 	Unexported bool
@@ -74,11 +78,14 @@ func Convert(values []reflect.Value, options Options) (Result, error) {
 	return c.Result, c.err
 }
 
-// ListenerKey is the key of a context's func(shown any, Result). A command calls it with the result
-// that it will return, because that has no room for the exact text.
+// ListenerKey is a context key for a func(shown any, Result). A command can return only the shown
+// form of its result. So it also passes the whole Result to this function, from which the caller
+// gets the exact text.
 type ListenerKey struct{}
 
-// The forms of exact texts. A parameter takes only those of its own form.
+// An exact text has one of two forms: an escape for bytes, such as bytes(hex:ff01), or any other
+// value. A parameter of a command gets the exact text only if that has the form which its type
+// needs.
 const bytesForm, valueForm = "bytes", "value"
 
 // FormOf returns the form of an exact text.
@@ -113,7 +120,8 @@ func ExactText(tree any) string {
 	return ExactJSON(tree)
 }
 
-// ExactJSON is like ExactText, but quotes a word.
+// ExactJSON returns the exact text of a tree as JSON. Unlike ExactText, it puts a single word in
+// quotes.
 func ExactJSON(tree any) string {
 	switch x := tree.(type) {
 	case Object:

@@ -13,6 +13,9 @@ const (
 
 func isIterator(t reflect.Type) bool { return t.Kind() == reflect.Func && (t.CanSeq() || t.CanSeq2()) }
 
+// convertIterator runs an iterator, and returns its first maxShown elements. If there are more, a
+// last element has their count and their hash, so that two results can still be compared. If it
+// cannot read them all, the last element says that they are not shown.
 func (c *converter) convertIterator(v reflect.Value) []any {
 	list := []any{}
 	if v.IsNil() {

@@ -12,6 +12,10 @@ import (
 	"sync"
 )
 
+// This file inspects struct types, to decide which of their fields can be shown in the result of a
+// command. Unexported fields are risky to read, because other goroutines may be writing them. So it
+// also guesses from a struct's type whether the struct is used concurrently.
+
 // structLayout classifies the fields of a struct. Each field's Name is the one that it has in text.
 type structLayout struct {
 	public  []reflect.StructField
@@ -23,7 +27,7 @@ type structLayout struct {
 	printsItself bool // it or an embedded type has a method such as String
 }
 
-// layoutCache is a cache.
+// layoutCache keeps the layout of each type that was inspected.
 type layoutCache map[reflect.Type]*structLayout
 
 func (cache layoutCache) of(t reflect.Type) *structLayout {
@@ -33,13 +37,16 @@ func (cache layoutCache) of(t reflect.Type) *structLayout {
 	return cache[t]
 }
 
-// newLayout sorts the fields of t. As in JSON, an embedded struct without a tag stands for its fields.
+// newLayout classifies the fields of t. As in JSON, an embedded struct without a tag is replaced by
+// its fields.
 func newLayout(t reflect.Type) *structLayout {
 	l := &structLayout{opaque: true, printsItself: printsItself(t)}
 	if t.Kind() != reflect.Struct {
 		return l
 	}
-	var whole []int // the index of the latest field that does not stand for its fields
+	// VisibleFields also lists the fields inside an embedded struct. If that struct is kept as one
+	// field, they must be skipped. whole is the index of the latest field that was kept.
+	var whole []int
 	for _, f := range reflect.VisibleFields(t) {
 		base := WithoutPointers(f.Type)
 		l.printsItself = l.printsItself || f.Anonymous && printsItself(base)
@@ -63,6 +70,7 @@ func newLayout(t reflect.Type) *structLayout {
 	}
 	for i, f := range l.private {
 		if slices.ContainsFunc(l.public, func(other reflect.StructField) bool { return other.Name == f.Name }) {
+			// Names are in lower case, so the fields ID and id would collide.
 			l.private[i].Name += "_"
 		}
 	}
@@ -70,8 +78,8 @@ func newLayout(t reflect.Type) *structLayout {
 	return l
 }
 
-// isConcurrent reports whether a struct leads to a channel, raw memory, or synchronization other than
-// its own mutex.
+// isConcurrent reports whether a struct contains or points to a channel, raw memory, or
+// synchronization other than a plain mutex. Any of these suggests that other goroutines use it.
 func isConcurrent(root reflect.Type) bool {
 	isMutex := func(f reflect.StructField) bool { return isLock(WithoutPointers(f.Type)) }
 	// A part that points to its owner is often guarded by the owner's mutex.
@@ -85,7 +93,8 @@ func isConcurrent(root reflect.Type) bool {
 	})
 }
 
-// leadsTo reports whether a type or one of its parts matches. skip may be nil.
+// leadsTo reports whether root, or a type that it contains or points to, matches. It does not look
+// into types for which skip is true. skip may be nil.
 func leadsTo(root reflect.Type, skip, match func(reflect.Type) bool) bool {
 	seen := map[reflect.Type]bool{}
 	var visit func(t reflect.Type) bool
@@ -136,7 +145,8 @@ func WithoutPointers(t reflect.Type) reflect.Type {
 	return t
 }
 
-// CanFormat reports whether the text of a value says more than its type.
+// CanFormat reports whether values of the type can be shown. For a channel or a plain function,
+// only the type could be.
 func CanFormat(t reflect.Type) bool { return isData(t) || isIterator(t) }
 
 func isData(t reflect.Type) bool {

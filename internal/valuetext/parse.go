@@ -15,6 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/quantity"
 )
 
+// This file parses a word that a user has typed, such as the argument of a command, into a Go value
+// of a given type. A scalar is a bare word, such as 1.5s, and anything else is JSON. Binary data
+// can be written with an escape, as in bytes(hex:ff01).
+
 // Parse returns the value of type t that text stands for. The type's own methods may panic.
 func Parse(text string, t reflect.Type) (reflect.Value, error) {
 	v := reflect.New(t).Elem()
@@ -22,12 +26,13 @@ func Parse(text string, t reflect.Type) (reflect.Value, error) {
 }
 
 // Example returns a text that Parse accepts, or "" if it knows no typical one.
-// ok is false if values of the type cannot be typed.
+// ok is false if a user cannot write values of the type as text, as with channels.
 func Example(t reflect.Type) (text string, ok bool) {
 	s := syntaxOf(t)
 	return s.example, s.set != nil
 }
 
+// setWord parses word and stores the value in v, which must be addressable.
 func setWord(v reflect.Value, word string) error {
 	t := v.Type()
 	set := syntaxOf(t).set
@@ -39,11 +44,18 @@ func setWord(v reflect.Value, word string) error {
 		return nil
 	}
 	v.SetZero()
-	switch pointer, shown := v.Addr().Interface(), showBytes(Unescape(word)); { // the other forms of an exact text
+	// The usual syntax of the type has failed. The word may be the result of an earlier command, so
+	// try the other ways in which results are written. An empty case means success.
+	switch pointer, shown := v.Addr().Interface(), showBytes(Unescape(word)); {
 	case t.Kind() == reflect.Pointer && word == "null":
-	case shown != word && set(v, shown) == nil: // such as a hash for an array
+	// The word is an escape for bytes, but the type wants their plain text, as an array wants a
+	// hash in hexadecimal.
+	case shown != word && set(v, shown) == nil:
+	// The type parses JSON itself. Try the word as JSON, and then as a JSON string.
 	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
 	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
+	// The last case looks for an integer whose String method returns the word. It does not suit
+	// this type.
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
 		return err
 	case !(enumCache{}).set(v, word):
@@ -52,7 +64,8 @@ func setWord(v reflect.Value, word string) error {
 	return nil
 }
 
-// typeSyntax says how people type the values of a type.
+// typeSyntax says how a user writes the values of a type. set parses a word into v. It is nil if
+// values of the type cannot be written as text.
 type typeSyntax struct {
 	set     func(v reflect.Value, word string) error // nil if they cannot
 	example string

@@ -13,6 +13,11 @@ import (
 	"strings"
 )
 
+// This file parses a JSON argument of a command into a Go value. It accepts what encoding/json
+// does, and also the way in which results are shown: a leaf may be a word such as "1.5s" or
+// "leader", and unexported fields may be set.
+
+// setJSON parses word as JSON, and stores the value in v.
 func setJSON(v reflect.Value, word string) error {
 	var plain any
 	if err := json.Unmarshal([]byte(word), &plain); err != nil {
@@ -27,7 +32,8 @@ func setJSON(v reflect.Value, word string) error {
 		return nil
 	}
 	v.SetZero()
-	if decodeStandard(v, raw) == nil { // it has more rules for the names of fields
+	// Fall back to encoding/json, which has more rules for matching the names of fields.
+	if decodeStandard(v, raw) == nil {
 		return nil
 	}
 	return err
@@ -39,14 +45,16 @@ func decodeStandard(v reflect.Value, raw []byte) error {
 	return d.Decode(v.Addr().Interface())
 }
 
-// decoder reads valid JSON. A leaf means what it means to encoding/json. A string that this rejects
-// is read as a word.
+// decoder decodes valid JSON into Go values. It first reads each leaf as encoding/json would. If
+// that rejects a string, such as "1.5s" for a duration, it parses the string like a word that the
+// user has typed.
 type decoder struct{ layouts layoutCache }
 
 func (d decoder) decode(v reflect.Value, raw []byte) error {
 	t, kind := v.Type(), v.Kind()
 	word, isString := unquote(raw)
 	switch {
+	// The first two cases are left to encoding/json, below the switch.
 	case string(raw) == "null", implements[json.Unmarshaler](t):
 	case implements[encoding.TextUnmarshaler](t) && (isString || hasCodec(t)):
 	case kind == reflect.Pointer:
@@ -85,7 +93,8 @@ func (d decoder) decodeAny(v reflect.Value, raw []byte) error {
 	return err
 }
 
-// numberType returns float64, unless that would change a digit of an integer.
+// numberType returns the Go type for a JSON number in an interface. That is float64, as in
+// encoding/json, unless it would change a digit of an integer.
 func numberType(number string) reflect.Type {
 	f, _ := strconv.ParseFloat(number, 64)
 	n, whole := new(big.Int).SetString(number, 10)
@@ -160,8 +169,10 @@ func (d decoder) decodeMap(v reflect.Value, raw []byte) error {
 }
 
 func setKey(key reflect.Value, name string) error {
+	// Try a plain integer first, as encoding/json does. As a word, a duration without a unit would
+	// be in seconds, and not in nanoseconds.
 	if isInteger(key) && !implements[encoding.TextUnmarshaler](key.Type()) && setInteger(key, name) == nil {
-		return nil // in JSON, a duration without a unit is in nanoseconds
+		return nil
 	}
 	return setWord(key, name)
 }

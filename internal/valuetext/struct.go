@@ -6,6 +6,8 @@ import (
 	"time"
 )
 
+// This file converts a struct for the result of a command, while the program may still be using it.
+//
 // Unexported fields are private, as in encoding/json. They are shown only for a struct that has no
 // other fields, such as a vector clock, or with Options.Unexported. Two rules then protect the program:
 //
@@ -16,6 +18,8 @@ import (
 // lockTimeout limits the wait for a struct's mutex, which the user at the prompt may hold.
 const lockTimeout = 100 * time.Millisecond
 
+// convertStruct returns the exported fields of v, and the unexported ones if they may be shown. at
+// describes how v was reached from the top-level value.
 func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	l := c.layouts.of(v.Type())
 	if l.concurrent && at.private {
@@ -23,6 +27,10 @@ func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	}
 	inner := at
 	inner.inField = !at.private
+	// racy means that other goroutines may write the maps inside, so these must not be read. That
+	// is so if the struct has signs of concurrent use, and is shared or in an unexported field. It
+	// is also so for a struct with several fields in an unexported field, unless a mutex around it
+	// is held.
 	inner.racy = at.racy || (c.Shared || at.private) && (l.concurrent || len(l.locks) > 0) ||
 		at.private && !at.locked && len(l.public)+len(l.private) > 1
 	object := Object{}
@@ -30,6 +38,7 @@ func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 		value, _ := v.FieldByIndexErr(f.Index) // invalid behind an embedded nil pointer
 		object = append(object, Field{f.Name, c.convert(value, inner)})
 	}
+	// opaque means that the struct has no exported field.
 	switch shows := c.Unexported || l.opaque && !at.inField && !l.concurrent; {
 	case len(l.private) == 0 || c.err != nil:
 		return object
@@ -42,8 +51,8 @@ func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	return append(object, c.convertPrivate(v, l, at)...)
 }
 
-// convertPrivate reads the unexported fields, under the struct's mutex if it has one.
-// Beside exported fields, it omits the empty ones.
+// convertPrivate reads the unexported fields, under the struct's mutex if it has one. If the struct
+// also has exported fields, it omits unexported ones that are empty.
 func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueContext) (object Object) {
 	inner := valueContext{position: at.position, private: true, locked: at.locked}
 	if len(l.locks) > 0 {
@@ -54,6 +63,8 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 		defer mutex.Unlock()
 		inner.locked = true
 	}
+	// Without a mutex, a map is safe to read only if the struct does nothing but wrap it, and is
+	// not itself in an exported field.
 	inner.racy = !inner.locked && (at.racy || at.inField || len(l.public)+len(l.private) > 1)
 	for _, f := range l.private {
 		value, err := v.FieldByIndexErr(f.Index)
@@ -61,7 +72,9 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 			object = append(object, Field{f.Name, c.convert(accessible(value), inner)})
 		}
 	}
-	if c.err != nil && !at.private { // the exported fields are still a result
+	// The unexported fields could not be converted. Drop the error, because the exported fields are
+	// still a result.
+	if c.err != nil && !at.private {
 		c.err = nil
 		return notShownObject(v)
 	}
@@ -86,6 +99,7 @@ type tryLocker interface {
 	TryLock() bool
 }
 
+// lock locks the mutex in the field f of v. It gives up after lockTimeout.
 func lock(v reflect.Value, f reflect.StructField) (mutex tryLocker, locked bool) {
 	field, err := v.FieldByIndexErr(f.Index)
 	if err != nil || !reflect.Indirect(field).IsValid() {
