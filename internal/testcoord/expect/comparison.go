@@ -222,7 +222,7 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 }
 
 // passesWithTail reports whether a check with this operator passes when the expected text matches
-// nothing.
+// nothing. That is so for "!=", and for "=" in a line such as "never", which is negated.
 func (env *Env) passesWithTail(op string) bool { return env.negated != (op == "!=") }
 
 // ReadBound parses "OP QUANTITY" for a metric or a measure. With run-time variables, only Op is set.

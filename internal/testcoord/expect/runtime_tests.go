@@ -20,8 +20,8 @@ import (
 // fields, views and log formats.
 type runtimeTest struct {
 	// kind is the kind of event: "shown" (a line in one of an application's views), "log_line", or
-	// "custom" for a program's ownKind events. For "custom", ownKind is the program's name for the kind, or
-	// "" for any.
+	// "custom" for a program's own events. For "custom", ownKind is the program's name for the
+	// kind, or "" for any.
 	kind, ownKind string
 	field         string
 	// like is the value that the test wants: the name of a view, or the text of a log line. For a

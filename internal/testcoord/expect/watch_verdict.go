@@ -43,7 +43,7 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	return record.Verdict{Result: record.CheckPassed}, 0
 }
 
-// expire returns the verdict at the end of the time.
+// expire returns the verdict at the deadline.
 func (w *Watch) expire() record.Verdict {
 	if down := w.downPeersIfOthersPass(); len(down) > 0 {
 		return record.Verdict{Result: record.CheckPassed, Basis: "skipped because they were down: " + joinNames(down)}
