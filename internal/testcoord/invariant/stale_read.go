@@ -51,8 +51,7 @@ func accumulate(marks []timeMark) {
 	}
 }
 
-// latestBy returns the largest second time among the accumulated marks whose first time is at most
-// t.
+// latestBy returns the largest field latest among the accumulated marks up to the time t.
 func latestBy(marks []timeMark, t time.Duration) time.Duration {
 	n := sort.Search(len(marks), func(i int) bool { return marks[i].at > t })
 	if n == 0 {
