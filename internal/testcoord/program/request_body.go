@@ -21,7 +21,8 @@ func bindBody(l Line, vars escapedVars, rest []string) (string, error) {
 			"without single quotes", more)
 	}
 	var err error
-	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) { // the latter allows a sequence of JSON objects
+	// A body that is not one valid JSON value may still be a sequence of JSON objects.
+	if valid || strings.HasPrefix(strings.Join(strings.Fields(sample), ""), `{"`) {
 		text, err = bindJSON(text, vars)
 	} else {
 		text, err = words.Expand(text, vars(verbatim))
