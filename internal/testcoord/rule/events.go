@@ -115,7 +115,8 @@ func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-cha
 // updateTally adds the new events of the peers.
 func (ev *Evaluator) updateTally(t *eventTally) {
 	var peers []record.Peer
-	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) }) // a shallow copy is safe: events are only appended
+	// A shallow copy of each peer is safe, because events are only appended.
+	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) })
 	ended := phrase.In(t.Ended)
 	for _, p := range peers {
 		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {
