@@ -6,8 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// parser reads a suite line by line. Checks that need the whole suite, such as those of peer names,
-// are deferred with atEnd.
+// parser reads a suite line by line. Its state is split into the embedded structs below. Checks
+// that need the whole suite, such as those of peer names, are queued with the method atEnd, and run
+// after the last line.
 type parser struct {
 	Options
 	expect.Env
