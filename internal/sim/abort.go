@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
+// This file explains why a simulation ended before its suite did. A simulation runs in a worker
+// process, and the programs under test are called its guests. The evidence is their standard error,
+// or the worker's report of a hang.
+
 // AbortError is returned for a simulation that panicked, exited or stopped making progress.
 type AbortError struct {
 	Seed  uint64
@@ -42,7 +46,8 @@ const (
 	Unresponsive  // the worker hangs, and has not said why
 )
 
-// Crashed reports whether the program has caused the failure, and not perhaps the machine.
+// Crashed reports whether the program under test is surely to blame. The other causes, such as a
+// lack of memory, may be due to the computer that runs the simulation.
 func (e *AbortError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
 
 // Kind returns the kind of the failure, in a run with these peers. Programs rely on these spellings,
@@ -60,6 +65,7 @@ func (e *AbortError) Kind(peers []string) record.FailureKind {
 	case Unresponsive:
 		return "no-progress-a-program-may-be-in-an-endless-loop"
 	case EndlessLoop:
+		// The kind is derived from this text, so the text must not change.
 		const words = "%s is in an endless loop %s neither waits for anything nor ends"
 		return crew.Symptom(fmt.Sprintf(words, e.hang.Machine, cmp.Or(e.hang.Program, "it")), peers)
 	default: // Why is the program's own message, and is followed by its stack
@@ -76,7 +82,8 @@ const (
 // Stderr receives the standard error of a guest. It keeps the report of a panic, and the end of the
 // output before it. It is not safe for concurrent use.
 type Stderr struct {
-	text  []byte
+	text []byte
+	// broke is set once the first line of a panic, fatal error or data race has arrived.
 	broke bool
 }
 
@@ -107,7 +114,8 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine +
 // The race detector begins its report with raceLine.
 const raceLine = "WARNING: DATA RACE"
 
-// RaceIn returns TaskResult.Stderr for the report of a data race in a process.
+// RaceIn adds the name of a process to the first line of the race detector's report. The result
+// takes the place of the run's standard error.
 func RaceIn(process, report string) string {
 	return raceLine + " in " + process + strings.TrimPrefix(report, raceLine)
 }
@@ -145,7 +153,9 @@ func abortErrorOf(seed uint64, failed bool, stderr string) *AbortError {
 		e.Cause, e.Why = ExitedCleanly, "it ended with exit code 0 before the run was complete"
 	case e.Why == "":
 		e.Cause, e.Why = Exited, "it ended before the run was complete"
-	case e.Why == raceLine: // earlier output would push the second stack out of a search's report
+	// Drop the output before the race. A search over seeds prints only the beginning of Stacks, and
+	// would cut off the second stack of the race.
+	case e.Why == raceLine:
 		e.Cause, e.Why, e.Stacks = DataRace, "data race", stderr[panicLine.FindStringIndex(stderr)[0]:]
 	case strings.Contains(e.Why, "out of memory"):
 		e.Cause = OutOfMemory

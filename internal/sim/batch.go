@@ -5,9 +5,9 @@ import (
 	"sync"
 )
 
-// Batch passes the lines of a simulation on to Out, but holds events back until another line follows,
-// or until Flush. That saves time, because each write wakes another process. It is safe for
-// concurrent use.
+// Batch buffers the output of a simulation, because each write to Out wakes another process. Most
+// lines of that output are events, which begin with eventMark. Batch holds them back until a line
+// of another kind follows, the buffer is full, or Flush is called. It is safe for concurrent use.
 type Batch struct {
 	Out io.Writer
 	// All holds the other lines back, too. A crash then loses the end of the record.
@@ -17,7 +17,8 @@ type Batch struct {
 	held []byte // guarded by mu
 }
 
-// Write takes complete lines. It ignores errors, as WriteChange does.
+// Write takes complete lines. It ignores errors of Out, because a reader that goes away also ends
+// the simulation.
 func (b *Batch) Write(lines []byte) (int, error) {
 	const most = 32 << 10
 	b.mu.Lock()

@@ -12,7 +12,9 @@ import (
 // cpuTime returns the CPU time that a process and its children have used. It returns 0 on systems other
 // than Linux.
 func cpuTime(pid int) (sum time.Duration) {
-	const first, last, unit = 11, 14, 10 * time.Millisecond // utime to cstime, after the name; see proc_pid_stat(5)
+	// The fields first to last, counted after the command's name, are utime, stime, cutime and
+	// cstime. See proc_pid_stat(5).
+	const first, last, unit = 11, 14, 10 * time.Millisecond
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
 	if len(fields) <= last {

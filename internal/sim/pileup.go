@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file detects goroutine leaks: goroutines that pile up in one function of the program. An
-// engine lists all goroutines (a Census) before the first fault, and another after the last step.
-// Most seeds need no more than that.
+// This file detects goroutine leaks: goroutines that pile up in one function of the program. The
+// simulation lists all goroutines (a Census) before the first fault, and again after the last step.
+// In most runs, the second list shows no pile, and the check is over.
 //
 // But the goroutines of a pile may only be waiting for a timeout, so the peers then get more time.
 // That must not change the verdict. So it happens only in runs with Spec.Abrupt that have passed,

@@ -15,8 +15,11 @@ type Receiver struct {
 	add    func(record.Change)
 	result *runResult // nil until the last line
 
-	at    outputPosition
-	known outputPosition // see rewind; zero once the run is past it
+	// at is how far the output of the current attempt has been read.
+	at outputPosition
+	// known is set only while a seed is run a second time. It is where the first attempt ended, and
+	// becomes zero when the second attempt reaches the same position.
+	known outputPosition
 }
 
 // outputPosition identifies a point in a run by its number of lines, and a checksum of their times.
@@ -77,7 +80,9 @@ func (r *Receiver) Result(end *TaskResult) (logs map[string]string, err error) {
 	return logs, err
 }
 
-// complete adds what the host has noticed to the record of a run that has ended with err.
+// complete adds the worker's own observations to the record of a run that has ended with err: the
+// real files that programs have read and, if the run failed, the files and system calls that they
+// needed and did not get.
 func (r *Receiver) complete(end *TaskResult, err error) {
 	if len(end.RealFiles) > 0 {
 		r.book.Write(record.Change{RealFiles: end.RealFiles})

@@ -14,23 +14,33 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file lets a user travel in time through a finished simulation. The worker, which is the
+// child process that ran it, keeps copies of the run. To open a moment means to get a copy that is
+// paused at that virtual time. The user can then run lines of a suite there, or let the time go on.
+
 // ReplayRequest is a Task for a worker that has kept a run. The worker has a copy of the run that
 // is paused at one time, called the open moment. It stays from one request to the next.
 type ReplayRequest struct {
-	// At opens its first moment. With a Line, the worker instead runs the line at each of the moments,
-	// and the open moment stays as it is.
-	At    []time.Time
-	Until time.Time     // lets the open moment run until then
-	Line  string        // is a line of a suite to run, such as "alice member list"
-	Wait  time.Duration // limits the virtual time for the line; without a Line, the latest one goes on
-	Scan  *Scan         // is done on the way to Until
+	// At lists moments of the run. Without a Line, the worker opens At[0]. With a Line, it runs the
+	// line at each of the moments, and the open moment stays as it is.
+	At []time.Time
+	// Until lets the open moment run forward to this time.
+	Until time.Time
+	// Line is a line of a suite to run, such as "alice member list".
+	Line string
+	// Wait limits the virtual time that the line may take. With an empty Line, it gives more time
+	// to the previous line.
+	Wait time.Duration
+	// Scan is a command to call repeatedly while the time advances to Until.
+	Scan *Scan
 }
 
 // ReplayResult is the result of a ReplayRequest.
 type ReplayResult struct {
-	Now, End time.Time   // End is when the steps of the run ended; zero if they did not
-	Answers  [][]byte    // an Answered for each run of the line, as JSON, or nil if it has not ended
-	Changes  []time.Time // when a Scan got another result than ScanEvery before
+	Now, End time.Time // End is when the steps of the run ended; zero if they did not
+	Answers  [][]byte  // an Answered for each run of the line, as JSON, or nil if it has not ended
+	// Changes are the times at which the Scan's command returned a new result.
+	Changes []time.Time
 }
 
 // Replay is a complete run that can be opened at any moment. All times count from the start of the run.
@@ -38,8 +48,8 @@ type Replay struct {
 	// Run is the record of the run, and End the last moment in which its peers live.
 	Run *record.Run
 	End time.Duration
-	// Now is the moment that is open. A change there leads to another future, but Run stays
-	// as it is.
+	// Now is the moment that is open. What the user does there changes how that copy continues, but
+	// not the field Run.
 	Now time.Duration
 
 	// reruns is set if a worker cannot go back, so that the seed runs again for each moment. That is so
@@ -49,15 +59,18 @@ type Replay struct {
 	pool   *Pool
 	spec   *Spec
 	worker *workerProcess
-	head   record.Run
-	here   *record.Run // the record until Now
+	// head is the record as it was before the run began. Each new record starts from it.
+	head record.Run
+	here *record.Run // the record until Now
 }
 
 // Replay runs a spec, and keeps the run until the pool is closed. The pool must be new, and must
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
 	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
-	spec.Keep, spec.Processes = true, true // a request that crashes or loops cannot be repeated
+	// Give each program its own process. Inside the worker, a crash or an endless loop could only
+	// be explained by a rerun, and a user's requests cannot be run again.
+	spec.Keep, spec.Processes = true, true
 	_, end, err := p.run(ctx, spec, book)
 	if err != nil {
 		return nil, err
@@ -82,9 +95,9 @@ func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Repl
 
 // task returns the task for a ReplayRequest. If the worker cannot go to its moment, task lets it
 // run the seed again.
-func (r *Replay) task(l *ReplayRequest) (*Task, error) {
-	if !r.reruns || len(l.At) == 0 {
-		return &Task{Look: l}, nil
+func (r *Replay) task(req *ReplayRequest) (*Task, error) {
+	if !r.reruns || len(req.At) == 0 {
+		return &Task{Look: req}, nil
 	}
 	if r.pool.Once {
 		r.pool.Close()
@@ -95,13 +108,13 @@ func (r *Replay) task(l *ReplayRequest) (*Task, error) {
 	}
 	r.worker = w
 	r.pool.put(w) // so that Close ends it
-	return &Task{Spec: r.spec, Peers: r.Run.Peers, Look: l}, nil
+	return &Task{Spec: r.spec, Peers: r.Run.Peers, Look: req}, nil
 }
 
 // request sends a ReplayRequest to the worker. The error is an AbortError if a peer is in an endless loop.
 // After that, the Replay cannot be used.
-func (r *Replay) request(l *ReplayRequest) (*ReplayResult, error) {
-	task, err := r.task(l)
+func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
+	task, err := r.task(req)
 	if err != nil {
 		return nil, err
 	}
@@ -169,6 +182,7 @@ var ErrNeedsTime = errors.New("the command needs more virtual time")
 // Ask runs a line of a suite, such as "alice member list". limit is how far the time may go on.
 func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a Answered, err error) {
 	const most = time.Second // of virtual time between two checks of ctx
+	// Only the first request has the line. The later ones give it more time.
 	for began := r.Now; ; line = "" {
 		seen, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, most)})
 		switch {

@@ -7,8 +7,9 @@ import (
 	"time"
 )
 
-// Watch runs a line at each of these moments of the run. It does not change Now. An answer has no
-// steps if the line did not end within the limit.
+// Watch runs a line of a suite at each of these times of the run, each in a separate copy, so the
+// replay stays at its current moment. An answer has no steps if the line did not end within limit,
+// which is virtual time.
 func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
 	if r.reruns {
 		return r.watchByReruns(ctx, line, times, limit)
@@ -60,9 +61,11 @@ const ScanEvery = time.Millisecond
 // Scan is a command that a fast worker calls again and again, inside a peer.
 type Scan struct{ Peer, Command string }
 
-// Scan returns the moments just before and after each change of a command's result, from a single rerun.
-// Only Watch tells the true results, because a command with side effects changes that rerun.
-// ok is false if the simulation is not the fast one, or if there are more than limit moments.
+// Scan finds out when the result of a peer's command changes. It runs the seed once more, calls the
+// command every ScanEvery, and returns the times just before and after each change. A command with
+// side effects disturbs that run, so the caller should get the true results at these times from
+// Watch. ok is false unless all peers run in one process (--fast), or if there are more than limit
+// times.
 func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (times []time.Duration, ok bool, err error) {
 	if !r.pool.Once {
 		return nil, false, nil

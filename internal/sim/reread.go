@@ -9,36 +9,42 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// snapshotPrefix begins a line that asks a Visitor for the readings of a subject. Nobody can type it.
+// snapshotPrefix marks a question to a replay that is no line of a suite. The text after it names a
+// subject, and the answer has a reading of that subject (a sample of its value) from the peers. No
+// user can type this prefix.
 const snapshotPrefix = "\x00"
 
 // rereadTimeout limits the real time for which Reread delays a failure.
 const rereadTimeout = 10 * time.Second
 
-// Reread samples the peers' states during the faults before a failed step, and adds them to its
-// explanation. It does so in replays, because a query would change the rest of the run. It returns
-// the readings for record.Run.AddReadings. If the replays take too long or do not reproduce the
-// failure, it changes nothing.
+// Reread improves the explanation of a failed step with samples of the peers' states during the
+// faults before it. Taking such samples in the run itself would have changed the run, so Reread
+// runs the seed again and queries copies of it. It updates failed, and returns the new samples,
+// which the caller can add to run. If that takes too long or does not reproduce the failure, it
+// changes nothing.
 func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *record.Step) (more []record.Reading) {
 	if !run.Settings.Deterministic || run.UnreadMoments(*failed) == nil {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, rereadTimeout)
 	defer cancel()
-	own := p.clone()
-	defer own.Close()
+	replayPool := p.clone()
+	defer replayPool.Close()
 	spec.ReadsEvents, spec.ShutdownTimeout = true, time.Millisecond
-	r, err := own.Replay(ctx, &spec, record.New(record.Run{Peers: run.Peers}))
-	same := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
-	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, same) ||
+	r, err := replayPool.Replay(ctx, &spec, record.New(record.Run{Peers: run.Peers}))
+	sameFailure := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
+	// Give up unless the replay is complete, fails in the same way, and is deterministic.
+	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, sameFailure) ||
 		slices.ContainsFunc(r.Run.Warnings, func(g record.Warning) bool { return g.Topic == record.NotDeterministic }) {
 		return nil
 	}
 	subject, asked, moments := failed.Evidence.Subject, phrase.In(failed.Evidence.Asked), r.Run.UnreadMoments(*failed)
-	if moments == nil { // a rule in the background has read them
+	// In the replay, a background rule may already have taken all the samples.
+	if moments == nil {
 		return nil
 	}
-	if w := r.worker; w != nil { // it reads all moments in one request, which ignores ctx
+	// The worker reads all moments in one request, which ignores ctx, so kill it at the timeout.
+	if w := r.worker; w != nil {
 		defer context.AfterFunc(ctx, func() { _ = w.kill() })()
 	}
 	answers, err := r.Watch(ctx, snapshotPrefix+subject, moments, time.Second)
@@ -46,10 +52,10 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 		return nil
 	}
 	for i, a := range answers {
-		for _, one := range a.Readings {
-			if one.Subject == subject && asked(one.Peer) {
-				one.At = moments[i]
-				more = append(more, one)
+		for _, reading := range a.Readings {
+			if reading.Subject == subject && asked(reading.Peer) {
+				reading.At = moments[i]
+				more = append(more, reading)
 			}
 		}
 	}

@@ -9,6 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// When a run fails, the cause may be the simulation: a program may have needed a system call or a
+// file that simulated machines do not have. This file adds warnings that tell the user so.
+
 // LackedCall is a system call or option that a peer has used, and that simulated machines do not
 // support. See machine.Feature.
 type LackedCall struct{ Peer, Call, Errno string }
@@ -17,7 +20,8 @@ type LackedCall struct{ Peer, Call, Errno string }
 // show.
 type HiddenFile struct {
 	Peer string
-	Name string // see Unmodified.HiddenName
+	// Name is what the user would write after "visible" in the suite, or a path in /proc or /sys.
+	Name string
 }
 
 const peersShown = 5
@@ -39,9 +43,9 @@ func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 	}
 }
 
-// warnOfHiddenFiles is like warnOfUnsupportedCalls, but only for the latest files. Runtimes look
-// for many system files that they can do without, so those count only at a peer where a program has
-// failed.
+// warnOfHiddenFiles adds a warning for each of the last few hidden files that programs looked for.
+// Runtimes look for many system files that they can do without, so those count only at a peer where
+// a program has failed.
 func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile) {
 	const filesShown = 3
 	failed := withFailedProgram(book.Run())

@@ -8,14 +8,19 @@ import (
 	"time"
 )
 
+// This file is the worker's side of the protocol between a Pool and its workers, the child
+// processes that run simulations. The pool sends each Task on standard input, and the worker
+// answers with workerMessages on standard output, both encoded with gob.
+
 // Hidden commands of "peerlab coordinator" for runs in one process.
 const (
 	FastWorker  = "fast-worker"  // calls fast.Work
 	DebugWorker = "debug-worker" // calls fast.Debug with the task in a file
 )
 
-// Task is what a worker does. It runs a spec, or looks at the run that it has kept. A worker that
-// cannot go back keeps no run, so a ReplayRequest that opens a moment comes with the spec.
+// Task is one job for a worker. With only a Spec, the worker runs that simulation. With only Look,
+// it answers a request about the finished run that it has kept. Some workers cannot keep a run.
+// They get both fields, and run the spec again up to the requested time.
 type Task struct {
 	Spec  *Spec
 	Peers []string // their names
@@ -24,16 +29,20 @@ type Task struct {
 
 // TaskResult says how a task has ended.
 type TaskResult struct {
-	Memory  int    // the largest memory of all machines together, in bytes
-	Failed  bool   // whether the exit code was not 0
-	Stderr  string // with the reason if the run failed
-	Err     string // why the worker could not do the task; that says nothing about the suite
-	Stalled bool   // the run stands still forever; Stderr is like Hang.Why
+	Memory int    // the largest memory of all machines together, in bytes
+	Failed bool   // whether the exit code was not 0
+	Stderr string // with the reason if the run failed
+	Err    string // why the worker could not do the task; that says nothing about the suite
+	// Stalled is set if the run can never make progress again. Stderr then has the reason in its
+	// first line, and may have stacks after it.
+	Stalled bool
 	// NeedsProcesses is set with Err if the run can succeed with Spec.Processes.
 	NeedsProcesses bool
-	Lacked         []LackedCall // in the order of their latest use
-	Hidden         []HiddenFile // likewise
-	// RealFiles is record.Run.RealFiles.
+	// Lacked are the unsupported system calls that programs made, and Hidden are the real files
+	// that they looked for but could not see. In both, the most recent comes last.
+	Lacked []LackedCall
+	Hidden []HiddenFile // likewise
+	// RealFiles has a checksum for each file of this computer that programs have read.
 	RealFiles map[string]string
 	Seen      *ReplayResult // the result of a ReplayRequest; after a run, it has only End
 }
@@ -50,8 +59,9 @@ type workerMessage struct {
 	Ended  *TaskResult
 }
 
-// NumberGobTypes gives the types of a worker's messages their IDs in package gob, which has one counter
-// for the whole process. The IDs of an application's types then do not depend on when a worker first sends.
+// NumberGobTypes makes package gob assign IDs to the types of a worker's messages now. gob numbers
+// types at their first use, with one counter for the whole process. Otherwise, the IDs of an
+// application's types would depend on when the worker first sends a message.
 func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(workerMessage{}) }
 
 // Work runs the tasks of a Pool with run, which writes the record to its Output. At the end of the
@@ -59,9 +69,12 @@ func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(workerMessage{}) }
 func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) *TaskResult) {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := Output{gob.NewEncoder(out), &atomic.Int64{}}
-	_, _ = io.WriteString(out, readyLine) // as in send
+	// As with all messages, an error only means that the pool is gone.
+	_, _ = io.WriteString(out, readyLine)
 	tasks, ended := make(chan *Task), make(chan struct{})
-	go func() { // until the process ends; all tasks share it, so that one can lock its thread for the later ones
+	// All tasks run on this goroutine, so that one task can lock the thread for the later ones. It
+	// lives until the process ends.
+	go func() {
 		defer close(ended)
 		for t := range tasks {
 			o.send(workerMessage{Ended: run(ctx, t, o)})
@@ -88,7 +101,8 @@ type Output struct {
 // SetTime sets the simulated time that Watch reports.
 func (o Output) SetTime(now time.Duration) { o.now.Store(int64(now)) }
 
-// GiveUp ends a run that stands still forever. why is like Hang.Why. The pool then kills this process.
+// GiveUp ends a run that can never make progress again. why has the reason in its first line, and
+// may have stacks after it. The pool then kills this process.
 func (o Output) GiveUp(why string) {
 	o.send(workerMessage{Ended: &TaskResult{Failed: true, Stalled: true, Stderr: why}})
 }

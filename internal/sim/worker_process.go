@@ -16,7 +16,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// workerProcess is the pool's handle of a worker.
+// workerProcess is the pool's handle of a worker, a child process that runs simulations. The pool
+// sends it tasks on its standard input, and reads messages from its standard output.
 type workerProcess struct {
 	cmd      *exec.Cmd
 	stdin    io.Closer
@@ -24,15 +25,19 @@ type workerProcess struct {
 	stdout   *bufio.Reader
 	messages *gob.Decoder
 	stderr   Stderr
-	hang     Hang         // the latest message.Stuck
-	kill     func() error // kills it, waits, and returns how it ended
-	cpuTime  func() time.Duration
-	slow     func(why string) // see Pool.Slow; may be nil
+	// hang is why the run makes no progress, according to the worker's latest message.
+	hang    Hang
+	kill    func() error // kills it, waits, and returns how it ended
+	cpuTime func() time.Duration
+	// slow is called with the explanation of an apparent hang. It may be nil.
+	slow func(why string)
 
-	now      atomic.Int64 // the latest message.Now
-	progress atomic.Bool  // whether there was progress since the last check
-	stalled  atomic.Bool  // whether stuck has stacks
-	writing  atomic.Bool  // whether run is writing to a record, which may be slow
+	// now is the latest simulated time that the worker has reported.
+	now      atomic.Int64
+	progress atomic.Bool // whether there was progress since the last check
+	// stalled is whether the worker has reported a hang with stacks.
+	stalled atomic.Bool
+	writing atomic.Bool // whether run is writing to a record, which may be slow
 }
 
 func startWorker(begin func() (*exec.Cmd, error), env ...string) (*workerProcess, error) {
@@ -97,6 +102,7 @@ func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 		if m.Now > 0 {
 			w.now.Store(int64(m.Now))
 		}
+		// Every message counts as progress, except for the report of a hang.
 		if w.noteHang(m.Stuck); w.hang.Why != "" {
 			continue
 		}
@@ -117,19 +123,20 @@ func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 
 func (w *workerProcess) noteHang(s Hang) {
 	w.hang = s
+	// Stacks, if there are any, follow the first line.
 	explained := strings.Contains(s.Why, "\n")
 	if w.stalled.Store(explained); explained && w.slow != nil {
 		w.slow(s.Why)
 	}
 }
 
-// waitOrDetectHang returns false when over is closed, or true as soon as the worker hangs. A worker
-// hangs if it uses as much CPU time as loop without progress, or if patience ticks pass in which it
-// neither makes progress nor uses the CPU. So a busy computer raises no false alarm. If loop is 0,
-// every tick without progress counts towards patience.
-func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan struct{}, patience int, loop time.Duration) bool {
+// waitOrDetectHang returns false when over is closed, or true as soon as the worker hangs. There
+// are two kinds of hang. A looping worker uses cpuLimit of CPU time without progress. A blocked
+// worker neither makes progress nor uses the CPU for maxIdleTicks ticks. So a busy computer raises
+// no false alarm. If cpuLimit is 0, every tick without progress counts as idle.
+func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan struct{}, maxIdleTicks int, cpuLimit time.Duration) bool {
 	used := w.cpuTime()
-	for still, since := 0, used; still < patience; {
+	for idleTicks, usedAtProgress := 0, used; idleTicks < maxIdleTicks; {
 		select {
 		case <-over:
 			return false
@@ -139,10 +146,10 @@ func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan str
 		used = w.cpuTime()
 		switch {
 		case w.progress.Swap(false) || w.writing.Load():
-			still, since = 0, used
-		case loop == 0 || used == before:
-			still++
-		case used-since >= loop:
+			idleTicks, usedAtProgress = 0, used
+		case cpuLimit == 0 || used == before:
+			idleTicks++
+		case used-usedAtProgress >= cpuLimit:
 			return true
 		}
 	}

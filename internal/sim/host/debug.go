@@ -9,8 +9,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/rebuilt"
 )
 
-// Debug runs a spec on native machines, for a debugger that follows the children of this process. It
-// sees the peers, but neither clients nor the coordinator. Nothing watches the real time.
+// Debug runs a spec on native machines, for a debugger that follows the children of this process.
+// The debugger sees the peers, but neither their clients nor the coordinator. There is no timeout
+// in real time, so the run may stay at a breakpoint.
 func Debug(ctx context.Context, guest, cacheDir string, spec *sim.Spec, book *record.Book) error {
 	h, err := New(ctx, guest, cacheDir)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// controlDisk handles the requests of crew.SimulatedDisk. Their arguments come from package inside.
+// controlDisk injects a disk fault into the machine m, or answers a question about its disk, at the
+// request of the simulated coordinator. That is our own code, so args needs no validation.
 func controlDisk(w *machine.World, m *machine.Machine, how sim.Control, args string) {
 	switch how {
 	case sim.FailSyncs:
@@ -23,6 +24,7 @@ func controlDisk(w *machine.World, m *machine.Machine, how sim.Control, args str
 	case sim.Corrupt:
 		var c crew.Corruption
 		_ = json.Unmarshal([]byte(args), &c)
+		// Without a pattern, any file that the peer has written may be damaged.
 		damage := m.Corrupt(c.Key, func(file string, written bool) bool {
 			return c.Glob == "" && written || c.Glob != "" && matchesGlob(c.Glob, file)
 		})

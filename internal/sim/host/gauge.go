@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// gauge handles sim.Gauge.
+// gauge measures the open sockets, the goroutines or the memory of a simulated process, at the
+// request of the coordinator. name is the ID of the process.
 func gauge(w *machine.World, name string, g crew.Gauge) sim.Gauged {
 	id, _ := strconv.ParseInt(name, 10, 32) // comes from package inside
 	p := w.Process(int32(id))
@@ -25,6 +26,8 @@ func gauge(w *machine.World, name string, g crew.Gauge) sim.Gauged {
 	case g == crew.Goroutines:
 		return sim.Gauged{Value: p.Usage.Goroutines}
 	}
+	// The remaining gauge is memory. Only a rebuilt Go program can report its live heap. An
+	// unmodified program, which is the kind that sees real files, is measured from outside.
 	weigh := p.LiveHeap
 	if p.SeesRealFiles {
 		weigh = p.Weigh

@@ -15,8 +15,9 @@ func watchMemory(ctx context.Context, w *machine.World) (stop func()) {
 	return sleep.Repeat(ctx, every, func(context.Context) { w.CheckMemory() })
 }
 
-// onLimitExceeded ends the run when a machine has exceeded a limit. The end of only that process
-// could go unnoticed, for example with "respawn".
+// onLimitExceeded ends the whole run when a machine has exceeded its limit of memory or disk. If
+// only the guilty process ended, nobody might notice, for example in a suite with "respawn", which
+// restarts crashed peers.
 func (l *simulatedLab) onLimitExceeded(w *machine.World, e *machine.LimitError) {
 	resource := "memory"
 	if e.OfDisk {

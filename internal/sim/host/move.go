@@ -18,7 +18,7 @@ func (l *simulatedLab) listHosts(address func(peer string) netip.Addr) {
 	}
 }
 
-// move handles sim.Move.
+// move gives the machine of a peer a new IP address, and updates hostsFile on all machines.
 func (l *simulatedLab) move(w *machine.World, name string, to netip.Addr) {
 	l.machine(w, name).Move(to)
 	l.listHosts(func(peer string) netip.Addr { return w.Address(l.ip(peer)) })

@@ -8,10 +8,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// This file counts goroutines for pileup.go in package sim. Only rebuilt programs on native machines list them.
+// This file finds goroutine leaks, or pile-ups. It counts the goroutines of the peers before the
+// first fault (the baseline), and again after the last step. Only Go programs that were rebuilt for
+// native machines can list their goroutines.
 
 type goroutineLister interface{ Goroutines() []sim.Goroutine }
 
+// census lists the goroutines of each peer's program, but not those of its clients.
 func (l *simulatedLab) census(w *machine.World) sim.Census {
 	c := sim.Census{}
 	for _, name := range l.peers {
@@ -26,14 +29,17 @@ func (l *simulatedLab) census(w *machine.World) sim.Census {
 	return c
 }
 
-// countBeforeFaults is called at each fault, and counts at the first.
+// countBeforeFaults is called at each fault, and takes the baseline at the first. Leaks are sought
+// only in runs that skip the graceful shutdown, and whose machines can be copied.
 func (l *simulatedLab) countBeforeFaults(w *machine.World) {
 	if l.baseline == nil && l.abrupt && l.mayCopy() {
 		l.baseline = sim.NewBaseline(l.census(w))
 	}
 }
 
-// pileUps handles sim.PileUps. The peers get their extra time in a copy of the world, which reports to nobody.
+// pileUps returns a warning for each leak. Goroutines may only be waiting for a timeout, so the
+// peers get extra time before they count as leaked. That happens in a copy of the world without
+// callbacks, so that the run and its record do not change.
 func (l *simulatedLab) pileUps(w *machine.World) []record.Warning {
 	if l.baseline == nil {
 		return nil

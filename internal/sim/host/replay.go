@@ -14,9 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// replay is a complete run that can be opened at any moment. Each moment has machines of its own,
-// so nothing that happens there changes the run. A run with unmodified programs has no copies, and so only
-// the one moment that Host.rerun has opened.
+// replay lets a user visit any moment of a finished run. While the run goes on, keep saves copies
+// of all its machines at intervals. To open a moment means to copy the latest saved copy before it,
+// and to run that forward, so nothing that the user does there changes the run. Unmodified programs
+// cannot be copied. With them, copies is empty, and Host.rerun reaches each moment by running the
+// seed again.
 type replay struct {
 	text    bytes.Buffer  // the record, as the coordinator wrote it
 	every   time.Duration // the virtual time between copies
@@ -33,7 +35,8 @@ func (r *replay) keep(l *simulatedLab, w *machine.World) {
 	if !l.over && n > 0 && w.Now() < r.copies[n-1].world.Now()+r.every {
 		return
 	}
-	if n > 1 && (n+1)*(len(l.peers)+1) > maxReplayMachines { // keep every second one
+	// If there are too many copies, drop every second one, and double the interval.
+	if n > 1 && (n+1)*(len(l.peers)+1) > maxReplayMachines {
 		r.every *= 2
 		for i := 1; i < n; i += 2 {
 			r.copies[i].world.Close()
@@ -62,86 +65,91 @@ func (r *replay) close() {
 }
 
 // handleReplayRequest handles a task with a sim.ReplayRequest.
-func (h *Host) handleReplayRequest(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
-	if j.Spec != nil {
-		return h.rerun(ctx, j, out)
+func (h *Host) handleReplayRequest(ctx context.Context, task *sim.Task, out io.Writer) *sim.TaskResult {
+	if task.Spec != nil {
+		return h.rerun(ctx, task, out)
 	}
-	some := h.kept.current // all worlds of a replay share their progress
+	// All worlds of a replay share their progress counter, so any of them can be watched.
+	anyCopy := h.kept.current
 	if len(h.kept.copies) > 0 {
-		some = h.kept.copies[0]
+		anyCopy = h.kept.copies[0]
 	}
-	if some == nil {
+	if anyCopy == nil {
 		return &sim.TaskResult{Err: notStarted}
 	}
-	defer reportProgress(out, some.world.Progress)()
-	defer watchMemory(ctx, some.world)()
-	return h.kept.handleRequest(j.Look, out)
+	defer reportProgress(out, anyCopy.world.Progress)()
+	defer watchMemory(ctx, anyCopy.world)()
+	return h.kept.handleRequest(task.Look, out)
 }
 
 const notStarted = "the peers did not start"
 
 // rerun opens the moment of a sim.ReplayRequest by running its spec from the start.
-func (h *Host) rerun(ctx context.Context, j *sim.Task, out io.Writer) *sim.TaskResult {
-	l, err := h.newLab(ctx, j, out)
+func (h *Host) rerun(ctx context.Context, task *sim.Task, out io.Writer) *sim.TaskResult {
+	l, err := h.newLab(ctx, task, out)
 	if err != nil {
 		return &sim.TaskResult{Err: err.Error()}
 	}
 	h.kept.close()
-	runtime.LockOSThread() // for all later looks; see package traced
-	m := &runCopy{lab: l}
-	l.record = &m.text
-	m.world = h.begin(ctx, l, j.Spec)
-	h.kept = &replay{current: m}
-	defer reportProgress(out, m.world.Progress)()
-	defer watchMemory(ctx, m.world)()
-	for w := m.world; !l.begun; {
+	// Unmodified programs run under ptrace, so this and all later requests must use the same
+	// thread.
+	runtime.LockOSThread()
+	moment := &runCopy{lab: l}
+	l.record = &moment.text
+	moment.world = h.begin(ctx, l, task.Spec)
+	h.kept = &replay{current: moment}
+	defer reportProgress(out, moment.world.Progress)()
+	defer watchMemory(ctx, moment.world)()
+	for w := moment.world; !l.begun; {
 		if w.Process(coordinatorID) == nil || !w.Run(w.Now()+runStep) {
 			return &sim.TaskResult{Err: cmp.Or(w.Err(), errors.New(notStarted)).Error()}
 		}
 	}
-	h.continueWithSuite(m.world, l, j.Spec)
-	l.record = &m.text
-	return h.kept.handleRequest(&sim.ReplayRequest{Until: j.Look.At[0]}, out)
+	h.continueWithSuite(moment.world, l, task.Spec)
+	l.record = &moment.text
+	return h.kept.handleRequest(&sim.ReplayRequest{Until: task.Look.At[0]}, out)
 }
 
 // handleRequest handles a sim.ReplayRequest, and writes the record up to the open moment.
-func (r *replay) handleRequest(l *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
-	seen := &sim.ReplayResult{}
+func (r *replay) handleRequest(req *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
+	result := &sim.ReplayResult{}
 	if n := len(r.copies); n > 0 && r.copies[n-1].over {
 		last := r.copies[n-1].world
-		seen.End = last.Epoch.Add(last.Now())
+		result.End = last.Epoch.Add(last.Now())
 	}
-	if len(l.At) > 0 && l.Line != "" {
+	// Run the line at several moments. One copy walks through the run, and the line runs in a
+	// throwaway copy of it at each moment.
+	if len(req.At) > 0 && req.Line != "" {
 		walk := r.copies[0].copy()
 		defer walk.world.Close()
-		for _, t := range l.At {
+		for _, t := range req.At {
 			walk.runUntil(t)
-			m := walk.copy()
-			seen.Answers = append(seen.Answers, m.ask(l.Line, l.Wait))
-			m.world.Close()
-			if err := m.world.Err(); err != nil {
+			moment := walk.copy()
+			result.Answers = append(result.Answers, moment.ask(req.Line, req.Wait))
+			moment.world.Close()
+			if err := moment.world.Err(); err != nil {
 				return &sim.TaskResult{Err: err.Error()}
 			}
 		}
-		return &sim.TaskResult{Seen: seen}
+		return &sim.TaskResult{Seen: result}
 	}
-	if len(l.At) > 0 {
+	if len(req.At) > 0 {
 		if r.current != nil {
 			r.current.world.Close()
 		}
-		r.current = r.at(l.At[0])
+		r.current = r.at(req.At[0])
 	}
-	r.current.runUntil(l.Until)
-	if l.Wait > 0 {
-		seen.Answers = [][]byte{r.current.ask(l.Line, l.Wait)}
+	r.current.runUntil(req.Until)
+	if req.Wait > 0 {
+		result.Answers = [][]byte{r.current.ask(req.Line, req.Wait)}
 	}
 	if err := r.current.world.Err(); err != nil {
 		return &sim.TaskResult{Err: err.Error()}
 	}
-	seen.Now = r.current.world.Epoch.Add(r.current.world.Now())
+	result.Now = r.current.world.Epoch.Add(r.current.world.Now())
 	_, _ = out.Write(r.text.Bytes()[:r.current.recordOffset])
 	_, _ = out.Write(r.current.text.Bytes())
-	return &sim.TaskResult{Seen: seen}
+	return &sim.TaskResult{Seen: result}
 }
 
 // at returns a new moment at a time of the run. It runs there from the latest copy before that
@@ -184,8 +192,9 @@ func (m *runCopy) runUntil(t time.Time) {
 	}
 }
 
-// ask runs a line of a suite, or goes on with the latest one if it is empty. limit is how far the
-// time may go on. ask returns nil if the line has not ended.
+// ask makes the coordinator run a line of a suite, and returns its answer as JSON. If line is
+// empty, ask gives more time to the previous line. It returns nil if the line has not ended within
+// limit, which is virtual time.
 func (m *runCopy) ask(line string, limit time.Duration) []byte {
 	c, end := m.world.Process(coordinatorID), m.world.Now()+limit
 	if c == nil {

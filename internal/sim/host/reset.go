@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// reset handles sim.Reset.
+// reset resets one TCP connection of the named peer. text is the JSON of a sim.ResetArgs, which
+// chooses the connection. It returns the name of the other end, or "" if no connection matches.
 func (l *simulatedLab) reset(w *machine.World, name, text string) (other string) {
 	var r sim.ResetArgs
 	_ = json.Unmarshal([]byte(text), &r)                                 // comes from package inside
@@ -17,7 +18,7 @@ func (l *simulatedLab) reset(w *machine.World, name, text string) (other string)
 	return other
 }
 
-// connected handles sim.Connected.
+// connected returns the peers that have an open connection to another peer.
 func (l *simulatedLab) connected(w *machine.World) (names []string) {
 	open := w.Connections()
 	for _, name := range l.peers {

@@ -19,8 +19,9 @@ import (
 )
 
 // trace has what the host captures of the peers: their output, and what became of their packets and
-// connections. The host adds it to the record, so no machine notices it, unless the coordinator
-// asks with sim.Reveal. The events that log lines name always go to the coordinator.
+// connections. The host normally writes these events straight to the record of the run. So they
+// cost the simulated coordinator no work, and do not change the run. The coordinator gets only the
+// events that a program announces in its log, until it asks for all with sim.Reveal.
 type trace struct {
 	runStart time.Duration // the time of the world at which the run began
 	members  bool          // whether the peers have gossip and gRPC of peerlab
@@ -28,8 +29,10 @@ type trace struct {
 
 	udp bool // whether any machine has sent a packet
 
-	repeats map[flowKey]uint32 // how often each flow has happened again in its window
-	windows []countingWindow   // the earliest end first
+	// A flow is a series of similar packets or connections. Its first one becomes an event and
+	// opens a window of time, in which further ones are only counted. repeats has these counts.
+	repeats map[flowKey]uint32
+	windows []countingWindow // the earliest end first
 
 	drops nat.DropLog // what has happened at routers
 
@@ -37,11 +40,16 @@ type trace struct {
 	waiting  []record.Event // the events that it has not fetched yet
 }
 
+// peerTrace is the part of the trace about one peer.
 type peerTrace struct {
-	starts   int
-	lines    crew.LogLines
+	// starts is how often the peer's program has started.
+	starts int
+	lines  crew.LogLines
+	// log and net limit how many of the peer's log lines and network events get into the record.
 	log, net record.Excerpt
-	errors   []record.Event // the latest lines with that level; never changed in place
+	// errors are the latest log lines at the level error. Copies of the trace share this slice, so
+	// it is never changed in place.
+	errors []record.Event
 }
 
 // errorsKept limits peerTrace.errors.
@@ -74,7 +82,7 @@ func (t *trace) clone() trace {
 	return c
 }
 
-// beginTrace handles sim.Trace.
+// beginTrace starts the trace. text is the JSON of a sim.TraceArgs.
 func (l *simulatedLab) beginTrace(w *machine.World, text string) {
 	var t sim.TraceArgs
 	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
@@ -171,21 +179,22 @@ func (l *simulatedLab) addFlow(w *machine.World, k flowKey, at time.Duration, co
 	}}}, &l.trace.peers[k.from].net)
 }
 
-// addEvent records an event of a peer at a time of the world.
-func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e *eventv1.Event, x *record.Excerpt) {
+// addEvent records an event of a peer at a time of the world. It either queues the event for the
+// coordinator, or writes it to the record if the excerpt admits it.
+func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e *eventv1.Event, excerpt *record.Excerpt) {
 	t := &l.trace
 	e.Node, e.Time = l.peers[peer], timestamppb.New(w.Epoch.Add(at))
-	taken := record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
-	if taken.IsError() {
+	captured := record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
+	if captured.IsError() {
 		kept := t.peers[peer].errors
-		t.peers[peer].errors = append(slices.Clip(kept[max(0, len(kept)+1-errorsKept):]), taken)
+		t.peers[peer].errors = append(slices.Clip(kept[max(0, len(kept)+1-errorsKept):]), captured)
 	}
 	if t.revealed || event.FromLine(e) {
-		if t.waiting = append(t.waiting, taken); len(t.waiting) == 1 {
+		if t.waiting = append(t.waiting, captured); len(t.waiting) == 1 {
 			signalCoordinator(w, sim.MoreCaptured)
 		}
-	} else if x.Add(taken) {
-		l.write(record.Change{Event: &taken})
+	} else if excerpt.Add(captured) {
+		l.write(record.Change{Event: &captured})
 	}
 }
 
@@ -201,13 +210,13 @@ func (l *simulatedLab) endExcerpts() (events []record.Event) {
 	return events
 }
 
-// sendPendingEvents handles sim.FetchCaptured.
+// sendPendingEvents hands the queued events to the coordinator.
 func (l *simulatedLab) sendPendingEvents(w *machine.World) {
 	writeAnswer(w, sim.CapturedFile, l.trace.waiting)
 	l.trace.waiting = nil
 }
 
-// sendErrors handles sim.Errors.
+// sendErrors hands the latest error lines of all peers to the coordinator.
 func (l *simulatedLab) sendErrors(w *machine.World) {
 	var all []record.Event
 	for _, p := range l.trace.peers {
@@ -216,13 +225,13 @@ func (l *simulatedLab) sendErrors(w *machine.World) {
 	writeAnswer(w, sim.ErrorsFile, all)
 }
 
-// reveal handles sim.Reveal.
+// reveal hands the events so far to the coordinator, which gets all further ones too.
 func (l *simulatedLab) reveal(w *machine.World) {
 	writeAnswer(w, sim.RevealedFile, l.endExcerpts())
 	l.trace.revealed = true
 }
 
-// endTrace handles sim.EndTrace.
+// endTrace writes all outstanding events to the record, and stops tracing.
 func (l *simulatedLab) endTrace(w *machine.World) {
 	l.endWindows(w, w.Now()+windowLength)
 	l.endExcerpts()

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/traced"
 )
 
-// unmodified has what a lab needs for the programs that are not rebuilt.
+// unmodified has what a run needs for real executables, such as python3, that are not rebuilt for
+// the simulation. They run under ptrace, and see some real files of this computer.
 type unmodified struct {
 	*sim.Unmodified
 	// engine executes the file at the path Args[0] of a machine.
@@ -28,7 +29,8 @@ func newUnmodified(u *sim.Unmodified) *unmodified {
 	return &unmodified{u, &traced.Program{Log: callLog()}, machine.NewRealFiles(sim.MountsFor[machine.Mount](u))}
 }
 
-// callLog returns the file that SIMULATION_CALLS names, or nil. It is for those who work on package traced.
+// callLog returns the file that the environment variable SIMULATION_CALLS names, or nil. The system
+// calls of unmodified programs are logged there, to help debug package traced.
 var callLog = sync.OnceValue(func() io.Writer {
 	f, err := os.OpenFile(os.Getenv("SIMULATION_CALLS"), os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
@@ -53,13 +55,15 @@ func (u *unmodified) adapt(c *machine.Command) {
 // missedFile is a path at which a program of a peer has found nothing.
 type missedFile struct{ peer, path string }
 
-// noteMissed numbers the files that programs have not found, by their latest use.
+// noteMissed remembers that a program has not found a file. Each miss gets a rising number, so that
+// the files can be sorted by their latest miss.
 func (l *simulatedLab) noteMissed(_ *machine.World, from *machine.Process, path string) {
 	l.misses++
 	l.missed[missedFile{from.Machine.Name, path}] = l.misses
 }
 
-// hiddenFiles returns those of the missed files that this computer has, the latest last.
+// hiddenFiles returns the files that programs did not find on their machines, although this
+// computer has them. The one that was missed last comes last.
 func (l *simulatedLab) hiddenFiles() (hidden []sim.HiddenFile) {
 	byUse := func(a, b missedFile) int { return l.missed[a] - l.missed[b] }
 	for _, f := range slices.SortedFunc(maps.Keys(l.missed), byUse) {

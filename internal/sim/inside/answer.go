@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/interp"
 )
 
-// answerQuestions runs each line that arrives as a sim.Question, and sends the result to the host.
+// answerQuestions serves the prompt of a replay. The host, which simulates this machine, writes a
+// line of a suite to a file, and sends the signal sim.Question. answerQuestions runs each such
+// line, and sends the result back.
 func answerQuestions(c *interp.Coordinator) {
 	asked := make(chan os.Signal, 1)
 	notify(asked, sim.Question)

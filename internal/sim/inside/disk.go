@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// This file makes each machine a crew.SimulatedDisk.
+// This file makes each machine a crew.SimulatedDisk, so that suites can inject disk faults. Each
+// method sends a request to the host, the process that simulates the machines. The host writes its
+// answers to one file, so the mutex reading is held until that file has been read.
 
 func (m machine) FailSyncs(fail bool)            { ask(sim.FailSyncs, m.name, strconv.FormatBool(fail)) }
 func (m machine) DelaySyncs(delay time.Duration) { ask(sim.DelaySyncs, m.name, delay.String()) }

@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// Read implements crew.Gauged.
+// Read measures a gauge of the process, such as its memory or its open sockets. If the process has
+// been started but has not run yet, Read waits for it. It implements crew.Gauged.
 func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
 	for {
 		switch got := p.gauge(g); {
@@ -27,6 +28,7 @@ func (p *process) Read(ctx context.Context, g crew.Gauge) (uint64, error) {
 	}
 }
 
+// gauge asks the host of the simulation once. All answers arrive in the same file, hence the lock.
 func (p *process) gauge(g crew.Gauge) (got sim.Gauged) {
 	p.all.gauging.Lock()
 	defer p.all.gauging.Unlock()

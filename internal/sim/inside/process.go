@@ -46,7 +46,9 @@ func (ps *processes) start(peer string, s sim.Started, c crew.Command) (*process
 	return p, nil
 }
 
-// process is one life of a peer, or a client.
+// process is a simulated process: a peer's program from one start to its exit, or a client command
+// that a step runs on the peer's machine. Its methods send requests to the host, which simulates
+// it.
 type process struct {
 	all      *processes
 	peer, id string

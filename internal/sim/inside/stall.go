@@ -8,7 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
-// Stall implements crew.Staller.
+// Stall asks the host of the simulation to pause a goroutine of the process, as s describes. Once a
+// goroutine has been paused, it calls paused with that goroutine's place in the code. end ends the
+// fault. Stall implements crew.Staller.
 func (p *process) Stall(s crew.Stall, paused func(site string)) (end func()) {
 	news, done := make(chan os.Signal, 1), make(chan struct{})
 	notify(news, sim.Stalled)

@@ -10,9 +10,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
-// startTrace lets the host record the output and the sockets of the peers. These events pass through the
-// coordinator only if the suite asks for them, or if a log line names them.
+// startTrace tells the host, which simulates the machines, to record the output and the network
+// traffic of the peers. The host normally writes these events straight to the record. The
+// coordinator gets those that a program announces in its log, and gets all once a step of the suite
+// needs them, which calls OnReveal.
 func startTrace(c *interp.Coordinator, kind program.Kind) {
+	// These kinds of peers use peerlab's own gossip and gRPC.
 	members := kind == program.Own || kind == program.Service
 	more := make(chan os.Signal, 1)
 	notify(more, sim.MoreCaptured)

@@ -1,5 +1,6 @@
-// Command debugged is the host that Delve starts. Its argument is the file of a delve.Task. It has none
-// of the user's code, so breakpoints there concern only the peers.
+// Command debugged runs one simulation under the debugger Delve. Its last argument is a file with a
+// delve.Task, which describes the run. This program contains none of the user's code, so a
+// breakpoint in that code stops only the peers, which are its child processes.
 package main
 
 import (
