@@ -51,7 +51,7 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArg
 			if a.param != nil && a.value == nil {
 				return append(out, a), nextArgument{param: a.param}
 			}
-		case a.param == nil:
+		case a.param == nil: // a word beyond the last parameter
 		case takesLine(*a.param):
 			a.words, a.value = words, &Word{Text: source(words), Col: words[0].Col}
 			next.begun = words

@@ -8,8 +8,9 @@ import (
 	"sync"
 )
 
-// MaxOutput is the maximum size in bytes of a command's progress, and of its result. It protects
-// the memory and the network of a peer. A list of 1,000 members has about 100 KB.
+// MaxOutput is the maximum size in bytes of the text that a command prints while it runs, and also
+// of its result. It protects the memory and the network of a peer. A list of 1,000 members has
+// about 100 KB.
 const MaxOutput = 8 << 20
 
 // CutNotice returns the line that replaces all output beyond a limit in bytes.
@@ -42,6 +43,8 @@ func (b *Bounded) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// take returns the part of p that still fits the limit. The first time that p does not fit, it
+// appends the notice.
 func (b *Bounded) take(p []byte) []byte {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -57,10 +57,12 @@ func columnWidths(rows [][]string) []int {
 // because it can wrap.
 func shortenColumns(rows [][]string, width int) {
 	end := len(rows[0]) // after the last column that can be shortened
+	// If the last column has prose, leave it out, and reserve a minimal width for it.
 	if slices.ContainsFunc(rows[1:], func(row []string) bool { return strings.Contains(row[end-1], " ") }) {
 		end--
 		width -= minColumnWidth + columnGap
 	}
+	// excess returns by how much the columns before end are too wide.
 	excess := func(widths []int) int {
 		all := -columnGap - width
 		for _, w := range widths[:end] {
