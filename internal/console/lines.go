@@ -36,7 +36,8 @@ func Wrap(line string, width int) string {
 		indent = "  "
 	}
 	var b strings.Builder
-	used, empty := 0, true // of the current row
+	// used is the width of the current row so far, and empty is set while it has no word.
+	used, empty := 0, true
 	for rest := line; rest != ""; {
 		word := strings.TrimLeft(rest, " ")
 		blanks := rest[:len(rest)-len(word)]

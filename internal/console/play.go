@@ -28,6 +28,8 @@ msg hello from the tour
 groups
 `
 
+// playCommand returns the command "play", for demonstrations. It runs a script, and pauses before
+// it prints and runs each line.
 func playCommand() app.Spec {
 	return app.Spec{
 		Name: "play", Group: "development", Local: true,
