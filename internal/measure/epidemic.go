@@ -13,7 +13,8 @@ import (
 type Epidemic struct {
 	// Peers is the number of peers, at least 2. One of them has the news at first.
 	Peers int
-	// Gossip must have positive numbers.
+	// Gossip has the settings of the members: Interval, Fanout and RetransmitMult. All must be
+	// positive.
 	record.Gossip
 	// Loss is the fraction of lost packets.
 	Loss float64
@@ -59,9 +60,9 @@ func (e Epidemic) Round(number int) time.Duration {
 	return time.Duration(max(float64(number)-0.5, 0) * float64(e.Interval))
 }
 
-// Until returns the time until a fraction of the peers know the news. ok is false if gossip does not reach
-// that many. All peers know it when less than half a peer is expected not to, which gives about the
-// median of that time.
+// Until returns the time until the fraction share of the peers know the news. ok is false if gossip
+// does not reach that many. The expected number only approaches all peers, so n-0.5 of n counts as
+// all. That gives about the median of the time until all know.
 func (e Epidemic) Until(share float64) (_ time.Duration, ok bool) {
 	n := float64(e.Peers)
 	round := slices.IndexFunc(e.Known(), func(known float64) bool { return known >= min(share*n, n-0.5) })

@@ -29,7 +29,8 @@ var (
 // StatisticNames returns the names that StatisticNamed knows, with one percentile as an example.
 func StatisticNames() []string { return append(slices.Sorted(maps.Keys(statistics)), "p95") }
 
-// StatisticNamed returns the function for a name such as mean or p99.9, or nil. Its measure must have samples.
+// StatisticNamed returns the function that computes a statistic such as "mean" or "p99.9", or nil
+// for an unknown name. Call that function only with a measure that has samples.
 func StatisticNamed(name string) func(record.Measure) record.Number {
 	name = strings.ToLower(name)
 	name = cmp.Or(otherNames[name], name)
@@ -48,7 +49,8 @@ func StatisticNamed(name string) func(record.Measure) record.Number {
 	}
 }
 
-// UnitOf returns the unit of a statistic of values with a unit.
+// UnitOf returns the unit of a statistic, given the unit of the values. Only a count has a
+// different one.
 func UnitOf(statistic string, values record.Unit) record.Unit {
 	if strings.EqualFold(statistic, "count") {
 		return record.Unitless

@@ -10,8 +10,8 @@ import (
 // more room than a thousand. The keys are the values as text, because JSON has no other keys.
 type Tally map[string]int
 
-// TallyOf counts the values of a measure. They keep at least one digit more than people see of a duration or
-// a share.
+// TallyOf counts the values of a measure. It rounds them, but keeps at least one digit more than
+// reports show of a duration or a percentage.
 func TallyOf(m record.Measure) Tally {
 	t, digits := Tally{}, 6
 	if m.Unit == record.Nanoseconds {

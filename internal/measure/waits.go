@@ -2,7 +2,8 @@ package measure
 
 import "peerlab.example/peerlab/internal/record"
 
-// Waits returns the durations of all expectations and retries that passed, grouped by the text of the step.
+// Waits measures how long the "expect" and "retry" steps of a run waited until they passed. Steps
+// with the same text form one measure.
 func Waits(r *record.Run) []record.Measure {
 	var names []string
 	samples := map[string][]record.Sample{}
