@@ -105,9 +105,9 @@ func (r *Run) Aligned() []Event {
 // from a log line that has a field "event".
 func (e Event) OfLine() bool { return e.GetLogLine() != nil || event.FromLine(e.Event) }
 
-// alignLines moves log lines to the time at which they were written. If that time is known, MonoNs
-// holds it, relative to the start of the run. Any other line is at least as old as the next line of
-// its process.
+// alignLines sets At of each log line to the time at which it was written. If a line has a
+// timestamp, MonoNs holds it, relative to the start of the run. A line without one cannot have been
+// written after the next line of its process that has one.
 func alignLines(events []Event) {
 	next := map[processKey]Event{}
 	for i, e := range slices.Backward(events) {
@@ -118,7 +118,7 @@ func alignLines(events []Event) {
 		if written := time.Duration(e.GetMonoNs()); written != 0 {
 			events[i].At, next[of] = written, e
 		} else if later, ok := next[of]; ok && e.At <= later.At {
-			// The times are compared because the record stores some lines of a long log out of order.
+			// Times are compared because the record stores some lines of a long log out of order.
 			events[i].At = min(e.At, time.Duration(later.GetMonoNs()))
 		}
 	}

@@ -12,9 +12,9 @@ const (
 	excerptLast  = 1000
 )
 
-// Excerpt limits how many events of one kind and one peer are kept. The first events go into the
-// record immediately. The latest ones follow at the end of the run, and those in between are only
-// counted. It is not safe for concurrent use.
+// Excerpt keeps a flood of events, such as the log lines of one peer, from filling the record of a
+// run. The first events go into the record immediately. The latest ones follow at the end of the
+// run, and those in between are only counted. It is not safe for concurrent use.
 type Excerpt struct {
 	first, last []Event
 	omitted     uint64
@@ -41,8 +41,8 @@ func (x *Excerpt) Clone() Excerpt {
 	return Excerpt{slices.Clip(x.first), slices.Clip(x.last), x.omitted}
 }
 
-// End writes the latest events, and the number of those that were left out, under a plural such as
-// "log lines". It returns all events that were kept, and empties the excerpt.
+// End passes the latest events to write, and then the number of omitted ones. what names those for
+// people, such as "log lines". End returns all events that were kept, and empties the excerpt.
 func (x *Excerpt) End(what string, write func(Change)) []Event {
 	for _, e := range x.last {
 		write(Change{Event: &e})

@@ -2,8 +2,8 @@ package record
 
 import "time"
 
-// Graph is an overlay at one moment, as its peers have described it. Its figures are measures, with names
-// such as "NAME.degree".
+// Graph is a snapshot of an overlay network: the neighbours that each peer listed at one moment.
+// Statistics about it are stored as measures, with names such as "NAME.degree".
 type Graph struct {
 	Name string        `json:"name"`
 	At   time.Duration `json:"at_ns"`

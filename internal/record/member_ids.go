@@ -10,8 +10,10 @@ import (
 // memberID matches a peer's ID: a UUID with membership, and name@ip:port without.
 var memberID = regexp.MustCompile(`[\w.-]+@(?:[\d.]+|\[[\w:]+\]):\d+|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}`)
 
-// idReplacer returns a function that replaces the IDs in a text with names. The ID that p1 has at the moment
-// becomes p1, and its earlier ones p1#1, p1#2 and so on. So different IDs stay different.
+// idReplacer returns a function that replaces the IDs of members in a text with their names, which
+// are easier to read. A peer can get a new ID when it restarts. The ID that the peer p1 has at the
+// given moment becomes p1, and its earlier ones become p1#1, p1#2 and so on. So different IDs stay
+// different.
 func (r *Run) idReplacer(moment time.Duration) func(string) string {
 	ids, names := map[string][]string{}, map[string]string{}
 	for _, e := range r.Events {

@@ -8,13 +8,14 @@ import (
 	"peerlab.example/peerlab/internal/chaos"
 )
 
-// TimedFault is a fault that chaos, churn or a "faults" block has injected.
+// TimedFault is a fault that was injected on a schedule: one that a "chaos" or "churn" step of a
+// suite has picked at random, or one that a "faults" block lists.
 type TimedFault struct {
 	// File and Line are those of the step.
 	File string `json:"file,omitempty"`
 	Line int    `json:"line"`
-	// Fault describes the fault without its times. run.json stores only its text, What, such as
-	// "kill alice". With sets both fields.
+	// Fault describes the fault without its times, and What is its text, such as "kill alice". Only
+	// What is stored in run.json. The method With sets both.
 	Fault chaos.Fault `json:"-"`
 	What  string      `json:"what"`
 	// At is when it was due, counted from the beginning of the step. For is its length, or 0 if it
@@ -30,7 +31,7 @@ func (f TimedFault) With(other chaos.Fault) TimedFault {
 	return f
 }
 
-// Equal reports whether two faults are the same line of the same step.
+// Equal reports whether two faults belong to the same step, and have the same text and times.
 func (f TimedFault) Equal(o TimedFault) bool {
 	return f.File == o.File && f.Line == o.Line && f.String() == o.String()
 }

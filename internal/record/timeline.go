@@ -14,7 +14,8 @@ import (
 
 // This file builds the timeline of a failed rule: the latest state changes of the peers,
 // interleaved with the faults. The states come from "readings": the samples that the rule has taken
-// at each peer. Fields that change all the time, such as clocks, are called restless, and are hidden.
+// at each peer. Fields that change all the time, such as clocks, are called restless, and are
+// hidden.
 
 // These limits keep the description of a failure short.
 const (
