@@ -12,14 +12,14 @@ import (
 	"unicode/utf8"
 )
 
-// A value has two texts. People see the "shown" text, which can be ambiguous: ff01 is a word, and also
-// two binary bytes. The "exact" text can be parsed back, because it marks bytes with an escape:
+// A value has two texts. People see the "shown" text, which can be ambiguous: ff01 is a word, and
+// also two binary bytes. The "exact" text can be parsed back, because it escapes bytes:
 //
 //   - bytes(hex:ff01) is for binary data.
 //   - bytes(blue) is for the four bytes of "blue" inside JSON, which would decode them as base64.
 //
-// Input is read as an escape only if its content needs one, so bytes(hex:41) and bytes(a b) are plain
-// text. A string that happens to look like a valid escape is itself escaped.
+// Input is read as an escape only if its content needs one, so bytes(hex:41) and bytes(a b) are
+// plain text. A string that happens to look like a valid escape is itself escaped.
 
 var escape = regexp.MustCompile(`bytes\([^()]+\)`)
 

@@ -4,9 +4,9 @@
 // words.
 //
 // Each value has two texts. Results, checks and reports have the "shown" text. It can be ambiguous:
-// ff01 is a word, and also two binary bytes. So a variable that holds a result also keeps the "exact"
-// text, here bytes(hex:ff01). [Parse] reads that, and also what encoding/json accepts for the type.
-// [Convert] turns a value into a tree, from which both texts can be made.
+// ff01 is a word, and also two binary bytes. So a variable that holds a result also keeps the
+// "exact" text, here bytes(hex:ff01). [Parse] reads that, and also what encoding/json accepts for
+// the type. [Convert] turns a value into a tree, from which both texts can be made.
 //
 // Both texts omit dynamic types, functions, channels, most unexported fields, and the
 // difference between nil and empty. A type that prints itself decides what else is lost.
