@@ -1,6 +1,8 @@
 //go:build linux && amd64
 
-// This file converts between the socket addresses of Linux and those of package machine.
+// This file converts socket addresses between the structs in a simulated program's memory and the
+// netip values of package machine, the simulated kernel. A parameter named at is an address in that
+// memory, which Peek reads and Poke writes.
 
 package native
 

@@ -11,32 +11,35 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// A handler never waits, because a world can be copied only between system calls. Instead, its caller
-// sleeps and repeats the call with the same arguments. A Call has what the handler must remember.
+// This file implements blocking system calls. The handler of a call never waits, because the
+// simulation can be copied only while no handler is running. Instead, the handler ends early, the
+// calling thread sleeps, and the handler is then run again with the same arguments. Each such run
+// is an "attempt". A Call has what the handler must remember between attempts.
 
 // Call is a system call that has not returned.
 type Call struct {
-	Trap  uint64
-	Began int64 // the time of its first attempt
+	Trap  uint64 // the number of the system call
+	Began int64  // the time of its first attempt
 	// Interrupted is set by the caller for the last attempt, if a signal ends the wait.
 	Interrupted bool
 
 	// An attempt sets these.
-	Blocked     bool
+	Blocked     bool       // the caller must sleep, and then make another attempt
 	SignalMask  *uint64    // replaces the caller's mask while it waits, as in ppoll
 	BrokePipe   bool       // whether the caller gets SIGPIPE
 	PendingSync *SyncWrite // what the caller must do before a write returns
 
 	done  uint64       // the bytes that earlier attempts have transferred
 	waits []handleWait // any of these ends the caller's sleep; each keeps its file open
-	held  *heldFile
+	held  *heldFile    // nil unless the call waits for a single file
 }
 
 // heldFile is the descriptor for which a call waits. As on Linux, the call keeps using that file, even if another
 // thread closes or replaces the descriptor. Java closes its sockets in that way.
 type heldFile struct{ fd, handle int32 }
 
-// handleWait is a wait for events on an open file.
+// handleWait is a wait for events on an open file. handle is the simulated kernel's number for that
+// file, which all of its descriptors share.
 type handleWait struct {
 	handle int32
 	events machine.Events
@@ -87,7 +90,8 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 	panic(blockedCall(sleep))
 }
 
-// Block is block for a caller that knows by itself when its wait is over.
+// Block ends the current attempt, so that the caller sleeps for up to timeout. No file wakes it. It
+// is for waits such as on a futex, whose end the calling package detects by itself.
 func (p *Process) Block(timeout int64) { p.block(timeout) }
 
 // await blocks the call until a descriptor has events. It returns if the call must not wait or has
@@ -99,6 +103,7 @@ func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 		return
 	}
 	timeout := f.options.timeout(events)
+	// As on Linux, SA_RESTART repeats an interrupted call only if its socket has no timeout.
 	Require(!c.Interrupted || timeout != NoTimeout, Restartable)
 	p.blockOn(fd, events, timeout)
 }

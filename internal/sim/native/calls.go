@@ -8,6 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file passes each system call of a simulated program (a guest) to its handler, and has the
+// helpers with which handlers return errors.
+
 // Args are the arguments of a system call.
 type Args = [6]uint64
 
@@ -17,8 +20,8 @@ type Handler = func(*Process, Args) int64
 // Calls has the system calls of one kind of guest, indexed by their numbers.
 type Calls [1024]Row
 
-// NewCalls returns the calls that all kinds of guests share, plus those in own, which take
-// precedence.
+// NewCalls returns the calls that all kinds of guests share, plus those in the tables own, which
+// take precedence.
 func NewCalls(own ...Table) *Calls {
 	shared := []Table{
 		systemCalls, userCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls,
@@ -36,10 +39,11 @@ func NewCalls(own ...Table) *Calls {
 // CallName returns the name of a system call, such as "openat".
 func CallName(trap uint64) string { return callNames.of(trap) }
 
-// Attempt does a system call, and returns its result. If the call must wait, it sets Call.Blocked instead,
-// and returns the nanoseconds after which the next attempt is due in any case.
+// Attempt runs the handler of a system call once, and returns its result. If the call must wait, it
+// sets Call.Blocked instead, and returns a timeout in nanoseconds. The caller must then call
+// Attempt again when a file is ready, or after that timeout.
 func (p *Process) Attempt(c *Call, a Args) (r int64) {
-	earlier := c.waits
+	earlier := c.waits // the previous attempt's files stay open until this one ends
 	p.Call, c.Blocked, c.waits = c, false, nil
 	defer func() {
 		switch failure := recover().(type) {
@@ -58,7 +62,7 @@ func (p *Process) Attempt(c *Call, a Args) (r int64) {
 	}()
 	rows := p.kind.Calls
 	if c.Trap >= uint64(len(rows)) || rows[c.Trap].handler == nil {
-		return p.Lacks("", unix.ENOSYS)
+		return p.Lacks("", unix.ENOSYS) // records the missing call for the user
 	}
 	return rows[c.Trap].handler(p, a)
 }
@@ -69,8 +73,9 @@ type errnoType interface{ machine.Errno | unix.Errno }
 // failedCall is the panic value with which FailOn ends a system call. It is the errno.
 type failedCall int64
 
-// FailOn ends the system call if there is an error. Nearly each argument can be wrong, so returning these
-// errors would hide what the calls do.
+// FailOn ends the current system call with the error e, unless e is 0. It panics, and Attempt
+// recovers. Nearly every argument of a call can be invalid, so returning these errors would hide
+// what the handlers do.
 func FailOn[E errnoType](e E) {
 	if e != 0 {
 		panic(failedCall(e))

@@ -58,7 +58,8 @@ func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, fla
 	return uint64(len(b)), flags
 }
 
-// controlMessagesFor returns the control messages that the options of a socket ask for, in the order of Linux.
+// controlMessagesFor returns the control messages that come with a received packet, in the order of
+// Linux. Each is present only if a socket option, such as IP_RECVTTL, asks for it.
 func (p *Process) controlMessagesFor(s socket, packet machine.Packet) (all []controlMessage) {
 	to := packet.To.Addr()
 	if len(s.options) == 0 || !to.IsValid() {
@@ -105,11 +106,12 @@ func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 			p.warnOfLowTTL(c.socketOption, value)
 		}
 	default:
-		p.Ignores(c.String())
+		p.Ignores(c.String()) // records the unsupported feature for the user
 	}
 }
 
-// chooseSource sets the address and the interface from which a packet leaves, unless they are 0.
+// chooseSource sets the source address of a packet, and the interface through which it leaves. An
+// unspecified address or the index 0 keeps the default.
 func (p *Process) chooseSource(packet *machine.Packet, from netip.Addr, index uint32) {
 	if index != 0 {
 		packet.Interface = interfaceAt(index)

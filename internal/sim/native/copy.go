@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// copyCalls has the calls that copy from one descriptor to another. Each peeks at its input, writes
-// that, and then consumes only as much input as the output has accepted.
+// copyCalls has the system calls that copy from one descriptor to another. Each peeks at its input,
+// writes that, and then consumes only as much input as the output has accepted. So no data is lost
+// if the output is full. A call that must wait is run again from its start, and p.Call.done has the
+// bytes that it has copied so far.
 var copyCalls = Table{
 	unix.SYS_SENDFILE:        Supported((*Process).sendfile),
 	unix.SYS_SPLICE:          Partial((*Process).splice, "only files, pipes and streams"),
@@ -53,7 +55,8 @@ func (p *Process) appends(fd uint64) bool {
 	return p.isRegular(fd) && p.file(fd).Flags&machine.Append != 0
 }
 
-// copyAll copies from a regular file. It returns early for a pipe, and for a write that needs a sync.
+// copyAll copies size bytes from a regular file, or fewer at its end or after an error. It also
+// returns after one write to a pipe, or to a file with O_SYNC.
 func (p *Process) copyAll(from, to copyEnd, size uint64) int64 {
 	for {
 		n := p.copySome(from, to, size-p.Call.done, 0)
@@ -63,7 +66,8 @@ func (p *Process) copyAll(from, to copyEnd, size uint64) int64 {
 	}
 }
 
-// copySome copies what it can at once. flags are those of splice.
+// copySome makes one read and one write, and returns the bytes copied or a negative errno. It
+// blocks the call if the input is empty or the output is full. flags are those of splice.
 func (p *Process) copySome(from, to copyEnd, size, flags uint64) int64 {
 	for _, end := range []copyEnd{from, to} {
 		if end.offsetAt != 0 {

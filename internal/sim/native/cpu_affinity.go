@@ -11,27 +11,28 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ClaimCore pins this process and its guests to one CPU core, if there is one that no other worker
-// has claimed. Only one of them runs at a time, and waking another core costs more than most turns.
+// ClaimCore pins this process, and the simulated programs that it starts, to one CPU core that no
+// other simulation has claimed, if there is one. These processes run one at a time, and switch very
+// often. Waking one on another core would usually take longer than it then runs.
 //
-// It ignores errors, which only cost time.
+// ClaimCore ignores errors, which only cost time.
 func ClaimCore() {
 	const maxCores = 1024
-	var allowed, one unix.CPUSet
+	var allowed, chosen unix.CPUSet
 	var current uint32
 	_ = unix.SchedGetaffinity(0, &allowed)
 	_, _, _ = unix.RawSyscall(unix.SYS_GETCPU, uintptr(unsafe.Pointer(&current)), 0, 0)
 	// To claim a core, bind an abstract Unix socket with its name. Linux frees the name at our exit.
 	claim, _ := unix.Socket(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
-	for i := 0; i < maxCores && one.Count() == 0; i++ {
+	for i := 0; i < maxCores && chosen.Count() == 0; i++ {
 		core := (int(current) + i) % maxCores
 		if allowed.IsSet(core) && unix.Bind(claim, &unix.SockaddrUnix{Name: fmt.Sprint("@peerlab-core-", core)}) == nil {
-			one.Set(core)
+			chosen.Set(core)
 		}
 	}
 	threads, _ := os.ReadDir("/proc/self/task")
 	for _, t := range threads {
 		id, _ := strconv.Atoi(t.Name())
-		_ = unix.SchedSetaffinity(id, &one) // fails for an empty set
+		_ = unix.SchedSetaffinity(id, &chosen) // fails for an empty set
 	}
 }

@@ -10,17 +10,19 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Files do not notify an epoll when they change. Instead, it checks them whenever its own events are
-// needed.
+// This file implements epoll for simulated programs. Files do not notify an epoll when they change.
+// Instead, the epoll checks all its files whenever it is polled.
 //
 // For EPOLLET, an entry compares its file with the previous check. It triggers only where Linux
-// promises that: if something has arrived, if there is room after a write that did not fit, or if the
-// connection has changed. So a program that leaves data unread hangs here as it does on Linux.
+// promises that: if something has arrived, if there is room after a write that did not fit, or if
+// the connection has changed. So a program that leaves data unread hangs here as it does on Linux.
 
-// epoll is an Object. Its entries are in the order in which it reports them.
+// epoll is the state behind an epoll descriptor. It implements Object. Its entries are in the order
+// in which it reports them.
 type epoll struct{ entries []*epollEntry }
 
-// epollEntry lasts until its file is closed in all processes, even if its descriptor is closed earlier.
+// epollEntry is a file that was added with epoll_ctl. As on Linux, it lasts until the file is
+// closed in all processes, even if its descriptor is closed earlier.
 type epollEntry struct {
 	fd       int32
 	file     *openFile
@@ -28,9 +30,9 @@ type epollEntry struct {
 	disabled bool // it has EPOLLONESHOT, and has fired
 
 	// These are for EPOLLET.
-	triggered  bool
-	lastEvents machine.Events
-	edges      machine.Edges
+	triggered  bool           // an edge has occurred, and was not reported yet
+	lastEvents machine.Events // the file's events at the previous check
+	edges      machine.Edges  // its counts of arrivals and of refused writes at that check
 }
 
 // readyEvents returns the events that the entry would report now.
@@ -42,15 +44,15 @@ func (e *epollEntry) readyEvents(p *Process) machine.Events {
 	if e.event.Events&unix.EPOLLET == 0 {
 		return has & wanted
 	}
-	edges, news := e.file.edges(), has&^e.lastEvents
+	edges, newEvents := e.file.edges(), has&^e.lastEvents
 	if edges.Arrivals != e.edges.Arrivals {
-		news |= has & (machine.Readable | machine.Failed)
+		newEvents |= has & (machine.Readable | machine.Failed)
 	}
 	if edges.Refusals != e.edges.Refusals {
-		news |= has & machine.Writable
+		newEvents |= has & machine.Writable
 	}
 	e.lastEvents, e.edges = has, edges
-	e.triggered = (e.triggered || news&(wanted|machine.ReadHangup) != 0) && has&wanted != 0
+	e.triggered = (e.triggered || newEvents&(wanted|machine.ReadHangup) != 0) && has&wanted != 0
 	if !e.triggered {
 		return 0
 	}
@@ -67,6 +69,8 @@ func (ep *epoll) Events(p *Process) machine.Events {
 func (*epoll) Read(*Process, []byte) (int, machine.Errno)  { return 0, machine.EINVAL }
 func (*epoll) Write(*Process, []byte) (int, machine.Errno) { return 0, machine.EINVAL }
 
+// edges returns a counter that changes whenever one of the files has an edge. It is for an epoll
+// that is itself an entry with EPOLLET.
 func (ep *epoll) edges() (sum machine.Edges) {
 	for _, e := range ep.entries {
 		edges := e.file.edges()
@@ -100,7 +104,7 @@ func (ep *epoll) collect(p *Process, limit int) (events []unix.EpollEvent) {
 		}
 		has := e.readyEvents(p)
 		if has == 0 {
-			return e.file.description.Closed()
+			return e.file.description.Closed() // drops the entries of closed files
 		}
 		event := e.event
 		event.Events, e.triggered, e.disabled = uint32(has), false, e.event.Events&unix.EPOLLONESHOT != 0

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements eventfd and timerfd for simulated programs. Their Read and Write methods
+// never wait, but return EAGAIN. Their edges methods return counters that tell an epoll with
+// EPOLLET whether something has changed.
+
 // counterCalls has the calls for eventfd and timerfd.
 var counterCalls = Table{
 	unix.SYS_EVENTFD:         Supported(withFlags(1, 0, (*Process).eventfd)),
@@ -19,6 +23,8 @@ var counterCalls = Table{
 	unix.SYS_TIMERFD_GETTIME: Supported((*Process).timerfdGettime),
 }
 
+// countSize is the size of the counter that a read returns, and maxCount is the largest value of an
+// eventfd.
 const countSize, maxCount = 8, math.MaxUint64 - 1
 
 // eventCounter is an eventfd.
@@ -54,7 +60,7 @@ func (c *eventCounter) Read(_ *Process, b []byte) (int, machine.Errno) {
 		taken = 1
 	}
 	c.count -= taken
-	c.changes.Refusals++ // each read wakes the writers
+	c.changes.Refusals++ // with EPOLLET, each read is an edge for writers
 	return copy(b, encode(taken)), 0
 }
 
@@ -127,7 +133,7 @@ func (t *timerFile) setting(p *Process) timerSetting {
 	if t.next == 0 || left <= 0 && t.interval == 0 {
 		left = 0
 	} else if left <= 0 {
-		left = t.interval + left%t.interval
+		left = t.interval + left%t.interval // the time until its next period ends
 	}
 	return timerSetting{unix.NsecToTimespec(t.interval), unix.NsecToTimespec(left)}
 }
@@ -155,6 +161,7 @@ func (t *timerFile) Read(p *Process, b []byte) (int, machine.Errno) {
 	case t.interval == 0:
 		t.next = 0
 	default:
+		// Left is 0 or negative, so this adds the missed expiries.
 		expiries -= t.left(p) / t.interval
 		t.next += expiries * t.interval
 	}

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements fcntl and ioctl for simulated programs. Require and FailOn end a call with
+// an errno. Lacks and Ignores record an unsupported feature for the user; the call then fails or
+// succeeds, respectively.
+
 func (p *Process) fcntl(a Args) int64 {
 	fd, command, arg := a[0], int32(a[1]), a[2]
 	switch f := p.File(p.handle(fd)); command {
@@ -26,7 +30,7 @@ func (p *Process) fcntl(a Args) int64 {
 		return p.statusFlags(fd, f)
 	case unix.F_SETFL:
 		return p.setStatusFlags(fd, f, arg)
-	case unix.F_SETOWN: // it matters only with O_ASYNC or urgent data, which are recorded
+	case unix.F_SETOWN: // it matters only with O_ASYNC or urgent data, which are unsupported
 		return 0
 	case unix.F_GETPIPE_SZ:
 		Require(p.isPipe(fd), unix.EBADF)
@@ -39,6 +43,7 @@ func (p *Process) fcntl(a Args) int64 {
 	case unix.F_GETLK, unix.F_SETLK, unix.F_SETLKW:
 		return p.recordLock(p.file(fd), machine.OfProcess, command, arg)
 	case unix.F_OFD_GETLK, unix.F_OFD_SETLK, unix.F_OFD_SETLKW:
+		// This maps each F_OFD_ command to its plain counterpart.
 		return p.recordLock(p.file(fd), machine.OfOpenFile, command-unix.F_OFD_GETLK+unix.F_GETLK, arg)
 	default:
 		return p.Lacks(fcntlNames.of(uint64(command)), unix.EINVAL)

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements the system calls that read, write and sync the open files of a simulated
+// program. A handler gets the raw arguments, and returns a result or a negative errno. Require ends
+// the call with an errno unless its condition holds.
+
 // fileCalls has the calls for open files. read and write also take sockets.
 var fileCalls = Table{
 	unix.SYS_READ:     Supported(readWriteHandler((*Process).read, oneBuffer, false)),
@@ -38,7 +42,8 @@ var fileCalls = Table{
 	unix.SYS_SYNC_FILE_RANGE: NoEffect(), // it promises nothing about a crash
 }
 
-// anyFile returns an open file, which may have O_PATH.
+// anyFile returns the open file of a descriptor, even if it was opened with O_PATH. It fails the
+// call for a socket.
 func (p *Process) anyFile(fd uint64) *machine.File {
 	f := p.File(p.handle(fd))
 	Require(f != nil, unix.ESPIPE)
@@ -52,23 +57,27 @@ func (p *Process) file(fd uint64) *machine.File {
 	return f
 }
 
-// fileForIO is like file, for a call that reads or changes the file's data. It first stores the
-// pages that the guest has written through mappings.
+// fileForIO returns the open file of a descriptor, for a call that reads or changes its data. What
+// the program writes through mmap reaches the simulated disk only lazily, so this first stores
+// those pages.
 //
-// World.Fork stores those of all mappings, and must not change a run. So each call first stores all
-// pages that could affect its result. On a disk that is nearly full, those of any file can.
+// Copying the simulation stores the pages of all files, and must not change a run. So each call
+// must first store all pages that could affect its result. On a disk that is nearly full, those of
+// any file can.
 func (p *Process) fileForIO(fd uint64) *machine.File {
 	const nearlyFull = 1 << 30 / machine.PageSize
 	f := p.file(fd)
 	p.storeFile(f)
-	if len(p.windows) > 0 && f.FileSystem().FreeBlocks < nearlyFull {
+	if len(p.windows) > 0 && f.FileSystem().FreeBlocks < nearlyFull { // a mapping may be dirty
 		p.Flush()
 	}
 	return f
 }
 
+// isSocket relies on the simulated kernel, which numbers sockets above SignalFD, and files below.
 func (p *Process) isSocket(fd uint64) bool { return p.handle(fd) > machine.SignalFD }
 
+// readOrWrite is Process.read or Process.write. A nil offset means the file's current position.
 type readOrWrite func(p *Process, fd uint64, memory iovecs, offset *int64) int64
 
 // readWriteHandler returns the handler for one variant of read or write, such as readv or pwrite64.
@@ -120,7 +129,7 @@ func (p *Process) write(fd uint64, from iovecs, offset *int64) int64 {
 	}
 	f := p.fileForIO(fd)
 	checkAlignment(f, from)
-	rest := from.after(p.Call.done)
+	rest := from.after(p.Call.done) // skip what the call has written before it blocked
 	n, errno := p.writeFile(fd, f, rest.each(p.scratch(rest.size()), p.Peek), offset)
 	return p.finishWrite(fd, from, 0, n, errno)
 }
@@ -182,7 +191,7 @@ func (p *Process) getdents(a Args) int64 {
 	errno := p.ReadDir(p.file(fd), func(name string, s machine.Stat, next int64) bool {
 		e := unix.Dirent{Ino: inodeNumber(s), Off: next, Type: uint8(s.Type >> 12)}
 		size := int(unsafe.Offsetof(e.Name)) + copy(BytesOf(&e.Name), name)
-		e.Reclen = uint16(size+8) &^ 7
+		e.Reclen = uint16(size+8) &^ 7 // add the name's zero byte, and round up to 8
 		fits := len(all)+int(e.Reclen) <= room
 		Require(fits || len(all) > 0, unix.EINVAL)
 		if fits {

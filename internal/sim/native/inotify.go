@@ -18,14 +18,15 @@ var inotifyCalls = Table{
 	unix.SYS_INOTIFY_RM_WATCH:  Supported((*Process).removeWatch),
 }
 
-// inotify is an Object. The disk keeps a log of changes, machine.Disk.Notices. An inotify turns the
-// new entries into events whenever it is used.
+// inotify is the state behind an inotify descriptor of a simulated program. The simulated disk
+// keeps a log of changes to watched files, machine.Disk.Notices. An inotify turns the new entries
+// of that log into events whenever it is used.
 type inotify struct {
 	watches  map[uint64]inotifyWatch // by inode
 	lastID   int32
-	position int      // in machine.Disk.Notices
+	position int      // the first entry of that log that it has not seen
 	queue    []string // encoded struct inotify_event, each with its name
-	arrivals uint32
+	arrivals uint32   // how many events it has queued in all; for EPOLLET
 }
 
 type inotifyWatch struct {
@@ -101,7 +102,7 @@ func (in *inotify) add(e unix.InotifyEvent, name string) {
 // catchUp queues the events for the changes of the disk since its last call.
 func (in *inotify) catchUp(p *Process) {
 	notices, next, complete := p.Machine.Disk.Notices(in.position)
-	if in.position = next; !complete {
+	if in.position = next; !complete { // the log has dropped entries
 		in.add(unix.InotifyEvent{Wd: -1, Mask: unix.IN_Q_OVERFLOW}, "")
 	}
 	for _, n := range notices {

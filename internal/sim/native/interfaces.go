@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Programs ask for the network interfaces of a machine with ioctl, or with netlink; see netlink.go.
+// Each simulated machine has two network interfaces, lo and eth0. This file describes them, and
+// answers the ioctl requests about them. netlink.go gives the same answers through netlink.
 
 // networkLink is a network interface.
 type networkLink struct {
@@ -56,6 +57,7 @@ type interfaceRequest struct {
 	value [24]byte
 }
 
+// request returns a struct ifreq with the name of the link and a value.
 func (l networkLink) request(value []byte) (r interfaceRequest) {
 	copy(r.name[:], l.name)
 	copy(r.value[:], value)
@@ -111,7 +113,8 @@ func (p *Process) interfaceIoctl(request, at uint64) int64 {
 	return Status(unix.ENODEV)
 }
 
-// listInterfaces fills a struct ifconf.
+// listInterfaces implements SIOCGIFCONF. at points to a struct ifconf, which has the size of a
+// buffer and its address. With a null address, the call only returns the size that it needs.
 func (p *Process) listInterfaces(at uint64) int64 {
 	out, room := Load[uint64](p, at+8), int(Load[uint32](p, at))
 	var all []byte

@@ -10,6 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements the file locks of flock and fcntl for simulated programs. It converts their
+// arguments into a machine.Lock, and the simulated kernel does the rest.
+
 var flockTypes = map[uint32]uint64{unix.LOCK_SH: machine.ReadLock, unix.LOCK_EX: machine.WriteLock, unix.LOCK_UN: machine.NoLock}
 
 func (p *Process) flock(a Args) int64 {
@@ -28,11 +31,13 @@ func (p *Process) lock(f *machine.File, want machine.Lock, waits bool) int64 {
 	return Status(errno)
 }
 
-// recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW. at points to a struct flock, whose length
-// is 0 for the rest of the file, and negative for the bytes before its start.
+// recordLock is fcntl with F_GETLK, F_SETLK or F_SETLKW. family says whether the process or the
+// open file owns the lock. at points to a struct flock, whose length is 0 for the rest of the file,
+// and negative for the bytes before its start.
 func (p *Process) recordLock(f *machine.File, family uint64, command int32, at uint64) int64 {
 	l := Load[unix.Flock_t](p, at)
 	want := machine.WholeFile(family, uint64(l.Type))
+	// Seek in a copy, to resolve Whence.
 	start, errno := new(*f).SetOffset(l.Start, uint64(l.Whence))
 	FailOn(errno)
 	l.Len = min(l.Len, math.MaxInt64-start)

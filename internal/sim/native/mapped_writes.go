@@ -10,16 +10,21 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// This file finds the pages that a guest has written to a mapping, as Linux does: the real mapping is
-// read-only, so the first write is a fault. The host then makes a small window around that address
-// writable. A sync compares only the windows with the file, however large the mapping is.
+// This file finds the pages that a simulated program (a guest) has written to a mapped file, so
+// that they can be stored on the simulated disk. The guest really maps a copy of the file, called
+// its "share", at ranges of addresses called "regions".
 //
-// Invariant: outside of its windows, a share (see regions.go) equals the file as machine.Mapping last
-// saw it. Otherwise a sync would miss a write. Faults take no virtual time, so a program cannot tell
-// which windows are open.
+// As in Linux, the real mapping is read-only, so the first write is a page fault. The simulator
+// then makes a small "window" around that address writable. A sync compares only the windows with
+// the file, however large the mapping is.
 //
-// A rebuilt program with its own handler for SIGSEGV would mistake such a fault for a crash. So all
-// its regions are writable whenever it runs, and a sync compares all pages that it has touched.
+// Invariant: outside of its windows, a share equals the file as machine.Mapping last saw it.
+// Otherwise a sync would miss a write. Faults take no virtual time, so a program cannot tell which
+// windows are open.
+//
+// A Go program that was rebuilt for the simulation, and has its own handler for SIGSEGV, would
+// mistake such a fault for a crash. So all its regions are writable whenever it runs, and a sync
+// compares all pages that it has touched.
 
 const (
 	windowSize = 16 * machine.PageSize
@@ -92,6 +97,7 @@ func (p *Process) openWindow(w writableWindow) {
 	p.protect(w, w.protection)
 }
 
+// protect calls mprotect for a window in the guest. It is no error if the guest has exited.
 func (p *Process) protect(w writableWindow, protection uint64) {
 	if r := p.Guest.RealSyscall(unix.SYS_MPROTECT, Args{w.at, w.end - w.at, protection}); r != Status(unix.ESRCH) {
 		p.AbortOnError("protect a mapped file", ErrorOf(r))
@@ -101,7 +107,7 @@ func (p *Process) protect(w writableWindow, protection uint64) {
 // storeWindow copies the changes in a window to its file, and reports whether there were any. It skips the
 // holes of the share, which the guest has never touched.
 func (p *Process) storeWindow(w writableWindow) (changed bool) {
-	p.pages = slices.Grow(p.pages[:0], windowSize) // scratch may hold the result of the current call
+	p.pages = slices.Grow(p.pages[:0], windowSize) // not p.scratch, which the current call may be using
 	m, share := p.mapping(w.share), int64(w.share)
 	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
 		var err error
@@ -133,8 +139,8 @@ func (p *Process) closeWindows(at, end uint64) {
 	})
 }
 
-// storeShare copies the changes of a share to its file. A small window with changes stays open, because
-// the next record of a log probably goes there, too.
+// storeShare copies the changes of a share to its file, and closes its windows. A small window with
+// changes stays open, because the next record of a log probably goes there, too.
 func (p *Process) storeShare(share uint64) {
 	p.windows = slices.DeleteFunc(p.windows, func(w writableWindow) bool {
 		if w.share != share || p.storeWindow(w) && w.end-w.at <= windowSize {
@@ -145,14 +151,14 @@ func (p *Process) storeShare(share uint64) {
 	})
 }
 
-// storeFile is like storeShare, for any file.
+// storeFile stores what the guest has written to its mappings of f, if it has any.
 func (p *Process) storeFile(f *machine.File) {
 	if len(p.windows) > 0 {
 		p.storeShare(p.shareOf(f))
 	}
 }
 
-// Flush implements machine.Instance.
+// Flush stores what the guest has written to all its mappings. It implements machine.Instance.
 func (p *Process) Flush() {
 	for _, m := range p.Mappings() {
 		p.storeShare(m.At)

@@ -11,7 +11,12 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// This file sends and receives on sockets. Like Linux, it ignores flags that mean nothing for a call.
+// This file implements the system calls that send and receive on simulated sockets. Like Linux, it
+// ignores flags that mean nothing for a call.
+//
+// If a call must wait, await ends the handler, which is later run again from its start. p.Call.done
+// then has the bytes that the call has transferred so far. Lacks and Ignores record an unsupported
+// feature for the user; the call then fails or succeeds, respectively.
 
 // outgoingMessage is what a program sends with one call.
 type outgoingMessage struct {
@@ -23,7 +28,7 @@ type outgoingMessage struct {
 func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
 	lacked := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
 	if s.Protocol() == machine.UDP {
-		lacked |= flags & unix.MSG_MORE // for a stream, it only saves packets
+		lacked |= flags & unix.MSG_MORE // on a stream, MSG_MORE is only a hint
 	}
 	if lacked != 0 {
 		p.Ignores(messageFlagNames.ofBits(lacked))
@@ -109,7 +114,7 @@ func (p *Process) receiveData(s socket, to iovecs, flags uint64) receiveResult {
 func (p *Process) receive(s socket, to iovecs, flags uint64) receiveResult {
 	const waitingPeek = unix.MSG_PEEK | unix.MSG_WAITALL
 	switch {
-	case flags&unix.MSG_ERRQUEUE != 0: // see errorQueue
+	case flags&unix.MSG_ERRQUEUE != 0: // the error queue of a simulated socket is always empty
 		return receiveResult{result: Status(unix.EAGAIN)}
 	case flags&unix.MSG_OOB != 0:
 		return receiveResult{result: p.Lacks("MSG_OOB", unix.ENOSYS)}
@@ -137,7 +142,7 @@ func (p *Process) receivePacket(s socket, to iovecs, flags uint64) receiveResult
 
 // receiveStream receives from a TCP socket, or from a Unix socket of any type.
 func (p *Process) receiveStream(s socket, to iovecs, flags uint64) receiveResult {
-	if p.Call.done > 0 && s.Status() != 0 { // the next call gets that error
+	if p.Call.done > 0 && s.Status() != 0 { // return the data; the next call gets the error
 		return receiveResult{result: p.transferred(0)}
 	}
 	rest := to.after(p.Call.done)
@@ -220,7 +225,8 @@ func (p *Process) recvmsg(a Args) int64 {
 func (p *Process) sendmmsg(a Args) int64 {
 	fd, entries, count, flags := a[0], a[1], uint32(a[2]), a[3]
 	s := p.socket(fd)
-	if s.Protocol() != machine.UDP { // the call may end after any message, and must end after a short write
+	// Sendmmsg may stop after any message, and must after a short write.
+	if s.Protocol() != machine.UDP {
 		count = min(count, 1)
 	}
 	return p.eachMessage(s, entries, count, flags, p.sendmsg)

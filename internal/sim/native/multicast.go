@@ -11,15 +11,20 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements the socket options for multicast on a simulated machine. That has two
+// interfaces: index 1 is the loopback, and index 2 is machine.Ethernet. Index 0 means the default.
+
 var multicastInterface = socketOption{unix.SOL_IP, unix.IP_MULTICAST_IF}
 
-// interfaceAt returns the interface with an index, which may be 0.
+// interfaceAt returns the interface with an index, which may be 0. It fails the system call if
+// there is no such interface.
 func interfaceAt(index uint32) machine.Interface {
 	Require(index <= uint32(machine.Ethernet), unix.ENODEV)
 	return machine.Interface(index)
 }
 
-// interfaceIn returns the interface that a request names by its index or its address, or 0 if it names none.
+// interfaceIn returns the interface that a request names by its index or its address, or 0 if it
+// names none. If there is no such interface, it fails the system call with the errno unknown.
 func (p *Process) interfaceIn(r unix.IPMreqn, unknown unix.Errno) machine.Interface {
 	if r.Ifindex != 0 || r.Address == [4]byte{} {
 		Require(uint32(r.Ifindex) <= uint32(machine.Ethernet), unknown)
@@ -49,7 +54,8 @@ func (p *Process) setMembership(s socket, o socketOption, value []byte) int64 {
 		r := decode[unix.IPMreqn](value)
 		group, on = netip.AddrFrom4(r.Multiaddr), p.interfaceIn(r, unix.ENODEV)
 	}
-	// Without an interface, Linux looks for a route. IPv6 has none, which makes mDNS libraries use IPv4.
+	// If the request names no interface, Linux looks for a route to the group. A simulated machine
+	// has none for IPv6, so this fails, and mDNS libraries fall back to IPv4.
 	Require(on != 0 || group.Is4(), unix.ENODEV)
 	joins := o.name == unix.MCAST_JOIN_GROUP || o.name == unix.IP_ADD_MEMBERSHIP || o.name == unix.IPV6_JOIN_GROUP
 	return Status(s.Join(group, cmp.Or(on, machine.Ethernet), joins))

@@ -12,16 +12,20 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// A netlink socket is a Unix socket for datagrams, to which the machine sends its answers.
+// This file answers the NETLINK_ROUTE requests with which programs list the interfaces, addresses
+// and routes of a simulated machine. A netlink socket is implemented as a Unix datagram socket.
+// When the program sends a request, the answers are put into that same socket.
 
-// netlinkName returns a struct sockaddr_nl without its family.
+// netlinkName returns the bytes of a struct sockaddr_nl without its family, as socket.local stores
+// them.
 func netlinkName(port, groups uint32) string {
 	return string(encode(unix.RawSockaddrNetlink{Pid: port, Groups: groups})[2:])
 }
 
 func (s socket) netlinkPort() uint32 { return decode[uint32]([]byte(s.local[2:])) }
 
-// bindNetlink lets a program wait for changes of the routes, without which wireguard-go does not start.
+// bindNetlink implements bind. It accepts a subscription to changes of routes, although it never
+// sends any, because wireguard-go does not start otherwise.
 func (p *Process) bindNetlink(s socket, addr unix.RawSockaddrNetlink) int64 {
 	if addr.Groups != 0 {
 		p.Ignores("netlink's notifications")
@@ -60,6 +64,8 @@ func (a netlinkAnswer) sendStatus(errno unix.Errno) {
 	}
 }
 
+// answerNetlink handles a request that the program has sent, and returns the result of its send
+// call.
 func (p *Process) answerNetlink(s socket, request []byte) int64 {
 	Require(len(request) > unix.SizeofNlMsghdr, unix.EINVAL)
 	h, body := decode[unix.NlMsghdr](request), request[unix.SizeofNlMsghdr:]

@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Object is an open file that package machine does not implement, such as an epoll or a signalfd.
-// Its methods get the process that uses it, and never wait. After a change for which other
-// processes may wait, call WakeHolders.
+// Object is a special kind of open file, such as an epoll or a signalfd, that this package
+// implements instead of the simulated kernel in package machine. Its methods get the process that
+// uses it, and never wait. After a change for which other processes may wait, call WakeHolders.
 type Object interface {
 	Events(*Process) machine.Events
 	// Read and Write return EAGAIN if the caller must wait for Events.
@@ -18,13 +18,14 @@ type Object interface {
 	Write(*Process, []byte) (int, machine.Errno)
 }
 
-// cloneableObject is an Object with state, which a copy of the world must not share.
+// cloneableObject is an Object with state. When the simulation is copied, the copy needs its own.
 type cloneableObject interface {
 	// clone returns a copy. copies maps each open file of the process to its copy.
 	clone(copies map[*openFile]*openFile) Object
 }
 
-// edgeObject is an Object that can change again while it is ready; see machine.Edges.
+// edgeObject is an Object that counts its changes. With these counters, an epoll with EPOLLET
+// notices that more data has arrived although the object was readable already.
 type edgeObject interface{ edges() machine.Edges }
 
 // events returns all events that an open file has now.
@@ -41,24 +42,27 @@ func (f *openFile) edges() machine.Edges {
 	if o, ok := f.object.(edgeObject); ok {
 		edges = o.edges()
 	}
-	edges.Arrivals += f.drains // if it is readable again, then something has arrived
+	// A read that empties the object counts as a change, too. If the object is readable after that,
+	// something must have arrived.
+	edges.Arrivals += f.drains
 	return edges
 }
 
-// OpenObject returns a new descriptor. flags may have O_NONBLOCK and O_CLOEXEC.
+// OpenObject returns a new descriptor for o. flags may have O_NONBLOCK and O_CLOEXEC.
 func (p *Process) OpenObject(o Object, flags uint64) int64 {
 	p.needDescriptors(1)
 	return p.addNew(p.OpenAnonymous(), openFile{object: o}, flags)
 }
 
-// ObjectAt returns the object of a descriptor, which must have the type T.
+// ObjectAt returns the object of a descriptor. It fails the system call unless that has the type T.
 func ObjectAt[T Object](p *Process, fd uint64) T {
 	o, ok := p.openFileOf(fd).object.(T)
 	Require(ok, unix.EINVAL)
 	return o
 }
 
-// readFile is machine.Process.Read for a file or an object.
+// readFile reads from the descriptor fd, whose file is f: from its Object if it has one, or else
+// from the simulated kernel.
 func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
 	open := p.openFileOf(fd)
 	if open.object == nil {
@@ -74,7 +78,8 @@ func (p *Process) readFile(fd uint64, f *machine.File, b []byte, offset *int64) 
 	return n, errno
 }
 
-// writeFile is the counterpart of readFile.
+// writeFile writes to the descriptor fd, whose file is f, or to its Object. After a write with
+// O_SYNC, it notes in the current call which bytes must be synced before that returns.
 func (p *Process) writeFile(fd uint64, f *machine.File, b []byte, offset *int64) (int, machine.Errno) {
 	if o := p.openFileOf(fd).object; o != nil {
 		p.WakeHolders(f)

@@ -12,11 +12,16 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements the system calls that take a path, for simulated programs. In a handler, dir
+// is a descriptor or AT_FDCWD, and name is the address of a path in the program's memory. Require
+// and FailOn end the call with an errno. A handle is the simulated kernel's number of an open file.
+
 // atFDCWD is AT_FDCWD, which is negative, as an unsigned argument. It stands for the working
 // directory.
 const atFDCWD = 1<<64 + unix.AT_FDCWD
 
-// pathCalls has the calls with a path. C also uses the old forms without a directory.
+// pathCalls has the calls with a path. Go uses only the forms such as openat, but C programs also
+// use the old ones without a directory.
 var pathCalls = Table{
 	unix.SYS_OPENAT:     Supported((*Process).openat),
 	unix.SYS_MKDIRAT:    Supported((*Process).mkdirat),
@@ -59,7 +64,8 @@ func bothInCwd(h Handler) Handler {
 	}
 }
 
-// withFlags returns the handler for the old form of a call, which lacks the flags at an index.
+// withFlags returns the handler for the old form of a call, which lacks an argument. It sets the
+// argument at index to flags, and calls h, the handler of the new form.
 func withFlags(index int, flags uint64, h Handler) Handler {
 	return func(p *Process, a Args) int64 {
 		a[index] = flags
@@ -101,7 +107,9 @@ func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	if !p.isEmptyPath(name, flags) {
 		text = p.ReadPath(name)
 	}
-	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow && !p.SeesRealFiles { // as for linking a file of O_TMPFILE
+	// Programs link a file from O_TMPFILE through /proc/self/fd, so that path must work even in a
+	// process that has no /proc.
+	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow && !p.SeesRealFiles {
 		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
 			return p.anyFile(fd)
 		}
@@ -111,7 +119,7 @@ func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	return f
 }
 
-// FileAt returns the file at a path, with the changes of its mappings.
+// FileAt returns the file at a path, after storing what the program has written to it through mmap.
 func (p *Process) FileAt(name string) *machine.File {
 	f, errno := p.Find(p.pathOf(atFDCWD, name), true)
 	FailOn(errno)
@@ -154,7 +162,7 @@ func (p *Process) openat(a Args) int64 {
 	Require(how&machine.Temporary == 0 || how&machine.Directory != 0 && how&machine.Write != 0, unix.EINVAL)
 	p.needDescriptors(1)
 	if how&machine.Truncate != 0 {
-		p.Flush()
+		p.Flush() // store writes through mmap before the file is truncated
 	}
 	handle, errno := p.Open(p.path(dir, name), how, mode&^p.umask)
 	if errno != 0 {
@@ -169,15 +177,15 @@ func (p *Process) openat(a Args) int64 {
 
 // openFIFO returns the descriptor for one end of a pipe, once the other end is open.
 func (p *Process) openFIFO(handle int32, flags uint64) int64 {
-	p.users[handle]++
+	p.users[handle]++ // keeps the file open during this attempt
 	defer p.release(handle)
 	switch {
-	case p.events(handle, machine.Paired) != 0:
+	case p.events(handle, machine.Paired) != 0: // the other end is open
 	case flags&unix.O_NONBLOCK != 0:
 		Require(flags&unix.O_ACCMODE == unix.O_RDONLY, unix.ENXIO)
 	default:
 		Require(!p.Call.Interrupted, Restartable)
-		p.Call.held = &heldFile{-1, handle}
+		p.Call.held = &heldFile{-1, handle} // it has no descriptor yet
 		p.block(NoTimeout, handleWait{handle, machine.Paired})
 	}
 	return p.addNew(handle, openFile{}, flags)

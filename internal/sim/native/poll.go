@@ -8,6 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements poll and ppoll for simulated programs. A handle is the simulated kernel's
+// number of an open file, which several descriptors can share. machine.Events has the bits of
+// POLLIN and the like.
+
 // pollCalls has the calls that wait for several descriptors.
 var pollCalls = Table{
 	unix.SYS_POLL:     Supported((*Process).poll),
@@ -34,7 +38,9 @@ func (p *Process) events(handle int32, wanted machine.Events) machine.Events {
 	return p.open[handle].events(p) & (wanted | alwaysPolled)
 }
 
-// Ready is machine.Process.Ready for a descriptor. It is quick for sockets; see GuestKind.HasPoller.
+// Ready reports whether a descriptor can be read, or else written, without blocking. It serves the
+// network poller of Go programs that were built for the simulation. There, the descriptors from
+// SignalFD on, such as those of sockets, equal their handles, and need no lookup.
 func (p *Process) Ready(fd int32, read bool) bool {
 	if fd >= machine.SignalFD {
 		return p.Process.Ready(fd, read)
@@ -49,7 +55,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 	}
 }
 
-// ReadTimeout reads a struct timespec, unless its address is 0.
+// ReadTimeout returns the nanoseconds in a struct timespec, or NoTimeout if its address is 0.
 func (p *Process) ReadTimeout(at uint64) int64 {
 	if at == 0 {
 		return NoTimeout
@@ -68,6 +74,8 @@ func (p *Process) ppoll(a Args) int64 {
 	return p.pollWithin(entries, count, p.ReadTimeout(timeout))
 }
 
+// pollWithin is poll with a timeout in nanoseconds. at is the address of the array of struct
+// pollfd.
 func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {
 	const most = 1 << 20
 	Require(count <= most, unix.EINVAL)
@@ -78,7 +86,7 @@ func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {
 		e := &entries[i]
 		e.Revents = 0
 		if handle, isOpen := p.handles[e.Fd]; isOpen {
-			wanted := machine.Events(e.Events) &^ machine.Paired
+			wanted := machine.Events(e.Events) &^ machine.Paired // Paired is only for internal use
 			e.Revents, waits = int16(p.events(handle, wanted)), append(waits, handleWait{handle, wanted})
 		} else if e.Fd >= 0 {
 			e.Revents = unix.POLLNVAL
@@ -88,7 +96,7 @@ func (p *Process) pollWithin(at, count uint64, timeout int64) (ready int64) {
 		}
 	}
 	if ready == 0 {
-		p.block(timeout, waits...)
+		p.block(timeout, waits...) // returns only after the timeout; otherwise the call is repeated
 	}
 	p.Poke(at, BytesOfAll(entries))
 	return ready

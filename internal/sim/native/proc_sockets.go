@@ -13,8 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// tcpTable returns /proc/net/tcp or tcp6, in which scripts look for a listener with ss, netstat or lsof.
-// It has the sockets that a process has open, without their queues and timers.
+// tcpTable returns the function that generates /proc/net/tcp or tcp6 of a simulated machine.
+// Scripts look for a listener there with ss, netstat or lsof. The table lists the sockets that
+// processes have open, with zeros for their queues and timers.
 func tcpTable(family uint16) func(*Process) string {
 	return func(p *Process) string {
 		text := "  sl  local_address rem_address   st tx_queue rx_queue tr tm->when retrnsmt   uid  timeout inode\n"
@@ -44,6 +45,7 @@ func (p *Process) tcpSockets(family uint16) (all []*machine.Socket) {
 	return slices.Compact(all)
 }
 
+// hexAddress formats an address as /proc/net/tcp does: 127.0.0.1:80 is 0100007F:0050.
 func hexAddress(family uint16, a netip.AddrPort) (text string) {
 	var ip [16]byte
 	if !a.Addr().IsUnspecified() {

@@ -8,6 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements select and pselect6 for simulated programs. If nothing is ready, p.block
+// ends the handler with a panic, and the call is repeated when a file has changed. It returns only
+// after the timeout. Try catches a failure of the call, and returns its errno.
+
 // selectEvents has the events that each of the three sets of select asks for. No socket has urgent data.
 var selectEvents = [3]machine.Events{machine.Readable | machine.Hangup | machine.Failed, machine.Writable | machine.Failed, 0}
 
@@ -38,7 +42,8 @@ func (p *Process) selectWithin(a Args, timeout int64, storeRest func(int64)) (re
 	for fd := range p.handles {
 		highest = max(highest, fd)
 	}
-	count = min(count, highest|63+1) // like Linux, it ignores what is beyond its table
+	// Like Linux, ignore the bits beyond the descriptor table, whose size is a multiple of 64.
+	count = min(count, highest|63+1)
 	var sets [3][]byte
 	var waits []handleWait
 	for i, at := range setsAt {
@@ -53,7 +58,7 @@ func (p *Process) selectWithin(a Args, timeout int64, storeRest func(int64)) (re
 		errno = Try(func() { p.block(timeout, waits...) })
 	}
 	if timeout > 0 {
-		_ = Try(func() { storeRest(max(0, timeout-p.elapsed())) }) // it may be in read-only memory
+		_ = Try(func() { storeRest(max(0, timeout-p.elapsed())) }) // a read-only timeout is no error
 	}
 	FailOn(errno)
 	for i, at := range setsAt {
@@ -76,7 +81,7 @@ func (p *Process) selectFrom(set []byte, count int32, wanted machine.Events, wai
 			if has := p.events(handle, wanted); has&wanted != 0 {
 				set[i] |= 1 << (fd % 8)
 				ready++
-			} else if has == 0 { // otherwise, a hangup would end each wait at once
+			} else if has == 0 { // an unwanted hangup would end the wait at once, again and again
 				*waits = append(*waits, handleWait{handle, wanted})
 			}
 		}

@@ -10,7 +10,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// StallCalls has the system calls before which a thread can stall, and their indexes in machine.StallCalls.
+// This file supports two faults. A stall pauses a thread just before it syncs or changes a file,
+// which exposes races and makes a kill at that point likely. A slow disk makes syncs take longer.
+
+// StallCalls maps the number of each system call before which a thread can stall to its kind, such
+// as "rename". A kind is an index in machine.StallCalls.
 var StallCalls = func() map[uint64]uint8 {
 	all := map[uint64]uint8{}
 	for name, traps := range map[string][]uint64{
@@ -42,8 +46,8 @@ func (p *Process) StoredFile(fd uint64) *machine.File {
 	return nil
 }
 
-// DiskDelay returns the nanoseconds for which a slow disk holds back a system call. The caller sleeps for that
-// long, and then makes the call.
+// DiskDelay returns the nanoseconds by which a slow disk delays the system call with the number
+// trap. The caller sleeps for that long, and then makes the call.
 func (p *Process) DiskDelay(trap uint64, a Args) (delay int64) {
 	_ = Try(func() { delay = p.diskDelay(trap, a[0], a[2]) }) // the call itself will find a wrong descriptor
 	return delay

@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements stat, chmod, chown and their relatives for simulated programs. In a handler,
+// dir is a descriptor or AT_FDCWD, and name is the address of a path in the program's memory. inCwd
+// and withFlags adapt the old form of a call to the handler of its newest form.
+
 // statCalls has the calls that read or set the attributes of a file.
 var statCalls = Table{
 	unix.SYS_NEWFSTATAT: Supported((*Process).fstatat),
@@ -42,8 +46,9 @@ var statCalls = Table{
 	unix.SYS_REMOVEXATTR: noAttributes, unix.SYS_LREMOVEXATTR: noAttributes, unix.SYS_FREMOVEXATTR: noAttributes,
 }
 
-// noAttributes answers as a file system without extended attributes does. Tools such as ls ask for them all the
-// time. Only a program that sets one misses something, so those calls have no row, and are recorded.
+// noAttributes fails as a file system without extended attributes does, and does not warn the user,
+// since tools such as ls read attributes all the time. The calls that set one are left out of the
+// table on purpose, so that they are reported as unsupported.
 var noAttributes = Optional(unix.EOPNOTSUPP)
 
 // inodeNumber returns the inode number that programs see. It adds 1, because they skip a directory
@@ -63,7 +68,7 @@ func linuxStat(s machine.Stat) unix.Stat_t {
 const tmpfsDevice, socketDevice = 4, 8
 
 func (p *Process) stat(f *machine.File) unix.Stat_t {
-	p.storeFile(f) // for its blocks
+	p.storeFile(f) // writes through mmap can change its number of blocks
 	s := linuxStat(f.Stat())
 	if f.InMemory() {
 		s.Dev = tmpfsDevice
@@ -127,7 +132,8 @@ func (p *Process) faccessat(a Args) int64 {
 	return 0
 }
 
-// finishSetAttributes returns the result of a call that has set the attributes of a file.
+// finishSetAttributes returns the result of a call that has set the attributes of a file. After a
+// success, it tells inotify.
 func (p *Process) finishSetAttributes(f *machine.File, errno machine.Errno) int64 {
 	FailOn(errno)
 	p.Notify(f, machine.NewAttributes)
@@ -227,7 +233,7 @@ func (p *Process) fstatfs(a Args) int64 {
 }
 
 func (p *Process) fileSystem(f *machine.File) unix.Statfs_t {
-	p.Flush() // for the free blocks
+	p.Flush() // writes through mmap can change the free blocks
 	fs, kind := f.FileSystem(), int64(0)
 	if f.InMemory() {
 		kind = unix.TMPFS_MAGIC

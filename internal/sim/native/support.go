@@ -12,6 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file describes how well simulated machines support each system call, and records what a
+// program has asked for in vain. A failed run shows these missing features to the user.
+
 // Table has system calls by their numbers. A call without a row is recorded as missing, and fails with
 // ENOSYS. "task generate" writes docs/reference/syscalls.md from the tables.
 type Table map[int]Row
@@ -42,8 +45,9 @@ func Partial(h Handler, limit string) Row { return Row{h, partialSupport, limit}
 // NoEffect is the row of a call whose effect no simulated program could see. It succeeds.
 func NoEffect() Row { return Row{handler: Always(0), support: noVisibleEffect} }
 
-// Optional is the row of a call that also fails on some real systems, so that programs have a fallback.
-// It is not recorded, because common libraries try it in nearly every run.
+// Optional is the row of a call that always fails with errno, as it does on some real systems, so
+// that programs have a fallback. It is not recorded as missing, because common libraries try it in
+// nearly every run.
 func Optional(errno unix.Errno) Row {
 	return Row{handler: Always(Status(errno)), support: optionalCall}
 }

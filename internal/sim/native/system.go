@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// systemCalls has the calls about the process and its machine.
+// systemCalls has the calls with which a simulated program asks about its process and its machine,
+// or changes their settings. The text of a Partial row tells the manual what differs from Linux.
 var systemCalls = Table{
 	unix.SYS_GETPID:     Supported(func(p *Process, _ Args) int64 { return int64(p.PID()) }),
 	unix.SYS_GETPPID:    Supported(func(p *Process, _ Args) int64 { return int64(p.ParentPID()) }),
@@ -37,7 +38,7 @@ var systemCalls = Table{
 
 const resourceLimit = "only `RLIMIT_NOFILE` is enforced; the main stack of an unmodified program has 8 MiB to 1 GiB"
 
-// storeConstant returns a handler that writes a value to the address in an argument.
+// storeConstant returns a handler that writes v to the address in the argument with the index arg.
 func storeConstant[T any](arg int, v T) Handler {
 	return func(p *Process, a Args) int64 { return Store(p, a[arg], v) }
 }
@@ -58,7 +59,7 @@ func (p *Process) setsid(Args) int64 { return result(p.PID(), p.NewSession()) }
 
 func (p *Process) kill(a Args) int64 {
 	pid, signal := int32(a[0]), int32(a[1])
-	_, errno := p.SendSignal(pid, signal) // Ended reports a fatal one
+	_, errno := p.SendSignal(pid, signal) // if it kills the caller, Ended will report that
 	return Status(errno)
 }
 
@@ -68,7 +69,7 @@ func initialLimits() (all [limitCount]unix.Rlimit) {
 	for i := range all {
 		all[i] = unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
 	}
-	const large = 1 << 30 // programs compute with these limits, which are finite on Linux
+	const large = 1 << 30 // not infinite, since programs do arithmetic with these limits
 	all[unix.RLIMIT_NOFILE].Max = large
 	for _, resource := range []int{unix.RLIMIT_NOFILE, unix.RLIMIT_NPROC, unix.RLIMIT_STACK, unix.RLIMIT_MEMLOCK} {
 		all[resource].Cur = large
@@ -99,7 +100,7 @@ func (p *Process) prlimit(a Args) int64 {
 		wanted := Load[unix.Rlimit](p, wantedAt)
 		Require(wanted.Cur <= wanted.Max, unix.EINVAL)
 		switch p.Limits[resource] = wanted; resource {
-		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS: // a program could exceed these
+		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS: // not enforced, so warn
 			if wanted.Cur < old.Cur {
 				p.Ignores(limitNames.of(uint64(resource)))
 			}

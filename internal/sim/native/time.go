@@ -6,7 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// timeCalls has the calls that read a clock, or wait for one.
+// timeCalls has the system calls with which a simulated program reads a clock or sleeps. All clocks
+// show virtual time.
 var timeCalls = Table{
 	unix.SYS_TIME:            Supported((*Process).time),
 	unix.SYS_GETTIMEOFDAY:    Supported((*Process).gettimeofday),
@@ -26,7 +27,8 @@ func (p *Process) ReadDuration(at uint64) int64 {
 	return min(t.Sec, maxSeconds)*1e9 + t.Nsec
 }
 
-// Clock returns the nanoseconds on a clock.
+// Clock returns the nanoseconds on a clock. For one that is not simulated, such as CPU time, it
+// records that for the user, and returns the monotonic time.
 func (p *Process) Clock(id int32) int64 {
 	switch id {
 	case unix.CLOCK_REALTIME, unix.CLOCK_REALTIME_COARSE, unix.CLOCK_REALTIME_ALARM, unix.CLOCK_TAI:
@@ -60,6 +62,8 @@ func (p *Process) nanosleep(a Args) int64 {
 	return p.clockNanosleep(Args{unix.CLOCK_MONOTONIC, 0, length, rest})
 }
 
+// clockNanosleep runs twice or more for one call: block ends it, and it runs again after the sleep
+// or a signal. So length is measured from the first run, and p.elapsed is the time since then.
 func (p *Process) clockNanosleep(a Args) int64 {
 	clock, flags, lengthAt, restAt := int32(a[0]), a[1], a[2], a[3]
 	now, length := p.Clock(clock), p.ReadDuration(lengthAt)

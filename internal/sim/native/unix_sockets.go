@@ -8,6 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements Unix domain sockets for simulated programs, including the passing of
+// descriptors. Package machine, the simulated kernel, calls them "local" sockets. If the other side
+// has no room, Retry makes the program repeat its call a little later.
+
 // localType returns the type of a Unix socket, from the arguments of socket.
 func localType(kind, protocol uint64) machine.LocalType {
 	Require(protocol == 0 || protocol == unix.AF_UNIX, unix.EPROTONOSUPPORT)
@@ -70,7 +74,8 @@ func credentialsOf(pid int32) unix.Ucred {
 	return unix.Ucred{Pid: pid, Uid: machine.Owner, Gid: machine.Owner}
 }
 
-// passedDescriptors returns the descriptors that some control messages pass.
+// passedDescriptors returns the open files that the control messages of a sendmsg pass with
+// SCM_RIGHTS.
 func (p *Process) passedDescriptors(control []controlMessage) (all []machine.Passed) {
 	const maxDescriptors = 253 // SCM_MAX_FD
 	for _, c := range control {
@@ -109,13 +114,14 @@ func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags u
 			break
 		}
 		f, _ := passed.State.(*openFile)
-		if f.description != passed.Description { // the world is a copy
+		// If the simulation was copied after the send, f still belongs to the original.
+		if f.description != passed.Description {
 			f = new(*f)
 			f.description = passed.Description
 		}
 		fds = append(fds, int32(p.addOpen(p.Adopt(f.description), f, openFlags)))
 	}
-	if p.Machine.Drop(m.Passed); len(fds) > 0 {
+	if p.Machine.Drop(m.Passed); len(fds) > 0 { // Drop releases the message's own references
 		all = append(all, controlMessage{rights, BytesOfAll(fds)})
 	}
 	return all, len(fds) == len(m.Passed)

@@ -36,7 +36,8 @@ func (p *Process) getIDs(a Args) int64 {
 	return 0
 }
 
-// setIDs returns the handler of a call that sets a number of IDs.
+// setIDs returns the handler of a call whose first count arguments are user or group IDs. It
+// accepts only the machine's one user, and -1.
 func setIDs(count int) Handler {
 	const unchanged = -1
 	return func(_ *Process, a Args) int64 {
