@@ -41,7 +41,8 @@ func (s *simulation) census() sim.Census {
 }
 
 // countBeforeFaults is called at each fault. At the first one, it records the baseline. Leaks are
-// detected only with the deterministic runtime, with Spec.Abrupt, and in runs with few peers.
+// detected only with the deterministic runtime, with few peers, and in runs that may end without a
+// graceful shutdown (Spec.Abrupt).
 func (s *simulation) countBeforeFaults() {
 	if !seeded.Built || !s.spec.Abrupt || len(s.machines) > fewPeers {
 		return
