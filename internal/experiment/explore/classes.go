@@ -12,8 +12,10 @@ import (
 
 // One kind of failure can have several causes: a server may lose data at a kill, as it documents,
 // and also at a graceful stop, which is a bug. This file tells such failures apart by the class of
-// faults that they need. Faults need their class if the failure disappears when they are weakened
-// to the class below.
+// faults that they need. From mild to harsh, the classes are: no fault, network, graceful stop,
+// process kill, power loss and disk fault. A failure needs a class if it disappears when its faults
+// are weakened to the class below. A Group has the seeds that fail in the same way, and shrinking
+// reduces the faults of one of them to the few that matter.
 
 func (e *explorer) powerCuts() bool { return e.cfg.Suite.Can(suite.CanCutPower) }
 
@@ -38,7 +40,8 @@ func (e *explorer) weakened(faults []record.TimedFault, to chaos.Class) (weaker 
 	return weaker
 }
 
-// classify weakens the shrunk faults as far as the failure remains, and sets the class that it needs.
+// classify weakens the shrunk faults as far as the failure remains, and sets s.Needs to the class
+// of the result. Each successful call of s.fails stores its faults in s.Faults.
 func (s *shrinker) classify(ctx context.Context) {
 	for _, to := range []chaos.Class{chaos.GracefulStop, chaos.PowerLoss} {
 		if s.classOf(s.Faults) > to && s.fails(ctx, s.weakened(s.Faults, to)) {
@@ -72,8 +75,10 @@ func (e *explorer) splitByClass(ctx context.Context, g *Group) {
 	g.Shrunk, g.Harsher, g.ClassesLeft = found[0].Shrunk, found[1:], ctx.Err() != nil
 }
 
-// findClass shrinks the first seed of a group that needs a class. It returns nil if there is none,
-// or if the result needs the same class as one of the known failures of that group.
+// findClass looks among the kept runs of a group for one whose failure needs the given class, and
+// shrinks it. known has the shrunk failures of that group so far. It returns nil if there is no
+// such run, or if shrinking ends at a class that is already known. passed caches the suite texts
+// that did not fail.
 func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Class, passed map[string]bool) *Group {
 	isKnown := func(c chaos.Class) bool {
 		return slices.ContainsFunc(known, func(g *Group) bool { return g.Shrunk.Needs == c })

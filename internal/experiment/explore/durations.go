@@ -9,6 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file pools numbers over all runs of a search that passed: the values of the suite's
+// "measure" lines, and the waiting times, which are how long each expectation took to become true.
+// "The lock" is explorer.mu.
+
 // Duration is a measure or a waiting time over many runs. It has a summary, but no samples.
 type Duration struct {
 	record.Measure
@@ -23,7 +27,8 @@ const ShortestWait = record.Number(time.Millisecond)
 type pooledValues struct {
 	Name string `json:"name"`
 	record.Display
-	// Unit is empty for waiting times. Older shards have only Rate.
+	// Unit is empty for waiting times. Result files of older releases have no Unit, and set Rate
+	// for values per second.
 	Unit    record.Unit   `json:"unit,omitempty"`
 	Rate    bool          `json:"rate,omitempty"`
 	Counts  measure.Tally `json:"counts"`
@@ -70,7 +75,8 @@ func (e *explorer) addPooled(p *pooledValues) {
 	all.Without += p.Without
 }
 
-// lastStep returns when the last step of a run ended. What follows depends on sim.Spec.Abrupt.
+// lastStep returns when the last step of a run ended. The time after that is not comparable,
+// because some runs shut their peers down gracefully and others just kill them.
 func lastStep(r *record.Run) (end time.Duration) {
 	for _, s := range r.Steps {
 		end = max(end, s.Start+s.Duration)

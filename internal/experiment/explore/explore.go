@@ -1,9 +1,11 @@
 // Package explore searches for seeds with which a suite fails. It runs many simulations, groups the
-// failures by the line that failed first and by their kind, and collects durations from the runs that passed.
+// failures by the line that failed first and by their kind, and collects durations from the runs
+// that passed.
 //
-// If a run with "lab chaos" fails, it replaces that line with the faults that the failure needs.
-// The idea comes from QuickCheck (Claessen and
-// Hughes, ICFP 2000). Faults are removed as in delta debugging (Zeller).
+// If a run with "lab chaos" fails, the package shrinks it: it replaces that line with the few
+// faults that the failure needs. Each such rewritten text of the suite is a variant. The idea comes
+// from QuickCheck (Claessen and Hughes, ICFP 2000). Faults are removed as in delta debugging
+// (Zeller).
 package explore
 
 import (
@@ -43,23 +45,26 @@ type Config struct {
 	// Jobs is the number of runs at the same time.
 	Jobs int
 	// Real is set if Run starts real peers, and takes only the seed and the sources from its spec.
-	// Such runs are not deterministic; see real_runs.go.
+	// Such runs are not deterministic, so shrinking tries each variant several times.
 	Real bool
-	// Study is set if the seeds only number the runs of a study, and Run knows their specs. The findings then
-	// have Summaries, and no failure is shrunk or repeated. Ran, which may be nil, receives each run of this
-	// machine. Its calls may overlap.
+	// Study is set for a study, which runs a suite with many combinations of params. The seeds then
+	// only number its runs, and Run knows their specs. The findings have Summaries, and no failure
+	// is shrunk or repeated.
 	Study bool
-	Ran   func(Summary, *record.Run)
+	// Ran, which may be nil, receives each run of a study on this machine. Its calls may overlap.
+	Ran func(Summary, *record.Run)
 	// Journal, which may be nil, gets each run as it ends. The runs that it already has are not made again.
 	Journal *Journal
 	// UntilFailure ends the search at the first failure.
 	UntilFailure bool
 	// Chaos is a line "lab chaos … between steps" that is added to the suite, or "".
 	Chaos string
-	// Head returns the first lines of a shrunk suite, such as a comment and the seed. For nth, see Shrunk.
+	// Head returns the first lines of a shrunk suite, such as a comment and the seed. nth counts
+	// the earlier shrunk suites that began with the same failing seed.
 	Head func(seed uint64, nth int) []string
 	Run  Runner
-	// Reread may be nil. It is sim.Pool.Reread, and gets the sample of each shrunk failure.
+	// Reread may be nil. It is given a failed step of each shrunk failure, and returns further
+	// readings of the peers' states during the faults, for the report.
 	Reread func(context.Context, sim.Spec, *record.Run, *record.Step) []record.Reading
 	// Status receives the progress after each run, Found each new group of failures, and Searched the
 	// findings before they are shrunk. They are called one at a time, and Searched only if there is work left.
@@ -237,6 +242,8 @@ func (e *explorer) searchedVariant() suiteVariant {
 // runSeed runs one seed. An error ends the search.
 func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	v := e.searchedVariant()
+	// The position of the seed in the search decides whether the run ends by killing its peers,
+	// which is quicker than shutting them down.
 	nth := seed - e.cfg.First
 	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
 		nth /= max(e.cfg.Share.Of, 1)

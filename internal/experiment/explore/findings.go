@@ -61,9 +61,9 @@ func (f *Findings) OftenInconclusive() bool {
 	return f.Inconclusive < f.Runs && 5*f.Inconclusive >= f.Runs
 }
 
-// InconclusiveFailedRun reports whether an inconclusive check has failed its run. A named invariant
-// never does that. It waits for a quiet period or a certain event, so advice about faults would not
-// help.
+// InconclusiveFailedRun reports whether some run failed because a check was inconclusive. A named
+// invariant never fails a run in that way. It waits for a quiet period or a certain event, so
+// advising the user to change the faults would not help.
 func (f *Findings) InconclusiveFailedRun() bool { return f.failedInconclusive > 0 }
 
 // Never returns how many lines "sometimes …" were true in no run.
@@ -76,7 +76,8 @@ func (f *Findings) Never() (n int) {
 	return n
 }
 
-// Sometimes is a line "sometimes …", and the number of runs in which it was true.
+// Sometimes is a line "sometimes …", which must be true in at least one run of a search. Runs
+// counts the runs in which it was.
 type Sometimes struct {
 	record.Place
 	Text string `json:"text"`
@@ -98,7 +99,7 @@ func (f *Findings) count(r *record.Run) {
 	}
 }
 
-// sometimes returns a line of Sometimes, which may be new.
+// sometimes returns the entry of f.Sometimes for a line, and adds one if there is none.
 func (f *Findings) sometimes(at record.Place, text string) *Sometimes {
 	i := slices.IndexFunc(f.Sometimes, func(s *Sometimes) bool { return s.Place == at && s.Text == text })
 	if i < 0 {
@@ -108,9 +109,11 @@ func (f *Findings) sometimes(at record.Place, text string) *Sometimes {
 	return f.Sometimes[i]
 }
 
-// Group is a group of runs whose first failures have the same line and the same kind.
+// Group is a group of runs whose first failures have the same line and the same kind. Usually, that
+// means one bug.
 type Group struct {
-	// Text is the step, invariant or problem that failed first. A problem has no Place. What has both for people.
+	// Text is the step, invariant or problem that failed first, and Place is its line. A problem,
+	// such as a crash, has no line. What combines both into a title for reports.
 	record.Place
 	Text, What string
 	Kind       record.FailureKind
@@ -119,11 +122,13 @@ type Group struct {
 	Seeds []uint64
 	// Result is never CheckPassed.
 	Result record.Result
-	// Shrunk is nil if the failure had no random faults, or if its check was inconclusive.
+	// Shrunk is the failure reduced to the few faults that it needs. It is nil if the failure had
+	// no random faults, or if its check was inconclusive.
 	Shrunk *Shrunk
-	// Harsher has the failures of this line and kind that need harsher faults than Shrunk, one for each
-	// class. They differ in their Sample and Shrunk. ClassesLeft is set if the time ended before all
-	// classes were tried.
+	// Harsher has the failures of this line and kind that need a harsher class of faults than
+	// Shrunk does, such as a power loss instead of a graceful stop. There is one for each class,
+	// with its own Sample and Shrunk. ClassesLeft is set if the time ended before all classes were
+	// tried.
 	Harsher     []*Group
 	ClassesLeft bool
 
@@ -162,7 +167,8 @@ func addToGroup(groups *[]*Group, seed uint64, f *Group) *Group {
 	return joinGroup(groups, f)
 }
 
-// joinGroup is like join for a group with any number of seeds.
+// joinGroup merges f into the group with the same key, and returns that group. If there is none, it
+// appends f.
 func joinGroup(groups *[]*Group, f *Group) *Group {
 	i := slices.IndexFunc(*groups, func(g *Group) bool { return g.key == f.key })
 	if i < 0 {

@@ -11,9 +11,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// If the real disk of this machine fills up, runs fail through no fault of the program. A resumed
+// search must run those seeds again, so this file recognizes such failures.
+
 // checkTempSpace returns an error if the disk with the peers' directories is full.
 func checkTempSpace() error {
-	const margin = 1 << 20 // the end of a run has freed its files
+	// The run has freed its files by now, so even a full disk has some room. Try to write this
+	// much.
+	const margin = 1 << 20
 	file, err := os.CreateTemp("", "peerlab-space-")
 	if err == nil {
 		_, err = file.Write(make([]byte, margin))

@@ -15,10 +15,14 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Gathering is a search whose shards run on other machines. It keeps one result for each shard, so no seed
-// counts twice if a shard is repeated. It is safe for concurrent use.
+// Gathering is a search over seeds that is split into shards, which run on other machines. For each
+// shard, the caller sends the result of Task to a machine, and passes that machine's output to
+// Follow. If the machine is lost, it starts a new attempt at the shard. Finish merges the results.
+//
+// A Gathering keeps one result for each shard, so no seed counts twice if a shard is repeated. It
+// is safe for concurrent use.
 type Gathering struct {
-	probe string
+	probe string // the checksum of the first seed's run, which each machine must reproduce
 
 	mu      sync.Mutex
 	e       *explorer         // guarded by mu; its findings only count the runs, for the progress
@@ -29,8 +33,10 @@ type Gathering struct {
 
 // shardProgress is what all attempts at one shard have reported.
 type shardProgress struct {
-	best    shardFile
-	reached uint64 // a new attempt must get this far, or it could miss a failure that was already found
+	best shardFile // the most complete result so far
+	// reached is the last seed that any attempt has begun. A new attempt must get this far, or it
+	// could miss a failure that was already found.
+	reached uint64
 }
 
 // Gather splits a search into shards. It runs the first seed, which each machine must repeat exactly.
@@ -41,7 +47,8 @@ func Gather(ctx context.Context, cfg Config, shards int) (*Gathering, error) {
 	return g, err
 }
 
-// Task returns the task for a new attempt at a shard, counted from 0. Config.For begins with the first task.
+// Task returns the task for a new attempt at the shard with this index, counted from 0. The time
+// budget of the search, Config.For, starts with the first call.
 func (g *Gathering) Task(index int) *Task {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -113,8 +120,8 @@ func (g *Gathering) complete() (n int) {
 	return n
 }
 
-// Finish is like Run after its search. ended says why the shards have ended early, or is nil. Call Finish after
-// all calls of Follow have returned.
+// Finish merges the results of the shards, shrinks the failures, and returns the findings. ended
+// says why the shards have ended early, or is nil. Call it after all calls of Follow have returned.
 func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) {
 	m := newMerging(g.e.cfg, Origin{})
 	m.found.First, m.found.Last = m.cfg.First, m.cfg.First

@@ -14,8 +14,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
-// Journal is a file with the finished runs of a search. Each line is a shardFile: the first has no
-// runs and identifies the search, and each further one has one run. So resuming is a merge.
+// Journal is a file with the finished runs of a search, so that an interrupted search can be
+// resumed. Each line is JSON in the format of a shard's result, a shardFile. The first line has no
+// runs and identifies the search. Each further one has one run, whose seed is in the field Reached.
+// So resuming works like merging the results of shards.
 type Journal struct {
 	file   *os.File
 	first  uint64       // the first seed of the search
@@ -101,6 +103,7 @@ func (j *Journal) read(m *shardMerger) (size int64, err error) {
 	}
 }
 
+// isRun reports whether s is a valid line for a single run of this search.
 func (j *Journal) isRun(s *shardFile, cfg Config) bool {
 	return s.Runs == 1 && s.consistent() && s.Reached >= j.first && s.Reached <= cfg.Last && (!cfg.Study || s.summarizes(cfg.Last))
 }
@@ -143,6 +146,7 @@ func (e *explorer) save(o seedResult) error {
 			return resumable(err)
 		}
 	}
+	// Count the run in an empty explorer, to get a result with this run alone.
 	alone := &explorer{cfg: e.cfg, text: e.text, found: Findings{Totals: NoTotals()}}
 	alone.cfg.Found = func(*Group) {}
 	alone.count(o)

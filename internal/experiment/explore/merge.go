@@ -13,8 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Merge reads the files of all shards of a search, one at a time. It evaluates them together, and shrinks each kind
-// of failure. The seeds of cfg do not matter. If the files are not one whole search of want, the findings are nil.
+// Merge combines the result files of all shards of a search, where each shard has run a part of the
+// seeds. It evaluates them together, and shrinks each kind of failure. The seeds in cfg are
+// ignored. want identifies the suite and the build that all files must come from. If a file does
+// not match, or a shard is missing, Merge returns only an error.
 func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findings, error) {
 	m := newMerging(cfg, want)
 	for _, file := range files {
@@ -34,8 +36,8 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 type shardMerger struct {
 	*explorer
 	want  Origin
-	first *shardFile        // the others must fit it
-	files map[uint64]string // by the number of their shard
+	first *shardFile        // the first shard that was read; the others must match its settings
+	files map[uint64]string // the name of the file of each shard so far, by its number
 }
 
 func newMerging(cfg Config, want Origin) *shardMerger {
@@ -200,7 +202,8 @@ func (m *shardMerger) addGroup(s shardGroup) {
 	}
 }
 
-// addRun repeats the first seed of a failure, unless shrinking has left a run. Files of shards have none.
+// addRun runs the smallest seed of a failure again, to get a full record for the report. Result
+// files hold no records, so a failure has one only if shrinking has made it.
 func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return

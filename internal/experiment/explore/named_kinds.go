@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// A line "lab chaos" can name the kinds of faults that it should inject. If no seed of a search
+// ever injects one of them, the search has tested less than the user thinks. This file reports
+// that.
+
 // countInjected notes the kinds of faults that the lines "lab chaos" have injected in a run. Scripted
 // faults and churn do not count.
 func (e *explorer) countInjected(r *record.Run) {
@@ -34,8 +38,9 @@ func (f *Findings) addInjected(kinds []chaos.Kind) {
 	}
 }
 
-// checkNamedKinds reports each kind that a line "lab chaos" names, but has never injected. In a strict
-// suite, that is like a line "sometimes …" that was never true. Otherwise it is a warning.
+// checkNamedKinds reports each kind that a line "lab chaos" names, but that no run has injected.
+// That is a warning. In a strict suite, it fails the search instead, by adding a "sometimes"
+// condition that was true in no run.
 func (e *explorer) checkNamedKinds() {
 	f, of := &e.found, e.cfg.Suite
 	if !f.Complete || f.Runs == 0 || f.Failed > 0 { // a failure ends its run before the remaining faults

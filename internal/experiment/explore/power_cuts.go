@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// A failure that needs a power cut does not show with real peers. So a written suite with kills says that it
-// needs power cuts, unless it has also failed without them.
+// Shrinking writes a small suite that reproduces a failure. This file adds the header lines that
+// say what that suite needs from its runner. In a simulation, a kill is a power cut that loses
+// unsynced data, but with real peers it is not, and the suite would pass there. So a shrunk suite
+// with kills says that it needs power cuts, unless it has also failed without them.
 
 // powerCutHeader returns the header lines that a suite with these faults gains.
 func (s *shrinker) powerCutHeader(faults []record.TimedFault) []string {
@@ -27,8 +29,10 @@ func (s *shrinker) powerCutHeader(faults []record.TimedFault) []string {
 	return nil
 }
 
-// engineHeader returns the header line that keeps a suite on native machines, because shrinking may remove the
-// faults that needed them. A line "program" stays, and does that too.
+// engineHeader returns the header line that makes the shrunk suite run on native simulated
+// machines, if the search did. Without it, the suite could get another kind of simulation once
+// shrinking has removed the faults that required such machines. A suite with a "program" line keeps
+// them anyway.
 func (s *shrinker) engineHeader() []string {
 	of := s.cfg.Suite
 	if s.cfg.Spec.Engine == sim.NativeMachines && of.Program.Kind == program.Own && !slices.Contains(of.Needs, suite.CanIsolate) {
@@ -37,8 +41,9 @@ func (s *shrinker) engineHeader() []string {
 	return nil
 }
 
-// failsWithoutPowerCuts reports whether the failure remains when kills end only processes. It then
-// removes these lines.
+// failsWithoutPowerCuts reports whether the failure remains when kills end only the processes. If
+// so, the shrunk suite loses its line about power cuts. It does not try if there is no power cut,
+// or if one is torn, which means that it keeps a random part of the unsynced data.
 func (s *shrinker) failsWithoutPowerCuts(ctx context.Context) bool {
 	tears := func(f record.TimedFault) bool { return f.Fault.Torn }
 	if s.powerCutHeader(s.Faults) == nil && s.classOf(s.Faults) != chaos.PowerLoss || slices.ContainsFunc(s.Faults, tears) {

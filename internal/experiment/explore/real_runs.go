@@ -10,15 +10,18 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Real runs are not deterministic. So shrinking tries each candidate several times, and reruns the
-// final result to measure how often it fails. Real runs mostly wait, so these runs are concurrent.
+// Shrinking reduces the faults of a failure by trying candidates: variants of the suite with fewer
+// faults. Runs with real peers are not deterministic. So shrinking tries each candidate several
+// times, and reruns the final result to measure how often it fails. Real runs mostly wait, so
+// these runs are concurrent.
 
 const (
-	realTries     = 3
-	confirmations = 5
+	realTries     = 3 // runs of each candidate, of which one must fail
+	confirmations = 5 // runs that measure how often the result fails
 )
 
-// attempt runs a candidate. It returns a run with the failure of the group, or else any other.
+// attempt runs a candidate: once in a simulation, and realTries times with real peers. It returns a
+// run that reproduces the failure being shrunk if there is one, and otherwise any run.
 func (s *shrinker) attempt(ctx context.Context, v suiteVariant) (run *record.Run, failure *Group) {
 	if !s.cfg.Real {
 		run, failure, _ = s.run(ctx, s.Seed, v, false)
@@ -37,7 +40,8 @@ func (s *shrinker) attempt(ctx context.Context, v suiteVariant) (run *record.Run
 	return run, failure
 }
 
-// reproducedBy reports whether a run has the failure of the group, within the limits of its faults.
+// reproducedBy reports whether a run has failed in the same way as the group. The run does not
+// count if a limit, such as "at most 1 down", has rejected one of its faults.
 func (g *Group) reproducedBy(run *record.Run, failure *Group) bool {
 	return failure != nil && failure.key == g.key && !beyondLimits(run)
 }
@@ -59,7 +63,8 @@ func (e *explorer) runConcurrently(ctx context.Context, times int, seed uint64, 
 	all.Wait()
 }
 
-// confirmAll counts how often each shrunk suite fails. The run that has chosen it does not count.
+// confirmAll reruns each shrunk suite, and counts how often it fails. The run in which shrinking
+// first saw it fail does not count.
 func (e *explorer) confirmAll(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, g := range slices.Concat(e.found.Groups, e.found.WithoutVerdict) {

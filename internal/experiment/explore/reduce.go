@@ -31,7 +31,8 @@ func weakenFaults(ctx context.Context, faults []record.TimedFault, fails failure
 	return shortenAndRound(ctx, dropKillOptions(ctx, dropPeers(ctx, faults, fails), fails), fails)
 }
 
-// removeMildest is like remove, but begins with the faults that are least likely to matter. That saves runs.
+// removeMildest removes as many faults as it can while the suite still fails. It tries those first
+// that are least likely to matter, which saves runs.
 func removeMildest(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	order := make([]int, len(faults))
 	for i := range order {
@@ -65,8 +66,9 @@ func severity(f record.TimedFault) float64 {
 	}
 }
 
-// remove removes items while the suite still fails, large parts and the last items first. One always remains.
-// Unless ctx ends, no single item of the result can be removed.
+// remove is delta debugging: it removes chunks of items while the suite still fails, large chunks
+// first and from the end. At least one item remains. Unless ctx ends, no single item of the result
+// can be removed.
 func remove[T any](ctx context.Context, items []T, fails func(context.Context, []T) bool) []T {
 	for size := (len(items) + 1) / 2; size > 0; {
 		before := len(items)
@@ -75,6 +77,7 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 				items = fewer
 			}
 		}
+		// Halve the chunks. At size 1, repeat the pass until it removes nothing.
 		if size > 1 || len(items) == before {
 			size = min(size/2, (len(items)+1)/2)
 		}
@@ -82,7 +85,8 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 	return items
 }
 
-// maxSimplifiedFaults is the largest number of faults that are worth the runs of merge, spare and simplify.
+// maxSimplifiedFaults is the largest number of faults for which mergeNeighbors, dropPeers and
+// shortenAndRound are worth their runs.
 const maxSimplifiedFaults = 10
 
 // mergeNeighbors replaces two consecutive faults with one that spans both, as long as the suite
@@ -95,7 +99,7 @@ func mergeNeighbors(ctx context.Context, faults []record.TimedFault, longest tim
 			continue
 		}
 		for _, f := range []record.TimedFault{a, b} {
-			if f.For == 0 { // it can have no length
+			if f.For == 0 { // an instant fault, such as a reset, cannot span both
 				continue
 			}
 			f.At, f.For = a.At, length
@@ -138,7 +142,7 @@ func replaced(faults []record.TimedFault, i int, f chaos.Fault) []record.TimedFa
 var simplifications = []func(*chaos.Fault){
 	func(f *chaos.Fault) { f.Interruption, f.Writing = chaos.Interruption{}, false },
 	func(f *chaos.Fault) {
-		if f.Into == chaos.Stopping { // the kill may have come too late
+		if f.Into == chaos.Stopping { // a plain stop may do, if the kill came after its end
 			*f = chaos.Fault{Kind: chaos.Stop, Peers: f.Peers}
 		}
 	},

@@ -7,9 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// In a simulation with slots, the programs share one address space with each other and with the
-// worker. So a failure could be an artifact of the simulation. This file reruns each failure with a
-// real process for each program. sim.Pool does the same for runs that abort.
+// For speed, a simulation can load its programs into "slots" of one address space, which they share
+// with each other and with the simulator. So a failure could be an artifact of the simulation. This
+// file reruns the sample of each failure, the one run that the report shows, with a real process
+// for each program. sim.Pool does the same for runs that abort.
 
 // repeatAll repeats the sample of each failure that the search reports.
 func (e *explorer) repeatAll(ctx context.Context) {
@@ -22,14 +23,15 @@ func (e *explorer) repeatAll(ctx context.Context) {
 	all.Wait()
 }
 
-// repeat replaces the sample of a group with the same run with processes, or warns that it differs.
+// repeat reruns the sample of a group with real processes. If the outcome is the same, that run
+// becomes the sample. Otherwise, it adds a warning.
 func (e *explorer) repeat(ctx context.Context, g *Group) {
 	if g.spec == nil || !g.spec.UsesSlots() {
 		return
 	}
 	sum, failure := e.rerun(ctx, g, true)
 	switch sum {
-	case "":
+	case "": // the rerun could not start, or was interrupted
 		return
 	case outcomeSum(g.Run, g):
 		g.takeSample(failure)
@@ -75,7 +77,8 @@ func (e *explorer) rerun(ctx context.Context, g *Group, processes bool) (sum str
 	return outcomeSum(run, failure), failure
 }
 
-// outcomeSum covers the times of a run and its failure, which may be nil. Texts may differ in addresses.
+// outcomeSum returns a checksum of the times in a run, and of its failure, which may be nil. It
+// leaves out texts, because they may contain memory addresses.
 func outcomeSum(run *record.Run, failure *Group) string {
 	if failure == nil {
 		return checksum(run)

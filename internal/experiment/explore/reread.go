@@ -7,7 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// rereadAll adds the states during the faults to the sample of each failure.
+// rereadAll improves the report of each failure. Each group of failures has one sample run. For its
+// failed step, Config.Reread supplies further readings of the peers' states during the faults, and
+// rereadAll adds them to the run and to the explanation.
 func (e *explorer) rereadAll(ctx context.Context) {
 	all := slices.Clone(e.found.Groups)
 	for _, g := range e.found.Groups {

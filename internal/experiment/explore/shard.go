@@ -35,27 +35,29 @@ func (s Shard) Count(first, last uint64) uint64 {
 type Origin struct {
 	Suite string `json:"suite"` // with its path, params and flags
 	Build string `json:"build"`
-	// ChangedFiles returns those of record.Run.RealFiles that are different on this computer. It may be nil.
+	// ChangedFiles takes the checksums of the real files that simulated programs have read, and
+	// returns the files that differ on this computer. It may be nil.
 	ChangedFiles func(sums map[string]string) []string `json:"-"`
 }
 
 // shardFormat grows when a field of shardFile changes its meaning or is removed.
 const shardFormat = 1
 
-// shardFile is the result of a Shard.
+// shardFile is the result of a Shard, as it is stored in JSON until Merge combines all shards.
 type shardFile struct {
 	Format int    `json:"shard_format"`
 	Origin Origin `json:"origin"`
 	Share  Shard  `json:"share"`
-	// First and Last are the seeds of the whole search. If it had a time, some of them have not run.
+	// First and Last are the seeds of the whole search. For is its time budget, or 0. With a
+	// budget, some of the seeds may not have run.
 	First    uint64        `json:"first_seed"`
 	Last     uint64        `json:"last_seed"`
 	For      time.Duration `json:"for_ns"`
-	Reached  uint64        `json:"reached_seed"`
+	Reached  uint64        `json:"reached_seed"` // the last seed that the shard has begun
 	Complete bool          `json:"complete"`
 
 	Runs      int             `json:"runs"`
-	Void      int             `json:"void"`
+	Void      int             `json:"void"` // the runs that failed only by being inconclusive
 	Virtual   time.Duration   `json:"virtual_ns"`
 	Groups    []shardGroup    `json:"groups"`
 	Sometimes []*Sometimes    `json:"sometimes"`
@@ -63,7 +65,8 @@ type shardFile struct {
 	Totals    Totals          `json:"totals"`
 	Injected  []chaos.Kind    `json:"injected,omitempty"`
 	Summaries []Summary       `json:"summaries,omitempty"`
-	// RealFiles has record.Run.RealFiles of all runs. A line of a journal has only those that are new.
+	// RealFiles has the checksums of the real files that simulated programs have read, by path. A
+	// line of a journal has only those that are new.
 	RealFiles map[string]string `json:"real_files,omitempty"`
 }
 

@@ -14,6 +14,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// Shrinking turns a failure under random faults into a small suite that reproduces it. It writes
+// the faults of a failed run into the suite as a fixed list, and then removes and weakens them for
+// as long as the suite fails in the same way. A Group has the seeds that fail in the same way.
+
 // Shrunk is the result of shrinking a failure.
 type Shrunk struct {
 	// Seed is the seed with which Faults show the failure. It may be outside the range of the search.
@@ -23,8 +27,8 @@ type Shrunk struct {
 	From   int
 	// Nth counts the earlier results with the same Origin, so that each can have its own file.
 	Nth int
-	// Needs is the mildest class with which the faults show the failure. It is not known for real
-	// runs, or before shrinking has finished.
+	// Needs is the mildest class of faults that shows the failure, such as a graceful stop or a
+	// power loss. It is not known for real runs, or before shrinking has finished.
 	Needs chaos.Class
 	// Faults are those that the failure needs. There are none if it also happens without faults.
 	Faults []record.TimedFault
@@ -34,10 +38,12 @@ type Shrunk struct {
 	Repeats bool
 	// Unfinished is set if shrinking has ended early, or never began.
 	Unfinished bool
-	// Confirmed of Tried further runs of File have failed in the same way. Only real runs set them.
+	// Tried counts the further runs of File, and Confirmed those that failed in the same way. Both
+	// are set only with real peers.
 	Confirmed, Tried int
 
-	// steps has all faults first, and then each candidate that has failed. Only real runs need them.
+	// steps is the path of the shrinking: first the suite with all faults, and then each smaller
+	// one that has failed. Only real runs need it, to back up if the last one fails too rarely.
 	steps []candidate
 }
 
@@ -47,8 +53,9 @@ type candidate struct {
 	faults []record.TimedFault
 }
 
-// seedsTried is how many seeds of a group are tried until scripted faults reproduce the failure.
-// seedsKept is how many are tried for each other class of faults.
+// A group keeps the faults of seedsKept seeds, which are all searched for failures that need other
+// classes of faults. The first shrinking tries only seedsTried of them, until one reproduces the
+// failure from a fixed list of faults.
 const seedsTried, seedsKept = 3, 8
 
 // failedRun is what shrinking needs to know about a run that failed.
@@ -56,7 +63,7 @@ type failedRun struct {
 	Seed   uint64             `json:"seed"`
 	Faults record.TypedFaults `json:"faults"`
 	Failed time.Duration      `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
-	LookAt time.Duration      `json:"look_at_ns,omitempty"` // see record.Run.FailureTime
+	LookAt time.Duration      `json:"look_at_ns,omitempty"` // the moment at which to inspect the run
 }
 
 // keep remembers a run if it is among those with the fewest faults.
@@ -114,6 +121,7 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 func (e *explorer) shrink(ctx context.Context, g *Group) {
 	for _, run := range g.runs[:min(len(g.runs), seedsTried)] {
 		s := e.newShrinking(g, run, nil)
+		// Try the cheapest first: no faults, then those before the failure, and then all.
 		if s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults) {
 			g.Shrunk = &s.Shrunk
 			s.reduce(ctx)
@@ -157,8 +165,8 @@ type shrinker struct {
 	*explorer
 	Shrunk
 	group *Group
-	limit time.Duration // see chaosLine.block
-	runs  int
+	limit time.Duration // if not 0, shortens the "faults" blocks to this length
+	runs  int           // how many candidates it has tried
 	// passed has the texts that did not show the failure, so that none runs twice.
 	passed map[string]bool
 	// omitPowerCutHeader leaves out the line that asks for power cuts.
@@ -241,9 +249,9 @@ func (s *shrinker) fails(ctx context.Context, faults []record.TimedFault) bool {
 	return s.failsWithinLimits(ctx, faults, repairs)
 }
 
-// failsWithinLimits implements fails. A run in which limits have rejected faults does not count.
-// That is common with "keeping", because states differ slightly from run to run. It then retries
-// without the rejected faults, at most repairs times.
+// failsWithinLimits implements fails. A run does not count if a limit of the suite has rejected one
+// of its faults. That is common with the limit "keeping RULE", which depends on states that differ
+// slightly from run to run. It then retries without the rejected faults, at most repairs times.
 func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
 	v := s.variant(s.Seed, faults)
 	if ctx.Err() != nil || s.passed[string(v.src)] {

@@ -16,7 +16,7 @@ import (
 // blocks replace the chaos lines.
 type suiteText struct {
 	lines  []string
-	chaos  map[int]*chaosLine // by number
+	chaos  map[int]*chaosLine // by line number
 	params []string           // the lines for params of included files that the user has set
 }
 
@@ -80,7 +80,8 @@ func newText(s *suite.Suite, src []byte, added string) *suiteText {
 	return t
 }
 
-// keepSettings lets variants have the seed and the params of the search, also when they run without its flags.
+// keepSettings writes the params of the search into the text, and removes its own seed line, so
+// that a variant reproduces its run without any command-line flags.
 func (t *suiteText) keepSettings(s *suite.Suite) {
 	if s.SeedLine > 0 { // Config.Head has the seed
 		t.lines[s.SeedLine-1] = ""
@@ -106,12 +107,13 @@ func (t *suiteText) randomFaults(r *record.Run, v suiteVariant) (faults []record
 	return faults
 }
 
-// suiteVariant is a text that a simulation runs.
+// suiteVariant is a rewritten text of the suite, for a simulation to run.
 type suiteVariant struct {
 	src []byte
-	// origins has the number of each line in the suite, or 0. It is nil if the lines are the same.
+	// origins has, for each line of src, its line number in the original suite, or 0 if it was
+	// added. It is nil if the lines are the same.
 	origins []int
-	// processKills is sim.Spec.ProcessKills.
+	// processKills makes each kill end only the process, instead of cutting the power.
 	processKills bool
 }
 
@@ -137,7 +139,9 @@ func (t *suiteText) withChaosLines() (v suiteVariant) {
 	return v
 }
 
-// withScriptedFaults is like drawn, but begins with head, and replaces each line "lab chaos" with a block that has its faults.
+// withScriptedFaults returns the text with the lines head in front, and with each chaos line
+// replaced by a "faults" block that lists that line's faults. If limit is not 0, it caps the length
+// of the blocks.
 func (t *suiteText) withScriptedFaults(head []string, faults []record.TimedFault, limit time.Duration) (v suiteVariant) {
 	v.add(0, head...)
 	v.add(0, t.params...)

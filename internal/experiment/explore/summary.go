@@ -9,11 +9,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/fault"
 )
 
-// Summary is what a study keeps of each run.
+// Summary is what a study keeps of each run. A study runs a suite with many combinations of params,
+// to compare its measures.
 type Summary struct {
 	Seed uint64 `json:"seed"`
-	// Failure is the first failure, or "" if the run passed. BrokeOff is set if a failure has left more than
-	// checks undone, so that the measures cover only a part of the suite.
+	// Failure is the first failure, or "" if the run passed. BrokeOff is set if the failure made
+	// the run skip steps other than checks, so that the measures cover only a part of the suite.
 	Failure  string `json:"failure,omitempty"`
 	BrokeOff bool   `json:"broke_off,omitempty"`
 	// Mild replaces Failure if the churn was too mild to take any peer down. Such a run is a valid
@@ -46,8 +47,9 @@ func summaryOf(seed uint64, r *record.Run, failure *Group, warnings []WarningSum
 	return s
 }
 
-// brokeOff reports whether a failure has left more than checks undone. A failure within a loop skips its later
-// rounds, and so may a problem, although the record has no steps for them.
+// brokeOff reports whether a failure made the run skip steps other than checks. A failure within a
+// loop always counts, because it skips the later rounds, which the record does not list. So does a
+// problem outside the steps, such as a crash.
 func brokeOff(r *record.Run) bool {
 	if len(r.Problems) > 0 || !r.Over {
 		return true

@@ -15,7 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Task is a shard for another machine. That machine cannot parse the suite, because it may lack its commands.
+// Task asks another machine to run one shard of a search, that is, a part of its seeds. It carries
+// all that the machine needs from the parsed suite, because that machine may not know the suite's
+// commands, and then cannot parse it.
 type Task struct {
 	// Spec has the text to search, with all its chaos. ChaosLines are the numbers of these lines.
 	Spec       sim.Spec
@@ -24,12 +26,15 @@ type Task struct {
 	File  string
 	Peers []string
 
-	// For these fields, see Config. Spent is the part of For that is over.
+	// First and Last are the seeds of the whole search, and Share selects this shard's part. For is
+	// the time budget, or 0, and Spent is how much of it is used up. The shard runs up to the seed
+	// AtLeast even after that time. Study is set if the seeds only number the runs of a study.
 	First, Last, AtLeast uint64
 	Share                Shard
 	For, Spent           time.Duration
 	Study                bool
-	// Probe is the checksum of the run of the seed First, or "" if its simulation broke.
+	// Probe is the checksum of the sender's run of the seed First, or "" if its simulation broke.
+	// The machine must get the same, which shows that both simulate alike.
 	Probe string
 }
 
@@ -51,11 +56,12 @@ func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) erro
 	}
 	results := json.NewEncoder(out)
 	var reported time.Time
+	// A new kind of failure is reported without delay.
 	e.cfg.Found = func(*Group) { reported = time.Time{} }
 	e.cfg.Status = func(string) {
 		if time.Since(reported) >= reportEvery {
 			reported = time.Now()
-			_ = results.Encode(e.shard()) // the last result has the same error
+			_ = results.Encode(e.shard()) // if this fails, the final Encode below fails too
 		}
 	}
 	e.began = time.Now().Add(-t.Spent)

@@ -7,7 +7,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Totals say what the runs of a search have done, and what they have not seen.
+// Totals add up the faults, operations and warnings of all runs of a search, so that its report can
+// say how much was tested.
 type Totals struct {
 	// Faults counts the faults that the suite has caused, by their kind.
 	Faults map[string]int `json:"faults"`
@@ -15,7 +16,8 @@ type Totals struct {
 	Operations map[record.Outcome]int `json:"operations"`
 	// DuringFaults counts the requests of workloads that overlapped one of these faults.
 	DuringFaults record.RequestCounts `json:"during_faults"`
-	// KeptUnsynced is set if it is in any run.
+	// KeptUnsynced is set if some run killed a server without dropping its unsynced writes, so that
+	// a power loss was not tested.
 	KeptUnsynced bool `json:"kept_unsynced,omitempty"`
 	// Warnings are in the order of their lines.
 	Warnings []WarningSum `json:"gaps"`

@@ -10,7 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// waitsByLine is measure.Waits, but tells lines with the same text apart.
+// waitsByLine returns how long each expectation of a run has waited, as one measure for each line.
+// measure.Waits groups steps by their text, so lines with the same text first get their file and
+// line number as a prefix.
 func waitsByLine(r *record.Run) []record.Measure {
 	places, repeated := map[string]record.Place{}, map[string]bool{}
 	for _, s := range r.Steps {

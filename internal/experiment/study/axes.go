@@ -15,6 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
+// A study runs a suite with every combination of the values of some params. Each flag such as
+// --vary n=10,20,50 gives one axis: a param and its values. Each combination is called a point.
+
 const (
 	// mostValues limits the columns of a chart, and mostPoints the suites and runs that a study keeps.
 	mostValues = 50
@@ -55,7 +58,8 @@ func ReadAxes(texts []string, replaced func(earlier, later string)) (axes []repo
 // listItem matches a value and the comma after it. A backslash makes a comma a part of the value.
 var listItem = regexp.MustCompile(`((?:\\,|[^,])*),`)
 
-// readAxis reads NAME=V1,V2,…. It sorts values that have a scale. A value that is repeated counts once.
+// readAxis parses NAME=V1,V2,…. It sorts the values if all are comparable numbers or durations. A
+// value that is repeated counts once.
 func readAxis(text string) (a report.Axis, err error) {
 	name, list, _ := strings.Cut(text, "=")
 	if name == "" || list == "" {
@@ -76,7 +80,8 @@ func readAxis(text string) (a report.Axis, err error) {
 	return a, nil
 }
 
-// valueRange matches FROM..TO and FROM..TO:STEP, with their units.
+// valueRange matches FROM..TO and FROM..TO:STEP. Its six groups are each number followed by its
+// unit.
 var valueRange = regexp.MustCompile(`^(-?[\d.]*\d)([^\d.\\]*)\.\.(-?[\d.]*\d)([^\d.:]*)(?::([\d.]*\d)(\D*))?$`)
 
 // expandRange returns the values of a range, or else the text itself.

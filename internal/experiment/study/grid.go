@@ -1,6 +1,9 @@
-// Package study runs a suite with all combinations of the values of some params, and collects its measures. A
-// study is one search of package explore, whose seeds number the runs of all points. So it has the runners, the
-// shards and the pods of a search.
+// Package study runs a suite with all combinations of the values of some params, and collects its
+// measures. Each combination is a point, and gets several runs with different seeds.
+//
+// A study is implemented as one search of package explore, in which each "seed" is really the
+// number of a run among those of all points. That way, a study can be split into shards and run on
+// Kubernetes pods, just as a search can.
 package study
 
 import (
@@ -14,7 +17,7 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Grid has all that decides the runs of a study. Its JSON is enough for a pod.
+// Grid has all that decides the runs of a study. Its JSON is all that a remote pod needs.
 type Grid struct {
 	Axes []report.Axis
 	// Points are in the order of Combinations.
@@ -48,7 +51,8 @@ func (g *Grid) Name(number uint64) string {
 	return fmt.Sprintf("%s, seed %d", report.Label(g.Axes, g.Points[point].Values), seed)
 }
 
-// Runner returns the runner of the search. runners has one for each point.
+// Runner returns the runner for the search. It translates the number of a run, which arrives as the
+// seed, to a point and a real seed. runners has one for each point.
 func (g *Grid) Runner(runners []explore.Runner) explore.Runner {
 	return func(ctx context.Context, numbered *sim.Spec) (*record.Run, error) {
 		point, seed := g.Locate(numbered.Seed)

@@ -11,9 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
-// This file fills the fields that study.json had before it had a format. Other programs read them.
+// Early releases wrote study.json in a simpler layout, with one series of points for each measure.
+// Other programs still read those fields, so this file fills them in beside the current ones.
 
-// addSeries sets the Param, the Values and the Series of a study.
+// addSeries sets the legacy fields Param, Values and Series. They can describe only a study that
+// varies one param over positive integers, and use only the runs that passed.
 func (g *Grid) addSeries(s *report.Study) {
 	s.Param, s.Values, s.Series = g.Axes[0].Name, []int{}, []report.Series{}
 	if len(g.Axes) > 1 {
@@ -49,6 +51,7 @@ var hadTheory = map[string][]string{
 // seriesOf returns the series of a measure. It has no points unless that is a duration or a rate.
 func seriesOf(m report.StudyMeasure, values []int, passed [][]report.Trial) report.Series {
 	series := report.Series{Name: m.Name, Rate: m.Unit == record.PerSecond}
+	// per converts the values to the legacy units: seconds, or events per second.
 	per, known := map[record.Unit]record.Number{record.Nanoseconds: record.Number(time.Second), record.PerSecond: 1}[m.Unit]
 	if !known {
 		return series

@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/report"
 )
 
+// This file turns the runs of a study into its report. A point is one combination of param values,
+// a trial is one run at a point, and a cell has the statistics of one measure over the trials of
+// one point.
+
 // Results returns the study for the runs that have ended, which are in the order of their numbers. Failed runs
 // count like the others, because a suite often fails just where its figures are bad.
 func (g *Grid) Results(runs []explore.Summary) *report.Study {
@@ -20,6 +24,8 @@ func (g *Grid) Results(runs []explore.Summary) *report.Study {
 		Axes: g.Axes, Measures: g.measures(runs),
 	}
 	byPoint := make([][]explore.Summary, len(g.Points))
+	// A run is "mild" if its churn took no peer down. That is a valid baseline, unless all runs
+	// are.
 	allMild := uint64(len(runs)) == g.Size() && !slices.ContainsFunc(runs, func(r explore.Summary) bool { return r.Mild == "" })
 	for _, run := range runs {
 		if allMild {
@@ -99,6 +105,8 @@ func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
 	s.Points, s.Trials = append(s.Points, p), append(s.Trials, trials...)
 }
 
+// trial converts the summary of a run for the report, and attaches its warnings to the measures
+// that they concern.
 func (g *Grid) trial(run explore.Summary) report.Trial {
 	t := report.Trial{Failure: run.Failure, BrokeOff: run.BrokeOff, Measures: slices.Concat(run.Measures, run.Waits)}
 	t.Point, t.Seed = g.Locate(run.Seed)
@@ -122,7 +130,8 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 	return t
 }
 
-// parentMeasure returns the name under which a run has the warnings of a measure. The parts of a spread share those of the whole.
+// parentMeasure returns the name under which a run stores the warnings of a measure. For a part of
+// a larger measure, such as NAME.reached, that is the name of the whole.
 func (p Point) parentMeasure(name string) string {
 	for _, m := range p.Suite.Measures {
 		if m.Name == name && m.Whole != nil {

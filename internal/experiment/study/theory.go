@@ -14,7 +14,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
-// formula is the expected number for a statistic of a measure. 0 means unknown. Package predict explains them.
+// If a study varies the number of peers, its charts can show what the theory of SWIM and gossip
+// predicts beside the measured values. This file recognizes the measures for which there is a
+// formula, by the events at which they start and end.
+
+// formula is the predicted number for one statistic of a measure, or 0 if that is unknown. name
+// describes it in the report.
 type formula struct {
 	statistic, name string
 	number          record.Number

@@ -9,13 +9,13 @@ import (
 	"strconv"
 )
 
-// Client sends requests to nodes, one at a time.
+// Client sends requests to Maelstrom nodes, one at a time, over a Wire, which carries all messages.
 type Client struct {
 	wire    *Wire
 	name    string
 	last    int          // the ID of the latest request
 	answers chan Message // to the latest request, or late ones to requests before
-	forInit bool         // the client belongs to Init, so its requests never wait
+	forInit bool         // it sends "init", which a restarted node gets before other requests
 }
 
 // Client returns a new client. Close it after use.
@@ -54,6 +54,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 	body := maps.Clone(request)
 	body["msg_id"] = c.last
 	c.wire.mu.Lock()
+	// Remember the request, so that it can be sent again if the node restarts.
 	if request["type"] == "topology" {
 		c.wire.topologies[node] = body
 	}
@@ -63,7 +64,7 @@ func (c *Client) Call(ctx context.Context, node string, request Body) (Answer, e
 		select {
 		case m := <-c.answers:
 			var a Answer
-			_ = json.Unmarshal(m.Body, &a) // read has checked that it is an object
+			_ = json.Unmarshal(m.Body, &a) // parseMessage has checked that it is an object
 			c.wire.repairAnswer(m.Src, a)
 			switch id := a["in_reply_to"]; {
 			case string(id) == strconv.Itoa(c.last):

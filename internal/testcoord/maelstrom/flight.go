@@ -11,16 +11,19 @@ import (
 // node cannot know that its link is busy, and expects no loss without a fault.
 const linkQueueBytes = 64 << 20
 
-// inFlightMessage is a message on its way. It implements network.Cargo. The wire's lock is held for all methods.
+// inFlightMessage is a message on its way through the simulated network. It implements
+// network.Cargo: the network asks it for its Path, and then tells it through HandleEvent whether it
+// has arrived or was lost. The wire's lock is held for all methods.
 type inFlightMessage struct {
 	Message
 	wire         *Wire
-	latency      time.Duration // see Wire.SetLatency
-	betweenNodes bool          // whether it meets links and faults
-	announced    bool
+	latency      time.Duration // the random base delay of this message
+	betweenNodes bool          // only such messages are subject to link settings and faults
+	announced    bool          // whether its sending has been reported
 }
 
-// Path implements transit.Load. Each message has its own latency, so it may overtake others.
+// Path returns the delays and faults that apply to the message. Each message has its own latency,
+// so it may overtake others.
 func (f *inFlightMessage) Path(bool) transit.Path {
 	way := transit.Conditions{Delay: f.latency}
 	if !f.betweenNodes {
@@ -41,14 +44,15 @@ func (f *inFlightMessage) HandleEvent(o transit.Event) {
 	case f.wire.closed:
 	case o.What == transit.Arrived:
 		f.arrive()
-	case !f.announced && o.Fault != "":
+	case !f.announced && o.Fault != "": // a fault drops it as it is sent
 		f.announce(o.Fault)
 	default:
 		f.drop(o.Fault)
 	}
 }
 
-// announce reports that the message was sent, unless that was done already. lost may be "".
+// announce reports that the message was sent, unless that was done already. lost names the fault
+// that drops it right away, or is "".
 func (f *inFlightMessage) announce(lost string) {
 	if f.announced {
 		return
@@ -68,6 +72,7 @@ func (f *inFlightMessage) arrive() {
 	f.Duplicate = true // if it arrives again
 }
 
+// drop reports that the message was lost on its way. fault is "" if the queue of a link was full.
 func (f *inFlightMessage) drop(fault string) {
 	f.announce("")
 	if fault == "" {

@@ -8,6 +8,9 @@ import (
 	"strings"
 )
 
+// Maelstrom rejects any message that deviates from its protocol. A lenient wire instead accepts the
+// mistakes whose meaning is clear, and warns that Maelstrom would not. This file has these repairs.
+
 // Tolerates reports whether the wire accepts a mistake that Maelstrom does not. If so, it tells the user.
 func (w *Wire) Tolerates(node string, mistake error) bool {
 	if w.Lenient {

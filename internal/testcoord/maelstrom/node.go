@@ -20,7 +20,11 @@ const (
 	maxWaiting = 256 << 20
 )
 
-// Node is the connection of a program. Write receives the program's standard output.
+// Node connects one running program to the Wire, which carries all messages. Write receives the
+// program's standard output, and the goroutine feed writes to its standard input.
+//
+// A restarted program must read the request "init" before anything else, so other messages are held
+// back until Wire.Init has sent it.
 type Node struct {
 	wire *Wire
 	name string
@@ -31,13 +35,13 @@ type Node struct {
 	// unread and size count the lines that feed has not begun to write, and their bytes.
 	unread, size atomic.Int64
 
-	changed     *sync.Cond // has the lock of the wire; signals a change of the fields below
-	since       time.Duration
-	waiting     [][]byte  // guarded by the lock; lines for the program
-	starting    bool      // guarded by the lock; the program was restarted, and Init has not ended
-	hasInit     bool      // guarded by the lock; "init" is on its way to the program
-	heldForInit []Message // guarded by the lock; the messages that wait for Init
-	closed      bool      // guarded by the lock
+	changed     *sync.Cond    // has the lock of the wire; signals a change of the fields below
+	since       time.Duration // when the program was connected
+	waiting     [][]byte      // guarded by the lock; lines for the program
+	starting    bool          // guarded by the lock; the program was restarted, and Init has not ended
+	hasInit     bool          // guarded by the lock; "init" is on its way to the program
+	heldForInit []Message     // guarded by the lock; the messages that wait for Init
+	closed      bool          // guarded by the lock
 }
 
 // Connect connects a program to the wire, in place of an older one with this name. in is its standard
@@ -72,7 +76,8 @@ func (w *Wire) Unread(node string) int {
 	return 0
 }
 
-// Close disconnects the program. Messages that it has not read are lost, and so are those in its uplink.
+// Close disconnects the program. Messages that it has not read are lost, and so are those that it
+// has sent but that still queue for its outgoing link.
 func (n *Node) Close() {
 	n.wire.mu.Lock()
 	defer n.wire.mu.Unlock()
@@ -92,6 +97,8 @@ func (n *Node) close() {
 
 // put adds a message for the program, if there is room. The wire's lock is held.
 func (n *Node) put(m Message) bool {
+	// After a restart, hold all messages until "init" is queued, and those of clients until Init
+	// ends.
 	if n.starting && !m.fromInit && (!n.hasInit || n.wire.isClient(m.Src)) {
 		n.heldForInit = append(n.heldForInit, m)
 		return true

@@ -6,7 +6,8 @@ import (
 	"slices"
 )
 
-// service answers a request of a node.
+// service is one of Maelstrom's built-in services, which nodes can send requests to. It returns the
+// answer to a request from the node named from.
 type service func(from string, request map[string]json.RawMessage) Body
 
 // newServices returns the key-value stores and the clock that nodes can use.
@@ -33,8 +34,8 @@ func keyOf(request map[string]json.RawMessage) string {
 	return Text(request["key"])
 }
 
-// apply returns the answer to a request whose key has the value old, and the value that it writes. old is
-// nil if the key does not exist, and written if the request writes nothing.
+// apply executes a read, write or cas on a key whose value is old, or nil if the key does not
+// exist. It returns the answer, and the value to store, or nil if the request writes nothing.
 func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body, written json.RawMessage) {
 	fail := func(code int, text string) (Body, json.RawMessage) {
 		return Body{"type": "error", "code": code, "text": text}, nil
@@ -59,10 +60,10 @@ func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body
 	return fail(KeyDoesNotExist, "there is no key "+Text(request["key"]))
 }
 
-// sequential returns a sequentially consistent store that keeps its last states. It answers from a
-// random one of them, but never from an older state than this node has seen before. A request that
-// would change the chosen state runs on the newest state instead. Any other request runs on the
-// chosen state, even if it is a write.
+// sequential returns a sequentially consistent store that remembers its last kept states. It
+// answers from a random one of them, but never from an older state than this node has seen before.
+// A request that would change the chosen state runs on the newest state instead. Any other request
+// runs on the chosen state, even if it is a write.
 func sequential(chance *rand.Rand, kept int) service {
 	type write struct {
 		key string
@@ -74,6 +75,7 @@ func sequential(chance *rand.Rand, kept int) service {
 	seen := map[string]int{} // the number of the newest state that each node has seen
 	return func(from string, request map[string]json.RawMessage) Body {
 		key, oldest := keyOf(request), max(seen[from]-first, 0)
+		// Pick a state. The key's value there is the one that the next write to that key replaced.
 		at, old := oldest+chance.IntN(len(writes)+1-oldest), newest[key]
 		if i := slices.IndexFunc(writes[at:], func(w write) bool { return w.key == key }); i >= 0 {
 			old = writes[at+i].old

@@ -5,7 +5,8 @@ import "peerlab.example/peerlab/internal/network"
 // Traffic counts messages. A message is received when it reaches a client, a service or a node.
 type Traffic struct{ Sent, Received int }
 
-// Traffic counts the messages from and to clients, and all others.
+// Traffic returns two counts: of the messages from and to clients, and of those among nodes and
+// services.
 func (w *Wire) Traffic() (clients, servers Traffic) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

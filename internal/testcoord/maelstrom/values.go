@@ -7,6 +7,9 @@ import (
 	"time"
 )
 
+// When a broadcast loses a value, the report shows where it got stuck. For that, the wire looks for
+// chosen numbers in all messages between nodes, and remembers which messages carried them.
+
 // Hop is one message between nodes that had a value.
 type Hop struct {
 	ID        int // of the message
@@ -36,7 +39,8 @@ func (w *Wire) Follows(value int) bool {
 	return ok
 }
 
-// see looks for values in a message.
+// see adds a hop to each followed value that occurs in the message. lost is the fault that dropped
+// the message, or "".
 func (v valueHops) see(m Message, at time.Duration, lost string) {
 	const most = 8 // hops for each value
 	if len(v) == 0 {
@@ -44,11 +48,12 @@ func (v valueHops) see(m Message, at time.Duration, lost string) {
 	}
 	for number := range bytes.FieldsFuncSeq(m.Body, func(r rune) bool { return r != '.' && (r < '0' || r > '9') }) {
 		whole, _, _ := bytes.Cut(number, []byte("."))
-		n, _ := strconv.Atoi(string(whole)) // no value is 0, or too large
+		n, _ := strconv.Atoi(string(whole)) // after an error, n is no followed value
 		hops, followed := v[n]
 		if !followed {
 			continue
 		}
+		// Replace the previous hop, unless it was a loss and there is still room.
 		if last := len(hops) - 1; last >= 0 && (hops[last].Lost == "" || len(hops) == most) {
 			hops = hops[:last]
 		}

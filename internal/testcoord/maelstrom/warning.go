@@ -8,7 +8,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// SuchAs returns an error with the text "MISTAKE, such as EXAMPLE". Tell knows its two parts.
+// SuchAs returns an error with the text "MISTAKE, such as EXAMPLE". It keeps the two parts
+// separate, so that WarnOnce can recognize the same mistake with another example.
 func SuchAs(mistake string, example any) error { return &exampleError{mistake, example} }
 
 type exampleError struct {

@@ -20,7 +20,8 @@ type Config struct {
 	Seed uint64
 	// Links are those between nodes. They never affect clients and services.
 	Links network.Links
-	// Lenient accepts some messages that Maelstrom refuses, if their meaning is clear. See Tolerates.
+	// Lenient accepts some messages that Maelstrom rejects, with a warning, if their meaning is
+	// clear.
 	Lenient bool
 	// Note tells the user what a program does wrong. It is called once for each kind of mistake,
 	// and may be nil.
@@ -31,8 +32,8 @@ type Config struct {
 	// Dropped is called if a message is lost after Carried, and may be nil. fault is "" if a link had no
 	// room for it. It must not block.
 	Dropped func(m Message, fault string)
-	// Arrived is called when a message reaches the place of a node, and may be nil. taken is false if
-	// the node does not run, or reads too slowly. It must not block.
+	// Arrived is called when a message arrives for a node, and may be nil. taken is false if the
+	// node is down, or reads too slowly. It must not block.
 	Arrived func(m Message, taken bool)
 }
 
@@ -53,15 +54,15 @@ type Wire struct {
 	services map[string]service   // guarded by mu
 	latency  func() time.Duration // guarded by mu; between nodes and services
 	rules    []network.Fault      // guarded by mu
-	servers  int                  // guarded by mu; see Stats
-	received receivedCounts       // guarded by mu; see Traffic
+	servers  int                  // guarded by mu; the number of messages among nodes and services
+	received receivedCounts       // guarded by mu; the delivered messages
 	values   valueHops            // guarded by mu
 
 	topologies  map[string]Body // guarded by mu; the last request "topology" to each node
 	initialized map[string]bool // guarded by mu; the nodes for which Init was called
 
 	warnMu sync.Mutex
-	warned map[string]bool // guarded by noting
+	warned map[string]bool // guarded by warnMu
 }
 
 // New returns a wire without nodes.
@@ -158,7 +159,7 @@ func (w *Wire) deliver(m Message) {
 		}
 	case w.services[m.Dest] != nil:
 		var request map[string]json.RawMessage
-		_ = json.Unmarshal(m.Body, &request) // read has checked it
+		_ = json.Unmarshal(m.Body, &request) // parseMessage has checked it
 		w.checkCreate(m, request)
 		answer := w.services[m.Dest](m.Src, request)
 		answer["in_reply_to"] = request["msg_id"]

@@ -6,6 +6,12 @@ import (
 	"strings"
 )
 
+// This file looks for cycles in the dependency graph of transactions. Each cycle is an anomaly, and
+// the kinds of its edges decide which isolation levels forbid it. The edges are Adya's: ww
+// (overwrote), wr (read from) and rw (missed a write), and also the order of real time and of a
+// client's session. A "set" is a strongly connected component, and a "state" is a node of the
+// search; state/2 is its transaction.
+
 // findCycles reports one cycle from each strongly connected component of the dependency graph at a
 // level. It skips components that contain a transaction from a cycle of a weaker level.
 func (c *checker) findCycles(level Level) {
@@ -21,7 +27,9 @@ func (c *checker) findCycles(level Level) {
 	}
 }
 
-// findOrderedCycles reports the cycles that strong models forbid in addition to those of their level.
+// findOrderedCycles handles the strong models, such as strong-session-serializable. They forbid the
+// cycles of an isolation level even if these close only through an edge of session or real-time
+// order.
 func (c *checker) findOrderedCycles(strong []Model) {
 	if slices.ContainsFunc(strong, func(m Model) bool { return m.rules().order == session }) {
 		c.orderSessions()
@@ -29,7 +37,7 @@ func (c *checker) findOrderedCycles(strong []Model) {
 	done := map[modelRules]bool{}
 	for _, m := range strong {
 		r := m.rules()
-		if r.order == ww || done[r] {
+		if r.order == ww || done[r] { // ww, the zero value, means that the model adds no order
 			continue
 		}
 		done[r] = true
@@ -88,7 +96,7 @@ func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
 type cycleSearch struct {
 	*checker
 	level Level
-	order dependencyKind // is followed even if the level does not need it
+	order dependencyKind // a kind of edge to follow besides those of the level
 	set   []int          // by state: the number of its set, or 0
 }
 
@@ -160,6 +168,8 @@ func (s *cycleSearch) shortest(set []int) (cycle []edge) {
 		}
 	}
 	for v := last; v.before != nil; v = v.before {
+		// Real-time and session order are transitive, so merge consecutive edges of the same such
+		// kind.
 		if n := len(cycle); n > 0 && v.dependencyKind >= realtime && cycle[n-1].dependencyKind == v.dependencyKind {
 			cycle[n-1].from = v.from
 			continue

@@ -14,7 +14,8 @@ type modelRules struct {
 	forbids   string // kinds of anomalies, with blanks between them
 	overlooks string // kinds that break the model's definition, but that Elle accepts
 	unchecked string // what the definition demands beyond these kinds
-	// Some models forbid the cycles of a level also if they need the order of sessions or of time.
+	// A strong model also forbids the cycles of its level that include edges of the kind order,
+	// which is session or realtime. For other models, order has the zero value, ww.
 	level Level
 	order dependencyKind // session or realtime; ww for other models
 }

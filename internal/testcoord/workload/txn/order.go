@@ -21,9 +21,9 @@ const (
 	ww       dependencyKind = iota // the second wrote to a key after the first
 	wr                             // the second read a write of the first
 	rw                             // the first missed a write of the second
-	conflict                       // the same, and there is a key to which both wrote
+	conflict                       // like rw, and there is a key to which both wrote
 	realtime                       // the first ended before the second began
-	session                        // the same, and both have the same client
+	session                        // like realtime, and both have the same client
 )
 
 // reasons has the weakest level that forbids cycles with each reason, and a text. The arguments of the
@@ -58,9 +58,9 @@ func (c *checker) addWriteOrder(k *key, before, w *write) {
 	}
 }
 
-// orderWrites finds the order of the writes to a key. The longest read of a list shows it, and all
-// writes that it lacks came later. Reads of a register show no order, except for what checkReads
-// found.
+// orderWrites adds the ww edges of a key. For a list, the longest read shows the order of the
+// writes, and all writes that it lacks came later. For a register, the only known order comes from
+// transactions that read it and then wrote it, which checkReads has already added.
 func (c *checker) orderWrites(k *key) {
 	var last, lastOK *write // lastOK is for read-uncommitted, which ignores unknown outcomes
 	follow := func(w *write) {
@@ -92,7 +92,8 @@ func (c *checker) orderWrites(k *key) {
 	}
 }
 
-// orderReads puts the reads of a key between its writes.
+// orderReads adds the edges of the reads of a key: from the last write that a read saw, and to the
+// next writes, which it missed.
 func (c *checker) orderReads(k *key) {
 	const most = 100 // limits the memory if a database does not show new writes
 	for _, r := range k.reads {

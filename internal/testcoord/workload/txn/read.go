@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// checkOwn compares the reads of a transaction with its own earlier steps.
+// checkOwn checks that each read of transaction t agrees with the transaction's own earlier reads
+// and writes.
 func (c *checker) checkOwn(t int) {
 	type state struct {
 		value []int
@@ -51,6 +52,8 @@ func (c *checker) checkReads(t int) (reads []*read) {
 			continue // it is unknown when the key had this value
 		}
 		last := r.last()
+		// If the last value comes from another transaction that wrote to the key again later, this
+		// read saw an intermediate state.
 		foreign := last != nil && last.txn != t && last.txn != nobody
 		early := foreign && last.step != lastWrite(c.txns[last.txn].Steps, s.Key)
 		if early {
@@ -98,7 +101,9 @@ func (c *checker) checkUpdates() {
 	}
 }
 
-// checkValue finds the write of a value that a step read.
+// checkValue looks up the write of a value that r has read, and adds it to r.saw. It reports values
+// that nobody wrote, that appear twice, that come from a failed transaction, or that r's own
+// transaction writes only after this step.
 func (c *checker) checkValue(r *read, step, value int) {
 	w := r.key.writes[value]
 	if w == nil {
