@@ -54,7 +54,8 @@ type faultStep struct {
 	fail          context.CancelCauseFunc
 	active        sync.WaitGroup // the goroutines of the faults that have not ended
 
-	due        int         // how many faults were due and allowed
+	// due counts the faults that were due and that the limits allowed.
+	due        int
 	waited     int         // how many faults had to wait for their peers
 	scripted   bool        // whether the source is a List, so that each skipped fault is reported
 	mustInject bool        // whether the step is inconclusive without an effective fault

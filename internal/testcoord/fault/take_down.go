@@ -8,8 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// This file has the timed faults that take a peer down: kills, stops and freezes. They wait until
-// no step uses the peer; see peerClaims.
+// This file has the kills, stops and freezes of chaos, churn and "faults" blocks. Each takes a peer
+// down for the length of the fault, and then brings it back. It first waits until no step is
+// running a command at that peer, because the suite's commands are not written to survive a kill.
+// The bootstrap service is handled like a peer with the name bootstrapClaim.
 
 // takeDownWhenIdle takes each peer of a fault down as soon as no step uses it. The peers that need
 // not wait are recorded as one fault.
@@ -41,12 +43,13 @@ func (p *faultStep) stopBootstrap(ctx context.Context, f chaos.Fault) {
 	}
 }
 
-// whenPeerIdle calls do in the background as soon as no step uses the peer. The peer counts as down
-// from now on.
+// whenPeerIdle calls do in the background as soon as no step uses the peer. For limits such as "at
+// most 1 down", the peer counts as down from now on.
 //
-// The fault is skipped if a step keeps the peer until the span ends, if a step has stopped or
-// frozen it, or if the limits no longer allow the fault after the wait. If atOnce is true, the
-// caller must record the fault. Otherwise, whenPeerIdle does that.
+// The fault is skipped if a step keeps the peer until the time for faults is over, if a step has
+// stopped or frozen it, or if the limits no longer allow the fault after the wait. atOnce reports
+// that the fault begins without waiting, and the caller must then record it. Otherwise,
+// whenPeerIdle records it when it begins.
 func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce bool) {
 	awake := func() bool { return name == bootstrapClaim || p.crew.Awake(name) }
 	take, waits := p.claims.want(name)
@@ -54,22 +57,24 @@ func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce 
 	if waits {
 		p.waited++
 	}
-	back, over := func() {}, func() {}
+	countAsUp, stopAwaiting := func() {}, func() {}
 	if name != bootstrapClaim {
-		back = p.down.hold([]string{name})
+		countAsUp = p.down.hold([]string{name})
 	}
-	if p.churn == nil { // under churn, there may be no moment at which all peers are back
-		over = p.claims.await(name)
+	// Let whoever waits for all peers to be back also wait for this fault. Churn is exempt, because
+	// that moment may never come.
+	if p.churn == nil {
+		stopAwaiting = p.claims.await(name)
 	}
 	p.active.Go(func() {
-		defer over()
-		defer back()
-		open, stop := p.stepCtx, func() {}
+		defer stopAwaiting()
+		defer countAsUp()
+		mayBegin, stop := p.stepCtx, func() {}
 		if p.Gate == nil {
-			open, stop = context.WithTimeout(p.stepCtx, max(p.Length-p.elapsed(), Tick))
+			mayBegin, stop = context.WithTimeout(p.stepCtx, max(p.Length-p.elapsed(), Tick))
 		}
 		defer stop()
-		release, err := take(open)
+		release, err := take(mayBegin)
 		if err != nil {
 			p.skip(&p.late, f, "did not happen: a command or another fault kept "+name+" busy until the block ended")
 			return
@@ -102,12 +107,17 @@ func (p *faultStep) stillAllows(f chaos.Fault) bool {
 // takeDownAndRestore ends or freezes a peer for the length of a fault, and brings it back.
 func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name string) error {
 	began := p.elapsed()
-	extra := max(0, p.Length-began) // other faults may keep it from becoming ready
+	// Other faults may keep the peer from becoming ready, so its restart gets the rest of the step
+	// as extra time.
+	extra := max(0, p.Length-began)
 	if f.Kind != chaos.Freeze {
-		for _, kind := range append([]chaos.Kind{chaos.Clock}, diskStacks...) { // many programs do not start without their disk
+		// End the clock and disk faults that such steps have injected at this peer, because many
+		// programs do not start with a broken disk.
+		for _, kind := range append([]chaos.Kind{chaos.Clock}, diskStacks...) {
 			_ = p.remove(ctx, faultTarget{kind, name}, func(l *stackedFault) bool { return l.played })
 		}
 	}
+	// Until the peer is back, expectations wait for it instead of failing.
 	defer p.crew.Away(name)()
 	if _, err := p.inject(ctx, f); err != nil {
 		return err
@@ -146,7 +156,8 @@ func (p *faultStep) restart(ctx context.Context, f chaos.Fault, name string, ext
 	return p.crew.RestartAfterFault(p.stepCtx, name, extra)
 }
 
-// countDowntime counts a peer that has just come back. Its fault began at a time, and had a length.
+// countDowntime adds the downtime of a peer that has just come back to the step's statistics. began
+// and length are the start and the planned length of its fault.
 func (p *faultStep) countDowntime(began, length time.Duration) {
 	now := p.elapsed()
 	p.mu.Lock()

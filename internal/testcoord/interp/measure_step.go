@@ -8,6 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// Some measures are taken by a step that samples the peers, such as "measure NAME rate METRIC for
+// D". This file has what these steps share.
+
 // peersDownByFault returns those of the peers that churn or chaos has temporarily taken down. A
 // step that measures nothing may pass only if there are such peers.
 func (c *Coordinator) peersDownByFault(names []string) []string {
@@ -16,8 +19,10 @@ func (c *Coordinator) peersDownByFault(names []string) []string {
 
 // activeMeasures tracks the measure steps in progress, so that an expectation can wait for them.
 type activeMeasures struct {
-	mu    sync.Mutex
-	steps map[string][]chan struct{} // guarded by mu; by measure; closed when the step has ended
+	mu sync.Mutex
+	// steps has, for the name of each measure, a channel for each step that has begun to take it.
+	// The channel is closed when that step ends. mu guards the map.
+	steps map[string][]chan struct{}
 }
 
 // begin notes a step that takes some measures, until end is called.

@@ -4,7 +4,8 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// beginSection ends the current section, and begins the next.
+// beginSection ends the current section, and begins the next. A section is a titled part of a
+// suite, under which reports group its steps.
 func (c *Coordinator) beginSection(title string) {
 	c.endSection()
 	s := &record.Section{Title: title, Start: c.Now()}

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// Init sends the request "init" to a node. A restarted node reads it first, and then gets its last
-// request "topology" again. Requests of other clients wait until both are answered. Messages of nodes
-// and services do not, because the node may need them for its answers.
+// Init sends Maelstrom's request "init", which tells a node its name and those of all nodes. A
+// restarted node reads it before any other message, and then gets its last "topology" request
+// again. Requests of other clients are held back until both are answered. Messages from nodes and
+// services are not, because the node may need them for these answers.
 func (w *Wire) Init(ctx context.Context, node string) error {
 	const patience = 10 * time.Second
 	ctx, stop := context.WithTimeout(ctx, patience)
@@ -45,7 +46,8 @@ func (n *Node) finishInit() {
 	n.releaseHeld()
 }
 
-// releaseHeld passes on the early messages that need not wait any longer. The wire's lock is held.
+// releaseHeld offers the held messages to the node again. put holds back those that must still
+// wait. The wire's lock is held.
 func (n *Node) releaseHeld() {
 	early := n.heldForInit
 	n.heldForInit = nil
