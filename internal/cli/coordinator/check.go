@@ -20,8 +20,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runnerOfModeFlag maps each flag that changes the abilities of a runner to the name of that
-// runner.
+// This file implements "peerlab check" and "peerlab fmt", and parses suites (test scripts) for all
+// commands. A suite is always parsed for one runner, the backend that starts its peers, because not
+// every runner can do everything that a suite may ask for.
+
+// runnerOfModeFlag maps the flags --fast and --supervised to the runner that each belongs to.
+// "check" accepts them too, because they change which suites that runner can run.
 var runnerOfModeFlag = map[string]string{"fast": sim.RunnerName, "supervised": "attach"}
 
 func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -68,9 +72,10 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	cmd.Flags().StringVar(&opt.Runner, "runner", "process", "also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
 	for flag, name := range runnerOfModeFlag {
-		own := pflag.NewFlagSet("", pflag.ContinueOnError)
-		runners[slices.Index(runnerNames(), name)].Flags(own)
-		cmd.Flags().AddFlag(own.Lookup(flag))
+		// Let the runner define all its flags in a scratch set, and take only this one from it.
+		runnerFlags := pflag.NewFlagSet("", pflag.ContinueOnError)
+		runners[slices.Index(runnerNames(), name)].Flags(runnerFlags)
+		cmd.Flags().AddFlag(runnerFlags.Lookup(flag))
 	}
 	opt.Params = addSet(cmd.Flags())
 	return cmd
@@ -89,7 +94,8 @@ func describeChecked(r runnerInfo, s *suite.Suite) string {
 	return line
 }
 
-// addSet adds the flag --set, and returns the params that it sets.
+// addSet adds the flag --set NAME=VALUE, which overrides a parameter of a suite. The returned map
+// is filled when the flags are parsed.
 func addSet(flags *pflag.FlagSet) map[string]string {
 	params := map[string]string{}
 	flags.Func("set", "set a param of the suites with `NAME=VALUE`; repeatable", func(text string) error {
@@ -103,7 +109,8 @@ func addSet(flags *pflag.FlagSet) map[string]string {
 	return params
 }
 
-// readOnce returns a function that reads each file only once, so that pipes work.
+// readOnce returns a function that reads files and caches their content. A suite may be parsed
+// several times, but a pipe such as /dev/stdin can be read only once.
 func readOnce() func(path string) ([]byte, error) {
 	files := map[string][]byte{}
 	return func(path string) ([]byte, error) {
@@ -125,7 +132,8 @@ type runnerAbilities interface {
 	Find(of *suite.Suite, path string) error
 }
 
-// suiteParser is a runner whose abilities depend on the suite.
+// suiteParser is implemented by a runner that parses suites itself, because what it can do depends
+// on the content of the suite.
 type suiteParser interface {
 	Parse(file string, src []byte, opt suite.Options) (*suite.Suite, error)
 }
@@ -133,7 +141,7 @@ type suiteParser interface {
 // findPrograms checks that a runner can find the programs of the suites. It prints the missing
 // programs, and the notes of the suites.
 func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) error {
-	var wrong invalidSuitesError
+	var invalid invalidSuitesError
 	for _, s := range suites {
 		for _, note := range s.Notes {
 			_, _ = fmt.Fprintln(std.Err, "note", phrase.Clean(note))
@@ -141,10 +149,10 @@ func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) e
 		find := func(path string) error { return r.Find(s, path) }
 		if missing := s.FindPrograms(find); missing != nil {
 			_, _ = fmt.Fprintln(std.Err, missing)
-			wrong = append(wrong, invalidSuite{s.File, missing})
+			invalid = append(invalid, invalidSuite{s.File, missing})
 		}
 	}
-	return wrong.orNil()
+	return invalid.orNil()
 }
 
 // parseSuites parses all files for a runner, and prints their errors.
@@ -155,32 +163,32 @@ func parseSuites(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, fi
 	}
 	about := r.About()
 	opt.Table, opt.Runners, opt.Runner, opt.Lacks, opt.Facts = table, Runners(), about.Name, r.Lacks, machineFacts(about)
-	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // with its flags
+	opt.Runners[slices.Index(runnerNames(), about.Name)] = about // the chosen runner's abilities depend on its flags
 	if opt.Read == nil {
 		opt.Read = readOnce()
 	}
 	parse := suite.Parse
-	if own, is := r.(suiteParser); is {
-		parse = own.Parse
+	if parser, ok := r.(suiteParser); ok {
+		parse = parser.Parse
 	}
 	var suites []*suite.Suite
-	var wrong invalidSuitesError
+	var invalid invalidSuitesError
 	for _, file := range files {
 		src, err := opt.Read(file)
 		if err != nil {
 			cmdline.PrintError(std.Err, fmt.Errorf("suite: %w", err))
-			wrong = append(wrong, invalidSuite{file, err})
+			invalid = append(invalid, invalidSuite{file, err})
 			continue
 		}
-		one, err := parse(file, src, *opt)
+		parsed, err := parse(file, src, *opt)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, err)
-			wrong = append(wrong, invalidSuite{file, err})
+			invalid = append(invalid, invalidSuite{file, err})
 			continue
 		}
-		suites = append(suites, one)
+		suites = append(suites, parsed)
 	}
-	return suites, wrong.orNil()
+	return suites, invalid.orNil()
 }
 
 func newFmt(std cmdline.Stdio) *cobra.Command {
@@ -229,7 +237,7 @@ func formatFile(std cmdline.Stdio, file string, write, check bool) (changed bool
 	switch {
 	case check && changed:
 		_, err = fmt.Fprintln(std.Out, file)
-	case check || write && !changed:
+	case check || write && !changed: // nothing to print or write
 	case write:
 		if err = cmdline.ReplaceFile(file, formatted); err != nil {
 			err = fmt.Errorf("format %s: %w", file, atomicfile.Reason(err))

@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// pressureEnv may name the file that has the load of the machine.
+// pressureEnv is the environment variable that overrides the path of the file with the kernel's CPU
+// pressure statistics.
 const pressureEnv = "PEERLAB_CPU_PRESSURE"
 
 // cpuWait returns a function that reads how long tasks have waited for a CPU (Linux PSI), or nil if

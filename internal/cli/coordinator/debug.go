@@ -19,8 +19,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// breakpointHint is a conditional breakpoint for Delve. It uses variables that package seeded adds
-// to the runtime.
+// breakpointHint is an example of a conditional breakpoint for Delve. runtime.Peer and
+// runtime.Seconds are the current peer and the virtual time. They exist only in the patched Go
+// runtime that package sim/seeded builds for the simulation.
 const breakpointHint = `break FUNCTION if runtime.Peer == %q && runtime.Seconds >= 1.5`
 
 func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
@@ -41,12 +42,12 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 				return cmdline.UsageError(err)
 			}
 			f.Suites.Params, f.Itself, f.Say = f.set, cmdline.SelfCommand, cmdline.NoticePrinter(std.Err)
-			of, err := parseOne(std, apps, debugger, args[0], &f.Suites)
+			testSuite, err := parseOne(std, apps, debugger, args[0], &f.Suites)
 			if err != nil {
 				return err
 			}
 			defer debugger.Close()
-			return debugJob(cmd.Context(), debugger, &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1)})
+			return debugJob(cmd.Context(), debugger, &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, 1)})
 		},
 	}
 	flags := cmd.Flags()
@@ -76,7 +77,9 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 		return err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	building, stop := signal.NotifyContext(ctx, cmdline.StopSignals...) // later, Ctrl-C is meant for Delve
+	// Ctrl-C cancels the build. Once Delve runs, Ctrl-C is meant for Delve, so only SIGTERM and
+	// SIGHUP are passed on to end it.
+	building, stop := signal.NotifyContext(ctx, cmdline.StopSignals...)
 	defer stop()
 	dlv, err := debugger.Command(building, job, dir)
 	if err != nil {
@@ -97,11 +100,11 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 
 // debugHint returns a line with the command that replays a run under Delve, or no line if the runner
 // cannot do that.
-func debugHint(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64) []string {
-	if engine, fast := fastEngine(r, of); !fast || !engine.Deterministic() || len(settingsOf(r, of).Unmodified) > 0 {
+func debugHint(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64) []string {
+	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() || len(settingsOf(r, testSuite).Unmodified) > 0 {
 		return nil
 	}
-	own, _ := r.ReproduceFlags()
-	words := append([]string{"debug"}, reproduceFlags(phrase.Without(own, []string{"--fast"}), s, seed)...)
-	return []string{"to debug it: " + coordinatorLine(words, of.File)}
+	runnerFlags, _ := r.ReproduceFlags()
+	words := append([]string{"debug"}, reproduceFlags(phrase.Without(runnerFlags, []string{"--fast"}), s, seed)...)
+	return []string{"to debug it: " + coordinatorLine(words, testSuite.File)}
 }

@@ -9,12 +9,18 @@ import (
 	"peerlab.example/peerlab/internal/experiment/explore"
 )
 
-// This file shortens the evidence of a failure, so that its summary has about 15 lines.
+// This file shortens the evidence of a failure, so that its summary has about 15 lines. The
+// evidence is the text that a failed run prints to explain itself. Most of its lines begin with a
+// label, such as "fault", "state" or "log". The others are the proof: the failed check's own
+// account of what went wrong.
 
-// briefReasons is like failureReasons, but short enough for a summary. It limits each kind of
-// evidence separately, so that a long list of faults or states cannot displace the proof.
+// briefReasons returns why a group of seeds failed, followed by a selection of the evidence. It
+// limits each kind of line separately, so that a long list of faults or states cannot displace the
+// proof.
 func briefReasons(g *explore.Group) []string {
-	if g.Line == 0 { // the stacks of a crash or a data race are its only evidence
+	// A failure at no line of the suite is a crash or a data race. Its stack traces are its only
+	// evidence, so they get more room.
+	if g.Line == 0 {
 		return failureReasons(g, detailsShown)
 	}
 	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool { return line == "" || workloadCountsPattern.MatchString(line) })
@@ -28,10 +34,12 @@ func briefReasons(g *explore.Group) []string {
 	for _, line := range kept {
 		part := partOf(line, faultsListed)
 		seen[part]++
+		// Keep the line if it is among the last, or the first, part.shown lines of its kind.
 		if part.fromEnd && total[part]-seen[part] < part.shown || !part.fromEnd && seen[part] <= part.shown {
 			lines = append(lines, line)
 		}
 	}
+	// Hiding a single line would save nothing, because the note takes a line too.
 	if more := len(all) - len(lines); more > 1 {
 		all = slices.Concat(lines, []string{fmt.Sprintf("… and %d more lines, which the run prints", more)})
 	}
@@ -45,8 +53,8 @@ func briefReasons(g *explore.Group) []string {
 // prints its own totals instead.
 var workloadCountsPattern = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
 
-// withBlamedStates removes from details the states of the peers that why does not name. If that
-// would remove all states, it keeps them.
+// withBlamedStates keeps only the "state" lines of those peers that the failure message why names,
+// and all other lines of details. If no state would remain, it returns details unchanged.
 func withBlamedStates(details []string, why string) []string {
 	named := strings.FieldsFunc(why, func(r rune) bool { return strings.ContainsRune(` ,:;"()[]`, r) })
 	isState := func(line string) bool { return strings.HasPrefix(line, "state   ") }
@@ -72,7 +80,8 @@ type evidencePart struct {
 // the summary already lists the shrunk faults.
 func partOf(line string, faultsListed bool) evidencePart {
 	label, rest, _ := strings.Cut(line, " ")
-	if strings.HasPrefix(rest, "| ") { // a command at that peer, whose last lines say why it failed
+	// "alice | …" is the output of a command at alice. Its last lines say why it failed.
+	if strings.HasPrefix(rest, "| ") {
 		return evidencePart{name: label + " |", shown: 4, fromEnd: true}
 	}
 	switch label {
@@ -80,7 +89,7 @@ func partOf(line string, faultsListed bool) evidencePart {
 		if faultsListed {
 			return evidencePart{name: label, shown: 2, fromEnd: true}
 		}
-		return evidencePart{name: label, shown: 9, fromEnd: true} // the explanation has chosen those that matter
+		return evidencePart{name: label, shown: 9, fromEnd: true} // the run lists only the relevant faults
 	case "change", "log":
 		return evidencePart{name: label, shown: 2, fromEnd: true}
 	case "state": // any peer of a small group may be the one that differs
@@ -89,7 +98,7 @@ func partOf(line string, faultsListed bool) evidencePart {
 		return evidencePart{name: label, shown: 6}
 	case "cause", "blocked", "last", "later,", "help:":
 		return evidencePart{name: label, shown: 2}
-	case "note": // it counts the changes that were left out
+	case "note": // never shown: it only counts changes that the run omitted
 		return evidencePart{name: label}
 	}
 	return evidencePart{name: "proof", shown: 7}

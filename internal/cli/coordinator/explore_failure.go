@@ -11,10 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file prints one failure of a search: its faults, its evidence, and the commands that
-// reproduce it.
+// This file prints one failure that "peerlab explore" has found: its faults, its evidence, and the
+// commands that reproduce it. An explore.Group holds all seeds that failed in the same way. Its
+// Shrunk field is the result of shrinking, which removes as many of the random faults as it can.
+// The remaining faults are written to a new suite, the reproducer. Shrunk.Repeats says that a run
+// of the reproducer has failed in the same way.
 
-// showFailure writes the suite of a failure, and prints the failure under a title.
+// showFailure writes the reproducer of a failure, and prints the failure under a title.
 func (f *exploreCommand) showFailure(title string, failure *searchFailure) error {
 	g := failure.group
 	cause, evidence := f.causeLines(g), indent("    ", briefReasons(g))
@@ -45,12 +48,12 @@ var faultClassNames = map[chaos.Class]string{
 
 // causeLines says which faults a failure needs, or why that is not known.
 func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
-	included := func(fault record.TimedFault) bool { return fault.File != "" }
+	fromIncludedFile := func(fault record.TimedFault) bool { return fault.File != "" }
 	switch s := g.Shrunk; {
 	case g.Result == record.Inconclusive: // it is never shrunk
-	case s == nil && len(f.explore.Suite.Chaos) > 0 && g.Run != nil && slices.ContainsFunc(g.Run.TimedFaults, included):
+	case s == nil && len(f.explore.Suite.Chaos) > 0 && g.Run != nil && slices.ContainsFunc(g.Run.TimedFaults, fromIncludedFile):
 		lines = []string{`to shrink the fault schedule, move "lab chaos" or "lab churn" from the included file into the suite`}
-	case s == nil:
+	case s == nil: // there were no random faults to shrink
 	case s.Unfinished && !s.Repeats:
 		lines = []string{phrase.Counted(s.From, "fault line") + ", not shrunk; to shrink them, " + f.longerShrinkHint(s)}
 	case len(s.Faults) == 0:
@@ -61,7 +64,9 @@ func (f *exploreCommand) causeLines(g *explore.Group) (lines []string) {
 			lines = append(lines, "mildest fault: "+class)
 		}
 	}
-	if g.ClassesLeft && (g.Shrunk == nil || !g.Shrunk.Unfinished) { // otherwise a line already asks for more time
+	// ClassesLeft means that time ran out before all classes of faults were tried. If shrinking is
+	// unfinished too, a line above already asks for more time.
+	if g.ClassesLeft && (g.Shrunk == nil || !g.Shrunk.Unfinished) {
 		lines = append(lines, "other faults may cause it too; to try them, use a longer --shrink")
 	}
 	return lines
@@ -75,7 +80,8 @@ func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err 
 		seeds := phrase.Each(failure.Seeds, func(seed uint64) string { return strconv.FormatUint(seed, 10) })
 		lines = append(lines, "seeds "+phrase.JoinFirst(seeds, seedsShown, ", "))
 	}
-	if s := g.Shrunk; s != nil && (s.Repeats || !s.Unfinished) { // otherwise no run has tried its suite
+	// Write no reproducer if shrinking was cut short before any run had confirmed it.
+	if s := g.Shrunk; s != nil && (s.Repeats || !s.Unfinished) {
 		if err := writeReproducer(f.reproducerPath(s.Seed, s.Nth), s.File); err != nil {
 			return lines, err // without the file, there is nothing to repeat
 		}
@@ -92,23 +98,24 @@ func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err 
 // reproduceHints returns the lines with the commands that repeat and debug the failure of a seed.
 // file is the suite of the search, or the shrunk one.
 func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file string) []string {
-	of := *f.explore.Suite
-	switch _, exact := f.ReproduceFlags(); {
-	case f.explore.Chaos != "" && file == of.File: // only explore can add this chaos
-		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, buildFlagsHint(f, &of)...)
-	case f.reproduceCommand != nil && file == of.File:
-		return append([]string{"to repeat this run: " + f.reproduceCommand(seed)}, buildFlagsHint(f, &of)...)
-	case !exact || f.explore.Real:
+	testSuite := *f.explore.Suite
+	switch _, deterministic := f.ReproduceFlags(); {
+	// The faults come from --faults, a flag that "peerlab run" does not have.
+	case f.explore.Chaos != "" && file == testSuite.File:
+		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, buildFlagsHint(f, &testSuite)...)
+	case f.reproduceCommand != nil && file == testSuite.File:
+		return append([]string{"to repeat this run: " + f.reproduceCommand(seed)}, buildFlagsHint(f, &testSuite)...)
+	case !deterministic || f.explore.Real:
 		return []string{"to repeat the random choices: " + f.runLine(seed, file)}
 	}
 	at := g.FailedAt(seed)
-	if file != of.File {
-		of.File, of.Sources = file, slices.Concat([][]byte{g.Shrunk.File}, of.Sources[1:])
+	if file != testSuite.File {
+		testSuite.File, testSuite.Sources = file, slices.Concat([][]byte{g.Shrunk.File}, testSuite.Sources[1:])
 	}
 	if g.Run != nil {
 		at = g.Run.FailureTime()
 	}
-	return reproduceLines(f, f.runnerSetup(), &of, seed, at, g.Run)
+	return reproduceLines(f, f.runnerSetup(), &testSuite, seed, at, g.Run)
 }
 
 // flakinessNotes warns that a reproducer for real peers can pass although the bug is still there.
@@ -132,13 +139,13 @@ func (f *exploreCommand) longerShrinkHint(s *explore.Shrunk) string {
 func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
 	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
 	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
-	_, exact := f.ReproduceFlags()
+	_, deterministic := f.ReproduceFlags()
 	switch {
 	case s.Unfinished:
 		return append(lines, "shrinking has not finished; for more time, "+f.longerShrinkHint(s))
-	case !exact && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
+	case !deterministic && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
 		return append(lines, "no fault could be removed, because these runs are not deterministic")
-	case !exact && len(s.Faults) > 1:
+	case !deterministic && len(s.Faults) > 1:
 		return append(lines, "these runs are not deterministic, so fewer faults may be enough")
 	case !s.Repeats:
 		return append(lines, "this fault schedule has not reproduced the failure yet; explore it with other seeds")

@@ -17,10 +17,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file shows the findings of "explore", and writes the suites that repeat them.
+// This file prints the results of "peerlab explore", which runs a suite with many seeds. For each
+// failure that random faults caused, it also writes a reproducer: a copy of the suite that lists
+// only the faults that the failure needs.
 
-// reproducerPath returns the path of the suite that reproduces a failure of a seed. For nth, see
-// explore.Shrunk.
+// reproducerPath returns the path of the reproducer for a seed, such as my.seed-7.lab. One seed can
+// yield several reproducers. nth counts the earlier ones, so the second is my.seed-7-2.lab.
 func (f *exploreCommand) reproducerPath(seed uint64, nth int) string {
 	dir, base := filepath.Split(f.explore.Suite.File)
 	name := fmt.Sprint(strings.TrimSuffix(base, filepath.Ext(base)), ".seed-", seed)
@@ -30,8 +32,9 @@ func (f *exploreCommand) reproducerPath(seed uint64, nth int) string {
 	return filepath.Join(cmp.Or(f.out, dir), name+".lab")
 }
 
-// foundBy marks the first line of the suites that explore writes. explore never replaces a file
-// without this mark. Older releases continue it with "coordinator explore".
+// foundBy begins the comment in the first line of every reproducer. explore never replaces a file
+// without this mark. The mark ends before the name of the command, because older releases wrote
+// "coordinator explore" there.
 const foundBy = "Found by: peerlab "
 
 // reproducerHeader returns the first lines of a reproducer suite. They say where it comes from and
@@ -43,7 +46,9 @@ func (f *exploreCommand) reproducerHeader(seed uint64, nth int) []string {
 	if paths := f.explore.Suite.PathsFrom(filepath.Dir(f.reproducerPath(seed, nth))); paths != "" {
 		lines = append(lines, paths)
 	}
-	if f.explore.Real || f.explore.Suite.Program.Kind != program.Own { // package labtest cannot replay it
+	// Package labtest can replay only simulated runs of this program's own applications. Other runs
+	// get a plain seed line, without the settings of the simulation.
+	if f.explore.Real || f.explore.Suite.Program.Kind != program.Own {
 		return append(lines, fmt.Sprint("seed ", seed))
 	}
 	return append(lines, suite.Replay{Fast: f.explore.Spec.Engine.Fast(), Latency: f.Latency}.SeedLine(seed))
@@ -65,13 +70,13 @@ func indent(by string, lines []string) []string {
 	return phrase.Each(lines, func(line string) string { return by + line })
 }
 
-// showFindings prints the results and writes the suites. If cut is set, the search ended early, and
-// the summary must not claim that all seeds pass.
-func (f *exploreCommand) showFindings(found *explore.Findings, cut bool) (r *searchResult, err error) {
-	r = newSearchResult(f.explore.Suite, found, cut)
+// showFindings prints the results and writes the reproducers. If endedEarly is set, the summary
+// must not claim that all seeds pass.
+func (f *exploreCommand) showFindings(found *explore.Findings, endedEarly bool) (r *searchResult, err error) {
+	r = newSearchResult(f.explore.Suite, found, endedEarly)
 	r.Settings = settingsOf(f.chosenRunner(), f.explore.Suite)
 	r.Settings.Deterministic = r.Settings.Deterministic && !found.Totals.Nondeterministic()
-	if f.shard != "" && r.Verdict == "PASS" { // only the merge can say that
+	if f.shard != "" && r.Verdict == "PASS" { // one shard has only some seeds, so only --merge may say PASS
 		r.Verdict = "SHARD"
 	}
 	for _, g := range found.Failures() {
@@ -145,6 +150,7 @@ func writeReproducer(file string, src []byte) error {
 	return nil
 }
 
+// showDurations prints a table with statistics of what the passing runs have measured.
 func (f *exploreCommand) showDurations(all []explore.Duration) {
 	if len(all) == 0 {
 		return
@@ -155,9 +161,9 @@ func (f *exploreCommand) showDurations(all []explore.Duration) {
 		if d.Role == record.Detail {
 			continue
 		}
-		name, shown := d.Title(d.Name), d.Format
+		name, format := d.Title(d.Name), d.Format
 		if d.Count == 0 {
-			shown = func(record.Number) string { return "-" }
+			format = func(record.Number) string { return "-" }
 		}
 		if d.Missed > 0 {
 			name += fmt.Sprintf(", %d missed%s", d.Missed, d.Successful())
@@ -165,7 +171,7 @@ func (f *exploreCommand) showDurations(all []explore.Duration) {
 		if d.Without > 0 {
 			name += ", no value in " + phrase.Counted(d.Without, "seed")
 		}
-		lines = append(lines, fmt.Sprintf(row, shown(d.Mean), shown(d.Min), shown(d.P50), shown(d.P95), shown(d.Max), d.Count, name))
+		lines = append(lines, fmt.Sprintf(row, format(d.Mean), format(d.Min), format(d.P50), format(d.P95), format(d.Max), d.Count, name))
 	}
 	f.print(append(lines, ""))
 }

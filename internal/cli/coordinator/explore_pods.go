@@ -21,7 +21,9 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// This file simulates the shards of a search in the pods of a cluster.
+// This file implements --pods, which spreads the seeds of "explore" or "study" over the pods of a
+// Kubernetes cluster. Each pod simulates one shard (a subset of the seeds), and streams its results
+// back. The programs that a pod needs are built here, and uploaded as a kit (runnersim.Kit).
 
 const (
 	// maxPods is low enough for the names of all shards to fit in one Secret.
@@ -34,14 +36,15 @@ const (
 // podFlags are the flags of --runner kubernetes that also work with --pods.
 var podFlags = []string{"image", "listen", "advertise", "attach-timeout", "manifest", "namespace", "kubeconfig", "context"}
 
-// podTask is the input of shardWorker.
+// podTask is what a pod reads, as JSON, from its standard input.
 type podTask struct {
 	Task *explore.Task
-	// Grid is nil unless the search is a study.
+	// Grid lists the points of a study: the combinations of parameter values at which the suite
+	// runs. It is nil for "explore".
 	Grid *study.Grid
 	// Kits has a kit for each distinct build.
 	Kits []*runnersim.Kit
-	// KitOf has an index into Kits for each point of a study. For a search, it has one element.
+	// KitOf has an index into Kits for each point of a study. For "explore", it has one element.
 	KitOf []int
 }
 
@@ -51,6 +54,7 @@ func (f *searchSession) checkPods(cmd *cobra.Command) error {
 	if f.pods < 1 || f.pods > maxPods {
 		return cmdline.UsageError(fmt.Errorf("--pods %d: must be between 1 and %d", f.pods, maxPods))
 	}
+	// These flags are normally rejected without --runner kubernetes. Allow them here.
 	for _, name := range podFlags {
 		delete(r.runnersOfFlag, name)
 	}
@@ -69,12 +73,13 @@ func (f *searchSession) cluster() *kubernetes.Runner {
 	return f.real.runners[slices.Index(runnerNames(), "kubernetes")].(*kubernetes.Runner) //nolint:forcetypeassert // it has this name
 }
 
-// searchInPods is like explore.Run. Only the shrinking takes place on this machine.
+// searchInPods runs all seeds in pods, and merges their results. It then shrinks the failures on
+// this machine.
 func (f *searchSession) searchInPods(ctx context.Context) (*explore.Findings, error) {
 	if _, err := f.real.openLogsAndSecurity(f.std.Err); err != nil {
 		return nil, err
 	}
-	here, err := f.podTask(ctx)
+	localTask, err := f.podTask(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -83,7 +88,7 @@ func (f *searchSession) searchInPods(ctx context.Context) (*explore.Findings, er
 		return nil, err
 	}
 	err = f.cluster().RunSearch(ctx, &f.real.Setup, kubernetes.Search{
-		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(here, shards), Say: cmdline.NoticePrinter(f.std.Err),
+		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(localTask, shards), Say: cmdline.NoticePrinter(f.std.Err),
 	})
 	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, imageAdvice)
@@ -108,24 +113,24 @@ func (f *searchSession) podTask(ctx context.Context) (podTask, error) {
 
 // shardWork returns the function that runs one shard in a pod. It uploads the programs, starts
 // shardWorker there, and streams the results into shards.
-func shardWork(here podTask, shards *explore.Gathering) supervised.Work {
+func shardWork(local podTask, shards *explore.Gathering) supervised.Work {
 	return func(ctx context.Context, index int, w *supervised.Worker) error {
-		there, paths := podTask{Grid: here.Grid, KitOf: here.KitOf}, map[string]string{}
+		remote, paths := podTask{Grid: local.Grid, KitOf: local.KitOf}, map[string]string{}
 		sendOnce := func(file string) (_ string, err error) {
 			if paths[file] == "" {
 				paths[file], err = w.Send(ctx, file)
 			}
 			return paths[file], err
 		}
-		for _, kit := range here.Kits {
+		for _, kit := range local.Kits {
 			sent, err := kit.Send(sendOnce)
 			if err != nil {
 				return err
 			}
-			there.Kits = append(there.Kits, sent)
+			remote.Kits = append(remote.Kits, sent)
 		}
-		there.Task = shards.Task(index)
-		task, err := json.Marshal(there)
+		remote.Task = shards.Task(index)
+		task, err := json.Marshal(remote)
 		if err != nil {
 			return err
 		}
@@ -151,14 +156,14 @@ func runShard(ctx context.Context, std cmdline.Stdio) error {
 	if len(in.Kits) == 0 || len(in.KitOf) == 0 || in.Task == nil || len(in.Task.Spec.Sources) == 0 {
 		return errors.New("read the task: incomplete input")
 	}
-	pool := in.Kits[0].Open(cmdline.SelfCommand) // all kits have the same guest
+	pool := in.Kits[0].Open(cmdline.SelfCommand) // all kits have the same build of peerlab, so any will do
 	defer pool.Close()
 	return in.Task.Do(ctx, runtime.GOMAXPROCS(0), in.runner(pool), std.Out)
 }
 
 // runner returns the function that simulates the seeds of the task.
 func (t *podTask) runner(pool *sim.Pool) explore.Runner {
-	with := func(index int, peers []string) explore.Runner {
+	runnerFor := func(index int, peers []string) explore.Runner {
 		return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 			t.Kits[t.KitOf[index]].Complete(spec)
 			book := record.New(record.Run{File: t.Task.File, Peers: peers, Runner: sim.RunnerName, Seed: spec.Seed})
@@ -167,11 +172,11 @@ func (t *podTask) runner(pool *sim.Pool) explore.Runner {
 		}
 	}
 	if t.Grid == nil {
-		return with(0, t.Task.Peers)
+		return runnerFor(0, t.Task.Peers)
 	}
 	var runners []explore.Runner
 	for i, p := range t.Grid.Points {
-		runners = append(runners, with(i, p.Peers))
+		runners = append(runners, runnerFor(i, p.Peers))
 	}
 	return t.Grid.Runner(runners)
 }

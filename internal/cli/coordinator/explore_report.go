@@ -19,9 +19,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file writes the results of "explore" for programs and for CI.
+// This file writes the results of "peerlab explore" as JSON, JUnit XML and web pages. A search runs
+// one suite with many seeds, and groups the seeds that fail in the same way. The writers of package
+// report only know single runs, so asRun presents the whole search as one run.
 
-// searchFormat grows when a field of searchResult changes its meaning or is removed.
+// searchFormat is the version of the JSON format. Increase it when a field of searchResult changes
+// its meaning or is removed.
 const searchFormat = 1
 
 // searchResult is the file of "explore --json". docs/reference/formats.md describes its fields.
@@ -63,11 +66,15 @@ type searchFailure struct {
 	Written string             `json:"written,omitempty"`
 	Harsher []*searchFailure   `json:"harsher,omitempty"`
 
-	group     *explore.Group
-	advice    []string // for people
-	reproduce []string // the commands among the advice
+	group *explore.Group
+	// advice has the lines that tell the user which faults matter and what to do next.
+	advice []string
+	// reproduce has those lines of advice that contain commands.
+	reproduce []string
 }
 
+// searchShrunk is the result of shrinking a failure: of the From random faults of the original run,
+// only Faults are needed.
 type searchShrunk struct {
 	Seed      uint64   `json:"seed"`
 	From      int      `json:"from"`
@@ -78,9 +85,9 @@ type searchShrunk struct {
 	Confirmed int      `json:"confirmed,omitempty"`
 }
 
-func newSearchResult(of *suite.Suite, found *explore.Findings, cut bool) *searchResult {
+func newSearchResult(testSuite *suite.Suite, found *explore.Findings, endedEarly bool) *searchResult {
 	return &searchResult{
-		Format: searchFormat, Verdict: verdict(!found.OK(), cut), Suite: of.Name, File: of.File, Version: daemon.VersionLine(),
+		Format: searchFormat, Verdict: verdict(!found.OK(), endedEarly), Suite: testSuite.Name, File: testSuite.File, Version: daemon.VersionLine(),
 		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
 		Runs: found.Runs, Failed: found.Failed, Empty: found.Inconclusive, Undecided: found.Undecided,
 		Failures: []*searchFailure{}, Sometimes: append([]*explore.Sometimes{}, found.Sometimes...), // never null
@@ -108,13 +115,14 @@ func newSearchFailure(g *explore.Group) *searchFailure {
 }
 
 // asRun converts the search to a record.Run, so that all report writers can show it. There is a
-// step for each kind of failure, each "sometimes" line and each warning, and a last step for the
-// search itself.
+// step for each kind of failure, for each "sometimes" line (a condition that must hold for at least
+// one seed) and for each warning, and a last step for the search itself.
 func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 	run := &record.Run{
 		Suite: r.Suite, File: r.File, Runner: runnerName, Seed: r.FirstSeed, Version: r.Version,
 		Start: began, Duration: time.Since(began), Over: true, Settings: r.Settings,
 	}
+	// add appends a step, which has failed for the reason why, or has passed if why is empty.
 	add := func(at record.Place, text, why string, details ...string) {
 		s := record.Step{Line: at.Line, Text: text}
 		if at.Line == 0 {
@@ -167,16 +175,16 @@ func (f *exploreCommand) writeReports(r *searchResult) error {
 
 // reportUnstarted writes the reports of a search that could not begin.
 func (f *exploreCommand) reportUnstarted(file string, why error) error {
-	wrong := invalidSuite{file, why}
+	invalid := invalidSuite{file, why}
 	if all, ok := errors.AsType[invalidSuitesError](why); ok {
-		wrong = all[0]
+		invalid = all[0]
 	}
-	f.github.addInvalidSuite(wrong)
-	of := invalidSuitesError{wrong}.placeholderSuites()[0]
-	r := newSearchResult(of, &explore.Findings{Totals: explore.NoTotals()}, true)
-	r.Error = wrong.err.Error()
-	run := &record.Run{Suite: of.Name, File: of.File, Runner: f.real.runnerName, Start: time.Now()}
-	return f.writeVerdicts(r, withProblem(run, cannotStart, wrong.err))
+	f.github.addInvalidSuite(invalid)
+	testSuite := invalidSuitesError{invalid}.placeholderSuites()[0]
+	r := newSearchResult(testSuite, &explore.Findings{Totals: explore.NoTotals()}, true)
+	r.Error = invalid.err.Error()
+	run := &record.Run{Suite: testSuite.Name, File: testSuite.File, Runner: f.real.runnerName, Start: time.Now()}
+	return f.writeVerdicts(r, withProblem(run, cannotStart, invalid.err))
 }
 
 // writeVerdicts writes the files that CI reads. search is the same result in the form of a run.
@@ -194,7 +202,7 @@ func (f *exploreCommand) writeVerdicts(r *searchResult, search *record.Run) erro
 // writePages writes a page for the search, one for each kind of failure, and their index.
 func (f *exploreCommand) writePages(r *searchResult, search *record.Run) error {
 	if r.Runs == 0 {
-		return nil // earlier results stay
+		return nil // keep the pages of an earlier search
 	}
 	pages, saved := reportWriter{dir: f.dir}, f.savedFailures()
 	add := func(run *record.Run, subdir, title string) error {
@@ -211,10 +219,10 @@ func (f *exploreCommand) writePages(r *searchResult, search *record.Run) error {
 		for _, seed := range g.Seeds {
 			run = cmp.Or(run, saved[seed])
 		}
-		if run == nil { // the failure of a shard has not repeated here
+		if run == nil { // it failed on another machine, and did not fail again here
 			run = new(runHead(f.explore.Suite, f.chosenRunner(), g.Seeds[0]))
 		}
-		if run.OK() || !run.Over { // for example, the simulation broke
+		if run.OK() || !run.Over { // the record shows no failure, as when the simulation aborted
 			run = withProblem(run, g.What, errors.New(strings.Join(failureReasons(g, len(g.Details)), "\n")))
 		}
 		run.Reproduce = failure.reproduce

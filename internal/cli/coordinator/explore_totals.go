@@ -16,13 +16,15 @@ import (
 
 // showTotals prints each warning once for all seeds, and then the numbers of faults and operations.
 func (f *exploreCommand) showTotals(found *explore.Findings) {
-	shown := map[string]bool{} // all parts of a graph repeat its warnings
+	// The statistics of one graph, such as shape.degree, are separate measures with the same
+	// warnings. Print those only once, under the name of the graph.
+	shown := map[string]bool{}
 	for _, g := range found.Totals.Warnings {
-		if whole, ok := graphOf(g.Measure); ok {
-			if shown[whole+" "+g.Example] {
+		if graph, ok := graphOf(g.Measure); ok {
+			if shown[graph+" "+g.Example] {
 				continue
 			}
-			shown[whole+" "+g.Example], g.Text = true, "measure "+whole
+			shown[graph+" "+g.Example], g.Text = true, "measure "+graph
 		}
 		about := cmp.Or(g.Text, string(g.Kind))
 		if g.Line > 0 {
@@ -35,7 +37,8 @@ func (f *exploreCommand) showTotals(found *explore.Findings) {
 	}
 }
 
-// graphOf returns the graph to which a measure such as shape.degree belongs.
+// graphOf returns the name of the graph that a measure describes: "shape" for "shape.degree". ok is
+// false if the measure is not a statistic of a graph.
 func graphOf(name string) (graph string, ok bool) {
 	for _, part := range measure.GraphParts {
 		if graph, ok := strings.CutSuffix(name, part.Suffix); ok {

@@ -17,7 +17,7 @@ import (
 // memory.
 type GeneratedSuite struct {
 	File, Text string
-	// Strict is suite.Options.Strict.
+	// Strict makes peerlab reject every message of a node that Maelstrom would reject.
 	Strict bool
 	// Again returns the command that repeats the run of a seed.
 	Again func(seed uint64) string
@@ -25,18 +25,20 @@ type GeneratedSuite struct {
 
 // Store saves the results of runs, one at a time.
 type Store interface {
-	// Begin returns the directory for the logs of the peers, or "".
+	// Begin is called before a run. It returns the directory for the logs of the peers, or "".
 	Begin(suite string, peers []string, now time.Time) (logs string)
-	// End may print to out. broken is the error of the runner.
+	// End is called after a run, and may print to out. broken is the error that kept the run from
+	// starting or finishing, or nil.
 	End(out io.Writer, run *record.Run, broken error)
 }
 
-// Run is "peerlab run" for a Written suite.
+// Run does the work of "peerlab run" for a GeneratedSuite.
 type Run struct {
-	// Rounds is the number of runs. The first that fails is the last.
+	// Rounds is the maximum number of runs. The runs stop at the first failure.
 	Rounds int
 	Store  Store
-	// Echo and Messages are those of lab.Setup.
+	// Echo gets what the nodes write to standard error, and Messages gets a line for each message
+	// that they exchange. Both may be nil.
 	Echo, Messages io.Writer
 
 	flags runFlags
@@ -62,7 +64,7 @@ func (r *Run) Do(cmd *cobra.Command, std cmdline.Stdio, apps []func() app.App, s
 	return runSuites(cmd.Context(), std, f, apps, []string{s.File})
 }
 
-// Search is "peerlab explore" for a Written suite.
+// Search does the work of "peerlab explore" for a GeneratedSuite.
 type Search struct{ flags exploreCommand }
 
 // AddFlags adds all flags of "peerlab explore".
@@ -71,7 +73,8 @@ func (e *Search) AddFlags(flags *pflag.FlagSet) { e.flags.addFlags(flags) }
 // Check returns an error if a flag of cmd is wrong.
 func (e *Search) Check(cmd *cobra.Command) error { return e.flags.check(cmd) }
 
-// IgnoreOut ignores --out, which a suite without chaos would refuse.
+// IgnoreOut clears the flag --out. Call it for a suite without random faults, for which that flag
+// would be an error.
 func (e *Search) IgnoreOut() { e.flags.out = "" }
 
 // Do explores a suite.

@@ -28,7 +28,7 @@ type annotations struct {
 // drops the rest.
 const maxAnnotations = 10
 
-// gitHubAnnotations returns nil outside of GitHub Actions.
+// gitHubAnnotations returns an empty collection, or nil outside of GitHub Actions.
 func gitHubAnnotations() *annotations {
 	if os.Getenv("GITHUB_ACTIONS") != "true" {
 		return nil
@@ -79,7 +79,7 @@ func (a *annotations) addInvalidSuite(w invalidSuite) {
 	}
 }
 
-// add adds an error, unless its line has one with this title.
+// add adds an error annotation, unless the same line already has one with this title.
 func (a *annotations) add(file string, line int, title string, text ...string) {
 	if a == nil {
 		return

@@ -4,5 +4,6 @@ package coordinator
 
 import "peerlab.example/peerlab/internal/sim/host"
 
-// runMachines is the worker of the WebAssembly simulation.
+// runMachines is the main function of a worker process, which runs simulated machines in
+// WebAssembly. Only builds with the tag peerlab_guest contain it.
 var runMachines = host.Work

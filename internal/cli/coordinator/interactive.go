@@ -18,15 +18,17 @@ import (
 // interactiveMode holds the state of --keep, --step and "peerlab lab", which open a prompt for the
 // peers of a run.
 type interactiveMode struct {
+	// keep opens the prompt after a failure, step opens it before each step, and lab opens it after
+	// the last step.
 	keep, step, lab bool
-	json            bool // whether a program reads the output
+	json            bool // whether --output json is set
 
 	promptOpen atomic.Bool   // whether a prompt is open, which handles Ctrl-C itself
-	keptPeers  atomic.Bool   // whether any run kept its peers
+	keptPeers  atomic.Bool   // whether --keep has opened a prompt after a failure
 	cancelRuns func()        // ends all runs
 	lines      <-chan string // standard input; nil until a prompt without a line editor opens
 
-	readError func() error // why lines was closed early
+	readError func() error // returns the error that closed the channel lines, if any
 }
 
 // flag returns the flag or command that asked for a prompt, or "" if there is none.
@@ -85,7 +87,8 @@ func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
 func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 	h, cfg := &s.flags.interactive, s.promptConfig(s.std)
 	p := prompt.New(cfg, job)
-	begin := func() (end func()) {
+	// takeTerminal hides the status line while the prompt is open. end shows it again.
+	takeTerminal := func() (end func()) {
 		h.promptOpen.Store(cfg.Editor)
 		resume := s.display.pause()
 		return func() {
@@ -99,7 +102,7 @@ func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 				return false
 			}
 			h.keptPeers.Store(true)
-			defer begin()()
+			defer takeTerminal()()
 			p.OpenAfterFailure(ctx)
 			return true
 		}
@@ -110,7 +113,7 @@ func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 			if choice == prompt.Continue {
 				return nil
 			}
-			defer begin()()
+			defer takeTerminal()()
 			if choice, err = p.Step(ctx, next); choice == prompt.Quit {
 				h.cancelRuns()
 				return context.Cause(ctx)

@@ -46,20 +46,22 @@ func (e invalidSuitesError) orNil() error {
 // only with --keep-going.
 func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesError, error) {
 	suites, err := s.parse(paths)
-	wrong, ok := errors.AsType[invalidSuitesError](err)
+	invalid, ok := errors.AsType[invalidSuitesError](err)
 	if err != nil && !ok {
 		return nil, nil, err
 	}
-	if suites, err = s.flags.selectSuites(suites); err != nil && len(wrong) == 0 { // the filter may mean an invalid suite
+	// If --filter matches nothing while some suites are invalid, the user may have meant one of
+	// those, so report them instead.
+	if suites, err = s.flags.selectSuites(suites); err != nil && len(invalid) == 0 {
 		return nil, nil, err
 	}
 	missing, _ := errors.AsType[invalidSuitesError](findPrograms(s.std, s.flags.runner, suites))
-	if wrong = append(wrong, missing...); len(wrong) > 0 && !s.flags.KeepGoing {
-		return nil, wrong, nil
+	if invalid = append(invalid, missing...); len(invalid) > 0 && !s.flags.KeepGoing {
+		return nil, invalid, nil
 	}
-	return slices.DeleteFunc(suites, func(of *suite.Suite) bool {
-		return slices.ContainsFunc(missing, func(w invalidSuite) bool { return w.file == of.File })
-	}), wrong, nil
+	return slices.DeleteFunc(suites, func(testSuite *suite.Suite) bool {
+		return slices.ContainsFunc(missing, func(w invalidSuite) bool { return w.file == testSuite.File })
+	}), invalid, nil
 }
 
 // placeholderSuites returns an empty suite for each invalid one, to give it a name in reports.
@@ -71,15 +73,15 @@ func (e invalidSuitesError) placeholderSuites() (suites []*suite.Suite) {
 	return suites
 }
 
-// addInvalidSuite records an invalid suite as a failed run. of is its placeholder.
-func (r *runBatch) addInvalidSuite(w invalidSuite, of *suite.Suite) error {
-	r.done, r.failed = r.done+1, append(r.failed, r.dirNames[of])
+// addInvalidSuite records an invalid suite as a failed run. testSuite is its placeholder.
+func (r *runBatch) addInvalidSuite(w invalidSuite, testSuite *suite.Suite) error {
+	r.done, r.failed = r.done+1, append(r.failed, r.dirNames[testSuite])
 	r.flags.github.addInvalidSuite(w)
-	run := record.New(record.Run{Suite: of.Name, File: of.File, Runner: r.flags.runnerName, Start: time.Now()}).Run()
+	run := record.New(record.Run{Suite: testSuite.Name, File: testSuite.File, Runner: r.flags.runnerName, Start: time.Now()}).Run()
 	if r.many {
-		run.Title = r.dirNames[of]
+		run.Title = r.dirNames[testSuite]
 	}
-	return r.reports.add(withProblem(run, cannotStart, w.err), r.runDir(of, 1), run.Title)
+	return r.reports.add(withProblem(run, cannotStart, w.err), r.runDir(testSuite, 1), run.Title)
 }
 
 // recordOfError returns a failed record for a job that ended with an error. run is nil if nothing
@@ -93,7 +95,8 @@ func (r *runBatch) recordOfError(run *record.Run, err error, job *lab.Job, title
 	default:
 		return run
 	}
-	if r.many { // the session ends with only its first error
+	// The command prints only the first error when it exits, so with several runs, print each now.
+	if r.many {
 		run.Title = title
 		_, _ = fmt.Fprintf(job.Out, "FAIL %s  %s\n", phrase.Clean(title), phrase.Clean(err.Error()))
 	}

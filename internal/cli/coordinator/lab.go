@@ -22,6 +22,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file implements "peerlab lab", which starts a few peers and lets the user type the lines of
+// a test suite at a prompt. It does so by running a suite, either the user's or a generated one,
+// and keeping the peers alive after its last step.
+
 // defaultPeerNames are the names of the first peers.
 var defaultPeerNames = []string{"alice", "bob", "carol", "dave", "erin", "frank", "grace", "heidi", "ivan", "judy"}
 
@@ -56,11 +60,11 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			if err := f.chooseRunner(cmd.Flags()); err != nil {
 				return err
 			}
-			notes := std
+			humanStdio := std
 			if f.interactive.json {
-				notes.Out = std.Err // standard output has only JSON
+				humanStdio.Out = std.Err // standard output has only JSON
 			}
-			return f.withSession(cmd.Context(), notes, apps, func(ctx context.Context, s *session) error {
+			return f.withSession(cmd.Context(), humanStdio, apps, func(ctx context.Context, s *session) error {
 				return s.lab(ctx, std, file, src)
 			})
 		},
@@ -135,28 +139,31 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	if err != nil {
 		return err
 	}
-	of := suites[0]
-	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, 1), Out: s.std.Out}
+	testSuite := suites[0]
+	job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, 1), Out: s.std.Out}
 	if f.runner.About().Virtual {
 		return s.openReplay(ctx, job)
 	}
 	cfg := s.promptConfig(std)
-	own := newLabProgram(f.Suites.Table)
-	defer own.close()
-	cfg.Echo, cfg.Program, f.Itself = src == nil, own, own.selfCommand
+	program := newLabProgram(f.Suites.Table)
+	defer program.close()
+	// Show the steps only if the suite is the user's file. Start peers from the latest build of
+	// this program, which can be rebuilt at the prompt.
+	cfg.Echo, cfg.Program, f.Itself = src == nil, program, program.selfCommand
 	p := prompt.New(cfg, job)
-	seen := s.display.begin(s.head(job), of.Name, p.Follow)
-	job.Book = seen.book
+	displayed := s.display.begin(s.head(job), testSuite.Name, p.Follow)
+	job.Book = displayed.book
 	job.Book.Verbose = true
+	// The runner calls Join once it can take commands for the peers, and Keep after the last step.
 	job.Join = func(c *interp.Coordinator, bootstrap string) { p.Attach(c, bootstrap, job.Book.Write) }
 	job.Keep = func(ctx context.Context) bool {
 		err = p.OpenLab(ctx, s.apps)
 		return true
 	}
 	err = errors.Join(withExitCode(f.runner.Run(ctx, job)), err)
-	seen.finish(err)
-	if i := cmdline.Interrupted(ctx); i != nil {
-		return i
+	displayed.finish(err)
+	if interrupted := cmdline.Interrupted(ctx); interrupted != nil {
+		return interrupted
 	}
 	if err == nil && p.Failed() {
 		err = cmdline.Exit{Code: cmdline.Failed}

@@ -21,9 +21,15 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
+// This file lets "peerlab lab" pick up edits of the user's Go code without exiting. The user's
+// applications are compiled into this program, and peers are further processes of it. So the lab
+// rebuilds the program, starts peers from the new binary, and asks that binary for its console
+// commands, in order to parse and complete them at the prompt.
+
 // labProgram tracks the latest build of this program, which "peerlab lab" starts as its peers. It
 // implements prompt.Program.
 type labProgram struct {
+	// file is the path of the latest binary.
 	file        atomic.Pointer[string]
 	commands    *command.Table
 	fileVersion string             // the fileStamp of the binary that commands came from
@@ -32,13 +38,13 @@ type labProgram struct {
 
 // newLabProgram returns the running version, which has these commands.
 func newLabProgram(commands *command.Table) *labProgram {
-	file, _ := os.Executable() // cmdline.Itself reports the error
+	file, _ := os.Executable() // cmdline.SelfCommand reports the error later
 	p := &labProgram{commands: commands, fileVersion: fileStamp(file)}
 	p.file.Store(&file)
 	return p
 }
 
-// selfCommand is like cmdline.Itself for the latest version. Any goroutine may call it.
+// selfCommand returns a command that runs the latest binary with args. Any goroutine may call it.
 func (p *labProgram) selfCommand(args ...string) (*exec.Cmd, error) {
 	cmd, err := cmdline.SelfCommand(args...)
 	if err == nil {
@@ -47,6 +53,7 @@ func (p *labProgram) selfCommand(args ...string) (*exec.Cmd, error) {
 	return cmd, err
 }
 
+// Build compiles this program again, and makes the result the latest build.
 func (p *labProgram) Build(ctx context.Context) (err error) {
 	if p.builds == nil {
 		if p.builds, err = ownRebuilder(ctx); err != nil {
@@ -56,6 +63,7 @@ func (p *labProgram) Build(ctx context.Context) (err error) {
 	return p.builds.Build(ctx, func(file string) error { return p.adopt(ctx, file) })
 }
 
+// Commands returns the console commands of the latest build.
 func (p *labProgram) Commands(ctx context.Context) *command.Table {
 	if file := *p.file.Load(); fileStamp(file) != p.fileVersion { // somebody has replaced it
 		_ = p.adopt(ctx, file) // an older release cannot list its commands, so the known ones stay
@@ -122,7 +130,7 @@ func commandsOf(ctx context.Context, program string) (*command.Table, error) {
 		return nil, fmt.Errorf("read the commands of the new program: %w", err)
 	}
 	table, err := command.New(phrase.Each(list.Specs, func(s *app.Spec) app.Spec {
-		s.Run = func(context.Context, *app.Env, app.Args) (any, error) { return nil, errors.ErrUnsupported } // peers run it
+		s.Run = func(context.Context, *app.Env, app.Args) (any, error) { return nil, errors.ErrUnsupported } // only peers run commands
 		return *s
 	})...)
 	table.Metrics = list.Metrics

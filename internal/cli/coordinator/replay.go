@@ -28,6 +28,9 @@ import (
 
 // This file implements "peerlab lab --at", which opens a prompt at any time of a simulated run. It
 // also builds the commands that a failed run prints for reproducing it.
+//
+// A seed reproduces a run only with the same program and suite. A printed command therefore has
+// their checksums in --sums, and is rejected if either has changed.
 
 // replayFlags holds --at and --sums, which select a time in a simulated run.
 type replayFlags struct {
@@ -54,12 +57,12 @@ func (f *runFlags) addLimits(flags *pflag.FlagSet) {
 
 // reproduceLines returns the commands that reproduce, debug and replay a failed run. at is the time
 // of the failure, or 0 if that is unknown, for example after an endless loop. run may be nil.
-func reproduceLines(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) []string {
-	lines := append([]string{reproduceHint(r, s, seed, of.File)}, debugHint(r, s, of, seed)...)
-	if look := replayCommand(r, s, of, seed, at, run); at != 0 && look != "" && !failedToStart(run) {
-		lines = append(lines, "to look at the failure: "+look)
+func reproduceLines(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64, at time.Duration, run *record.Run) []string {
+	lines := append([]string{reproduceHint(r, s, seed, testSuite.File)}, debugHint(r, s, testSuite, seed)...)
+	if replay := replayCommand(r, s, testSuite, seed, at, run); at != 0 && replay != "" && !failedToStart(run) {
+		lines = append(lines, "to look at the failure: "+replay)
 	}
-	return append(lines, buildFlagsHint(r, of)...)
+	return append(lines, buildFlagsHint(r, testSuite)...)
 }
 
 // failedToStart reports whether a run ended before its first step, so that there is nothing to
@@ -74,8 +77,8 @@ func failedToStart(run *record.Run) bool {
 
 // buildFlagsHint returns a line that tells the user to set GOFLAGS, if the programs of a suite were
 // built with -race or -cover. Without -race, a seed that found a data race would pass.
-func buildFlagsHint(r runnerInfo, of *suite.Suite) []string {
-	if engine, _ := fastEngine(r, of); engine != sim.NativeMachines {
+func buildFlagsHint(r runnerInfo, testSuite *suite.Suite) []string {
+	if engine, _ := fastEngine(r, testSuite); engine != sim.NativeMachines {
 		return nil
 	}
 	flags := os.Getenv("GOFLAGS")
@@ -87,30 +90,31 @@ func buildFlagsHint(r runnerInfo, of *suite.Suite) []string {
 
 // replayCommand returns the command that opens the prompt at a time of a simulated run, or "". run
 // may be nil.
-func replayCommand(r runnerInfo, s *lab.Setup, of *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
-	simulated, is := r.(interface {
+func replayCommand(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64, at time.Duration, run *record.Run) string {
+	simulated, ok := r.(interface {
 		Sums(*suite.Suite) (string, error)
 	})
-	if !is {
+	if !ok {
 		return ""
 	}
-	own, exact := r.ReproduceFlags()
-	if !exact {
+	runnerFlags, deterministic := r.ReproduceFlags()
+	if !deterministic {
 		return ""
 	}
-	sums, err := simulated.Sums(of)
+	sums, err := simulated.Sums(testSuite)
 	if err != nil {
 		return ""
 	}
-	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)}, reproduceFlags(own, s, seed)...)
-	return commandLine(words, of.File)
+	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)}, reproduceFlags(runnerFlags, s, seed)...)
+	return commandLine(words, testSuite.File)
 }
 
 // realFilesMark precedes the third checksum of --sums, which covers the host files that the run
 // read. Those are only known after the run.
 const realFilesMark = "+"
 
-// realFilesSum returns that checksum with its mark, or "" if a run is nil or has read none.
+// realFilesSum returns realFilesMark and the checksum of the host files that a run has read. It
+// returns "" if run is nil or has read no such files.
 func realFilesSum(run *record.Run) string {
 	if run == nil || len(run.RealFiles) == 0 {
 		return ""
@@ -120,9 +124,9 @@ func realFilesSum(run *record.Run) string {
 
 // openReplay simulates a suite, and opens the prompt at a moment of the run.
 func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
-	f, of := s.flags, job.Suite
+	f, testSuite := s.flags, job.Suite
 	simulated := f.runner.(*runnersim.Runner) //nolint:forcetypeassert // the caller has checked it
-	spec := simulated.Spec(job.Setup, of)
+	spec := simulated.Spec(job.Setup, testSuite)
 	spec.Seed = job.Seed
 	if err := simulated.Prepare(ctx, job.Setup, spec); err != nil {
 		return withExitCode(err)
@@ -132,7 +136,7 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 	}
 	sums, _, hasRealFiles := strings.Cut(f.replay.sums, realFilesMark)
 	if f.replay.sums != "" {
-		if err := simulated.CheckSums(sums, of); err != nil {
+		if err := simulated.CheckSums(sums, testSuite); err != nil {
 			return cmdline.UsageError(err)
 		}
 	}
@@ -151,7 +155,9 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 		job.Say("this run is not deterministic, so each jump in time may show a different execution")
 	}
 	p := prompt.New(s.promptConfig(s.std), job)
-	link := func(at time.Duration) string { return replayCommand(f.runner, job.Setup, of, job.Seed, at, run.Run) }
+	link := func(at time.Duration) string {
+		return replayCommand(f.runner, job.Setup, testSuite, job.Seed, at, run.Run)
+	}
 	if err := p.AttachReplay(run, cmp.Or(f.replay.at, run.End), link); err != nil {
 		return cmdline.UsageError(fmt.Errorf("--at: %w", err))
 	}
@@ -162,10 +168,10 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 	return err
 }
 
-// showReplay regularly says how far the run in book has come, until stop is called.
+// showReplay regularly prints the progress of the run that book records, until stop is called.
 func showReplay(ctx context.Context, book *record.Book, say func(string, ...any)) (stop func()) {
 	return sleep.Remind(ctx, func(waited time.Duration) {
-		if events := book.Run().Events; len(events) > 0 { // before them, the compiler shows its progress
+		if events := book.Run().Events; len(events) > 0 { // until the first event, the build shows its own progress
 			say("still replaying, after %s; the latest event is at %s", waited, phrase.Duration(events[len(events)-1].At))
 		}
 	})

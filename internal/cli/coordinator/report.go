@@ -17,7 +17,8 @@ import (
 
 // reportWriter writes the reports that the flags ask for.
 type reportWriter struct {
-	dir              string // of web pages
+	// dir is the directory for web pages (--report), or empty.
+	dir              string
 	junit, tap, json string // files that contain all runs
 
 	runs  []*record.Run // collected for these files
@@ -100,7 +101,8 @@ func (f *runFlags) clearVerdicts() error {
 	return clearVerdicts(f.reports.dir, f.reports.junit, f.reports.tap)
 }
 
-// clearResults removes all other results of earlier runs. Call it just before the first run.
+// clearResults removes the pages, logs and events of earlier runs. Call it just before the first
+// run, so that they survive if nothing can start.
 func (f *runFlags) clearResults() (err error) {
 	if f.reports.dir != "" {
 		err = report.Clear(f.reports.dir)
@@ -133,12 +135,12 @@ func writeEventLogs(dir string, run *record.Run) error {
 	if dir == "" {
 		return nil
 	}
-	of := map[string][]record.Event{}
+	eventsByPeer := map[string][]record.Event{}
 	for _, e := range run.Aligned() {
-		of[e.GetNode()] = append(of[e.GetNode()], e)
+		eventsByPeer[e.GetNode()] = append(eventsByPeer[e.GetNode()], e)
 	}
 	for _, name := range run.Peers {
-		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+report.PeerEvents), func(w io.Writer) error { return report.WriteEvents(w, "", of[name]) })
+		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+report.PeerEvents), func(w io.Writer) error { return report.WriteEvents(w, "", eventsByPeer[name]) })
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file keeps the journal of a search or a study, from which --resume continues.
+// This file implements --resume for "explore" and "study", which run one suite many times. They log
+// each finished run in a journal file. After an interruption, --resume skips the runs that the
+// journal has, provided that the suite, the settings and the programs are unchanged.
 
 func (f *searchSession) addResume(flags *pflag.FlagSet) {
 	flags.BoolVar(&f.resume, "resume", false, "resume after an interruption (needs --report or --shard)")
@@ -40,7 +42,7 @@ func (f *searchSession) checkResume() error {
 	return nil
 }
 
-// journalFile returns "" if the search has no directory for its results.
+// journalFile returns the path of the journal, or "" if there is no directory for results.
 func (f *searchSession) journalFile() string {
 	switch {
 	case f.shard != "":
@@ -53,6 +55,8 @@ func (f *searchSession) journalFile() string {
 	return filepath.Join(f.dir, "search.journal")
 }
 
+// openJournal continues the existing journal with --resume, and otherwise starts a new one. origin
+// has the checksums that an existing journal must match.
 func (f *searchSession) openJournal(origin explore.Origin) (*explore.Journal, error) {
 	file := f.journalFile()
 	if f.resume {
@@ -104,8 +108,8 @@ func (f *searchSession) savedFailures() map[uint64]*record.Run {
 // realBuildChecksum returns the checksum of what real peers run: this program, and the files that
 // the suite names.
 func (f *searchSession) realBuildChecksum() (string, error) {
-	own, err := os.Executable()
-	paths := append(namedFiles(f.explore.Suite), own)
+	executable, err := os.Executable()
+	paths := append(namedFiles(f.explore.Suite), executable)
 	if f.grid != nil {
 		for _, p := range f.grid.Points {
 			paths = append(paths, namedFiles(p.Suite)...)
@@ -126,15 +130,15 @@ func (f *searchSession) realBuildChecksum() (string, error) {
 
 // namedFiles returns the paths of the programs and files that a suite names, with the source files
 // of each Go package.
-func namedFiles(of *suite.Suite) (paths []string) {
-	for _, file := range of.Files() {
+func namedFiles(testSuite *suite.Suite) (paths []string) {
+	for _, file := range testSuite.Files() {
 		for _, path := range file.Paths {
 			sources, _ := filepath.Glob(filepath.Join(path, "*.go"))
 			inPath, _ := exec.LookPath(path)
 			paths = append(append(paths, cmp.Or(inPath, path)), sources...)
 		}
 	}
-	for _, c := range of.Copies {
+	for _, c := range testSuite.Copies {
 		paths = append(paths, phrase.Each(c.Entries, func(e suite.Entry) string { return e.From })...)
 	}
 	return paths

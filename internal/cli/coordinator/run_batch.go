@@ -27,7 +27,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// runBatch runs all rounds of the selected suites, and collects the results.
+// runBatch runs the selected suites, and collects the results. A round is one pass over all suites;
+// --repeat and --until-failure ask for several.
 type runBatch struct {
 	*session
 	suites []*suite.Suite
@@ -54,9 +55,9 @@ func (r *runBatch) runAll(ctx context.Context) {
 	running.SetLimit(r.flags.parallel)
 	rounds := r.flags.rounds()
 	for round := 1; ctx.Err() == nil && (rounds == 0 || round <= rounds); round++ {
-		for _, of := range r.suites {
+		for _, testSuite := range r.suites {
 			running.Go(func() error {
-				if _, skip := r.unstartable.Load(of); !skip && ctx.Err() == nil && !r.runSuite(ctx, of, round) {
+				if _, skip := r.unstartable.Load(testSuite); !skip && ctx.Err() == nil && !r.runSuite(ctx, testSuite, round) {
 					cancel()
 				}
 				return nil
@@ -67,23 +68,23 @@ func (r *runBatch) runAll(ctx context.Context) {
 }
 
 // runSuite runs a suite, and reports whether the session should continue.
-func (r *runBatch) runSuite(ctx context.Context, of *suite.Suite, round int) bool {
+func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round int) bool {
 	f, std := r.flags, r.std
-	var shown bytes.Buffer
+	var buffered bytes.Buffer
 	if f.parallel > 1 {
-		std.Out = &shown // parallel runs would mix their output
+		std.Out = &buffered // parallel runs would mix their output
 	}
-	title := of.Name + strings.TrimPrefix(r.dirNames[of], safeFileName(of.Name)) // unique, like the directory
+	title := testSuite.Name + strings.TrimPrefix(r.dirNames[testSuite], safeFileName(testSuite.Name)) // unique, like the directory
 	if f.rounds() != 1 {
 		title = fmt.Sprintf("%s, round %d", title, round)
-		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(of.Name))
+		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(testSuite.Name))
 	}
-	job := &lab.Job{Setup: &f.Setup, Suite: of, Seed: f.seedOf(of, round), Out: std.Out}
+	job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, round), Out: std.Out}
 	if f.logs != "" {
-		job.Logs = filepath.Join(f.logs, r.runDir(of, round))
+		job.Logs = filepath.Join(f.logs, r.runDir(testSuite, round))
 	}
 	if f.store != nil {
-		job.Logs = f.store.Begin(of.Name, of.Peers, time.Now())
+		job.Logs = f.store.Begin(testSuite.Name, testSuite.Peers, time.Now())
 	}
 	run, err := r.run(ctx, std, job, title)
 	interrupted := err != nil && ctx.Err() != nil
@@ -92,15 +93,17 @@ func (r *runBatch) runSuite(ctx context.Context, of *suite.Suite, round int) boo
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	_, _ = r.std.Out.Write(shown.Bytes())
-	var unwritten error
+	_, _ = r.std.Out.Write(buffered.Bytes())
+	var reportErr error
 	if run != nil {
-		unwritten = r.reports.add(run, r.runDir(of, round), title)
+		reportErr = r.reports.add(run, r.runDir(testSuite, round), title)
 	}
-	if ctx.Err() == nil || f.interactive.keptPeers.Load() { // other errors come from the interruption
-		r.err = cmp.Or(r.err, errors.Join(err, unwritten))
+	// After Ctrl-C, errors are only its consequence, and are dropped. With --keep, however, Ctrl-C
+	// is the normal way to end, so errors still count.
+	if ctx.Err() == nil || f.interactive.keptPeers.Load() {
+		r.err = cmp.Or(r.err, errors.Join(err, reportErr))
 	}
-	if interrupted || unwritten != nil {
+	if interrupted || reportErr != nil {
 		return false
 	}
 	f.github.addRun(run)
@@ -109,7 +112,7 @@ func (r *runBatch) runSuite(ctx context.Context, of *suite.Suite, round int) boo
 	}
 	if err != nil {
 		r.done, r.failed = r.done+1, append(r.failed, title)
-		r.unstartable.Store(of, true)
+		r.unstartable.Store(testSuite, true)
 		return !f.untilFailure
 	}
 	r.done++
@@ -137,13 +140,13 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	if r.flags.interactive.flag() != "" {
 		p = r.newJobPrompt(job)
 		followers = append(followers, func(c record.Change) {
-			if c.Event != nil { // the screen shows all else
+			if c.Event != nil { // screen prints all other changes
 				p.Follow(c)
 			}
 		})
 	}
-	seen := r.display.begin(head, title, followers...)
-	job.Book = seen.book
+	displayed := r.display.begin(head, title, followers...)
+	job.Book = displayed.book
 	job.Book.Verbose = r.flags.Verbose
 	if r.flags.Verbose {
 		announceCopies(job)
@@ -152,7 +155,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	}
 	job.Join = func(c *interp.Coordinator, bootstrap string) {
 		waiting := c.Waiting
-		seen.waiting.Store(&waiting)
+		displayed.waiting.Store(&waiting)
 		if p != nil {
 			p.Attach(c, bootstrap, p.Follow)
 		}
@@ -171,10 +174,11 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	if run.Over && r.flags.logs != "" {
 		err = errors.Join(err, writeEventLogs(job.Logs, run))
 	}
+	// Only a run that has finished and failed gets commands to reproduce it.
 	if interrupted := err != nil && ctx.Err() != nil; run.Over && !interrupted && (err != nil || !run.OK()) {
 		run.Reproduce = r.reproduce(job, run)
 	}
-	seen.finish(err, run.Reproduce...)
+	displayed.finish(err, run.Reproduce...)
 	if !run.Over {
 		return nil, err
 	}
@@ -190,34 +194,36 @@ func (r *runBatch) reproduce(job *lab.Job, run *record.Run) []string {
 	return lines
 }
 
-// head describes a run before it begins.
+// head returns the initial record of a job's run.
 func (s *session) head(job *lab.Job) record.Run {
 	return runHead(job.Suite, s.flags.runner, job.Seed)
 }
 
-func runHead(of *suite.Suite, r runnerInfo, seed uint64) record.Run {
+// runHead returns the initial record of a run: what is known before its first step.
+func runHead(testSuite *suite.Suite, r runnerInfo, seed uint64) record.Run {
 	return record.Run{
-		Suite: of.Name, File: of.File, Tags: of.Tags, Peers: of.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
-		Start: time.Now(), Gossip: gossipOf(of), Settings: settingsOf(r, of), Strict: of.Strict,
+		Suite: testSuite.Name, File: testSuite.File, Tags: testSuite.Tags, Peers: testSuite.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
+		Start: time.Now(), Gossip: gossipOf(testSuite), Settings: settingsOf(r, testSuite), Strict: testSuite.Strict,
 	}
 }
 
 // settingsOf returns the settings of a suite's runs.
-func settingsOf(r runnerInfo, of *suite.Suite) (s record.Settings) {
+func settingsOf(r runnerInfo, testSuite *suite.Suite) (s record.Settings) {
 	if described, is := r.(interface {
 		Settings(*suite.Suite) record.Settings
 	}); is {
-		s = described.Settings(of)
+		s = described.Settings(testSuite)
 	}
-	if len(of.Params) > 0 {
+	if len(testSuite.Params) > 0 {
 		s.Params = map[string]string{}
 	}
-	for _, p := range of.Params {
+	for _, p := range testSuite.Params {
 		s.Params[p.Name] = p.Value
 	}
 	return s
 }
 
+// gossipOf returns the gossip settings of the membership profile that a suite selects.
 func gossipOf(s *suite.Suite) record.Gossip {
 	g := record.Gossip{Profile: s.Profile()}
 	if t, err := membership.Profile(g.Profile); err == nil && !t.Off {
@@ -227,11 +233,11 @@ func gossipOf(s *suite.Suite) record.Gossip {
 }
 
 // runDir returns the subdirectory for the files of a run; "" if there is only one run.
-func (r *runBatch) runDir(of *suite.Suite, round int) string {
+func (r *runBatch) runDir(testSuite *suite.Suite, round int) string {
 	if !r.many {
 		return ""
 	}
-	return fmt.Sprintf("%s-%d", r.dirNames[of], round)
+	return fmt.Sprintf("%s-%d", r.dirNames[testSuite], round)
 }
 
 // uniqueDirNames returns a unique directory name for each suite.
@@ -252,6 +258,7 @@ func safeFileName(name string) string {
 	return regexp.MustCompile(`[^a-zA-Z0-9_-]`).ReplaceAllString(name, "-")
 }
 
+// summary prints how many runs passed and which failed, if there were several.
 func (r *runBatch) summary() {
 	if !r.many || len(r.suites) == 0 {
 		return

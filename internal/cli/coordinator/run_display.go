@@ -73,16 +73,16 @@ const refreshInterval = 125 * time.Millisecond
 
 // start shows the status of the runs until stop is called.
 func (a *runDisplay) start() (stop func()) {
-	endLooks, endLog := func() {}, func() {}
+	stopRefresh, stopLog := func() {}, func() {}
 	if a.line != nil || a.site != nil {
-		endLooks = sleep.Repeat(context.Background(), refreshInterval, func(context.Context) { a.refresh() })
+		stopRefresh = sleep.Repeat(context.Background(), refreshInterval, func(context.Context) { a.refresh() })
 	}
 	if a.line == nil && a.log != nil {
-		endLog = sleep.Repeat(context.Background(), heartbeatInterval, func(context.Context) { a.logQuietRuns() })
+		stopLog = sleep.Repeat(context.Background(), heartbeatInterval, func(context.Context) { a.logQuietRuns() })
 	}
 	return func() {
-		endLooks()
-		endLog()
+		stopRefresh()
+		stopLog()
 		a.line.Set("")
 	}
 }
@@ -93,14 +93,16 @@ const heartbeatInterval = 30 * time.Second
 
 // logQuietRuns prints the status of each run that has printed no step since the last call.
 func (a *runDisplay) logQuietRuns() {
-	going := a.running()
-	for _, s := range going {
+	active := a.running()
+	for _, s := range active {
 		run, name := s.book.Run(), ""
-		if len(going) > 1 {
+		if len(active) > 1 {
 			name = phrase.Clean(s.name)
 		}
-		shown := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool { return step.Round == "" })
-		quiet := !shown && time.Since(s.began) >= heartbeatInterval/2
+		// Steps inside a repeat block have a Round, and do not count, since their output may be
+		// folded.
+		printedStep := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool { return step.Round == "" })
+		quiet := !printedStep && time.Since(s.began) >= heartbeatInterval/2
 		if status := terminal.Status(run, nil); quiet && status != "" {
 			_, _ = fmt.Fprintln(a.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
 		}
@@ -135,10 +137,10 @@ func (a *runDisplay) refresh() {
 	a.terminalMu.Lock()
 	defer a.terminalMu.Unlock()
 	a.mu.Lock()
-	going, ended, bad := slices.Clone(a.active), a.finished, a.failed
+	active, finished, failed := slices.Clone(a.active), a.finished, a.failed
 	a.mu.Unlock()
 	line := ""
-	for _, s := range going {
+	for _, s := range active {
 		var waiting []string
 		if w := s.waiting.Load(); w != nil {
 			waiting = (*w)()
@@ -149,18 +151,18 @@ func (a *runDisplay) refresh() {
 		}
 		line = terminal.Join(terminal.Elapsed(time.Since(s.began)), status)
 	}
-	if len(going) > 1 {
-		line = parallelStatus(going, ended, bad)
+	if len(active) > 1 {
+		line = parallelStatus(active, finished, failed)
 	}
 	a.line.Set(line)
 }
 
 // parallelStatus returns the status of several parallel runs.
-func parallelStatus(going []*displayedRun, ended, bad int) string {
-	names := phrase.Each(going, func(s *displayedRun) string {
+func parallelStatus(active []*displayedRun, finished, failed int) string {
+	names := phrase.Each(active, func(s *displayedRun) string {
 		return phrase.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began))
 	})
-	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", ended, bad), fmt.Sprintf("%d running: %s", len(going), strings.Join(names, ", ")))
+	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", finished, failed), fmt.Sprintf("%d running: %s", len(active), strings.Join(names, ", ")))
 }
 
 // begin shows a new run. head describes the run, and followers get its changes. The caller must
@@ -178,8 +180,8 @@ func (a *runDisplay) begin(head record.Run, name string, followers ...func(recor
 	return s
 }
 
-// finish shows the result of the run, and removes it from the status line. reproduce becomes
-// record.Run.Reproduce.
+// finish shows the result of the run, and removes it from the status line. reproduce has the
+// commands that reproduce a failed run, for its web page.
 func (s *displayedRun) finish(err error, reproduce ...string) {
 	run := s.book.Run()
 	run.Reproduce = reproduce
@@ -220,7 +222,7 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	}
 	s.display.site, s.url = site, server.URL()+"/"
 	_, port, _ := net.SplitHostPort(server.Addr())
-	f.ui = net.JoinHostPort(network.HostOf(f.ui), port) // see handover
+	f.ui = net.JoinHostPort(network.HostOf(f.ui), port) // --watch passes this on, so that a rebuilt program keeps the port
 	_, _ = fmt.Fprintf(s.std.Out, "serving runs on %s: %s\n", server.Addr(), s.url)
 	return func() error {
 		site.Close()
@@ -228,8 +230,8 @@ func (s *session) startUI(ctx context.Context) (stop func() error, err error) {
 	}, nil
 }
 
-// ServePages serves pages to browsers that have the token, if there is one. flag is the setting of
-// addr.
+// ServePages serves pages at addr. If a token is configured, browsers must present it. flag is the
+// name of the flag that addr came from, for error messages.
 func ServePages(
 	ctx context.Context, s *daemon.Security, flag, addr string, pages http.Handler, log zerolog.Logger,
 ) (*daemon.HTTPServer, error) {
@@ -252,18 +254,18 @@ func ClosePages(server *daemon.HTTPServer) error {
 	return server.Close(ctx)
 }
 
-// isOwnHostname reports whether name is a name of this server, which listens on the host bound.
-// Requests for other names are rejected, because a web site could point its own name to this server
-// (DNS rebinding). IP addresses are safe.
-func isOwnHostname(bound, name string) bool {
-	if daemon.LoopbackHost(name) || daemon.LoopbackHost(bound) {
+// isOwnHostname reports whether name, from the Host header of a request, refers to this server.
+// listenHost is the host at which it listens. Requests for other names are rejected, because a web
+// site could point its own name to this server (DNS rebinding). IP addresses are safe.
+func isOwnHostname(listenHost, name string) bool {
+	if daemon.LoopbackHost(name) || daemon.LoopbackHost(listenHost) {
 		return daemon.LoopbackHost(name)
 	}
 	if _, err := netip.ParseAddr(name); err == nil {
 		return true
 	}
 	own, err := os.Hostname()
-	return strings.EqualFold(name, bound) || err == nil && strings.EqualFold(name, own)
+	return strings.EqualFold(name, listenHost) || err == nil && strings.EqualFold(name, own)
 }
 
 // keepServing reports err, the error of the runs, and then serves the pages until ctx ends.

@@ -20,19 +20,25 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// searchSession holds what "explore" and "study" share: the config of the search, its runner, and
-// its shards or pods.
+// searchSession holds what "explore" and "study" share. Both run one suite many times, which is
+// called a search: "explore" varies the seed, and "study" also varies parameters of the suite. The
+// runs are simulated or use real peers. They can be split into shards for several machines.
 type searchSession struct {
 	simSession
-	real         realRuns
-	explore      explore.Config
-	grid         *study.Grid // nil unless the search is a study
+	// real runs the seeds if --runner selects real peers. Otherwise simSession does.
+	real    realRuns
+	explore explore.Config
+	// grid lists the points of a study: its combinations of parameter values. It is nil for
+	// "explore".
+	grid *study.Grid
+	// out, shard, merge, pods and resume are the values of the flags with these names.
 	out          string
 	shard, merge string
 	pods         int
-	dir          string // of --report
+	dir          string // the value of --report
 	resume       bool
-	resumed      func([]explore.Summary) // gets the earlier runs of a study; may be nil
+	// resumed, if not nil, receives the runs that had finished before --resume.
+	resumed func([]explore.Summary)
 }
 
 // addRunnerFlags adds --pods, --near, and the flags of the runners. cmd must already have --shard
@@ -61,13 +67,15 @@ func (f *searchSession) readSuite(std cmdline.Stdio, apps []func() app.App, file
 	return f.readSimSuite(std, apps, file, set)
 }
 
-// specAndRunFunc returns the spec of the suite that was read last, and the function that runs it.
-func (f *searchSession) specAndRunFunc(of *suite.Suite) (sim.Spec, explore.Runner) {
-	f.memoryNeeded.add(of, f.chosenRunner())
+// specAndRunFunc returns the spec of a suite (all that a worker needs to run it), and the function
+// that runs a spec. It must be called before the next readSuite, which changes the parameters in
+// the settings.
+func (f *searchSession) specAndRunFunc(testSuite *suite.Suite) (sim.Spec, explore.Runner) {
+	f.memoryNeeded.add(testSuite, f.chosenRunner())
 	if f.real.isReal() {
-		return sim.Spec{Sources: of.Sources}, f.real.runFunc(of)
+		return sim.Spec{Sources: testSuite.Sources}, f.real.runFunc(testSuite)
 	}
-	return *f.Spec(&f.setup, of), f.simRunFunc(of)
+	return *f.Spec(&f.setup, testSuite), f.simRunFunc(testSuite)
 }
 
 // specs returns the spec of the search, or those of all points of a study.
@@ -117,11 +125,12 @@ func (f *searchSession) runnerSetup() *lab.Setup {
 // signal, it returns the error for the signal instead of the result of work.
 func (f *searchSession) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
 	f.memoryNeeded.concurrentRuns, f.memoryNeeded.concurrencyFlag = f.explore.Jobs, "--jobs"
+	// No more runs are active at once than there are seeds.
 	if more := f.explore.Last - f.explore.First; more < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
 		f.memoryNeeded.concurrentRuns = int(more) + 1 //nolint:gosec // less than Jobs
 	}
 	if f.pods > 0 || f.merge != "" {
-		f.memoryNeeded.concurrentRuns = 1 // to shrink, or for a report
+		f.memoryNeeded.concurrentRuns = 1 // this machine only reruns seeds, to shrink them or for a report
 	}
 	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
 	defer stop()
@@ -136,7 +145,8 @@ func (f *searchSession) withRunner(ctx context.Context, std cmdline.Stdio, work 
 	return f.withProgress(ctx, work)
 }
 
-// printEngine names an engine that the suite has chosen, and how it has run the programs.
+// printEngine prints which simulation engine the suite has selected, and how that has run the
+// programs.
 func (f *searchSession) printEngine(s record.Settings) {
 	for _, setting := range s.OfEngine() {
 		f.print([]string{setting.Name + ": " + setting.Value})

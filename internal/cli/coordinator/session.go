@@ -37,16 +37,19 @@ func (p *runPlan) rounds() int {
 	return p.repeat
 }
 
-// session is one call of "peerlab run". All runs of suites in it share these fields.
+// session is the state of one invocation of "peerlab run" or "peerlab lab". All runs of suites
+// (test scripts) in it share these fields.
 type session struct {
 	std     cmdline.Stdio
 	flags   *runFlags
 	apps    []func() app.App
 	display *runDisplay
-	url     string // of the pages; empty without --ui
-	// fileStamps has a stamp for each file that the suites of this round have read or tried to read.
+	url     string // where browsers see the runs; empty without --ui
+	// fileStamps has the modification time and size of each file that the suites have read or tried
+	// to read. --watch compares them to notice edits.
 	fileStamps map[string]string
-	// programs has the Go source that these suites name. Only --watch sets it.
+	// programs records the state of the Go source of the programs that the suites start. Only
+	// --watch sets it.
 	programs gobuild.Snapshot
 }
 
@@ -91,15 +94,15 @@ func (f *runFlags) withSession(
 	}
 	out := std.Out
 	if f.serveAfterRuns {
-		out = nil // a service
+		out = nil // keep serving even if the reader of the output exits
 	}
-	typed := f.interactive.flag() != "" && f.interactive.usesLineEditor()
-	ctx, stop := cmdline.UntilSignal(ctx, out, logs, f.Security, typed)
+	hasLineEditor := f.interactive.flag() != "" && f.interactive.usesLineEditor()
+	ctx, stop := cmdline.UntilSignal(ctx, out, logs, f.Security, hasLineEditor)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	f.interactive.cancelRuns = func() { cancel(cmdline.SignalError{Signal: os.Interrupt}) } // like Ctrl-C
-	if typed && !f.interactive.lab {
+	if hasLineEditor && !f.interactive.lab {
 		defer f.interactive.endOnInterrupt(ctx)()
 	}
 	if f.ui != "" {
@@ -137,7 +140,7 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 		return err
 	}
 	defer f.github.begin(s.std.Out)()
-	suites, wrong, err := s.runnableSuites(paths)
+	suites, invalid, err := s.runnableSuites(paths)
 	if err != nil {
 		return err
 	}
@@ -147,38 +150,42 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	if err := errors.Join(f.reports.check(), cmdline.CheckDir("--logs", f.logs)); err != nil {
 		return cmdline.UsageError(err)
 	}
-	if simulated, is := f.runner.(*runnersim.Runner); is && len(suites) > 0 {
+	if simulated, ok := f.runner.(*runnersim.Runner); ok && len(suites) > 0 {
 		if err := simulated.Begin(ctx, &f.Setup, suites); err != nil {
 			return cmp.Or(cmdline.Interrupted(ctx), withExitCode(err))
 		}
 	}
-	standIns := wrong.placeholderSuites()
-	all := slices.Concat(suites, standIns)
+	placeholders := invalid.placeholderSuites()
+	all := slices.Concat(suites, placeholders)
 	r := &runBatch{session: s, suites: suites, dirNames: uniqueDirNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
+	// If no suite can run, keep the pages and events of earlier runs, but still write JUnit XML, so
+	// that CI sees the failure. clearVerdicts has removed our old junit.xml; if one still exists,
+	// it is the user's, and must not be replaced.
 	if len(suites) == 0 {
 		junit := filepath.Join(r.reports.dir, report.FileJUnit)
-		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil { // a file that survived clearing is the user's
+		if _, err := os.Stat(junit); r.reports.dir != "" && err != nil {
 			r.reports.junit = cmp.Or(r.reports.junit, junit)
 		}
-		r.reports.dir, r.reports.json = "", "" // earlier results stay
+		r.reports.dir, r.reports.json = "", ""
 	} else if err := f.clearResults(); err != nil {
 		return err
 	}
-	for i, w := range wrong {
-		r.err = cmp.Or(r.err, r.addInvalidSuite(w, standIns[i]))
+	for interrupted, w := range invalid {
+		r.err = cmp.Or(r.err, r.addInvalidSuite(w, placeholders[interrupted]))
 	}
 	if len(suites) > 0 {
-		short := s.newMemoryGuard(suites).run(ctx, r.runAll)
-		r.err = errors.Join(r.err, short)
+		memoryErr := s.newMemoryGuard(suites).run(ctx, r.runAll)
+		r.err = errors.Join(r.err, memoryErr)
 	}
 	err = errors.Join(r.err, r.reports.write())
-	defer r.reports.printPath(s.std.Out)                                            // also after Ctrl-C
-	if i := cmdline.Interrupted(ctx); i != nil && !f.interactive.keptPeers.Load() { // with --keep, Ctrl-C is the normal end
-		return errors.Join(i, err)
+	// Print where the report is, even after Ctrl-C.
+	defer r.reports.printPath(s.std.Out)
+	if interrupted := cmdline.Interrupted(ctx); interrupted != nil && !f.interactive.keptPeers.Load() { // with --keep, Ctrl-C is the normal end
+		return errors.Join(interrupted, err)
 	}
 	r.summary()
 	switch {
-	case len(wrong) > 0:
+	case len(invalid) > 0:
 		return cmdline.Exit{Code: cmdline.Usage, Err: err}
 	case err == nil && len(r.failed) > 0:
 		return cmdline.Exit{Code: cmdline.Failed}
@@ -193,8 +200,8 @@ func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 	if rounds := f.rounds(); rounds > 0 {
 		g.concurrentRuns = min(g.concurrentRuns, min(rounds, g.concurrentRuns)*len(suites))
 	}
-	for _, of := range suites {
-		g.add(of, f.runner)
+	for _, testSuite := range suites {
+		g.add(testSuite, f.runner)
 	}
 	return g
 }

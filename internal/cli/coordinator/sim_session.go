@@ -67,7 +67,8 @@ func parseOne(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, file 
 	return suites[0], nil
 }
 
-// withSimulator prepares the engine of a spec, and calls work.
+// withSimulator builds and starts the simulator for the run that spec describes, calls work, and
+// closes the simulator.
 func (s *simSession) withSimulator(ctx context.Context, spec *sim.Spec, work func(context.Context) (failed bool, err error)) error {
 	s.setup.Itself = cmdline.SelfCommand
 	s.setup.Say = cmdline.NoticePrinter(s.std.Err)
@@ -89,8 +90,8 @@ func (s *simSession) withProgress(ctx context.Context, work func(context.Context
 	var failed bool
 	var err error
 	guard := memoryGuard{memoryEstimate: s.memoryNeeded, free: memory.Free, say: cmdline.NoticePrinter(s.std.Err)}
-	short := guard.run(ctx, func(ctx context.Context) { failed, err = work(ctx) })
-	if err = cmp.Or(short, err); err == nil && failed {
+	memoryErr := guard.run(ctx, func(ctx context.Context) { failed, err = work(ctx) })
+	if err = cmp.Or(memoryErr, err); err == nil && failed {
 		err = cmdline.Exit{Code: cmdline.Failed}
 	}
 	return cmp.Or(cmdline.Interrupted(ctx), err)
@@ -107,7 +108,8 @@ func (s *simSession) setStatus(text string) {
 	s.showStatus()
 }
 
-// repeatStatus shows that time passes while runs take long.
+// repeatStatus shows the latest status again with the current elapsed time, so that long runs do
+// not look like a hang.
 func (s *simSession) repeatStatus() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -129,10 +131,10 @@ func (s *simSession) showStatus() {
 	}
 }
 
-// simRunFunc returns the function that runs a spec.
-func (s *simSession) simRunFunc(of *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
+// simRunFunc returns the function that simulates one run of a suite, and returns its record.
+func (s *simSession) simRunFunc(testSuite *suite.Suite) func(context.Context, *sim.Spec) (*record.Run, error) {
 	return func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
-		book := record.New(runHead(of, s, spec.Seed))
+		book := record.New(runHead(testSuite, s, spec.Seed))
 		_, err := s.Simulate(ctx, &s.setup, spec, book)
 		return simulationResult(book, err)
 	}
@@ -142,7 +144,7 @@ func (s *simSession) simRunFunc(of *suite.Suite) func(context.Context, *sim.Spec
 // unless the simulation aborted.
 func simulationResult(book *record.Book, err error) (*record.Run, error) {
 	run := book.Run()
-	if _, broke := errors.AsType[*sim.AbortError](err); !run.Over && !broke {
+	if _, aborted := errors.AsType[*sim.AbortError](err); !run.Over && !aborted {
 		return nil, err
 	}
 	return run, err
@@ -160,7 +162,8 @@ func verdict(failed, early bool) string {
 	return "PASS"
 }
 
-// newWorkers returns the commands for the processes of simulations.
+// newWorkers returns the hidden commands with which the simulator starts this program as a worker
+// process.
 func newWorkers(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	return []*cobra.Command{
 		cmdline.Worker(runnersim.Worker+" FILE DIR", "run machines for --runner sim", 2, func(ctx context.Context, args []string) error {

@@ -25,6 +25,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file implements "peerlab study", which measures how a system behaves as parameters of its
+// suite change. Each --vary is an axis, and each combination of values is a point: "--vary n=10,20
+// --vary profile=lan,wan" has four points. The suite runs several times at each point, and all
+// points together are the grid.
+
 // studyCommand implements "peerlab study".
 type studyCommand struct {
 	searchSession
@@ -111,18 +116,18 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 		for i, a := range g.Axes {
 			set[a.Name] = values[i]
 		}
-		of, err := f.readSuite(std, apps, file, set)
+		testSuite, err := f.readSuite(std, apps, file, set)
 		if err != nil {
 			_, _ = fmt.Fprintln(std.Err, "while reading the suite with", phrase.Clean(report.Label(g.Axes, values)))
 			return err
 		}
-		spec, run := f.specAndRunFunc(of)
+		spec, run := f.specAndRunFunc(testSuite)
 		if len(g.Points) > 0 && spec.Engine != g.Points[0].Spec.Engine {
 			const text = "%s would use different simulation engines for different --vary values, so results would not be comparable; add the line %q"
 			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec.ShutdownTimeout = time.Millisecond // a study ignores the records of interrupted runs
-		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: of.Peers, Suite: of}), append(runners, run)
+		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: testSuite.Peers, Suite: testSuite}), append(runners, run)
 	}
 	search := g.Search(runners)
 	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
@@ -133,19 +138,19 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 	return nil
 }
 
-// study makes the runs, and shows and saves the results.
+// study runs the suite at all points, and shows and saves the results.
 func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
-	kept := &sampleRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugHintAt, samples: map[int]explore.Summary{}}
-	elsewhere := f.merge != "" || f.pods > 0
-	if !elsewhere {
-		f.explore.Ran, f.resumed = kept.addRun, kept.resume
+	sampler := &sampleRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugHintAt, samples: map[int]explore.Summary{}}
+	remote := f.merge != "" || f.pods > 0
+	if !remote {
+		f.explore.Ran, f.resumed = sampler.addRun, sampler.resume
 	}
 	stop := f.showProgress(ctx)
-	stopWriting := sleep.Repeat(ctx, time.Second, func(context.Context) { kept.updateCSV() })
+	stopWriting := sleep.Repeat(ctx, time.Second, func(context.Context) { sampler.updateCSV() })
 	found, err := f.findFailures(ctx)
 	stopWriting()
-	if found != nil && elsewhere {
-		err = errors.Join(err, kept.replayRemoteSamples(ctx, f.explore, found))
+	if found != nil && remote {
+		err = errors.Join(err, sampler.replayRemoteSamples(ctx, f.explore, found))
 	}
 	stop()
 	if found == nil {
@@ -157,16 +162,17 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 	if !f.real.isReal() {
 		s.Place = f.Latency
 	}
-	if f.shard == "" && found.Runs > 0 { // a shard has only a part of each point
+	if f.shard == "" && found.Runs > 0 { // a shard has too few runs for tables; --merge shows them
 		f.show(s)
-		err = errors.Join(err, kept.addTo(s), f.write(s))
+		err = errors.Join(err, sampler.addTo(s), f.write(s))
 	}
 	f.printEngine(s.Settings)
 	f.summary(s, found, err != nil && ctx.Err() == nil)
 	return len(s.Failures) > 0, err
 }
 
-// debugHintAt is debugHint for a seed at one point of the study.
+// debugHintAt returns the line with the command that debugs the run of a seed at one point, if the
+// runner has such a command.
 func (f *studyCommand) debugHintAt(point int, seed uint64) []string {
 	p, setup := f.grid.Points[point], f.setup
 	setup.Suites.Params = p.Spec.Params
@@ -242,15 +248,16 @@ func (f *studyCommand) write(s *report.Study) error {
 	return nil
 }
 
+// summary prints the last line, with the verdict. broken says that the study ended with an error.
 func (f *studyCommand) summary(s *report.Study, found *explore.Findings, broken bool) {
-	made, failed := len(s.Trials), len(s.Failures)
-	left := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
-	word, missing := verdict(failed > 0 || broken, left > 0), ""
-	if word == "PASS" && f.shard != "" { // only the merge can say that
+	total, failed := len(s.Trials), len(s.Failures)
+	notRun := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
+	word, missing := verdict(failed > 0 || broken, notRun > 0), ""
+	if word == "PASS" && f.shard != "" { // one shard has only some runs, so only --merge may say PASS
 		word = "SHARD"
 	}
-	if left > 0 {
-		missing = fmt.Sprintf(", %d did not run", left)
+	if notRun > 0 {
+		missing = fmt.Sprintf(", %d did not run", notRun)
 	}
-	f.print([]string{fmt.Sprintf("%s %s  %d of %s passed%s", word, s.Suite, made-failed, phrase.Counted(made, "run"), missing)})
+	f.print([]string{fmt.Sprintf("%s %s  %d of %s passed%s", word, s.Suite, total-failed, phrase.Counted(total, "run"), missing)})
 }

@@ -18,24 +18,28 @@ import (
 	"peerlab.example/peerlab/internal/sim"
 )
 
-// sampleRuns prints the failures of a study, and saves the full report of one sample run for each
-// point: the first that failed, or else the first. It writes each report at once, so that no run
-// stays in memory.
+// sampleRuns prints the failures of a study, and saves one sample run for each point. A study runs
+// a suite several times at each point, which is a combination of parameter values. The sample is
+// the first run that failed there, or else the first run. Its full report is written at once, so
+// that no run stays in memory.
+//
+// The Seed of an explore.Summary numbers the runs of the whole study. grid.Locate turns it into the
+// point and the real seed.
 type sampleRuns struct {
 	grid  *study.Grid
-	dir   string // of the report, or ""
+	dir   string // the directory of the report, or ""
 	print func(lines []string)
-	debug func(point int, seed uint64) []string // see debugHint
+	debug func(point int, seed uint64) []string // returns a line with the command that debugs a run
 
 	mu      sync.Mutex
 	samples map[int]explore.Summary // guarded by mu; by point
 	err     error                   // guarded by mu
 	all     []explore.Summary       // guarded by mu; the runs of this machine
 
-	inCSV int // how many of them updateCSV has written
+	inCSV int // how many elements of all updateCSV has written
 }
 
-// addRun receives each finished run, as explore.Config.Ran.
+// addRun is called for each run that finishes on this machine.
 func (k *sampleRuns) addRun(s explore.Summary, run *record.Run) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -111,8 +115,8 @@ func (k *sampleRuns) save(s explore.Summary, run *record.Run) {
 	k.samples[point] = s
 }
 
-// replayRemoteSamples is addRun for runs on other machines. Those send only summaries, so it
-// simulates the sample of each point again to get its report.
+// replayRemoteSamples prints the failures and saves the samples of runs on other machines. Those
+// send only summaries, so it simulates the sample of each point again to get its report.
 func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Config, found *explore.Findings) error {
 	wanted := map[int]explore.Summary{}
 	for _, s := range found.Summaries {
@@ -126,6 +130,8 @@ func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Con
 	}
 	points := slices.Sorted(maps.Keys(wanted))
 	run, status := search.Run, search.Status
+	// Reuse the search to run the samples in parallel: its seed i stands for the sample of
+	// points[i-1].
 	search.Last = uint64(len(points))
 	search.Status = func(text string) { status("replaying one run per data point for the report: " + text) }
 	search.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {

@@ -20,16 +20,20 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file implements --watch. The coordinator contains the commands and rules of its applications,
-// so an edit of its own source needs a new process. The first process then only builds: it runs each
-// new version with the same arguments, and that version exits with exitEdited at the next edit.
+// This file implements --watch, which runs the suites again whenever a file changes. The user's
+// applications are compiled into this program, so an edit of their source needs a new process. From
+// the first such edit on, the original process only builds: it starts each new version as a child
+// with the same arguments, and the child exits with exitEdited at the next edit.
 const (
+	// exitEdited is the exit code with which a child asks for a rebuild.
 	exitEdited = 75
-	// handoverEnv is the variable that names the file with the handover.
+	// handoverEnv is the environment variable that tells a child the path of a file with its
+	// handover, as JSON.
 	handoverEnv = "WATCH_HANDOVER_OF_PEERLAB"
 	// watchEvery is the time between checks for changed files.
 	watchEvery = 300 * time.Millisecond
-	// stockProgram has no code of the user, who need not have its source.
+	// stockProgram is the standard peerlab binary. It contains no code of the user, so there is no
+	// warning if its source is missing.
 	stockProgram = "peerlab.example/peerlab/cmd/peerlab"
 )
 
@@ -38,9 +42,9 @@ var errEdited error = cmdline.Exit{Code: exitEdited}
 
 // handover is the state that the first process passes to each rebuilt version.
 type handover struct {
-	Source gobuild.Snapshot // from before the build
+	Source gobuild.Snapshot // the state of the source files just before the build
 	UI     string           // --ui, with the port that browsers already use
-	Parent int              // the ID of the first process; 0 in that process
+	Parent int              // the PID of the original process; 0 in that process itself
 }
 
 // mustExit reports whether this version must exit: its source has changed, or the first process was
@@ -78,8 +82,9 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 	return err
 }
 
+// ownRebuilder returns a builder for new versions of this program.
 func ownRebuilder(ctx context.Context) (*gobuild.Rebuilder, error) {
-	if testing.Testing() { // it may act as several programs
+	if testing.Testing() { // one test binary may stand in for several programs
 		return nil, errors.New("this program is a test binary")
 	}
 	return gobuild.Self().Rebuilder(ctx)
@@ -100,16 +105,17 @@ func (s *session) watch(ctx context.Context, paths []string, isOver func() bool)
 	return errEdited
 }
 
-// watchPrograms notes the state of the suites' programs that are Go source. Each run builds them.
+// watchPrograms records the state of the source files of the Go programs that the suites start, so
+// that an edit triggers another run. That run builds them again.
 func (s *session) watchPrograms(ctx context.Context, suites []*suite.Suite) {
 	added := map[string]bool{}
-	for _, of := range suites {
-		for _, path := range of.Programs() {
-			if added[path] || !runner.IsSource(of, path) {
+	for _, testSuite := range suites {
+		for _, path := range testSuite.Programs() {
+			if added[path] || !runner.IsSource(testSuite, path) {
 				continue
 			}
 			added[path] = true
-			if source, err := gobuild.Find(ctx, path, of.ProgramDir()); err == nil { // the run reports the error
+			if source, err := gobuild.Find(ctx, path, testSuite.ProgramDir()); err == nil { // the run reports the error
 				s.programs.Add(ctx, source)
 			}
 		}

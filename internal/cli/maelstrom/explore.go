@@ -19,7 +19,8 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// exploreCommand is the command "maelstrom explore", which explores the suite of "maelstrom test".
+// exploreCommand implements "maelstrom explore". It generates the same suite (test script) as
+// "maelstrom test", and simulates it with many seeds to find one that fails.
 type exploreCommand struct {
 	test   testCommand
 	search coordinator.Search
@@ -75,10 +76,12 @@ func (e *exploreCommand) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	if len(t.nemesis) == 0 {
-		e.search.IgnoreOut() // without faults, there is nothing to write
+		e.search.IgnoreOut() // --out is for shrunk fault schedules, and there are none
 	}
 	again := func(seed uint64) string { return e.reproduceCommand(cmd, args, seed) }
 	err = e.search.Do(cmd.Context(), t.std, t.apps, t.generatedSuite(text, again))
+	// If the node is not Go source, only native simulation can run it. Where this system lacks
+	// that, suggest real nodes.
 	if exit, ok := errors.AsType[cmdline.Exit](err); ok && exit.Code == cmdline.Usage && native.Check() != nil {
 		if _, noSource := gobuild.Find(cmd.Context(), t.bin, "."); noSource != nil {
 			cmdline.NoticePrinter(t.std.Err)(realNodesHint, cmdline.Executable())
@@ -94,6 +97,7 @@ const realNodesHint = "hint: to search with real nodes, add --print-suite > node
 func (*exploreCommand) reproduceCommand(cmd *cobra.Command, args []string, seed uint64) string {
 	words := []string{"maelstrom", "test", "--runner", sim.RunnerName, "--seed", strconv.FormatUint(seed, 10)}
 	cmd.Flags().Visit(func(f *pflag.Flag) {
+		// Copy the flags that affect a single run. Of the search flags, only --fast does.
 		if f.Name == "fast" || !slices.Contains(searchFlags, f.Name) && f.Name != "test-count" {
 			words = append(words, "--"+f.Name+"="+strings.Trim(f.Value.String(), "[]"))
 		}

@@ -27,14 +27,16 @@ const (
 // testCommand implements "maelstrom test", which generates a suite and runs it. Its fields hold the
 // flags, except those that configure the workload.
 type testCommand struct {
-	std                           cmdline.Stdio
-	apps                          []func() app.App
-	run                           coordinator.Run
-	workload, bin                 string
-	nodes                         nodeFlags
-	count                         int      // of runs
-	nemesis                       []string // kinds of faults
-	interval                      float64  // the mean time between the beginnings and ends of faults, in seconds
+	std           cmdline.Stdio
+	apps          []func() app.App
+	run           coordinator.Run
+	workload, bin string
+	nodes         nodeFlags
+	// count is the number of runs.
+	count    int
+	nemesis  []string // kinds of faults
+	interval float64  // the mean time between the beginnings and ends of faults, in seconds
+	// These are the flags --print-suite, --log-stderr, --log-net-send and --log-net-recv.
 	print, stderr, sent, received bool
 }
 

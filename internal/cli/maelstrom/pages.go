@@ -15,6 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
+// This file has the web pages of "maelstrom serve". The store is the directory in which "maelstrom
+// test" saves its runs, as Maelstrom does: one subdirectory WORKLOAD/TIME for each.
+
 // storePages is an http.Handler that shows the runs in a store and their files. Its value is the
 // path of the store. It does not follow symlinks that lead out of the store.
 type storePages string

@@ -15,28 +15,36 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
+// This file writes the result of a run in the formats of Maelstrom, Jepsen's workbench for
+// distributed systems: results.edn (EDN is Clojure's data notation) and history.txt. The workload
+// is the step of the run that sends requests to the nodes and checks their responses.
+
 // runResults describes a run in Maelstrom's terms.
 type runResults struct {
 	run      *record.Run
 	verdict  record.Result // CheckPassed, CheckViolated or Undecided
 	finished bool          // false if the run was interrupted, or its runner failed
 	reasons  []string      // why the run is not valid
-	step     record.Step   // of the workload; empty if it has not ended
+	// step is the result of the workload. It is empty if the workload has not ended.
+	step record.Step
 }
 
-// resultsOf returns the results of a run. broken is the error of the runner.
-func resultsOf(run *record.Run, broken error) *runResults {
-	r := &runResults{run: run, verdict: record.CheckViolated, finished: run.Over && !run.Interrupted && broken == nil}
+// resultsOf returns the results of a run. runnerErr is the error that kept the run from starting or
+// finishing, or nil.
+func resultsOf(run *record.Run, runnerErr error) *runResults {
+	r := &runResults{run: run, verdict: record.CheckViolated, finished: run.Over && !run.Interrupted && runnerErr == nil}
 	if i := slices.IndexFunc(run.Steps, func(s record.Step) bool { return s.Kind == record.WorkloadStep }); i >= 0 {
 		r.step = run.Steps[i]
 	}
 	r.reasons = phrase.Each(run.Failures(), record.Step.Summary)
-	if broken != nil {
-		r.reasons = slices.Compact(append(r.reasons, broken.Error()))
+	if runnerErr != nil {
+		r.reasons = slices.Compact(append(r.reasons, runnerErr.Error()))
 	}
 	_, succeeded := r.stats()
 	inconclusive := r.step.Result == record.Inconclusive || r.step.Result == record.Undecided
 	switch {
+	// The verdict is unknown if the run did not finish, or if its only flaw is that the checker
+	// could not decide.
 	case !r.finished, len(run.Problems) == 0 && inconclusive && succeeded:
 		r.verdict = record.Undecided
 	case run.OK():
@@ -78,8 +86,8 @@ func (r *runResults) writeEDN(w io.Writer) error {
 	return err
 }
 
-// stats counts the outcomes of all requests, and of each kind. It is valid if each kind has
-// succeeded once.
+// stats returns the :stats map, which counts the outcomes of all requests, and of each kind. valid
+// is true if each kind of request that must succeed has done so at least once.
 func (r *runResults) stats() (text string, valid bool) {
 	all, byKind := map[string]int{}, map[string]map[string]int{}
 	for _, o := range r.run.Operations {
@@ -134,12 +142,12 @@ func ednMap(indent int, entries ...string) string {
 	return "{" + strings.Join(entries, ",\n"+strings.Repeat("  ", indent)) + "}"
 }
 
-// ednRatio returns a quotient that always has a decimal point. It is 0.0 if of is 0.
-func ednRatio(n, of int) string {
-	if of == 0 {
+// ednRatio returns n/total, always with a decimal point. It is 0.0 if total is 0.
+func ednRatio(n, total int) string {
+	if total == 0 {
 		return "0.0"
 	}
-	text := strings.TrimRight(fmt.Sprintf("%.6f", float64(n)/float64(of)), "0")
+	text := strings.TrimRight(fmt.Sprintf("%.6f", float64(n)/float64(total)), "0")
 	if strings.HasSuffix(text, ".") {
 		text += "0"
 	}

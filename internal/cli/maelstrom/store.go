@@ -46,7 +46,9 @@ func (s *store) Begin(name string, nodes []string, now time.Time) (logs string) 
 	if err == nil {
 		err = os.Mkdir(logs, 0o750)
 	}
-	for i := 0; err == nil && i < len(nodes); i++ { // later, an error would end the run
+	// Create the log files now. An error here only means that the run is not saved, but during the
+	// run it would end the run.
+	for i := 0; err == nil && i < len(nodes); i++ {
 		err = os.WriteFile(filepath.Join(logs, nodes[i]+".log"), nil, 0o600)
 	}
 	if err != nil {
@@ -113,9 +115,10 @@ var verdictLines = map[record.Result]string{
 	record.Undecided:     "Errors occurred during analysis, but no anomalies found.",
 }
 
-// End saves a run, and prints its verdict in the words of Maelstrom. broken is the error of the runner.
-func (s *store) End(out io.Writer, run *record.Run, broken error) {
-	r := resultsOf(run, broken)
+// End saves a run, and prints its verdict in the words of Maelstrom. runnerErr is the error that
+// kept the run from starting or finishing, or nil.
+func (s *store) End(out io.Writer, run *record.Run, runnerErr error) {
+	r := resultsOf(run, runnerErr)
 	s.undecided = r.finished && r.verdict == record.Undecided
 	if s.runDir != "" && s.save(r) {
 		_, _ = fmt.Fprintln(out, "results:", s.runDir)

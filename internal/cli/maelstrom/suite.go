@@ -19,6 +19,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/workload"
 )
 
+// This file translates the flags of "maelstrom test" into a suite, peerlab's test script. The suite
+// names the program and its nodes, starts the workload and one "lab chaos" line for each kind of
+// fault in the background ("&"), and waits for them. Maelstrom calls its fault injector the
+// nemesis.
+
 // suiteText returns the text of the suite for the flags.
 func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, error) {
 	t.warnOfDashes(flags, args)
@@ -61,8 +66,8 @@ func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, er
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil
 }
 
-// programPath returns the path of the node for the suite. For containers it is relative, because an
-// absolute path would be one in the image.
+// programPath returns the path of the node's program, as the suite names it. With Docker it is
+// relative, because an absolute path would refer to a file inside the image.
 func (t *testCommand) programPath() (string, error) {
 	bin, err := filepath.Abs(t.bin)
 	if err != nil || t.run.Runner() != docker.Name {
@@ -86,7 +91,7 @@ func (t *testCommand) checkNemesis(length time.Duration) error {
 			return fmt.Errorf("--nemesis %q: use %s, or a comma-separated list", kind, strings.Join(nemeses, ", "))
 		}
 	}
-	const most = 5000 // changes of one kind
+	const most = 5000 // how often one kind of fault may begin or end in a run
 	least := max(0.001, length.Seconds()/most)
 	if len(t.nemesis) == 0 || t.interval >= least && t.interval <= 1e6 {
 		return nil

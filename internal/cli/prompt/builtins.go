@@ -14,6 +14,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file has the builtins: the commands of the prompt itself, such as "view" and "save". Every
+// other typed line is a line of the suite language, such as "alice msg hello", which runs a command
+// at the peer alice.
+
 // commonBuiltins returns the builtins that every prompt has.
 func commonBuiltins() map[string]builtin {
 	return map[string]builtin{
@@ -40,21 +44,25 @@ func commonBuiltins() map[string]builtin {
 	}
 }
 
-// lookupBuiltin returns the builtin at the start of a line, and its arguments. is reports whether
+// lookupBuiltin returns the builtin at the start of a line, and its arguments. ok reports whether
 // the line calls it. A line such as "logs init" may instead be a command for a peer named "logs".
-func (p *Prompt) lookupBuiltin(line string) (own builtin, rest string, is bool) {
+func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) {
 	first, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)
-	own, is = p.builtins[first]
-	if second, _, _ := strings.Cut(rest, " "); own.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
-		_, noName := p.suite.Select(first)
-		_, noPeers := p.suite.Select(second)
-		is = second != "=" && (noName != nil || noPeers == nil && (!own.yieldsToPeer || !p.suite.Accepts(line)))
+	cmd, ok = p.builtins[first]
+	if second, _, _ := strings.Cut(rest, " "); cmd.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
+		// "logs = …" assigns a variable. Otherwise the line calls the builtin if no peer or group
+		// has its name. If one has, the second word must name peers too, as in "logs alice", and
+		// even then a builtin with yieldsToPeer loses to a valid command.
+		_, firstErr := p.suite.Select(first)
+		_, secondErr := p.suite.Select(second)
+		ok = second != "=" && (firstErr != nil || secondErr == nil && (!cmd.yieldsToPeer || !p.suite.Accepts(line)))
 	}
-	return own, rest, is && (rest == "" || own.takesArgs)
+	return cmd, rest, ok && (rest == "" || cmd.takesArgs)
 }
 
-// hint returns advice after a line that has passed, or "".
+// hint returns advice to print after a line that has passed, or "". The only advice is that a peer
+// must run "init" again after "lab restart" or "lab move".
 func (p *Prompt) hint(line string) string {
 	typed := strings.Fields(command.CutComment(line))
 	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" && typed[1] != "move" || !p.suite.NeedsInit() {
@@ -63,51 +71,55 @@ func (p *Prompt) hint(line string) string {
 	who, _, _ := strings.Cut(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " to ")
 	who = strings.ReplaceAll(who, " ", ",")
 	if _, err := p.suite.Select(who); err != nil {
-		who = "WHO" // the line has chosen them, as with "any"
+		who = "WHO" // the line names no fixed peers; it may say "any"
 	}
 	return fmt.Sprintf("hint: after a restart, run %q to rejoin", who+" init")
 }
 
-// view returns a table with a row for each peer, and the active faults.
+// view implements the builtin "view". It returns the values that rules (checks over the state of
+// all peers) have last read, a table of how each peer sees the others, and the active faults.
 func (p *Prompt) view(context.Context, string) (string, error) {
 	run := p.runner.Record()
 	now := run.Duration
 	h := run.Until(now)
 	var out strings.Builder
 	for _, subject := range run.Subjects() {
-		if !record.NamesMembers(subject) { // the table has them
+		if !record.NamesMembers(subject) { // the table below shows the members
 			lines := phrase.Each(run.States(subject, now).Lines(run.Peers, nil), phrase.Clean)
 			_, _ = fmt.Fprintf(&out, "%s, as last read by a rule:\n  %s\n", phrase.Clean(subject), strings.Join(lines, "\n  "))
 		}
 	}
-	var about []string // the peers about which each has a belief
+	// Each row is a viewer, and each column a member. Without membership, there are no such
+	// columns.
+	var columns []string
 	t := tabwriter.NewWriter(&out, 0, 0, 2, ' ', 0)
 	if p.suite.Program.Gossips() {
-		about = run.Peers
-		_, _ = fmt.Fprintln(t, "\t"+strings.Join(about, "\t"))
+		columns = run.Peers
+		_, _ = fmt.Fprintln(t, "\t"+strings.Join(columns, "\t"))
 	}
 	for _, viewer := range run.Peers {
 		life, running := h.LifeAt(viewer, now)
-		cells := make([]string, max(len(about), 1))
+		cells := make([]string, max(len(columns), 1))
 		switch {
 		case !running:
 			cells[0] = "(" + cmp.Or(life.End, "not started") + ")"
-		case about == nil:
+		case columns == nil:
 			cells[0] = string(life.State)
 		default:
 			members := h.MembersAt(viewer, now)
-			cells = phrase.Each(about, func(name string) string { return cmp.Or(string(members[name].State), "?") })
-			cells[slices.Index(about, viewer)] = string(life.State)
+			cells = phrase.Each(columns, func(name string) string { return cmp.Or(string(members[name].State), "?") })
+			cells[slices.Index(columns, viewer)] = string(life.State)
 		}
 		_, _ = fmt.Fprintln(t, viewer+"\t"+strings.Join(cells, "\t"))
 	}
-	_ = t.Flush() // a Builder takes everything
+	_ = t.Flush() // writing to a Builder cannot fail
 	for _, rule := range h.Episodes().Rules() {
 		_, _ = fmt.Fprintln(&out, "fault: "+rule)
 	}
 	return regexp.MustCompile(` +\n`).ReplaceAllString(out.String(), "\n"), nil
 }
 
+// why implements the builtin "why", which explains the latest failure.
 func (p *Prompt) why(context.Context, string) (string, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -16,42 +16,50 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// completeWords completes the text before the cursor, which does not end in code.
+// This file implements Tab completion at the prompt. It combines the grammar of the suite language
+// with the prompt's own commands (builtins), and with the state of the run, such as its peers and
+// active faults.
+
+// completeWords completes head, the text before the cursor, unless that ends in source code. start
+// is the offset in head of the text that an offer replaces.
 func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.Suggestion, start int) {
-	first, rest, more := strings.Cut(head, " ")
-	if whole := p.suite.WithLab(head); more && whole != head {
-		offers, start = p.completeWords(ctx, whole)
-		return offers, start - (len(whole) - len(head))
+	first, rest, hasSpace := strings.Cut(head, " ")
+	// At the prompt, "kill alice" is short for "lab kill alice". Complete the long form.
+	if withLab := p.suite.WithLab(head); hasSpace && withLab != head {
+		offers, start = p.completeWords(ctx, withLab)
+		return offers, start - (len(withLab) - len(head))
 	}
-	if first == "save" && more {
+	if first == "save" && hasSpace {
 		return console.CompleteFiles(rest), len(first) + 1
 	}
 	c := p.completer(ctx)
-	if _, noName := p.suite.Select(first); more && p.builtins[first].takesArgs && noName != nil {
+	// After a builtin, offer only its own arguments, unless a peer has the same name.
+	if _, notPeerErr := p.suite.Select(first); hasSpace && p.builtins[first].takesArgs && notPeerErr != nil {
 		c.forms = nil
 		for _, form := range p.builtins[first].forms {
 			c.forms = append(c.forms, suite.Form{Line: first + " " + form})
 		}
 	}
-	from := strings.LastIndexByte(head, '\n') + 1
-	offers, start = c.complete(head[from:])
-	if head[from:from+start] == "lab heal " {
+	lineStart := strings.LastIndexByte(head, '\n') + 1
+	offers, start = c.complete(head[lineStart:])
+	if head[lineStart:lineStart+start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
 			rule, _ := network.ParseFault(fault) // other faults have no ID
-			if rule.ID != "" && strings.HasPrefix(rule.ID, head[from+start:]) {
+			if rule.ID != "" && strings.HasPrefix(rule.ID, head[lineStart+start:]) {
 				offers = append(offers, app.Suggestion{Text: rule.ID, Description: fault})
 			}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.builtins)) {
-		if from == 0 && name != "" && strings.HasPrefix(name, head) {
+		if lineStart == 0 && name != "" && strings.HasPrefix(name, head) {
 			offers = append(offers, app.Suggestion{Text: name, Description: p.builtins[name].summary})
 		}
 	}
-	if len(offers) == 0 && !more && from == 0 {
+	// The first word may also be a verb such as "kill", whose "lab" was left out.
+	if len(offers) == 0 && !hasSpace && lineStart == 0 {
 		offers, _ = c.complete("lab " + head)
 	}
-	return command.Distinct(offers), from + start
+	return command.Distinct(offers), lineStart + start
 }
 
 // completer returns a completer that also uses the state of the run, such as its peers and events.

@@ -14,17 +14,19 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// completer completes lines of the suite language.
+// completer completes lines of the suite language by matching the typed words against forms. A form
+// is a line of the grammar, such as "[!] WHO [within D] COMMAND", in which capitals are
+// placeholders and brackets are optional. Each form that matches says what may come next.
 type completer struct {
 	suite.Vocabulary
 	suite *suite.Suite
-	// forms are those that a line can have.
+	// forms are all the forms that the line may have.
 	forms []suite.Form
-	// state describes a peer.
+	// state returns the state of a peer, such as "not started", to show beside its name.
 	state func(peer string) string
 	// kinds returns the kinds of events that applications have emitted.
 	kinds func() []app.Suggestion
-	// ask completes a command at a peer, as its console would.
+	// ask asks a running peer to complete one of its console commands.
 	ask func(peer, line string) (offers []app.Suggestion, start int)
 }
 
@@ -56,6 +58,7 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 			add([]app.Suggestion{{Text: "$" + name, Description: "a variable"}})
 		}
 	}
+	// Many forms continue in the same way. Handle each next part at each position only once.
 	type place struct {
 		part   string
 		before int
@@ -88,11 +91,13 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 	return command.Distinct(offers), start
 }
 
-// completeCommand completes a command that follows the words in before. If those name a peer, it
-// asks that peer, which knows live arguments such as its keys. A service also knows its own
-// commands. Otherwise it uses the static table of commands.
+// completeCommand completes text, the console command in a line such as "alice get k". before has
+// the words that precede the command. If they name a peer, that peer is asked, because it knows
+// live arguments such as its keys. It is asked only for a known command, or if it runs a service,
+// which has commands of its own. The fallback is the static table of commands.
 func (c completer) completeCommand(before []string, text string) (offers []app.Suggestion, start int) {
-	typed, _ := c.Commands.Syntax().Split(text[:strings.LastIndexByte(text, ' ')+1]) // complete offers nothing after a mistake
+	// A syntax error is ignored here, because Complete below then offers nothing.
+	typed, _ := c.Commands.Syntax().Split(text[:strings.LastIndexByte(text, ' ')+1])
 	if spec, _ := c.Commands.Find(typed); spec != nil || c.suite.Program.Kind == program.Service {
 		for _, word := range before {
 			if peers, _ := c.suite.Select(word); len(peers) > 0 {

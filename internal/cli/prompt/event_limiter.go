@@ -21,17 +21,17 @@ const (
 // eventLimiter keeps the events of applications from flooding a prompt. Each kind has its own
 // limit, so that a rare event stands out among frequent ones.
 type eventLimiter struct {
-	began time.Time               // of the period
+	began time.Time               // when the current period began
 	kinds map[string]*kindCounter // kinds beyond maxEventKinds share the key ""
 }
 
 // kindCounter counts the events of one kind in the current period.
 type kindCounter struct {
-	events int             // in this period
+	events int             // how many arrived in this period
 	quota  int             // how many of them may be shown
 	hidden int             // how many were not shown since the last summary
-	peers  map[string]bool // of the hidden events
-	at     time.Duration   // of the latest one
+	peers  map[string]bool // the peers that emitted the hidden events
+	at     time.Duration   // the time of the latest hidden event
 }
 
 // admit reports whether to show an event of an application. Otherwise it counts the event.

@@ -16,6 +16,9 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/words"
 )
 
+// This file implements the prompt's commands "events" and "logs", which list what the run has
+// recorded so far. Both can be limited to some peers, as in "events alice message from=bob".
+
 // linesListed is how many of the latest events or log lines a terminal shows without a pipe.
 const linesListed = 40
 
@@ -23,8 +26,8 @@ const linesListed = 40
 // can be very many such events.
 func isTraced(e record.Event) bool { return event.TracedVia(e.Event) != "" || e.CapturedOutside() }
 
-// parseEventFilter parses a filter such as "message from=alice". Unlike an expectation, the filter
-// also matches traced events.
+// parseEventFilter parses a filter such as "message from=alice". The syntax is that of the suite
+// line "expect WHO event …", but the filter also matches traced events.
 func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, error) {
 	l := words.Line{No: 1, Src: "event " + text}
 	if err := l.Split(nil); err != nil {
@@ -35,9 +38,12 @@ func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, er
 		return nil, err
 	}
 	occurred := func(e record.Event) bool { return e.GetCustom().GetKind() == want.Kind }
+	// An unknown kind is taken as one of the application's own. If no such event exists, and the
+	// name is close to a built-in kind, it is probably a typo.
 	if near := expect.NearestKind(want.Kind); want.Own && near != "" && !slices.ContainsFunc(run.Events, occurred) {
 		return nil, fmt.Errorf("no %q event was recorded; did you mean %q?", want.Kind, near)
 	}
+	// Match events regardless of how they were recorded.
 	want.Logged, want.Emitted = false, false
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }
@@ -52,6 +58,7 @@ func filterEvents(run *record.Run, match func(record.Event) bool) []record.Event
 // recordSoFar returns the record up to now. It includes the latest lines of long logs, which are
 // otherwise only added at the end of the run.
 func (p *Prompt) recordSoFar() *record.Run {
+	// In a replay, the whole run is already known. Hide the events after the current virtual time.
 	if m, is := p.runner.(*replayRunner); is && !m.forked {
 		run := *m.run.Run
 		run.Events = filterEvents(&run, func(e record.Event) bool { return e.At <= m.run.Now })
@@ -59,10 +66,10 @@ func (p *Prompt) recordSoFar() *record.Run {
 	}
 	run := p.runner.Record()
 	if p.peers != nil {
-		lines, left := p.peers.PendingLines()
+		lines, dropped := p.peers.PendingLines()
 		run.Events = slices.Concat(run.Events, lines)
-		if left > 0 {
-			counts := map[string]uint64{crew.LeftOutLines: left}
+		if dropped > 0 {
+			counts := map[string]uint64{crew.LeftOutLines: dropped}
 			maps.Copy(counts, run.LeftOut)
 			run.LeftOut = counts
 		}
@@ -78,6 +85,8 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	if err == nil {
 		text = strings.TrimSpace(rest)
 	}
+	// Without a filter, hide commands and traced events, which are too many, but show what routers
+	// did.
 	match := func(e record.Event) bool {
 		return e.GetCommand() == nil && !isTraced(e) || e.GetNetTrace().GetRouter() != ""
 	}

@@ -61,12 +61,16 @@ func expandForm(form string) (out []string) {
 var literalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
 
 // nextPart returns the part of a form that the next word must match, or "" if the typed words do
-// not match the form. before is the number of typed words that precede that part.
+// not match the form. before is the number of typed words that precede that part. The placeholders
+// COMMAND and LINKS take all remaining words.
 func (c completer) nextPart(form, typed []string) (part string, before int) {
 	for i, part := range form {
 		switch {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
+		// The typed word does not fit if it differs from a literal; if it is a keyword or a count
+		// where peers (WHO) belong; if it is no variable or no number where one is needed; or if
+		// the line begins with a peer, and the form does not.
 		case literalPattern().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
 			part == "WHO" && (slices.Contains(c.Keywords, typed[i]) || beginsCount(typed[i])) && !c.declares(typed[i]),
 			part == "$NAME" && typed[i][0] != '$',
@@ -81,12 +85,13 @@ func (c completer) nextPart(form, typed []string) (part string, before int) {
 // declares reports whether the suite has a peer or a group with this name.
 func (c completer) declares(name string) bool { return c.Names.Peer(name) || c.Names.Group(name) }
 
+// beginsCount reports whether a word begins a count of peers, as in "2 of" or "at least 2 of".
 func beginsCount(word string) bool { return word == "at" || isDigit(word[0]) }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 
-// withOptions replaces each form that ends with OPTIONS by one for each option that can follow the
-// typed words.
+// withOptions expands the placeholder OPTIONS, which stands for named options in any order. A form
+// that ends with it becomes one form for each option that can follow the typed words.
 func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 	line := words.Line{Words: phrase.Each(typed, func(word string) command.Word { return command.Word{Text: word} })}
 	for _, f := range forms {
@@ -96,6 +101,8 @@ func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 		if !found {
 			continue
 		}
+		// Append each option that was already typed to head, and offer only the unused ones after
+		// it.
 		for i, unused := 0, slices.Clone(f.Options); i <= len(typed); i++ {
 			used, n := f.Options.First(line.After(i))
 			if n == 0 && i < len(typed) {

@@ -48,9 +48,9 @@ func ReadLines(file io.Reader) (<-chan string, func() error) {
 func (p *Prompt) readPlainInput(ctx context.Context) error {
 	var block []string // the lines of an unfinished block
 	for {
-		lead, _ := p.promptText()
+		promptText, _ := p.promptText()
 		if p.cfg.Typed {
-			_, _ = fmt.Fprint(p.cfg.Out, lead)
+			_, _ = fmt.Fprint(p.cfg.Out, promptText)
 		}
 		var line string
 		var more bool
@@ -59,18 +59,21 @@ func (p *Prompt) readPlainInput(ctx context.Context) error {
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		huge := len(line) > maxLineBytes
-		if huge {
+		tooLong := len(line) > maxLineBytes
+		if tooLong {
 			line = phrase.Shorten(line)
 		}
+		// Echo input that no terminal has shown, so that the output reads like a session.
 		if more && !p.cfg.JSON && !p.cfg.Typed {
-			_, _ = fmt.Fprintln(p.cfg.Out, lead+phrase.Clean(line))
+			_, _ = fmt.Fprintln(p.cfg.Out, promptText+phrase.Clean(line))
 		}
-		if huge {
+		if tooLong {
 			p.rejectLine(line, fmt.Errorf("the line is longer than %d bytes", maxLineBytes))
 			continue
 		}
 		block = append(block, line)
+		// A block of several lines runs as a whole once its "end" has arrived. Parse it only when
+		// the latest line could complete it.
 		mayEnd := len(block) == 1 || strings.Contains(line, "end")
 		if more && (!mayEnd || p.Unfinished(strings.Join(block, "\n"))) {
 			continue

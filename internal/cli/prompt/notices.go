@@ -27,7 +27,7 @@ type noticeQueue struct {
 	items []notice
 	since time.Time // when the first item arrived
 	// memberStates has the last state that each process reported for each member, except "suspect".
-	// It keeps a state from being announced twice.
+	// Its key is the reporting process and the member. It keeps a state from being announced twice.
 	memberStates map[[2]string]app.State
 	limiter      eventLimiter
 	suspended    bool // whether another program has the terminal
@@ -35,36 +35,41 @@ type noticeQueue struct {
 
 // notice is a line of output or an event of some peers, or a change in their view of members.
 type notice struct {
-	At      time.Duration `json:"at_ns"`
-	Peers   []string      `json:"peers"`
-	Text    string        `json:"news"`
+	At    time.Duration `json:"at_ns"`
+	Peers []string      `json:"peers"`
+	Text  string        `json:"news"`
+	// members are those whose state has changed. Their names follow Text, as in "lost bob".
 	members []string
 }
 
 // memberStateTexts has the texts for the states of members.
 var memberStateTexts = map[app.State]string{app.Alive: "found ", app.Lost: "lost ", app.Left: "got a leave message from "}
 
-// queueNotice turns an event into a notice, if it is worth showing. The caller holds mu.
+// queueNotice turns an event into a notice, if it is worth showing. Nothing is queued unless the
+// prompt is reading lines (p.open), but the states of members are always tracked. The caller holds
+// mu.
 func (p *Prompt) queueNotice(e record.Event) {
 	n, peer := &p.notices, e.GetNode()
 	if n.memberStates == nil {
 		n.memberStates = map[[2]string]app.State{}
 	}
-	found := notice{At: e.At, Peers: []string{peer}}
+	item := notice{At: e.At, Peers: []string{peer}}
 	if e.GetFault() != nil {
 		if p.open {
 			p.refreshFaults()
 		}
 		return
 	}
-	if own := e.GetCustom(); own != nil {
+	if custom := e.GetCustom(); custom != nil {
 		if !p.open || !n.limiter.admit(e) {
 			return
 		}
-		found.Text = event.Line(e.Event)
+		item.Text = event.Line(e.Event)
 	} else if shown := e.GetShown(); shown != nil {
-		if found.Text = shown.GetText(); shown.GetView() == "presence" || strings.HasPrefix(found.Text, "<"+peer+"> ") {
-			return // the events about members say the same, and the peer has just sent the message
+		// The peer has printed a line for its user. Skip "presence" lines, which repeat the
+		// membership events below, and the echo of the peer's own chat message.
+		if item.Text = shown.GetText(); shown.GetView() == "presence" || strings.HasPrefix(item.Text, "<"+peer+"> ") {
+			return
 		}
 	} else {
 		member, state := record.MemberOf(e.Event)
@@ -73,7 +78,7 @@ func (p *Prompt) queueNotice(e record.Event) {
 			return
 		}
 		n.memberStates[key] = state
-		found.Text, found.members = memberStateTexts[state], []string{member.GetPeer()}
+		item.Text, item.members = memberStateTexts[state], []string{member.GetPeer()}
 	}
 	if !p.open {
 		return
@@ -81,10 +86,10 @@ func (p *Prompt) queueNotice(e record.Event) {
 	if len(n.items) == 0 {
 		n.since = time.Now()
 	}
-	n.items = append(n.items, found)
+	n.items = append(n.items, item)
 }
 
-// refreshFaults updates the active faults.
+// refreshFaults updates the list of active faults, which the prompt text counts.
 func (p *Prompt) refreshFaults() {
 	run := p.runner.Record()
 	faults := p.tracker.onlyFaults(run).FaultsBefore(run.Duration).Rules()

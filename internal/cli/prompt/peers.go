@@ -17,8 +17,12 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Attach connects the prompt to running peers, for OpenLab, OpenAfterFailure and Step. tell
-// receives the steps that the typed lines run.
+// This file connects a prompt to live peers, in three situations: "peerlab lab" opens it for
+// experiments, --keep opens it after a failed run, and --step opens it before each step of a suite.
+// p.out is nil unless a person types in the line editor.
+
+// Attach connects the prompt to running peers, for OpenLab, OpenAfterFailure and Step. bootstrap is
+// the address of their bootstrap service. tell receives the steps that the typed lines run.
 func (p *Prompt) Attach(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
 	p.peers, p.runner = c, c.Live(tell)
 	p.builtins["peers"] = builtin{summary: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
@@ -35,7 +39,9 @@ func (p *Prompt) OpenLab(ctx context.Context, apps []func() app.App) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closedByUser, p.echo = true, true
-	if p.out != nil { // from here on, only invariants and cleanup blocks decide the exit code
+	// The user has seen and dismissed the failures of typed lines. From here on, only invariants
+	// and cleanup blocks decide the exit code, and output bypasses the line editor.
+	if p.out != nil {
 		p.out = nil
 		p.anyFailed.Store(false)
 	}
@@ -82,7 +88,8 @@ func (p *Prompt) Step(ctx context.Context, next record.Step) (Choice, error) {
 	return Next, err
 }
 
-// addStepBuiltins adds the builtins that end a pause of --step.
+// addStepBuiltins adds the prompt's commands that end a pause of --step. They have no run function,
+// so they close the prompt, and Step interprets them. "" is the Enter key.
 func (p *Prompt) addStepBuiltins() {
 	p.name = "step"
 	delete(p.builtins, "save")
@@ -134,8 +141,10 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 		text = phrase.Counted(len(names), "peer") + " joined. Try:\n\n"
 	}
 	row := func(line, meaning string) { text += fmt.Sprintf("  %-38s %s\n", line, meaning) }
+	// offer adds examples of up to two commands, preferably those marked for everyday use.
 	offer := func(commands []app.Spec) {
-		line := func(c app.Spec) string { // examples call a member alice
+		// Examples use the name alice. Replace it with a peer that exists.
+		line := func(c app.Spec) string {
 			return names[0] + " " + strings.ReplaceAll(cmp.Or(c.Example, c.Name), " alice", " "+names[0])
 		}
 		commands = slices.DeleteFunc(slices.Clone(commands), func(c app.Spec) bool { return !s.Accepts(line(c)) })
@@ -153,15 +162,15 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 			offer(a().Commands())
 		}
 	}
-	breaks := s.Can(suite.CanPartition)
-	if breaks && len(names) > 1 {
+	canPartition := s.Can(suite.CanPartition)
+	if canPartition && len(names) > 1 {
 		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "partition the network, and wait a moment")
 	}
 	if s.Program.Gossips() {
 		row("view", "show each peer's view")
 		row(fmt.Sprintf("expect all members alive = %d", len(names)), "check a condition; \"why\" explains a failure")
 	}
-	if breaks {
+	if canPartition {
 		row("lab heal", "heal the partition")
 	}
 	row("save my.lab", "save it as a test")

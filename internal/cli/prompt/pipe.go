@@ -26,8 +26,10 @@ func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
 		return text, nil
 	}
 	line = strings.TrimSpace(text[:typed[i].Col-1])
-	own, _, is := p.lookupBuiltin(line)
-	if is && (own.run == nil || typed[0].Raw == "save") || !is && !p.suite.TakesPipe(line) {
+	cmd, _, isBuiltin := p.lookupBuiltin(line)
+	// "save" and the builtins that close the prompt take no pipe. For other lines, the suite
+	// language decides.
+	if isBuiltin && (cmd.run == nil || typed[0].Raw == "save") || !isBuiltin && !p.suite.TakesPipe(line) {
 		return text, nil
 	}
 	return line, &pipe{from: line, shell: strings.TrimSpace(text[typed[i].Col:])}
@@ -50,11 +52,12 @@ func (to *pipe) captureOutput(s record.Step) bool {
 	return true
 }
 
-// runPipe runs the shell command. Its input is the captured output of the step, or said, the output
-// of a builtin. It returns the command's output, unless that went straight to the terminal.
-func (p *Prompt) runPipe(ctx context.Context, to *pipe, said string) (string, error) {
+// runPipe runs the shell command. Its input is the captured output of the step, or builtinOutput if
+// the line was a command of the prompt itself. It returns the shell command's output, unless that
+// went straight to the terminal.
+func (p *Prompt) runPipe(ctx context.Context, to *pipe, builtinOutput string) (string, error) {
 	p.mu.Lock()
-	lines := slices.AppendSeq(to.lines, strings.Lines(said))
+	lines := slices.AppendSeq(to.lines, strings.Lines(builtinOutput))
 	p.notices.suspended = true
 	p.mu.Unlock()
 	defer func() {

@@ -43,7 +43,8 @@ type Config struct {
 	Out, Err io.Writer
 	// Editor is set if a person types at the terminal of this process, with completion and history.
 	Editor, Color bool
-	// Lines has the input without Editor. Typed is set if a terminal has already shown these lines.
+	// Lines delivers the input if Editor is not set. Typed is set if these lines come from a
+	// terminal, which has already echoed them.
 	Lines <-chan string
 	Typed bool
 	// ReadError returns why Lines was closed before the end of the input, or nil. It may be nil.
@@ -52,7 +53,7 @@ type Config struct {
 	JSON bool
 	// Echo shows the steps of the suite, which run before the prompt opens.
 	Echo bool
-	// Stepping prepares the prompt for Step.
+	// Stepping is set for --step, which opens the prompt before each step of a suite.
 	Stepping bool
 	// ConsoleFlags are the flags that the console of a peer needs.
 	ConsoleFlags []string
@@ -67,32 +68,39 @@ type Config struct {
 // Prompt reads lines from a person or a program, runs them, and shows their results. Between lines,
 // it shows notices about what the peers do.
 type Prompt struct {
-	cfg      Config
-	job      *lab.Job
-	suite    *suite.Suite // the names and commands that lines can use
-	runner   lineRunner
-	peers    *interp.Coordinator // nil before Join
+	cfg    Config
+	job    *lab.Job
+	suite  *suite.Suite // the names and commands that lines can use
+	runner lineRunner
+	// peers controls the live peers. It is nil before Attach, and in a replay.
+	peers *interp.Coordinator
+	// name begins the prompt text, as in "lab> ".
 	name     string
 	builtins map[string]builtin // by name
 	out      *console.Output    // nil without Config.Editor
 	last     string             // the builtin that closed the prompt; endOfInput after the last line
 
-	codeMode string // the start of each line, such as "alice eval"; see applyCodeMode
+	// codeMode is the prefix that each typed line gets while the user types code for one command,
+	// such as "alice eval". It is empty otherwise.
+	codeMode string
 
 	saved   []string    // the files that save wrote
 	history []savedLine // the lines that have run
 	tracker runTracker  // what the peers have observed so far
 
-	commands []*command.Table // for each life in the record; see refreshCommands
+	// commands has the console commands of each peer process that was started so far, in the order
+	// of record.Run.Lives. They can differ after "reload" has rebuilt the program.
+	commands []*command.Table
 
-	faults    atomic.Pointer[[]string] // the active ones; set by readLoop
+	faults    atomic.Pointer[[]string] // the active faults; first set by readLoop
 	anyFailed atomic.Bool              // whether a line has failed, or a peer has crashed
 
-	mu           sync.Mutex
-	open         bool         // guarded by mu, like all below; whether to show notices
+	mu sync.Mutex
+	// mu guards the fields below. open is set while the prompt reads lines and shows notices.
+	open         bool
 	echo         bool         // whether to show each step before its result
 	closedByUser bool         // whether the user has ended the lab
-	result       *lineResult  // of the running line; nil between lines
+	result       *lineResult  // the result of the running line; nil between lines
 	failure      *record.Step // the latest failed step
 	notices      noticeQueue
 }
@@ -105,13 +113,13 @@ type builtin struct {
 	summary   string
 	usage     string // the text that can follow, for help
 	takesArgs bool   // whether text can follow
-	// argsOptional is set if the arguments are optional, and begin with peers or a flag. A peer
-	// or a variable may have the same name as such a builtin; see lookupBuiltin.
+	// argsOptional is set if the arguments are optional, and begin with peers or a flag. A peer or
+	// a variable may have the same name as such a builtin, so the arguments decide which is meant.
 	argsOptional bool
 	// yieldsToPeer is set if a peer or group with this name wins whenever the line is a valid
 	// command for it.
 	yieldsToPeer bool
-	// forms describe the text for completion, like the manual of suites: "[WHO] [KIND]".
+	// forms give the syntax of the arguments for completion, such as "[WHO] [KIND]".
 	forms []string
 	// run returns the output. It is nil if the builtin closes the prompt.
 	run func(p *Prompt, ctx context.Context, text string) (string, error)
@@ -152,6 +160,8 @@ func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 	p.refreshCommands(ctx)
 	defer func() {
 		if !p.cfg.Stepping {
+			// At the end of piped input, wait for lines in the background. Otherwise, interrupt
+			// them.
 			p.runner.Close(p.out != nil || p.last != endOfInput)
 		}
 		p.mu.Lock()
@@ -188,47 +198,51 @@ func (p *Prompt) promptText() (text string, alarm bool) {
 	return fmt.Sprintf("%s (%s)> ", p.name, phrase.Counted(n, "fault")), true
 }
 
-// Unfinished implements console.Language.
+// Unfinished reports whether text needs more lines, because it has an open block. It implements
+// console.Language.
 func (p *Prompt) Unfinished(text string) bool { return p.codeMode == "" && p.suite.Unfinished(text) }
 
-// Lacks implements console.Language.
+// Lacks reports whether a line still lacks a required argument. It implements console.Language.
 func (p *Prompt) Lacks(text string) bool {
-	if own, _, is := p.lookupBuiltin(text); is {
-		return own.takesArgs && !own.argsOptional && !strings.Contains(text, " ")
+	if cmd, _, isBuiltin := p.lookupBuiltin(text); isBuiltin {
+		return cmd.takesArgs && !cmd.argsOptional && !strings.Contains(text, " ")
 	}
 	return p.codeMode == "" && p.suite.IsIncomplete(p.suite.WithLab(text))
 }
 
-// Execute implements console.Language.
+// Execute runs a typed line or block, which is a builtin or belongs to the suite language, and
+// prints its result. It implements console.Language.
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
 	typed := p.applyCodeMode(strings.TrimSpace(text))
-	text, to := p.cutPipe(p.suite.WithLab(typed))
-	own, rest, is := p.lookupBuiltin(text)
+	text, shellPipe := p.cutPipe(p.suite.WithLab(typed))
+	cmd, rest, isBuiltin := p.lookupBuiltin(text)
 	switch {
-	case text == endOfInput || is && own.run == nil:
+	case text == endOfInput || isBuiltin && cmd.run == nil:
 		p.last = text
 		return command.Outcome{Quit: true}
 	case text == "" || strings.HasPrefix(text, "#"):
 		return o
 	}
 	p.mu.Lock()
-	p.result, p.echo = &lineResult{Line: typed, pipe: to, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
+	p.result, p.echo = &lineResult{Line: typed, pipe: shellPipe, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
 	p.mu.Unlock()
-	passed, err, said := false, error(nil), ""
-	if is {
-		said, err = own.run(p, ctx, rest)
+	passed, err, output := false, error(nil), ""
+	if isBuiltin {
+		output, err = cmd.run(p, ctx, rest)
 		passed = err == nil
 	} else {
-		before := p.tracker.expectationsSinceMark(p.runner.Record(), text)
+		// Note what the peers have observed since the previous line. A suite that "save" writes
+		// must wait for the same before it runs this line.
+		expectations := p.tracker.expectationsSinceMark(p.runner.Record(), text)
 		if passed, err = p.run(ctx, text); err == nil && (passed || ctx.Err() == nil) {
-			p.addResultToHistory(text, passed, before)
+			p.addResultToHistory(text, passed, expectations)
 		}
 		if passed {
-			said = p.hint(text)
+			output = p.hint(text)
 		}
 	}
-	if passed && to != nil {
-		said, err = p.runPipe(ctx, to, said)
+	if passed && shellPipe != nil {
+		output, err = p.runPipe(ctx, shellPipe, output)
 		passed = err == nil
 	}
 	p.refreshFaults()
@@ -236,8 +250,8 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.flushNotices(0)
-	if said != "" {
-		p.print(strings.Split(strings.TrimRight(said, "\n"), "\n")...)
+	if output != "" {
+		p.print(strings.Split(strings.TrimRight(output, "\n"), "\n")...)
 	}
 	if err != nil {
 		p.printError(err)
@@ -249,8 +263,8 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	if !passed {
 		p.anyFailed.Store(true)
 	}
-	_, broke := errors.AsType[*sim.AbortError](err) // the simulation has aborted
-	return command.Outcome{Err: ctx.Err(), Quit: broke}
+	_, aborted := errors.AsType[*sim.AbortError](err)
+	return command.Outcome{Err: ctx.Err(), Quit: aborted}
 }
 
 // run runs a line of the suite language. After a while, it shows for whom the line waits.

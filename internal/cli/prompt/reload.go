@@ -14,11 +14,15 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/program"
 )
 
+// This file implements the prompt's command "reload": it rebuilds the program from the user's
+// edited source, and restarts the peers one by one, while the lab keeps running.
+
 // Program is this peerlab binary, whose source the user may edit and reload while a lab runs.
 type Program interface {
 	// Build builds the source. If that succeeds, each peer gets the result at its next start.
 	Build(ctx context.Context) error
-	// Commands returns the commands of a peer that starts now. Each version has one table.
+	// Commands returns the console commands of a peer that starts now. It returns the same pointer
+	// as long as the build is the same.
 	Commands(ctx context.Context) *command.Table
 }
 
@@ -46,6 +50,8 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	if err != nil {
 		return err.Error(), errors.New("the build failed; the peers keep running")
 	}
+	// For "save", close the history of the old build: add what the peers have observed since the
+	// last line, and mark all lines, since they may not work with the new build.
 	p.addToHistory(p.tracker.expectationsSinceMark(p.runner.Record(), "")...)
 	for i := range p.history {
 		p.history[i].oldBuild = true
@@ -57,11 +63,11 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 		}
 	}
 	p.history = append(p.history, savedLine{typed: "reload"}) // for "save --from"
-	said := "reloaded " + phrase.List(names) + "\nhint: to begin a test here, end with: save my.lab --from reload"
+	output := "reloaded " + phrase.List(names) + "\nhint: to begin a test here, end with: save my.lab --from reload"
 	if hasChecks(p.suite.Vocabulary().Commands) {
-		said += "\nnote: rules and models are not reloaded; restart the lab if you changed them"
+		output += "\nnote: rules and models are not reloaded; restart the lab if you changed them"
 	}
-	return said, nil
+	return output, nil
 }
 
 // hasChecks reports whether an application has a rule or a model. These run in this process.
@@ -87,8 +93,8 @@ func (p *Prompt) peersToReload(who string) ([]string, error) {
 	return names, nil
 }
 
-// restart restarts a peer, and repeats its init. A saved suite gets these lines, because later ones
-// may rely on the fresh state.
+// restart restarts a peer, and repeats the "init" command with which it joined. It adds both lines
+// to the history for "save", because later lines may rely on the fresh state.
 func (p *Prompt) restart(ctx context.Context, name string) (passed bool, err error) {
 	lines := []string{"lab restart " + name}
 	if p.suite.NeedsInit() {
@@ -109,7 +115,7 @@ func (p *Prompt) refreshCommands(ctx context.Context) {
 	if p.cfg.Program == nil || p.job.Rebuild == nil || p.suite.Program.Kind != program.Own {
 		return
 	}
-	lives := p.runner.Record().Lives
+	lives := p.runner.Record().Lives // one for each process that was ever started
 	if len(lives) == len(p.commands) {
 		return
 	}

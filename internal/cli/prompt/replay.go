@@ -52,8 +52,8 @@ func (p *Prompt) OpenReplay(ctx context.Context) error {
 
 // addBuiltins adds the builtins that only work in a replay.
 func (m *replayRunner) addBuiltins() {
-	sought := []string{"KIND", "disagreement"}
-	forms := map[string][]string{"next": sought, "prev": sought}
+	eventForms := []string{"KIND", "disagreement"}
+	forms := map[string][]string{"next": eventForms, "prev": eventForms}
 	m.prompt.builtins["watch"] = builtin{
 		usage: "PEER COMMAND", summary: "shows how a command's result changes over time", takesArgs: true, forms: []string{"WHO COMMAND"},
 		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return m.watch(ctx, text) },
@@ -87,13 +87,14 @@ func (m *replayRunner) syncPrompt() {
 	p.open, p.notices = false, noticeQueue{}
 	p.tracker.reset()
 	p.faults.Store(&[]string{})
+	// With the prompt marked as closed, this shows nothing, and only rebuilds the member states.
 	for _, e := range run.Events {
 		p.queueNotice(e)
 	}
 	p.open, p.name = open, m.name()
 }
 
-// name returns the time, for the text before typed lines.
+// name returns the text before typed lines, which shows the current virtual time.
 func (m *replayRunner) name() string {
 	if m.forked {
 		return Seconds(m.run.Now) + ", another future"
@@ -155,6 +156,7 @@ func (m *replayRunner) showProgress(doing string) (stop func()) {
 	})
 }
 
+// at implements "at", which jumps to a time such as 1.7s.
 func (m *replayRunner) at(text string) (string, error) {
 	t, err := time.ParseDuration(text)
 	if err != nil || t < 0 {
@@ -222,6 +224,7 @@ func (m *replayRunner) Run(ctx context.Context, text string) (passed bool, err e
 	}
 	now, before := m.jumpTarget, len(m.run.Record().Events)
 	a, err := m.run.Ask(ctx, text, limit)
+	// The attempt has advanced the simulation, so jump back to where it was paused.
 	if errors.Is(err, sim.ErrNeedsTime) && !m.forked {
 		return false, cmp.Or(m.jump(now), pausedTimeError(m.run.Run, now))
 	}

@@ -11,7 +11,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// find returns the matching events of the run.
+// This file inspects the events of a simulated run for its replay, in which the user jumps to any
+// virtual time and types commands there. It finds the events to which "next" and "prev" jump, and
+// notices when a typed command has made the replay diverge from the original run.
+
+// find returns the events that match a filter such as "message from=alice". An empty filter matches
+// all but commands and log lines, and "disagreement" finds where peers begin to disagree about a
+// member.
 func (m *replayRunner) find(text string) ([]record.Event, error) {
 	run := m.run.Run
 	if text == "disagreement" {
@@ -68,22 +74,23 @@ func occurrences(events []record.Event, e record.Event) (n int) {
 // member.
 func disagreements(run *record.Run) []record.Event {
 	var out []record.Event
-	views, lives, before := map[string]record.Members{}, map[string]int{}, false
+	views, lives, differedBefore := map[string]record.Members{}, map[string]int{}, false
 	h := run.Until(run.Duration)
 	for _, e := range run.Events {
 		viewer := e.GetNode()
+		// Life numbers the processes of a peer. A restarted peer begins with an empty view.
 		if views[viewer] == nil || lives[viewer] != e.Life {
 			views[viewer], lives[viewer] = record.Members{}, e.Life
 		}
 		views[viewer].Take(e)
-		if about, _ := record.MemberOf(e.Event); about == nil {
+		if member, _ := record.MemberOf(e.Event); member == nil {
 			continue
 		}
-		now := viewsDiffer(h, e.At, views)
-		if now && !before {
+		differ := viewsDiffer(h, e.At, views)
+		if differ && !differedBefore {
 			out = append(out, e)
 		}
-		before = now
+		differedBefore = differ
 	}
 	return out
 }

@@ -15,8 +15,8 @@ import (
 // This file implements "watch" in a replay, which lists how the result of a command changes over
 // the run. It samples the result at likely times, and bisects between samples that differ.
 
-// Running a command changes the rest of the run, so each sample costs a rerun, or a copy of all
-// machines.
+// Samples are limited, because they are expensive. Running a command changes the rest of the run,
+// so each sample needs a rerun, or a copy of all simulated machines.
 const (
 	// maxSamples limits the bisection. A result that contains a clock differs in every sample.
 	maxSamples = 1000
@@ -27,7 +27,8 @@ const (
 // noAnswer stands for the answer of a peer that is frozen, or down during chaos.
 const noAnswer = "no answer"
 
-// watch lists the changes of an answer in the whole run.
+// watch takes a line such as "alice member count", and lists how its answer changes in the whole
+// run.
 func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
 	peer, _, _ := strings.Cut(line, " ")
 	if !slices.Contains(m.run.Run.Peers, peer) {
@@ -60,8 +61,9 @@ func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
 	return seen.String() + note, nil
 }
 
-// scan returns the moments around each change of a line's answer. ok is false if the line cannot be
-// scanned.
+// scan asks the simulation to poll a line's command throughout one rerun, and returns the times
+// around each change of its answer. ok is false if the line is no plain console command, if the
+// simulation is not that of --fast, or if there are too many changes.
 func (m *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
 	command, ok := m.prompt.suite.ConsoleLine(peer, line)
 	if !ok {
@@ -109,6 +111,7 @@ type answerSamples map[time.Duration]string
 // answerChange has the times of two consecutive samples that differ.
 type answerChange struct{ before, after time.Duration }
 
+// exact reports whether the two samples are so close that further bisection is useless.
 func (c answerChange) exact() bool { return c.after-c.before <= sim.ScanEvery }
 
 func (s answerSamples) changes() (all []answerChange) {

@@ -14,6 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file explains a failure in the replay of a simulated run, where the user can jump to any
+// virtual time. Lines of the explanation begin with "at 1.7000s", which is also the command that
+// jumps there. The proof of a failure is the events and operations that the failed check names as
+// its evidence.
+
 // why implements "why" in a replay. It explains the last failed check at the prompt, or else the
 // failures of the run, with timestamps to jump to.
 func (m *replayRunner) why(string) (string, error) {
@@ -78,8 +83,8 @@ func latest[T any](all []T, n int) []T { return all[max(0, len(all)-n):] }
 // failureTrail returns what led up to a failure, in the order of time: the faults, the state
 // changes, the last dropped messages of the peers that failed, and the proof.
 func failureTrail(run *record.Run, failure record.Explanation, timeline record.Timeline) (out []record.Part) {
-	add := func(at time.Duration, sort, text string) {
-		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", sort, text)})
+	add := func(at time.Duration, label, text string) {
+		out = append(out, record.Part{At: &at, Text: fmt.Sprintf("%-7s %s", label, text)})
 	}
 	peers, end, proof := failure.Peers, failure.Moment, cmp.Or(failure.Evidence, &record.Evidence{})
 	for _, e := range timeline.Faults {
@@ -92,14 +97,15 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)
 	}
 	isGossip := gossipPacketFilter(run)
-	var dropped, carried []record.Event
+	var dropped, proofEvents []record.Event
 	for _, e := range run.Events {
 		m := cmp.Or(e.GetMessage(), e.GetDropped())
 		from, to := dropEnds(e)
 		switch {
-		case e.At > end, !failure.AboutMembers && isGossip(e):
+		case e.At > end, !failure.AboutMembers && isGossip(e): // too late, or irrelevant
+		// If the proof names only message IDs, show the events of these messages.
 		case m != nil && len(proof.Events) == 0 && slices.Contains(proof.Messages, m.GetId()):
-			carried = append(carried, e)
+			proofEvents = append(proofEvents, e)
 		case from != "" && (len(peers) == 0 || slices.Contains(peers, from) || slices.Contains(peers, to)):
 			dropped = append(dropped, e)
 		}
@@ -107,7 +113,7 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 	for _, e := range latest(dropped, trailDropped) {
 		add(e.At, "dropped", describeDrop(e))
 	}
-	for _, e := range latest(slices.Concat(carried, proof.Events), trailProof) {
+	for _, e := range latest(slices.Concat(proofEvents, proof.Events), trailProof) {
 		add(e.At, "proof", e.GetNode()+": "+phrase.Shorten(event.Line(e.Event)))
 	}
 	for _, o := range latest(proof.Operations, trailProof) {

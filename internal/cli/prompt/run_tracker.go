@@ -13,7 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// runTracker follows the members, messages and faults of a run, for the prompt text and for "save".
+// runTracker follows the members, messages and faults of a run. The prompt text needs the active
+// faults. The command "save", which turns the typed lines into a test suite, needs what the peers
+// have observed between two lines: mark sets a baseline, and expectationsSinceMark describes the
+// changes since then.
+//
 // It reads each event only once, so that a long session does not get slower. It is safe for
 // concurrent use.
 type runTracker struct {
@@ -22,12 +26,15 @@ type runTracker struct {
 	members    map[peerLife]record.Members
 	faults     []record.Event // the events about faults
 
-	marked   time.Duration           // the time of the last call of mark
-	counts   map[string]memberCounts // of each peer at that time
-	messages map[string][]string     // the receivers since then, by the expectation for the message
+	marked time.Duration // the time of the last call of mark
+	// counts has the member counts of each peer at that time.
+	counts map[string]memberCounts
+	// messages has the peers that have received each message since then. Its key is the text of an
+	// expectation, such as "event message from=alice text=hi".
+	messages map[string][]string
 }
 
-// peerLife is one life of a peer.
+// peerLife identifies one process of a peer. life is 0 for the first, and grows with each restart.
 type peerLife struct {
 	peer string
 	life int
@@ -36,7 +43,7 @@ type peerLife struct {
 // memberCounts are the numbers of members that a peer believes alive and lost.
 type memberCounts struct{ alive, lost int }
 
-// maxMessageExpectations limits the expectations for messages before one line.
+// maxMessageExpectations limits how many messages a saved suite waits for before one line.
 const maxMessageExpectations = 5
 
 // reset discards the state, because a replay has jumped to another time.
@@ -112,6 +119,7 @@ func (s *runTracker) mark(run *record.Run) {
 func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	// Allow half as much time again as has passed, plus five seconds.
 	within := fmt.Sprintf("within %ds ", int((run.Duration-s.marked).Seconds()*1.5)+5)
 	same := map[string][]string{} // the peers with the same expectation
 	for _, at := range s.catchUp(run) {

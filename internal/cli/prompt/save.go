@@ -15,9 +15,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file implements "save", which turns the history of a prompt into a suite. save_lines.go
-// records each line with the answers that it got. save_trials.go runs the suite several times, and
-// drops the checks that are not stable.
+// This file implements "save", which turns the lines typed at a prompt into a suite (a test
+// script). The suite also checks that each command gives the answer that the user saw. Answers can
+// vary, so "save" runs the suite several times (the trials), and drops the checks that are not
+// stable.
 
 // save writes the session as a suite that checks the stable answers, and runs it.
 func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
@@ -27,16 +28,17 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	hasFile := filepath.Ext(p.suite.File) != "" // a lab without a file has a name, too
-	own := hasFile && file == p.suite.File
-	if _, err := os.Lstat(file); err == nil && !own && !slices.Contains(p.saved, file) {
+	hasFile := filepath.Ext(p.suite.File) != "" // a generated suite is just called "lab"
+	overwritesOriginal := hasFile && file == p.suite.File
+	if _, err := os.Lstat(file); err == nil && !overwritesOriginal && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
 	d := &suiteDraft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.history)}
-	if !own {
+	if !overwritesOriginal {
 		d.header = withSetParams(d.header, p.suite.Params)
 	}
-	if !hasFile && !p.suite.Strict { // a user's file keeps its header
+	// Make a generated suite strict, but leave the header of a user's file as it is.
+	if !hasFile && !p.suite.Strict {
 		d.header = "strict\n" + d.header
 	}
 	if hasFrom {
@@ -56,15 +58,16 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if p.job.Suites.Runner == "attach" {
 		return file + " is saved, but was not run, and checks no answers: a run needs peers that you start", nil
 	}
-	said, err := d.finish(ctx, once)
+	output, err := d.finish(ctx, once)
 	if errors.Is(err, errInterrupted) {
 		err = cmp.Or(p.cfg.WriteFile(file, unchecked),
 			fmt.Errorf("interrupted: %s is saved, but is untested and checks no answers; save it again", file))
 	}
-	return said, err
+	return output, err
 }
 
-// withSetParams returns a suite whose params have the values of --set, on which the answers may depend.
+// withSetParams returns the text of a suite in which the "param" lines have the values given with
+// --set, because the recorded answers may depend on them.
 func withSetParams(text string, params []suite.Param) string {
 	lines := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
 	var included []string
@@ -74,6 +77,7 @@ func withSetParams(text string, params []suite.Param) string {
 		case p.Line > 0:
 			lines[p.Line-1] = line
 		default:
+			// The parameter is declared in an included file, so set it at the top.
 			included = append(included, line)
 		}
 	}
@@ -82,28 +86,29 @@ func withSetParams(text string, params []suite.Param) string {
 
 // finish runs the suite, and describes what it checks. With once, it runs only one trial and checks
 // no answers, for commands that have effects outside the lab.
-func (d *suiteDraft) finish(ctx context.Context, once bool) (said string, err error) {
+func (d *suiteDraft) finish(ctx context.Context, once bool) (summary string, err error) {
 	var result trialResult
 	if once {
 		result, err = d.runTrial(ctx, noAnswers)
-		said = d.summary("no answers, because it ran only once")
+		summary = d.summary("no answers, because it ran only once")
 	} else {
 		result, err = d.runTrials(ctx)
-		said = d.summary(d.countChecks())
+		summary = d.summary(d.countChecks())
 	}
 	if err != nil {
 		return "", err
 	}
 	output := strings.TrimSpace(result.output)
 	if result.passed && d.flaky != "" {
-		return d.flaky + "\n" + said, fmt.Errorf("%s is saved, but does not pass in each run", d.file)
+		return d.flaky + "\n" + summary, fmt.Errorf("%s is saved, but does not pass in each run", d.file)
 	}
 	if !result.passed {
-		return output + "\n" + said, fmt.Errorf("%s is saved, but does not pass", d.file)
+		return output + "\n" + summary, fmt.Errorf("%s is saved, but does not pass", d.file)
 	}
-	return d.file + " is saved, and passes:\n" + output[strings.LastIndexByte(output, '\n')+1:] + "\n" + said, nil
+	return d.file + " is saved, and passes:\n" + output[strings.LastIndexByte(output, '\n')+1:] + "\n" + summary, nil
 }
 
+// countChecks describes what the suite checks, such as "3 answers and 1 failure".
 func (d *suiteDraft) countChecks() string {
 	answers, failures := 0, 0
 	for _, l := range d.lines {
@@ -167,10 +172,10 @@ func (d *suiteDraft) dropUnneeded() {
 			continue
 		}
 		call, _ := s.Vocabulary().Commands.Parse(l.command)
-		looks := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
+		onlyInspects := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
 		if l.oldBuild && !s.Accepts(l.text) {
 			l.omit(fromOldBuild)
-		} else if looks && l.variable == "" && l.kind == passedLine && !suite.ReadsAnswer(texts[i+1:], l.who) {
+		} else if onlyInspects && l.variable == "" && l.kind == passedLine && !suite.ReadsAnswer(texts[i+1:], l.who) {
 			l.omit("")
 		}
 	}

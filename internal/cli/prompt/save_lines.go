@@ -14,34 +14,42 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file records the history of a prompt for "save", which turns it into a test suite. Each
+// typed line becomes a suite line that expects the same outcome. If "alice get k" printed red, the
+// suite checks that answer. If the command failed, the suite gets "! alice get k", which passes
+// only if it fails again.
+
 // savedLine is a line in the history of the prompt, with the answers that the user saw.
 type savedLine struct {
-	typed string // identifies the line to the user
-	text  string // for the suite; "" if the line is left out
+	typed string // the line as typed, for messages to the user
+	text  string // the line in the suite; "" if the line is left out
 	kind  lineKind
 	note  string // why the suite omits this line or does not check it
 
-	// These are set for a single command. who is as typed, and variable gets the result.
+	// These fields are set only if the line is a single command, "[variable =] who command". who
+	// selects the peers, as typed.
 	who, command, variable string
 	answers                []peerAnswer
 	retry                  retryState
 
-	declares bool // whether later lines may need a name from it
-	oldBuild bool // whether a reload has followed it
+	declares bool // whether it declares a name, such as a group, that later lines may need
+	oldBuild bool // whether "reload" has rebuilt the program since the line ran
 }
 
+// lineKind says how a typed line has ended.
 type lineKind int
 
 const (
 	passedLine  lineKind = iota
-	failedLine           // its text passes if the typed line fails
-	cutCodeLine          // its text has only the statements before a mistake
+	failedLine           // it failed, and its text in the suite expects that failure
+	cutCodeLine          // its code had an error, and its text keeps only the statements before it
 )
 
 // peerAnswer is the answer of a list of peers, as a comparison such as `= "red"`.
 type peerAnswer struct{ peers, comparison string }
 
-// Both expressions match who, the timeout and the rest. commandLine first matches a variable.
+// commandLine matches "[VARIABLE =] WHO [within TIMEOUT] COMMAND", and expectLine matches
+// "expect WHO [within TIMEOUT] CONDITION". Each part in capitals is a submatch.
 var (
 	commandLine = regexp.MustCompile(`^(?:(\w+)\s+=\s+)?([\w$]\S*(?:\s+!\S+)*)\s+(within\s+\S+\s+)?(.+)$`)
 	expectLine  = regexp.MustCompile(`^expect\s+(\S+(?:\s+!\S+)*)\s+(?:within\s+(\S+)\s+)?(.+)$`)
@@ -54,7 +62,8 @@ func (p *Prompt) addToHistory(lines ...string) {
 	}
 }
 
-// addResultToHistory adds the line that has just run. before has the expectations that must precede it.
+// addResultToHistory adds the line that has just run. before has "expect" lines for what the peers
+// had observed until then, which the suite must wait for first.
 func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	line := savedLine{typed: text, text: text, declares: declaresName(text)}
 	lines := []savedLine{line}
@@ -76,7 +85,8 @@ func declaresName(text string) bool {
 	return len(w) > 2 && (w[0] == "group" || w[0] == "rule" || w[0] == "lab" && w[1] == "add" || len(w) == 3 && w[1] == "=")
 }
 
-// linesFor returns the lines that reproduce a step.
+// linesFor returns the suite lines that reproduce the outcome of a typed line. step is its parsed
+// form, and seen is its result.
 func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen lineResult) []savedLine {
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
@@ -92,6 +102,7 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 		}
 	case *suite.Expect:
 		m := expectLine.FindStringSubmatch(step.Text)
+		// A condition that did not become true in time is saved as one that must never be true.
 		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.CheckViolated {
 			line.kind, line.text = failedLine, "expect "+m[1]+" never "+cmp.Or(m[2], "5s")+" "+m[3]
 			passed = p.suite.Accepts(line.text)
@@ -111,13 +122,13 @@ const cannotFail = "left out: a suite cannot expect this failure"
 // failed.
 func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (lines []savedLine) {
 	var passed, failed []string
-	limit := within // of the line that must fail
+	limit := within // the timeout of the line that must fail
 	for _, o := range seen.operations {
 		switch {
 		case o.Mistake:
 			line.kind, line.note = cutCodeLine, "saved only up to its mistake"
 			if line.text = p.withoutLastStatement(line.who + " " + line.command); line.text == "" {
-				return nil // a typo
+				return nil // nothing ran, so the line was only a typo
 			}
 			return []savedLine{line}
 		case o.TimedOut:
@@ -181,6 +192,8 @@ func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 		if o.Result != nil {
 			result = *o.Result
 		}
+		// The result of evaluated code may be a whole struct, whose unexported fields may be
+		// secret.
 		fields := seen.hasCode && (strings.Contains(result, `{"`) || structField.MatchString(text))
 		if line.variable != "" {
 			text = result
@@ -195,7 +208,9 @@ func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 	for _, comparison := range slices.Sorted(maps.Keys(peers)) {
 		line.answers = append(line.answers, peerAnswer{peerList(peers[comparison]), comparison})
 	}
-	if len(line.answers) == 1 { // "$leader" may be another peer in the next run
+	// If all peers agree, keep the selector as typed: "$leader" may be another peer in the next
+	// run.
+	if len(line.answers) == 1 {
 		line.answers[0].peers = line.who
 	}
 }
@@ -215,8 +230,8 @@ func comparisonWith(answer string) (comparison, compared string) {
 const (
 	// maxAnswerBytes keeps a suite readable.
 	maxAnswerBytes = 1000
-	// minSecretLength is the length from which an environment variable's value in an answer is no
-	// accident.
+	// minSecretLength is the shortest value of an environment variable that counts as leaked if an
+	// answer contains it. Shorter values can match by accident.
 	minSecretLength = 8
 )
 

@@ -13,14 +13,18 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// This file runs a suite before it is saved, and weakens or drops the checks that fail.
+// This file tests a suite that "save" has generated from the lines typed at a prompt. The suite
+// checks the answers that the user saw, but some answers depend on timing or chance. So the suite
+// is run several times; each run is a trial. A line that fails in a trial is weakened by one step:
+// its command is retried until it gives the answer, or its answer is no longer checked, or the line
+// is left out.
 
 // trialKind selects a variant of the suite for a trial run.
 type trialKind int
 
 const (
-	// slowTrial delays the network. An answer that depends on a message in flight may be in time on
-	// loopback, but not in a simulation.
+	// slowTrial adds network latency. It finds answers that depend on a message arriving quickly,
+	// as it does on loopback, but may not in a simulation.
 	slowTrial trialKind = iota
 	// repeatTrial runs each retried command once more. If that changes its answer, retries could hide a
 	// bug: a counter would count up to the expected value.
@@ -35,7 +39,7 @@ const (
 type retryState int
 
 const (
-	mayRetry retryState = iota
+	mayRetry retryState = iota // not retried so far
 	retried
 	neverRetry
 )
@@ -58,7 +62,7 @@ type suiteDraft struct {
 // lineOrigin maps a line of a trial back to the history.
 type lineOrigin struct {
 	line   *savedLine
-	repeat bool // see repeatTrial
+	repeat bool // whether this is the extra execution that a repeatTrial adds
 }
 
 // render returns the text of the suite, and the origin of each line after the header, by its number.
@@ -75,6 +79,7 @@ func (d *suiteDraft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
 	slow := kind == slowTrial && d.prompt.suite.Accepts(slowNetwork)
 	for i := range d.lines {
 		l := &d.lines[i]
+		// "lab heal" also removes the added latency, so add it again.
 		if slow && (i == 0 || strings.HasPrefix(d.lines[i-1].text, "lab heal")) {
 			add(lineOrigin{}, slowNetwork)
 		}
@@ -112,6 +117,7 @@ func (d *suiteDraft) retries(l *savedLine, timeout string) []string {
 	}
 	s, forms := d.prompt.suite, []string{l.command}
 	if _, start, found := s.Syntax().CodeAtEnd(l.who + " " + l.command); found {
+		// Code takes the rest of a line, so it may need parentheses before "until" can follow.
 		start -= len(l.who) + 1
 		forms = append(forms, l.command[:start]+"("+l.command[start:]+")")
 	}
@@ -170,7 +176,7 @@ func (d *suiteDraft) runTrial(ctx context.Context, kind trialKind) (result trial
 	p, file := d.prompt, d.file
 	args := []string{"coordinator", "run", "--runner", p.job.Suites.Runner}
 	if kind == slowTrial || kind == repeatTrial {
-		file = filepath.Join(filepath.Dir(file), "."+filepath.Base(dir)) // relative paths begin there
+		file = filepath.Join(filepath.Dir(file), "."+filepath.Base(dir)) // beside the suite, for its relative paths
 		defer func() { _ = os.Remove(file) }()
 		args = append(args, "--keep-going")
 	}
@@ -198,8 +204,10 @@ func (d *suiteDraft) runTrial(ctx context.Context, kind trialKind) (result trial
 
 // adjust changes the lines that have failed in a trial, and reports whether there were any to change.
 func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
+	// The suite did not start. A block may use a command that "reload" has removed, so omit the
+	// lines from before the reload.
 	if result.run == nil {
-		for i := range d.lines { // a block may use a command that no longer exists
+		for i := range d.lines {
 			if l := &d.lines[i]; l.oldBuild && l.text != "" && !l.declares {
 				l.omit(fromOldBuild)
 				changed = true
@@ -212,6 +220,8 @@ func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 	for _, step := range result.run.Steps {
 		origin := result.origins[step.Line]
 		l := origin.line
+		// Weaken each failed line of the history at most once. After a retried line has failed, the
+		// failures of later lines may only be its consequence, so skip those that are not retried.
 		if step.Status != record.Failed || step.File != "" || l == nil || l == previous || disturbed && l.retry != retried {
 			continue
 		}
@@ -229,13 +239,15 @@ func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	switch l := origin.line; {
 	case l.kind == cutCodeLine:
 		if l.text = d.prompt.withoutLastStatement(l.text); l.text == "" {
-			l.note = "" // a typo
+			l.note = "" // nothing is left, so the line was only a typo
 		}
 	case l.kind == passedLine && l.retry == mayRetry && d.retries(l, "5s") != nil:
 		l.retry = retried
-	case kind == slowTrial: // the delay may be to blame
+	case kind == slowTrial: // the added latency may be to blame, so try again without it
+	// The command answers differently when repeated, so retrying it is not safe.
 	case origin.repeat:
 		l.retry = neverRetry
+	// Turn "must fail" (!) into "may fail" (?).
 	case l.kind == failedLine && strings.HasPrefix(l.text, "!") && d.prompt.suite.Accepts("?"+l.text[1:]):
 		l.text, l.note = "?"+l.text[1:], "may fail or pass: it did not fail in each run"
 	case l.kind == failedLine:
@@ -252,4 +264,5 @@ func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	return true
 }
 
+// omit leaves the line out of the suite. why is shown to the user, unless it is empty.
 func (l *savedLine) omit(why string) { *l = savedLine{typed: l.typed, note: why} }

@@ -13,6 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file prints the results of the lines typed at a prompt, as text or as JSON. A line runs as
+// one or more steps of a test suite, and the run reports its progress to Follow. A line that ends
+// with "&" runs in the background, so its result may arrive during a later line.
+
 // lineResult is the result of a line. With Config.JSON, the prompt writes it as one object.
 type lineResult struct {
 	Line  string        `json:"line,omitempty"`
@@ -21,10 +25,11 @@ type lineResult struct {
 	Text  []string      `json:"text,omitempty"`
 	Steps []record.Step `json:"steps,omitempty"`
 
-	pipe    *pipe // nil if the line has none
+	pipe *pipe // nil if the line has none
+	// hasCode is set if the line contains source code, as in "alice eval …".
 	hasCode bool
 
-	step       record.Step        // the latest one that the line has ended, for "save"
+	step       record.Step        // the line's latest top-level step, for "save"
 	operations []record.Operation // the commands of that step
 }
 
@@ -92,7 +97,7 @@ func (p *Prompt) Follow(c record.Change) {
 			p.print("> " + s.Text)
 		}
 		p.printStep(s)
-	case c.Measure != nil && len(p.runner.Record().Running) == 0: // a step shows its own
+	case c.Measure != nil && len(p.runner.Record().Running) == 0: // a running step prints its own measure
 		p.print(c.Measure.String())
 		for _, warning := range record.WarningLines(c.Measure.Warnings) {
 			p.print(warning)
@@ -120,6 +125,7 @@ func (p *Prompt) printStep(s record.Step) {
 	if s.Status == record.Running && p.echo && !p.cfg.JSON {
 		p.print("> " + strings.Repeat("  ", s.Depth) + s.Name())
 	}
+	// While the prompt is not reading lines, passed steps are shown only if echo is set.
 	if s.Status == record.Running || s.Status == record.Skipped || !failed && !p.open && !p.echo {
 		return
 	}
@@ -145,7 +151,7 @@ func (p *Prompt) printStep(s record.Step) {
 		if p.closedByUser { // the user can no longer type "why"
 			details = s.Details
 		}
-		if p.result != nil && p.result.hasCode { // its output has the caret
+		if p.result != nil && p.result.hasCode { // the output points to the error in the code
 			details = slices.Concat(s.Lines(), details)
 		}
 		if s.Hint != "" {

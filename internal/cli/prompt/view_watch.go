@@ -11,10 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// viewEvery is the time between two pictures of "view --watch".
+// viewEvery is how often "view --watch" redraws its table.
 const viewEvery = 500 * time.Millisecond
 
-// viewOrWatch implements the builtin "view [--watch]".
+// viewOrWatch implements the prompt's command "view [--watch]", which shows the state of all peers.
+// With --watch, it redraws that in place until Ctrl-C.
 func (p *Prompt) viewOrWatch(ctx context.Context, flag string) (string, error) {
 	_, replay := p.runner.(*replayRunner)
 	switch {

@@ -12,8 +12,9 @@ func describeWord(typed []string, word string) string {
 	return cmp.Or(wordDescriptions[before+" "+word], wordDescriptions[word])
 }
 
-// wordDescriptions describes words for completion. A key may begin with the word before, with the
-// placeholder that the word stands for, or with ^ for the start of a line.
+// wordDescriptions has the texts that Tab completion shows beside the words of the suite language.
+// A key is a word, or a context and a word. The context is the preceding word ("members include"),
+// the placeholder that the word fills ("STATE alive"), or ^ for the start of a line.
 var wordDescriptions = map[string]string{
 	"^ !":         "the command must fail",
 	"^ ?":         "the command may fail",

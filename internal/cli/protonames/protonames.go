@@ -12,7 +12,7 @@ import "syscall"
 
 const policy = "GOLANG_PROTOBUF_REGISTRATION_CONFLICT"
 
-// changed is false if the user has chosen a policy.
+// changed says whether this package has set the variable. It is false if the user had set it.
 var changed = allowDuplicates()
 
 func allowDuplicates() bool {
