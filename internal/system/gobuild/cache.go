@@ -17,7 +17,13 @@ import (
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
-// The cache has a directory for each program. The directory's name is a prefix and a checksum of the program.
+// This file is the cache of built programs, which several processes share. It has a directory for
+// each program, named by a prefix and the program's checksum. A label is a small file in such a
+// directory, by which a later run finds the program from another key, such as its source. A process
+// that uses a program holds a shared file lock in its directory, so that nobody deletes it.
+
+// programKind has the prefix of a directory in the cache, and the name of the program's file in it.
+// The kinds are WebAssembly modules and native executables.
 type programKind struct{ prefix, file string }
 
 var (
@@ -25,7 +31,7 @@ var (
 	native = programKind{"host-", "host.exe"}   // Windows needs this ending
 )
 
-const compiledDir = "compiled" // next to a module
+const compiledDir = "compiled" // has the machine code of a WebAssembly module, next to that module
 
 func (t Target) kind() programKind {
 	if t.Arch == "wasm" {
@@ -36,12 +42,13 @@ func (t Target) kind() programKind {
 
 // These files are only there to be locked.
 const (
-	usedLock  = "used" // in a directory; shared by all processes that need the directory
-	dirLock   = "lock" // held while a directory is created or deleted
-	lockEvery = 20 * time.Millisecond
+	usedLock  = "used"                // in a directory; shared by all processes that need the directory
+	dirLock   = "lock"                // held while a directory is created or deleted
+	lockEvery = 20 * time.Millisecond // how often to retry a lock that is taken
 )
 
-// UserBuilder returns a Builder with the user's cache. For say, see Builder.Say.
+// UserBuilder returns a Builder with the user's cache. say prints notes for the user, and may be
+// nil.
 func UserBuilder(say func(format string, args ...any)) (Builder, error) {
 	dir, err := userCacheDir()
 	if err != nil {
@@ -117,7 +124,8 @@ func (p *Built) Close() {
 	p.builder.prune(context.Background(), p.builder.limit())
 }
 
-// hold keeps the directory of a file in the cache, and creates the directory if necessary.
+// hold locks the directory of a file, so that no process deletes it until the result is closed. It
+// creates the directory if necessary.
 func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
 	defer b.lock(ctx, dirLock)()
 	p := &Built{File: file, builder: b, used: flock.New(filepath.Join(filepath.Dir(file), usedLock))}
@@ -129,7 +137,8 @@ func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
 	return p, nil
 }
 
-// Put returns the program with a checksum. If the cache does not have it, read returns its content.
+// Put returns the cached program with a checksum. If the cache does not have it yet, Put calls read
+// for its content, and stores that.
 func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]byte, error)) (*Built, error) {
 	p, err := b.hold(ctx, filepath.Join(b.Cache, t.kind().prefix+sum, t.kind().file))
 	if err != nil || exists(p.File) {
@@ -150,8 +159,8 @@ func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]b
 	return p, nil
 }
 
-// label moves the label with a key to a program, and gives it a text. If that fails, later runs are only
-// slower.
+// label makes key lead to the program p, and to no other. It stores text in the label's file. If
+// that fails, later runs are only slower.
 func (b Builder) label(p *Built, key, text string) {
 	for _, e := range b.entries() {
 		if e.dir != p.dir() {

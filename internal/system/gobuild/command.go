@@ -37,11 +37,11 @@ func findGo(ctx context.Context, dir string) (*Go, error) {
 	if err != nil {
 		return nil, err
 	}
-	var is struct{ GOROOT, GOVERSION, GOMODCACHE, GOWORK, GOFLAGS string }
-	if err := json.Unmarshal(out, &is); err != nil {
+	var env struct{ GOROOT, GOVERSION, GOMODCACHE, GOWORK, GOFLAGS string }
+	if err := json.Unmarshal(out, &env); err != nil {
 		return nil, fmt.Errorf("read the output of go env: %w", err)
 	}
-	g.Root, g.Version, g.Modules, g.Work, g.goFlags = is.GOROOT, is.GOVERSION, is.GOMODCACHE, is.GOWORK, is.GOFLAGS
+	g.Root, g.Version, g.Modules, g.Work, g.goFlags = env.GOROOT, env.GOVERSION, env.GOMODCACHE, env.GOWORK, env.GOFLAGS
 	return g, nil
 }
 
@@ -49,7 +49,9 @@ func findGo(ctx context.Context, dir string) (*Go, error) {
 // error has its other output.
 func (g *Go) Run(ctx context.Context, env []string, args ...string) ([]byte, error) {
 	name, own := "go", []string{"PWD=" + g.Dir}
-	if g.Root != "" { // it must not switch again, because an overlay fits only one GOROOT
+	// Run this toolchain's own go command, and forbid it to switch toolchains again, because a
+	// build overlay of the standard library fits only one GOROOT.
+	if g.Root != "" {
 		name, own = filepath.Join(g.Root, "bin", "go"), append(own, "GOROOT="+g.Root, "GOTOOLCHAIN=local")
 	}
 	var stderr bytes.Buffer
@@ -74,7 +76,7 @@ func adviceOnVersion(output string) string {
 	if found == nil {
 		return ""
 	}
-	if found[2] == "" { // a version of the language is no name of a toolchain
+	if found[2] == "" { // "1.26" is a language version; its toolchain is "1.26.0"
 		found[2] = ".0"
 	}
 	return fmt.Sprintf("\ninstall Go %s or newer, or let Go download it: set GOTOOLCHAIN=go%[1]s", found[1]+found[2])
@@ -85,8 +87,8 @@ func (g *Go) InModuleCache(path string) bool {
 	return g.Modules != "" && strings.HasPrefix(path, filepath.Clean(g.Modules)+string(filepath.Separator))
 }
 
-// buildFor makes the go command build for another system. GOFLAGS may have flags that need a C compiler,
-// or that such a system lacks. Later flags turn them off.
+// buildFor makes the go command build for another system. GOFLAGS may have flags that need a C
+// compiler, or that such a system lacks, so it appends flags that turn them off.
 func (g *Go) buildFor(system, arch string) {
 	const off = " -race=false -msan=false -asan=false -linkshared=false -buildmode=default"
 	g.Env = append(g.Env, "GOOS="+system, "GOARCH="+arch, "CGO_ENABLED=0", "GOFLAGS="+g.goFlags+off)

@@ -9,6 +9,10 @@ import (
 	"strings"
 )
 
+// A suite can name a program by an import path, as in "program go.etcd.io/etcd/server/v3". Like all
+// relative names, that is joined to the suite's directory, which gives a path that does not exist.
+// This file recognizes such paths, and finds the package in the module of that directory.
+
 // hostFirst matches a path that begins with the name of a host, and not with a directory such as redis-7.2.4.
 var hostFirst = regexp.MustCompile(`^([a-z0-9-]+\.)+[a-z]+/`)
 

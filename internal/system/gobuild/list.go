@@ -12,10 +12,11 @@ import (
 	"time"
 )
 
-// sourceListing has the part of a source that people can edit.
+// sourceListing lists the files of a program that people can edit: those outside the standard
+// library and the module cache. It is used to notice edits.
 type sourceListing struct {
 	files []string
-	dirs  map[string]string // by import path
+	dirs  map[string]string // the directory of each package, by import path
 }
 
 // listFiles makes "go list" print a line for each package outside the standard library. It has these
@@ -25,7 +26,7 @@ const listFiles = `-f={{define "files"}}{{range .}}	{{.}}{{end}}{{end}}` +
 	`{{template "files" .GoFiles}}{{template "files" .CgoFiles}}{{template "files" .IgnoredGoFiles}}` +
 	`{{template "files" .SFiles}}{{template "files" .EmbedFiles}}{{end}}`
 
-// list lists a source for this system and for a target.
+// list returns the editable files that a build uses, for this system and for the target t.
 func (s Source) list(ctx context.Context, t Target) (sourceListing, error) {
 	l := sourceListing{dirs: map[string]string{}}
 	err := s.withJob(ctx, Target{Tags: t.Tags}, func(j *Job) error {

@@ -16,8 +16,12 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild/sockaddr"
 )
 
-// CompleteTag is the build tag of programs with everything that runs the machines of a simulation. What
-// such a program builds from its own source does not get the tag.
+// This file lets a running program find its own source, and set up a build that matches its binary:
+// with the same module versions, build tags and settings. Simulations need that to rebuild the
+// program for their machines.
+
+// CompleteTag is the build tag that links in everything needed to run the machines of a simulation.
+// When such a program rebuilds itself, the new build does not get this tag.
 const CompleteTag = "peerlab_guest"
 
 // Self returns the running program.
@@ -109,22 +113,22 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 		deps = append(slices.Clone(deps), &b.info.Main)
 	}
 	for _, dep := range deps {
-		by := dep
+		used := dep
 		if dep.Replace != nil {
-			by = dep.Replace
+			used = dep.Replace
 		}
-		with := by.Path + "@" + by.Version
+		replacement := used.Path + "@" + used.Version
 		switch {
-		case dep.Path == sockaddr.Module:
+		case dep.Path == sockaddr.Module: // the build of a guest replaces this module itself
 			continue
-		case by.Version == "(devel)":
-			if with, err = g.moduleDir(ctx, by); err != nil {
+		case used.Version == "(devel)":
+			if replacement, err = g.moduleDir(ctx, used); err != nil {
 				return nil, false, err
 			}
-		case by.Sum == "":
+		case used.Sum == "":
 			vendored = true
 		}
-		replace = append(replace, "-replace="+dep.Path+"="+with)
+		replace = append(replace, "-replace="+dep.Path+"="+replacement)
 	}
 	return replace, vendored, nil
 }

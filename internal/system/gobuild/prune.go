@@ -20,7 +20,8 @@ const (
 	defaultLimit = 5_000_000_000
 	// limitEnv is the variable that replaces defaultLimit.
 	limitEnv = "PEERLAB_CACHE_GB"
-	// growth is about how many times larger compiled code is than its module.
+	// growth is about how many times larger the machine code of a WebAssembly module is than the
+	// module.
 	growth = 4
 	// unlockedFor is how long a directory of an older release counts as in use, because these releases
 	// take no locks.
@@ -64,7 +65,8 @@ func (b Builder) entries() (all []cacheEntry) {
 	return all
 }
 
-// size returns the bytes in a directory. It includes those of compiled code that is yet to come.
+// size returns the bytes in a directory. If it has a WebAssembly module that is not compiled yet,
+// size adds an estimate for the machine code.
 func (e cacheEntry) size() (size int64) {
 	_ = filepath.WalkDir(e.dir, func(_ string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -92,8 +94,8 @@ func (e cacheEntry) idle() bool {
 }
 
 // prune keeps the most recently used directories that fit into limit, and deletes all others that
-// no process needs. An older directory that cannot go yet does not push out a newer one, which the
-// next run would build again.
+// no process needs. If an old directory is still in use, the cache stays above the limit. Deleting
+// a newer one instead would only make the next run build that again.
 func (b Builder) prune(ctx context.Context, limit int64) {
 	defer b.lock(ctx, dirLock)()
 	if ctx.Err() != nil { // the lock may be missing

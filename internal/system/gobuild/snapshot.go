@@ -9,12 +9,13 @@ import (
 	"strings"
 )
 
-// Snapshot has the state of the files and directories of sources, by path.
+// Snapshot records the state of source files and their directories, so that an edit can be noticed.
+// It maps each path to a text that changes with the file, such as its time and size.
 type Snapshot map[string]string
 
-// Add adds the part of a source that people can edit. The source need not compile.
+// Add records the editable files of a source. The source need not compile.
 func (shot Snapshot) Add(ctx context.Context, s Source) {
-	l, _ := s.list(ctx, Target{}) // a build reports the error; its fix is in go.mod or go.sum
+	l, _ := s.list(ctx, Target{}) // the build reports the error, and a fix would change go.mod or go.sum
 	paths := l.paths()
 	if root := firstMatch(withParents(s.Dir), hasModule); root != "" {
 		paths = append(paths, filepath.Join(root, "go.mod"), filepath.Join(root, "go.sum"))
@@ -34,7 +35,8 @@ func (shot Snapshot) Changed() bool {
 	return false
 }
 
-// stateOf describes a directory only by its Go files, because runs may write their output there.
+// stateOf returns the text for a path in a Snapshot. For a directory, that is only the list of its
+// Go files, because runs may write their output there.
 func stateOf(path string) string {
 	info, err := os.Stat(path)
 	switch {
