@@ -10,11 +10,14 @@ import (
 	"time"
 )
 
-// keeper is the ancestor of all processes of a tree. It keeps one tree after the other.
+// keeper is a helper process that starts a program for its parent, and stays the ancestor of all
+// processes that the program starts, which are called a tree. As a subreaper, it adopts their
+// orphans, so it can signal or kill all of them. The parent sends it Orders, and gets Reports. When
+// a tree has ended, the keeper can run another.
 type keeper struct {
 	parent      *os.File
 	orders      chan Order
-	quit, ended chan os.Signal // ended receives SIGCHLD
+	quit, ended chan os.Signal // quit receives requests to exit, and ended SIGCHLD
 
 	// These fields belong to the current tree.
 	order  Order
@@ -23,8 +26,9 @@ type keeper struct {
 	empty  chan struct{} // closed after that, when no process is left
 }
 
-// init runs on the main thread, which never ends. That matters, because Pdeathsig is sent when the thread
-// that has started a program ends.
+// init turns this program into a keeper if Command is its only argument. It runs on the main
+// thread, which never ends. That matters, because Pdeathsig is sent when the thread that has
+// started a program ends.
 func init() {
 	if len(os.Args) != 2 || os.Args[1] != Command {
 		return
@@ -58,8 +62,8 @@ func run() error {
 		case <-k.quit:
 			return nil
 		case o := <-k.orders:
-			late := o.Path == "" // a signal for the previous tree
-			if !late && !k.runTree(o) {
+			stale := o.Path == "" // a signal for the previous tree
+			if !stale && !k.runTree(o) {
 				return nil
 			}
 		}
@@ -122,7 +126,8 @@ func (o Order) start() (pid int, err error) {
 	return syscall.ForkExec(o.Path, o.Args, attr) //nolint:gosec // the program that the coordinator names
 }
 
-// givePipe lets a user open a pipe again, under a name such as /dev/stdout. It leaves other files alone.
+// givePipe makes a user the owner of a pipe, so that a program of that user can open it again,
+// under a name such as /dev/stdout. It leaves other files alone.
 func givePipe(fd, user int) error {
 	var stat syscall.Stat_t
 	if err := syscall.Fstat(fd, &stat); err != nil || stat.Mode&syscall.S_IFMT != syscall.S_IFIFO {
@@ -155,7 +160,8 @@ func (k *keeper) report(r Report) {
 	_ = r.send(k.parent) // if the parent has ended, the reader notices it
 }
 
-// reap waits for all children, the adopted ones included. To block in wait4 would take another thread.
+// reap waits for all children, the adopted ones included, and sends the status of the first process
+// to k.first. It polls after each SIGCHLD, because blocking in wait4 would take another thread.
 func (k *keeper) reap(first int) {
 	defer close(k.empty)
 	for {
@@ -189,7 +195,7 @@ func describe(s syscall.WaitStatus) string {
 func (k *keeper) serve() bool {
 	var status string
 	var empty <-chan struct{} // nil until the status is known
-	terminated, stays := false, true
+	terminated, reusable := false, true
 	for {
 		var err error // of kill
 		select {
@@ -205,17 +211,20 @@ func (k *keeper) serve() bool {
 				k.answer(signalAll(s))
 			}
 		case <-k.quit:
-			err, stays = k.kill(), false
+			err, reusable = k.kill(), false
 		case status = <-k.first:
 			empty = k.empty
+			// The first process has exited. A client is done now, even if it has left processes
+			// behind. A daemon's descendants keep running, unless it failed without being asked to
+			// stop. Otherwise the rest of the tree is killed.
 			if k.order.Client {
 				k.report(Report{Done: true, Text: status})
 			} else if !k.order.Daemon || status != "" && !terminated {
 				err = k.kill()
 			}
 		case <-empty:
-			k.report(Report{Done: true, Idle: stays, Text: status}) // the parent ignores a second status
-			return stays
+			k.report(Report{Done: true, Idle: reusable, Text: status}) // the parent ignores a second status
+			return reusable
 		}
 		if err != nil {
 			k.report(Report{Done: true, Text: err.Error()})

@@ -8,8 +8,9 @@ import (
 	"syscall"
 )
 
-// A keeper inherits two sockets to its parent. One carries orders and reports. The other brings the standard
-// input and output of each program, just before its order.
+// A keeper is a helper process that starts a program for its parent, and signals the program's tree
+// of processes. It inherits two sockets to its parent. One carries orders and reports. The other
+// brings the standard input and output of each program, just before its order.
 const parentFD, filesFD = 3, 4
 
 // Order tells a keeper to start a program or, if Path is empty, to signal the current tree.
@@ -18,15 +19,20 @@ type Order struct {
 
 	Path, Dir string
 	Args, Env []string
-	// Daemon and Client select these modes of package proctree. The default is Foreground.
+	// Daemon and Client say what happens when the first process exits. By default, the rest of the
+	// tree is killed. With Daemon, the tree lives on if the exit was successful. With Client, the
+	// exit is reported at once, and the rest may keep running.
 	Daemon, Client bool
 	// User is empty, or has the IDs of a user, its group, and its further groups.
 	User []int
-	// Stop may be 0. It replaces SIGTERM, and reaches only the first process.
+	// Stop, unless it is 0, is the signal to send instead of SIGTERM. It reaches only the first
+	// process.
 	Stop syscall.Signal
 }
 
-// Report is a message of a keeper. One answers each order, and one or two have Done.
+// Report is a message from a keeper to its parent. Each order gets one as its answer. The end of a
+// program causes another one with Done set, or two for a Client: one when its first process exits,
+// and one when no process is left.
 type Report struct {
 	Errno syscall.Errno // why the program did not start
 	Done  bool

@@ -92,7 +92,8 @@ func listedChildren(parent int) (children []process) {
 	return children
 }
 
-// searchChildren reads the status of every process on this computer. Its result replaces listedChildren.
+// searchChildren reads the status of every process on this computer, and returns a function that
+// looks up the children of one. It is the fallback for kernels that do not list children.
 func searchChildren() (func(parent int) []process, error) {
 	entries, err := os.ReadDir("/proc")
 	children := map[int][]process{}
