@@ -15,6 +15,12 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file installs the network faults of one peer in Linux traffic control (tc). BPF filters on
+// the peer's interface drop packets, or divert them to an ifb (a virtual device that only queues).
+// There the packets wait in a "tree": an htb qdisc whose classes limit bandwidth, and whose netem
+// leaves add delay. "Links" are the fixed latencies and bandwidths of the run, whereas a
+// netlink.Link is a network interface.
+
 // The modules of the kernel for filters, and for packets that wait.
 const (
 	filterModules = "the modules sch_ingress and cls_bpf"
@@ -23,11 +29,13 @@ const (
 
 // installed is what a Device has given to the kernel.
 type installed struct {
-	link          netlink.Link // nil until it can hold filters
-	in, out, late htbTree      // on the two ifb devices, and on link
-	filters       map[filter][]hostEntry
-	diverted      map[divertedTraffic]bool
-	segmented     bool // whether link sends each segment alone
+	link netlink.Link // the peer's interface; nil until it can hold filters
+	// in and out are the trees for received and sent packets, each on its own ifb device. late is
+	// on the interface itself, and adds the latency after packets have passed a limited uplink.
+	in, out, late htbTree
+	filters       map[filter][]hostEntry   // the entries that each filter has now
+	diverted      map[divertedTraffic]bool // the sent traffic that has ever gone to the ifb
+	segmented     bool                     // whether segmentation offload is turned off
 }
 
 func (s *installed) trees() []*htbTree { return []*htbTree{&s.in, &s.out, &s.late} }
@@ -73,9 +81,9 @@ func (d *Device) find(self netip.Addr) (netlink.Link, error) {
 }
 
 // Set replaces the faults of the peer self. links must be the same in each call. peers has the
-// addresses of all peers with port 0; see Alias for further addresses. network.Bootstrap has its port,
-// unless the service has a Device of its own. No other address, and no other port of the service, is
-// affected.
+// address of each peer by name, with port 0. A further address of a peer has the key NAME/ADDRESS.
+// The entry of the bootstrap service has its port, unless the service has a Device of its own. No
+// other address, and no other port of the service, is affected.
 //
 // Faults combine as in package network, except for jitter: the kernel varies the delay once, by up to
 // the sum of the jitters. Set ignores Fault.For. Packets that wait obey a new limit, and keep their
@@ -130,7 +138,8 @@ func (d *Device) apply(p *plan) error {
 	return nil
 }
 
-// setOffload says whether the interface may pass many segments as one packet, if it did at first.
+// setOffload turns segmentation offload on or off, with which the interface passes many TCP
+// segments as one packet. It does nothing if the interface had no offload to begin with.
 func (d *Device) setOffload(on bool) error {
 	segments := int(d.link.Attrs().GSOMaxSegs)
 	if d.segmented != on || segments <= 1 {
@@ -146,6 +155,7 @@ func (d *Device) setOffload(on bool) error {
 	return err
 }
 
+// setClasses updates the htb classes that the current plan uses or, if used is false, the others.
 func (d *Device) setClasses(c *conn, used bool) error {
 	for _, t := range d.trees() {
 		if t.dev == 0 {

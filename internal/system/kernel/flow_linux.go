@@ -7,6 +7,11 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// Faults select traffic by channel: packets (UDP), streams (gossip over TCP) or rpc (other TCP).
+// This file maps the channels to what a kernel filter can see in a packet. It also combines all
+// faults from one peer to another into one delay, and one probability each for loss, duplication
+// and reordering.
+
 // trafficKind is a kind of packets that filters distinguish.
 type trafficKind uint32
 
@@ -19,26 +24,27 @@ const (
 	numTrafficKinds                    // the number of kinds of traffic
 )
 
-func (l trafficKind) tcp() bool { return l == streams || l == rpc }
+func (k trafficKind) tcp() bool { return k == streams || k == rpc }
 
 // channel returns the channel whose queues the kind of traffic shares.
-func (l trafficKind) channel() network.Channel {
-	return [numTrafficKinds]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[l]
+func (k trafficKind) channel() network.Channel {
+	return [numTrafficKinds]network.Channel{network.Packets, network.Packets, network.Streams, network.RPC, network.Packets}[k]
 }
 
-// obeys reports whether a fault affects the kind of traffic. Only faults for all channels affect others.
-func (l trafficKind) obeys(r *network.Fault) bool {
-	return r.On(l.channel()) && (l != others || r.On(network.Streams) && r.On(network.RPC))
+// obeys reports whether a fault affects the kind of traffic. The kind "others" belongs to no
+// channel, so only a fault for all channels affects it.
+func (k trafficKind) obeys(r *network.Fault) bool {
+	return r.On(k.channel()) && (k != others || r.On(network.Streams) && r.On(network.RPC))
 }
 
-// heldBack is the delay of packets that others overtake, if no fault adds latency.
+// heldBack is the delay of the packets that a Reorder fault holds back, if no fault adds latency.
 const heldBack = 10 * time.Millisecond
 
 // netemDelay is what a netem queue does.
 type netemDelay struct{ latency, jitter time.Duration }
 
-// flow has the faults for one kind of traffic from one peer to another, except for limits. Its fractions are
-// from 0 to 1.
+// flow is the combined effect of the faults on one kind of traffic from one peer to another, except
+// for bandwidth limits. Its fractions are from 0 to 1.
 type flow struct {
 	netemDelay
 	// undelayed is the fraction of the packets that have no latency. It is 0 if several latencies
@@ -53,9 +59,9 @@ func crossing(faults []network.Fault, from, to string) []network.Fault {
 }
 
 // flowOf combines the faults for a kind of traffic.
-func flowOf(faults []network.Fault, l trafficKind) (f flow) {
+func flowOf(faults []network.Fault, traffic trafficKind) (f flow) {
 	for i := range faults {
-		if l.obeys(&faults[i]) {
+		if traffic.obeys(&faults[i]) {
 			f.add(&faults[i])
 		}
 	}
@@ -79,7 +85,7 @@ func (f *flow) add(r *network.Fault) {
 		f.duplicate = either(f.duplicate, share)
 	case network.Reorder:
 		f.reorder = either(f.reorder, share)
-	case network.Bandwidth, network.Reset: // see network.Links.Queues
+	case network.Bandwidth, network.Reset: // limits are queues, and a reset does not last
 	}
 }
 

@@ -12,8 +12,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// conn sends requests for traffic control. The library lacks classic BPF and bfifo. It also waits for
-// the answer to each request, whereas a limit on all links of 200 peers takes 80,000 requests.
+// This file encodes the netlink requests of Linux traffic control (tc) that inject network faults.
+// A "tree" is an htb qdisc, whose classes limit bandwidth, and whose leaves may delay packets with
+// netem. Filters are classic BPF programs that drop packets, redirect them, or choose their leaf.
+
+// conn sends requests for traffic control in batches. It does not use the netlink library's own
+// functions, which lack classic BPF and bfifo. They also wait for the answer to each request,
+// whereas a bandwidth limit on all links of 200 peers takes 80,000 requests.
 type conn struct {
 	*socket.Conn
 	waiting []socket.Message
@@ -78,7 +83,7 @@ func (c *conn) addTree(dev int) {
 
 const (
 	mtu = 1500
-	// tcpQueueLimit is the number of packets that may wait in a leaf without a room.
+	// tcpQueueLimit is the number of packets that may wait in a leaf that has no limit in bytes.
 	tcpQueueLimit = 1000
 	// netemQueueLimit is the same for a leaf that delays. It is enough for one second at 100 MB/s.
 	netemQueueLimit = 66_000
@@ -94,21 +99,21 @@ func (c *conn) deleteClass(dev int, id uint32) { c.request(unix.RTM_DELTCLASS, 0
 // setClass adds or changes a class. Only a class at the top has a rate of its own. The others borrow
 // from their parents, up to their ceiling.
 func (c *conn) setClass(dev int, class *htbClass) {
-	ceiling, own := class.want.rate, int64(1)
+	ceiling, ownRate := class.want.rate, int64(1)
 	if ceiling == 0 {
 		ceiling = unlimited
 	}
 	params := nl.TcHtbCopt{Cbuffer: burst, Quantum: mtu}
 	if class.parent == root {
-		own, params.Buffer = ceiling, burst
+		ownRate, params.Buffer = ceiling, burst
 	}
 	spec := func(rate int64) nl.TcRateSpec {
 		return nl.TcRateSpec{Linklayer: nl.LINKLAYER_ETHERNET, Rate: uint32(min(rate, math.MaxUint32))} //nolint:gosec // it fits
 	}
-	params.Rate, params.Ceil = spec(own), spec(ceiling)
+	params.Rate, params.Ceil = spec(ownRate), spec(ceiling)
 	options := nl.NewRtAttr(nl.TCA_OPTIONS, nil)
 	options.AddRtAttr(nl.TCA_HTB_PARMS, params.Serialize())
-	options.AddRtAttr(nl.TCA_HTB_RATE64, encode(own))
+	options.AddRtAttr(nl.TCA_HTB_RATE64, encode(ownRate))
 	options.AddRtAttr(nl.TCA_HTB_CEIL64, encode(ceiling))
 	queue := leafQueue(class)
 	for i := range max(class.buckets, 1) {
@@ -168,8 +173,9 @@ func programOptions(instructions any, length int, direct bool) *nl.RtAttr {
 	return options
 }
 
-// setFilter adds or replaces a filter at once. dev is the peer's interface, and tree the device with the
-// tree for the filter.
+// setFilter adds or replaces a filter, and sends the request at once. dev is the peer's interface,
+// and tree is the device whose queues the filter feeds. ignored masks the bits of an address that
+// the filter ignores.
 func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []hostEntry) error {
 	p := bpfProgram{v6: f.v6, sent: f.sent, ignored: ignored}
 	if f.job == drop {

@@ -12,6 +12,12 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
+// This file computes a plan: the tc filters and htb classes with which one peer's kernel applies
+// the faults and the links (fixed latencies and bandwidths). The sender applies its uplink and the
+// latency. The receiver applies loss, duplication, bandwidth faults and its downlink. Packets wait
+// in a "tree" of htb classes on an ifb, a virtual device to which filters divert them. A peer
+// applies both directions for an external bootstrap service, which applies none itself.
+
 // filterJob is the purpose of a filter. Packets meet the filters of a device in this order.
 type filterJob int
 
@@ -27,8 +33,8 @@ const (
 // filter identifies a filter.
 type filter struct {
 	job      filterJob
-	sent, v6 bool
-	group    int // of hostsPerFilter hosts
+	sent, v6 bool // whether it is for sent packets, and for IPv6
+	group    int  // which group of up to hostsPerFilter hosts it covers
 }
 
 // plan says what the kernel of one peer must do. It adds the classes to the trees of the device.
@@ -37,9 +43,10 @@ type plan struct {
 	self         string
 	links        network.Links
 	faults       []network.Fault
-	fewerClasses bool
+	fewerClasses bool // set in large runs, where each limited peer gets only one leaf
 	filters      map[filter][]hostEntry
-	// offload is false if a fault or a link must see each segment of TCP.
+	// offload is false if segmentation offload must be off, because a fault or a link has to see
+	// each TCP segment.
 	offload bool
 }
 
@@ -57,6 +64,7 @@ func (h remoteHost) service() bool { return h.addr.Port() != 0 }
 // jobChoices has what each job does to the packets of each kind of traffic.
 type jobChoices [postpone + 1][numTrafficKinds]randomChoice
 
+// match is the result with which a filter selects a packet for its action.
 var match = filterResult{value: 1}
 
 func (d *Device) plan(self string, peers map[string]netip.AddrPort, links network.Links, faults []network.Fault) *plan {
@@ -69,7 +77,7 @@ func (d *Device) plan(self string, peers map[string]netip.AddrPort, links networ
 	}
 	var hosts []remoteHost
 	for i, key := range slices.Sorted(maps.Keys(peers)) {
-		name, _, _ := strings.Cut(key, "/") // see Alias
+		name, _, _ := strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
 		if at := peers[key]; name != self && at.IsValid() {
 			h := remoteHost{name, netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), i / hostsPerFilter}
 			p.add(h, false, p.received(h))
@@ -105,57 +113,59 @@ func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 	}
 }
 
-// leafSpecFor returns the queues that a kind of traffic passes from one peer to another: that of one
-// kind of link, and those of faults.
-func (p *plan) leafSpecFor(faults []network.Fault, from, to string, l trafficKind, link transit.Kind) leafSpec {
+// leafSpecFor describes the queues that a kind of traffic passes from one peer to another: the
+// bandwidth faults, and either the uplink or the downlink, as link says. If the path has any limit,
+// it also turns offload off.
+func (p *plan) leafSpecFor(faults []network.Fault, from, to string, traffic trafficKind, link transit.Kind) leafSpec {
 	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
-	w := leafSpec{traffic: l, oneLeaf: p.fewerClasses && !slices.ContainsFunc(faults, onChannel)}
-	for _, q := range p.links.Queues(faults, from, to, l.channel()) {
+	spec := leafSpec{traffic: traffic, oneLeaf: p.fewerClasses && !slices.ContainsFunc(faults, onChannel)}
+	for _, q := range p.links.Queues(faults, from, to, traffic.channel()) {
 		if q.Kind == transit.Limit {
-			w.limits = append(w.limits, q)
+			spec.limits = append(spec.limits, q)
 		} else if q.Kind == link {
-			w.link = q
+			spec.link = q
 		}
 		p.offload = false
 	}
-	return w
+	return spec
 }
 
-// delayed adds the leaves for w with the latency of the links and the delay of f, and returns the
-// choice between them.
-func (p *plan) delayed(t *htbTree, w leafSpec, f flow) (c randomChoice) {
-	w.delay.latency = p.links.Latency(p.self, w.peer)
+// delayed adds a leaf for the packets that spec describes, with the latency of the links plus the
+// delay of f. If some packets skip the delay of f, it adds a second leaf for them. It returns the
+// random choice between the leaves.
+func (p *plan) delayed(t *htbTree, spec leafSpec, f flow) (c randomChoice) {
+	spec.delay.latency = p.links.Latency(p.self, spec.peer)
 	more, skip := f.delayed()
 	if skip > 0 {
-		c.share, c.some = skip, t.leaf(w)
+		c.share, c.some = skip, t.leaf(spec)
 	}
-	w.delay = netemDelay{w.delay.latency + more.latency, more.jitter}
-	c.rest = t.leaf(w)
+	spec.delay = netemDelay{spec.delay.latency + more.latency, more.jitter}
+	c.rest = t.leaf(spec)
 	return c
 }
 
 // received returns what happens to the packets from a host.
 func (p *plan) received(h remoteHost) (c jobChoices) {
 	faults := crossing(p.faults, h.name, p.self)
-	for l := range numTrafficKinds {
-		if h.service() && l != rpc {
+	for traffic := range numTrafficKinds {
+		if h.service() && traffic != rpc {
 			continue
 		}
-		f, w := flowOf(faults, l), p.leafSpecFor(faults, h.name, p.self, l, transit.Downlink)
-		w.peer, w.cut = h.name, f.loss == 1
-		c[drop][l], c[duplicate][l] = chance(f.loss, stolen), chance(f.duplicate, match.value)
-		if h.service() || l == broadcasts {
-			c[classify][l] = p.delayed(&p.in, w, f)
+		f, spec := flowOf(faults, traffic), p.leafSpecFor(faults, h.name, p.self, traffic, transit.Downlink)
+		spec.peer, spec.cut = h.name, f.loss == 1
+		c[drop][traffic], c[duplicate][traffic] = chance(f.loss, stolen), chance(f.duplicate, match.value)
+		if h.service() || traffic == broadcasts {
+			c[classify][traffic] = p.delayed(&p.in, spec, f)
 		} else {
-			c[classify][l].rest = p.in.leaf(w)
+			c[classify][traffic].rest = p.in.leaf(spec)
 		}
-		if c[classify][l] == (randomChoice{}) {
+		if c[classify][traffic] == (randomChoice{}) {
 			continue
 		}
-		if l.tcp() && !h.service() { // TCP sends less while its packets wait, which keeps the queue short
-			c[divert][l].rest = match
+		if traffic.tcp() && !h.service() { // TCP sends less while its packets wait, which keeps the queue short
+			c[divert][traffic].rest = match
 		} else {
-			c[divertCopy][l].rest = match
+			c[divertCopy][traffic].rest = match
 		}
 	}
 	return c
@@ -164,31 +174,31 @@ func (p *plan) received(h remoteHost) (c jobChoices) {
 // sent returns what happens to the packets to a host.
 func (p *plan) sent(h remoteHost) (c jobChoices) {
 	faults := crossing(p.faults, p.self, h.name)
-	for l := range numTrafficKinds {
-		if l == broadcasts || h.service() && l != rpc {
+	for traffic := range numTrafficKinds {
+		if traffic == broadcasts || h.service() && traffic != rpc {
 			continue
 		}
-		f, w := flowOf(faults, l), p.leafSpecFor(faults, p.self, h.name, l, transit.Uplink)
-		w.peer = h.name
+		f, spec := flowOf(faults, traffic), p.leafSpecFor(faults, p.self, h.name, traffic, transit.Uplink)
+		spec.peer = h.name
 		if f != (flow{}) && f.loss < 1 {
 			p.offload = false
 		}
 		if h.service() {
-			w.cut = f.loss == 1
+			spec.cut = f.loss == 1
 		} else {
-			w.limits, f.loss = nil, 0
+			spec.limits, f.loss = nil, 0 // the receiver applies the limits and the loss
 		}
-		if w.link.BytesPerSecond > 0 {
-			c[classify][l].rest = p.out.leaf(w)
-			c[postpone][l] = p.delayed(&p.late, leafSpec{peer: h.name}, f)
+		if spec.link.BytesPerSecond > 0 {
+			c[classify][traffic].rest = p.out.leaf(spec)
+			c[postpone][traffic] = p.delayed(&p.late, leafSpec{peer: h.name}, f)
 		} else {
-			c[classify][l] = p.delayed(&p.out, w, f)
+			c[classify][traffic] = p.delayed(&p.out, spec, f)
 		}
-		if p.diverts(h, l, c[classify][l]) {
-			c[divert][l].rest = match
+		if p.diverts(h, traffic, c[classify][traffic]) {
+			c[divert][traffic].rest = match
 			f.loss = 1 - math.Sqrt(1-f.loss) // packets meet the filter before and after the ifb device
 		}
-		c[drop][l] = chance(f.loss, stolen)
+		c[drop][traffic] = chance(f.loss, stolen)
 	}
 	return c
 }
@@ -196,31 +206,32 @@ func (p *plan) sent(h remoteHost) (c jobChoices) {
 // sentToMany returns what happens to outgoing broadcasts. They pass the uplink once. If all receivers
 // have a limit, broadcasts do not leave faster than the highest one.
 func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
-	w := p.leafSpecFor(nil, p.self, "", broadcasts, transit.Uplink)
-	w.peer = network.Others
+	spec := p.leafSpecFor(nil, p.self, "", broadcasts, transit.Uplink)
+	spec.peer = network.Others
 	for _, h := range hosts {
 		if h.name == network.Bootstrap {
 			continue
 		}
 		limits := p.leafSpecFor(p.faults, p.self, h.name, broadcasts, transit.Uplink).limits
 		if len(limits) == 0 {
-			w.limits = nil
+			spec.limits = nil
 			break
 		}
-		if len(w.limits) == 0 || limits[0].BytesPerSecond > w.limits[0].BytesPerSecond {
-			w.limits = limits[:1]
+		if len(spec.limits) == 0 || limits[0].BytesPerSecond > spec.limits[0].BytesPerSecond {
+			spec.limits = limits[:1]
 		}
 	}
-	c[classify][broadcasts].rest = p.out.leaf(w)
+	c[classify][broadcasts].rest = p.out.leaf(spec)
 	if p.diverts(remoteHost{}, broadcasts, c[classify][broadcasts]) {
 		c[divert][broadcasts].rest = match
 	}
 	return c
 }
 
-// diverts reports whether outgoing packets take the detour through the ifb device. If they have taken it
-// once, they always do. That device marks a packet, so that it skips the next action of a filter. If our
-// filter were gone by then, the packet would skip those of its receiver.
+// diverts reports whether outgoing packets take the detour through the ifb device. If they have
+// taken it once, they always do. The reason is that the device marks each packet to skip the next
+// filter action that it meets, which should be ours. If our filter were gone by then, the packet
+// would skip the faults of its receiver instead.
 func (p *plan) diverts(h remoteHost, l trafficKind, leaves randomChoice) bool {
 	key := divertedTraffic{h.addr, l}
 	p.diverted[key] = p.diverted[key] || leaves != randomChoice{}
@@ -232,7 +243,8 @@ type divertedTraffic struct {
 	traffic trafficKind
 }
 
-// chance returns a value for a percentage of the packets. The others do not match.
+// chance returns a choice that gives value to the fraction share of the packets, and does not match
+// the others.
 func chance(share float64, value uint32) randomChoice {
 	if share == 0 {
 		return randomChoice{}

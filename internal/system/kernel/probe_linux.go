@@ -13,10 +13,10 @@ import (
 	"peerlab.example/peerlab/internal/system/plug"
 )
 
-// Probe returns the reason for each kind of fault that this process cannot make. The bandwidth and the
-// latency of links need the same as those faults. Probe tries them on the loopback device, which may
-// lose a packet meanwhile. If this process lacks the rights, the reason ends with the text of
-// os.ErrPermission.
+// Probe finds out which kinds of faults this process cannot inject, and returns the reason for
+// each. Links with a fixed bandwidth or latency need the same kernel features as those faults.
+// Probe tries the faults on the loopback device, which may lose a packet meanwhile. If this process
+// lacks the privileges, the reason ends with the text of os.ErrPermission.
 func Probe() map[network.FaultKind]error {
 	d := Device{Name: "lo"}
 	defer d.remove()
@@ -33,7 +33,7 @@ func Probe() map[network.FaultKind]error {
 	lacks := map[network.FaultKind]error{
 		network.Partition: drop, network.Loss: drop, network.Bandwidth: queue,
 		network.Unreachable: cmp.Or(drop, checkRoutes(peers)), network.Reset: plug.CheckReset(),
-		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay, // suites have one ability for these
+		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay, // suites can use either all three or none
 	}
 	maps.DeleteFunc(lacks, func(_ network.FaultKind, lack error) bool { return lack == nil })
 	return lacks

@@ -11,13 +11,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// This file generates the classic BPF programs of the tc filters that inject network faults. A
+// program looks at the other host of a packet, and at its kind of traffic (UDP, broadcast, gossip
+// over TCP, other TCP, or the rest). It returns a number: a verdict such as "drop", or the htb
+// class in which the packet waits. For a fault such as 10% loss, it chooses at random between two
+// results.
+
 // hostsPerFilter keeps a program below the kernel's limit of 4096 instructions, and its jumps below 256.
 const hostsPerFilter = 64
 
 // filterResult is what a program returns for a packet. The zero value means that the packet does not match.
 type filterResult struct {
 	value uint32
-	// buckets is 0 or a power of two. A hash of the packet, below that number, adds to value.
+	// buckets is 0, or a power of two. If it is set, a hash of the packet from 0 to buckets-1 is
+	// added to value, which spreads flows over that many consecutive classes.
 	buckets uint32
 	// tcp is set if the hash is that of the connection. Otherwise it is that of the other host, so that
 	// its packets stay in order, also with fragments.
@@ -51,14 +58,16 @@ const golden = 0x9e3779b1
 // bpfProgram generates the classic BPF program of a filter. Like the command tc, it expects IP
 // headers without options.
 type bpfProgram struct {
-	v6, sent bool
-	ignored  uint32 // see Device
+	v6, sent bool   // whether it is for IPv6, and for sent packets
+	ignored  uint32 // a mask of the address bits that do not identify a host
 	miss     uint32 // the return value for packets that do not match
 }
 
 // assemble returns the program for some entries.
 func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) {
-	var kinds []hostEntry // without hosts, so that those with equal choices share their code
+	// Hosts with the same port and choices share their code. kinds has each such combination once,
+	// without an address, and keys has the hosts that belong to it.
+	var kinds []hostEntry
 	keys := map[hostEntry][]uint32{}
 	all := slices.Concat(p.loadHost(), p.loadTrafficKind())
 	for _, e := range entries {
@@ -101,7 +110,8 @@ func (p bpfProgram) offsets() (protocol, ports uint32) {
 	return 9, 20
 }
 
-// key returns the number by which the program knows a host. For IPv6, it is a hash.
+// key returns the 32-bit number by which the program identifies a host: its IPv4 address, or a hash
+// of its IPv6 address.
 func (p bpfProgram) key(host netip.Addr) (key uint32) {
 	for word := range slices.Chunk(host.AsSlice(), 4) {
 		key = key*golden + binary.BigEndian.Uint32(word)
@@ -109,7 +119,7 @@ func (p bpfProgram) key(host netip.Addr) (key uint32) {
 	return key &^ p.ignored
 }
 
-// loadHost stores the key of the other host in the first word of memory.
+// loadHost returns code that stores the key of the other host in the first word of scratch memory.
 func (p bpfProgram) loadHost() code {
 	at, size := uint32(12), uint32(4)
 	if p.v6 {
@@ -139,7 +149,7 @@ func (p bpfProgram) loadTrafficKind() code {
 		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_ICMPV6, icmp...)...)
 		c = append(c, when(bpf.JumpEqual, unix.IPPROTO_FRAGMENT, load(ports, 1))...) // its header has the protocol
 	}
-	group := when(bpf.JumpBitsSet, 1, is(broadcasts))
+	group := when(bpf.JumpBitsSet, 1, is(broadcasts)) // the multicast bit of the Ethernet address
 	udp := slices.Concat(code{is(packets), bpf.LoadAbsolute{Off: linkHeader, Size: 1}}, group, code{load(protocol, 1)})
 	gossip := when(bpf.JumpEqual, GossipPort, is(streams))
 	tcp := slices.Concat(code{is(rpc), load(ports, 2)}, gossip, code{load(ports+2, 2)}, gossip)
@@ -177,6 +187,7 @@ func (p bpfProgram) choose(c randomChoice) code {
 	return slices.Concat(code{bpf.LoadExtension{Num: bpf.ExtRand}}, some, p.ret(c.rest))
 }
 
+// ret returns code that ends the program with the result r.
 func (p bpfProgram) ret(r filterResult) code {
 	op := func(op bpf.ALUOp, value uint32) bpf.Instruction { return bpf.ALUOpConstant{Op: op, Val: value} }
 	_, ports := p.offsets()

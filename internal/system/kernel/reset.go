@@ -8,8 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/system/plug"
 )
 
-// Reset is network.Fault.ResetOne for the connections in this network namespace. peers is as in Device.Set.
-// The other end gets ECONNRESET, and this one ECONNABORTED.
+// Reset resets one TCP connection of the peer self in this network namespace, among those that the
+// fault r selects. key decides which. peers has the address of each peer by name, with port 0 if
+// any port belongs to it. Reset returns the name of the other end, or "" if r selects none. The
+// other end gets ECONNRESET, and this one ECONNABORTED.
 func Reset(self string, peers map[string]netip.AddrPort, r network.Fault, key uint64) (other string, err error) {
 	sockets, err := plug.Established()
 	if err != nil {
@@ -17,7 +19,7 @@ func Reset(self string, peers map[string]netip.AddrPort, r network.Fault, key ui
 	}
 	names := map[netip.AddrPort]string{}
 	for key, at := range peers {
-		names[netip.AddrPortFrom(at.Addr().Unmap(), at.Port())], _, _ = strings.Cut(key, "/") // see Alias
+		names[netip.AddrPortFrom(at.Addr().Unmap(), at.Port())], _, _ = strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
 	}
 	var open []network.Connection
 	for _, s := range sockets {

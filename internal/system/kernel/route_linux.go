@@ -14,6 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file injects the fault "unreachable", in which a peer's sends fail at once with
+// EHOSTUNREACH. For each affected address, it adds a routing policy rule (as "ip rule" does) that
+// leads to a table without usable routes. If the fault is only for some channels, the rules also
+// match protocols and ports.
+
 const (
 	// unreachableTable is the number of a routing table that has only the route "unreachable default".
 	unreachableTable = 7946
@@ -27,7 +32,8 @@ var (
 	highPorts   = netlink.NewRulePortRange(GossipPort+1, 1<<16-2) // the kernel refuses the last port
 )
 
-// selectors has the traffic that rules of the kernel tell apart. The first is all traffic.
+// selectors lists the protocols and ports of each channel, as rules can match them. RPC is all TCP
+// except the gossip port, which takes four pairs of ranges. The first entry matches all traffic.
 var selectors = []struct {
 	channel  network.Channel
 	protocol int
@@ -42,7 +48,9 @@ var selectors = []struct {
 	{network.RPC, unix.IPPROTO_TCP, highPorts, highPorts},
 }
 
-// Set replaces the missing routes of the peer self. Its arguments are those of Device.Set.
+// Set makes exactly those addresses unreachable for the peer self that the faults call for. It
+// restores the routes that earlier faults had taken away. peers has the address of each peer by
+// name. Only an external bootstrap service has a port there, and only TCP to that port is affected.
 func (r *Routes) Set(self string, peers map[string]netip.AddrPort, faults []network.Fault) error {
 	want := missingRoutes(self, peers, faults)
 	for n := range r.missing {
@@ -73,13 +81,13 @@ func (r *Routes) Set(self string, peers map[string]netip.AddrPort, faults []netw
 func missingRoutes(self string, peers map[string]netip.AddrPort, faults []network.Fault) map[noRoute]bool {
 	missing := map[noRoute]bool{}
 	for key, at := range peers {
-		name, _, _ := strings.Cut(key, "/") // see Alias
+		name, _, _ := strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
 		refused := func(ch network.Channel) bool { return network.Refusal(faults, self, name, ch) != nil }
 		to := netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
 		switch {
 		case name == self || !at.IsValid():
 		case to.Port() != 0 && !refused(network.RPC):
-		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
+		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC): // one rule covers all
 			missing[noRoute{to, 0}] = true
 		default:
 			for i, s := range selectors[1:] {

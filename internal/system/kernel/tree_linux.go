@@ -11,15 +11,19 @@ import (
 // root is the handle of a tree. Its classes have the next numbers, up to lastClass.
 const root, lastClass uint32 = 1 << 16, 1<<17 - 1
 
-// manyPeers is the number of peers from which trees have fewer classes. For each new class, Linux searches
-// a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
+// manyPeers is the number of peers from which trees must save classes. For each new class, Linux
+// searches a list of all classes on the machine, so 10,000 take seconds, and 100,000 many minutes.
 const manyPeers = 26
 
-// maxBuckets is the number of buckets for TCP on a link. From manyPeers on, it halves whenever the
-// number of peers doubles. UDP has a quarter as many.
+// maxBuckets is the number of buckets for TCP on a link. Buckets are leaves over which a hash
+// spreads the flows, so that they share the link fairly. From manyPeers on, the number halves
+// whenever the number of peers doubles. UDP has a quarter as many.
 const maxBuckets = 128
 
-// htbTree is an htb queue. Packets wait in its leaves, which take turns, and obey all rates above them:
+// htbTree is an htb qdisc of Linux traffic control, which limits and delays the packets of one
+// peer. Each change of the faults makes a new "plan", which marks the classes that it uses; flush
+// then sends the differences to the kernel. Packets wait in the leaves, which take turns, and obey
+// all rates above them:
 //
 //	link ─┬─ buckets for TCP and for UDP
 //	      ├─ a leaf for each delay
@@ -50,9 +54,9 @@ type classKey struct {
 type htbClass struct {
 	classKey
 	id         uint32
-	want, have classSettings
-	exists     bool // whether the kernel has the class, with the settings have
-	used       bool // by the current plan
+	want, have classSettings // the settings that the plan needs, and those in the kernel
+	exists     bool          // whether the kernel has the class, with the settings have
+	used       bool          // by the current plan
 }
 
 // classSettings are the properties of a class that can change.
@@ -70,8 +74,8 @@ type leafSpec struct {
 	limits  []transit.Queue
 	delay   netemDelay
 	cut     bool
-	// oneLeaf is set if all kinds of traffic of the peer have the same limit, and wait in one leaf; see
-	// needsFewerClasses.
+	// oneLeaf is set if all kinds of traffic of the peer have the same limit, and wait in one leaf.
+	// That saves classes in runs with many peers.
 	oneLeaf bool
 }
 
@@ -98,7 +102,8 @@ func (t *htbTree) use(at classKey, s classSettings) uint32 {
 	return c.id
 }
 
-// add adds a class. Chaos keeps picking new delays, so a new one reuses the leaf of an old one.
+// add adds a class. A class with a delay reuses an idle leaf of the same parent, because random
+// faults keep picking new delays, and the number of classes would grow without end.
 func (t *htbTree) add(at classKey) (c *htbClass) {
 	if t.byKey == nil {
 		t.byKey = map[classKey]*htbClass{}
@@ -116,8 +121,8 @@ func (t *htbTree) add(at classKey) (c *htbClass) {
 	return c
 }
 
-// leaf adds the classes for w to the plan. The result is the zero value if its packets need not
-// wait.
+// leaf adds the classes for some packets to the plan, and returns the filter result that sends them
+// to their leaf. That is the zero value if they need not wait.
 func (t *htbTree) leaf(w leafSpec) filterResult {
 	at, s := classKey{parent: root, delay: w.delay}, classSettings{}
 	if w.link.BytesPerSecond > 0 {
@@ -133,10 +138,10 @@ func (t *htbTree) leaf(w leafSpec) filterResult {
 		if w.delay == (netemDelay{}) && !w.traffic.tcp() {
 			at.traffic = packets
 		}
-	case w.delay != netemDelay{}:
+	case w.delay != netemDelay{}: // only a delay, so the key is complete
 	case w.link.BytesPerSecond == 0:
 		return filterResult{}
-	case w.traffic.tcp(): // it fills any room, and what waits still arrives after a partition or a kill
+	case w.traffic.tcp(): // TCP fills any queue, and its contents still arrive after a partition or a kill
 		at.buckets, s.room = t.buckets, w.link.Room()
 	default:
 		at.buckets, s.room = t.buckets/4, w.link.Room()
@@ -148,7 +153,7 @@ func (t *htbTree) leaf(w leafSpec) filterResult {
 // settings. If two limits share only one of their two channels, that channel counts only for the
 // smaller one.
 func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
-	var byChannels [4]transit.Queue // by their number
+	var byChannels [4]transit.Queue // the smallest limit that covers 1, 2 or 3 channels, by that number
 	for _, q := range w.limits {
 		least := &byChannels[bits.OnesCount8(q.Channels)]
 		if least.BytesPerSecond == 0 || q.BytesPerSecond < least.BytesPerSecond {
@@ -166,7 +171,8 @@ func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
 	return parent, s
 }
 
-// flush gives the kernel the classes that the plan uses, or else those that it does not.
+// flush sends changed classes to the kernel: those that the plan uses or, if used is false, the
+// others.
 func (t *htbTree) flush(c *conn, used bool) error {
 	if root+t.next > lastClass {
 		return errors.New("limit reached: 65535 queues per network interface; shape fewer links")

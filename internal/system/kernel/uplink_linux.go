@@ -9,10 +9,11 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// AfterUplink returns the traffic of a peer with only those sent packets that have left its uplink. Without
-// an uplink, it returns t.
+// AfterUplink corrects the traffic counts t of a peer whose outgoing bandwidth is limited. t counts
+// a packet as sent when it leaves its socket. The result counts only the packets that have left the
+// queue of that limit, the uplink. Without an uplink, it returns t.
 func (d *Device) AfterUplink(t network.Traffic) (network.Traffic, error) {
-	if d.late.dev == 0 || d.out.dev == 0 {
+	if d.late.dev == 0 || d.out.dev == 0 { // only a peer with an uplink has both these queues
 		return t, nil
 	}
 	queues, err := netlink.QdiscList(&netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Index: d.out.dev}})
