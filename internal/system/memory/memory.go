@@ -25,9 +25,10 @@ import (
 // a graceful shutdown.
 var ErrShort = errors.New("out of memory")
 
-// AwaitShortage reports whether memory runs short before ctx ends: less than 1% of room is free, or
-// will be at the next check. It predicts that from the smaller of the last two decreases, because a
-// single large allocation is no trend.
+// AwaitShortage reports whether memory runs short before ctx ends. room is the number of free bytes
+// at the start, and free returns the current number. Memory is short if less than 1% of room is
+// free, or will be at the next check. It predicts that from the smaller of the last two decreases,
+// because a single large allocation is no trend.
 func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) bool {
 	const every = 50 * time.Millisecond
 	const fastest = 10 // bytes per nanosecond at which memory can fill
@@ -68,14 +69,15 @@ func freeIn(root fs.FS) (int64, bool) {
 	return min(free.ram+free.swap, free.both), known
 }
 
-// freeBytes has free bytes. Version 2 of cgroups limits swap, and version 1 the sum of both.
+// freeBytes has the bytes that are free under three limits. Version 2 of cgroups limits ram and
+// swap separately, whereas version 1 limits ram, and the sum of both.
 type freeBytes struct{ ram, swap, both int64 }
 
 // cgroups describes the files of one version of cgroups.
 type cgroups struct {
-	mount, max, usage string
+	mount, max, usage string   // the mount point, and the files with the limit and the usage
 	kernel            string   // the file with the kernel's part of usage, which is mostly caches; may be ""
-	caches            []string // in memory.stat
+	caches            []string // the keys in memory.stat of memory that the kernel can reclaim
 }
 
 var (
@@ -89,7 +91,8 @@ var (
 	}
 )
 
-// limit returns free, or less if a cgroup or one above it has less. A container may see only the topmost.
+// limit lowers free to what a cgroup and all its ancestors still allow. A container may see only
+// the topmost of them.
 func (c cgroups) limit(root fs.FS, group string, free freeBytes) freeBytes {
 	dir := path.Join(c.mount, group)
 	left := func(limit, usage string) int64 {
