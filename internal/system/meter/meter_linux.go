@@ -22,8 +22,9 @@ type Meter struct {
 	conn *nftables.Conn // guarded by mu; nil after Close
 }
 
-// Start begins to count in the network namespace of this thread, whose machine has the address own. It
-// leaves out TCP with the coordinator, at any port if that is 0. The counters last as long as the namespace.
+// Start begins to count in the network namespace of this thread, whose machine has the address own.
+// It does not count TCP from or to the address of the coordinator, which controls the test. If that
+// has port 0, all its ports are excluded. The counters last as long as the namespace.
 func Start(own netip.Addr, coordinator netip.AddrPort) (*Meter, error) {
 	mtu, err := mtuOf(own)
 	if err != nil {

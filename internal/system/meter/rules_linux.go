@@ -12,12 +12,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// This file builds the nftables rules that count a machine's traffic. Each direction has a chain
+// with a counter. The kernel may pass a packet that is larger than the MTU, and cut it into parts
+// only at the device. So further chains count these "cuts": one for each part after the first.
+
 // direction describes the chain for sent or for received packets. Its counter has the same name.
 type direction struct {
 	name   string
 	hook   *nftables.ChainHook
 	device expr.MetaKey
-	// far is the place of the other machine among the addresses and the ports of a packet: 0 or 1.
+	// far says whether the other machine is the source (0) or the destination (1) of a packet. It
+	// indexes the two addresses, and the two ports.
 	far uint32
 }
 
@@ -49,7 +54,7 @@ func (c segmentation) name(d direction) string {
 	return fmt.Sprintf("%s-cuts-%d-%d", d.name, c.family, c.protocol)
 }
 
-// ruleset has the arguments of the rules.
+// ruleset has the connection and the values from which the rules are built.
 type ruleset struct {
 	conn        *nftables.Conn
 	table       *nftables.Table
