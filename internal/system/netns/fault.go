@@ -16,6 +16,10 @@ import (
 	"peerlab.example/peerlab/internal/system/kernel"
 )
 
+// This file injects network faults into a lab, which is a set of network namespaces joined by a
+// bridge. Package kernel does the work in the namespace of each peer. "Links" are the fixed
+// latencies and bandwidths of the run.
+
 // SetLinks gives the peers their links. Call it once, after Start and before Set.
 func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
 	l.mu.Lock()
@@ -24,9 +28,9 @@ func (l *Namespaces) SetLinks(ctx context.Context, links network.Links) error {
 	return l.Set(ctx, nil)
 }
 
-// Set replaces all faults, as kernel.Device.Set does. As on a real network, connections stay open, and
-// TCP sends lost packets again. Faults never affect the traffic of the coordinator. After an error, some
-// of the old faults may still be active.
+// Set replaces all active faults. As on a real network, connections stay open, and TCP sends lost
+// packets again. Faults never affect the traffic of the coordinator. After an error, some of the
+// old faults may still be active.
 func (l *Namespaces) Set(ctx context.Context, faults []network.Fault) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,7 +53,8 @@ func (l *Namespaces) apply(ctx context.Context) error {
 	})
 }
 
-// ResetConnection resets one connection of a peer, as kernel.Reset does.
+// ResetConnection resets one TCP connection of a peer, among those that the fault r selects. key
+// decides which. It returns the name of the other end, or "" if r selects none.
 func (l *Namespaces) ResetConnection(_ context.Context, name string, r network.Fault, key uint64) (other string, err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -69,7 +74,8 @@ func (l *Namespaces) ownAddrs() map[string]netip.AddrPort {
 	return addrs
 }
 
-// allAddrs adds the addresses that routers have had, and those that they get at their next move.
+// allAddrs returns the addresses of the peers, and the public addresses of their NAT routers: all
+// that a router has had, and the one that it gets at its next move.
 func (l *Namespaces) allAddrs() map[string]netip.AddrPort {
 	addrs := l.ownAddrs()
 	for _, p := range l.routed {
@@ -85,7 +91,8 @@ func (l *Namespaces) allAddrs() map[string]netip.AddrPort {
 func (l *Namespaces) prepareDevices(ctx context.Context) error {
 	return l.eachPeer(ctx, func(p *peer) error {
 		ns, dev := l.edge(p)
-		// All public addresses of a router end like the address of its peer.
+		// All public addresses of a router share their last two bytes with the address of its peer.
+		// So filters that ignore the first two recognize the peer behind each.
 		p.device = kernel.Device{Name: dev, Ignored: 0xffff << 16}
 		if err := inside(ns, func() error { p.device.Prepare(p.addr()); return nil }); err != nil {
 			return err

@@ -14,7 +14,8 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
-// hostsFile returns the path of the file that the peers of a hub see as /etc/hosts.
+// hostsFile returns the path of the file that all peers of a lab see as /etc/hosts. hub is the name
+// of the lab's central namespace, which has the bridge.
 func hostsFile(hub string) string { return "/var/run/" + hub + ".hosts" }
 
 // writeHosts writes the file, or overwrites it in place, so that running programs never find it empty.
@@ -31,8 +32,10 @@ func (l *Namespaces) writeHosts() error {
 	return errors.Join(err, f.Truncate(int64(len(hosts))), f.Chmod(0o644), f.Close()) // servers may change to another user
 }
 
-// becomeHost is a shell script. Its arguments are a host name, the command mount, a hosts file, and
-// the program to run. Only root may write the name to /proc, and some systems lack hostname.
+// becomeHost is a shell script that sets the host name, mounts a file over /etc/hosts, and runs a
+// program. Its arguments are the host name, the path of the command mount, the hosts file, and the
+// program. It tries two ways to set the name, because only root may write it to /proc, and some
+// systems lack the command hostname.
 const becomeHost = `{ echo "$0" >/proc/sys/kernel/hostname; } 2>/dev/null || PATH=$PATH:/usr/bin:/bin hostname "$0" || exit
 "$1" --no-mtab --bind "$2" /etc/hosts && shift 2 && exec "$@"`
 

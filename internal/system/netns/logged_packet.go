@@ -7,8 +7,9 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// parseLoggedPacket describes a packet of UDP or TCP that the router of p has logged with a prefix. It returns
-// false if the packet is not between two peers.
+// parseLoggedPacket describes a UDP or TCP packet that the NAT router of p has logged with
+// nftables. The log prefix is "in" if the router has let the packet in, and otherwise the reason
+// for the drop. It returns false if the packet is not between two peers.
 func (l *Namespaces) parseLoggedPacket(p *peer, prefix string, packet []byte) (nat.Packet, bool) {
 	const shortestHeader, protocolTCP = 20, 6 // RFC 791
 	if len(packet) < shortestHeader {
@@ -29,7 +30,8 @@ func (l *Namespaces) parseLoggedPacket(p *peer, prefix string, packet []byte) (n
 	return passage, passage.From != "" && passage.To != ""
 }
 
-// owner returns the name of the peer with this private or public address, or "".
+// owner returns the name of the peer with this private or public address, or "". All addresses of a
+// peer share their last two bytes, and PublicAddr keeps only those.
 func (l *Namespaces) owner(ip netip.Addr) string {
 	for _, p := range l.order {
 		if nat.PublicAddr(p.addr(), 0) == nat.PublicAddr(ip, 0) {

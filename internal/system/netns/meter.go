@@ -41,6 +41,7 @@ func (all Meters) Read(_ context.Context, name string) (t network.Traffic, err e
 	if t, err = p.meter.Read(); err != nil || l.links.Own[name].Up == 0 {
 		return t, err
 	}
+	// The peer has a limited uplink, so count as sent only what has left that queue.
 	ns, _ := l.edge(p)
 	err = inside(ns, func() (err error) {
 		t, err = p.device.AfterUplink(t)

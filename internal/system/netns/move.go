@@ -9,14 +9,18 @@ import (
 	"peerlab.example/peerlab/internal/system/kernel"
 )
 
-// roundSize is the distance between the addresses of two rounds of Move. The subnet has room for 63 rounds.
+// roundSize is the distance between the addresses that one peer has in two consecutive rounds. The
+// subnet has room for 63 rounds.
 const roundSize = 1024
 
-// Move gives a peer an address that no other one has. Each peer has a series of addresses, and begins at its
-// round 0. first and round choose one of these.
+// Move gives the peer name another IP address, which no other peer has now. Each peer comes with a
+// series of addresses, numbered by round, and begins at round 0 of its own series. The new address
+// is the given round in the series of the peer first. So a peer can also take over an address that
+// another one has left.
 //
-// The peer keeps its MAC address, its links, its faults and its counts. Its router moves with it. The hub
-// silently drops the packets for its old address, until a peer moves there.
+// The peer keeps its MAC address, its links, its faults and its traffic counters. Its NAT router
+// moves with it. The hub, which is the namespace with the bridge, silently drops the packets for
+// the old address, until a peer moves there.
 func (l *Namespaces) Move(ctx context.Context, name, first string, round int) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -49,7 +53,8 @@ func (l *Namespaces) Move(ctx context.Context, name, first string, round int) er
 	return nil
 }
 
-// readdress replaces the address inside the namespace of a peer. With the old one, Linux removes all routes.
+// readdress replaces the address inside the namespace of a peer. It sets up the routes again,
+// because Linux removes them all with the old address.
 func (l *Namespaces) readdress(ctx context.Context, p *peer, old netip.Addr) error {
 	lines := append([]string{fmt.Sprintf("address delete %s/16 dev eth0", old)}, l.setUp(p)...)
 	if err := batch(ctx, "ip", l.Namespace(p.name), lines); err != nil {
@@ -78,7 +83,8 @@ func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) er
 	return l.resetRouter(ctx, p, true)
 }
 
-// announce tells a peer that one has moved, which may be itself.
+// announce updates the static ARP entries of p after the peer moved has left the address old. The
+// two may be the same peer.
 func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Addr) error {
 	ns, dev := l.edge(p)
 	err := batch(ctx, "ip", ns, []string{neighbour(old, macAddr(-1), dev), neighbour(moved.addr(), macAddr(moved.index), dev)})

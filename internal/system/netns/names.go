@@ -11,8 +11,9 @@ import (
 	"strings"
 )
 
-// newHubName returns peerlab-PID-LAB. PID is this process, which runs the lab, and LAB is random. The
-// namespace of a peer is named peerlab-PID-LAB-PEER.
+// newHubName returns a name for the hub, the namespace with the bridge of a run: peerlab-PID-LAB.
+// PID is this process, which runs the lab, and LAB is random. The namespace of a peer is named
+// peerlab-PID-LAB-PEER.
 func newHubName() string { return fmt.Sprintf("peerlab-%d-%08x", os.Getpid(), rand.Uint32()) }
 
 // abandoned reports whether a namespace belongs to a lab whose process has ended.

@@ -35,8 +35,9 @@ const closeTimeout = time.Minute
 // once.
 const linkGroup = "77"
 
-// Namespaces has the network namespaces of a run and the faults between them. It is safe for concurrent
-// use.
+// Namespaces has the network namespaces of a run, called a lab, and the faults between them. Each
+// peer has a namespace, with a veth link to a bridge. The bridge is in a further namespace, the
+// hub. It is safe for concurrent use.
 type Namespaces struct {
 	hub    string // the name of the hub's namespace; empty before Start
 	log    zerolog.Logger
@@ -59,7 +60,7 @@ type peer struct {
 	device kernel.Device // guarded by the lab's mu
 	routes kernel.Routes // guarded by the lab's mu
 	meter  *meter.Meter  // nil before StartMeters
-	silent bool          // guarded by the lab's mu; see Unplug
+	silent bool          // guarded by the lab's mu; set while Unplug drops its traffic
 	router *router       // nil if it has none
 }
 
@@ -83,9 +84,10 @@ func macAddr(index int) string {
 	return net.HardwareAddr(append([]byte{2, 0}, ip[:]...)).String()
 }
 
-// neighbours returns the ip commands that tell a member of the lab the MAC addresses of all others.
-// All namespaces of a machine share one table for addresses that the kernel looks up, with room for
-// 1024 (gc_thresh3 in arp(7)). Permanent entries do not count.
+// neighbours returns the ip commands that give the member with the index self permanent ARP entries
+// for all others. ARP itself would not scale: all namespaces of a machine share one table for the
+// addresses that it resolves, with room for 1024 (gc_thresh3 in arp(7)). Permanent entries do not
+// count.
 func (l *Namespaces) neighbours(dev string, self int, mac func(index int) string) (lines []string) {
 	if self != -1 {
 		lines = append(lines, neighbour(l.HubAddr(), mac(-1), dev))
@@ -212,7 +214,7 @@ func (l *Namespaces) build(ctx context.Context) error {
 	}
 	for _, p := range l.order {
 		if p.router != nil {
-			continue // see buildRouter
+			continue // buildRouter sets it up, once its link exists
 		}
 		if err := batch(ctx, "ip", l.Namespace(p.name), l.setUp(p)); err != nil {
 			return fmt.Errorf("%s: %w", p.name, err)
@@ -234,7 +236,7 @@ func (l *Namespaces) setUp(p *peer) []string {
 	return lines
 }
 
-// link returns those of these commands that do not depend on other peers.
+// link returns the ip commands that set up the peer's own interface, address and routes.
 func (p *peer) link() []string {
 	lines := []string{
 		"link set lo up",

@@ -10,7 +10,8 @@ import (
 	"peerlab.example/peerlab/internal/system/plug"
 )
 
-// Unplug makes a peer's machine silent until PlugIn, for all but the coordinator. Set does not change that.
+// Unplug drops all traffic between a peer and the others until PlugIn, as if its cable were pulled.
+// Only the coordinator can still reach it. Changing the faults with Set does not undo that.
 func (l *Namespaces) Unplug(name string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -23,7 +24,8 @@ func (l *Namespaces) silence(name string) error {
 	return inside(l.Namespace(name), func() error { return plug.Out(l.others(name)) })
 }
 
-// PlugIn ends the silence. The machine has forgotten its connections.
+// PlugIn ends the effect of Unplug. The machine has then forgotten its connections, as after a
+// reboot.
 func (l *Namespaces) PlugIn(name string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

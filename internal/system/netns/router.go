@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// router is a namespace between a peer and the bridge:
+// router is a NAT router: a namespace between a peer and the bridge, which is in the hub namespace.
 //
 //	hub: p2 ──── wan :router: lan ──── eth0 10.213.0.3 :alice
 //
@@ -21,7 +21,7 @@ import (
 type router struct {
 	nat.Router
 	report        func(nat.Packet)
-	moves, resets int        // guarded by the lab's mu
+	moves, resets int        // guarded by the lab's mu; count its address changes, and its resets
 	log           *packetLog // nil until the router runs
 }
 
@@ -60,7 +60,7 @@ func (l *Namespaces) ResetRouter(ctx context.Context, name string, move bool) er
 	return nil
 }
 
-// resetRouter is ResetRouter for a caller that holds the lock.
+// resetRouter does the work of ResetRouter. The caller holds the lock.
 func (l *Namespaces) resetRouter(ctx context.Context, p *peer, move bool) error {
 	moves := p.router.moves
 	if move {

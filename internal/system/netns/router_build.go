@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
+// This file sets up NAT routers. Each is a namespace between a peer and the hub, the namespace with
+// the bridge. Its interface lan leads to the peer, and wan to the bridge. Other peers send to the
+// router's public address, which the hub forwards.
+
 // publicRoute returns the ip command with which the hub finds a public address of the peer's router.
 func (p *peer) publicRoute(moves int) string {
 	return fmt.Sprintf("route replace %s via %s dev br0", nat.PublicAddr(p.addr(), moves), p.addr())
