@@ -20,8 +20,9 @@ import (
 
 // This file lets a simulation run the test's applications in another process. Functions cannot be
 // sent to a process, so the simulator starts the test binary again, with -test.run for the same
-// test. When that child reaches the same call of this package, it has the applications, and becomes
-// a guest or a worker instead of running the suites.
+// test. When that child reaches the same call of this package, it has the applications. Instead of
+// running the suites, it then acts as a guest, which is the program of one simulated machine, or as
+// a worker, which simulates all peers in one process.
 
 // isSimulated reports whether this process is a guest or a worker of another test process.
 func isSimulated() bool {
@@ -29,6 +30,8 @@ func isSimulated() bool {
 	return isGuest || isWorker()
 }
 
+// isWorker reports whether this process is a worker, whose arguments are the name of the call,
+// "coordinator", and sim.FastWorker.
 func isWorker() bool { return flag.Arg(2) == sim.FastWorker }
 
 // failedInWorker is in the output of a worker whose applications have called t.Error or the like.
@@ -61,7 +64,7 @@ func ownFlags() (args []string) {
 	return args
 }
 
-// calls has the names that nameCall has given in the running tests.
+// calls is the set of names that nameCall has handed out to tests that are still running.
 var calls sync.Map
 
 // tempSuffix matches the random part of a temporary file or directory, which differs in each process.

@@ -15,10 +15,16 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
+// This file implements Run, which runs the peers in the test's own process, in a testing/synctest
+// bubble. Virtual time stops there if a goroutine blocks on something outside the bubble. The
+// fallback is the deterministic worker: a separate process with a patched Go runtime, which is slow
+// to build.
+
 // inTest is the engine for runs in the process of the test.
 const inTest = sim.OneProcessUnseeded
 
-// inTestAbilities describes these runs.
+// inTestAbilities says what suites can do in the process of the test, and explains what they
+// cannot.
 func inTestAbilities() suite.Runner {
 	r := inTest.Abilities()
 	r.Why[suite.CanRoute] = "because go test simulates routers only with -labseed"

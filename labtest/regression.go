@@ -9,10 +9,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// A regression test is a suite with a line "seed N replay …", as explore writes it.
+// This file runs regression tests. "peerlab explore" writes such a suite when it finds a bug. Its
+// line "seed N replay …" names the seed and the simulation engine that showed the bug.
 
-// replayOf returns the simulation that a suite names. It returns nil if there is none, or if the suite
-// has mistakes, which load reports.
+// replayOf returns the settings in a suite's line "seed N replay …". It returns nil if there is no
+// such line, or if the suite has errors, which a later call of load reports.
 func (c *testCall) replayOf(file string) *suite.Replay {
 	src, err := c.options.Read(file)
 	if err != nil {
@@ -25,8 +26,8 @@ func (c *testCall) replayOf(file string) *suite.Replay {
 	return s.Replay
 }
 
-// openRegression opens the simulation that a regression test names, unless a flag or a search has
-// chosen one.
+// openRegression loads a regression test and builds its simulation. It uses the engine that the
+// suite names, unless a flag, Explore or ExploreFast has forced another.
 func (c *testCall) openRegression(t *testing.T, file string, chosen engineChoice, replay *suite.Replay) simulation {
 	t.Helper()
 	if testing.Short() {

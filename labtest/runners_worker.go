@@ -4,6 +4,7 @@ package labtest
 
 import "peerlab.example/peerlab/internal/testcoord/suite"
 
-// allRunners returns nothing, so that a worker builds sooner. Only the test that starts it opens
-// suites.
+// allRunners is a stub for the worker, the build of the test binary that only simulates peers. The
+// parent test process checks the suites, so the worker needs no list of runners, and builds faster
+// without their packages.
 func allRunners() []suite.Runner { return nil }

@@ -26,8 +26,9 @@ type simulation struct {
 // newSetup returns the settings of all simulations.
 func newSetup() *lab.Setup { return &lab.Setup{Say: printProgress, Itself: cmdline.SelfCommand} }
 
-// load reads a suite for the simulator with this engine, and ends the test if it has mistakes. With
-// sim.OneProcess, the suite may choose native machines.
+// load parses a suite for a simulation engine, and ends the test if the suite has errors. With
+// sim.OneProcess, the suite may instead ask for a simulated machine for each peer. replay is nil
+// unless the suite is a regression test that "peerlab explore" has written.
 func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *suite.Replay) simulation {
 	t.Helper()
 	src, err := c.options.Read(file)
@@ -42,28 +43,29 @@ func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *su
 	case engine == sim.WebAssembly && replay == nil:
 		options = runnersim.With(c.options, withoutTornWrites(simulator.About()))
 	}
-	of, err := parse(file, src, options)
+	parsed, err := parse(file, src, options)
 	if err != nil {
 		t.Fatalf("errors in the suite:\n%v", err)
 	}
-	spec := simulator.Spec(newSetup(), of)
-	spec.Seed = cmp.Or(*seed, of.Seed, 1)
+	spec := simulator.Spec(newSetup(), parsed)
+	spec.Seed = cmp.Or(*seed, parsed.Seed, 1)
 	if replay != nil {
 		spec.Latency = replay.Latency
 	}
-	return simulation{suite: of, spec: spec, simulator: simulator}
+	return simulation{suite: parsed, spec: spec, simulator: simulator}
 }
 
-// withoutTornWrites keeps chaos from tearing writes, which would fail searches that pass with
-// earlier releases.
+// withoutTornWrites removes torn disk writes from the random faults that a runner can inject. They
+// would fail users' searches that pass with earlier releases.
 func withoutTornWrites(r suite.Runner) suite.Runner {
 	r.Can = slices.DeleteFunc(r.Can, func(a suite.Ability) bool { return a == suite.CanTear })
 	r.Why[suite.CanTear] = "because go test tears writes only on native machines and in regression tests"
 	return r
 }
 
-// open builds what the runs need, and ends the test if that fails. If only the deterministic worker
-// cannot be built, open returns why, and the test binary takes its place.
+// open builds what the runs need, and ends the test if that fails. There is one exception: if the
+// worker with the deterministic Go runtime cannot be built, the ordinary test binary runs the peers
+// instead, and open returns the reason.
 func (s simulation) open(t *testing.T) (notDeterministic error) {
 	t.Helper()
 	if err := s.simulator.Open(t.Context(), newSetup(), s.spec); err != nil {
@@ -83,6 +85,7 @@ func (s simulation) settings() record.Settings {
 	return settings
 }
 
+// newBook returns an empty recorder for the run of a seed.
 func (s simulation) newBook(seed uint64) *record.Book {
 	return record.New(record.Run{
 		Suite: s.suite.Name, File: s.suite.File, Peers: s.suite.Peers, Tags: s.suite.Tags, Strict: s.suite.Strict,
@@ -90,7 +93,8 @@ func (s simulation) newBook(seed uint64) *record.Book {
 	})
 }
 
-// run runs a variant of the spec. The error says why some steps did not run.
+// run simulates the suite with spec, which may differ from s.spec in its seed or its faults. The
+// error says why some steps did not run.
 func (s simulation) run(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 	book := s.newBook(spec.Seed)
 	logs, err := s.simulator.Simulate(ctx, newSetup(), spec, book)

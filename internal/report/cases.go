@@ -12,8 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// testCasesOf converts the results of a run to test cases for CI tools. Section holds the group of
-// a case, and Text its name.
+// This file converts results for display: the steps of a run become test cases for CI tools, and
+// the operations that prove a failure become the bars of a history diagram.
+
+// testCasesOf converts the results of a run to test cases for CI tools. A case reuses the type
+// record.Step: Section becomes the name of its group, and Text its name, such as "12: alice init".
 func testCasesOf(r *record.Run, results []record.Step) []record.Step {
 	return phrase.Each(results, func(s record.Step) record.Step {
 		if s.Section != "" && r.Title != "" {
@@ -45,7 +48,8 @@ func failureText(c record.Step) string {
 // start or end time, so that the order is visible even if the times are close together.
 type historyBar struct {
 	record.Operation
-	From, Width, After, Of int // in columns: before, in and after the bar, and in total
+	// From, Width and After count the columns before, in and after the bar. Of is their sum.
+	From, Width, After, Of int
 	// Open is set if the operation may have taken effect later, because it failed or did not end.
 	Open bool
 }
@@ -57,14 +61,14 @@ func barsOf(ops []record.Operation) []historyBar {
 	}
 	slices.Sort(times)
 	times = slices.Compact(times)
-	place := func(t time.Duration) int {
+	columnOf := func(t time.Duration) int {
 		at, _ := slices.BinarySearch(times, t)
 		return at
 	}
 	bars := make([]historyBar, len(ops))
 	for i, o := range ops {
-		b := historyBar{Operation: o, From: place(o.Start), Of: len(times), Open: !o.Passed()}
-		to := place(o.End)
+		b := historyBar{Operation: o, From: columnOf(o.Start), Of: len(times), Open: !o.Passed()}
+		to := columnOf(o.End)
 		if b.Open {
 			to = b.Of
 		}

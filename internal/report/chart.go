@@ -9,13 +9,18 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file lays out the line charts of a study, which runs a test suite with several values of its
+// parameters. The first parameter is the x axis, and the y axis shows a statistic of one measure,
+// such as the p95 of a delay. record.Never is an infinite value, such as the delay of a message
+// that never arrived. It is drawn in a row of its own above the scale.
+
 // The frame of a chart in the units of its SVG viewBox, as in page/chart.svg.
 const (
 	chartWidth                                   = 560
 	frameLeft, frameRight, frameTop, frameBottom = 72, 544, 60, 270
-	neverRowHeight                               = 26 // at the top of the frame, for figures that are Never
+	neverRowHeight                               = 26 // the row for record.Never, at the top
 	legendLeft, legendTop, legendRow             = 16, 324, 19
-	colours                                      = 6 // in page/chart.css
+	colours                                      = 6 // how many page/chart.css defines
 )
 
 // shapes are the SVG paths of dots, from their centres. They tell curves apart without colours.
@@ -27,28 +32,30 @@ var shapes = []string{
 // a standalone file.
 type chart struct {
 	Title, Subtitle string
-	File            string // the name of its own picture
+	File            string // the name of the SVG file with only this chart
 	Height          int
 	XName           string
-	Columns, Rows   []axisTick
-	Curves          []*chartLine
-	// Keys explain hollow dots, dashed lines and cut bars.
+	// Columns and Rows are the ticks of the x axis and of the y axis.
+	Columns, Rows []axisTick
+	Curves        []*chartLine
+	// Keys are the legend entries that explain hollow dots, dashed lines and clipped error bars.
 	Keys []legendEntry
 	// Empty is set if no point has a value.
 	Empty bool
 
 	measure *StudyMeasure
-	xs      []float64
+	xs      []float64 // the x-coordinate of each value of the first parameter
 	scale   yScale
-	top     float64 // of the scale
-	cut     bool    // whether an interval is longer than the scale
+	top     float64 // the y-coordinate of the top of the scale
+	cut     bool    // whether a confidence interval reaches beyond the scale
 }
 
 // chartLine is one statistic along the x axis.
 type chartLine struct {
-	Key          legendEntry
-	Colour       int
-	Shape        string
+	Key    legendEntry
+	Colour int
+	Shape  string
+	// Path and Theory are the SVG paths of the measured and of the predicted values.
 	Path, Theory string
 	Dots         []chartDot
 
@@ -123,7 +130,7 @@ func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *cha
 
 // addRows chooses the scale of the y axis, and adds its marks.
 func (c *chart) addRows() {
-	var numbers, ends []float64
+	var numbers, intervalEnds []float64
 	never := false
 	for _, line := range c.Curves {
 		for _, point := range line.points {
@@ -138,7 +145,7 @@ func (c *chart) addRows() {
 			case e.Margin == record.Never:
 				numbers = append(numbers, float64(e.Mean))
 			default:
-				numbers, ends = append(numbers, float64(e.Mean)), append(ends, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
+				numbers, intervalEnds = append(numbers, float64(e.Mean)), append(intervalEnds, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
 			}
 		}
 	}
@@ -146,8 +153,8 @@ func (c *chart) addRows() {
 		c.top += neverRowHeight
 		c.Rows = []axisTick{{frameTop, c.measure.Unit.Format(record.Never)}}
 	}
-	c.scale = newScale(c.measure.Unit, numbers, ends)
-	c.cut = slices.ContainsFunc(ends, func(end float64) bool { return c.scale.clips(c.measure.Unit, end) })
+	c.scale = newScale(c.measure.Unit, numbers, intervalEnds)
+	c.cut = slices.ContainsFunc(intervalEnds, func(end float64) bool { return c.scale.clips(c.measure.Unit, end) })
 	for _, n := range c.scale.ticks() {
 		c.Rows = append(c.Rows, axisTick{c.y(record.Number(n)), c.measure.ChartUnit(c.measure.Unit).Format(record.Number(n))})
 	}
@@ -190,7 +197,7 @@ func (c *chart) draw(s *Study, line *chartLine, shift float64) {
 // pathBuilder builds an SVG path that may have gaps.
 type pathBuilder struct {
 	path string
-	down bool
+	down bool // whether the pen is down: the previous position was known
 }
 
 // lineTo continues the path, or makes a gap if the position is not known.

@@ -12,6 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file chooses the scales and the ticks of a study's charts. The x axis has the values of a
+// parameter that the study varies, and the y axis has a measured statistic.
+
 // axisTick is a labelled position on an axis.
 type axisTick struct {
 	At    float64
@@ -39,7 +42,7 @@ func axisPositions(a Axis) (at []float64, logarithmic bool) {
 		return linear, false
 	}
 	logs := phrase.Each(numbers, math.Log)
-	if numbers[0] == 0 { // it has no logarithm, so it is one usual step before the next value
+	if numbers[0] == 0 { // 0 has no logarithm, so put it one average step before the next value
 		last := len(logs) - 1
 		logs[0] = logs[1] - max((logs[last]-logs[1])/float64(max(last-1, 1)), 1)
 	}
@@ -63,11 +66,11 @@ func normalized(numbers []float64) (at []float64, closest float64) {
 
 // xTicks returns the ticks of the x axis. A label that would overlap the previous one is empty.
 func xTicks(a Axis, xs []float64) (marks []axisTick) {
-	free := 0.0 // where there is room for the next label
+	nextFreeX := 0.0 // where there is room for the next label
 	for i, value := range a.Values {
 		m := axisTick{xs[i], cutTo(shownValue(value), 14)}
-		if half := textWidth(m.Label)/2 + 2; m.At-half >= free {
-			free = m.At + half
+		if half := textWidth(m.Label)/2 + 2; m.At-half >= nextFreeX {
+			nextFreeX = m.At + half
 		} else {
 			m.Label = ""
 		}
@@ -99,7 +102,7 @@ func newScale(unit record.Unit, numbers, ends []float64) yScale {
 		low, high = max(min(low, end), least), min(max(high, end), most)
 	}
 	switch {
-	case low < high:
+	case low < high: // the usual case; the others widen an empty range
 	case unit == record.Nanoseconds:
 		high = float64(time.Second)
 	default:

@@ -31,9 +31,9 @@ type testSuite struct {
 	Cases []record.Step
 }
 
-// newTestSuite gives each case a unique pair of group and name, because GitLab and Jenkins merge the
-// results of cases with the same pair. Only the place of a case in its suite determines the pair, so
-// that CI tools can compare runs.
+// newTestSuite converts a run for CI tools. It gives each case a unique pair of group and name,
+// because GitLab and Jenkins merge the results of cases with the same pair. The pair depends only
+// on the position of the case in its suite, so that CI tools can compare runs.
 func newTestSuite(r *record.Run) testSuite {
 	type pair struct{ group, name string }
 	seen := map[pair]bool{}
@@ -43,7 +43,7 @@ func newTestSuite(r *record.Run) testSuite {
 			s.Text = fmt.Sprintf("%s (%d)", name, n)
 		}
 		seen[pair{s.Section, s.Text}] = true
-		if s.Status == record.Failed { // CI tools show each case alone
+		if s.Status == record.Failed { // CI tools show each case alone, so repeat the run's warnings
 			s.Details = slices.Concat(s.Details, record.WarningLines(r.Unsupported()))
 		}
 		return s

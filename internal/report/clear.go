@@ -13,7 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file removes the results of earlier runs. It recognizes the files of peerlab by their content.
+// This file removes the results of earlier runs from an output directory. The user may keep other
+// files there, even with the same names, so a file is removed only if its content begins as
+// peerlab's own files do.
 
 // The patterns match the beginnings of the files that this package writes.
 const (
@@ -65,7 +67,8 @@ func partsOfReport(dir string) []string {
 	})
 }
 
-// ClearVerdicts removes only those files of a report that CI reads.
+// ClearVerdicts removes only the JUnit and TAP files of a report, so that CI cannot read an old
+// result.
 func ClearVerdicts(dir string) (err error) {
 	for _, sub := range append(partsOfReport(dir), dir) {
 		err = errors.Join(err, removeIfMatches(filepath.Join(sub, FileJUnit), ownJUnit), removeIfMatches(filepath.Join(sub, FileTAP), ownTAP))
@@ -73,10 +76,11 @@ func ClearVerdicts(dir string) (err error) {
 	return err
 }
 
+// clearRun removes the files of one run's report from dir.
 func clearRun(dir string) (err error) {
 	events := ownEvents
 	if fileStartsWith(filepath.Join(dir, FileRun), ownRun) {
-		events += "|^$"
+		events += "|^$" // beside our run.json, an empty file of events is ours too
 	}
 	for name, own := range map[string]string{
 		FileRun: ownRun, FileEvents: events, FileJUnit: ownJUnit, FileTAP: ownTAP, FilePage: ownPage,
@@ -128,6 +132,7 @@ func ClearLogs(dir string) error {
 	return err
 }
 
+// clearPeers removes the events and logs of peers from dir, and reports whether there were any.
 func clearPeers(dir string) (found bool, err error) {
 	entries, _ := os.ReadDir(dir) // there are none after an error
 	for _, e := range entries {

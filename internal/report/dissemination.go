@@ -10,8 +10,8 @@ import (
 // This file computes how fast news spread among the peers, and compares that with the epidemic
 // model. A piece of news is a message, or the fact that a member joined, left or was lost.
 
-// A page has at most maxCurvesPerKind pieces of news of each kind. All their curves share
-// disseminationStepBudget steps.
+// A page has at most maxCurvesPerKind pieces of news of each kind. disseminationStepBudget limits
+// the total number of points in all their curves.
 const maxCurvesPerKind, disseminationStepBudget = 500, 20_000
 
 // disseminationList has the dissemination curves of a run, for page/news.js. Durations are
@@ -26,14 +26,18 @@ type disseminationList struct {
 
 // disseminationCurve shows the fraction of peers that knew one piece of news, over time.
 type disseminationCurve struct {
-	Kind  string         `json:"kind"`
-	Title string         `json:"title"`
+	Kind  string `json:"kind"`
+	Title string `json:"title"`
+	// Cause is the time of the event that caused the news, such as a crash, or nil if it is
+	// unknown.
 	Cause *time.Duration `json:"cause"`
-	// First is the peer that knew first, and Start is when. Without such a peer, Start is the cause.
-	First    string                 `json:"first"`
-	Start    time.Duration          `json:"start"`
-	Curve    cdfCurve               `json:"curve"`
-	Measured []record.Number        `json:"measured"` // for each of reportedFractions
+	// First is the peer that knew first, and Start is when. If no peer ever knew, Start equals
+	// Cause.
+	First string        `json:"first"`
+	Start time.Duration `json:"start"`
+	Curve cdfCurve      `json:"curve"`
+	// Measured has, for each of reportedFractions, the time until that fraction of the peers knew.
+	Measured []record.Number        `json:"measured"`
 	Expected *expectedDissemination `json:"expected"`
 }
 
@@ -48,7 +52,8 @@ type expectedDissemination struct {
 // reportedFractions are the fractions of peers for which the table in news.js shows a time.
 var reportedFractions = []float64{0.5, 0.95, 1}
 
-// disseminationsOf returns a curve for each piece of news in the aligned events of a run.
+// disseminationsOf returns a curve for each piece of news in a run. events must be on the common
+// clock of the run, as record.Run.Aligned returns them.
 func disseminationsOf(r *record.Run, events []record.Event) *disseminationList {
 	list := &disseminationList{Pieces: []disseminationCurve{}, Counts: map[string]int{}, Partial: r.Missed > 0 || len(r.LeftOut) > 0}
 	var kept []measure.News
@@ -71,7 +76,7 @@ func disseminationsOf(r *record.Run, events []record.Event) *disseminationList {
 		for _, share := range reportedFractions {
 			piece.Measured = append(piece.Measured, n.Until(share))
 		}
-		if n.Kind == "message" { // applications send these in their own ways
+		if n.Kind == "message" { // the model fits only membership gossip, not messages
 			piece.Title = shortText(n.Peer) + ": " + cutTo(n.Text, 60)
 		} else {
 			piece.Expected = expectedOf(measure.Epidemic{Peers: n.Due, Gossip: r.Gossip})
@@ -81,7 +86,7 @@ func disseminationsOf(r *record.Run, events []record.Event) *disseminationList {
 	return list
 }
 
-// expectedOf returns nil if the run does not say how its members gossip.
+// expectedOf returns the curve that the model predicts, or nil if the gossip settings are unknown.
 func expectedOf(e measure.Epidemic) *expectedDissemination {
 	if e.Interval <= 0 || e.Fanout <= 0 || e.RetransmitMult <= 0 {
 		return nil

@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file writes the snapshots of a peer-to-peer topology that a run has measured as Graphviz DOT
+// files. A node's Component numbers its connected component, from 1 for the largest. It is 0 for a
+// peer that is down.
+
 // graphFile is a graph with the name of its DOT file.
 type graphFile struct {
 	record.Graph
@@ -42,7 +46,8 @@ func dotFiles(graphs []record.Graph) map[string]func(io.Writer) error {
 	return files
 }
 
-// dotHeader is the first line of a file. It has the file's name, so that Clear keeps copies.
+// dotHeader returns the first line of a DOT file. Clear removes only files whose header has their
+// own name, so a copy that the user has made under another name survives.
 func dotHeader(file string) string { return "// " + file + ", written by peerlab\n" }
 
 // componentColours are those of measures.css. Only the largest component has the first.

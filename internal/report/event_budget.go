@@ -9,7 +9,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// This file selects the events to keep when a run has more than a page can hold.
+// This file selects the events to keep when a run has more than its HTML report page can hold. It
+// prefers important kinds of events, and then those near the focus: the time at which the page
+// opens, which is that of the first failure, or else the end of the run.
 
 // eventPriority says which events a full page keeps. Lower values are kept first.
 type eventPriority int
@@ -18,7 +20,7 @@ const (
 	priorityEssential eventPriority = iota // faults and evidence
 	priorityNotable                        // events of the application, and of members
 	priorityTraffic                        // messages and connections
-	priorityListOnly                       // only the list of events shows them
+	priorityListOnly                       // events that no diagram shows, only the list
 )
 
 func priorityOf(e record.Event) eventPriority {
@@ -40,7 +42,7 @@ func messageOf(e record.Event) *eventv1.Message {
 // evidenceSet holds the messages and events that prove the first failure.
 type evidenceSet struct {
 	messages map[string]bool
-	events   map[eventID]bool // without times
+	events   map[eventID]bool // the keys have no At
 }
 
 func evidenceOf(f *pageFailure) evidenceSet {
@@ -92,6 +94,7 @@ func selectEvents(events []record.Event, focus time.Duration, v evidenceSet) []r
 		}
 		ranks[i] = r
 	}
+	// limit is the best rank that no longer fits.
 	limit := slices.SortedFunc(slices.Values(ranks), eventRank.compare)[PageEvents]
 	var kept []record.Event
 	for i, e := range events {

@@ -16,7 +16,8 @@ import (
 // are stored in columns of numbers, and each distinct text is stored only once. page/data.js
 // decodes them.
 
-// These limits keep a page small. It shows how much was left out. events.jsonl has everything.
+// These limits keep a page small. The page says how much was left out, and the file events.jsonl
+// still has everything.
 const (
 	// PageEvents is the maximum number of events in a page.
 	PageEvents = 120_000
@@ -36,7 +37,7 @@ type eventBlock struct {
 	// application, via, size, receivers…]. The rest of the ID is a string, the size is a number, and
 	// everything else is an index of a text.
 	Messages [][]any `json:"m"`
-	// Links are new links, counted over all blocks.
+	// Links are the new peerLinks. Their indexes also count over all blocks.
 	Links []peerLink `json:"l,omitempty"`
 	// The following columns have one number for each event.
 	Time  []int64  `json:"t"` // microseconds
@@ -45,7 +46,7 @@ type eventBlock struct {
 	Seq   []uint64 `json:"s"`
 	About []int    `json:"a"` // depends on the kind: the index of a text, a message or a link
 	Extra []int    `json:"b"` // depends on the kind: the index of a text or a link, a count, or a flag
-	// Fresh has the indexes of the events that begin a life, which is a new process of a peer.
+	// Fresh has the indexes of the events that are the first from a new process of their peer.
 	Fresh []int `json:"f,omitempty"`
 	// Left is the total number of events that were left out because the page was full.
 	Left int `json:"left"`
@@ -66,23 +67,26 @@ type peerLink struct {
 
 // eventEncoder encodes events as eventBlocks. Use newEncoder.
 type eventEncoder struct {
-	words    map[string]int
+	words    map[string]int // this map and the next two give the index of what was already encoded
 	messages map[string]int
 	links    map[peerLink]int
 	evidence evidenceSet
-	rows     int // in all Messages; a message has a second row if its "sent" event came late
-	bytes    int // the total size of the texts
-	events   int
-	omitted  int
-	lives    map[string]int // of the latest event of each node
-	next     eventBlock     // the events since the last take
+	// rows counts the entries of Messages in all blocks. A message has two if its "sent" event came
+	// after its other events.
+	rows    int
+	bytes   int // the total size of the texts
+	events  int
+	omitted int
+	lives   map[string]int // for each peer, which of its processes emitted its latest event
+	next    eventBlock     // the events since the last take
 }
 
 func newEncoder() *eventEncoder {
 	return &eventEncoder{words: map[string]int{}, messages: map[string]int{}, links: map[peerLink]int{}, lives: map[string]int{}}
 }
 
-// encode returns events as one block, as far as they fit. f may be nil.
+// encode returns events as one block. If not all fit, it prefers the evidence of the failure f,
+// which may be nil, and the events near the time focus.
 func encode(events []record.Event, focus time.Duration, f *pageFailure) eventBlock {
 	c := newEncoder()
 	c.evidence = evidenceOf(f)
@@ -119,7 +123,8 @@ func (c *eventEncoder) add(e record.Event) {
 		kind = custom.GetApp() + "/" + kind // an application may use the same names as our kinds
 	}
 	about, extra := c.kindColumns(e)
-	// Events without a number were added by the coordinator, and do not start a life.
+	// Events without a sequence number come from the test coordinator, and say nothing about the
+	// peer's process.
 	if life, known := c.lives[node]; e.GetSeq() > 0 && (!known || life != e.Life) {
 		c.lives[node] = e.Life
 		b.Fresh = append(b.Fresh, len(b.Time))
@@ -179,7 +184,8 @@ func (c *eventEncoder) kindColumns(e record.Event) (about, extra int) {
 		return c.intern(e.GetShown().GetText()), c.intern(e.GetShown().GetView())
 	}
 	_, line, _ := strings.Cut(event.Line(e.Event), " ")
-	if cmd := e.GetCommand(); cmd != nil { // the list of events folds commands that are alike in this
+	// The page folds repeated commands into one row if their second text is the same.
+	if cmd := e.GetCommand(); cmd != nil {
 		return c.intern(line), c.intern(cmd.GetLine() + " " + cmd.GetError())
 	}
 	return c.intern(line), c.intern(e.GetCustom().GetKind())

@@ -10,15 +10,17 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// pageFailure is the first failure of a run, at which the page opens. Times are microseconds.
+// pageFailure tells the scripts of the HTML report about the first failure of a run, so that the
+// page opens at that time and highlights the evidence. Times are microseconds.
 type pageFailure struct {
-	// At is when it became visible. From is when its step or its evidence began.
+	// At is when the failure became visible. From is when its step or its evidence began.
 	At   int64 `json:"at"`
 	From int64 `json:"from"`
 	// Changed is the time of the application's last change, if the failure is a condition that
 	// never became true. The page then opens at that time.
 	Changed *int64 `json:"changed"`
-	// Subject names the readings of a failed rule. Members is set if the failure is about members.
+	// Subject is the command or metric that a failed rule (a check over the state of all peers) has
+	// polled. Members is set if the failure is about group membership.
 	Subject string `json:"subject,omitempty"`
 	Members bool   `json:"members"`
 	// Step is the index of the failed step, or -1. Line is the line of the step or the invariant.
@@ -35,7 +37,7 @@ type pageFailure struct {
 type eventID struct {
 	Node string `json:"n"`
 	Seq  uint64 `json:"seq"`
-	At   int64  `json:"t"` // tells the lives of a peer apart
+	At   int64  `json:"t"` // needed because Seq starts again when a peer restarts
 }
 
 // headlineOf says what happened in a failure, and at which peers if its error does not name them.
@@ -49,7 +51,7 @@ func headlineOf(s record.Step) string {
 	return phrase.JoinFirst(s.Peers, peersShown, ", ") + ": " + what
 }
 
-// failureOf returns nil if nothing has failed.
+// failureOf returns the first failure of a run, or nil if nothing has failed.
 func failureOf(r *record.Run) *pageFailure {
 	failures := r.Failures()
 	if len(failures) == 0 {
@@ -68,11 +70,15 @@ func failureOf(r *record.Run) *pageFailure {
 	if first.LastChange != nil {
 		f.Changed = new(first.Focus().Microseconds())
 	}
-	if e.Subject != "" && first.Moment > 0 { // the rule has confirmed it later
+	// A rule's step ends only once the violation is confirmed. Use the earlier moment at which it
+	// occurred.
+	if e.Subject != "" && first.Moment > 0 {
 		f.At = first.Moment.Microseconds()
 		f.From = f.At
 	}
-	if len(e.Peers) == 0 { // a rule about states fails at once, and its events are only the latest ones
+	// Evidence with Peers comes from a rule about states. Its events are merely the latest ones,
+	// and must not change the time of the failure.
+	if len(e.Peers) == 0 {
 		f.addProof(e.Events)
 	}
 	f.addOperations(e.Operations)
@@ -92,6 +98,7 @@ func (f *pageFailure) addProof(proof []record.Event) {
 	f.From, f.At = slices.Min(times), slices.Max(times)
 }
 
+// addOperations adds the operations that prove a violation, and makes the failure span their times.
 func (f *pageFailure) addOperations(ops []record.Operation) {
 	if len(ops) == 0 {
 		return

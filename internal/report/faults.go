@@ -11,6 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file converts the injected faults of a run, such as partitions and kills, for the timeline
+// of its HTML page. If there are too many, it prefers those near the focus: the time at which the
+// page opens.
+
 // A page has at most maxPageFaults faults that affect one peer, and half as many that affect several.
 // Each of the latter has a span for each peer, and maxPageSpans limits their total.
 const (
@@ -18,7 +22,7 @@ const (
 	maxPageSpans  = 60_000
 )
 
-// pageFault is a record.Episode for the scripts.
+// pageFault is one fault from its start to its end, as the scripts of the page read it.
 type pageFault struct {
 	Text   string     `json:"text"`
 	Kind   string     `json:"kind"`
@@ -26,7 +30,8 @@ type pageFault struct {
 	OneWay bool       `json:"oneWay,omitempty"`
 	Except [][]string `json:"except,omitempty"` // pairs of peers that it does not affect
 	faultSpan
-	// At has its span at each process. It is empty if a peer was down.
+	// At has the time during which the fault was active at each peer's process. It is empty if a
+	// peer was down.
 	At []faultSpan `json:"at,omitempty"`
 }
 
@@ -47,13 +52,14 @@ func spanOf(peer string, from, to time.Duration, over bool) faultSpan {
 
 // faultsOf returns the faults that fit in a page, and the number of omitted ones. It prefers those
 // near the focus.
-func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, noRoom int) {
+func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, omitted int) {
 	all := r.FaultsBefore(math.MaxInt64)
 	distance := func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) }
-	wide := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
-	kept := downsample(wide, min(maxPageFaults/2, max(2, maxPageSpans/max(1, len(r.Peers)))), distance) // each has a span at many peers
-	narrow := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
-	kept = append(kept, downsample(narrow, maxPageFaults, distance)...)
+	// A fault that affects several peers takes a span for each, so fewer of those fit.
+	multiPeer := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
+	kept := downsample(multiPeer, min(maxPageFaults/2, max(2, maxPageSpans/max(1, len(r.Peers)))), distance)
+	singlePeer := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
+	kept = append(kept, downsample(singlePeer, maxPageFaults, distance)...)
 	slices.SortStableFunc(kept, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
 	names := func(side []string) []string { return phrase.Each(side, shortText) }
 	return phrase.Each(kept, func(e record.Episode) pageFault {
@@ -68,9 +74,10 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, noRoom in
 
 // liveFaults tracks the faults of a run in progress, for its live page.
 type liveFaults struct {
-	book    *record.Book // has only the lives, and the events about faults
+	// book records only the starts and exits of processes, and the events about faults.
+	book    *record.Book
 	changed bool
-	sent    []pageFault
+	sent    []pageFault // the faults that the page has
 }
 
 // faultUpdate replaces the faults of a live page from the index From on.

@@ -33,7 +33,7 @@ const (
 // incomplete. If a file cannot be written, Write still writes the others.
 func Write(run *record.Run, dir string) error {
 	saved := *run
-	saved.Format = record.Format // only a Book sets it, and some runs have none
+	saved.Format = record.Format // a run that was built by hand, as for a search, has none yet
 	files := map[string]func(io.Writer) error{
 		FileEvents: func(w io.Writer) error { return WriteEvents(w, "", run.Aligned()) },
 		FileRun:    func(w io.Writer) error { return writeJSON(w, &saved) },
@@ -146,7 +146,8 @@ func readRun(file string) (*record.Run, error) {
 	return run, nil
 }
 
-// namesFormat reports whether a run has the field "format". A release wrote format 2 as 0 for a search.
+// namesFormat reports whether the JSON of a run has the field "format". One release wrote 0 there
+// for searches that were really in format 2, so 0 is valid, but a missing field is not.
 func namesFormat(text []byte) bool {
 	var run struct {
 		Format *int `json:"format"`

@@ -7,6 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file prepares snapshots of a peer-to-peer topology for the HTML report. Each node is a peer
+// with links to its neighbours. Its Component numbers its connected component, from 1, and is 0 if
+// the peer is down.
+
 // These limits keep a page small and quick. DOT files have the whole graphs.
 const (
 	maxGraphLinks = 60_000  // in one graph; counted separately for links to running and to dead peers
@@ -75,17 +79,18 @@ func pageGraphsOf(all []graphFile) (kept []pageGraph) {
 }
 
 func pageGraphOf(g graphFile, counts graphCounts) pageGraph {
-	chance := rand.New(rand.NewPCG(1, 1)) // the same run gives the same page
-	noRoom := func(to int) bool {
+	random := rand.New(rand.NewPCG(1, 1)) // the same run gives the same page
+	// If there are too many links, keep a random sample of about maxGraphLinks.
+	omitLink := func(to int) bool {
 		if g.Nodes[to].Component > 0 {
-			return chance.IntN(counts.Links) >= maxGraphLinks
+			return random.IntN(counts.Links) >= maxGraphLinks
 		}
-		return chance.IntN(counts.Dead) >= maxGraphLinks
+		return random.IntN(counts.Dead) >= maxGraphLinks
 	}
 	p := pageGraph{At: g.At.Microseconds(), File: g.file, graphCounts: counts}
 	for i, n := range g.Nodes {
 		p.Peers, p.Component = append(p.Peers, shortText(n.Peer)), append(p.Component, max(n.Component, 0))
-		p.Neighbours = append(p.Neighbours, slices.DeleteFunc(neighboursOf(g.Graph, i), noRoom))
+		p.Neighbours = append(p.Neighbours, slices.DeleteFunc(neighboursOf(g.Graph, i), omitLink))
 	}
 	return p
 }

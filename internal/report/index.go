@@ -13,8 +13,9 @@ import (
 // FileIndex is the name of the page that lists several runs, next to the directories of their reports.
 const FileIndex = "index.html"
 
-// SearchStep is the text of the last step when a search is reported as a run. Its first detail is
-// the summary line.
+// SearchStep marks a run that really stands for a search: many runs of "peerlab explore", with a
+// step for each finding. It is the text of the last step, whose first detail is the summary line of
+// the search.
 const SearchStep = "the search"
 
 // maxIndexRows is the maximum number of runs in an index. Older runs that passed are only counted.
@@ -33,8 +34,8 @@ type Entry struct {
 	// Status is Running, Passed or Failed.
 	Status record.Status `json:"status"`
 	Counts record.Counts `json:"counts"`
-	// Checks is Counts in words. It is empty without peers, as in a search, whose steps are only
-	// its findings.
+	// Checks is Counts in words. It is empty for a run without peers, such as a search, whose steps
+	// are findings and not checks.
 	Checks string `json:"checks"`
 	// Search is the summary line of a search, or "". The index shows it instead of counting pages.
 	Search string `json:"search,omitempty"`
@@ -83,7 +84,7 @@ func LinkTo(dir string) string {
 type Index struct {
 	Rows []Entry `json:"rows"`
 	Left int     `json:"left"` // the number of runs that are not listed
-	Live bool    `json:"live"`
+	Live bool    `json:"live"` // whether a server updates the list while runs go on
 }
 
 // Add adds a run, and sets its number.

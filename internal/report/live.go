@@ -21,7 +21,9 @@ type LivePage struct {
 	*changeFeed
 	site *Site
 
-	epoch    string          // guarded by mu; the prefix of message IDs
+	// epoch is a random prefix of the IDs of stream messages, which look like "EPOCH.7". A browser
+	// that presents another epoch has an outdated page, and is told to reload. It is guarded by mu.
+	epoch    string
 	run      *record.Run     // guarded by mu; the run's description, or its result once done is set
 	log      []eventBlock    // guarded by mu; the events when the run is done
 	events   []record.Event  // guarded by mu; the events so far, for the dissemination curves
@@ -30,7 +32,7 @@ type LivePage struct {
 	states   liveStates      // guarded by mu
 	messages []streamMessage // guarded by mu; all messages so far, with the IDs from 1
 	done     bool            // guarded by mu
-	now      string          // guarded by mu; the latest "now" message
+	now      string          // guarded by mu; the latest text passed to Now
 }
 
 // streamMessage is one server-sent event.
@@ -127,11 +129,11 @@ func (p *LivePage) messagesSince(epoch string, after int) (messages []streamMess
 	if !p.done && len(p.enc.next.Time) > 0 {
 		p.enqueue("block", p.enc.take())
 	}
-	if news := p.faults.takeUpdate(); !p.done && news != nil {
-		p.enqueue("faults", news)
+	if update := p.faults.takeUpdate(); !p.done && update != nil {
+		p.enqueue("faults", update)
 	}
-	if news := p.states.takeUpdate(); !p.done && news != nil {
-		p.enqueue("states", news)
+	if update := p.states.takeUpdate(); !p.done && update != nil {
+		p.enqueue("states", update)
 	}
 	if epoch != p.epoch || after < 0 || after > len(p.messages) {
 		return nil, false
@@ -145,14 +147,14 @@ func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up st
 	switch path {
 	case "/":
 		p.mu.Lock()
-		f := liveStatus{Next: p.epoch + ".0", Going: !p.done, Now: p.now, Up: up}
+		status := liveStatus{Next: p.epoch + ".0", Going: !p.done, Now: p.now, Up: up}
 		switch {
 		case p.done && strings.HasPrefix(r.URL.Path, "/runs/"):
-			f.Next = "" // no stream, because browsers open only six per host
+			status.Next = "" // no stream, because browsers open only six per host
 		case p.done:
-			f.Next = fmt.Sprintf("%s.%d", p.epoch, len(p.messages))
+			status.Next = fmt.Sprintf("%s.%d", p.epoch, len(p.messages))
 		}
-		v := newRunPage(p.run, p.log, f)
+		v := newRunPage(p.run, p.log, status)
 		p.mu.Unlock()
 		servePage(w, "page.html", v.pageAssets, v)
 	case "/events":

@@ -9,6 +9,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file encodes the log lines of peers for the HTML report. If they do not all fit, it keeps
+// those around the focus: the time at which the page opens, which is that of the first failure, or
+// else the end of the run.
+
 // Log lines have their own size budget in a page, so that they never displace other events.
 const (
 	logBudget = 2_000_000 // bytes
@@ -48,8 +52,8 @@ func encodeRun(r *record.Run) eventBlock {
 // others.
 func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog {
 	sizes := map[string]int{}
-	for peer, own := range lines {
-		for _, e := range own {
+	for peer, peerLines := range lines {
+		for _, e := range peerLines {
 			sizes[peer] += lineSize(e)
 		}
 	}
@@ -59,11 +63,11 @@ func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog 
 	var logs []peerLog
 	room := logBudget
 	for i, peer := range peers {
-		own := lines[peer]
-		from, to, size := linesAround(own, focus, room/(len(peers)-i))
+		peerLines := lines[peer]
+		from, to, size := linesAround(peerLines, focus, room/(len(peers)-i))
 		room -= size
-		l := peerLog{Peer: shortText(peer), Before: from, After: len(own) - to}
-		for _, e := range own[from:to] {
+		l := peerLog{Peer: shortText(peer), Before: from, After: len(peerLines) - to}
+		for _, e := range peerLines[from:to] {
 			level, text := lineTexts(e)
 			l.Time, l.Level, l.Text = append(l.Time, max(e.At, 0).Microseconds()), append(l.Level, level), append(l.Text, text)
 		}

@@ -9,20 +9,26 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file prepares the measurements of a run for its HTML page. One "measure" line of a suite can
+// yield several measures. A spread measures how long each key, such as a message, takes to reach
+// each peer; it is recognized by its Window, the time that a key has to arrive. A graph is a
+// snapshot of the topology. Both come with parts: derived measures with names such as
+// "delay.reached" or "shape.degree".
+
 // These limits make the size of a page independent of the number of samples.
 const (
-	curveSteps    = 300 // of a curve that is drawn
-	tableSteps    = 100 // of one that is only listed
+	curveSteps    = 300 // the points of a curve that is drawn
+	tableSteps    = 100 // the points of a curve that is only listed in a table
 	histogramBins = 40
 	warningsShown = 10 // for each group
 )
 
-// measureGroup holds all results of one "measure" name in a suite: a single measure, or a spread or
-// a series of graphs with its parts. Both the template and the scripts read it.
+// measureGroup holds all results of one "measure" name: a single measure, or a spread or a series
+// of graphs together with its parts. Both the template and the scripts read it.
 type measureGroup struct {
 	Name     string        `json:"name"`
 	Measures []pageMeasure `json:"measures"`
-	// Graphs are those of AllGraphs for which the page has room.
+	// Graphs has the snapshots for which the page has room, and AllGraphs counts all snapshots.
 	Graphs    []pageGraph `json:"graphs"`
 	AllGraphs int         `json:"allGraphs"`
 }
@@ -40,13 +46,13 @@ type pageMeasure struct {
 	Histogram *measure.Histogram `json:"histogram"`
 }
 
-// cdfCurve is a cumulative distribution. Of counts all values, and Arrived those that are not
-// Never.
+// cdfCurve is a cumulative distribution. Of counts all values. Arrived counts the finite ones: a
+// value that never arrived is record.Never.
 type cdfCurve struct {
 	Points  []curvePoint `json:"points"`
 	Of      int          `json:"of"`
 	Arrived int          `json:"arrived"`
-	End     string       `json:"end"` // the share at which it ends
+	End     string       `json:"end"` // Arrived/Of, as a percentage
 }
 
 type curvePoint struct {
@@ -152,18 +158,18 @@ func (g measureGroup) Gaps() []string {
 	var texts []string
 	parts := map[string][]string{}
 	for _, m := range g.Measures {
-		for _, gap := range m.Measure.Warnings {
-			if parts[gap.Text] == nil {
-				texts = append(texts, gap.Text)
+		for _, warning := range m.Measure.Warnings {
+			if parts[warning.Text] == nil {
+				texts = append(texts, warning.Text)
 			}
-			if !slices.Contains(parts[gap.Text], m.Part) {
-				parts[gap.Text] = append(parts[gap.Text], m.Part)
+			if !slices.Contains(parts[warning.Text], m.Part) {
+				parts[warning.Text] = append(parts[warning.Text], m.Part)
 			}
 		}
 	}
 	for i, text := range texts {
-		if of := parts[text]; len(of) < len(g.Measures) && !slices.Contains(of, "") {
-			texts[i] = strings.Join(of, ", ") + ": " + text
+		if affected := parts[text]; len(affected) < len(g.Measures) && !slices.Contains(affected, "") {
+			texts[i] = strings.Join(affected, ", ") + ": " + text
 		}
 	}
 	return phrase.FirstLines(texts, warningsShown)

@@ -17,6 +17,10 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file writes the HTML page of a run: one file that works offline. A template renders its
+// tables. Scripts, which are embedded with the run's data as JSON, draw its diagrams. A live page
+// is one that a server updates during the run.
+
 // runFiles are the style and script files of the page.
 var runFiles = []string{
 	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
@@ -43,6 +47,7 @@ type liveStatus struct {
 	Up    string `json:"-"`     // the URL of the list of runs, or ""
 }
 
+// runData is the JSON that the scripts of the page read.
 type runData struct {
 	Peers    []string         `json:"peers"`
 	Lives    []record.Life    `json:"lives"`
@@ -51,7 +56,7 @@ type runData struct {
 	Measures []measureGroup   `json:"measures"`
 	Duration int64            `json:"us"` // microseconds
 	Blocks   []eventBlock     `json:"blocks"`
-	// NoMembership is set if the peers believe nothing about each other.
+	// NoMembership is set if the peers run no membership protocol, so there are no views to draw.
 	NoMembership bool `json:"noMembership,omitempty"`
 	programTrace
 	liveStatus
@@ -74,7 +79,8 @@ func newRunPage(r *record.Run, log []eventBlock, f liveStatus) runPage {
 	}
 }
 
-// shortLife returns a life for the scripts, with the same short name as in the events.
+// shortLife returns the record of one process of a peer, reduced to what the scripts need. It
+// truncates the peer's name exactly as in the events, so that the two still match.
 func shortLife(l record.Life) record.Life {
 	return record.Life{Peer: shortText(l.Peer), From: l.From, To: l.To, End: shortText(l.End)}
 }

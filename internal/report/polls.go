@@ -6,6 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// A "retry" step of a test suite polls a peer with one command until it succeeds. This file merges
+// such attempts, so that the report's timeline shows one operation instead of hundreds.
+
 // foldedPoll is a command that a peer ran one or more times in a row. It has the start of the first
 // attempt, and the result of the last.
 type foldedPoll struct {
@@ -25,6 +28,8 @@ func (p foldedPoll) operation() pageOperation {
 // error or none. It does not compare their results, which may contain a clock.
 func foldPolls(r *record.Run) (polls []foldedPoll) {
 	retries := slices.DeleteFunc(slices.Clone(r.Steps), func(s record.Step) bool { return s.Kind != record.RetryStep })
+	// o repeats p if both are the same finished command with the same error, neither belongs to a
+	// generated workload, and both began during the same "retry" step.
 	repeats := func(p foldedPoll, o record.Operation) bool {
 		during := func(s record.Step) bool { return s.Start <= p.Start && o.Start <= s.Start+s.Duration }
 		return o.Workload == 0 && p.Workload == 0 && o.Line == p.Line && o.Err == p.Err && p.End > 0 && o.End > 0 &&

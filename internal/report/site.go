@@ -18,7 +18,7 @@ const maxKeptPages = 16
 // there are several suites or rounds, "/" is an index. Otherwise it is the page of the latest run.
 // Site is safe for concurrent use.
 type Site struct {
-	*changeFeed           // of the index
+	*changeFeed           // wakes the readers of the index
 	many        bool      // guarded by mu; whether "/" is the index
 	index       Index     // guarded by mu; its entries have the pages
 	latest      *LivePage // guarded by mu; the page of the latest run

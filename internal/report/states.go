@@ -12,9 +12,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file prepares the panel that shows each peer's state over time. A subject is a command or a
-// metric that rules poll, and a reading is one peer's result for it. Fields that change all the
-// time, such as clocks and counters, are called restless. Their changes are not listed.
+// This file prepares the panel of the HTML report that shows each peer's state over time. The data
+// comes from rules: checks that poll a command or a metric at all peers. What is polled is the
+// subject, and one peer's result is a reading. Fields that change all the time, such as clocks and
+// counters, are called restless or volatile, and their changes are not listed. If not all readings
+// fit, those near the focus win: the time at which the page opens.
 
 // Readings have their own size budget in a page.
 const (
@@ -27,7 +29,7 @@ const (
 // pageSubject has the readings of one command or metric, for the scripts.
 type pageSubject struct {
 	Name string `json:"name"`
-	// Members is set if it belongs to peerlab's own gossip.
+	// Members is set if the subject is about peerlab's own membership protocol.
 	Members bool `json:"members,omitempty"`
 	// Restless are the paths of clocks and counters.
 	Restless []string      `json:"restless,omitempty"`
@@ -59,7 +61,8 @@ type pageReading struct {
 	Peer string `json:"peer"`
 	At   int64  `json:"t"` // microseconds
 	// Fields has the names and values of an object. Any other value is one field without a name.
-	Fields  [][2]string  `json:"fields,omitempty"`
+	Fields [][2]string `json:"fields,omitempty"`
+	// Lack says why the reading has no value.
 	Lack    string       `json:"lack,omitempty"`
 	Changes []pageChange `json:"changes,omitempty"`
 	// More counts the changes that are not listed.
@@ -139,7 +142,7 @@ type readingCandidate struct {
 }
 
 // statesOf returns the readings that fit in a page, by subject, and the number of omitted ones.
-func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, noRoom int) {
+func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, omitted int) {
 	var all []*readingCandidate
 	for i, name := range r.Subjects() {
 		states := r.States(name, math.MaxInt64)
@@ -156,16 +159,17 @@ func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, noRoo
 	}
 	inGap := map[series]bool{}
 	for _, c := range all {
-		s, of := &subjects[c.subject], series{c.subject, c.Peer}
+		s, key := &subjects[c.subject], series{c.subject, c.Peer}
 		if c.kept != nil {
-			s.Readings, inGap[of] = append(s.Readings, *c.kept), false
+			s.Readings, inGap[key] = append(s.Readings, *c.kept), false
 			continue
 		}
-		if noRoom++; !c.minor && !inGap[of] { // otherwise, the old value would seem to hold
-			s.Readings, inGap[of] = append(s.Readings, pageReading{Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true}), true
+		// Mark where changes are omitted, because otherwise the old value would seem to hold.
+		if omitted++; !c.minor && !inGap[key] {
+			s.Readings, inGap[key] = append(s.Readings, pageReading{Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true}), true
 		}
 	}
-	return subjects, noRoom
+	return subjects, omitted
 }
 
 func watchesOf(r *record.Run, subject string) (spans []faultSpan) {
@@ -180,7 +184,9 @@ func watchesOf(r *record.Run, subject string) (spans []faultSpan) {
 // candidatesOf returns the transitions of one subject, with only their notable differences.
 func candidatesOf(states record.States, subject int, focus time.Duration) []*readingCandidate {
 	out := make([]*readingCandidate, len(states.Transitions))
-	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{} // by peer
+	// Going backwards, track when each peer's next reading and next notable change come. A minor
+	// reading is current until the former, and any other until the latter.
+	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{}
 	for i, t := range slices.Backward(states.Transitions) {
 		t.Differences = states.Notable(t)
 		c := &readingCandidate{Transition: t, subject: subject, minor: t.Value != "" && !t.Fresh && len(t.Differences) == 0}

@@ -8,6 +8,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file streams the state of peers to the web page of a run in progress. Checks poll a command
+// or a metric, the subject, at all peers. One peer's result is a reading. Fields that change all
+// the time, such as clocks and counters, are called restless or volatile. They are detected from a
+// sample of the first readings, so that real changes stand out.
+
 // liveSampleSize is the number of a subject's readings in which a live page looks for clocks and
 // counters.
 const liveSampleSize = 2000
@@ -35,7 +40,7 @@ type liveSubject struct {
 // stateUpdate has the new readings of a live page.
 type stateUpdate struct {
 	Subjects []pageSubject `json:"subjects"`
-	Left     int           `json:"left"` // in all
+	Left     int           `json:"left"` // the total number of omitted readings
 }
 
 // follow queues a reading for the page. Readings in which only clocks and counters changed may use
@@ -92,13 +97,13 @@ func (l *liveStates) takeUpdate() *stateUpdate {
 		return nil
 	}
 	l.changed = false
-	news := &stateUpdate{Left: l.omitted}
+	update := &stateUpdate{Left: l.omitted}
 	for _, s := range l.subjects {
 		if len(s.unsent) > 0 {
-			one := subjectOf(s.name, s.states.Restless)
-			one.Readings, s.unsent = s.unsent, nil
-			news.Subjects = append(news.Subjects, one)
+			subject := subjectOf(s.name, s.states.Restless)
+			subject.Readings, s.unsent = s.unsent, nil
+			update.Subjects = append(update.Subjects, subject)
 		}
 	}
-	return news
+	return update
 }

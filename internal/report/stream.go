@@ -47,9 +47,9 @@ func (f *changeFeed) next() <-chan struct{} {
 	return f.change
 }
 
-// serve sends server-sent events. It calls news at once and after each change, until news returns
-// false.
-func (f *changeFeed) serve(w http.ResponseWriter, r *http.Request, news func(sseStream) bool) {
+// serve streams server-sent events to one browser. It calls sendUpdates at once and after each
+// change, until that returns false.
+func (f *changeFeed) serve(w http.ResponseWriter, r *http.Request, sendUpdates func(sseStream) bool) {
 	defer f.readers.Add(-1)
 	if f.readers.Add(1) > maxReaders {
 		http.Error(w, "too many browsers are connected", http.StatusServiceUnavailable)
@@ -62,8 +62,8 @@ func (f *changeFeed) serve(w http.ResponseWriter, r *http.Request, news func(sse
 		return
 	}
 	for {
-		change := f.next() // before news, so that no change is missed
-		if !news(s) || !s.wait(r.Context(), change, f.ctx.Done()) {
+		change := f.next() // before sending, so that no change is missed
+		if !sendUpdates(s) || !s.wait(r.Context(), change, f.ctx.Done()) {
 			return
 		}
 	}

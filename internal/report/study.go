@@ -13,7 +13,13 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// StudyFormat grows when a field of Study changes its meaning or is removed.
+// This file defines the results of "peerlab study", and writes them. A study runs a test suite
+// several times at each point, which is one combination of the values of some params, such as n=10
+// and profile=lan. A run "broke off" if a failure made it skip steps, so that its measures cover
+// only a part of the suite. Gaps are warnings that a result is incomplete.
+
+// StudyFormat is the version of the JSON format. Increase it when a field of Study changes its
+// meaning or is removed.
 const StudyFormat = 1
 
 // Study has the measures of many runs of a suite, for each combination of the values of some params.
@@ -26,8 +32,8 @@ type Study struct {
 	// Runs is the number of runs for each point. Each run has a different seed, starting with Seed.
 	Runs int    `json:"runs"`
 	Seed uint64 `json:"seed"`
-	// Profile is the gossip profile, if all points have the same. Place describes the simulated
-	// network. Version is peerlab's.
+	// Runner says where the peers ran. Profile is the gossip profile, if all points have the same.
+	// Place describes the simulated network. Version is the version of peerlab.
 	Runner  string `json:"runner"`
 	Profile string `json:"profile"`
 	Place   string `json:"network"`
@@ -42,9 +48,10 @@ type Study struct {
 	// Failures describes the runs that failed.
 	Failures []string `json:"failures,omitempty"`
 
-	// Param is the name of the first axis. If it is the only one and has whole numbers from 1,
-	// Values has them, and Series has the durations and rates of the runs that passed. Only other
-	// programs read these.
+	// Param, Values and Series are a simpler view of the results, which only other programs read.
+	// Param is the name of the first axis. If that is the only axis, and its values are whole
+	// numbers from 1, Values has them, and Series has the durations and rates of the runs that
+	// passed.
 	Param  string   `json:"param"`
 	Values []int    `json:"values"`
 	Series []Series `json:"series"`
@@ -79,10 +86,10 @@ type Point struct {
 
 // StudyWarning summarizes the warnings of one kind in the runs of a point.
 type StudyWarning struct {
-	// Text is the step or the invariant, or "".
+	// Text is the step or the invariant that the warning is about, or "".
 	Text string             `json:"text,omitempty"`
 	Kind record.WarningKind `json:"kind"`
-	// Runs is the number of runs with such a gap. Example is the text of one, in the run of Seed.
+	// Runs is the number of runs with this warning. Example is its text in the run of Seed.
 	Runs    int    `json:"runs"`
 	Seed    uint64 `json:"seed"`
 	Example string `json:"example"`
@@ -106,21 +113,25 @@ type Cell struct {
 	BrokeOff int `json:"broke_off"`
 	// Overloaded is the number of those in which the machine lacked CPU.
 	Overloaded int `json:"overloaded,omitempty"`
-	// Count is the number of values in all runs. Missed counts those that are Never.
+	// Count is the number of values in all runs. Missed counts the infinite ones (record.Never),
+	// such as the delay of a message that never arrived.
 	Count  int `json:"count"`
 	Missed int `json:"missed"`
 	// Why is why a run has no values, if that is known.
 	Why string `json:"why,omitempty"`
-	// Figures has each of measure.Statistics, unless Runs is 0. Expected has those that theory gives.
+	// Figures has an estimate for each statistic, such as "p95", unless Runs is 0. Expected has the
+	// values that theory predicts.
 	Figures  map[string]measure.Estimate `json:"figures,omitempty"`
 	Expected map[string]record.Number    `json:"expected,omitempty"`
 	Gaps     []StudyWarning              `json:"gaps,omitempty"`
 }
 
-// MeanSuccessful is a further key of Cell.Figures for the latency of lookups, unless all have failed.
+// MeanSuccessful is an extra key of Cell.Figures for the latency of lookups: the mean of those that
+// succeeded. It is absent if all have failed.
 const MeanSuccessful = "mean_successful"
 
-// Shown returns the measures for tables and charts. Details appear only in the data files.
+// Shown returns the measures for tables and charts. Those with the role record.Detail appear only
+// in the data files.
 func (s *Study) Shown() []StudyMeasure {
 	return slices.DeleteFunc(slices.Clone(s.Measures), func(m StudyMeasure) bool { return m.Role == record.Detail })
 }
@@ -201,10 +212,10 @@ func WriteStudy(s *Study, dir string) error {
 	page := newStudyPage(s)
 	picture := page
 	picture.pageAssets = newAssets(false, nil, "chart.css")
-	alone := map[string]func(io.Writer) error{}
+	chartFiles := map[string]func(io.Writer) error{}
 	for _, c := range page.Charts {
 		one := studyPage{pageAssets: picture.pageAssets, Charts: []*chart{c}}
-		alone[c.File] = func(w io.Writer) error { return writePage(w, "study.svg", one) }
+		chartFiles[c.File] = func(w io.Writer) error { return writePage(w, "study.svg", one) }
 	}
 	err := writeFiles(dir, map[string]func(io.Writer) error{
 		FileStudyPage: func(w io.Writer) error { return writePage(w, "study.html", page) },
@@ -212,10 +223,10 @@ func WriteStudy(s *Study, dir string) error {
 		FileStudy:     func(w io.Writer) error { return writeJSON(w, s) },
 		FileStudyCSV:  s.writeCSV,
 	})
-	if len(alone) == 0 {
+	if len(chartFiles) == 0 {
 		return err
 	}
-	return errors.Join(err, writeFiles(filepath.Join(dir, studyCharts), alone))
+	return errors.Join(err, writeFiles(filepath.Join(dir, studyCharts), chartFiles))
 }
 
 // studyPage is the data for study.html and study.svg.

@@ -20,11 +20,13 @@ func WriteStudyCSV(s *Study, dir string) error {
 	return writeFiles(dir, map[string]func(io.Writer) error{FileStudyCSV: s.writeCSV})
 }
 
-// writeCSV writes a row for each run and measure. docs/reference/formats.md describes the columns.
+// writeCSV writes a row for each run and measure of a study. The first columns have the values of
+// the varied params. docs/reference/formats.md describes the others.
 func (s *Study) writeCSV(w io.Writer) error {
 	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"}, measure.Statistics, []string{"gaps", "failure"})
 	for _, a := range slices.Backward(s.Axes) {
 		name := a.Name
+		// A param must not have the name of another column.
 		for slices.Contains(head, name) {
 			name = "param_" + name
 		}
@@ -55,9 +57,9 @@ func (t Trial) result() string {
 
 // measureColumns returns the columns from "measure" to "gaps".
 func measureColumns(m record.Measure, unit record.Unit) []string {
-	per := 1.0
+	divisor := 1.0
 	if unit == record.Nanoseconds {
-		unit, per = "s", float64(time.Second)
+		unit, divisor = "s", float64(time.Second)
 	}
 	row := []string{m.Name, string(unit), strconv.Itoa(m.Count), strconv.Itoa(m.Missed)}
 	for _, statistic := range measure.Statistics {
@@ -67,7 +69,7 @@ func measureColumns(m record.Measure, unit record.Unit) []string {
 		case n == record.Never:
 			row = append(row, "Inf")
 		default:
-			row = append(row, strconv.FormatFloat(float64(n)/per, 'f', -1, 64))
+			row = append(row, strconv.FormatFloat(float64(n)/divisor, 'f', -1, 64))
 		}
 	}
 	gaps := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })

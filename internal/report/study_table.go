@@ -13,6 +13,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file formats the results of a study as tables. A study runs a test suite several times at
+// each point, which is one combination of the values of some params. A Cell has the statistics of
+// one measure at one point. record.Never is an infinite value, such as the delay of a message that
+// never arrived. Theory is what a formula predicts.
+
 // Table is a table of a study, for the terminal and the page. It has a row for each point.
 type Table struct {
 	Title string
@@ -150,20 +155,21 @@ func (m *StudyMeasure) statistics() []string {
 		return m.withTheory("mean")
 	case m.Role == record.Latency:
 		return m.withTheory("p50", "p95", "max")
-	case m.Unit == record.Share: // the bad end of a share is the low one
+	case m.Unit == record.Share: // for a fraction, the worst case is the minimum
 		return m.withTheory("mean", "min")
 	}
 	return m.withTheory("mean", "p50", "p95", "max")
 }
 
-// withTheory adds the statistics that theory describes, and returns all in their usual order.
+// withTheory returns the given statistics and those for which there is a prediction, in their usual
+// order.
 func (m *StudyMeasure) withTheory(statistics ...string) []string {
 	return slices.DeleteFunc(slices.Clone(measure.Statistics), func(name string) bool {
 		return !slices.Contains(statistics, name) && m.Theory[name] == ""
 	})
 }
 
-// figure formats a statistic with its interval.
+// figure formats a statistic with its confidence interval, such as "12ms ±3ms".
 func (m *StudyMeasure) figure(c Cell, statistic string) string {
 	e, known := c.Figures[statistic]
 	switch {

@@ -11,6 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file collects what the timeline of the HTML report draws besides events: the commands that
+// peers ran (operations), the faults, the states of peers, and truths. A truth is a period during
+// which a condition of the suite held at a peer, and is drawn as a band. If there is too much, the
+// page prefers what is near the focus: the time at which it opens.
+
 // The maximum numbers of operations and truths in a page.
 const (
 	maxPageOperations = 30_000
@@ -25,10 +30,12 @@ type programTrace struct {
 	Truths     []pageTruth     `json:"truths"`
 	Faults     []pageFault     `json:"faults"`
 	States     []pageSubject   `json:"states"`
-	// LeftOut counts what the record lacks. NoRoom counts what only the page lacks.
+	// LeftOut describes what was never recorded, and NoRoom what was recorded but does not fit in
+	// the page. Each element is a text such as "12 operations".
 	LeftOut []string `json:"leftOut"`
 	NoRoom  []string `json:"noRoom"`
-	// Latencies has the figures of each workload, by its line. They are based on all its operations.
+	// Latencies has the statistics of each workload, by its line in the suite. They cover all its
+	// operations, including those that the page omits.
 	Latencies map[int]latencySummary `json:"latencies"`
 }
 

@@ -61,7 +61,8 @@ func HostileRun() *record.Run {
 	return r
 }
 
-// hostileSpread returns a spread with a part.
+// hostileSpread returns a measure of delivery delays, and a measure that is derived from it, with s
+// in all their texts.
 func hostileSpread(s string) []record.Measure {
 	samples := []record.Sample{{Peer: s, Key: s, Value: 1}, {Peer: s, Key: s, Value: record.Never}}
 	spread := measure.New("spread "+s, record.Nanoseconds, samples)
@@ -76,8 +77,8 @@ func hostileGraph(s string) record.Graph {
 	}}
 }
 
-// hostileReadings uses a text in each part of a reading: as a field, as a value that changes, and
-// in place of JSON.
+// hostileReadings returns readings, which are polled states of a peer. It uses s in each part of
+// them: as a field, as a value that changes, and in place of JSON.
 func hostileReadings(s string, at time.Duration) []record.Reading {
 	quoted, _ := json.Marshal(s) // strings can always be encoded
 	q := string(quoted)

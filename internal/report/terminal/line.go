@@ -21,7 +21,7 @@ import (
 // so a killed process leaves nothing to restore. A nil Line has no terminal, and ignores Set.
 type Line struct {
 	out   io.Writer // the terminal
-	fd    uintptr   // of the terminal
+	fd    uintptr   // the terminal's file descriptor
 	cols  func() int
 	color bool
 
@@ -162,6 +162,7 @@ func describePeers(r *record.Run) string {
 	words := map[string]string{"up": "alive", "starting": "starting", "frozen": "frozen", "kill": "killed", "died": "died"}
 	count := map[string]int{}
 	for _, l := range last {
+		// A running process has only a State, and one that has exited has only an End.
 		count[cmp.Or(words[string(l.State)+l.End], "stopped")]++
 	}
 	var parts []string

@@ -9,12 +9,18 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
+// This file shortens the output of "repeat" blocks, the loops of a test suite. One iteration is a
+// round. A step's Round names it, such as "i=2/3", with one such word for each enclosing loop.
+
 // foldedRepeats holds the output of "repeat" blocks that the screen has not printed. If a block
 // passes, its output is dropped. If a round fails, that round is printed.
 type foldedRepeats struct {
-	heads  []record.Step // the outermost repeats that run, and have not been shown
-	lines  []record.Change
-	warned map[string]bool // see hasNewWarning
+	// heads are the opening lines of the running outermost repeats that were not printed yet.
+	heads []record.Step
+	// lines are the held-back steps inside them.
+	lines []record.Change
+	// warned has the warnings that were already printed, by line and kind.
+	warned map[string]bool
 }
 
 // FoldRepeats makes the screen print one line for a repeat that passes. It still prints a round
@@ -34,6 +40,7 @@ func (s *Screen) fold(c record.Change) bool {
 		return false
 	case step == nil || step.Status == record.Running:
 		return false
+	// Outside any repeat, only the opening line of a repeat is held back.
 	case step.Round == "":
 		begins := c.Block != nil && step.Kind == record.RepeatStep && step.Err == ""
 		if begins {
@@ -71,7 +78,8 @@ func stepOf(c record.Change) *record.Step {
 	return c.Step
 }
 
-// endRepeat prints the line of an outermost repeat, unless a failure has shown it.
+// endRepeat prints the one line of an outermost repeat that has passed. If the repeat was cut
+// short, it prints its last round. It does nothing if a failure has already printed the repeat.
 func (s *Screen) endRepeat(end record.Step) {
 	f := s.folded
 	i := slices.IndexFunc(f.heads, func(head record.Step) bool { return head.File == end.File && head.Line == end.Line })
@@ -91,9 +99,10 @@ func (s *Screen) showRound(round string) {
 	for _, head := range f.heads {
 		s.show(record.Change{Block: &head})
 	}
-	var others []record.Change // a step in the background can still fail their rounds
+	// Keep the lines of other rounds, because a step in the background can still make those fail.
+	var others []record.Change
 	for _, c := range f.lines {
-		if own := stepOf(c).Round + " "; strings.HasPrefix(round+" ", own) || strings.HasPrefix(own, round+" ") {
+		if lineRound := stepOf(c).Round + " "; strings.HasPrefix(round+" ", lineRound) || strings.HasPrefix(lineRound, round+" ") {
 			s.show(c)
 		} else {
 			others = append(others, c)

@@ -48,6 +48,8 @@ func (s *Screen) line(format string, args ...any) { _, _ = fmt.Fprintf(s.out, fo
 
 // Follow prints a change of the run.
 func (s *Screen) Follow(c record.Change) {
+	// These changes are frequent and never printed. Return before locking, because a slow terminal
+	// may hold the lock.
 	if c.Event != nil || c.Life != nil || c.Operation != nil || c.Truth != nil || c.Reading != nil || c.Watch != nil {
 		return // before locking, because a slow terminal may hold the lock
 	}
@@ -72,6 +74,7 @@ func (s *Screen) show(c record.Change) {
 			block.Status = ""
 		}
 		s.printStep(block, "")
+	// Print a step when it ends. A skipped step is printed only if it has a reason.
 	case c.Step != nil && c.Step.Status != record.Running && (c.Step.Status != record.Skipped || c.Step.Err != ""):
 		s.printStep(*c.Step, phrase.Duration(c.Step.Duration))
 	case c.Invariant != nil:
@@ -95,15 +98,15 @@ var statusLabels = map[record.Status][2]string{record.Passed: {"ok", green}, rec
 // printStep prints a step, such as "ok   12ms  3  alice init", and its details below it. The first
 // line of a block has no time, and has a result only if the block is skipped.
 func (s *Screen) printStep(step record.Step, took string) {
-	word := statusLabels[step.Status]
-	in := strings.Repeat("  ", step.Depth)
-	s.line("%s %7s %s  %s%s", s.paint(word[1], fmt.Sprintf("%-4s", word[0])), took, stepPosition(step), in, s.text(step))
+	label := statusLabels[step.Status]
+	nesting := strings.Repeat("  ", step.Depth)
+	s.line("%s %7s %s  %s%s", s.paint(label[1], fmt.Sprintf("%-4s", label[0])), took, stepPosition(step), nesting, s.text(step))
 	if step.Err != "" {
-		s.line("%s%s%s", indent, in, s.paint(word[1], phrase.Clean(step.Err)))
+		s.line("%s%s%s", indent, nesting, s.paint(label[1], phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
 		if !slices.Contains(record.WarningLines(step.Warnings), l) || s.isNewWarning(l) || step.Status == record.Failed {
-			s.line("%s%s%s", indent, in, phrase.Clean(l))
+			s.line("%s%s%s", indent, nesting, phrase.Clean(l))
 		}
 	}
 }
@@ -175,8 +178,9 @@ func (s *Screen) printMeasures(r *record.Run) {
 	}
 }
 
-// printFilterSummary prints the results of a suite that uses test filters: first the commands, then
-// the filters. It prints nothing for other suites.
+// printFilterSummary prints the results of a suite that uses test filters, the "testfilter" lines
+// that events must match. It lists first the commands, then the filters. It prints nothing for
+// other suites.
 func (s *Screen) printFilterSummary(r *record.Run) {
 	verdicts := map[record.Status]string{
 		record.Passed: s.paint(green, "OK"), record.Failed: s.paint(red, "FAILED"), record.Skipped: s.paint(yellow, "SKIPPED"),
