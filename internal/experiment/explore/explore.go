@@ -98,7 +98,7 @@ var errFound = errors.New("a run failed")
 // Run explores. When ctx ends, it returns the findings so far, and the cause as an error. Any other
 // error means that a run could not start.
 func Run(ctx context.Context, cfg Config) (*Findings, error) {
-	e := newMerging(cfg, Origin{})
+	e := newShardMerger(cfg, Origin{})
 	if j := cfg.Journal; j != nil {
 		e.cfg.First = j.first
 		e.add(j.earlier)

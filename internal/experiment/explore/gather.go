@@ -123,7 +123,7 @@ func (g *Gathering) complete() (n int) {
 // Finish merges the results of the shards, shrinks the failures, and returns the findings. ended
 // says why the shards have ended early, or is nil. Call it after all calls of Follow have returned.
 func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) {
-	m := newMerging(g.e.cfg, Origin{})
+	m := newShardMerger(g.e.cfg, Origin{})
 	m.found.First, m.found.Last = m.cfg.First, m.cfg.First
 	m.found.Complete = ended == nil || g.complete() == len(g.shards)
 	for i := range g.shards {

@@ -63,7 +63,7 @@ func OpenJournal(path string, cfg Config, want Origin) (*Journal, error) {
 		return nil, err
 	}
 	j := &Journal{file: file, done: map[uint64]bool{}}
-	size, err := j.read(newMerging(cfg, want))
+	size, err := j.read(newShardMerger(cfg, want))
 	if err == nil {
 		err = os.Truncate(path, size) // a kill or a full disk can leave half a line
 	}

@@ -18,7 +18,7 @@ import (
 // ignored. want identifies the suite and the build that all files must come from. If a file does
 // not match, or a shard is missing, Merge returns only an error.
 func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findings, error) {
-	m := newMerging(cfg, want)
+	m := newShardMerger(cfg, want)
 	for _, file := range files {
 		if err := m.read(file); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
@@ -40,7 +40,7 @@ type shardMerger struct {
 	files map[uint64]string // the name of the file of each shard so far, by its number
 }
 
-func newMerging(cfg Config, want Origin) *shardMerger {
+func newShardMerger(cfg Config, want Origin) *shardMerger {
 	return &shardMerger{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
 }
 

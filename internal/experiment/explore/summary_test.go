@@ -77,7 +77,7 @@ func TestReleasedShardsKeepTheirDurations(t *testing.T) {
 		if err := json.Unmarshal(text, &s); err != nil {
 			t.Fatal(err)
 		}
-		m := newMerging(measuring(t), s.Origin)
+		m := newShardMerger(measuring(t), s.Origin)
 		err = m.take("old", &s)
 		m.sort()
 		if all := m.found.Durations; err != nil || len(all) == 0 || all[len(all)-1].Unit != record.Nanoseconds {

@@ -34,7 +34,7 @@ type outage struct {
 
 const never = time.Duration(math.MaxInt64)
 
-func newDowntime(crew Crew) *downTracker {
+func newDownTracker(crew Crew) *downTracker {
 	return &downTracker{crew: crew, held: map[string]int{}, until: map[string]time.Duration{}, last: map[string]time.Duration{}}
 }
 

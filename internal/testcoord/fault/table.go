@@ -106,7 +106,7 @@ type Table struct {
 func New(crew Crew, config Config) *Table {
 	t := &Table{
 		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
-		down:   newDowntime(crew),
+		down:   newDownTracker(crew),
 		stacks: map[faultTarget]*faultStack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
 	}
 	t.open, t.close = context.WithCancel(context.Background())
