@@ -14,8 +14,8 @@ import (
 type assignTarget struct {
 	// at is the expression on the left side.
 	at ast.Expr
-	// of is the type of the target. It is nil for _ and for a name that := defines.
-	of reflect.Type
+	// targetType is the type targetType the target. It is nil for _ and for a name that := defines.
+	targetType reflect.Type
 	// variable is set if the target is a variable, a field or an element of a slice or array.
 	variable value
 	// inMap and key are set if the target is an element of a map.
@@ -36,7 +36,7 @@ func (f *frame) assignment(s *ast.AssignStmt) {
 	if len(s.Rhs) == 1 && len(targets) > 1 {
 		values = f.values(s.Rhs[0], len(targets))
 	} else {
-		values = f.list(s.Rhs, func(i int) reflect.Type { return targets[min(i, len(targets)-1)].of })
+		values = f.list(s.Rhs, func(i int) reflect.Type { return targets[min(i, len(targets)-1)].targetType })
 	}
 	if len(values) != len(targets) {
 		panic(f.errorf(s, "assignment mismatch: %d on the left, but %d on the right", len(targets), len(values)))
@@ -54,7 +54,7 @@ func (f *frame) reuseVariables(targets []assignTarget, values []value) {
 	for i, t := range targets {
 		old := f.findInBlock(nameOf(t.at))
 		if old.IsValid() && assignable(values[i], old.Type()) {
-			targets[i].variable, targets[i].of = old, old.Type()
+			targets[i].variable, targets[i].targetType = old, old.Type()
 		}
 	}
 }
@@ -62,7 +62,7 @@ func (f *frame) reuseVariables(targets []assignTarget, values []value) {
 // update runs "x op= y". As in Go, it reads x after the calls in y.
 func (f *frame) update(x ast.Expr, op token.Token, y ast.Expr) {
 	t := f.target(x)
-	operand, old := f.expression(y, t.of), t.variable
+	operand, old := f.expression(y, t.targetType), t.variable
 	if t.inMap.IsValid() {
 		// Wait now until the map may be written. If store waited, other code could change the
 		// element between this read and that write.
@@ -92,7 +92,7 @@ func (f *frame) target(e ast.Expr) assignTarget {
 	if index, ok := ast.Unparen(e).(*ast.IndexExpr); ok {
 		x := f.concrete(index.X)
 		if x.Kind() == reflect.Map {
-			return assignTarget{at: e, of: x.Type().Elem(), inMap: snapshot(x), key: f.evalAs(index.Index, x.Type().Key())}
+			return assignTarget{at: e, targetType: x.Type().Elem(), inMap: snapshot(x), key: f.evalAs(index.Index, x.Type().Key())}
 		}
 		v = f.element(x, index)
 	} else {
@@ -101,22 +101,22 @@ func (f *frame) target(e ast.Expr) assignTarget {
 	if !v.CanSet() {
 		panic(f.errorf(e, "cannot assign to %s", f.text(e)))
 	}
-	return assignTarget{at: e, of: v.Type(), variable: v}
+	return assignTarget{at: e, targetType: v.Type(), variable: v}
 }
 
 // store assigns the values to the targets. It converts all values first, so that it assigns nothing
 // if one does not fit.
 func (f *frame) store(targets []assignTarget, values []value) {
 	for i, t := range targets {
-		if t.of == nil {
+		if t.targetType == nil {
 			values[i] = f.withDefaultType(t.at, values[i])
 		} else {
-			values[i] = f.convert(t.at, values[i], t.of)
+			values[i] = f.convert(t.at, values[i], t.targetType)
 		}
 	}
 	for i, t := range targets {
 		switch {
-		case t.of == nil:
+		case t.targetType == nil:
 			f.define(nameOf(t.at), values[i])
 		case t.inMap.IsValid():
 			f.awaitPrinting(t.at)

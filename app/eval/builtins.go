@@ -173,7 +173,7 @@ func (f *frame) minOrMax(e *ast.CallExpr, op token.Token) value {
 func (f *frame) firstInOrder(at ast.Node, op token.Token, x, y value) value {
 	a, xConstant := as[constValue](x)
 	b, yConstant := as[constValue](y)
-	if xConstant && yConstant && isNumber(a.of) && isNumber(b.of) {
+	if xConstant && yConstant && isNumber(a.typ) && isNumber(b.typ) {
 		a, b = f.sameConstantType(at, a, b)
 		if constant.Compare(b.exact, op, a.exact) {
 			return valueOf(b)

@@ -24,8 +24,8 @@ type closure struct {
 
 // parameter is a parameter or a result of a function.
 type parameter struct {
-	name string
-	of   ast.Expr // nil if the type is omitted
+	name     string
+	typeExpr ast.Expr // nil if the type is omitted
 }
 
 func parametersOf(list *ast.FieldList) (all []parameter) {
@@ -48,7 +48,7 @@ func parametersOf(list *ast.FieldList) (all []parameter) {
 func inputsOf(literal *ast.FuncLit) []parameter {
 	all := parametersOf(literal.Type.Params)
 	for i, p := range all {
-		if name, ok := p.of.(*ast.Ident); ok && p.name == "_" && basicTypes[name.Name] == nil {
+		if name, ok := p.typeExpr.(*ast.Ident); ok && p.name == "_" && basicTypes[name.Name] == nil {
 			all[i] = parameter{name: name.Name}
 		}
 	}
@@ -58,7 +58,7 @@ func inputsOf(literal *ast.FuncLit) []parameter {
 // ownType returns the function type that the literal declares, or nil if it omits the type of a
 // parameter.
 func (c *closure) ownType() reflect.Type {
-	if slices.ContainsFunc(inputsOf(c.literal), func(p parameter) bool { return p.of == nil }) {
+	if slices.ContainsFunc(inputsOf(c.literal), func(p parameter) bool { return p.typeExpr == nil }) {
 		return nil
 	}
 	return c.definedIn.resolveType(c.literal.Type, nil)
@@ -67,7 +67,7 @@ func (c *closure) ownType() reflect.Type {
 // fits reports whether the literal can be a function of the type t. Omitted types match anything.
 func (c *closure) fits(t reflect.Type) bool {
 	same := func(p parameter, want reflect.Type) bool {
-		return p.of == nil || c.definedIn.resolveType(p.of, want) == want
+		return p.typeExpr == nil || c.definedIn.resolveType(p.typeExpr, want) == want
 	}
 	results := parametersOf(c.literal.Type.Results)
 	return t.Kind() == reflect.Func && slices.EqualFunc(inputsOf(c.literal), slices.Collect(t.Ins()), same) &&

@@ -230,8 +230,8 @@ func (c *completer) function(e *ast.FuncLit, hint reflect.Type) {
 		c.scope[p.name] = anyType
 		if hint != nil && hint.Kind() == reflect.Func && i < hint.NumIn() {
 			c.scope[p.name] = hint.In(i)
-		} else if p.of != nil {
-			c.scope[p.name] = c.resolveType(p.of, nil)
+		} else if p.typeExpr != nil {
+			c.scope[p.name] = c.resolveType(p.typeExpr, nil)
 		}
 	}
 	c.visit(e.Body, nil)

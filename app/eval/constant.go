@@ -18,14 +18,14 @@ const maxConstantBits = 512
 // constValue is a constant. Its arithmetic is exact, and an overflow is an error.
 type constValue struct {
 	exact constant.Value
-	// of is the constant's type if typed is set. Otherwise it is the default type, such as int for
+	// typ is the constant's type if typed is set. Otherwise it is the default type, such as int for
 	// 1.
-	of    reflect.Type
+	typ   reflect.Type
 	typed bool
 }
 
 func untyped(c constant.Value, defaultType string) value {
-	return valueOf(constValue{exact: c, of: basicTypes[defaultType]})
+	return valueOf(constValue{exact: c, typ: basicTypes[defaultType]})
 }
 
 func isUntyped(v value) bool {
@@ -39,16 +39,16 @@ func isNumber(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind()
 var literalTypes = map[token.Token]string{token.INT: "int", token.CHAR: "rune", token.FLOAT: "float64", token.STRING: "string"}
 
 func (f *frame) basicLiteral(e *ast.BasicLit) value {
-	return f.checkedConstant(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), of: basicTypes[literalTypes[e.Kind]]})
+	return f.checkedConstant(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), typ: basicTypes[literalTypes[e.Kind]]})
 }
 
 // represent converts the constant to the type t. ok is false if it does not fit. Rounding to a
 // float is allowed.
 func (c constValue) represent(t reflect.Type) (v value, ok bool) {
 	switch v = reflect.New(t).Elem(); {
-	case !isNumber(c.of) && c.of.Kind() == t.Kind():
+	case !isNumber(c.typ) && c.typ.Kind() == t.Kind():
 		return valueOf(constant.Val(c.exact)).Convert(t), true
-	case !isNumber(c.of):
+	case !isNumber(c.typ):
 	case v.CanInt():
 		n, exact := constant.Int64Val(constant.ToInt(c.exact))
 		v.SetInt(n)
@@ -72,9 +72,9 @@ func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 		panic(f.errorf(at, "constant overflow"))
 	}
 	if c.typed {
-		switch v, ok := c.represent(c.of); {
+		switch v, ok := c.represent(c.typ); {
 		case !ok:
-			panic(f.errorf(at, "the constant %s does not fit into %s", c.exact, c.of))
+			panic(f.errorf(at, "the constant %s does not fit into %s", c.exact, c.typ))
 		case v.CanFloat():
 			c.exact = constant.MakeFloat64(v.Float())
 		default:
@@ -88,14 +88,14 @@ func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 // Go.
 func (f *frame) sameConstantType(at ast.Node, x, y constValue) (constValue, constValue) {
 	result := x
-	if y.typed || !x.typed && cmp.Less(x.of.Kind(), y.of.Kind()) { // int < rune < float64
+	if y.typed || !x.typed && cmp.Less(x.typ.Kind(), y.typ.Kind()) { // int < rune < float64
 		result = y
 	}
-	if x.typed && x.of != result.of {
-		panic(f.errorf(at, "mismatched types %s and %s", x.of, y.of))
+	if x.typed && x.typ != result.typ {
+		panic(f.errorf(at, "mismatched types %s and %s", x.typ, y.typ))
 	}
-	x, _ = as[constValue](f.checkedConstant(at, constValue{x.exact, result.of, result.typed}))
-	y, _ = as[constValue](f.checkedConstant(at, constValue{y.exact, result.of, result.typed}))
+	x, _ = as[constValue](f.checkedConstant(at, constValue{x.exact, result.typ, result.typed}))
+	y, _ = as[constValue](f.checkedConstant(at, constValue{y.exact, result.typ, result.typed}))
 	return x, y
 }
 
@@ -106,11 +106,11 @@ func (f *frame) fold(at ast.Node, op token.Token, x, y constValue) value {
 	if isComparison(op) {
 		return untyped(constant.MakeBool(constant.Compare(x.exact, op, y.exact)), "bool")
 	}
-	f.checkOperator(at, op, result.of)
+	f.checkOperator(at, op, result.typ)
 	if (op == token.QUO || op == token.REM) && constant.Sign(y.exact) == 0 {
 		panic(f.errorf(at, "division by zero"))
 	}
-	if op == token.QUO && isInteger(result.of) {
+	if op == token.QUO && isInteger(result.typ) {
 		op = token.QUO_ASSIGN // how go/constant spells the division of integers
 	}
 	result.exact = constant.BinaryOp(x.exact, op, y.exact)

@@ -15,7 +15,7 @@ import (
 // type any.
 func typeOf(v value) reflect.Type {
 	if c, ok := as[constValue](v); ok {
-		return c.of
+		return c.typ
 	}
 	if !v.IsValid() {
 		return anyType
@@ -60,7 +60,7 @@ func (f *frame) withDefaultType(at ast.Node, v value) value {
 		panic(f.errorf(at, "nil has no type here"))
 	}
 	if c, ok := as[constValue](v); ok {
-		return f.convert(at, v, c.of)
+		return f.convert(at, v, c.typ)
 	}
 	return v
 }
@@ -125,7 +125,7 @@ func (f *frame) coerce(at ast.Node, v value, t reflect.Type) value {
 
 // conversion evaluates T(v).
 func (f *frame) conversion(at ast.Node, v value, t reflect.Type) value {
-	if c, ok := as[constValue](v); ok && isNumber(c.of) && isNumber(t) {
+	if c, ok := as[constValue](v); ok && isNumber(c.typ) && isNumber(t) {
 		return f.checkedConstant(at, constValue{c.exact, t, true})
 	}
 	v = dynamic(v)

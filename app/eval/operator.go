@@ -77,7 +77,7 @@ func (f *frame) operate(at ast.Node, op token.Token, x, y value, hint reflect.Ty
 	switch {
 	case isShift(op):
 		return f.shift(at, op, dynamic(x), y, hint)
-	case xConstant && yConstant && isNumber(a.of) && isNumber(b.of):
+	case xConstant && yConstant && isNumber(a.typ) && isNumber(b.typ):
 		return f.fold(at, op, a, b)
 	case op == token.EQL || op == token.NEQ:
 		return valueOf(f.equal(at, x, y) == (op == token.EQL))
@@ -155,7 +155,7 @@ func (f *frame) toCount(at ast.Node, v value) int {
 func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
 	n := uint(min(f.toCount(at, y), maxConstantBits+1))
 	c, xConstant := as[constValue](x)
-	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.of) {
+	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.typ) {
 		c.exact = constant.Shift(c.exact, op, n)
 		return f.checkedConstant(at, c)
 	}

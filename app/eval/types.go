@@ -164,10 +164,10 @@ func (f *frame) resolveType(e ast.Expr, hint reflect.Type) reflect.Type {
 		}
 		return reflect.ArrayOf(f.index(e.Len, maxElements(of)), of)
 	case *ast.FuncType:
-		resolve := func(p parameter) reflect.Type { return f.resolveType(p.of, nil) }
+		resolve := func(p parameter) reflect.Type { return f.resolveType(p.typeExpr, nil) }
 		in, variadic := parametersOf(e.Params), false
 		if len(in) > 0 {
-			_, variadic = in[len(in)-1].of.(*ast.Ellipsis)
+			_, variadic = in[len(in)-1].typeExpr.(*ast.Ellipsis)
 		}
 		return reflect.FuncOf(phrase.Each(in, resolve), phrase.Each(parametersOf(e.Results), resolve), variadic)
 	case *ast.InterfaceType:

@@ -26,9 +26,9 @@ type argument struct {
 type nextArgument struct {
 	param  *app.Param // describes the next value; nil if only flags are possible
 	before []string   // the values of the earlier parameters
-	// begun has the words that param has got so far, if it takes several.
-	begun []Word
-	flags bool // whether a flag is possible
+	// wordsSoFar has the words that param has got so far, if it takes several.
+	wordsSoFar []Word
+	flags      bool // whether a flag is possible
 }
 
 // assignArguments assigns the words after the name of a command to its flags and parameters. It
@@ -39,7 +39,7 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArg
 		if n := len(next.before); n < len(spec.Params) {
 			next.param = &spec.Params[n]
 			// Once the rest of the line is text, a word such as --x is text too.
-			next.flags = !isRest(*next.param) || len(next.begun) == 0 && len(spec.Flags) > 0
+			next.flags = !isRest(*next.param) || len(next.wordsSoFar) == 0 && len(spec.Flags) > 0
 		}
 		if len(words) == 0 {
 			return out, next
@@ -54,9 +54,9 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArg
 		case a.param == nil: // a word beyond the last parameter
 		case takesLine(*a.param):
 			a.words, a.value = words, &Word{Text: source(words), Col: words[0].Col}
-			next.begun = words
+			next.wordsSoFar = words
 		case a.param.Repeated:
-			next.begun = append(next.begun, words[0])
+			next.wordsSoFar = append(next.wordsSoFar, words[0])
 		default:
 			next.before = append(next.before, words[0].Text)
 		}

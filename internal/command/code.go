@@ -51,7 +51,7 @@ func (t *Table) CodeFollows(words []Word) bool {
 		return false
 	}
 	_, at := assignArguments(spec, words[n:])
-	return t.CodeFollows(at.begun)
+	return t.CodeFollows(at.wordsSoFar)
 }
 
 // Syntax returns the Syntax for lines of the form "COMMAND" or "NAME = COMMAND", which stores the
@@ -162,7 +162,7 @@ func (l *lexer) code(extent CodeExtent, name string) Word {
 	first, _, _ := strings.Cut(code, "\n")
 	// The code continues on the next line only if it has opened a block. Other open brackets are
 	// mistakes.
-	l.open = open && strings.HasSuffix(strings.TrimSpace(first), "{")
+	l.unclosed = open && strings.HasSuffix(strings.TrimSpace(first), "{")
 	code = strings.TrimRightFunc(code, isBlank)
 	w := Word{Text: code, Raw: code, Col: l.pos + 1, Quoted: true, Code: true}
 	l.pos += len(code)

@@ -65,8 +65,8 @@ func (t *Table) Inner(line string, cursor int) int {
 	switch _, at := assignArguments(spec, words[taken:]); {
 	case at.param == nil || at.param.Kind != app.Line:
 		return 0
-	case len(at.begun) > 0:
-		return at.begun[0].Col - 1
+	case len(at.wordsSoFar) > 0:
+		return at.wordsSoFar[0].Col - 1
 	case strings.HasPrefix(prefix, "-"):
 		return 0
 	}
@@ -189,8 +189,8 @@ func (t *Table) completeValue(spec *app.Spec, at nextArgument, prefix string, li
 			out = live.Files(prefix)
 		}
 	case app.CommandName:
-		out = t.completeCommand(at.begun, prefix)
-		if len(at.begun) > 0 {
+		out = t.completeCommand(at.wordsSoFar, prefix)
+		if len(at.wordsSoFar) > 0 {
 			return out
 		}
 	}

@@ -83,7 +83,7 @@ func (s Syntax) Unfinished(line string) bool {
 	}
 	l := lexer{line: line, syntax: s, commands: s.HasCode(line)}
 	_, _ = l.split()
-	return l.open
+	return l.unclosed
 }
 
 type lexer struct {
@@ -94,10 +94,10 @@ type lexer struct {
 	commands bool   // whether ; and line ends separate commands
 	lookup   Lookup // nil if $ has no meaning
 
-	pos  int             // the offset of the next byte
-	text strings.Builder // the text of the current word
-	ends []int           // the offsets where commands end
-	open bool            // whether a quote is not closed
+	pos      int             // the offset of the next byte
+	text     strings.Builder // the text of the current word
+	ends     []int           // the offsets where commands end
+	unclosed bool            // whether a quote is not closed
 }
 
 // split returns the words. It stops at a comment.
@@ -219,7 +219,7 @@ func (l *lexer) quoted() error {
 			l.text.WriteRune(c)
 		}
 	}
-	l.open = true
+	l.unclosed = true
 	return usageErrorAt(start, "this %c is never closed", quote)
 }
 

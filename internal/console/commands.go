@@ -104,13 +104,13 @@ func (s *Session) separates(before, after string) bool {
 	// p.text is the kind of argument that takes the rest of the command before the ;, if it has
 	// one.
 	switch p := s.partsOf(before); {
-	case p.text == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
+	case p.textKind == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
 		return false // the text is for a shell
 	// The lexer keeps code whole, unless its command is behind an alias. Then the ; belongs to the
 	// code, except before another command that takes code.
-	case p.text == app.Code:
-		return s.partsOf(after).text == app.Code
-	case p.text == app.Text:
+	case p.textKind == app.Code:
+		return s.partsOf(after).textKind == app.Code
+	case p.textKind == app.Text:
 		return strings.TrimSpace(after) == "" || s.isCommandLine(after)
 	}
 	return true

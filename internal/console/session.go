@@ -172,8 +172,8 @@ func frameOf(ctx context.Context) *commandFrame {
 func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command.Outcome {
 	// The statement is NAME = VALUE, and has no command.
 	if st.line == "" {
-		if st.near != "" {
-			s.printNote(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.near))
+		if st.meantCommand != "" {
+			s.printNote(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.meantCommand))
 		}
 		return command.Outcome{Err: s.setVariable(st.target.what, st.value)}
 	}

@@ -21,9 +21,9 @@ type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
 	target resultTarget
 	value  command.Variable // what to set the variable to
-	// near is set if the value of an assignment looks like a misspelled command. It is that
+	// meantCommand is set if the value of an assignment looks like a misspelled command. It is that
 	// command.
-	near string
+	meantCommand string
 	// columns maps the columns of line to columns of the typed line, for errors. It is empty if
 	// they are equal.
 	columns []columnMapping
@@ -75,7 +75,7 @@ func (s *Session) parse(line string) (*statement, error) {
 			}
 			st.value = command.Variable{Text: words[2].Text, Exact: words[2].Exact}
 			if !words[2].Quoted && !strings.Contains(words[2].Raw, "$") {
-				st.near = s.Engine.Commands().Near(st.value.Text)
+				st.meantCommand = s.Engine.Commands().Near(st.value.Text)
 			}
 			return st, nil
 		}
@@ -93,12 +93,12 @@ type statementParts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
 	redirect []command.Word // the |, > or >> after the command, and the words after it
-	// Some commands take the rest of the line as text, in which | and > are not special. free is
+	// Some commands take the rest of the line as text, in which | and > are not special. textStart is
 	// the index in words where that text begins, or len(words). text is its kind, or "". known is
 	// set if words begin with a command that exists.
-	free  int
-	text  app.Kind
-	known bool
+	textStart int
+	textKind  app.Kind
+	known     bool
 }
 
 // splitStatement separates the assignment and the redirection from the command. In free text, such
@@ -106,15 +106,15 @@ type statementParts struct {
 func (s *Session) splitStatement(words []command.Word) statementParts {
 	table := s.Engine.Commands()
 	p := statementParts{words: words}
-	p.free, p.text, p.known = table.FindFreeText(words)
-	textAfterName := p.known && p.free == 1 // in "say = x", the = is part of the text
+	p.textStart, p.textKind, p.known = table.FindFreeText(words)
+	textAfterName := p.known && p.textStart == 1 // in "say = x", the = is part of the text
 	if len(words) > 1 && words[1].Raw == "=" && command.IsName(words[0].Raw) && !textAfterName {
 		p.variable, p.words = words[0].Raw, words[2:]
-		p.free, p.text, p.known = table.FindFreeText(p.words)
+		p.textStart, p.textKind, p.known = table.FindFreeText(p.words)
 	}
-	for i := 1; i < p.free; i++ {
+	for i := 1; i < p.textStart; i++ {
 		if slices.Contains([]string{"|", ">", ">>"}, p.words[i].Raw) {
-			p.words, p.redirect, p.free, p.text = p.words[:i], p.words[i:], i, ""
+			p.words, p.redirect, p.textStart, p.textKind = p.words[:i], p.words[i:], i, ""
 		}
 	}
 	return p
@@ -152,11 +152,11 @@ func (s *Session) expand(st *statement, line string, p statementParts) error {
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
 	// raw is the offset where shell text or code begins.
 	raw := end
-	if p.text == app.Raw || p.text == app.Code {
-		raw = p.words[p.free].Col - 1
+	if p.textKind == app.Raw || p.textKind == app.Code {
+		raw = p.words[p.textStart].Col - 1
 	}
 	rest := line[raw:end]
-	if last.Code && p.text == app.Code {
+	if last.Code && p.textKind == app.Code {
 		code, err := command.ExpandCode(last, s.lookup(command.Variable.Literal))
 		if err != nil {
 			return err

@@ -46,7 +46,7 @@ func (l Latency) Take(run *record.Run, starts, ends []Mark) Measurement {
 	if m.LeftOut.Add(withoutEnd, max(0, q.notOverdue-len(l.Lost))); m.Count == 0 {
 		m.Why = cmp.Or(l.whyNoStart("", starts, starts), l.whyNoEnd(group(ends, peerOf)))
 	}
-	return Measurement{Parts: []record.Measure{m}, Due: q.due, Closed: l.Due == AtOrigin && l.SameID && q.notOverdue == 0}
+	return Measurement{Parts: []record.Measure{m}, Due: q.waitUntil, Closed: l.Due == AtOrigin && l.SameID && q.notOverdue == 0}
 }
 
 // queueOf returns the queue of a mark. The starts and ends of one queue pair in order.
@@ -63,9 +63,9 @@ func (l Latency) queueOf(m Mark) peerKey {
 // endQueues is the state of Latency.Take.
 type endQueues struct {
 	Latency
-	// now is the time of the run so far. due is the last deadline for which the check must still
+	// now is the time of the run so far. waitUntil is the last deadline for which the check must still
 	// wait.
-	now, due time.Duration
+	now, waitUntil time.Duration
 	// lives says when each peer was up. chosen has the peers whose values count.
 	lives        livesByPeer
 	chosen       map[string]bool
@@ -155,7 +155,7 @@ func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
 		q.samples = append(q.samples, neverEnded(start, peers[up], deadline))
 	default:
 		if q.notOverdue++; start.At <= q.Until {
-			q.due = deadline
+			q.waitUntil = deadline
 		}
 	}
 	return deadline

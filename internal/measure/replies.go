@@ -26,11 +26,11 @@ func (p *pairing) findQuestions(byID map[string][]Mark) map[Mark]Mark {
 		return ""
 	}
 	for _, name := range p.Peers {
-		bySender := group(p.ends[name], senderOf)
+		bySender := group(p.endsByPeer[name], senderOf)
 		delete(bySender, "")
 		for sender, ends := range bySender {
 			// asked has the peer's messages that the sender has received, or may have.
-			asked := slices.DeleteFunc(slices.Clone(p.own[name]), func(start Mark) bool {
+			asked := slices.DeleteFunc(slices.Clone(p.startsByPeer[name]), func(start Mark) bool {
 				got := receivers[start.Text] // none if the measure has only the ends of replies
 				return len(got) > 0 && !slices.Contains(got, sender)
 			})
@@ -52,7 +52,7 @@ func (p *pairing) findQuestions(byID map[string][]Mark) map[Mark]Mark {
 // receivers returns the peers at which each ID has ended, in no order.
 func (p *pairing) receivers() map[string][]string {
 	all := map[string][]string{}
-	for name, ends := range p.ends {
+	for name, ends := range p.endsByPeer {
 		for _, end := range ends {
 			all[end.Text] = append(all[end.Text], name)
 		}

@@ -34,14 +34,14 @@ func (p *pairing) unanswered() (open []Mark) {
 		arrived[v.Key] = true
 	}
 	if p.crossPeer {
-		for request := range p.ended {
+		for request := range p.requestEnds {
 			arrived[request.Text] = true
 		}
 	}
 	chosen, seen := setOf(p.Peers), map[Mark]bool{}
 	for _, start := range withText(since(p.starts, p.Since)) {
 		request := requestOf(start)
-		to, has := p.ended[request]
+		to, has := p.requestEnds[request]
 		answered := arrived[start.Text] || has && start.At <= to+record.Skew
 		if !answered && (p.crossPeer || chosen[start.Peer]) && !seen[request] {
 			open, seen[request] = append(open, start), true
