@@ -30,8 +30,8 @@ func (s *Simulator) Replay(ctx context.Context, setup *lab.Setup, spec *sim.Spec
 	return s.workersOf(spec).pool.Replay(ctx, spec, book)
 }
 
-// Reread simulates a failed run again, to read the state of the peers at the failed step. The spec
-// must have been passed to Simulate before.
+// Reread samples the peers' states during the faults before a failed step. It does so in replays,
+// because a query would change the run. The spec must have been passed to Simulate before.
 func (s *Simulator) Reread(ctx context.Context, spec sim.Spec, run *record.Run, failed *record.Step) []record.Reading {
 	return s.workersOf(&spec).pool.Reread(ctx, spec, run, failed)
 }

@@ -90,9 +90,9 @@ func (s *Simulator) DetectsRaces(of *suite.Suite) bool {
 	return len(rebuilt) > 0
 }
 
-// loopAfterInTest is how long a WebAssembly peer may compute under go test before it counts as an
-// endless loop. It is generous, because earlier releases had no limit there, and tests that compute
-// for long must keep passing.
+// loopAfterInTest is the CPU time without progress after which a WebAssembly simulation under go
+// test is stopped as an endless loop. It is generous, because earlier releases had no limit there,
+// and tests that compute for long must keep passing.
 const loopAfterInTest = 2 * time.Minute
 
 func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buildKey) (workers, error) {
