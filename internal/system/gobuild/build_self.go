@@ -79,10 +79,12 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 }
 
 // shortcut returns the cached program that has the label key, or nil if it is missing or may be
-// stale. The label lists the source, and built is the time of the binary.
+// stale. A label is a small file in the cache that leads from a key to a program. This one lists
+// the paths of the source. built is when the running binary was built.
 //
-// A binary can be built again after an edit, and get the same ID: the edit was undone, or it is in a file
-// that only the target uses. So the label does not count if the binary and a listed path are both newer.
+// A binary can be built again after an edit, and get the same ID: the edit was undone, or it is in
+// a file that only the target uses. So the label is ignored if both the binary and a listed path
+// are newer than the label.
 func (b Builder) shortcut(ctx context.Context, key string, built time.Time, t Target) *Built {
 	file := b.labeled(key, t.kind())
 	if file == "" {
