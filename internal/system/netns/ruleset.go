@@ -12,13 +12,13 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// ruleset is the template of a router's rules.
+// ruleset is the template of the nftables rules with which a peer's router does NAT.
 //
 //go:embed ruleset.nft
 var ruleset string
 
-// loadRules replaces the rules of a peer's router in one transaction. The router then has the
-// address for this number of moves.
+// loadRules replaces the rules of a peer's router in one transaction. moves is how often the router
+// has changed its public address, and so selects the address that it has afterwards.
 func (l *Namespaces) loadRules(ctx context.Context, p *peer, moves int) error {
 	t, err := template.New("ruleset").Option("missingkey=error").Parse(ruleset)
 	if err != nil {
@@ -26,6 +26,7 @@ func (l *Namespaces) loadRules(ctx context.Context, p *peer, moves int) error {
 	}
 	r, own := p.router, p.addr()
 	var rules strings.Builder
+	// Each reset uses a new conntrack zone, so that the router no longer finds its old mappings.
 	err = t.Execute(&rules, map[string]any{
 		"Open": r.Kind == nat.Open, "Strict": r.Kind == nat.Strict, "Idle": int(r.Idle.Seconds()),
 		"Hub": l.HubAddr(), "Own": own, "Public": nat.PublicAddr(own, moves),

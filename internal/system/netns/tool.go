@@ -88,6 +88,7 @@ func run(ctx context.Context, input, tool string, args ...string) (string, error
 		err = context.Cause(ctx)
 	}
 	failed, reason := strings.Join(args, " "), ""
+	// Find the first error message, and the line of a batch that has failed.
 	for line := range strings.Lines(said.String()) {
 		line = strings.TrimSpace(line)
 		var n int

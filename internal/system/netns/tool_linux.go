@@ -12,8 +12,10 @@ import (
 )
 
 // isolate starts a tool in its own process group, so that Ctrl-C does not interrupt it. Otherwise
-// a partly built lab could not be removed. Without root, the tool also gets an empty network:
-// "ip netns add" returns to the network in which it began, and only root may enter the machine's.
+// partly built namespaces could not be removed.
+//
+// Without root, a batch of ip commands also starts in a new, empty network namespace. "ip netns
+// add" returns to the namespace in which it began, and only root may enter that of the machine.
 func isolate(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if os.Geteuid() != 0 && privileged() && slices.Equal(cmd.Args[1:], []string{"-batch", "-"}) {

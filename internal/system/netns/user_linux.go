@@ -15,16 +15,17 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// enteredBy is a variable of the environment. It has the ID of the process that started this one in
-// a user namespace.
+// enteredBy names an environment variable. Enter sets it to its own process ID for the process that
+// it starts in a user namespace, so that this process can recognize itself.
 const enteredBy = "PEERLAB_ENTERED_BY"
 
-// Enter gives an ordinary user the rights for a lab. A running Go program cannot change its user
-// namespace, so Enter runs this program again in a new one, with the same arguments. It then returns
-// done, and the caller must exit with the code. In that second process, and for root, done is false.
+// Enter gives an ordinary user the privileges to create network namespaces. A running Go program
+// cannot change its user namespace, so Enter runs this program again in a new one, with the same
+// arguments. When that has exited, Enter returns done, and the caller must exit with the code. In
+// that second process, and for root, done is false, and the caller carries on.
 //
-// The second process keeps the user's ID, files and network. If prompt is set, it reads commands
-// from the terminal.
+// The second process keeps the user's ID, files and network. Set prompt if the program reads
+// commands from the terminal, so that Ctrl-C does not reach it twice.
 func Enter(prompt bool) (code int, done bool, err error) {
 	switch {
 	case os.Geteuid() == 0:
@@ -94,6 +95,7 @@ func runInPlace(cmd *exec.Cmd, prompt bool) (code int, err error) {
 				return status.ExitStatus(), err
 			}
 			signal.Stop(signals)
+			// The command was killed by a signal, so die of the same one.
 			_ = unix.Tgkill(os.Getpid(), unix.Gettid(), status.Signal()) // if that fails, the code tells
 			return 128 + int(status.Signal()), nil
 		}
