@@ -12,7 +12,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// This file does what "ss --kill" does; see sock_diag(7). The library's SocketDestroy lacks IPv6.
+// This file lists and aborts the TCP connections of a network namespace, as "ss --kill" does; see
+// sock_diag(7). It builds the requests itself, because the netlink library's SocketDestroy lacks
+// IPv6.
 
 // connected are the states of a socket that has something left to send when its process ends.
 const connected = 1<<unix.BPF_TCP_ESTABLISHED | 1<<unix.BPF_TCP_CLOSE_WAIT |
@@ -63,7 +65,7 @@ func connections(states uint32) (all []socket, err error) {
 	return all, nil
 }
 
-// abort ends all connections with the others.
+// abort ends all connections whose remote address one of others selects.
 func abort(others []Other) error {
 	all, err := connections(connected)
 	for _, s := range all {

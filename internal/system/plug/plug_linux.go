@@ -14,10 +14,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Out drops the packets from the others, and the TCP segments to them, in the namespace of this thread.
-// It fails if the kernel could not do In.
+// Out pulls the plug of the machine in this thread's network namespace. It drops all packets from
+// the addresses in others, and the TCP segments to them. It fails if the kernel lacks what In needs
+// to undo that.
 //
-// Only TCP outlives its process. UDP may still leave, because a dropped packet would fail its write.
+// Outgoing UDP is not dropped, because that would make a program's write fail. That does no harm,
+// since only TCP keeps sending after its process was killed.
 func Out(others []Other) error {
 	if err := checkAbort(); err != nil {
 		return explain(err, "the module tcp_diag, built with CONFIG_INET_DIAG_DESTROY")
@@ -35,8 +37,8 @@ func Out(others []Other) error {
 	})
 }
 
-// In ends the silence. First it aborts all connections with the others, while their resets are
-// still dropped. Otherwise, the sockets of dead processes would send their last data, and close
+// In plugs the machine in again. First it aborts all connections with the others, while the resets
+// are still dropped. Otherwise, the sockets of dead processes would send their last data, and close
 // gracefully.
 func In(others []Other) error {
 	if err := abort(others); err != nil {
@@ -56,7 +58,7 @@ func replaceTable(add func(*nftables.Conn, *nftables.Table)) error {
 	}
 	if err == nil {
 		table := c.AddTable(&nftables.Table{Name: "peerlab-plug", Family: nftables.TableFamilyINet})
-		c.DelTable(table) // would fail without the line before
+		c.DelTable(table) // deleting a missing table would fail, so it was added first
 		add(c, table)
 		err = c.Flush()
 	}
