@@ -6,7 +6,8 @@ import (
 	"runtime"
 )
 
-// startGroup starts a program without a keeper.
+// startGroup starts a program whose descendants are tracked only by their process group, without a
+// keeper (the helper process that adopts orphans).
 func (t *Tree) startGroup(cmd *exec.Cmd) error {
 	cmd.WaitDelay = outputDelay
 	ownGroup(cmd)

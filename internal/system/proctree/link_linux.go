@@ -13,14 +13,16 @@ import (
 	"peerlab.example/peerlab/internal/system/keeper"
 )
 
-// link is the parent's side of a keeper.
+// link is the parent's connection to a keeper: a helper process that starts a program, and adopts,
+// signals and kills all its descendants on the parent's orders.
 type link struct {
 	cmd         *exec.Cmd
 	complaint   bytes.Buffer // the keeper's standard error
 	conn, files *os.File     // for orders and reports, and for the standard files of programs
 }
 
-// findKeeper takes a spare keeper or starts one, and sends it the standard files of the program.
+// findKeeper takes an idle keeper from opt.Spare, or starts a new one. It sends the keeper the
+// standard input, output and error of the program.
 func findKeeper(opt Options, files []*os.File) (*link, error) {
 	for l := opt.Spare.take(); l != nil; l = opt.Spare.take() {
 		if l.sendFiles(files) == nil {
@@ -82,7 +84,7 @@ func (l *link) sendFiles(files []*os.File) error {
 	return unix.Sendmsg(int(l.files.Fd()), []byte{0}, unix.UnixRights(numbers...), nil, unix.MSG_NOSIGNAL)
 }
 
-// close ends the keeper, and returns how it failed.
+// close ends the keeper, and returns its error message, or "" if it has not failed.
 func (l *link) close() string {
 	_, _ = l.conn.Close(), l.files.Close()
 	if err := l.cmd.Wait(); err != nil {

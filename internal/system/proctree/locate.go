@@ -13,7 +13,7 @@ import (
 	"syscall"
 )
 
-// Locate returns the whole path of a program, which works in any directory.
+// Locate returns the absolute path of a program. A name without a directory is looked up in PATH.
 func Locate(path string) (string, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() && strings.ContainsRune(path, filepath.Separator) {
 		return "", fmt.Errorf("%s is a directory without Go files; name a program, or a directory with a Go main package", path)
@@ -51,13 +51,14 @@ func IsBareScript(file string) bool {
 func Explain(file string, err error) error {
 	switch {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, exec.ErrNotFound):
-		if _, missing := os.Stat(file); missing == nil {
+		if _, statErr := os.Stat(file); statErr == nil {
 			return fmt.Errorf("%s: the program in its first line, after #!, does not exist", file)
 		}
 		return fmt.Errorf("there is no program %s", file)
 	case errors.Is(err, fs.ErrPermission):
-		info, hidden := os.Stat(file)
-		if errors.Is(hidden, fs.ErrPermission) || hidden == nil && info.Mode()&0o111 != 0 && !info.IsDir() {
+		info, statErr := os.Stat(file)
+		// If the file is out of reach, or has an execute bit, this user lacks the permission.
+		if errors.Is(statErr, fs.ErrPermission) || statErr == nil && info.Mode()&0o111 != 0 && !info.IsDir() {
 			return &DeniedError{file, os.Getuid()}
 		}
 		return fmt.Errorf("%s is not executable; run: chmod +x %[1]s", file)

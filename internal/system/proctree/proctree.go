@@ -20,7 +20,8 @@ type Mode int
 
 // The modes.
 const (
-	// Foreground is done when the first process has ended. The others are killed before.
+	// Foreground is done when the first process has ended. The others are killed before Done is
+	// closed.
 	Foreground Mode = iota
 	// Daemon is done when the last process has ended. If the first one fails before Terminate was
 	// sent, the others are killed.
@@ -43,16 +44,20 @@ const (
 // Options say how to start a tree.
 type Options struct {
 	Mode Mode
-	// Itself returns a command that runs this program, as the keeper. It may be nil for a program
-	// that keeps its children in its process group.
+	// Itself returns a command that runs this executable, which then acts as the keeper. If it is
+	// nil, there is no keeper. That is enough for a program whose children stay in its process
+	// group.
 	Itself func(args ...string) (*exec.Cmd, error)
-	// User may be nil. It runs the program, which needs root and a keeper.
+	// User is the user that runs the program, or nil for the current one. Another user needs root
+	// and a keeper.
 	User *User
-	// Stop may be 0. With a keeper, Terminate then sends this signal, and only to the first process.
+	// Stop, unless it is 0, is the signal that Terminate sends instead of SIGTERM, and only to the
+	// first process. It needs a keeper.
 	Stop int
 	// Enter may be nil. It changes a command so that it runs in another place, such as a namespace.
 	Enter func(*exec.Cmd) (*exec.Cmd, error)
-	// Spare may be nil. Trees that share it must have the same Enter.
+	// Spare, unless it is nil, keeps idle keepers for reuse. Trees that share it must have the same
+	// Enter.
 	Spare *Spare
 }
 

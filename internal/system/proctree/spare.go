@@ -2,7 +2,8 @@ package proctree
 
 import "sync"
 
-// Spare holds idle keepers for later trees, because starting a keeper is slow. The zero value is
+// Spare holds idle keepers. A keeper is a helper process that starts a program, and tracks the tree
+// of its descendants. Starting one is slow, so it is reused for later programs. The zero value is
 // ready to use. A nil Spare ends each keeper that it gets. It is safe for concurrent use.
 type Spare struct {
 	mu   sync.Mutex

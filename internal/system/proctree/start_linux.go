@@ -16,6 +16,10 @@ import (
 	"peerlab.example/peerlab/internal/system/keeper"
 )
 
+// On Linux, a program can run below a keeper: a helper process that starts it, adopts its orphans,
+// and signals the whole tree of its descendants. This process sends the keeper orders, and reads
+// its reports. Without a keeper, the tree is just a process group.
+
 func (t *Tree) start(cmd *exec.Cmd, opt Options) error {
 	if opt.Itself != nil && hasProc() {
 		return t.startKept(cmd, opt)
@@ -118,8 +122,8 @@ func (k *keptTree) connect(program *exec.Cmd, opt Options) (err error) {
 	return err
 }
 
-// output returns a pipe that leads to w. Package exec would copy until the keeper has ended, which
-// is too long for a Client.
+// output returns a pipe whose data is copied to w. Package exec is not used for this, because it
+// would copy until the keeper has exited, and the output of a Client must be complete before that.
 func (k *keptTree) output(w io.Writer) (*os.File, error) {
 	r, pipe, err := os.Pipe()
 	if err != nil {
@@ -143,7 +147,7 @@ func (k *keptTree) closeOutputs() {
 
 // watch reads the reports of the keeper until the tree is gone.
 func (k *keptTree) watch(t *Tree, spare *Spare) {
-	var finishing sync.WaitGroup // signals are answered meanwhile
+	var finishing sync.WaitGroup // waits for the output in the background, so that signals are still answered
 	var once sync.Once
 	finish := func(status string) {
 		once.Do(func() {
@@ -177,6 +181,7 @@ func (k *keptTree) watch(t *Tree, spare *Spare) {
 	close(t.gone)
 }
 
+// send orders the keeper to signal the tree, and waits for its answer.
 func (k *keptTree) send(s Signal) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()

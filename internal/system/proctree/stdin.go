@@ -18,7 +18,7 @@ type Stdin struct {
 	releasing sync.WaitGroup
 
 	mu   sync.Mutex // held during writes to the pipe
-	held []byte     // guarded by mu; the newest line, while release runs
+	held []byte     // guarded by mu; the newest line, which is not in the pipe yet
 }
 
 // NewStdin returns a Stdin that writes to a pipe. Close it after use.
