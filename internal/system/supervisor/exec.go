@@ -20,6 +20,11 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
+// A supervisor starts processes on its machine for the coordinator of a test. This file implements
+// the calls that start and signal them. A process is either the peer itself, or a client, which is
+// a command of the test. A supervisor that was started without --allow-all is "restricted": it runs
+// only peerlab itself, or the program that its owner has named.
+
 var (
 	modes = map[supervisorv1.Role]proctree.Mode{
 		supervisorv1.Role_ROLE_FOREGROUND: proctree.Foreground,
@@ -40,7 +45,8 @@ func forbidden(format string, args ...any) error {
 	return status.Errorf(codes.PermissionDenied, "its supervisor may not %s; start it with --allow-all", what)
 }
 
-// Exec implements MachineService.
+// Exec implements MachineService. It starts the process that the first request describes, and sends
+// its ID, its output, and finally its exit status. Later requests carry its input.
 func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	first, err := stream.Recv()
 	if err != nil {
@@ -76,7 +82,8 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	return out.send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Status{Status: tree.Status()}})
 }
 
-// execResponses sends the responses of Exec. It holds output back until the process has its ID.
+// execResponses sends the responses of Exec. The first must carry the ID of the process, so output
+// that comes earlier is held back until begin is called.
 type execResponses struct {
 	mu     sync.Mutex // guards all fields
 	stream supervisorv1.MachineService_ExecServer
@@ -104,7 +111,9 @@ func (r *execResponses) send(response *supervisorv1.ExecResponse) error {
 	return r.stream.Send(response)
 }
 
-// command returns the command for a process, unless it is forbidden.
+// command returns the command for a process, unless it is forbidden. An empty file name in s means
+// peerlab's own program. For a peer, the program that the owner has named (m.Program) replaces the
+// one that the coordinator asks for.
 func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	line, restricted := append([]string{s.GetFile()}, s.GetArgs()...), m.Hello.GetRestricted()
 	env, err := m.environment(s.GetEnv())
@@ -156,16 +165,16 @@ func (m *machine) environment(asked []string) ([]string, error) {
 		return append(env, asked...), nil
 	}
 	for _, variable := range asked {
-		var wish agent.Machine
+		var requested agent.Machine
 		name, value, _ := strings.Cut(variable, "=")
-		if name != agent.MachineEnv || json.Unmarshal([]byte(value), &wish) != nil {
+		if name != agent.MachineEnv || json.Unmarshal([]byte(value), &requested) != nil {
 			return nil, forbidden("set the variable %s", name)
 		}
 		h, s := m.Hello, m.Hello.GetSecrets()
 		own, err := json.Marshal(agent.Machine{
-			Listen: h.GetListen(), Gossip: h.GetGossip(), Data: h.GetFolder(), Profile: wish.Profile,
+			Listen: h.GetListen(), Gossip: h.GetGossip(), Data: h.GetFolder(), Profile: requested.Profile,
 			TokenFile: s.GetToken(), TLSCert: s.GetCert(), TLSKey: s.GetKey(), TLSCA: s.GetCa(), TLSCAKey: s.GetCaKey(),
-			Insecure: s.GetInsecure(), Links: wish.Links,
+			Insecure: s.GetInsecure(), Links: requested.Links,
 		})
 		if err != nil {
 			return nil, err
@@ -175,7 +184,8 @@ func (m *machine) environment(asked []string) ([]string, error) {
 	return env, nil
 }
 
-// plugOutput sends the output of a command to the coordinator.
+// plugOutput connects the outputs of a command to the coordinator. Standard output goes into the
+// log with standard error, unless the coordinator has asked for it separately.
 func (m *machine) plugOutput(cmd *exec.Cmd, s *supervisorv1.Start, send func(*supervisorv1.ExecResponse) error) {
 	cmd.Stderr = &sender{func(b []byte) error {
 		if s.GetRole() != supervisorv1.Role_ROLE_CLIENT {
@@ -220,7 +230,10 @@ func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree
 	if opt.Mode == proctree.Client {
 		opt.Spare = &m.spare
 	}
-	if cmd.Dir != "" { // peerlab's own program stays in its process group, and starts faster without a keeper
+	// Only peerlab's own program has no Dir. All others are started by a keeper, a helper process
+	// that tracks their descendants. peerlab needs none, because it stays in its process group, and
+	// starts faster without one.
+	if cmd.Dir != "" {
 		opt.Itself = m.Itself
 	}
 	if i := m.settings(); i != nil {

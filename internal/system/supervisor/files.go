@@ -15,7 +15,8 @@ import (
 // files returns the directory for the programs and files of a suite.
 func (c *Config) files() string { return filepath.Join(c.State, "suite") }
 
-// Memory returns the directory in which peerlab's own program remembers members.
+// Memory returns the directory in which peerlab's own program saves the cluster members that it
+// knows, so that it finds them after a restart.
 func (c *Config) Memory() string { return filepath.Join(c.State, "memory") }
 
 // makePeerDir makes the peer's directory if it is missing. In a container, a server may write to it
@@ -34,7 +35,8 @@ func (m *machine) makePeerDir() error {
 // defaultMode is the default mode of files. They may be programs, and a server may change its user.
 const defaultMode = 0o755
 
-// PutFile implements MachineService.
+// PutFile implements MachineService. It creates a directory, or appends a chunk to a file that the
+// coordinator uploads. With ForPeer, the name is relative to the peer's directory.
 func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*supervisorv1.PutFileResponse, error) {
 	name := filepath.FromSlash(r.GetName())
 	switch {
@@ -57,6 +59,7 @@ func (m *machine) PutFile(_ context.Context, r *supervisorv1.PutFileRequest) (*s
 	} else if err == nil {
 		err = appendTo(path, r.GetData())
 	}
+	// Give the file, and each directory above it, to the user of the container image.
 	for ; err == nil && name != "."; name = filepath.Dir(name) {
 		err = m.settings().chown(filepath.Join(top, name))
 	}

@@ -18,7 +18,8 @@ import (
 
 const hostsFile = "/etc/hosts"
 
-// keepHosts lets all programs look up names, until the run is over. addresses has the host of each name.
+// keepHosts adds names to /etc/hosts, and keeps them there until the run is over. addresses has the
+// IP address of each name.
 func (m *machine) keepHosts(addresses map[string]string) error {
 	lines := []byte("\n")
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
@@ -53,8 +54,9 @@ func addHosts(lines []byte) error {
 	return errors.Join(err, file.Close())
 }
 
-// withoutProxy returns the variables that keep requests to some hosts away from a proxy, which cannot know
-// them. The docker command gives each container the proxies of its configuration.
+// withoutProxy returns no_proxy and NO_PROXY with some hosts added, or nil if no proxy is set. A
+// proxy cannot reach the peers, and the docker command gives each container the proxies of its
+// configuration.
 func withoutProxy(hosts []string) (env []string) {
 	hasProxy := slices.ContainsFunc([]string{"http_proxy", "https_proxy", "all_proxy"}, func(name string) bool {
 		return os.Getenv(name)+os.Getenv(strings.ToUpper(name)) != ""
@@ -71,7 +73,8 @@ func withoutProxy(hosts []string) (env []string) {
 	return env
 }
 
-// otherAddresses returns the further addresses of the network interface that has a host, such as those for IPv6.
+// otherAddresses returns the other addresses of the network interface that has the address host,
+// such as those for IPv6.
 func otherAddresses(host string) (others []string) {
 	links, _ := net.Interfaces() // none after an error
 	for _, link := range links {

@@ -13,7 +13,9 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// imageSettings has the settings with which programs run as they would in a container of their own.
+// imageSettings has the settings of a container image. The supervisor is the container's first
+// program, in place of the image's own. It applies these settings, so that the programs that it
+// starts run as they would without it.
 type imageSettings struct {
 	account
 	workDir string // the WORKDIR
@@ -89,8 +91,8 @@ func number(text string) int {
 	return n
 }
 
-// NoteUser saves the user of this process, for Image.user_file. An init container calls it, because a cluster
-// does not tell the USER of an image.
+// NoteUser saves the user of this process in a file, which newImage reads later. An init container
+// of the image calls it, because Kubernetes does not reveal the USER of an image.
 func NoteUser(file string) error {
 	groups, err := os.Getgroups()
 	if err != nil {

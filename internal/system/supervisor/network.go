@@ -15,7 +15,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// SetFaults implements MachineService.
+// SetFaults implements MachineService. It replaces the network faults that the kernel applies to
+// this machine's traffic.
 func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest) (*supervisorv1.SetFaultsResponse, error) {
 	faults := make([]network.Fault, len(r.GetRules()))
 	for i, text := range r.GetRules() {
@@ -34,7 +35,8 @@ func (m *machine) SetFaults(_ context.Context, r *supervisorv1.SetFaultsRequest)
 	return &supervisorv1.SetFaultsResponse{}, cmp.Or(m.device.Set(self, m.peers, m.links, faults), err)
 }
 
-// ResetConnection implements MachineService.
+// ResetConnection implements MachineService. It resets one TCP connection of this machine, and
+// returns the name of the peer at its other end.
 func (m *machine) ResetConnection(
 	_ context.Context, r *supervisorv1.ResetConnectionRequest,
 ) (*supervisorv1.ResetConnectionResponse, error) {
@@ -51,7 +53,8 @@ func (m *machine) ResetConnection(
 	return &supervisorv1.ResetConnectionResponse{Other: other}, err
 }
 
-// Dial implements MachineService.
+// Dial implements MachineService. It opens a TCP connection from this machine for the coordinator,
+// and relays its bytes over the stream. The host may be the name of a peer.
 func (m *machine) Dial(stream supervisorv1.MachineService_DialServer) error {
 	first, err := stream.Recv()
 	if err != nil {
@@ -66,8 +69,8 @@ func (m *machine) Dial(stream supervisorv1.MachineService_DialServer) error {
 		host = peer.Addr().String()
 	}
 	m.mu.Unlock()
-	own := host == m.Hello.GetHost() || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
-	if !own && m.Hello.GetRestricted() {
+	isLocal := host == m.Hello.GetHost() || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
+	if !isLocal && m.Hello.GetRestricted() {
 		return forbidden("connect to other machines, such as %s", host)
 	}
 	conn, err := new(net.Dialer).DialContext(stream.Context(), "tcp", net.JoinHostPort(host, port))

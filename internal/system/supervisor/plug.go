@@ -11,7 +11,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// SetPlug implements MachineService.
+// SetPlug implements MachineService. It cuts this machine off from all other peers, as if its cable
+// were pulled, or connects it again. The coordinator can still reach it.
 func (m *machine) SetPlug(_ context.Context, r *supervisorv1.SetPlugRequest) (*supervisorv1.SetPlugResponse, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -20,7 +21,7 @@ func (m *machine) SetPlug(_ context.Context, r *supervisorv1.SetPlugRequest) (*s
 	}
 	var others []plug.Other
 	for key, at := range m.peers {
-		if name, _, _ := strings.Cut(key, "/"); name != m.Hello.GetName() { // see kernel.Alias
+		if name, _, _ := strings.Cut(key, "/"); name != m.Hello.GetName() { // a further address has the key NAME/ADDRESS
 			others = append(others, plug.Host(at))
 		}
 	}

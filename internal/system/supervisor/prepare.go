@@ -20,7 +20,9 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// SetPeers implements MachineService.
+// SetPeers implements MachineService. The coordinator calls it before it starts any program, with
+// the addresses of all peers and the settings of the run. The answer says what this supervisor
+// supports, and which faults its kernel cannot inject.
 func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (*supervisorv1.SetPeersResponse, error) {
 	if !m.Container && (r.GetKernel() || r.GetImage() != nil) {
 		return nil, status.Error(codes.PermissionDenied, "kernel network faults and images need a supervisor that runs in a container")
@@ -52,7 +54,9 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	return answer, err
 }
 
-// addressesOf returns the addresses for kernel.Device.Set.
+// addressesOf returns the address of each peer by name, with port 0. A further address of a peer
+// has the key NAME/ADDRESS. If the kernel injects the faults, the bootstrap service is included,
+// with its port.
 func addressesOf(r *supervisorv1.SetPeersRequest) (map[string]netip.AddrPort, error) {
 	hosts := maps.Clone(r.GetPeers())
 	for host, name := range r.GetOtherHosts() {

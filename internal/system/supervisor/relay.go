@@ -9,8 +9,9 @@ import (
 // Chunk is a message with data of a connection.
 type Chunk interface{ GetData() []byte }
 
-// Relay passes data between a connection and a stream. It returns when one of them has ended, and closes
-// the connection. The result receives the error of receive as soon as the stream has ended.
+// Relay copies data in both directions between a connection and a gRPC stream, which send and
+// receive access. It returns when one of them has ended, and closes the connection. When the stream
+// has ended, the returned channel gets the error from receive.
 func Relay[C Chunk](conn net.Conn, send func([]byte) error, receive func() (C, error)) <-chan error {
 	received := make(chan error, 1)
 	go func() { // until the stream ends

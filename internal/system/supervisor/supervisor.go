@@ -33,13 +33,16 @@ type Config struct {
 	Hello *supervisorv1.Hello
 	// State is a directory for the supervisor's own files.
 	State string
-	// Data is the directory of peerlab's own program, unless that is the one in Hello. State may be inside it.
+	// Data is the data directory of peerlab's own program, if that differs from the directory in
+	// Hello. State may be inside it.
 	Data string
 	// Container is set if the machine exists only for this run, so that its network may be changed.
 	Container bool
-	// Program is the peer's program, or empty. Without arguments, it gets those of the suite.
+	// Program is the command line that the machine's owner has chosen for the peer, or empty. If it
+	// has no arguments, it gets those of the suite.
 	Program []string
-	// Own returns the arguments of peerlab's own program, given those that the coordinator asks for.
+	// Own returns the arguments with which peerlab itself runs as the peer, given those that the
+	// coordinator asks for.
 	Own func(asked []string) []string
 	// Itself returns a command that runs this program.
 	Itself func(args ...string) (*exec.Cmd, error)
@@ -55,16 +58,16 @@ type machine struct {
 	Config
 	closing   chan struct{} // closed when the run is over
 	processes sync.WaitGroup
-	spare     proctree.Spare // the keepers for clients
+	spare     proctree.Spare // idle helper processes, which start client commands
 	// coordinator is the far end of the supervisor's connection.
 	coordinator netip.AddrPort
 
 	mu     sync.Mutex
 	lastID uint64                    // guarded by mu
-	trees  map[uint64]*proctree.Tree // guarded by mu
-	peers  map[string]netip.AddrPort // guarded by mu; see kernel.Device.Set
+	trees  map[uint64]*proctree.Tree // guarded by mu; the running programs, by their IDs
+	peers  map[string]netip.AddrPort // guarded by mu; the address of each peer, by name
 	links  network.Links             // guarded by mu
-	kernel bool                      // guarded by mu; whether it injects faults
+	kernel bool                      // guarded by mu; whether this machine's kernel injects the faults
 	meter  *meter.Meter              // guarded by mu; nil before CountTraffic
 	device kernel.Device             // guarded by mu
 	routes kernel.Routes             // guarded by mu
@@ -102,9 +105,11 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 		return err
 	}
 	c.Attached()
-	near, far := net.Pipe()
-	defer serve(c, far, serverAddr(stream.Context()))()
-	received := Relay(near, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
+	// The stream is a tunnel for a second gRPC connection, on which the coordinator calls this
+	// process.
+	relayEnd, serverEnd := net.Pipe()
+	defer serve(c, serverEnd, serverAddr(stream.Context()))()
+	received := Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
 	_ = stream.CloseSend() // never fails
 	if err := <-received; !errors.Is(err, io.EOF) {
 		return err

@@ -12,7 +12,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// serverAddr returns the address of the server of a stream. It is not valid without TCP.
+// serverAddr returns the address of the server of a gRPC stream, given the stream's context. It
+// returns the zero value if the stream does not use TCP.
 func serverAddr(stream context.Context) (addr netip.AddrPort) {
 	if p, ok := peer.FromContext(stream); ok {
 		addr, _ = netip.ParseAddrPort(p.Addr.String())
@@ -20,7 +21,8 @@ func serverAddr(stream context.Context) (addr netip.AddrPort) {
 	return addr
 }
 
-// CountTraffic implements MachineService.
+// CountTraffic implements MachineService. It returns what this machine has sent and received since
+// the first call, without the traffic of the coordinator.
 func (m *machine) CountTraffic(context.Context, *supervisorv1.CountTrafficRequest) (_ *supervisorv1.CountTrafficResponse, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

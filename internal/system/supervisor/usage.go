@@ -10,7 +10,8 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
-// ReadGauge implements MachineService.
+// ReadGauge implements MachineService. It returns the number of open sockets, or the bytes of
+// memory, of a running program and its descendants.
 func (m *machine) ReadGauge(_ context.Context, r *supervisorv1.ReadGaugeRequest) (_ *supervisorv1.ReadGaugeResponse, err error) {
 	m.mu.Lock()
 	tree := m.trees[r.GetId()]

@@ -14,6 +14,10 @@ import (
 	supervisorv1 "peerlab.example/peerlab/proto/peerlab/supervisor/v1"
 )
 
+// A test can restart a peer as a new machine, without its old files. This file implements that
+// wipe. It deletes the peer's directories. In a container, it also restores all other files from
+// snapshots that were taken before the first program ran.
+
 // snapshots have the files of a container as its first program finds them.
 type snapshots struct {
 	image *snapshot.Snapshot
@@ -40,15 +44,16 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 	})}, nil
 }
 
-// noteSentFiles completes the snapshots, if there are any. Call it before a program can change those files.
+// noteSentFiles takes the snapshot of the files that the coordinator has uploaded, if there are
+// snapshots at all. Only the first call does so. Call it before a program can change those files.
 func (m *machine) noteSentFiles() error {
 	m.mu.Lock()
-	first := m.snapshots
+	saved := m.snapshots
 	m.mu.Unlock()
-	if first == nil {
+	if saved == nil {
 		return nil
 	}
-	if _, err := first.sent(); err != nil {
+	if _, err := saved.sent(); err != nil {
 		return fmt.Errorf("snapshot the suite's files: %w", err)
 	}
 	return nil
@@ -65,10 +70,10 @@ func (s *snapshots) restore() error {
 // Wipe implements MachineService.
 func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv1.WipeResponse, error) {
 	m.mu.Lock()
-	first, left := m.snapshots, slices.Collect(maps.Values(m.trees))
+	saved, left := m.snapshots, slices.Collect(maps.Values(m.trees))
 	m.mu.Unlock()
-	if first != nil {
-		for _, tree := range left { // what commands have started
+	if saved != nil {
+		for _, tree := range left { // kill the processes that client commands have left running
 			tree.Close()
 		}
 	}
@@ -83,11 +88,11 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 			errs = append(errs, remove(path))
 		}
 	}
-	if first != nil {
-		errs = append(errs, first.restore())
+	if saved != nil {
+		errs = append(errs, saved.restore())
 	}
 	if i := m.settings(); i != nil { // programs are looked up from this directory, which may be a new one now
 		errs = append(errs, os.Chdir(i.workDir))
 	}
-	return &supervisorv1.WipeResponse{Whole: first != nil}, errors.Join(errs...)
+	return &supervisorv1.WipeResponse{Whole: saved != nil}, errors.Join(errs...)
 }
