@@ -12,7 +12,8 @@ import (
 	"strings"
 )
 
-// Restore deletes all new files, and brings back those that were changed or deleted. No program may run.
+// Restore returns the files to their state in the snapshot. It deletes all new files, and brings
+// back those that were changed or deleted. No program may be running meanwhile.
 func (s *Snapshot) Restore() error {
 	mounts, _, err := readMounts()
 	if err != nil {
@@ -21,7 +22,8 @@ func (s *Snapshot) Restore() error {
 	return errors.Join(s.restore(mounts), s.checkWatched())
 }
 
-// checkWatched returns an error if a watched directory has changed.
+// checkWatched returns an error if a watched directory has changed. Those are mounts that may
+// belong to the user, so Restore must not touch them.
 func (s *Snapshot) checkWatched() error {
 	for _, point := range slices.Sorted(maps.Keys(s.watched)) {
 		now, err := s.list(point)
@@ -36,7 +38,8 @@ func (s *Snapshot) checkWatched() error {
 	return nil
 }
 
-// restore is Restore with the present mount points.
+// restore deletes the files that are new or changed, and then recreates the missing ones. mounts
+// has the current mount points.
 func (s *Snapshot) restore(mounts map[string]bool) error {
 	for point := range mounts {
 		if _, listed := s.included[point]; !listed && s.covers(point) { // its files would look like new ones
@@ -58,7 +61,8 @@ func (s *Snapshot) restore(mounts map[string]bool) error {
 	return err
 }
 
-// covers reports whether a walk would reach an absolute path.
+// covers reports whether an absolute path is part of the snapshot. Its nearest ancestor in
+// s.included decides.
 func (s *Snapshot) covers(path string) bool {
 	for {
 		if enters, listed := s.included[path]; listed || path == "/" {
@@ -68,7 +72,8 @@ func (s *Snapshot) covers(path string) bool {
 	}
 }
 
-// sameContent compares files as make and rsync do. A change of the owner alone is no reason to need a copy.
+// sameContent compares files by type, size, modification time and link target, much as rsync does.
+// It ignores the owner and the permissions, which can be restored without a backup.
 func (f *fileState) sameContent(o *fileState) bool {
 	return f.mode.Type() == o.mode.Type() && f.size == o.size && f.changed.Equal(o.changed) && f.target == o.target
 }
@@ -92,6 +97,8 @@ func RemoveAll(path string) error {
 	return removeAround(path, mounts)
 }
 
+// removeAround deletes path, except for the mounts in it that do not belong to the container.
+// mounts says for each mount point whether it does.
 func removeAround(path string, mounts map[string]bool) error {
 	if own, listed := mounts[path]; listed && !own {
 		return nil
@@ -120,12 +127,12 @@ func (s *Snapshot) restoreFile(path string) error {
 	if err != nil {
 		return err
 	}
-	// Only root can give a file away. A new owner takes bits such as setuid from the mode.
-	moves := (now.owner != old.owner || now.group != old.group) && os.Geteuid() == 0
-	if moves {
+	// Only root can change an owner. Doing so clears bits such as setuid, so the mode is set again.
+	chown := (now.owner != old.owner || now.group != old.group) && os.Geteuid() == 0
+	if chown {
 		err = os.Lchown(path, old.owner, old.group)
 	}
-	if err == nil && old.target == "" && (moves || now.mode != old.mode) {
+	if err == nil && old.target == "" && (chown || now.mode != old.mode) {
 		err = os.Chmod(path, old.mode)
 	}
 	return err

@@ -21,12 +21,15 @@ const maxCopies = 256 << 20
 
 // Snapshot is the state of the files below some directories.
 type Snapshot struct {
-	included map[string]bool // true for those directories, and false for the paths that the snapshot skips
+	// included is true for each directory that the snapshot covers, and false for each path that it
+	// skips.
+	included map[string]bool
 	files    map[string]*fileState
 	order    []string // the keys of files, each directory before what it has
-	copies   string   // a file with the contents, one after the other
+	copies   string   // the path of the backup file, which has all saved contents in a row
 
-	// watched has the files of each mount that may belong to the user or to the image; see parseMounts.
+	// watched has the files of each mount that may belong either to the user or to the image.
+	// Restore does not touch them, and fails if they have changed.
 	watched map[string]map[string]*fileState
 }
 
@@ -37,11 +40,11 @@ type fileState struct {
 	size         int64
 	changed      time.Time
 	target       string // of a link
-	copyOffset   int64  // its place in the copies, or -1
+	copyOffset   int64  // where its content is in the backup file, or -1 if it was not saved
 }
 
-// Take notes the files of this container, except for some paths. It saves their contents in the file copies,
-// which must be below one of those paths.
+// Take records the files of this container, except for the paths in skip. copies is the path of the
+// backup file to create, which must be below one of the skipped paths.
 func Take(copies string, skip ...string) (*Snapshot, error) {
 	mounts, unclear, err := readMounts()
 	if err != nil {
@@ -74,7 +77,7 @@ func (s *Snapshot) list(point string) (map[string]*fileState, error) {
 	})
 }
 
-// TakeDir is like Take for one directory, which must not have the file copies.
+// TakeDir records the files of one directory. The backup file copies must be outside of it.
 func TakeDir(copies, dir string) (*Snapshot, error) {
 	s := &Snapshot{included: map[string]bool{dir: true}, copies: copies}
 	return s, s.take(maxCopies)
@@ -141,7 +144,7 @@ func describe(path string) (*fileState, error) {
 	stat := info.Sys().(*syscall.Stat_t) //nolint:forcetypeassert // on Linux
 	f := &fileState{mode: info.Mode(), owner: int(stat.Uid), group: int(stat.Gid), copyOffset: -1}
 	switch f.mode.Type() {
-	case 0:
+	case 0: // a regular file
 		f.size, f.changed = info.Size(), info.ModTime()
 	case fs.ModeSymlink:
 		f.target, err = os.Readlink(path)
@@ -175,7 +178,8 @@ func (s *Snapshot) copyFiles(budget int64) error {
 	return out.Close()
 }
 
-// rank is 1 in the directories for programs, and 0 elsewhere.
+// rank orders files for the backup. It is 1 in the directories for programs, which rarely change,
+// and 0 elsewhere.
 func rank(path string) int {
 	top, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	if slices.Contains([]string{"usr", "bin", "sbin", "lib", "lib64"}, top) {
