@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// This file decides which addresses and ports a simulated socket may use, and which socket gets a
+// packet or a new connection. The rules are those of Linux.
+
 var (
 	loopback4         = netip.AddrFrom4([4]byte{127, 0, 0, 1})
 	loopbackBroadcast = netip.AddrFrom4([4]byte{127, 255, 255, 255})
@@ -19,7 +22,9 @@ type Protocol uint8
 const (
 	TCP Protocol = iota
 	UDP
-	Unix // an engine turns their paths into loopback addresses
+	// Unix sockets have addresses and ports here too, because the engine, which translates a
+	// program's system calls, turns their paths into loopback addresses.
+	Unix
 )
 
 type portKey struct {
@@ -76,7 +81,9 @@ func (s *Socket) releasePort() {
 	}
 }
 
-// portConflicts reports whether s cannot bind to a port that owner has already.
+// portConflicts reports whether s cannot bind to a port that owner has already. Sockets with
+// overlapping addresses may share a port if both have SO_REUSEPORT, or if both have SO_REUSEADDR
+// and owner does not listen.
 func (s *Socket) portConflicts(owner *Socket) bool {
 	both := func(o option) bool { return s.has(o) && owner.has(o) }
 	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
@@ -95,8 +102,9 @@ func (s *Socket) covers(ip netip.Addr) bool {
 	}
 }
 
-// matchScore returns how well the addresses of a socket match a packet or a new connection for its port.
-// The highest number wins, and 0 is no match.
+// matchScore returns how well a socket matches a packet or a new connection for its port. It is 3
+// for a socket that is connected to the sender, 2 for one that is bound to the exact destination, 1
+// for one that is bound to a wildcard, and 0 for no match.
 func (s *Socket) matchScore(from, to netip.AddrPort) int {
 	switch {
 	case !s.covers(to.Addr()) || s.protocol != UDP && !s.listens:
@@ -114,11 +122,11 @@ func (s *Socket) matchScore(from, to netip.AddrPort) int {
 // find returns the socket of a machine that gets a packet or a new connection, or nil. If sockets
 // share a port, each sender always reaches the same one.
 func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
-	best, most := make([]*Socket, 0, 4), 1
+	best, bestScore := make([]*Socket, 0, 4), 1
 	for _, s := range m.ports[portKey{p, to.Port()}] {
-		if fit := s.matchScore(from, to); fit > most {
-			best, most = append(best[:0], s), fit
-		} else if fit == most {
+		if score := s.matchScore(from, to); score > bestScore {
+			best, bestScore = append(best[:0], s), score
+		} else if score == bestScore {
 			best = append(best, s)
 		}
 	}
@@ -128,9 +136,9 @@ func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
 	return best[(int(from.Port())+int(from.Addr().As16()[15]))%len(best)]
 }
 
-// route returns the source and the destination of what a socket sends to a target. own is the
-// source address that the socket asks for. If that is unspecified, route chooses one as Linux does.
-func (s *Socket) route(own netip.Addr, target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
+// route returns the source and the destination of what a socket sends to a target. source is the
+// address that the socket asks for. If that is unspecified, route chooses one as Linux does.
+func (s *Socket) route(source netip.Addr, target netip.AddrPort) (from, to netip.AddrPort, errno Errno) {
 	m, ip := s.machine, target.Addr()
 	switch ip {
 	case netip.IPv4Unspecified():
@@ -139,19 +147,22 @@ func (s *Socket) route(own netip.Addr, target netip.AddrPort) (from, to netip.Ad
 		ip = netip.IPv6Loopback()
 	}
 	switch {
-	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && own.Is6() && !s.covers(ip), isGroupAddr(ip) && s.protocol == TCP:
+	// There is no route for IPv6 beyond loopback, for IPv4 from a socket that has only IPv6, or for
+	// TCP to a broadcast or multicast address.
+	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && source.Is6() && !s.covers(ip), isGroupAddr(ip) && s.protocol == TCP:
 		errno = ENETUNREACH
 	case isGroupAddr(ip) && !ip.IsMulticast() && s.protocol == UDP && !s.has(mayBroadcast):
 		errno = EACCES
-	case own.IsLoopback() && m.reachableAt(ip) != m && !isGroupAddr(ip):
+	case source.IsLoopback() && m.reachableAt(ip) != m && !isGroupAddr(ip):
 		errno = EINVAL
-	case !own.IsUnspecified() && !isGroupAddr(own):
+	// The socket has asked for a usable source address, so keep it.
+	case !source.IsUnspecified() && !isGroupAddr(source):
 	case ip.Is6():
-		own = ip
+		source = ip
 	case ip.IsLoopback():
-		own = loopback4
+		source = loopback4
 	default:
-		own = m.addr
+		source = m.addr
 	}
-	return netip.AddrPortFrom(own, s.local.Port()), netip.AddrPortFrom(ip, target.Port()), errno
+	return netip.AddrPortFrom(source, s.local.Port()), netip.AddrPortFrom(ip, target.Port()), errno
 }

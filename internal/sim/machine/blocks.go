@@ -102,7 +102,7 @@ func (r blockRange) covers(other blockRange) bool {
 	return r.first <= other.first && other.end <= r.end
 }
 
-// part returns the range of a child, for the range of a node.
+// part splits the range of a node evenly among its children, and returns the share of child i.
 func (r blockRange) part(i int) blockRange {
 	size := r.count() >> fanoutBits
 	return blockRange{r.first + int64(i)*size, r.first + int64(i+1)*size}
@@ -124,17 +124,18 @@ func (t *blockTree) set(r blockRange, data func(index int64) string) *blockTree 
 	return t.setIn(allBlocks, r, data)
 }
 
-// In this and the following methods that end with In, own is the range that the node t covers.
-func (t *blockTree) setIn(own, r blockRange, data func(int64) string) *blockTree {
+// setIn is the recursive part of set. Here and in the other methods whose names end with In,
+// nodeRange has the indexes that the node t covers.
+func (t *blockTree) setIn(nodeRange, r blockRange, data func(int64) string) *blockTree {
 	switch {
-	case !r.overlaps(own):
+	case !r.overlaps(nodeRange):
 		return t
-	case own.count() == 1:
-		return newBlock(data(own.first))
+	case nodeRange.count() == 1:
+		return newBlock(data(nodeRange.first))
 	}
 	var children [fanout]*blockTree
 	for i := range children {
-		children[i] = t.child(i).setIn(own.part(i), r, data)
+		children[i] = t.child(i).setIn(nodeRange.part(i), r, data)
 	}
 	return newBranch(children)
 }
@@ -144,16 +145,16 @@ func (t *blockTree) replace(r blockRange, source *blockTree) *blockTree {
 	return t.replaceIn(allBlocks, r, source)
 }
 
-func (t *blockTree) replaceIn(own, r blockRange, source *blockTree) *blockTree {
+func (t *blockTree) replaceIn(nodeRange, r blockRange, source *blockTree) *blockTree {
 	switch {
-	case t == source || !r.overlaps(own):
+	case t == source || !r.overlaps(nodeRange):
 		return t
-	case r.covers(own):
+	case r.covers(nodeRange):
 		return source
 	}
 	var children [fanout]*blockTree
 	for i := range children {
-		children[i] = t.child(i).replaceIn(own.part(i), r, source.child(i))
+		children[i] = t.child(i).replaceIn(nodeRange.part(i), r, source.child(i))
 	}
 	if source != nil && children == source.children { // so that later comparisons stop here
 		return source
@@ -161,22 +162,23 @@ func (t *blockTree) replaceIn(own, r blockRange, source *blockTree) *blockTree {
 	return newBranch(children)
 }
 
-// next returns the first index in a range with a block, or with a hole. Without one, it returns the end.
+// next returns the first index in r that has a block or, if hole is set, that has none. It returns
+// r.end if there is no such index.
 func (t *blockTree) next(r blockRange, hole bool) int64 { return t.nextIn(allBlocks, r, hole) }
 
-func (t *blockTree) nextIn(own, r blockRange, hole bool) int64 {
+func (t *blockTree) nextIn(nodeRange, r blockRange, hole bool) int64 {
 	wanted := t.count()
 	if hole {
-		wanted = own.count() - wanted
+		wanted = nodeRange.count() - wanted
 	}
 	switch {
-	case wanted == 0 || !r.overlaps(own):
+	case wanted == 0 || !r.overlaps(nodeRange):
 		return r.end
-	case wanted == own.count():
-		return max(own.first, r.first)
+	case wanted == nodeRange.count():
+		return max(nodeRange.first, r.first)
 	}
 	for i, c := range t.children {
-		if index := c.nextIn(own.part(i), r, hole); index < r.end {
+		if index := c.nextIn(nodeRange.part(i), r, hole); index < r.end {
 			return index
 		}
 	}
@@ -204,16 +206,16 @@ func (t *blockTree) eachChange(r blockRange, old *blockTree, do func(index int64
 	t.eachChangeIn(allBlocks, r, old, do)
 }
 
-func (t *blockTree) eachChangeIn(own, r blockRange, old *blockTree, do func(int64, string)) {
+func (t *blockTree) eachChangeIn(nodeRange, r blockRange, old *blockTree, do func(int64, string)) {
 	switch {
-	case t == old || t.countFilled()+old.countFilled() == 0 || !r.overlaps(own):
-	case own.count() > 1:
+	case t == old || t.countFilled()+old.countFilled() == 0 || !r.overlaps(nodeRange):
+	case nodeRange.count() > 1:
 		for i := range fanout {
-			t.child(i).eachChangeIn(own.part(i), r, old.child(i), do)
+			t.child(i).eachChangeIn(nodeRange.part(i), r, old.child(i), do)
 		}
 	case t == nil:
-		do(own.first, "")
+		do(nodeRange.first, "")
 	case old == nil || t.data != old.data:
-		do(own.first, t.data)
+		do(nodeRange.first, t.data)
 	}
 }

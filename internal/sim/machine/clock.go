@@ -5,9 +5,10 @@ import (
 	"time"
 )
 
-// A guest schedules its own goroutines. This file gives it the seed for that, and decides how long
-// system calls and timers take. None of it applies to the coordinator (Command.Controls), which is
-// not under test.
+// A simulated Go program schedules its own goroutines. This file gives it the seed for that, called
+// its pace, and decides how much virtual time its system calls and timers take. So each seed tries
+// another timing. None of it applies to the coordinator (the process with Command.Controls), which
+// runs the test and is not itself under test.
 
 const (
 	// minCallTime is the least time of a system call. Depending on its pace, a process needs up to twice
@@ -17,8 +18,9 @@ const (
 	timerSlack = 50 * time.Microsecond
 )
 
-// Pace returns the random number for the order and timing of a process. It is 0 if the seed must
-// not change them.
+// Pace returns the random number that determines the order of a process's goroutines, and the
+// timing of its calls. It stays the same while the process lives. It is 0 only for the coordinator,
+// whose order and timing must not depend on the seed.
 func (p *Process) Pace() uint64 {
 	if p.Controls {
 		return 0
@@ -40,8 +42,9 @@ func (p *Process) Now() int64 { return p.world.now }
 // AdvanceTo moves the time forward while the process computes. Nothing else happens until it pauses.
 func (p *Process) AdvanceTo(now int64) { p.world.now = max(p.world.now, now) }
 
-// TimerEnd returns the end of a timer that is set now. It rounds up to a step of slack, so a small
-// change in the work of a process seldom changes when it wakes up.
+// TimerEnd returns when a timer that is set now expires. It rounds up to a grid with steps of
+// timerSlack, so a small change in the work of a process seldom changes when it wakes up. The pace
+// shifts the grid of each process.
 func (p *Process) TimerEnd(timeout int64) int64 {
 	const forever = 1 << 62 // more could overflow
 	end, pace := p.world.now+min(timeout, forever), p.Pace()

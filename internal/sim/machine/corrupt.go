@@ -8,6 +8,10 @@ import (
 	"peerlab.example/peerlab/internal/network"
 )
 
+// This file simulates bit rot: a fault that silently damages data which a program has already
+// synced. Each file has two versions, the durable one (synced) and the cached one that programs
+// read (data).
+
 // Damage says which data Corrupt has damaged.
 type Damage struct {
 	File   string
@@ -15,8 +19,10 @@ type Damage struct {
 	Size   int // the bytes of a sector, or 0 for one bit
 }
 
-// Corrupt damages a bit or a sector of durable data, which the key picks. It returns nil if there is none. choose
-// selects files by their paths; written is false for those that only WriteFile has written.
+// Corrupt damages one bit or one sector of a file's durable data, and returns what it has damaged,
+// or nil if no file qualifies. key seeds all random choices. choose says which files qualify. Its
+// argument written is false for a file that the simulation has put on the disk, and that no program
+// has changed.
 //
 // Reads see the damage at once, as if Linux had evicted the page, unless a program has overwritten that data.
 func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) bool) *Damage {
@@ -43,8 +49,8 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 }
 
 // fileToCorrupt returns a file with durable data, or nil. The path with the highest keyed hash
-// wins, so the choice stays the same if shrinking makes other files come and go. Files with only
-// zeros come last, because most are reserved space.
+// wins, so the choice stays the same when a failing suite is shrunk and other files come and go.
+// Files with only zeros come last, because most are reserved space.
 func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) bool) (path string, file *inode) {
 	var best uint64
 	d.root.eachPath("", func(at string, n *inode) {

@@ -25,7 +25,7 @@ func (d Description) CanWait() bool {
 	return d.Socket != nil || d.File.kind == pipe || d.File.kind == terminal
 }
 
-// Events returns all events that it has now.
+// Events returns the events that poll(2) would report for the description now.
 func (d Description) Events() Events {
 	switch {
 	case d.Socket != nil:
@@ -36,7 +36,8 @@ func (d Description) Events() Events {
 	return Readable | Writable
 }
 
-// Edges counts the changes that an edge-triggered poll reports, although the events may look as before.
+// Edges has the counters that edge-triggered epoll needs. A socket that was already readable must
+// be reported again when more data arrives, and only a changed counter shows that.
 type Edges struct {
 	Arrivals uint32 // of data, connections or errors
 	Refusals uint32 // writes that did not fit, so that the writer waits for room
@@ -59,7 +60,8 @@ func (d Description) hold() {
 	}
 }
 
-// Drop closes the descriptions that a message has passed, unless something else keeps them open.
+// Drop releases the descriptions that a message on a Unix socket has carried. It closes those that
+// nothing else keeps open.
 func (m *Machine) Drop(passed []Passed) {
 	for _, d := range passed {
 		if d.File != nil {

@@ -2,7 +2,8 @@ package machine
 
 import "path"
 
-// A disk keeps a log of what processes do with watched files and directories. An engine reads it for inotify.
+// This file supports inotify. A disk keeps a log of what processes do with watched files and
+// directories. The engine, which handles a program's system calls, turns that log into events.
 
 // Change is a kind of Notice, with its bit in inotify(7).
 type Change uint32
@@ -41,7 +42,8 @@ type noticeLog struct {
 // Watch adds some changes of a file or directory to the log, from now on.
 func (f *File) Watch(changes Change) { f.watched |= changes }
 
-// Notices returns the log from a position on, and the position after it. complete is false if some are lost.
+// Notices returns the log from a position on, and the position after it. complete is false if the
+// log has overflowed, and has dropped some of the requested notices.
 func (d *Disk) Notices(from int) (all []Notice, next int, complete bool) {
 	return d.notices[max(0, from-d.dropped):], d.dropped + len(d.notices), from >= d.dropped
 }
@@ -54,7 +56,8 @@ func (p *Process) Notify(f *File, c Change) {
 	p.notifyEntry(dirEntry{dir: f.inode}, f.inode, c, 0)
 }
 
-// notifyEntry notes a change of the inode n, which has or had a name.
+// notifyEntry logs a change of the inode n for the watchers of at.dir. at is the entry that names
+// n, or named it. For the watchers of n itself, at.dir is n, and the name is empty.
 func (p *Process) notifyEntry(at dirEntry, n *inode, c Change, cookie uint32) {
 	const kept = 16384 // fs.inotify.max_queued_events
 	if at.dir.watched&c == 0 {

@@ -2,6 +2,11 @@ package machine
 
 import "time"
 
+// This file makes a simulated TCP connection time out as on Linux, when its keep-alive probes or
+// its data get no answer. A connection is "cut" while the network drops all its traffic in at least
+// one direction. It is "unmapped" if its NAT router has forgotten it. Each socket has at most one
+// alarm, an event at the time when it would notice such a problem.
+
 // never is the deadline of a connection that cannot time out.
 const never = 1 << 62
 
@@ -60,7 +65,8 @@ func (s *Socket) awaitAck() {
 	}
 }
 
-// lastProbe returns when a healthy connection has last heard of its other end.
+// lastProbe returns when a healthy connection has last heard from its other end. With keep-alive,
+// it assumes that a probe was answered after each idle period.
 func (s *Socket) lastProbe() int64 {
 	if !s.has(keepAlive) {
 		return s.lastHeard
@@ -76,20 +82,22 @@ func (s *Socket) duration(o option, unit time.Duration) int64 {
 // deadline returns when a connection notices that its other end is out of reach or gone.
 func (s *Socket) deadline() int64 {
 	idle, interval := s.duration(keepIdle, time.Second), s.duration(keepInterval, time.Second)
-	limit := s.duration(userTimeout, time.Millisecond)
+	timeout := s.duration(userTimeout, time.Millisecond)
 	switch {
 	case s.unmapped() && s.has(keepAlive):
 		return s.lastProbe() + idle
-	case s.unacked != 0 && limit != 0:
-		return s.unacked + limit
+	case s.unacked != 0 && timeout != 0:
+		return s.unacked + timeout
 	case s.unacked != 0: // Linux sends no probes while data waits
 		return s.unacked + int64(retransmitTimeout)
 	case !s.has(keepAlive):
 		return never
-	case s.cut && limit != 0:
-		return s.lastHeard + idle + max(1, (limit-idle+interval-1)/interval)*interval
+	// With TCP_USER_TIMEOUT, Linux gives up at the first probe after that timeout.
+	case s.cut && timeout != 0:
+		return s.lastHeard + idle + max(1, (timeout-idle+interval-1)/interval)*interval
 	case s.cut:
 		return s.lastHeard + idle + int64(s.options[keepCount])*interval
+	// The other end no longer knows the connection, and answers the next probe with a reset.
 	case s.other.dead:
 		return s.lastProbe() + idle
 	}

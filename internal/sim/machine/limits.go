@@ -8,8 +8,9 @@ import "fmt"
 // DefaultMemory is the Config.Memory of a peer, unless its suite sets another.
 const DefaultMemory = 4 << 30
 
-// A disk reports a large size, because programs reserve space and check how much is free. But it holds
-// only defaultHeld bytes of data, unless SetSize raises that.
+// A disk reports a large size, because programs reserve space and check how much is free. But its
+// actual data, which takes real memory, is limited to defaultHeld bytes, unless SetSize raises
+// that.
 const (
 	defaultDiskSize = 64 << 30
 	defaultHeld     = 4 << 30
@@ -49,7 +50,8 @@ func (p *Process) exceed(e *LimitError) {
 	p.overLimit = true
 }
 
-// checkHeld returns ENOSPC if a disk needs too much real memory. An inode counts as a block.
+// checkHeld returns ENOSPC if the files of a disk take too much real memory. Each inode counts as
+// one block.
 func (p *Process) checkHeld(d *Disk) Errno {
 	if (d.used.filled+d.used.files)*blockSize > d.maxHeld {
 		p.exceed(&LimitError{Machine: p.Machine.Name, OfDisk: true, Limit: d.maxHeld})
@@ -58,7 +60,8 @@ func (p *Process) checkHeld(d *Disk) Errno {
 	return 0
 }
 
-// UseMemory notes how many bytes the process has now. It returns false if its machine has too few.
+// UseMemory records that the process now uses this many bytes. It returns false if that takes its
+// machine over the limit.
 func (p *Process) UseMemory(bytes int64) bool {
 	m := p.Machine
 	m.usedMemory, p.memory = m.usedMemory+bytes-p.memory, bytes
@@ -69,12 +72,17 @@ func (p *Process) UseMemory(bytes int64) bool {
 	return true
 }
 
-// MemoryLimits has the most bytes that one process can have.
+// MemoryLimits has the most bytes that one process may use.
 type MemoryLimits struct {
-	Memory int64 // of its own, or 0 for any amount
-	Mapped int64 // of files; what it has beyond that counts as its own, as when it reads a huge hole
+	// Memory limits its private memory. 0 means no limit.
+	Memory int64
+	// Mapped limits its mapped files. Any excess counts as private memory, as when the process
+	// reads a huge hole of a sparse file.
+	Mapped int64
 }
 
+// allowance returns the limits of a process: it may use what the other processes of its machine
+// leave.
 func (p *Process) allowance() MemoryLimits {
 	m := p.Machine
 	if m.Memory == 0 {

@@ -2,7 +2,8 @@ package machine
 
 import "math"
 
-// Only open files store locks, so they end when the last process closes a file.
+// This file implements flock, and the record locks of fcntl. A lock is stored in the open file
+// through which it was taken, so it ends when the last process closes that file.
 
 // The families of locks. A lock of flock never conflicts with a lock of fcntl.
 const (
@@ -74,9 +75,12 @@ func (p *Process) UnlockRecords(f *File) {
 	}
 }
 
-// unlock takes a range out of the locks of one family. It makes new slices, because forks share the old ones.
+// unlock removes the range gap from the caller's locks of one family, and splits locks that overlap
+// it. It makes new slices, because copies of the world share the old ones.
 func (p *Process) unlock(f *File, gap Lock) {
 	for _, open := range p.files {
+		// A lock of F_SETLK belongs to the process, so it may be stored in any of its open files of
+		// this inode. Other locks belong to f alone.
 		if open == nil || open.inode != f.inode || open != f && gap.Family != OfProcess {
 			continue
 		}

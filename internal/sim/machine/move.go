@@ -6,9 +6,13 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// Move gives a machine an address that no other one has. Nothing answers at the old one, until a
-// machine moves there. Its open connections end silently, but the data of those that it has closed
-// gracefully still arrives. Its router moves with it.
+// A machine can move to another IP address during a run. It is still identified by its first
+// address, the one that it was created with.
+
+// Move gives a machine a new address, which no other machine may have. Nothing answers at the old
+// one, until a machine moves there. The machine's open connections end without a word to their
+// other ends. But data still arrives if its connection was closed gracefully before the move. The
+// machine's NAT router moves with it.
 func (m *Machine) Move(to netip.Addr) {
 	w := m.world
 	for _, s := range m.allSockets() {
@@ -24,7 +28,8 @@ func (m *Machine) Move(to netip.Addr) {
 		delete(w.routers, nat.PublicAddr(m.addr, 0))
 		r.own, w.routers[nat.PublicAddr(to, 0)] = to, r
 	}
-	// The program gets the ports of its first start again, so it may inherit those of another one, too.
+	// Resetting portCounter gives the program the same ephemeral ports as at its first start. So it
+	// may get both the address and the ports that another peer had before.
 	m.addr, m.portCounter, w.firstAddrOf[to] = to, 0, m.IP
 	w.applyNetworkChange()
 }
@@ -64,7 +69,8 @@ func (w *World) vacant(ip netip.Addr) bool {
 	return len(w.firstAddrOf) > 0 && w.machineAt(ip) == nil && w.machines[w.firstAddr(ip)] != nil
 }
 
-// Publish replaces a file at each machine that has it. Programs see a new time of modification.
+// Publish replaces a file, such as /etc/hosts after a move, on each machine that has it. Programs
+// see a new modification time.
 func (w *World) Publish(path string, content []byte) {
 	for _, m := range w.machines {
 		if n := m.Disk.find(m.Disk.root, path, true).node; n != nil {

@@ -31,7 +31,8 @@ const (
 // The levels of options, as on Linux.
 const levelIP, levelSocket, levelTCP, levelIPv6 = 0, 1, 6, 41
 
-// optionRule describes an option with the numbers of Linux. If most is 0, it is on or off.
+// optionRule describes a socket option: its level and name, with the numbers of Linux, its initial
+// value, and its least and greatest values. If most is 0, the option is a boolean.
 type optionRule struct{ level, name, initial, least, most int32 }
 
 const (
@@ -98,6 +99,7 @@ func (s *Socket) SetOption(level, name, value int32) Errno {
 		value = int32(min(uint32(value), 1))
 	case value < r.least || value > r.most:
 		return EINVAL
+	// Only SO_SNDBUF and SO_RCVBUF have this initial value.
 	case r.initial == bufferSize:
 		value = 2 * min(value, math.MaxInt32/2) // as Linux reports it
 	}

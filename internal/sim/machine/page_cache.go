@@ -9,15 +9,17 @@ import "cmp"
 type pageCache struct {
 	data   fileContent
 	synced fileContent
-	// lost has the bytes that failed syncs have lost, each as the XOR of its two versions. All
-	// others are 0.
+	// lost marks the bytes that a failed sync has dropped, and that later syncs must not write.
+	// Each is stored as the XOR of its cached and its durable value, so all other bytes are 0.
 	lost fileContent
 
 	// These describe the changes since the latest sync.
-	dirty       *blockTree // has a block for each index that was written, reserved or freed
-	leastSize   int64      // the smallest size that the file has had
-	chosenSize  int64      // the size that ftruncate or fallocate has set, or 0
-	mappedFault Fault      // the mildest fault that refuses a write which a mapping has accepted, or 0
+	dirty      *blockTree // has a block for each index that was written, reserved or freed
+	leastSize  int64      // the smallest size that the file has had
+	chosenSize int64      // the size that ftruncate or fallocate has set, or 0
+	// A write to a mapping cannot fail. mappedFault is the mildest disk fault that would have
+	// refused such a write, so that a sync can fail instead. It is 0 without such writes.
+	mappedFault Fault
 }
 
 func (c *pageCache) markDirty(r blockRange) { c.dirty = c.dirty.replace(r, allZeroBlocks) }

@@ -57,6 +57,7 @@ func (f *File) countEnd(by int) {
 
 // pipeEvents returns all events of an end of a pipe.
 func (f *File) pipeEvents() (has Events) {
+	// A named pipe reports no hangup or error until its other end has been open at least once.
 	paired := f.pairings > f.earlierPairings
 	if f.Flags&Read != 0 {
 		has = Readable.when(len(f.piped) > 0) | Hangup.when(f.writers == 0 && paired)

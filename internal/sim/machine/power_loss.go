@@ -8,6 +8,10 @@ import (
 	"slices"
 )
 
+// This file simulates a loss of power. A crash loses all that was not synced. A tear keeps a random
+// part of it, as a real disk may. Both apply to the data of files, and to the journal, which lists
+// the unsynced changes of names.
+
 // sectorSize is the number of bytes that a disk writes completely or not at all.
 const sectorSize = 512
 
@@ -23,8 +27,8 @@ func (d *Disk) Crash() {
 func (d *Disk) Crashes() int { return d.crashes }
 
 // Tear is like Disk.Crash, but the machine's disk keeps a random part of what was not synced. That
-// part depends on the seed, the current randomPeriod, and the number of earlier tears in that
-// period.
+// part depends only on the seed, the machine, the current period of virtual time, and the number of
+// earlier tears in that period. So it does not depend on how many tears came long before.
 func (m *Machine) Tear() {
 	if current := m.world.now / randomPeriod; current != m.tornIn {
 		m.tornIn, m.tears = current, 0
@@ -42,6 +46,7 @@ func (d *Disk) tear(r *rand.Rand) {
 	d.rollBackJournal()
 	d.clearSharedMemory()
 	d.root.eachFile(func(n *inode) {
+		// Data that a failed sync has lost must not reach the disk now.
 		n.data.blocks = n.toWrite(allBlocks)
 		n.tear(r)
 		n.dropCache()
@@ -71,6 +76,7 @@ func randomCount(r *rand.Rand, n int) int {
 // sectors that have changed. Sometimes there are holes between them.
 func (n *inode) tear(r *rand.Rand) {
 	kept, end := &n.synced, n.data.size
+	// If the file was truncated since its last sync, decide whether the truncation survives.
 	switch least := n.leastSize; {
 	case least >= kept.size:
 	case r.IntN(4) == 0:
@@ -90,7 +96,8 @@ func (n *inode) tear(r *rand.Rand) {
 			kept.write(b, at)
 		}
 	}
-	if (holes || count == len(changed)) && r.IntN(2) == 0 { // the size is safe before the rest of the data
+	// Sometimes the new size reaches the disk although some of the data does not.
+	if (holes || count == len(changed)) && r.IntN(2) == 0 {
 		kept.resize(max(kept.size, end))
 	}
 }

@@ -6,17 +6,20 @@ import (
 	"slices"
 )
 
-// Machine.Start begins a tree: a first process, and all that it starts with Spawn. The first process
-// stands for its tree. Faults hit all of it, and World.Wrote and World.Ended name only that process.
-// As with real processes, a tree is done when its last process has ended; but see Command.Client.
+// A process tree has a first process, which Machine.Start has started, and all its descendants. The
+// simulation treats a tree as one program: faults hit all of it, and the callbacks World.Wrote and
+// World.Ended name only its first process. A tree is done when its last process has ended. The tree
+// of a client command (Command.Client) is done as soon as its first process has ended.
 
 // processRelations has the parent, the group and the session of a process.
 type processRelations struct {
 	first          *Process // of its tree
 	parent         *Process // nil for a first process and for an orphan
 	group, session int32
-	unwaitedStatus SignalInfo // what its parent has not waited for; the Code is 0 if there is nothing
-	terminated     bool       // whether the tree of this first process was asked to end
+	// unwaitedStatus is the latest change of state that its parent has not collected with Wait. Its
+	// Code is 0 if there is none.
+	unwaitedStatus SignalInfo
+	terminated     bool // whether the tree of this first process was asked to end
 
 	// LeavesNoZombies is set if the process does not wait for its children, as with SA_NOCLDWAIT.
 	LeavesNoZombies bool
@@ -91,7 +94,8 @@ func (p *Process) Lookup(pid int32) *Process {
 	return nil
 }
 
-// selects reports whether an argument of kill or wait4 means a process.
+// selects reports whether the argument pid of a call of kill or wait4 by p includes q. As on Linux,
+// -1 means all other processes, 0 the group of p, and less than -1 the group -pid.
 func (p *Process) selects(pid int32, q *Process) bool {
 	switch {
 	case pid > 0:
@@ -197,7 +201,9 @@ func (p *Process) leaveFamily() {
 	}
 }
 
-// leaveTree calls World.Ended if the tree is done without a process that has ended.
+// leaveTree is called when p has ended. If p is a first process that has failed, the rest of its
+// tree is killed, unless p is a client or was asked to terminate. If the tree is now done,
+// leaveTree calls World.Ended.
 func (p *Process) leaveTree() {
 	w, first := p.world, p.first
 	if p != first {

@@ -8,6 +8,10 @@ import (
 	"sync/atomic"
 )
 
+// This file detects a simulated program in an endless loop. Only one process runs at a time, and
+// nothing preempts it, so such a loop stops the whole world. Another goroutine notices that no
+// process has been resumed for a while, and samples the stack of the one that runs.
+
 // progressMonitor lets other goroutines see whether a world and its forks make progress. Only one of these
 // worlds runs at a time.
 type progressMonitor struct {
@@ -21,7 +25,8 @@ type runningProcess struct {
 	name      string // of its machine
 	instance  Instance
 	allowance MemoryLimits
-	calls     []string // see sampleStack; only Progress uses it
+	// calls is the latest sample of its stack. Only Progress uses it.
+	calls []string
 }
 
 // begin counts as progress, and notes that a process runs from now on.
@@ -32,7 +37,8 @@ func (s *progressMonitor) begin(p *Process) {
 
 func (s *progressMonitor) end() { s.running.Store(nil) }
 
-// Unwatched calls f, which may take long without being an endless loop of the program.
+// Unwatched calls f, which does work of the simulation itself, such as compiling. Meanwhile, the
+// process does not count as running, so a slow f is not taken for an endless loop.
 func (p *Process) Unwatched(f func()) {
 	p.world.progress.end()
 	defer p.world.progress.begin(p)

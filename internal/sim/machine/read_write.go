@@ -18,6 +18,8 @@ func (p *Process) Write(f *File, b []byte, offset *int64) (int, Errno) {
 // DirectAlignment is the multiple of which offsets, lengths and addresses must be, with the flag Direct.
 const DirectAlignment = sectorSize
 
+// transfer has what Read and Write share. It checks the call, chooses the position, calls do with
+// it, and advances the file's offset unless the call has an offset of its own.
 func (f *File) transfer(access Flags, length int, offset *int64, do func(at int64) (int, Errno)) (int, Errno) {
 	at := f.at
 	switch {
@@ -109,10 +111,10 @@ func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
 	return int(length), 0
 }
 
-// TakePendingSync returns the bytes that Write has just written to a file with the flag Synced, or
-// else zeros. Before that write returns to the program, its engine must wait as for a sync, and
-// pass them to SyncRange. So a power loss can tear the write. As on Linux, the rest of the file
-// stays dirty.
+// TakePendingSync completes the simulation of O_SYNC and O_DSYNC. It returns the range that Write
+// has just written to a file with the flag Synced, or else zeros. Before that write returns to the
+// program, the caller must wait as long as a sync takes, and then pass the range to SyncRange. So a
+// power loss can tear the write. As on Linux, the rest of the file stays dirty.
 func (f *File) TakePendingSync() (from, to int64) {
 	from, to, f.pendingFrom, f.pendingTo = f.pendingFrom, f.pendingTo, 0, 0
 	return from, to

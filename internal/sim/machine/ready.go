@@ -1,8 +1,8 @@
 package machine
 
-// An engine asks about all sockets that goroutines wait for whenever a process wakes up, and a
-// coordinator has one for each peer. So a process remembers which sockets had nothing to read, and looks
-// at them again only after a change.
+// Whenever a simulated process wakes up, its poller asks about every socket that a goroutine waits
+// for. That can be many: the coordinator of a test has one for each peer. So a process marks the
+// sockets that had nothing to read as drained, and looks at them again only after a change.
 
 // Ready reports whether a socket has something to read, or room to write.
 func (p *Process) Ready(fd int32, read bool) bool {
@@ -12,6 +12,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 	if f := p.File(fd); f != nil && f.kind == pipe {
 		return f.pipeEvents()&(Readable.when(read)|Writable.when(!read)|Failed|Hangup) != 0
 	}
+	// Standard input and output may be a connection.
 	if fd < 2 {
 		fd = p.stdio
 	}
@@ -25,6 +26,7 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return !s.connecting && (s.room() > 0 || s.ended)
 	}
 	has := len(s.waiting) > 0 || len(s.queue) > 0 || len(s.in) > 0 || len(s.messages) > 0 || s.eof
+	// The descriptors of sockets begin at firstSocket+1.
 	p.drained[fd-firstSocket-1] = !has
 	return has
 }

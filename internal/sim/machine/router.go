@@ -9,16 +9,21 @@ import (
 	"peerlab.example/peerlab/internal/network/nat"
 )
 
-// This file has routers with NAT, and what they do to packets. router_stream.go has their
-// connections.
+// This file simulates NAT routers, each with one machine behind it, and what they do to UDP
+// packets. A mapping ties a private port to a public one, and ends after it has been idle. A router
+// of the kind Open lets anyone send to a mapped port. Other routers admit only packets from where
+// the machine has sent to, and a Strict one also picks a random public port for each destination.
+// TCP connections are handled in router_stream.go.
 
 // router does NAT for one machine.
 type router struct {
 	nat.Router
-	own, bypassAddr netip.Addr // see AddRouter
-	moves           int        // how often it has got a new address
-	resets          int        // how often it has forgotten its mappings
-	choices         uint64     // how often it has chosen a random port
+	// own is the private address of the machine behind it. Traffic with bypassAddr is not
+	// translated.
+	own, bypassAddr netip.Addr
+	moves           int    // how often it has got a new address
+	resets          int    // how often it has forgotten its mappings
+	choices         uint64 // how often it has chosen a random port
 
 	// ports has the public port of each flow from inside, and mappings the reverse.
 	ports    map[flow]uint16

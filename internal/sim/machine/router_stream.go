@@ -11,9 +11,11 @@ import (
 // That end has always opened the connection.
 type natMapping struct {
 	public netip.AddrPort // its address, as the other end sees it
-	resets int            // router.resets when the mapping was made
-	used   int64          // the time of the latest segment
-	idle   bool           // whether the mapping has ended for lack of segments
+	// resets is how often the router had been reset when it made the mapping. A later reset ends
+	// the mapping.
+	resets int
+	used   int64 // the time of the latest segment
+	idle   bool  // whether the mapping has ended for lack of segments
 }
 
 // router returns the router that translates this end of a connection, or nil.
@@ -67,7 +69,9 @@ func (s *Socket) expire() {
 	if s.unmapped() || s.dead || s.closed && (s.other.closed || s.other.dead) {
 		return
 	}
-	for _, end := range []*Socket{s, s.other} { // probes are not sent, but calculated
+	// Keep-alive probes also refresh the mapping. They are not really sent, so calculate when each
+	// end would have sent its latest one.
+	for _, end := range []*Socket{s, s.other} {
 		if !end.closed && !end.dead && (end == s || !end.cut) {
 			s.used = max(s.used, end.lastProbe())
 		}

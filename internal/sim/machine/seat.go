@@ -2,14 +2,16 @@ package machine
 
 import "slices"
 
-// processSeat is one of the numbers that Process.Seat hands out.
+// processSeat is a seat: a small number that identifies a running process. Unlike a process ID, it
+// is reused after the process has ended, but only for a process of the same kind.
 type processSeat struct {
 	kind   string
 	holder int32 // the ID of a process, or 0
 }
 
-// Seat gives a process a small number until it ends: the lowest that is free, and that no other kind of
-// process has had in this world. So it depends only on the run. A copy of the process has the same number.
+// Seat assigns a seat to the process until it ends, and returns its number. That is the lowest free
+// seat of this kind, or else a new one. So the number depends only on what has happened in this
+// world. When the world is copied, the copy of the process has the same seat.
 func (p *Process) Seat(kind string) int {
 	w := p.world
 	i := slices.Index(w.seats, processSeat{kind: kind})
@@ -27,5 +29,6 @@ func (p *Process) leaveSeat() {
 	}
 }
 
-// Lineage returns a comparable value that a world shares with its forks. Only one of these runs at a time.
+// Lineage returns a comparable value that identifies the world of a process together with all its
+// copies (World.Fork). Only one world of a lineage runs at a time.
 func (p *Process) Lineage() any { return p.world.progress }

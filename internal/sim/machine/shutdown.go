@@ -1,6 +1,7 @@
 package machine
 
-// sendLast sends the end of the stream or a reset, behind all data. flag is sendsEnd or sendsReset.
+// sendLast queues a FIN or a RST behind all data that this end has written. flag points to
+// s.sendsEnd for a FIN, or to s.sendsReset for a RST.
 func (s *Socket) sendLast(flag *bool) {
 	if w := s.machine.world; s.openStream() {
 		w.transit.Write(s.sending, s.held)
@@ -9,8 +10,8 @@ func (s *Socket) sendLast(flag *bool) {
 	}
 }
 
-// Shutdown ends one or both directions of a stream. Without reads, this end can still read what
-// has arrived. Without writes, the other end reaches the end of the stream.
+// Shutdown is shutdown(2). reads ends the receiving direction, but this end can still read what has
+// arrived. writes ends the sending direction, so the other end reaches the end of the stream.
 func (s *Socket) Shutdown(reads, writes bool) Errno {
 	if s.listens {
 		if reads { // that is how programs end a call of accept in another thread

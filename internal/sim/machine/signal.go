@@ -19,8 +19,8 @@ type SignalInfo struct {
 	Status       int32 // the exit code of that child, or its signal
 }
 
-// Signal sends a signal to a tree, such as 15 for SIGTERM. Without a handler, it ends a process or is
-// ignored, as for a Go program on Linux.
+// Signal sends a signal, such as 15 for SIGTERM, to a process and all its descendants. Without a
+// handler, it ends a process or is ignored, as for a Go program on Linux.
 func (p *Process) Signal(s int32) {
 	p.terminated = p.terminated || s == sigterm
 	for _, q := range p.Tree() {
@@ -55,7 +55,8 @@ func (p *Process) diesOf(s int32) bool {
 	return s == sigkill
 }
 
-// SendSignal is kill. If the signal is fatal to the sender, the engine must end it with KilledBy.
+// SendSignal is kill(2). fatal is true if the signal has killed the sender itself. The caller,
+// which is running that program, must then end it with the exit code KilledBy(s).
 func (p *Process) SendSignal(pid, s int32) (fatal bool, errno Errno) {
 	if s < 0 || s > LastSignal {
 		return false, EINVAL

@@ -2,6 +2,9 @@ package machine
 
 import "math/rand/v2"
 
+// This file counts the space that files use on a simulated disk, and decides what happens to a
+// write when the disk is full.
+
 // diskUsage is what files take on a disk.
 type diskUsage struct {
 	files  int64
@@ -23,6 +26,7 @@ func (n *inode) updateUsage() {
 	d, takes := n.disk, diskUsage{}
 	if n.links+n.users > 0 && n.stored() && n.kind != terminal {
 		takes = diskUsage{1, n.data.blocks.count(), n.data.blocks.countFilled()}
+		// A power loss could undo the file's removal, so its data stays in memory for now.
 	} else if len(d.journal) > 0 {
 		d.removed += n.accounted.filled
 	}
@@ -59,9 +63,10 @@ func (n *inode) room(from, to int64) int64 {
 
 // writable returns how many bytes of a write the disk accepts.
 //
-// If they do not all fit, Linux may write some or none, so the seed chooses. With the fault Full, a write
-// cannot use up the rest of the file's last block either, or a log of short records would seldom notice
-// the fault. The write is then cut as if that block ended within it.
+// If the bytes do not all fit, Linux may write some or none, so the seed chooses. With the injected
+// fault Full, a write that extends the file is cut short even if it would fit into the file's last
+// block. Otherwise, a log of short records would seldom notice the fault. It is cut at a random
+// point, as if a block ended there.
 func (p *Process) writable(n *inode, at, length int64) int64 {
 	room := n.room(at, at+length)
 	grows := at+length > max(n.data.size, n.data.reserved)
@@ -76,7 +81,9 @@ func (p *Process) writable(n *inode, at, length int64) int64 {
 		return room
 	}
 	bits := at | length | blockSize
-	step := bits & -bits // a block never ends within a record of 512 bytes at a multiple of 512
+	// step is the largest power of 2 that divides the offset, the length and the block size. A
+	// block can end only at a multiple of it, so an aligned record of 512 bytes is never split.
+	step := bits & -bits
 	return r.Int64N(length/step) * step
 }
 

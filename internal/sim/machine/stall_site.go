@@ -6,20 +6,23 @@ import (
 	"strings"
 )
 
-// StallSite is a place where a goroutine can stall: its innermost calls outside of the standard
-// library. One call would not do, because many programs take all their locks in one function.
+// StallSite is a place in a program where the fault "stall" can pause a goroutine. It is identified
+// by the innermost few calls outside of the standard library. One call would not do, because many
+// programs take all their locks in one function.
 type StallSite struct {
 	text   string // such as "store/db.go:21 < store/main.go:49"; empty if there is no such call
 	hash   uint64 // of text
 	inMain bool   // whether the innermost call is in the main module, and not in peerlab
 }
 
-// NewSite returns the site for the lines of some calls. Their files begin with import paths.
+// NewSite returns the site for a call stack. lines has a FILE:LINE for each call, the innermost
+// first, and each FILE begins with an import path.
 func NewSite(lines []string) StallSite {
 	const most = 4
 	if lines = slices.DeleteFunc(lines, isStandard); len(lines) == 0 {
 		return StallSite{}
 	}
+	// Only the paths of dependencies have a version, which follows an "@".
 	inMain := !strings.Contains(lines[0], "@") && !strings.HasPrefix(lines[0], "peerlab.example/peerlab/internal/") &&
 		!strings.HasPrefix(lines[0], "peerlab.example/peerlab/peer/")
 	var short []string
@@ -40,7 +43,8 @@ func NamedSite(text string) StallSite {
 }
 
 // stdlibDirs has the directories of the standard library whose code takes locks, or calls other
-// code. The lack of a dot does not distinguish them from a module such as "store".
+// code. They must be listed, because a user's module, such as "store", may also lack a dot in its
+// path.
 var stdlibDirs = strings.Fields(`bufio bytes compress context crypto database encoding expvar fmt html internal io iter log
 	maps math mime net os path reflect regexp runtime slices sort strings sync syscall text time unique vendor`)
 

@@ -34,7 +34,9 @@ func (n *inode) Stat() Stat {
 	switch n.kind {
 	case directory:
 		s.Type = TypeDir
-		if n.links > 0 && n.real == nil && n.mounted == nil && !n.generated { // 1 tells find(1) that the number is unknown
+		// A directory with mounted or generated entries has an unknown number of subdirectories. It
+		// reports 1 link, which tells find(1) not to rely on that number.
+		if n.links > 0 && n.real == nil && n.mounted == nil && !n.generated {
 			s.Links += 1 + uint64(n.subdirs) // its own "." and their ".."
 		}
 	case regular:

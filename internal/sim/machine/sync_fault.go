@@ -43,8 +43,9 @@ func (p *Process) SyncDelay(f *File) time.Duration {
 // SyncAllDelay is SyncDelay for SyncAll.
 func (p *Process) SyncAllDelay() time.Duration { return p.SyncDelay(&File{inode: p.Machine.Disk.root}) }
 
-// failSync is called before a sync of some blocks. It returns EIO if the disk is failing, or if a sync through
-// another open file has lost data since the previous one through f.
+// failSync is called before a sync of some blocks, and returns EIO if that sync must fail. It fails
+// if the disk is failing now. It also fails once after a sync through another open file of the same
+// inode has lost data.
 func (p *Process) failSync(f *File, r blockRange) Errno {
 	fails := f.disk.Failing && !f.exemptFromFaults()
 	if fails {
@@ -83,6 +84,8 @@ func (c *pageCache) loseDirty(r blockRange) (lost bool) {
 	if c.leastSize < durable.size { // a truncation is not lost, because it belongs to the journal
 		durable.resize(c.leastSize)
 	}
+	// Record each lost byte as the XOR of its cached and its durable value. toWrite applies that
+	// XOR again, and so writes the old value.
 	for extent := range c.dirty.extents(r) {
 		c.toWrite(extent).eachChange(extent, durable.blocks, func(index int64, _ string) {
 			difference := xor(c.data.blocks.get(index), durable.blocks.get(index))

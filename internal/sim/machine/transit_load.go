@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/network/transit"
 )
 
-// transitLoad is a packet, a stream or a handshake segment in transit. It implements transit.Load,
-// and never changes.
+// transitLoad is something that the simulated network carries: a UDP packet, one direction of a TCP
+// stream, or a segment of a handshake. Package transit decides when it arrives, or that it is lost.
+// It implements transit.Load, and never changes.
 type transitLoad struct {
 	world    *World
 	from, to netip.AddrPort
@@ -17,8 +18,9 @@ type transitLoad struct {
 	event    // what happens at its arrival
 }
 
-// Path implements transit.Load. A broadcast or multicast packet passes the uplink once, and then
-// each copy travels on its own.
+// Path returns the route of the load or, with back, the return path. A broadcast or multicast
+// packet travels in two stages. It passes the sender's uplink once (the kind outgoing), and then a
+// copy travels to each machine (the kind broadcast).
 func (t *transitLoad) Path(back bool) transit.Path {
 	w, from, to := t.world, t.from.Addr(), t.to.Addr()
 	if back {
@@ -44,6 +46,7 @@ func (w *World) deliverDue() {
 		t, _ := o.Load.(*transitLoad)
 		switch {
 		case o.What == transit.Lost:
+			// The loss of a "port unreachable" reply is not traced.
 			if t.kind != unreachable {
 				w.traceDelivery(Delivery{What: Dropped, Packet: t.channel == network.Packets, From: t.from, To: t.to, Fault: o.Fault})
 			}

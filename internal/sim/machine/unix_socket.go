@@ -5,7 +5,8 @@ import (
 	"slices"
 )
 
-// Unix sockets do not use the network. As on Linux, a connection or a message has arrived when its call returns.
+// This file simulates Unix sockets, which the names here call local. They do not use the network.
+// As on Linux, a connection or a message has arrived when its call returns.
 
 // LocalType is the type of a Unix socket, with its number on Linux.
 type LocalType uint8
@@ -20,7 +21,8 @@ const (
 // localState is the part of a socket that only the protocol Unix uses.
 type localState struct {
 	localType LocalType
-	messages  []Message // they divide stream.in
+	// messages marks the boundaries of the messages in the socket's buffer of received bytes.
+	messages []Message
 }
 
 // Message describes some bytes in a Unix socket.
@@ -134,8 +136,9 @@ func (s *Socket) localRoom() int {
 	return window - len(s.in) - perMessage*len(s.messages)
 }
 
-// ReceiveLocal reads a message, or from a stream up to the next one that passes descriptors. Unless it only
-// peeks, the caller must Drop those.
+// ReceiveLocal reads one message. From a stream, it reads several at once, but stops after one that
+// carries descriptors. Unless it only peeks, the caller must release those descriptors with
+// Machine.Drop.
 func (s *Socket) ReceiveLocal(b []byte, peeks bool) (n int, m Message, errno Errno) {
 	switch {
 	case len(s.messages) > 0:
@@ -163,7 +166,8 @@ func (s *Socket) ReceiveLocal(b []byte, peeks bool) (n int, m Message, errno Err
 	return n, m, 0
 }
 
-// consume removes some bytes, and at least one message or its descriptors.
+// consume removes size received bytes, and the messages that they belong to. A message that is only
+// partly read stays, but loses its descriptors.
 func (s *Socket) consume(size int) {
 	s.wakeSenders()
 	for s.in = s.in[size:]; size > s.messages[0].Size; s.messages = s.messages[1:] {

@@ -1,5 +1,5 @@
-// Package wasi is the engine that runs programs for GOOS=wasip1 on simulated machines. Each process is a
-// module instance of wazero, whose host functions call package machine.
+// Package wasi runs Go programs that were built for GOOS=wasip1 on simulated machines. Each process
+// is a module instance of wazero, whose host functions call package machine, the simulated kernel.
 //
 //	r, err := wasi.NewRuntime(ctx, cache)
 //	…
@@ -7,5 +7,6 @@
 //	…
 //	alice.Start(program, machine.Command{Args: []string{"server"}})
 //
-// Programs need the standard library of package guest. Comments here name the files of its overlay.
+// Programs must be built with the modified standard library of package guest. Paths such as
+// overlay/runtime in these comments refer to the files of that package.
 package wasi

@@ -7,6 +7,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
+// This file implements WASI's calls for open files on a simulated machine. In the table, a string
+// such as "iIii" gives the types of a function's parameters: i has 32 bits, and I has 64. Each
+// function gets them as arg, and returns 0 or an errno. It writes other results to the program's
+// memory, at the address out.
+
 // fileFunctions has the functions of WASI preview 1 for open files that Go uses.
 var fileFunctions = map[string]hostFunction{
 	"fd_read":              {"iiii", transfer((*machine.Process).Read, false)},
@@ -89,7 +94,8 @@ func (p *instance) fdClose(arg []uint64) uint64 {
 	return errnos[p.Process.Close(fd)]
 }
 
-// pendingSync and syncRange finish a write with O_SYNC.
+// pendingSync and syncRange finish a write with O_SYNC. The program asks for the range that it has
+// just written, waits as long as a sync takes, and then syncs that range.
 func (p *instance) pendingSync(f *machine.File, arg []uint64) uint64 {
 	out := arg[1]
 	from, to := f.TakePendingSync()
@@ -147,7 +153,8 @@ func (p *instance) fdFilestatSetSize(f *machine.File, arg []uint64) uint64 {
 	return errnos[p.Resize(f, size)]
 }
 
-// fdPrestatGet and fdPrestatDirName tell a program that starts which open file is the root directory.
+// fdPrestatGet and fdPrestatDirName describe the preopened directories to a starting program. There
+// is only one, the root.
 func (p *instance) fdPrestatGet(arg []uint64) uint64 {
 	fd, out := arg[0], arg[1]
 	if fd != machine.RootFD {

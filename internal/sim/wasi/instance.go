@@ -16,15 +16,19 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// instance implements machine.Instance.
+// instance is one simulated process that runs a WebAssembly program in wazero. It implements
+// machine.Instance.
 type instance struct {
 	*machine.Process
 	forkedState
-	from    *snapshot          // where to continue, or nil
-	module  api.Module         // nil until it runs
-	watched atomic.Value       // has the module for Stack
-	called  bool               // whether it has called the host; a module that has not may lack a memory
-	parts   map[int]api.Module // see load
+	// from is set in a copy of a process that has not run yet. It has the state to continue from.
+	from   *snapshot
+	module api.Module // nil until it runs
+	// watched also has the module, for the method Stack, which another goroutine calls.
+	watched atomic.Value
+	called  bool // whether it has called the host; a module that has not may lack a memory
+	// parts are the functions that were compiled on demand for this process, by their number.
+	parts map[int]api.Module
 }
 
 // forkedState is the part of an instance that Fork copies.
@@ -35,7 +39,9 @@ type forkedState struct {
 	requestedSizes map[uint64]int64 // by the address of a mapping, the size that the program has asked for
 	sites          *siteCache       // nil until the first stall
 
-	// Where the program keeps the variables that it shares with the host, or 0. See runtimeFunctions.
+	// These are the addresses of variables that the program's runtime shares with the simulation,
+	// or 0: its scheduling seed, its clock, and its count of goroutines. randomRegions has its
+	// random state.
 	paceAt, clockAt, usageAt uint64
 	randomRegions            []region
 }
@@ -94,13 +100,15 @@ type limitedMemory struct {
 }
 
 func (l limitedMemory) Reallocate(size uint64) []byte {
-	if p := l.instance; !p.UseMemory(int64(size)) && p.module != nil && p.from == nil { // wazero needs the first memory
+	// The limit does not apply while the module is being set up or restored, because wazero cannot
+	// do without that memory.
+	if p := l.instance; !p.UseMemory(int64(size)) && p.module != nil && p.from == nil {
 		return nil
 	}
 	return l.LinearMemory.Reallocate(size)
 }
 
-// CheckMemory does nothing; see limitedMemory.
+// CheckMemory does nothing, because limitedMemory checks the limit at each growth.
 func (*instance) CheckMemory(machine.MemoryLimits) {}
 
 func exitOf(err error) error {

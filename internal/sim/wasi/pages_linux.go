@@ -8,9 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// useHugePages asks Linux to move the compiled code into huge pages. A turn of a process runs a little
-// of many functions, which are spread over tens of megabytes. With small pages, finding them takes about a
-// tenth of the time. wazero does not tell where the code is, but no other executable memory lacks a file.
+// useHugePages asks Linux to move the code that wazero has compiled into huge pages. Each time that
+// a simulated process wakes up, it runs a little of many functions, which are spread over tens of
+// megabytes. With small pages, TLB misses then take about a tenth of the time. wazero does not tell
+// where its code is, but it is the only executable memory that is not backed by a file.
 //
 // It ignores errors, which only cost time. Linux before 6.1 refuses the request.
 func useHugePages() {

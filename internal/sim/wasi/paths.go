@@ -2,7 +2,9 @@ package wasi
 
 import "peerlab.example/peerlab/internal/sim/machine"
 
-// pathFunctions has the functions of WASI preview 1 for paths.
+// pathFunctions has the functions of WASI preview 1 for paths. A string such as "iiI" gives the
+// types of the parameters: i has 32 bits, and I has 64. Each function returns 0 or an errno, and
+// writes other results to the address out in the memory of the guest, the simulated program.
 var pathFunctions = map[string]hostFunction{
 	"path_open":               {"iiiiiIIii", (*instance).pathOpen},
 	"path_symlink":            {"iiiii", (*instance).pathSymlink},
@@ -23,7 +25,8 @@ func (p *instance) path(dir, name, size uint64) machine.Path {
 	return machine.Path{Dir: int32(dir), Name: string(p.bytes(name, size))}
 }
 
-// onPath is like onFile, for a host function whose first four parameters are a path.
+// onPath returns a host function whose first four parameters are a directory, lookup flags, and the
+// address and size of a path. It finds that file, and passes it to do, with all parameters.
 func onPath(do func(*instance, *machine.File, []uint64) uint64) func(*instance, []uint64) uint64 {
 	return func(p *instance, arg []uint64) uint64 {
 		path, lookup := p.path(arg[0], arg[2], arg[3]), arg[1]

@@ -14,6 +14,12 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 )
 
+// Compiling a large module with wazero is slow, so this file has two ways to compile less. First,
+// functions that have never run are replaced by stubs. When a stub is called, its function is
+// compiled as a small module of its own, a part. Second, versions of a program can share one
+// compiled module, the core. A second module, the rest, then adds what differs in this version.
+// Code in a core runs somewhat slower.
+
 // Program is a compiled program, which any number of machines can run.
 type Program struct {
 	runtime wazero.Runtime
@@ -27,11 +33,11 @@ type Program struct {
 	since time.Time                     // guarded by mu; when coreTime began
 }
 
-// compiledModules is the compiled result of wasm.Cache.Module. rest may be nil.
+// compiledModules has the compiled main module of a program. rest is nil unless that is a core.
 type compiledModules struct{ module, rest wazero.CompiledModule }
 
-// coreTime is how long a program uses a shared core (see package wasm). By then, the slower code
-// has cost about as much as compiling.
+// coreTime is how long a program uses a shared core, before it is compiled on its own. By then, the
+// slower code has cost about as much as compiling.
 const coreTime = time.Minute
 
 // Compile compiles a whole program from Go's linker. The program must not be stripped. The runtime
@@ -44,9 +50,9 @@ func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, e
 	return newProgram(ctx, r, source, source.With(source.Code(nil)), nil)
 }
 
-// CompileCached is like Compile, but it leaves the functions that earlier versions of the program
-// have not used until their first call. That changes nothing in a run. See wasm.Cache for the
-// directories.
+// CompileCached is like Compile, but functions that earlier versions of the program have not used
+// are compiled only at their first call. That changes nothing in a run. The directory own caches
+// files for this version of the program, and shared for all its versions.
 func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
 	source, err := wasm.Parse(program)
 	if err != nil {
@@ -55,6 +61,7 @@ func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, s
 	cache := wasm.OpenCache(source, own, shared)
 	module, rest := cache.Module()
 	p, err := newProgram(ctx, r, source, module, rest)
+	// The cached core may be damaged, so try again without it.
 	if err != nil && rest != nil && ctx.Err() == nil {
 		cache.DeleteCore()
 		module, rest = cache.Module()

@@ -58,7 +58,10 @@ func export(b wazero.HostModuleBuilder, functions map[string]hostFunction) {
 		for i, c := range f.params {
 			params[i] = map[rune]api.ValueType{'i': api.ValueTypeI32, 'I': api.ValueTypeI64}[c]
 		}
-		// random_get needs no time. It also loads functions, which must leave no trace in the guest's memory.
+		// A guest, the simulated program, advances a copy of the clock in its own memory, and
+		// takeClock reads that back and clears it. random_get skips this. It does not need the
+		// time, and it is also used to compile functions on demand, which must leave no trace in
+		// the guest's memory.
 		takesClock := name != "random_get"
 		b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(func(ctx context.Context, _ api.Module, stack []uint64) {
 			p := ctx.Value(instanceKey{}).(*instance)

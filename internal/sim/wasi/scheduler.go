@@ -10,8 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 )
 
-// runtimeFunctions has the host functions of overlay/runtime, and that of package inside. With the first
-// four, the guest says where it keeps variables that the host reads or writes.
+// runtimeFunctions has the host functions through which the simulation controls time, randomness
+// and scheduling in a guest, a simulated program with a modified Go runtime. With the first four,
+// the guest says where it keeps variables that the host reads or writes. "control" carries the
+// requests of the coordinator, the guest that runs the test (Process.Controls).
 var runtimeFunctions = map[string]hostFunction{
 	"random":  {"ii", (*instance).registerRandom},
 	"order":   {"i", (*instance).registerPace},
@@ -33,7 +35,9 @@ const tick = 50
 func (p *instance) clockTimeGet(arg []uint64) uint64 {
 	const realtime = 0
 	clock, out := arg[0], arg[2]
-	if !p.Controls || !p.Begun() { // Go's runtime does not start at the time 0
+	// The coordinator reads its clock for free, except during its start, because Go's runtime
+	// cannot start at the time 0.
+	if !p.Controls || !p.Begun() {
 		p.AdvanceTo(p.Now() + tick)
 	}
 	p.lendClock()
@@ -83,7 +87,8 @@ func (p *instance) registerRandom(arg []uint64) uint64 {
 	return 0
 }
 
-// renewRandom replaces the random numbers that Go's runtime has in memory, in each period.
+// renewRandom replaces the random state in the guest's memory whenever the process has begun a new
+// stream of random numbers, which happens at fixed intervals of virtual time.
 func (p *instance) renewRandom() {
 	if p.Renew() {
 		for _, r := range p.randomRegions {
@@ -106,8 +111,8 @@ func (p *instance) writeSchedulingState() {
 	}
 }
 
-// stall tells a goroutine for how long it must pause at its current call site; see
-// machine.Process.Visit.
+// stall implements the fault that pauses one goroutine. The guest calls it before a lock or a file
+// operation, with its call stack, and learns for how long it must sleep there.
 func (p *instance) stall(arg []uint64) uint64 {
 	goroutine, visits, call, stack, count, out := arg[0], arg[1], arg[2], arg[3], arg[4], arg[5]
 	pause := p.Visit(goroutine, p.siteOf(p.bytes(stack, 8*count)), visits, call)
@@ -124,7 +129,8 @@ func (p *instance) syncDelay(f *machine.File, arg []uint64) uint64 {
 
 // siteCache has the stall sites of a program that are known so far. Copies of a process share it.
 type siteCache struct {
-	table   int // see findFunctions
+	// table is the address of Go's table of functions in the guest's memory.
+	table   int
 	byCalls map[string]machine.StallSite
 }
 
@@ -151,8 +157,8 @@ func (p *instance) registerUsage(arg []uint64) uint64 {
 	return 0
 }
 
-// beginHeapMeasurement wakes the copy that machine.Process.LiveHeap has made, and tells it to
-// collect its garbage.
+// beginHeapMeasurement runs in a temporary copy of a process that measures its heap. It ends the
+// copy's poll with no events, and sets the flag that tells its runtime to collect the garbage.
 func (p *instance) beginHeapMeasurement() {
 	foundAt := p.poll[3]
 	p.put32(foundAt, 0, 0)

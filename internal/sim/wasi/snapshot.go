@@ -59,11 +59,13 @@ func (p *instance) snapshot() *snapshot {
 // function _start has not run.
 func (p *instance) resumeFromSnapshot(ctx context.Context) error {
 	s, module, memory := p.from, p.module, p.module.Memory()
+	// A page of WebAssembly has 64 KiB.
 	memory.Grow((s.size - memory.Size()) >> 16)
 	for i, value := range s.globals {
 		module.ExportedGlobal(wasm.GlobalName(i)).(api.MutableGlobal).Set(value)
 	}
 	p.Close()
+	// A copy that only measures its heap wakes at once. Any other continues the original's wait.
 	if p.Usage.Weighs {
 		p.beginHeapMeasurement()
 	} else if !p.wait() {

@@ -7,7 +7,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// socketFunctions has the host functions of overlay/net and overlay/syscall/machine_socket.go.
+// socketFunctions has the host functions through which a simulated program's modified package net
+// uses sockets. A string such as "iii" has one letter for each parameter of 32 bits.
 var socketFunctions = map[string]hostFunction{
 	"address":    {"i", (*instance).address},
 	"socket":     {"i", (*instance).socket},
@@ -22,7 +23,8 @@ var socketFunctions = map[string]hostFunction{
 	"send":       {"iiii", onSocket((*instance).send, sizeOrErrno(0, machine.EBADF))},
 }
 
-// onSocket is like onFile. If there is no such socket, the host function returns missing.
+// onSocket returns a host function whose first parameter is the descriptor of a socket. It passes
+// that socket to do, with all parameters. If there is no such socket, it returns missing.
 func onSocket(do func(*instance, *machine.Socket, []uint64) uint64, missing uint64) func(*instance, []uint64) uint64 {
 	return func(p *instance, arg []uint64) uint64 {
 		if s := p.Socket(int32(arg[0])); s != nil {
@@ -132,7 +134,8 @@ func (p *instance) join(s *machine.Socket, arg []uint64) uint64 {
 	return errnos[s.Join(group, 0, joins)]
 }
 
-// droppedBy is the host function that network/machine_wasip1.go describes.
+// droppedBy writes the JSON of the injected fault that has dropped the latest packet from a port.
+// It returns the full length of that JSON, or 0 if there is no such fault.
 func (p *instance) droppedBy(arg []uint64) uint64 {
 	port, buffer := uint16(arg[0]), p.bytes(arg[1], arg[2])
 	text := p.DroppedBy(port, len(buffer))

@@ -14,9 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/wasm"
 )
 
-// Go's code for WebAssembly has no program counter that the host could read. But each call puts its
-// return address on the goroutine's stack in linear memory, and the runtime's table of functions is in
-// that memory, too. An address is the number of a function, followed by the place in that function.
+// This file reads the call stack of a simulated program from outside, for example to show where it
+// loops. Go's code for WebAssembly has no program counter that the host could read. But each call
+// puts its return address on the goroutine's stack in linear memory, and the runtime's table of
+// functions is in that memory, too. The high bits of an address are the number of a function, and
+// the low bits are a resume point in that function.
 
 const resumePointMask = 1<<goabi.PlaceBits - 1
 
@@ -105,6 +107,7 @@ func (t funcTable) value(pc, field int) int {
 		if change == 0 && end > 0 {
 			break
 		}
+		// The change is zigzag-encoded.
 		value += change>>1 ^ -(change & 1)
 		if end += steps.number(); pc&resumePointMask < end {
 			return value

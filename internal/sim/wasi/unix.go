@@ -6,7 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// unixFunctions has the host functions of overlay/syscall and overlay/os/signal, for what WASI lacks.
+// unixFunctions has the Unix system calls that WASI lacks. A guest, a simulated program, calls them
+// from its modified packages syscall and os/signal. A string such as "iiII" gives the types of the
+// parameters: i has 32 bits, and I has 64.
 var unixFunctions = map[string]hostFunction{
 	"mkdir":       {"iiii", (*instance).mkdir},
 	"make_socket": {"iiii", (*instance).makeSocket},
@@ -27,6 +29,7 @@ var unixFunctions = map[string]hostFunction{
 	"lacks":       {"iiii", (*instance).lacks},
 }
 
+// lacks reports that the guest has asked for a feature that simulated machines do not support.
 func (p *instance) lacks(arg []uint64) uint64 {
 	call, errno := p.bytes(arg[0], arg[1]), p.bytes(arg[2], arg[3])
 	p.Lacks(machine.Feature{Call: string(call), Errno: string(errno)})
@@ -93,7 +96,8 @@ func (p *instance) pipe(arg []uint64) uint64 {
 	return p.put(out, uint64(r), uint64(w))
 }
 
-// mmap begins a mapping. The guest provides the memory for it, which may be less than it has claimed.
+// mmap begins a mapping. The guest allocates the memory itself, and passes its address and size.
+// claimed is the size that the program has asked for, which may be larger.
 func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
 	at, size, claimed, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
 	errno := f.CheckMap()

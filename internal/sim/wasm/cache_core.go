@@ -11,8 +11,10 @@ import (
 	"peerlab.example/peerlab/internal/lib/atomicfile"
 )
 
-// This file passes a core (see core.go) from one version of a program to the next. Each version has
-// a hard link to it, so the cache can delete the directory of any version.
+// This file lets the next version of a program reuse the compiled code of the previous one. A core
+// is a module that several versions share. Each version adds a small module, the rest, with the
+// functions that differ. Each version also has its own directory, with a hard link to the core, so
+// the directory of any version can be deleted.
 
 // DropCore makes Module return no more cores, which run about 15 % slower than other code.
 func (c *Cache) DropCore() { c.noCore = true }
@@ -24,8 +26,9 @@ func (c *Cache) DeleteCore() {
 	_ = os.Remove(coreFile(filepath.Dir(c.code)))
 }
 
-// fromCore is like Module, but it returns nil if no core fits. It prefers the core of this version
-// or of the latest one, because wazero has compiled that already.
+// fromCore returns a core and the rest for this version. rest is nil if no core fits. It prefers
+// the core of this version or of the latest one, because wazero has compiled that already.
+// Otherwise, it makes a new one.
 func (c *Cache) fromCore() (module, rest []byte) {
 	if len(c.used) == 0 || c.list == "" || c.noCore {
 		return nil, nil
@@ -50,28 +53,29 @@ func (c *Cache) fromCore() (module, rest []byte) {
 func coreFile(dir string) string { return filepath.Join(dir, fmt.Sprint("core-", codeVersion)) }
 
 // coreIn returns the core in a directory, and the rest for this version. rest is nil if the core is
-// missing or does not fit, or if it is stale and replaceable.
+// missing or does not fit. If the caller can replace the core, rest is also nil when runs have
+// needed many functions that the core lacks.
 func (c *Cache) coreIn(dir string, replaceable bool) (module, rest []byte) {
-	var k sharedCore
-	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&k) != nil || c.Stale() && replaceable {
+	var core sharedCore
+	if gob.NewDecoder(bytes.NewReader(c.read(coreFile(dir)))).Decode(&core) != nil || c.Stale() && replaceable {
 		return nil, nil
 	}
-	return k.Module, k.rest(c.module)
+	return core.Module, core.rest(c.module)
 }
 
 // makeCore makes a new core and saves it in a directory. rest is nil if the program is not fit for one.
 func (c *Cache) makeCore(dir string) (module, rest []byte) {
-	k := c.module.newCore(c.used)
-	if k == nil {
+	core := c.module.newCore(c.used)
+	if core == nil {
 		return nil, nil
 	}
-	if rest = k.rest(c.module); rest != nil {
+	if rest = core.rest(c.module); rest != nil {
 		var b bytes.Buffer
-		_ = gob.NewEncoder(&b).Encode(k) // cannot fail
+		_ = gob.NewEncoder(&b).Encode(core) // cannot fail
 		c.basis = len(c.used)
 		_ = c.write(coreFile(dir), b.Bytes())
 	}
-	return k.Module, rest
+	return core.Module, rest
 }
 
 // linkCore links a core and its compiled code into another directory. wazero does not tell the name of

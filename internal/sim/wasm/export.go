@@ -16,9 +16,11 @@ const (
 // GlobalName returns the name under which With exports a global variable.
 func GlobalName(i int) string { return fmt.Sprint("global", i) }
 
-// With returns the module for a machine. It has a result of Code, or the original code if that is nil.
-// It has no data, so an instance must begin with Memory. It also exports what a snapshot and a Part
-// need: the global variables, the function goabi.ResumeLoop, and the table.
+// With returns the module that a simulated machine runs. Its code section is code, or the original
+// one if code is nil. It has no data section, so the caller must initialize each instance with the
+// result of Memory. It also exports the global variables, the function goabi.ResumeLoop and the
+// function table. The host needs these to copy a paused process, and to add functions that it
+// compiles on demand.
 func (m *Module) With(code []byte) []byte {
 	w := append(make(writer, 0, len(m.original)), header...)
 	for _, s := range m.sections {
@@ -44,7 +46,8 @@ func (m *Module) moreExports(section []byte) (w writer) {
 		exports.with(kind, index)
 		count++
 	}
-	if m.known { // other modules have no parts
+	// Functions are compiled on demand only for supported versions of Go.
+	if m.known {
 		add(tableName, kindTable, 0)
 	}
 	add(goabi.ResumeLoop, kindFunction, m.index(goabi.ResumeLoop))

@@ -2,13 +2,16 @@ package wasm
 
 import "slices"
 
-// This file turns the jumps between the segments of a function into structured control flow. A
-// backward jump becomes a branch to a loop, and a forward jump a branch out of a block. WebAssembly
-// cannot jump into the middle of a loop. Such a jump, and a goroutine that resumes there, set
-// localPC and enter at the head of the loop, which dispatches on localPC.
+// Go's compiler divides a function into segments, which are runs of code that jumps enter only at
+// the beginning. The variable localPC says which segment runs next. This file turns the jumps
+// between segments into structured control flow. A backward jump becomes a branch to a loop, and a
+// forward jump a branch out of a block. WebAssembly cannot jump into the middle of a loop. Such a
+// jump, and a goroutine that resumes there, set localPC and enter at the head of the loop, which
+// dispatches on localPC.
 
-// findLoops sets the fields from and last of all segments. It extends loops that overlap, until one
-// contains the other.
+// findLoops sets two fields of each segment. from is the first segment that jumps to it, or -1 if a
+// goroutine may resume there. last is the final segment of the loop that begins there, or -1 if
+// none does. Loops that overlap are extended until one contains the other.
 func (f *funcRewriter) findLoops() {
 	all := f.segments
 	for s := range all {
@@ -60,6 +63,8 @@ func (f *funcRewriter) enteredBefore(p segmentRange, before int) bool {
 // writeRegion writes the whole function or the inside of a loop. To get into the middle of a
 // region, code sets localPC and goes to its beginning.
 func (f *funcRewriter) writeRegion(first, last int) {
+	// Divide the region into spans: single segments, and whole inner loops. A segment's field loop
+	// is nonzero once its loop has been opened, which means that it is the region itself.
 	var spans []segmentRange
 	for s := first; s <= last; s++ {
 		p := segmentRange{s, s}

@@ -2,10 +2,13 @@ package wasm
 
 import "slices"
 
-// Go's compiler reloads the stack pointer after each call, so wazero repeats its bounds checks for the
-// function's frame. But a stack moves only while its functions are unwound. So this pass computes the
-// lowest address of the frame once, in the variable base, and reads the highest one. Then wazero knows
-// that all addresses between them are valid. base includes room for one return address below the frame.
+// This file is a pass that removes bounds checks from accesses to a function's stack frame. Go's
+// compiler reloads the stack pointer after each call, so wazero repeats these checks. But a
+// goroutine's stack moves only while its functions are unwound. So this pass computes the lowest
+// address of the frame once, in a new variable called base, and reads the highest address. Then
+// wazero knows that all addresses between them are valid. base includes room for one return address
+// below the frame. The pass works on segments, which are runs of code that jumps enter only at the
+// beginning.
 
 // rebaseFrame rewrites all segments to use the variable base, and writes the code that sets it. It changes
 // nothing and returns false if the function uses the stack pointer in an unusual way.
@@ -27,6 +30,7 @@ func (f *funcRewriter) rebaseFrame(base int) bool {
 		all[s].code, highest = r.out, max(highest, r.highest)
 	}
 	f.segments, f.base, f.highest = all, base, highest
+	// Write: base = SP - (localPC < start of segment 1 ? size + returnAddress : returnAddress).
 	f.op(opGlobalGet, globalSP)
 	f.constant(size + returnAddress) // in the first segment
 	f.constant(returnAddress)        // in the others

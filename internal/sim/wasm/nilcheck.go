@@ -27,7 +27,8 @@ func (f *funcRewriter) isNilCheck(code []instruction) bool {
 	})
 }
 
-// shareNilChecks replaces each nilCheck with opPanicIf. It overwrites code.
+// shareNilChecks replaces each nilCheck with the pseudo-instruction opPanicIf, which keeps only its
+// return address. It overwrites code.
 func (f *funcRewriter) shareNilChecks(code []instruction) []instruction {
 	out := code[:0]
 	for len(code) > 0 {
@@ -43,7 +44,8 @@ func (f *funcRewriter) shareNilChecks(code []instruction) []instruction {
 	return out
 }
 
-// panicIf writes an opPanicIf.
+// panicIf writes the real code for an opPanicIf. That stores the return address in the variable
+// panicsAt, and branches to the shared call if the pointer is nil.
 func (f *funcRewriter) panicIf(i instruction) {
 	f.op(i.raw...)
 	f.with(opSet, f.panicsAt)

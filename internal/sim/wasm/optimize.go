@@ -29,10 +29,11 @@ type funcRewriter struct {
 	variables int    // the number of variables, including the parameter
 	added     []byte // the types of the variables that the passes have added
 
-	base     int         // the variable with the address of the frame, or 0
-	highest  int         // the largest offset from base in a load or a store
-	panicsAt int         // the variable with the return address for opPanicIf, or 0
-	shorts   map[int]int // see shortOf
+	base     int // the variable with the address of the frame, or 0
+	highest  int // the largest offset from base in a load or a store
+	panicsAt int // the variable with the return address for opPanicIf, or 0
+	// shorts maps a variable with a 64-bit pointer to the variable that has its low 32 bits.
+	shorts map[int]int
 }
 
 // The depths of the outermost blocks, which opUnwindIf and opPanicIf leave.
@@ -71,6 +72,7 @@ func (m *Module) optimize(body []byte) []byte {
 		f.sharedPanic()
 		f.op(opUnreachable)
 	}
+	// A function returns 1 to tell its caller that the stack is being unwound.
 	f.op(opEnd, opConst, 1, opEnd)
 	return f.writer
 }
@@ -159,9 +161,12 @@ func (d dispatch) cut(code []instruction, following int) (out, rest []instructio
 	out, depth := code[:0], 0
 	for n, i := range code {
 		at := len(out)
+		// For a branch that leaves the segment, outer says which block around all segments it
+		// targets.
 		switch outer := i.arg - depth - following; {
 		case i.op == opEnd && depth == 0:
 			return out, code[n+1:], true
+		// An "if" that has only a jump becomes a conditional jump.
 		case i.op == opEnd && at > 1 && out[at-2].is(opIf, void) && out[at-1].op == opJump:
 			out, i, depth = out[:at-2], instruction{op: opJumpIf, arg: out[at-1].arg}, depth-1
 		case i.op == opEnd:
@@ -173,6 +178,7 @@ func (d dispatch) cut(code []instruction, following int) (out, rest []instructio
 		case i.op != opBr && i.op != opBrIf, i.arg < depth: // stays in the segment
 		case outer < 0:
 			return nil, nil, false
+		// Setting localPC to a constant and branching to the outer loop is a jump.
 		case i.op == opBr && outer == d.loop && at > 1 &&
 			out[at-2].op == opConst && out[at-2].arg >= 0 && out[at-1].is(opSet, localPC):
 			out, i = out[:at-2], instruction{op: opJump, arg: d.table[min(out[at-2].arg, len(d.table)-1)]}

@@ -7,6 +7,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/goabi"
 )
 
+// Functions that seldom run are left out of a program's main module, to save compile time. A part
+// is a small module that adds such functions to a running process, by writing them into its
+// function table.
+
 // Part returns the name of function n, and a module that puts it into the table of a process. The
 // module imports that table, the memory, and the global variables from the result of With.
 func (m *Module) Part(n int) (name string, module []byte, err error) {
@@ -16,8 +20,10 @@ func (m *Module) Part(n int) (name string, module []byte, err error) {
 	return m.names[n], m.part([]int{n}, nil, nil), nil
 }
 
-// part returns a module with some ordinary functions. If start is not nil, the module also writes the pool
-// into the memory, and runs that code.
+// part returns a module with the given functions, which must have the usual signature of Go
+// functions. start and pool are set only for the module that completes a core, a main module that
+// versions of a program share. That module also writes pool, the addresses for this version, into
+// the memory, and runs the code in start.
 func (m *Module) part(functions []int, start, pool []byte) []byte {
 	var types, declared, elements, code, names writer
 	count := len(functions)

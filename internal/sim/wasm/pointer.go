@@ -39,6 +39,7 @@ func (f *funcRewriter) findPointers(code []instruction) []*pointer {
 			taken[0].highest = max(taken[0].highest, i.arg+widths[i.op-opLoad]-1)
 		case i.op == opSet, i.op == opTee:
 			delete(current, i.arg)
+		// This is a branch, a call or a growth of the memory.
 		case i.op <= opCallIndirect, i.op == opGrow, i.op >= opJump && i.op <= opPanicIf:
 			clear(current) // later offsets may be valid only if the code gets there
 			clear(operands)

@@ -7,15 +7,18 @@ import (
 	"peerlab.example/peerlab/internal/sim/goabi"
 )
 
-// The functions of a core read all addresses from a pool, so their code fits many versions of a program.
-// Each function has a slot for each address in its code, and then one for its own address.
+// A core is a compiled module that many versions of a program share. Addresses differ between
+// versions, so its functions read them from a table in memory, the pool. Each function has a slot
+// in the pool for each address in its code, and then one for its own address.
 const (
-	poolBegin = firstMark // a core leaves no marks
-	slot      = 4         // bytes
+	// The pool takes the place of the marks, the bytes with which other modules record that a
+	// function has run.
+	poolBegin = firstMark
+	slot      = 4 // bytes
 )
 
-// Gap returns how many bytes at the beginning of the memory the program does not use. They have the marks
-// or the pool.
+// Gap returns how many bytes at the beginning of the memory the program does not use. The marks or
+// the pool are stored there.
 func (m *Module) Gap() int {
 	gap := goabi.UnusedPerFunction * len(m.bodies)
 	for _, d := range m.data {
@@ -127,7 +130,8 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 			if i.op == opConst {
 				w.op(opWrap)
 			}
-		case i.op == opEnd && k < len(code)-1 && len(addresses) > 0: // see reassignBase
+		// Assign zero to itself. Otherwise, wazero forgets its bounds at the end of a block.
+		case i.op == opEnd && k < len(code)-1 && len(addresses) > 0:
 			w.op(opEnd)
 			w.with(opGet, zero)
 			w.with(opSet, zero)
@@ -138,7 +142,9 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 	return w
 }
 
-// pooledStub is like stub, but the slot at pool has the address of the function.
+// pooledStub returns a placeholder for a function of a core. It asks the host to compile the real
+// function, through the import with the index load, and then calls it. The slot at pool has the
+// address of that function.
 func pooledStub(load, pool int) []byte {
 	const index = 1 // the variable with its place in the table
 	w := writer{1, 1, i32, opGet, localPC, opConst, 0, opLoadShort, 1}
