@@ -11,6 +11,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
+// This file creates and ends the threads and processes of an unmodified program. Each exists twice:
+// as a real one, which the simulator (the host) holds under ptrace, and as a simulated one, which
+// has the ID that the program sees. Only one thread runs at a time. It "has the turn", and clearing
+// hasTurn lets the scheduler pick again.
+
 // processCalls has the calls that begin and end threads and processes.
 var processCalls = native.Table{
 	unix.SYS_CLONE:      partial((*thread).clone, "only as for a thread, `fork` or `vfork`"),
@@ -80,8 +85,8 @@ func (t *thread) clone(a args) int64 {
 	return int64(c.id)
 }
 
-// spawn makes a simulated child process for a real one, and returns its first thread. After vfork,
-// the caller waits until the child executes a program or exits.
+// spawn makes the simulated process for real, a new real child, and returns its first thread. After
+// vfork, the caller sleeps until the child executes a program or exits.
 func (t *thread) spawn(real tracee, isVfork bool) *thread {
 	var c *process
 	t.Flush()
@@ -120,8 +125,8 @@ func (t *thread) exitGroup(a args) int64 {
 	return 0
 }
 
-// exit ends a thread. If it is the first real thread, that only stays stopped, because the host
-// reads the memory of the process by its ID.
+// exit ends a thread. The first real thread of a process does not really exit, but stays stopped,
+// because the host reads the memory of the process through that thread's ID.
 func (t *thread) exit(a args) int64 {
 	if len(t.threads) == 1 {
 		return t.exitGroup(a)
@@ -132,7 +137,7 @@ func (t *thread) exit(a args) int64 {
 		t.real.reap()
 	}
 	t.releaseRobustList()
-	if t.clearedID != 0 {
+	if t.clearedID != 0 { // as for CLONE_CHILD_CLEARTID, on which pthread_join waits
 		store(t, t.clearedID, int32(0))
 		t.wake(t.futexAt(t.clearedID, true), 1, anyWaiter)
 	}

@@ -36,8 +36,9 @@ package traced
 
 import "io"
 
-// Program implements machine.Program. A process executes the file at the path Args[0] of its machine, and needs
-// machine.Command.SeesRealFiles.
+// Program implements machine.Program for unmodified executables. A process executes the file at the
+// path Args[0] on its simulated machine. Start it with machine.Command.SeesRealFiles, so that it
+// finds the real executable and its libraries.
 type Program struct {
 	// Log gets a line for each system call, unless it is nil. Two runs of a seed have the same lines.
 	Log io.Writer

@@ -10,8 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// Real threads never get signals. To run a handler, the host writes a signal frame onto the thread's
-// stack and changes its registers, as Linux would. It also implements rt_sigreturn, which undoes that.
+// The signals of an unmodified program are simulated, and its real threads never get any. To run a
+// handler, the simulator writes a signal frame onto the thread's stack and changes its registers,
+// as Linux would. It also implements rt_sigreturn, which undoes that.
 
 // signalStack is stack_t. Its size is 0 if a thread has none.
 type signalStack struct {
@@ -48,6 +49,7 @@ type userContext struct {
 	mask      signalSet
 }
 
+// savedRegs returns pointers to the registers, in the order of struct sigcontext.
 func savedRegs(r *unix.PtraceRegs) [18]*uint64 {
 	return [...]*uint64{
 		&r.R8, &r.R9, &r.R10, &r.R11, &r.R12, &r.R13, &r.R14, &r.R15,
@@ -110,6 +112,8 @@ func (t *thread) popFrame() {
 	native.FailOn(errno)
 }
 
+// describeAltStack returns the thread's alternate signal stack, with the flags that sigaltstack
+// reports.
 func (t *thread) describeAltStack() signalStack {
 	s := t.altStack
 	if s.size == 0 {

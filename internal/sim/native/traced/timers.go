@@ -12,7 +12,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// timerCalls has the timers that send signals, and the clocks for CPU time.
+// timerCalls has the system calls for the timers that send signals to an unmodified program, and
+// for its CPU time. Timers run in virtual time, and all times are nanoseconds.
 var timerCalls = native.Table{
 	unix.SYS_ALARM:            supported((*thread).setAlarm),
 	unix.SYS_SETITIMER:        partial((*thread).setitimer, cpuTimerLimit),
@@ -42,7 +43,7 @@ type timers struct {
 }
 
 type timer struct {
-	next, interval int64 // next is 0 unless it is set
+	next, interval int64 // next is the time of its next expiry, or 0 if it is disarmed
 	clock          int32
 	info           signalInfo // its number is 0 if it sends nothing
 	thread         int32      // that gets the signal, or 0 for the process
@@ -97,7 +98,7 @@ func (p *process) fireTimers() {
 		case tm.interval == 0:
 			tm.next, late = 0, 0
 		default:
-			late /= tm.interval
+			late /= tm.interval // from here on, the number of missed periods
 			tm.next += (late + 1) * tm.interval
 		}
 		p.fireTimer(tm, int32(min(late, math.MaxInt32)))
@@ -112,6 +113,7 @@ func (p *process) fireTimer(tm *timer, overruns int32) {
 		to, queue = p.threads[i], p.threads[i].threadPending
 	}
 	info := tm.info
+	// In the siginfo_t of a POSIX timer, pid is the timer's ID, and user counts its overruns.
 	if info.code == byTimer {
 		if i := slices.IndexFunc(queue, func(old signalInfo) bool { return old.code == byTimer && old.pid == info.pid }); i >= 0 {
 			queue[i].user += overruns + 1
@@ -214,12 +216,13 @@ func (t *thread) timerSettime(a args) int64 {
 
 func (t *thread) timerDelete(a args) int64 {
 	id := a[0]
-	t.timerAt(id)
+	t.timerAt(id) // fails the call if there is no such timer
 	t.posixTimers[uint32(id)] = nil
 	return 0
 }
 
-// isCPUClock includes the negative IDs, which are for a given process or thread.
+// isCPUClock reports whether a clock measures CPU time. Negative IDs are the CPU clocks of given
+// processes or threads.
 func isCPUClock(id int32) bool {
 	return id < 0 || id == unix.CLOCK_PROCESS_CPUTIME_ID || id == unix.CLOCK_THREAD_CPUTIME_ID
 }
