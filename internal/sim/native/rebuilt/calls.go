@@ -12,7 +12,12 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Kind describes the guests of this package.
+// This file handles the system calls of a guest: a Go program that was built for the simulation.
+// The guest writes each call into a wire.Header in shared memory, and the simulator writes the
+// answer there. If a call must wait, the answer tells the guest to let that goroutine sleep and
+// then repeat the call. Each such try is an "attempt".
+
+// Kind has the settings and system calls with which package native serves these guests.
 var Kind = &native.GuestKind{
 	Calls: native.NewCalls(hostCalls, threadCalls), RegionsAt: wire.HeaderAt, SharedFD: wire.SharedFD, HasPoller: true,
 }
@@ -41,8 +46,8 @@ func supported(h func(*instance, args) int64) native.Row { return native.Support
 // blockedCall is a call whose goroutine sleeps until its next attempt.
 type blockedCall struct {
 	native.Call
-	caller uint64
-	woken  bool // whether the guest knows that the sleep is over
+	caller uint64 // the address of the goroutine
+	woken  bool   // whether the guest knows that the sleep is over
 }
 
 // call makes one attempt at the guest's system call. It sets wire.Header.Next, and returns the result.
@@ -75,8 +80,9 @@ func (p *instance) resumeCall(caller, trap uint64) native.Call {
 	return p.NewCall(trap)
 }
 
-// wakeCalls adds the callers whose wait is over to wire.Header.Waits, which has count entries. It returns
-// the new count.
+// wakeCalls tells the guest which blocked calls can now be repeated. It appends their goroutines to
+// wire.Header.Waits, which has count entries, and returns the new count. If the whole process
+// sleeps in C code, only that caller can be woken.
 func (p *instance) wakeCalls(count int64) int64 {
 	h := p.header
 	for i := range p.blocked {
@@ -104,12 +110,12 @@ func (p *instance) exitGroup(a args) int64 {
 
 func (p *instance) sigaction(a args) int64 {
 	signal, action, oldAction := unix.Signal(int32(a[0])), a[1], a[2]
-	if signal == unix.SIGSEGV { // it comes from the real kernel
+	if signal == unix.SIGSEGV { // faults are real signals, so the real kernel needs the handler
 		p.HandlesFaults = p.HandlesFaults || action != 0
 		return p.RealSyscall(unix.SYS_RT_SIGACTION, a)
 	}
 	if action != 0 {
-		p.Ignores("")
+		p.Ignores("") // records for the user that the handler will never run
 	}
 	return native.Store(p.Process, oldAction, [4]uint64{})
 }
@@ -143,7 +149,8 @@ func (p *instance) futex(a args) int64 {
 	return p.Retry()
 }
 
-// callKinds is the value of wire.Header.Kinds.
+// callKinds tells the guest's runtime how to treat each system call: whether a goroutine can stall
+// before it, whether other goroutines may run around it, and whether it takes no time.
 var callKinds = func() (all [512]uint8) {
 	for trap, call := range native.StallCalls {
 		all[trap] = call | wire.KindSwitches
@@ -155,7 +162,8 @@ var callKinds = func() (all [512]uint8) {
 	} {
 		all[trap] = wire.KindSwitches
 	}
-	// How often an allocator makes these calls depends on the addresses that it gets.
+	// These take no time, because how often an allocator makes them depends on the addresses that
+	// it gets, and so could differ between runs.
 	for _, trap := range []int{unix.SYS_MMAP, unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE} {
 		all[trap] = wire.KindFree
 	}

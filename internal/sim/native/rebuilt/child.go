@@ -23,20 +23,23 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// childProcess is the real process of a guest.
+// childProcess runs a guest, a Go program that was built for the simulation, as a real child
+// process. The simulator and the guest take turns, so only one of them runs. They exchange system
+// calls and results through a header in shared memory, and each ends its turn by writing one byte
+// to a pipe.
 type childProcess struct {
 	native.Child
 	execArgs
 	header *wire.Header
 	shared *native.SharedFile // begins with the header
 	in     [2]int             // the ends of the pipe to the guest
-	out    [2]int             // and of that from it
+	out    [2]int             // the ends of the pipe from the guest
 
 	confined atomic.Bool // it has the seccomp filter, and the handlers of its signals
-	debugger *Debugger   // nil for a copy
+	debugger *Debugger   // nil without a debugger, and for a copy
 }
 
-// open makes the files of a child.
+// open makes the pipes and the shared memory.
 func (c *childProcess) open() error {
 	if err := cmp.Or(unix.Pipe2(c.in[:], unix.O_CLOEXEC), unix.Pipe2(c.out[:], unix.O_CLOEXEC)); err != nil {
 		return err
@@ -113,7 +116,8 @@ func (c *childProcess) fork(_ *machine.Process, shared *native.SharedFile) (gues
 	return copied, copied.copyOf(c)
 }
 
-// copyOf makes c a copy of a child that waits.
+// copyOf makes c a copy of a guest that waits for its turn. The original forks, and the new process
+// opens its own pipes and shared memory through our /proc/PID/fd.
 func (c *childProcess) copyOf(original *childProcess) error {
 	if original.RealPID() == 0 {
 		return os.ErrProcessDone
@@ -132,7 +136,8 @@ func (c *childProcess) copyOf(original *childProcess) error {
 		return unix.Errno(-pid)
 	}
 	c.SetRealPID(int(pid))
-	// The copy opens our end of its pipe, so that end cannot show whether it has exited.
+	// Wait for the copy's first byte. We still hold the pipe's write end, so a read would not
+	// notice if the copy exits. So poll for that, too.
 	for answer := []unix.PollFd{{Fd: int32(c.out[0]), Events: unix.POLLIN}}; ; {
 		if n, _ := unix.Poll(answer, 100); n > 0 && c.await() {
 			return nil
@@ -161,7 +166,8 @@ func transferByte(trap uintptr, fd int) bool {
 	}
 }
 
-// runJob gives a waiting guest a job such as wire.DoFork, and returns the result.
+// runJob gives a waiting guest a job such as wire.DoFork, lets it run, and returns the job's
+// result.
 func (c *childProcess) runJob(next uint64) int64 {
 	if c.header.Next = next; !c.Turn() {
 		return -int64(unix.ESRCH)
@@ -170,7 +176,8 @@ func (c *childProcess) runJob(next uint64) int64 {
 	return c.header.Result
 }
 
-// RealSyscall implements native.Guest. It keeps the answer to the guest's own call, which may be ready.
+// RealSyscall makes the guest execute a system call on the real kernel. It implements native.Guest.
+// The header may already have the answer to the guest's own call, so it restores that afterwards.
 func (c *childProcess) RealSyscall(trap uint64, a args) int64 {
 	if c.RealPID() == 0 {
 		return native.Status(unix.ESRCH)

@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/seccomp"
 )
 
-// cloneFlags returns the flags for starting the process. Unless it is to be debugged, they hide it
-// from a debugger of the host, which would load the symbols of each process.
+// cloneFlags returns the flags for starting a simulated program's process. Unless that program is
+// to be debugged, they hide it from a debugger of the simulator, which would otherwise load the
+// symbols of each new process.
 func (c *childProcess) cloneFlags() uintptr {
 	if c.debugger == nil {
 		return unix.CLONE_UNTRACED
@@ -17,8 +18,9 @@ func (c *childProcess) cloneFlags() uintptr {
 	return 0
 }
 
-// debugFilter returns the part of the seccomp filter that precedes guestFilter. Under a debugger,
-// it keeps the real process from exiting; see Debugger.
+// debugFilter returns rules that go before the program's seccomp filter. Under a debugger, they
+// intercept exit_group, so that the real process stays alive. Delve cannot set a breakpoint at a
+// line once a process with that line has exited.
 func (c *childProcess) debugFilter() seccomp.Filter {
 	if c.debugger == nil {
 		return nil

@@ -33,11 +33,11 @@ import (
 	"errors"
 )
 
-// ErrNeedsProcess stops a world in which a guest has done something that a slot does not allow. Repeat the
-// run without Program.InSlot.
+// ErrNeedsProcess aborts a simulation in which a program ran inside this process, in a slot, and
+// has done something that only a real process can do. Repeat the run without Program.InSlot.
 var ErrNeedsProcess = errors.New("a program has mapped or protected memory in a way that needs a process of its own")
 
-// Program implements machine.Program.
+// Program is an executable that was built for native machines. It implements machine.Program.
 type Program struct {
 	File string
 	// CoverDir is the real directory for the coverage of each process, or "".
@@ -47,11 +47,11 @@ type Program struct {
 	// InSlot lets the program run inside this process, if everything else allows that.
 	InSlot bool
 
-	build *buildinfo.BuildInfo // see mainModule
+	build *buildinfo.BuildInfo // read from File on first use
 }
 
-// Debugger keeps the real processes of ended guests, which never get another turn. Delve cannot set a
-// breakpoint at a line once a process with that line has exited.
+// Debugger keeps the real processes of exited programs alive, although they never run again. Delve
+// cannot set a breakpoint at a line once a process with that line has exited.
 type Debugger struct{ ended []func() }
 
 // Close kills those processes.
@@ -61,7 +61,7 @@ func (d *Debugger) Close() {
 	}
 }
 
-// RaceError is machine.Process.Exit after a data race.
+// RaceError is the exit error of a process that the race detector has stopped.
 type RaceError struct{ Report string }
 
 func (e *RaceError) Error() string { return e.Report }

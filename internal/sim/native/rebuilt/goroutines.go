@@ -13,8 +13,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Goroutines lists the goroutines of a paused guest for a sim.Census, without any effect on the
-// run. It returns nil while the whole guest sleeps in C code.
+// Goroutines lists the goroutines of a paused simulated program, for the detection of leaks. It
+// does not affect the run. Each is described by its place in the user's code, and those without one
+// are left out. It returns nil while the whole program sleeps in C code.
 func (p *instance) Goroutines() (all []sim.Goroutine) {
 	if p.wholeProcessSleeps {
 		return nil
@@ -23,6 +24,8 @@ func (p *instance) Goroutines() (all []sim.Goroutine) {
 		return nil
 	}
 	h := p.header
+	// After OrderList, the program makes one SysGoroutine call for each goroutine, with its stack
+	// in Text and its start time in Arg[0]. Turn runs the program until its next call.
 	for h.Order, h.Next = wire.OrderList, wire.DoReturn; p.Turn() && h.Trap == wire.SysGoroutine; {
 		if function, place, found := stacks.UsersLine(unix.ByteSliceToString(h.Text[:]), p.program.mainModule()); found {
 			all = append(all, sim.Goroutine{Function: function, Place: place, Started: time.Duration(h.Arg[0])})

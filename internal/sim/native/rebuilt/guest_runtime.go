@@ -15,15 +15,20 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// guestRuntime is where a guest really runs: in a child process, or in a slot. slot.Guest documents
-// the exported methods.
+// guestRuntime is where a simulated Go program (a guest) really runs: in a child process, or, which
+// is faster, in a "slot", a range of addresses inside this process. The guest and the simulator
+// take turns, and exchange system calls through a header in shared memory.
 type guestRuntime interface {
 	native.Guest
 	Header() *wire.Header
+	// Activate brings the guest's memory back after others have run. With lostFiles, the caller
+	// must map the guest's files again.
 	Activate() (lostFiles bool, err error)
+	// Turn runs the guest until its next system call. It returns false if the guest has ended.
 	Turn() bool
 	Stack() string
 	CheckMemory(machine.MemoryLimits)
+	// Reap kills the guest unless it has exited, and returns its status.
 	Reap() unix.WaitStatus
 	Close()
 
@@ -48,10 +53,11 @@ const heapMinimum, stackSize = 32 << 20, 16 << 10
 // that, because the pages that an earlier guest has left there count as memory.
 func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory >= 1<<30 }
 
-// newRuntime returns a slot for a process if possible, or else a child process.
+// newRuntime returns a slot for a process if possible, or else a child process. seat is the index
+// of that slot.
 func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
 	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
-	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // in each build, so that all have the same run
+	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // also without -race, so that the run is the same
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
 		c.env = append(c.env, name+"="+of.Env[name])
 	}
@@ -64,6 +70,8 @@ func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.Share
 	return &childProcess{execArgs: c, shared: shared, debugger: p.Debugger}
 }
 
+// ownerOf returns what a slot needs from the simulated process: the file behind its mappings, and a
+// way to abort the run if the guest turns out to need a real process.
 func ownerOf(p *machine.Process, shared *native.SharedFile) slot.Owner {
 	return slot.Owner{Shared: shared, GiveUp: func() { p.Abort(ErrNeedsProcess) }}
 }

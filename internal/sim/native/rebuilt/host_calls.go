@@ -19,7 +19,8 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// hostCalls has the system calls that only the simulation has. Package wire documents them.
+// hostCalls has the system calls that Linux does not have. With them, the changed Go runtime of a
+// simulated program (a guest) talks to the simulator (the host).
 var hostCalls = native.Table{
 	wire.SysBegin:        supported((*instance).sysBegin),
 	wire.SysWait:         supported((*instance).sysWait),
@@ -37,6 +38,8 @@ var hostCalls = native.Table{
 	wire.SysAddress:      supported((*instance).sysAddress),
 }
 
+// sysBegin is called before the guest initializes its packages. A guest in a child process now gets
+// its seccomp filter. trusted is the address of the only function that may call the real kernel.
 func (p *instance) sysBegin(a args) int64 {
 	trusted, hasC, handlesFaults := a[0], a[1] != 0, a[2] != 0
 	p.HandlesFaults = handlesFaults
@@ -44,6 +47,7 @@ func (p *instance) sysBegin(a args) int64 {
 	if !isProcess {
 		return 0
 	}
+	// Fail early if the host cannot read the guest's memory.
 	p.AbortOnError("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
 	p.AbortOnError("install a seccomp filter", c.installFilter(trusted))
 	if hasC {
@@ -52,13 +56,16 @@ func (p *instance) sysBegin(a args) int64 {
 	return 0
 }
 
-// sysFault gets the address of a SIGSEGV. It returns 0 if the guest can repeat its instruction.
+// sysFault gets the address of a SIGSEGV. Mapped files are read-only until their first write, so it
+// tries to make the address writable. It returns 0 if the guest can then repeat its instruction.
 func (p *instance) sysFault(a args) int64 {
 	address := a[0]
 	native.Require(p.OpenWindows(address, 1), unix.EFAULT)
 	return 0
 }
 
+// sysSyncDelay returns the nanoseconds by which a slow disk delays a call, given its number and its
+// first and third argument.
 func (p *instance) sysSyncDelay(a args) int64 {
 	trap, first, third := a[0], a[1], a[2]
 	return p.DiskDelay(trap, args{0: first, 2: third})
@@ -80,8 +87,9 @@ func (p *instance) sysAddress(a args) int64 {
 	return native.Store(p.Process, at, p.Machine.Address().As4())
 }
 
-// sysStall returns the nanoseconds for which a goroutine must stall. For an unknown stack, it
-// returns -1, and the guest repeats the call with that stack in wire.Header.Text.
+// sysStall returns the nanoseconds for which a fault pauses a goroutine at its current place. stack
+// is a hash of that place. If the hash is new, it returns -1, and the guest repeats the call with
+// the stack trace in wire.Header.Text.
 func (p *instance) sysStall(a args) int64 {
 	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
 	if described {
@@ -112,9 +120,9 @@ func (p *instance) sysControl(a args) int64 {
 	return int64(uint32(p.Control(op, name, text)))
 }
 
-// sendFinalOrder gives the guest a wire.Header.Order, and runs it until it exits. If it waits in C,
-// it must first get back to Go. Its ordinary system calls fail meanwhile, so that the world does
-// not change.
+// sendFinalOrder tells the guest to write its coverage or to measure its heap, and runs it until it
+// exits. If it waits in C, it must first get back to Go. Its ordinary system calls fail meanwhile,
+// so that the simulation does not change.
 func (p *instance) sendFinalOrder(order uint64) {
 	const maxCalls = 10_000
 	h := p.header

@@ -15,8 +15,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// A guest has two seccomp filters. It inherits loaderFilter, and installs guestFilter before it
-// initializes its packages.
+// Two seccomp filters keep a simulated Go program (a guest) from the real files and network. Its
+// process inherits loaderFilter, and installs the stricter guestFilter before it initializes its
+// packages.
 
 // inProgram applies filters only to calls from the executable's own code. Unlike shared libraries,
 // that is in the lowest 4 GiB.
@@ -29,7 +30,7 @@ func inProgram(then ...seccomp.Filter) seccomp.Filter {
 func loaderFilter() seccomp.Filter {
 	const changes = unix.O_ACCMODE | unix.O_CREAT | unix.O_TRUNC
 	return slices.Concat(
-		inProgram(seccomp.OnCalls(seccomp.Allow, unix.SYS_OPEN)), // for wire.DoFork
+		inProgram(seccomp.OnCalls(seccomp.Allow, unix.SYS_OPEN)), // a forked copy opens its pipes
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(1), changes, []uint32{0}, seccomp.Allow), unix.SYS_OPEN),
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(2), changes, []uint32{0}, seccomp.Allow), unix.SYS_OPENAT),
 		seccomp.OnCalls(seccomp.Refuse, unix.SYS_OPEN, unix.SYS_OPENAT, unix.SYS_OPENAT2, unix.SYS_CREAT, unix.SYS_TRUNCATE,
@@ -42,10 +43,13 @@ func loaderFilter() seccomp.Filter {
 		seccomp.Allow)
 }
 
-// guestFilter lets a guest manage its memory and its signals, and turns its other calls into SIGSYS.
-// Only the function at the address trusted can make any call. Package slot must answer the same calls.
+// guestFilter lets a guest manage its anonymous memory and its signals. It turns other calls into
+// SIGSYS, whose handler passes them to the simulator. Only the function at the address trusted can
+// make any real call. filesAt is where simulated files are mapped.
+//
+// Package slot, which runs guests without a process, must emulate the calls that this allows.
 func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
-	const alignment = 32 // of functions; that one makes its call within so many bytes
+	const alignment = 32 // the trusted function makes its call within its first 32 bytes
 	const kinds = unix.MAP_ANONYMOUS | unix.MAP_SHARED
 	inMappedFile := slices.Concat(
 		seccomp.IfWithin(filesAt, slot.FilesSize, seccomp.Trap), seccomp.IfWithin(wire.HeaderAt, native.RegionsSize, seccomp.Trap))
@@ -55,7 +59,7 @@ func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
 			seccomp.OnCalls(seccomp.Allow, unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX)), // C must not block SIGSYS
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(3), kinds, []uint32{unix.MAP_ANONYMOUS}, seccomp.Allow), unix.SYS_MMAP),
 		seccomp.OnCalls(slices.Concat(inMappedFile, seccomp.Allow), unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE),
-		seccomp.OnCalls(seccomp.If(seccomp.Arg(0), uint32(unix.SIGSEGV), seccomp.Trap), unix.SYS_RT_SIGACTION), // see native.Process.PreventFaults
+		seccomp.OnCalls(seccomp.If(seccomp.Arg(0), uint32(unix.SIGSEGV), seccomp.Trap), unix.SYS_RT_SIGACTION), // the simulator must know
 		seccomp.OnCalls(seccomp.Allow, unix.SYS_BRK, unix.SYS_SCHED_YIELD, unix.SYS_EXIT_GROUP,
 			unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK, unix.SYS_RESTART_SYSCALL),
 		seccomp.Trap)

@@ -7,5 +7,6 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// Instance must not be called, because native.Check fails.
+// Instance panics, because only linux/amd64 can run these programs. Callers first ask native.Check,
+// which fails here.
 func (*Program) Instance(*machine.Process) machine.Instance { panic(native.Check()) }

@@ -13,13 +13,16 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// vdsoCalls has the functions with which C gets real times and random numbers without a system call.
+// vdsoCalls has the functions of Linux's vDSO, with which C code would get the real time and real
+// random numbers without a system call, and so bypass the simulation. It maps each to its system
+// call.
 var vdsoCalls = map[string]uint16{
 	"__vdso_clock_gettime": unix.SYS_CLOCK_GETTIME, "__vdso_gettimeofday": unix.SYS_GETTIMEOFDAY,
 	"__vdso_time": unix.SYS_TIME, "__vdso_getrandom": unix.SYS_GETRANDOM, "__vdso_getcpu": unix.SYS_GETCPU,
 }
 
-// disableVDSO replaces those functions with system calls, in the way that a debugger sets a breakpoint.
+// disableVDSO overwrites those functions in the child, so that they make system calls. It writes
+// through /proc/PID/mem, as a debugger does for a breakpoint.
 func (c *childProcess) disableVDSO() error {
 	base, err := vdsoOf(c.RealPID())
 	if base == 0 {

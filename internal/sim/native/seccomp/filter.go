@@ -8,7 +8,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Filter is a part of a BPF program. Unless it returns, the next part runs.
+// Filter is a part of a seccomp BPF program. Parts are concatenated: unless one returns a verdict,
+// the next one runs.
 type Filter = []unix.SockFilter
 
 // Field is the offset of 32 bits in struct seccomp_data.
@@ -35,7 +36,8 @@ var (
 	Refuse = Filter{{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.ENOSYS)}}
 )
 
-// IfBits runs filters if some bits of a field have one of the values.
+// IfBits returns a filter that runs then if field&mask is one of the values, and skips it
+// otherwise.
 func IfBits(field Field, mask uint32, values []uint32, then ...Filter) Filter {
 	f := Filter{{Code: unix.BPF_LD | unix.BPF_ABS, K: uint32(field)}, {Code: unix.BPF_ALU | unix.BPF_AND, K: mask}}
 	for i, v := range values {

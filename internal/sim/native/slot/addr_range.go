@@ -10,12 +10,13 @@ import (
 // addrRange is a range of addresses.
 type addrRange struct {
 	at, end    uint64
-	protection uint64 // only in kernelState.mappings
+	protection uint64 // such as PROT_READ; 0 if it is not tracked
 }
 
 func (r addrRange) size() uint64 { return r.end - r.at }
 
-// contains reports whether a range is within r. It allows any numbers, because they come from a guest.
+// contains reports whether the size bytes from at are within r. It cannot overflow, because its
+// arguments come from the simulated program, and may be anything.
 func (r addrRange) contains(at, size uint64) bool {
 	return r.at <= at && at < r.end && size <= r.end-at
 }
@@ -43,7 +44,8 @@ func (all addrRanges) without(cut addrRange) (rest addrRanges) {
 	return rest
 }
 
-// with adds a range, which replaces what it overlaps, and joins equal neighbors.
+// with adds a range, which replaces what it overlaps. It joins adjacent ranges with the same
+// protection.
 func (all addrRanges) with(added addrRange) (joined addrRanges) {
 	all = append(all.without(added), added)
 	slices.SortFunc(all, func(a, b addrRange) int { return cmp.Compare(a.at, b.at) })

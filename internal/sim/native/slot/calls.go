@@ -8,9 +8,15 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
-// A guest that runs as a process sends a few system calls to the real kernel, mainly for memory and
-// signals. This file emulates them for a guest in a slot. It must answer exactly those that
-// guestFilter in package rebuilt allows, or the two would have different runs.
+// A guest is a simulated Go program. It runs either as a child process, or in a "slot", a range of
+// addresses inside this process. As a process, it sends a few system calls to the real kernel,
+// mainly for memory and signals. This file emulates these for a guest in a slot. It must answer
+// exactly those that guestFilter in package rebuilt allows, or the two would have different runs.
+//
+// After the program itself, a slot has three areas: the memory of Go's runtime from runtimeOffset,
+// the program's own anonymous mappings from mappingsOffset, and mapped files from filesOffset. For
+// what a slot cannot emulate, requireProcess ends the guest, and the run must be repeated with
+// processes.
 
 // kernelState is what a kernel would know about the guest. Its slices never change in place, so an
 // assignment copies it.
@@ -25,7 +31,7 @@ type kernelState struct {
 
 	actions     [32]signalAction
 	signalStack addrRange
-	begun       bool // whether the guest has called wire.SysBegin, where a process gets its filter
+	begun       bool // its runtime has started; from then on, a process would be filtered
 }
 
 // emulateSyscall handles a SYSCALL instruction of the guest. handled is false if the call is for
@@ -104,7 +110,7 @@ func (g *Guest) mapForRuntime(at, size, protection uint64) int64 {
 func (g *Guest) sigaction(a args) int64 {
 	signal, from, to := a[0], a[1], a[2]
 	if signal >= uint64(len(g.slot.actions)) {
-		return 0 // it never comes
+		return 0 // a guest never gets such a signal
 	}
 	old, errno := g.slot.actions[signal], unix.Errno(0)
 	if from != 0 {
@@ -120,7 +126,7 @@ func (g *Guest) sigaction(a args) int64 {
 func (g *Guest) RealSyscall(trap uint64, a args) int64 {
 	s, at, size, mmapFlags := g.slot, a[0], native.WholePages(a[1]), a[3]
 	switch {
-	case g.ended || s.filesOwner != g: // Activate will ask for all files again
+	case g.ended || s.filesOwner != g: // an inactive guest maps its files again later
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)
@@ -194,7 +200,7 @@ func (g *Guest) changeMapping(trap uint64, a args) int64 {
 	case trap == unix.SYS_MREMAP:
 		return g.requireProcess()
 	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
-		return native.Status(unix.ENOMEM) // Linux would change a part
+		return native.Status(unix.ENOMEM) // the range has a hole; Linux would still change a part
 	}
 	result := realCall(trap, a)
 	if result == 0 && trap == unix.SYS_MUNMAP {

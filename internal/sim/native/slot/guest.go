@@ -14,17 +14,20 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// Guest is a program in a slot. It implements native.Guest. Its copies share the slot; see
-// Activate.
+// Guest is a simulated Go program that runs in a slot, a range of addresses inside this process
+// (the host). The two take turns on one thread. Guest implements native.Guest.
+//
+// When the simulation is copied, the copies of a guest share its slot. Only one has its memory
+// there, and Activate swaps them.
 type Guest struct {
 	slot  *slot
 	owner Owner
-	saved *snapshot // nil while it is in slot.residents
+	saved *snapshot // its memory while that is not in the slot, or else nil
 
 	hasFiles bool // whether it has ever mapped a file
 	ended    bool
 	status   unix.WaitStatus
-	resident int64 // see Resident
+	resident int64 // the bytes of memory that checkMemory has last counted
 
 	// Other goroutines only leave requests here, which Turn serves. Otherwise they could read the
 	// memory of a guest while a copy replaces it.
@@ -44,8 +47,8 @@ type Owner struct {
 type Request struct {
 	File      string
 	Args, Env []string
-	Seat      int // see machine.Process.Seat
-	Lineage   any // see machine.Process.Lineage
+	Seat      int // the index of its slot
+	Lineage   any // identifies a simulation together with its copies
 	Owner     Owner
 }
 
@@ -58,7 +61,7 @@ func NewGuest(r Request) *Guest {
 	if s == nil {
 		return nil
 	}
-	// A fork of the world may have a guest in this slot, even one with another program.
+	// The slot can load another program only if no copy of the simulation has a guest in it.
 	if !s.hasProgram(r.File) && (s.users > 1 || s.load(r.File) != nil) {
 		s.release()
 		return nil
@@ -95,7 +98,8 @@ func (g *Guest) Close() {
 	s.release()
 }
 
-// Header returns the header in the slot. It is that of g only after g.Activate.
+// Header returns the shared memory through which the guest makes system calls. It is that of g only
+// after g.Activate.
 func (g *Guest) Header() *wire.Header { return g.slot.header() }
 
 // Turn lets the guest run until its next system call. It returns false if the guest has ended.
@@ -103,7 +107,7 @@ func (g *Guest) Turn() bool {
 	s, c := g.slot, g.slot.control()
 	for g.checkMemory(); !g.ended; g.checkMemory() {
 		c.frameSize = 0
-		if enter(c); c.frameSize == 0 {
+		if enter(c); c.frameSize == 0 { // no signal has stopped it, so it has made a call
 			s.begun = s.begun || s.header().Trap == wire.SysBegin
 			return true
 		}
@@ -166,8 +170,9 @@ func (g *Guest) Stack() string {
 	return ""
 }
 
-// sampleStack is called when a signal of the host has interrupted the guest. Go's scheduler sends one
-// to each goroutine that has run for 10 ms.
+// sampleStack is called when a signal of the host has interrupted the guest. Go's scheduler sends
+// one to each goroutine that has run for 10 ms. It collects the stack trace that the guest has
+// written, and, on request, signals the guest to write another.
 func (g *Guest) sampleStack(f *signalFrame) {
 	s := g.slot
 	if !s.begun || s.signalStack.contains(f.sp, 0) {
@@ -186,7 +191,8 @@ func (g *Guest) sampleStack(f *signalFrame) {
 // goroutine may call it.
 func (g *Guest) CheckMemory(allowed machine.MemoryLimits) { g.allowed.Store(&allowed) }
 
-// checkMemory serves a pending request of CheckMemory. It counts as native.Child.CheckMemory does.
+// checkMemory serves a pending request of CheckMemory. It counts the guest's touched pages, and its
+// mapped files beyond allowed.Mapped.
 func (g *Guest) checkMemory() {
 	if g.allowed.Load() == nil || g.ended {
 		return
@@ -232,7 +238,8 @@ func (g *Guest) access(at uint64, size int, use func([]byte)) (errno unix.Errno)
 	return 0
 }
 
-// owns reports whether a range can be memory of the guest. A write outside of kernelState.used would survive a reset.
+// owns reports whether the host may access a range for the guest. That excludes the runtime's
+// unused memory, since a write there would not be undone for the next guest.
 func (g *Guest) owns(at, size uint64) bool {
 	s := g.slot
 	return slices.ContainsFunc(s.used, func(r addrRange) bool { return r.contains(at, size) }) ||

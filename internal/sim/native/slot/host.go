@@ -1,6 +1,8 @@
 //go:build linux && amd64
 
-// This file prepares the host's process for slots.
+// A slot is a range of addresses in which a simulated program runs inside this process, the host.
+// This file prepares the host for that: it intercepts the system calls that come from a slot, and
+// the signals that arrive while such a program runs.
 
 package slot
 
@@ -27,7 +29,8 @@ func canSetFS() bool {
 	return slices.ContainsFunc(vector, func(entry [2]uintptr) bool { return entry[0] == capabilities && entry[1]&fsgsbase != 0 })
 }
 
-// pageMapFile says which pages are in memory or in swap. With mincore, a reset would miss the swapped ones.
+// pageMapFile is /proc/self/pagemap. It tells which pages of a slot are in memory or in swap, and
+// so must be saved or cleared. mincore would miss the swapped ones.
 var pageMapFile *os.File
 
 // openPageMap opens pageMapFile, and reports whether it works. A sandbox may only imitate the file.
@@ -43,6 +46,7 @@ func openPageMap() bool {
 
 // installSeccompFilter turns the instruction SYSCALL in any slot into SIGSYS, on all threads.
 func installSeccompFilter() bool {
+	// The filter compares the caller's address with each block of 2^40 bytes that has slots.
 	const stepBits = 40
 	var steps []uint32
 	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << stepBits {
@@ -50,7 +54,9 @@ func installSeccompFilter() bool {
 	}
 	f := slices.Concat(
 		seccomp.IfBits(seccomp.PC.Upper(), ^uint32(1<<(stepBits-32)-1), steps, seccomp.Trap),
-		// Calls through the page vsyscall get ENOSYS. Children inherit this, and Trap would override their tracer.
+		// Calls through the legacy vsyscall page would read the real clock. Without a tracer, Trace
+		// makes them fail with ENOSYS. Children inherit this filter, and Trap would override their
+		// tracer.
 		seccomp.If(seccomp.PC.Upper(), ^uint32(0), seccomp.Trace),
 		seccomp.Allow)
 	program := unix.SockFprog{Len: uint16(len(f)), Filter: &f[0]}
@@ -70,9 +76,9 @@ type signalAction struct{ handler, flags, restorer, mask uint64 }
 // can need it.
 var hostHandlers [65]uint64
 
-// wrapHandlers installs onSignal in front of each signal handler of the host. It is called for each
-// world, because os/signal installs some of Go's handlers late. It does not wrap a handler that C
-// code installs later, because that may call onSignal itself.
+// wrapHandlers installs onSignal, which is in assembly, in front of each signal handler of the
+// host. It is called for each simulation, because os/signal installs some of Go's handlers late. It
+// does not wrap a handler that C code installs later, because that may call onSignal itself.
 func wrapHandlers() {
 	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {

@@ -16,7 +16,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// This file does the work of execve.
+// A slot is a range of addresses in which a simulated Go program runs inside this process. This
+// file does the work of execve for it: it maps the ELF file, relocates it to the slot's base, and
+// writes the arguments to the stack.
 
 var errDoesNotFit = errors.New("the program does not fit into a slot")
 
@@ -59,17 +61,18 @@ func (s *slot) load(path string) error {
 	return err
 }
 
-// reserve maps all memory that the runtime can get, so that its calls of mmap need no real ones.
+// reserve maps all memory that the program's runtime can ever get, so that its calls of mmap need
+// no real ones.
 func (s *slot) reserve() error {
 	at := realCall(unix.SYS_MMAP, args{s.base, mappingsOffset, readWrite, anonymous})
 	if at < 0 {
 		return native.ErrorOf(at)
 	}
-	if uint64(at) != s.base { // the host uses these addresses
+	if uint64(at) != s.base { // this process uses those addresses already
 		unmap(addrRange{at: uint64(at), end: uint64(at) + mappingsOffset})
 		return errDoesNotFit
 	}
-	realCall(unix.SYS_MADVISE, args{s.base, mappingsOffset, unix.MADV_NOHUGEPAGE}) // the runtime asks for those it wants
+	realCall(unix.SYS_MADVISE, args{s.base, mappingsOffset, unix.MADV_NOHUGEPAGE}) // the runtime opts in itself
 	s.kernelState = kernelState{next: s.base + runtimeOffset, used: addrRanges{s.rangeOf(0, argsOffset)}}
 	return nil
 }
@@ -131,16 +134,16 @@ func (s *slot) relocate(table *elf.Section) error {
 		}
 		*valueAt[uint64](s.base + r.Off) = s.base + uint64(r.Addend)
 	}
-	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1) // nothing reads the table again
+	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1) // free the table's pages
 	realCall(unix.SYS_MADVISE, args{first, (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1), unix.MADV_DONTNEED})
 	return nil
 }
 
-// pushArguments prepares the first instruction of a fresh program: its stack has the arguments, the
-// environment and the auxiliary vector.
+// pushArguments writes the arguments, the environment and the auxiliary vector to the stack of a
+// new program, and sets the registers with which it starts.
 func (s *slot) pushArguments(arguments, env []string) error {
 	const pageSizeTag, randomTag, auxiliaryWords = 6, 25, 8
-	words := []uint64{s.entry, uint64(len(arguments))} // enter returns to the first one
+	words := []uint64{s.entry, uint64(len(arguments))} // the switch to the program pops s.entry
 	textAt := s.base + argsOffset + 8*uint64(len(words)+len(arguments)+1+len(env)+1+auxiliaryWords)
 	text := []byte("no random number") // the runtime reads 16 bytes, and then ignores them
 	for _, list := range [][]string{arguments, env} {

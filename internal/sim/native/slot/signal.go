@@ -1,8 +1,10 @@
 //go:build linux && amd64
 
-// This file passes signals on to a guest. onSignal, in assembly, copies the frame of a real signal
-// into the control block, and returns to the host. The host then resumes the guest from that frame,
-// or first lets it run its own handler.
+// This file passes signals on to a guest, a simulated program that runs inside this process (the
+// host). A guest's code must never run in a real signal handler. So onSignal, in assembly, only
+// copies the frame of a real signal into the control block, the guest's area for saved registers,
+// and returns to the host. The host then resumes the guest from that frame, or first lets it run
+// its own handler.
 
 package slot
 
@@ -53,8 +55,9 @@ type signalInfo struct {
 // isFault reports whether an instruction of the guest has raised the signal, as onSignal has decided.
 func (f *signalFrame) isFault() bool { return f.info.code > 0 && uint64(faults)>>f.info.signal&1 != 0 }
 
-// caughtFrame returns the frame of the signal that has stopped the guest. Unless deliver is called,
-// the guest resumes with the registers in that frame.
+// caughtFrame returns the copied frame of the signal that has stopped the guest, and adjusts its
+// pointers to the new place. Unless deliver is called, the guest resumes with the registers in that
+// frame.
 func (s *slot) caughtFrame() *signalFrame {
 	c := s.control()
 	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%64
@@ -69,13 +72,13 @@ func (s *slot) caughtFrame() *signalFrame {
 func (s *slot) deliver(f *signalFrame, signal int32) bool {
 	const redZone = 128
 	c, top := s.control(), s.signalStack.end
-	if s.signalStack.contains(f.sp, 0) {
+	if s.signalStack.contains(f.sp, 0) { // the guest is already in a handler
 		if signal != int32(unix.SIGSYS) { // Go's handler blocks all others
 			return false
 		}
 		top = f.sp - redZone
 	}
-	at := (top-c.frameSize-64)&^63 + c.frameFrom%64
+	at := (top-c.frameSize-64)&^63 + c.frameFrom%64 // keep the alignment of the vector registers
 	if !s.signalStack.contains(at-8, c.frameSize) || s.actions[signal].handler == 0 {
 		return false
 	}

@@ -14,6 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
+// A slot is a fixed range of addresses in which a simulated Go program (a guest) runs inside this
+// process. Each running process of a simulation has a small number, its "seat", which is the index
+// of its slot. A "lineage" is a simulation together with its copies. Only one of these runs at a
+// time, so the copies of a guest share a slot.
+
 // The slots are between the addresses at which Go puts its heap, and those at which Linux loads programs.
 const (
 	firstAt   = 0x4100_0000_0000
@@ -75,7 +80,7 @@ type slot struct {
 	// its own. Otherwise a copy would write to its original's disk.
 	filesOwner *Guest
 
-	pageMap []uint64 // a buffer of eachPage
+	pageMap []uint64 // a buffer for reading /proc/self/pagemap
 }
 
 var pool struct {
@@ -93,7 +98,7 @@ func acquireSlot(seat int, lineage any) *slot {
 		return nil
 	}
 	s := &pool.slots[seat]
-	if seat == 0 || s.base == 0 { // before the first guest, and once for each world
+	if seat == 0 || s.base == 0 { // once for each simulation, and for each new slot
 		wrapHandlers()
 	}
 	s.base, s.lineage = baseOf(seat), lineage

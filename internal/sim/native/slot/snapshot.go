@@ -10,6 +10,10 @@ import (
 	"peerlab.example/peerlab/internal/sim/native"
 )
 
+// A simulated program (a guest) runs in a slot, a fixed range of addresses inside this process.
+// When the simulation is copied, the copies of the guest need the same addresses. So only one has
+// its memory in the slot, and this file swaps the others out to snapshots, and back.
+
 type page = [pageSize]byte
 
 // snapshot is the saved memory of a guest that is not in its slot. It never changes, because copies
@@ -19,7 +23,8 @@ type snapshot struct {
 	pages map[uint64]*page // those that are not zero, by address
 }
 
-// eachPage calls f for the pages that are in memory or in swap. All others are zero.
+// eachPage calls f for each page in the ranges that is in memory or in swap. All others were never
+// touched, and are zero.
 func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
 	const exists, batch = 3 << 62, 8192
 	s.pageMap = slices.Grow(s.pageMap[:0], batch)
@@ -94,7 +99,8 @@ func (s *slot) restore(saved *snapshot) error {
 	return s.protect(0)
 }
 
-// saveOthers makes a snapshot for all guests in the slot but one, because the memory is about to change.
+// saveOthers is called before the memory in the slot changes. Several copies may still share that
+// memory, so it gives all of them but except one common snapshot.
 func (s *slot) saveOthers(except *Guest) error {
 	var saved *snapshot
 	for _, g := range s.residents {

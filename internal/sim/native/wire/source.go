@@ -1,5 +1,6 @@
-// Package wire describes the memory that the host shares with a native guest. Package guest adds
-// wire.go to the guest's runtime, so both sides have the same layout.
+// Package wire describes the shared memory through which a simulated Go program (a guest) passes
+// its system calls to the simulator (the host). Package guest compiles wire.go into the guest's
+// runtime, so both sides have the same layout.
 package wire
 
 import _ "embed" // for Source

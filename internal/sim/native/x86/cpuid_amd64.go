@@ -2,8 +2,9 @@ package x86
 
 func cpuid(leaf, subleaf uint32) (a, b, c, d uint32)
 
-// Identify returns the result of CPUID as if this were core 0. It also denies RDRAND, RDSEED and RDPID, so that
-// programs avoid them where Find does not look.
+// Identify executes CPUID for a simulated program, and hides what could differ between runs. It
+// answers as core 0. It also denies RDRAND, RDSEED and RDPID, so that programs avoid them even in
+// generated code, which cannot be patched.
 func Identify(leaf, subleaf uint32) (a, b, c, d uint32) {
 	const apicID, hasRDRAND, hasRDSEED, hasRDPID = 0xff << 24, 1 << 30, 1 << 18, 1 << 22
 	a, b, c, d = cpuid(leaf, subleaf)

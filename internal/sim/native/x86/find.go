@@ -7,7 +7,10 @@ import (
 	"slices"
 )
 
-// Find returns the sorted offsets in an ELF file at which a Trap belongs. It finds nothing in other files.
+// Find returns the sorted offsets in an ELF file of the opcodes of CPUID, RDRAND, RDSEED and RDPID.
+// The caller overwrites each with Trap, so that it can emulate them. Find first searches for their
+// bytes, and then decodes the surrounding functions to rule out false matches. It finds nothing in
+// files of other kinds.
 func Find(file io.ReaderAt) (offsets []int64) {
 	f, err := elf.NewFile(file)
 	if err != nil || f.Machine != elf.EM_X86_64 {
@@ -31,7 +34,7 @@ func candidateAddresses(segment *elf.Prog) (addresses []uint64) {
 	buffer := make([]byte, step+overlap)
 	for at := uint64(0); ; at += step {
 		n, err := segment.ReadAt(buffer, int64(at))
-		for _, opcode := range []byte{cpuidOpcode, randomOpcode} { // both are rarer than escape
+		for _, opcode := range []byte{cpuidOpcode, randomOpcode} { // search for the second byte, which is rarer than 0x0f
 			for i := 1; i < n; i++ {
 				skipped := bytes.IndexByte(buffer[i:n], opcode)
 				if i += skipped; skipped < 0 {
@@ -79,6 +82,7 @@ func trapOpcodes(code []byte, address uint64) (opcodes []uint64, ok bool) {
 		if n == 0 {
 			return nil, false
 		}
+		// Skip prefixes.
 		at := slices.IndexFunc(code[:n], func(b byte) bool { return oneByteMap[b] != 'p' })
 		if code[at] == escape && needsTrap(code[at+1:n]) {
 			opcodes = append(opcodes, address+uint64(at))

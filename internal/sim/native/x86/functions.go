@@ -10,6 +10,9 @@ import (
 	"math"
 )
 
+// x86 code can be decoded reliably only from the start of a function. This file finds the functions
+// of an ELF file, even of a stripped one.
+
 // function is a range of addresses that begins with an instruction.
 type function struct{ start, end uint64 }
 
@@ -75,9 +78,10 @@ func goFunctions(f *elf.File) (all []function) {
 	return all
 }
 
-// goTable returns that table, and the address from which it counts. Sections tell neither if the program has
-// C code, so goTable searches for runtime.moduledata. Since Go 1.16, that begins with pointers to the header
-// of the table and to its end.
+// goTable returns Go's table of functions (the pclntab), and the address from which its offsets
+// count. The ELF sections tell neither if the program has C code, so goTable searches for
+// runtime.moduledata. Since Go 1.16, that begins with pointers to the start and the end of the
+// table's header.
 func goTable(f *elf.File) (table []byte, textStart uint64) {
 	const minPCOffset, shortestHeader, longestHeader, magicEnd = 20 * 8, 64, 128, "\xff\xff\xff\x00\x00\x01\x08"
 	data := content(cmp.Or(f.Section(".go.module"), f.Section(".noptrdata")))

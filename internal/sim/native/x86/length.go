@@ -65,7 +65,8 @@ func (w *codeWindow) prefixes() prefixes {
 	return p
 }
 
-// opcode returns the letter for the opcode at an index, and the index of what follows.
+// opcode returns the letter for the opcode at an index, and the index of what follows. 0xc5 and
+// 0xc4 begin a VEX prefix, and 0x62 an EVEX prefix, which select the opcode map.
 func (w *codeWindow) opcode(at int) (letter byte, next int) {
 	var table byte
 	switch first, second := w[at], w[at+1]; {

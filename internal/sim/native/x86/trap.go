@@ -1,13 +1,17 @@
 package x86
 
-// Trap replaces the first byte of an opcode. It is HLT, which a program may not execute. The prefixes and the
-// other bytes stay, so the memory of a process tells what the instruction was, also after a fork.
+// A simulation must emulate the instructions whose results differ between runs. It makes them
+// fault, and this file decodes the instruction at such a fault.
+
+// Trap is the byte that replaces the first byte of such an opcode. It is HLT, which faults in user
+// mode. The prefixes and the other bytes stay, so the memory of a process still tells what the
+// instruction was, also after a fork.
 const Trap = 0xf4
 
 // Op is an operation that the host emulates.
 type Op int
 
-// The operations. The last two need no Trap, because of PR_SET_TSC.
+// These are the operations. RDTSC and RDTSCP need no Trap, because PR_SET_TSC makes them fault.
 const (
 	CPUID  Op = iota + 1
 	Random    // RDRAND or RDSEED
@@ -47,10 +51,10 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 	return i, true
 }
 
-// These follow escape.
+// These are the second bytes of the opcodes, after 0x0f. RDRAND, RDSEED and RDPID share one.
 const cpuidOpcode, randomOpcode = 0xa2, 0xc7
 
-// needsTrap reports whether the bytes after an escape need a Trap.
+// needsTrap reports whether b, the bytes after 0x0f, are those of CPUID, RDRAND, RDSEED or RDPID.
 func needsTrap(b []byte) bool {
 	return b[0] == cpuidOpcode || b[0] == randomOpcode && len(b) > 1 && b[1] >= 0xf0
 }
