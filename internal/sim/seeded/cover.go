@@ -14,8 +14,9 @@ import (
 	"peerlab.example/peerlab/internal/system/gobuild"
 )
 
-// coverFlags returns the build flags that count the same code as this program does. A binary does not
-// record -covermode and -coverpkg, so they come from its coverage profile.
+// coverFlags returns the flags with which a new build of this program measures the same coverage as
+// this one, or nil if this one measures none. A binary does not record -covermode and -coverpkg, so
+// they come from its coverage profile.
 func coverFlags(ctx context.Context, self *gobuild.Binary) ([]string, error) {
 	if mode := testing.CoverMode(); mode != "" { // a test has no profile before it ends
 		return []string{"-covermode=" + mode}, nil
@@ -28,7 +29,7 @@ func coverFlags(ctx context.Context, self *gobuild.Binary) ([]string, error) {
 		return nil, fmt.Errorf("read the coverage settings of this program: %w", err)
 	}
 	mode, blocks, _ := strings.Cut(strings.TrimPrefix(profile, "mode: "), "\n")
-	packages := []string{self.Program}         // without it, a program writes no counters
+	packages := []string{self.Program}         // counters are written only if main is covered
 	for block := range strings.Lines(blocks) { // such as "example.com/kv/main.go:10.2,12.3 1 0"
 		packages = append(packages, path.Dir(block))
 	}

@@ -23,7 +23,8 @@ import (
 	"time"
 )
 
-// ExecutableVariable names the environment variable with the result of os.Executable in a worker.
+// ExecutableVariable names an environment variable. In a worker, the program that Worker has built,
+// os.Executable returns its value.
 const ExecutableVariable = "PEERLAB_WORKER_OF"
 
 // DateEnv returns the environment variable that starts the clock of a worker at a date, so that init
@@ -42,7 +43,8 @@ func Now() (t time.Time) {
 	return t
 }
 
-// System is the operating system of a group. The group's goroutines call it.
+// System acts as the operating system of a Group, a set of goroutines that stands for one process.
+// The changed standard library calls it from those goroutines.
 type System interface {
 	// Print gets what they write to standard output and standard error.
 	Print(text string)
@@ -67,7 +69,8 @@ type Goroutine struct {
 	InPool bool
 }
 
-// Order describes the order in which the goroutines of a run have taken turns.
+// Order describes the order in which the goroutines of a run have run. Only one runs at a time, and
+// each such stretch is a "turn".
 type Order struct {
 	Turns uint64
 	// Sum is a checksum of which goroutine had each turn, and when.

@@ -15,11 +15,12 @@ const (
 	mapsDir  = "internal/runtime/maps/"
 )
 
-// edits connect the standard library to the files in the directory overlay. Each one inserts code
-// before or after a text of a file, or changes that text. The inserted code stays on the same line,
-// so that line numbers in stack traces remain right. The overlay explains each function.
+// edits make Go's runtime deterministic. They insert calls to the files in the directory overlay,
+// which explain each function. An edit names a file of the standard library, a text in it, and the
+// code that goes before, after or in place of that text. The code stays on the same line, so that
+// line numbers in stack traces remain right.
 var edits = []stdlib.Edit{
-	// One bubble for the whole program.
+	// The whole program runs in one synctest bubble, which provides virtual time.
 	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
 	after(bubble, "changegstatus(gp *g, oldval, newval uint32) {", notOurBubble),
 	after(bubble, "incActive() {", notOurBubble),
@@ -31,7 +32,7 @@ var edits = []stdlib.Edit{
 	change(timers, "c.bubble", "c.timerBubble()").Times(3),
 	after("runtime/sema.go", "if s.g.bubble != nil", " && !s.g.seeded.simulated").Times(2),
 
-	// Turns.
+	// Only one goroutine runs at a time. It "has the turn", and the seed picks the next.
 	after("runtime/runtime2.go", "\tbubble  *synctestBubble", "; seeded seededG"),
 	before(proc, "\tnewg.trackingSeq = uint8(", "seededInitGoroutine(newg, callergp, parked);"),
 	after(proc, "func runqput(pp *p, gp *g, next bool) {", "if gp.seeded.needsTurn && seededOnReady(gp) { return }"),
@@ -59,7 +60,8 @@ var edits = []stdlib.Edit{
 	after("sync/rwmutex.go", "func (rw *RWMutex) RLock() {", "rw.w.beforeLock()"),
 	after("runtime/sema.go", "func internal_sync_nanotime() int64 {", "if gp := getg(); gp.inRun() { return gp.bubble.now }"),
 
-	// Channels, contexts and atomic variables: who holds a semaphore, and who polls.
+	// Channels, contexts and atomic variables. These track which goroutines hold a semaphore, and
+	// which are in a busy wait.
 	after(chans, "\telemsize uint16", "; shared, semaphore bool"),
 	before(chans, "\t\tif sgp.isSelect {", "if seededSkipsWaiter(sgp) { continue };"),
 	after(chans, "block bool, callerpc uintptr) bool {", "seededCountChanOp()"),
@@ -106,7 +108,7 @@ var edits = []stdlib.Edit{
 	after("crypto/internal/sysrand/rand.go", "\t\"os\"", `; "runtime"`),
 	after("crypto/internal/sysrand/rand.go", "func Read(b []byte) {", "if runtime.SeededRead(b) { return }"),
 
-	// What libraries reach with go:linkname.
+	// Libraries reach these through go:linkname. The overlay gives them deterministic versions.
 	after("runtime/time_nofake.go", "//go:linkname nanotime", " runtime.realNanotime"),
 	change("runtime/rand.go", "linkname cheaprand\n", "linkname cheaprand runtime.realCheaprand\n"),
 	after("runtime/rand.go", "//go:linkname cheaprand64", " runtime.realCheaprand64"),
@@ -119,7 +121,7 @@ var edits = []stdlib.Edit{
 	before("os/file_unix.go", "\tappendMode ", "seededSyncs bool;"),
 	before("os/file_windows.go", "\tappendMode ", "seededSyncs bool;"),
 
-	// Hashes.
+	// Maps iterate in a deterministic order, so a pointer's hash must not depend on its address.
 	change(mapsDir+"map.go", "typ.Hasher(", "hashKey(typ, ").Times(5),
 	change(mapsDir+"table.go", "typ.Hasher(", "hashKey(typ, ").Times(4),
 	after(mapsDir+"map.go", " PutSlot(typ *abi.MapType, key unsafe.Pointer) unsafe.Pointer {", "identify(typ, key)"),
@@ -129,7 +131,7 @@ var edits = []stdlib.Edit{
 	change("internal/sync/hashtriemap.go", "mapType.Hasher", "seededHasher(mapType.Key)"),
 	after("runtime/mheap.go", "case _KindSpecialBubble", ", _KindSpecialIdentity"),
 
-	// What else shows the garbage collector to a program.
+	// Pools, finalizers and weak pointers would show when the garbage collector runs.
 	after("sync/pool.go", "\tnoCopy noCopy", "; seeded [runtime.SeededRoleCount]poolChain"),
 	after("sync/pool.go", "func (p *Pool) Put(x any) {", "if runtime.SeededInRun() { p.seededPut(x); return }"),
 	after("sync/pool.go", "func (p *Pool) Get() any {", "if runtime.SeededInRun() { return p.seededGet() }"),
@@ -138,12 +140,13 @@ var edits = []stdlib.Edit{
 	before("runtime/mheap.go", "\treturn unsafe.Pointer(getOrAddWeakHandle(p))", "seededKeepAlive(p);"),
 }
 
-// workerEdits are for a process that has many groups, and the real kernel.
+// workerEdits are only for a worker: one process on the real kernel, in which each peer is a group
+// of goroutines.
 var workerEdits = []stdlib.Edit{
 	before(proc, "\tlast := lastmoduledatap", "seededStart();"),
 	after("os/executable.go", "func Executable() (string, error) {", `if path := Getenv("`+ExecutableVariable+`"); path != "" { return path, nil }`),
 
-	// These start goroutines that wait for the runtime.
+	// These start goroutines that wait for the runtime, so they must run in real time.
 	importRuntime(signals, "signal"),
 	after(signals, "func Notify(c chan<- os.Signal, sig ...os.Signal) {", suspend),
 	after(signals, "func Stop(c chan<- os.Signal) {", suspend),
@@ -158,7 +161,8 @@ var workerEdits = []stdlib.Edit{
 	after(recorder, "func (fr *FlightRecorder) Stop() {", suspend),
 	after(recorder, "func (fr *FlightRecorder) WriteTo(w io.Writer) (n int64, err error) {", suspend),
 
-	// What a group does as a process.
+	// Each group acts as a process: it has its own exit and output, and once it is killed, its
+	// changes to files are discarded.
 	after("os/proc.go", "func Exit(code int) {", "if s := runtime.SeededSystemOfCaller(); s != nil { s.Exit(code) }"),
 	before("runtime/panic.go", "\tpreprintpanics(&p)", "seededPanic();"),
 	change("runtime/traceback.go", "bubble.id)", "seededShownBubbleID(gp))"),

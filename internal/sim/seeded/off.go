@@ -4,7 +4,10 @@ package seeded
 
 import "time"
 
-// Built reports whether this program has the overlay. on.go explains the other names.
+// This file is for ordinary builds, which lack the deterministic runtime. It has stubs for the API
+// of on.go, so that callers need no build tags.
+
+// Built reports whether this program was built with the deterministic runtime.
 const Built = false
 
 // Suspend does nothing.

@@ -10,7 +10,11 @@ import (
 	_ "unsafe" // for go:linkname
 )
 
-// Built reports whether this program has the overlay.
+// This file is the API of the deterministic runtime, which changes Go's own. In it, one goroutine
+// runs at a time, in virtual time and in an order that a seed decides. That goroutine "has the
+// turn". Each goroutine belongs to a Group, which stands for a process.
+
+// Built reports whether this program was built with the deterministic runtime.
 const Built = true
 
 // Suspend stops the rest of the program, and moves the caller into real time, until it calls resume. The
@@ -20,7 +24,8 @@ func Suspend() (resume func()) {
 	return runtime.SeededSuspend().Resume
 }
 
-// Run continues a suspended program, while it calls f in a group and in virtual time.
+// Run resumes a program that Suspend has stopped, and calls f in the group g and in virtual time.
+// It returns when f does.
 func Run(g Group, f func()) (o Order) {
 	o.Turns, o.Sum, o.Disturbed = runtime.SeededRun(g.state, f)
 	return o
@@ -54,8 +59,9 @@ func Peer(seed uint64, name string) Group {
 	return Group{&runtime.SeededGroup{Name: name, Seed: h.Sum64() + seed*spread, Period: int64(period)}}
 }
 
-// Coordinator returns a group whose goroutines run before those of peers, in the order in which they
-// became runnable. So peers cannot tell whether chaos or a block "faults" injects a fault.
+// Coordinator returns the group for the code that drives a test. Its goroutines run before those of
+// peers, in the order in which they became runnable. So a run is the same whether a fault is
+// injected by random chaos, or by a "faults" block of the suite that replays it.
 func Coordinator(seed uint64) Group {
 	return Group{&runtime.SeededGroup{Seed: seed, Period: 1, IsCoordinator: true, ExactClock: true}}
 }
@@ -65,7 +71,8 @@ func Network(seed uint64) Group {
 	return Group{&runtime.SeededGroup{Seed: seed, Period: int64(period), ExactClock: true}}
 }
 
-// Next returns the group for a peer that starts again. It continues the random streams of g.
+// Next returns the group for a peer that starts again, with s as its operating system. It continues
+// the random streams of g.
 func (g Group) Next(s System) Group { return Group{g.state.Next(s)} }
 
 // SetSkew sets how far time.Now is ahead. Timers and the monotonic clock do not change.
@@ -77,7 +84,8 @@ func (g Group) SetFrozen(frozen bool) { g.state.SetFrozen(frozen) }
 // Hurry shortens the group's sleeps and timeouts by a factor, until End is called.
 func (g Group) Hurry(factor int64) { g.state.Hurry(factor) }
 
-// SkipDiskAfter takes nearly all time out of the group's writes and syncs, after that many more syncs.
+// SkipDiskAfter lets only that many more syncs of the group take virtual time. After them, its
+// writes and syncs are nearly instant.
 func (g Group) SkipDiskAfter(syncs int) { g.state.SkipDiskAfter(syncs) }
 
 // Goroutines returns the group's goroutines, except the caller and those in system calls. It does not affect
