@@ -40,7 +40,7 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error)
 		a.kind = Bool
 	}
 	p.Exact = valuetext.FormFor(t)
-	// The usage text has TEXT...: the rest of the line is one value, so single words cannot be
+	// With TEXT... in the usage text, the rest of the line is one value, so single words cannot be
 	// checked.
 	if p.Repeated && !variadic {
 		p.Kind = Text

@@ -41,7 +41,7 @@ func resultOf(ctx context.Context, values []reflect.Value, options valuetext.Opt
 	if rows, ok := result.(List); ok && len(values) == 1 {
 		result = asTable(rows, valuetext.WithoutPointers(reflect.TypeOf(values[0].Interface())))
 	}
-	// The function has returned nil. Show that as null, so that a suite can tell it from a command
+	// If the function has returned nil, show null, so that a suite can tell it from a command
 	// without a result.
 	if result == nil {
 		result = valuetext.Raw{RawMessage: []byte("null")}
@@ -105,13 +105,13 @@ func fromTree(tree any) any {
 }
 
 // asTable returns the rows as a Table if they come from a slice or an array of structs, and
-// otherwise unchanged. of is the Go type that they come from.
-func asTable(rows List, of reflect.Type) any {
-	if of.Kind() != reflect.Slice && of.Kind() != reflect.Array {
+// otherwise unchanged. source is the Go type that they come from.
+func asTable(rows List, source reflect.Type) any {
+	if source.Kind() != reflect.Slice && source.Kind() != reflect.Array {
 		return rows
 	}
 	var table Table
-	for _, f := range valuetext.Fields(valuetext.WithoutPointers(of.Elem())) {
+	for _, f := range valuetext.Fields(valuetext.WithoutPointers(source.Elem())) {
 		table.Columns = append(table.Columns, f.Name)
 	}
 	exported := len(table.Columns)

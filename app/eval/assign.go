@@ -14,7 +14,7 @@ import (
 type assignTarget struct {
 	// at is the expression on the left side.
 	at ast.Expr
-	// targetType is the type targetType the target. It is nil for _ and for a name that := defines.
+	// targetType is nil for _ and for a name that := defines.
 	targetType reflect.Type
 	// variable is set if the target is a variable, a field or an element of a slice or array.
 	variable value

@@ -114,13 +114,13 @@ func (f *frame) appendElements(e *ast.CallExpr) value {
 	f.checkUsage(e, len(e.Args) == 2 || len(e.Args) > 0 && !e.Ellipsis.IsValid(), needs)
 	slice := f.concrete(e.Args[0])
 	f.checkUsage(e, slice.Kind() == reflect.Slice, needs)
-	of := slice.Type().Elem()
-	more := reflect.Zero(reflect.SliceOf(of))
+	elemType := slice.Type().Elem()
+	more := reflect.Zero(reflect.SliceOf(elemType))
 	if e.Ellipsis.IsValid() {
-		more = f.sourceSlice(e.Args[1], of)
+		more = f.sourceSlice(e.Args[1], elemType)
 	} else {
-		for i, v := range f.list(e.Args[1:], func(int) reflect.Type { return of }) {
-			more = reflect.Append(more, f.convert(e.Args[1+i], v, of))
+		for i, v := range f.list(e.Args[1:], func(int) reflect.Type { return elemType }) {
+			more = reflect.Append(more, f.convert(e.Args[1+i], v, elemType))
 		}
 	}
 	if length := slice.Len() + more.Len(); length > slice.Cap() {
@@ -129,12 +129,12 @@ func (f *frame) appendElements(e *ast.CallExpr) value {
 	return reflect.AppendSlice(snapshot(slice), more)
 }
 
-// sourceSlice evaluates the slice that append or copy reads from, whose elements have the type of.
-// As in Go, a string can stand for a slice of bytes.
-func (f *frame) sourceSlice(e ast.Expr, of reflect.Type) value {
-	t := reflect.SliceOf(of)
+// sourceSlice evaluates the slice that append or copy reads from. As in Go, a string can stand for
+// a slice of bytes.
+func (f *frame) sourceSlice(e ast.Expr, elemType reflect.Type) value {
+	t := reflect.SliceOf(elemType)
 	v := dynamic(f.expression(e, t))
-	if typeOf(v).Kind() == reflect.String && of == basicTypes["byte"] {
+	if typeOf(v).Kind() == reflect.String && elemType == basicTypes["byte"] {
 		return f.conversion(e, v, t)
 	}
 	return f.convert(e, v, t)

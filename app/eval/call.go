@@ -59,7 +59,7 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	}
 	f.checkAborted()
 	f.unlocked(func() { results = call(args) })
-	// The user has interrupted the line during the call, but the application still runs. Keep a
+	// If the user has interrupted the line during the call, and the application still runs, save a
 	// result that may need closing in a variable.
 	if f.line.abandoned && f.appCtx.Err() == nil && len(results) > 0 && isHandle(results[0]) {
 		f.saveLateResult(e, results[0])

@@ -189,14 +189,14 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 		in.mu.Lock()
 		defer in.mu.Unlock()
 		l := in.lines[goroutineID()]
-		// No line runs in this goroutine, so it belongs to the library. The callback gets a line of
-		// its own, which ends if the line that passed the callback is aborted.
+		// If no line runs in this goroutine, the library has started it. The callback then gets a
+		// line of its own, which ends if the line that passed the callback is aborted.
 		if l == nil {
 			var end func()
 			l, end = in.beginLine(nil)
 			if l.passedBy = passedBy; passedBy.userWaiting() {
-				// This keeps a normal end of passedBy from cancelling its context, and with it the
-				// callback.
+				// Setting ctxUsed keeps the context of passedBy alive when that line ends normally.
+				// So only its interruption or failure aborts the callback.
 				passedBy.ctxUsed = true
 				defer context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })()
 			}

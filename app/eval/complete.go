@@ -82,7 +82,7 @@ type completer struct {
 	offers map[string]string // the descriptions, by name
 }
 
-// offer offers each of the names that begins with prefix, without that prefix.
+// offer adds an offer for each of the names that begins with prefix, and cuts that prefix off.
 func (c *completer) offer(prefix string, names typesByName) {
 	for name, t := range names {
 		if rest, ok := strings.CutPrefix(name, prefix); ok {

@@ -11,21 +11,21 @@ import (
 // maxBytes limits one allocation, so that a mistyped size does not end the process.
 const maxBytes = 64 << 20
 
-func maxElements(of reflect.Type) int { return int(maxBytes / max(1, of.Size())) }
+func maxElements(elemType reflect.Type) int { return int(maxBytes / max(1, elemType.Size())) }
 
 // composite evaluates a literal. t is the type that the surrounding code expects, or nil. A literal
 // that names no type gets t. Otherwise t only helps to resolve an ambiguous name.
 func (f *frame) composite(e *ast.CompositeLit, t reflect.Type) value {
 	if array, ok := e.Type.(*ast.ArrayType); ok {
 		if _, counted := array.Len.(*ast.Ellipsis); counted {
-			of := f.resolveType(array.Elt, nil)
-			elements := f.sliceLiteral(e, of, maxElements(of))
-			return elements.Convert(reflect.ArrayOf(elements.Len(), of))
+			elemType := f.resolveType(array.Elt, nil)
+			elements := f.sliceLiteral(e, elemType, maxElements(elemType))
+			return elements.Convert(reflect.ArrayOf(elements.Len(), elemType))
 		}
 	}
 	switch {
-	// An interface is no hint: with io.Reader expected, bytes.Reader must not be taken for that
-	// type.
+	// Do not use an interface as the hint: where io.Reader is expected, bytes.Reader would be taken
+	// for an import alias of it.
 	case e.Type != nil && t != nil && t.Kind() == reflect.Interface:
 		t = f.resolveType(e.Type, nil)
 	case e.Type != nil:
@@ -83,8 +83,8 @@ func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 }
 
 // sliceLiteral evaluates the elements of a slice or array literal, which may have indexes as keys.
-// It returns a slice of at most limit elements of the type of.
-func (f *frame) sliceLiteral(e *ast.CompositeLit, of reflect.Type, limit int) value {
+// It returns a slice of at most limit elements.
+func (f *frame) sliceLiteral(e *ast.CompositeLit, elemType reflect.Type, limit int) value {
 	elements, next, length := map[int]value{}, 0, 0
 	for _, element := range e.Elts {
 		if pair, ok := element.(*ast.KeyValueExpr); ok {
@@ -93,11 +93,11 @@ func (f *frame) sliceLiteral(e *ast.CompositeLit, of reflect.Type, limit int) va
 		if next >= limit || elements[next].IsValid() {
 			panic(f.errorf(element, "index %d is out of range, or a duplicate", next))
 		}
-		elements[next] = f.evalAs(element, of)
+		elements[next] = f.evalAs(element, elemType)
 		next++
 		length = max(length, next)
 	}
-	slice := reflect.MakeSlice(reflect.SliceOf(of), length, length)
+	slice := reflect.MakeSlice(reflect.SliceOf(elemType), length, length)
 	for i, v := range elements {
 		slice.Index(i).Set(v)
 	}

@@ -18,8 +18,7 @@ const maxConstantBits = 512
 // constValue is a constant. Its arithmetic is exact, and an overflow is an error.
 type constValue struct {
 	exact constant.Value
-	// typ is the constant's type if typed is set. Otherwise it is the default type, such as int for
-	// 1.
+	// typ is the constant's type if typed is set, and otherwise its default type, such as int.
 	typ   reflect.Type
 	typed bool
 }

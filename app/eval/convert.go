@@ -66,7 +66,7 @@ func (f *frame) withDefaultType(at ast.Node, v value) value {
 }
 
 // convert returns a copy of v that has the type t, as an assignment to a variable of that type
-// would. If that is impossible, it reports an error at the node at.
+// would. at is the position for an error.
 func (f *frame) convert(at ast.Node, v value, t reflect.Type) value {
 	if c, ok := as[*closure](v); ok && t != v.Type() {
 		return f.convertClosure(at, c, t)

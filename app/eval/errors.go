@@ -86,9 +86,9 @@ func (f *frame) locatePanic(at ast.Node) {
 	case failure:
 		panic(p)
 	case *calledPanic:
-		// If no user waits for this line, or for the line that passed this callback, no command can
-		// return the panic, so tell the peer. A panic after the application has stopped is not
-		// reported: Close does not wait for such calls, and may have caused it.
+		// If no user waits for the code (for a callback, that is the code which passed it), no
+		// command can return the panic, so tell the peer. A panic after the application has stopped
+		// is not reported: Close does not wait for such calls, and may have caused it.
 		if !cmp.Or(f.line.passedBy, f.line).userWaiting() && f.appCtx.Err() == nil {
 			f.reportPanic(p.value)
 		}

@@ -155,14 +155,14 @@ func (f *frame) resolveType(e ast.Expr, hint reflect.Type) reflect.Type {
 	case *ast.ChanType:
 		return reflect.ChanOf(channelDirs[e.Dir], f.resolveType(e.Value, hint))
 	case *ast.ArrayType:
-		of := f.resolveType(e.Elt, hint)
+		elemType := f.resolveType(e.Elt, hint)
 		if e.Len == nil {
-			return reflect.SliceOf(of)
+			return reflect.SliceOf(elemType)
 		}
 		if _, isNumber := e.Len.(*ast.BasicLit); !isNumber {
 			panic(f.errorf(e.Len, "write the length of an array as a number"))
 		}
-		return reflect.ArrayOf(f.index(e.Len, maxElements(of)), of)
+		return reflect.ArrayOf(f.index(e.Len, maxElements(elemType)), elemType)
 	case *ast.FuncType:
 		resolve := func(p parameter) reflect.Type { return f.resolveType(p.typeExpr, nil) }
 		in, variadic := parametersOf(e.Params), false

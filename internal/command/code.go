@@ -50,8 +50,8 @@ func (t *Table) CodeFollows(words []Word) bool {
 	if last := len(spec.Params) - 1; last < 0 || spec.Params[last].Kind != app.Line {
 		return false
 	}
-	_, at := assignArguments(spec, words[n:])
-	return t.CodeFollows(at.wordsSoFar)
+	_, next := assignArguments(spec, words[n:])
+	return t.CodeFollows(next.wordsSoFar)
 }
 
 // Syntax returns the Syntax for lines of the form "COMMAND" or "NAME = COMMAND", which stores the

@@ -62,11 +62,11 @@ func (t *Table) Inner(line string, cursor int) int {
 	if err != nil || spec == nil {
 		return 0
 	}
-	switch _, at := assignArguments(spec, words[taken:]); {
-	case at.param == nil || at.param.Kind != app.Line:
+	switch _, next := assignArguments(spec, words[taken:]); {
+	case next.param == nil || next.param.Kind != app.Line:
 		return 0
-	case len(at.wordsSoFar) > 0:
-		return at.wordsSoFar[0].Col - 1
+	case len(next.wordsSoFar) > 0:
+		return next.wordsSoFar[0].Col - 1
 	case strings.HasPrefix(prefix, "-"):
 		return 0
 	}
@@ -130,28 +130,28 @@ func (t *Table) completeCommand(words []Word, prefix string) []app.Suggestion {
 // completeArgument offers values and flags for the unfinished word prefix. words are the finished
 // words after the command's name.
 func (t *Table) completeArgument(spec *app.Spec, words []Word, prefix string, live Live) []app.Suggestion {
-	_, at := assignArguments(spec, words)
+	_, next := assignArguments(spec, words)
 	lead := "" // the part of prefix before the value, such as "--state="
-	if name, value, ok := strings.Cut(prefix, "="); ok && at.flags {
+	if name, value, ok := strings.Cut(prefix, "="); ok && next.flags {
 		if f := findFlag(spec, name); f != nil {
-			at = nextArgument{param: flagParam(f)}
+			next = nextArgument{param: flagParam(f)}
 			lead, prefix = name+"=", value
 		}
 	}
 	var offers []app.Suggestion
-	for _, s := range t.completeValue(spec, at, prefix, live) {
+	for _, s := range t.completeValue(spec, next, prefix, live) {
 		if q := Quote(s.Text); strings.HasPrefix(q, prefix) || strings.HasPrefix(s.Text, prefix) {
 			offers = append(offers, app.Suggestion{Text: lead + q, Description: s.Description})
 		}
 	}
-	if at.flags {
+	if next.flags {
 		for _, f := range spec.Flags {
 			if name := "--" + f.Name; strings.HasPrefix(name, prefix) {
 				offers = append(offers, app.Suggestion{Text: name, Description: f.Summary})
 			}
 		}
 	}
-	if at.param == nil || at.param.Kind != app.CommandName { // command names are already in order
+	if next.param == nil || next.param.Kind != app.CommandName { // command names are already in order
 		slices.SortStableFunc(offers, func(a, b app.Suggestion) int { return strings.Compare(a.Text, b.Text) })
 	}
 	return Distinct(offers)
@@ -167,10 +167,10 @@ func Distinct(offers []app.Suggestion) []app.Suggestion {
 	})
 }
 
-// completeValue returns the possible values of the parameter at.param: those of its kind, and those
-// of its own completer.
-func (t *Table) completeValue(spec *app.Spec, at nextArgument, prefix string, live Live) []app.Suggestion {
-	p := at.param
+// completeValue returns the possible values of the parameter next.param: those of its kind, and
+// those of its own completer.
+func (t *Table) completeValue(spec *app.Spec, next nextArgument, prefix string, live Live) []app.Suggestion {
+	p := next.param
 	if p == nil {
 		return nil
 	}
@@ -189,14 +189,14 @@ func (t *Table) completeValue(spec *app.Spec, at nextArgument, prefix string, li
 			out = live.Files(prefix)
 		}
 	case app.CommandName:
-		out = t.completeCommand(at.wordsSoFar, prefix)
-		if len(at.wordsSoFar) > 0 {
+		out = t.completeCommand(next.wordsSoFar, prefix)
+		if len(next.wordsSoFar) > 0 {
 			return out
 		}
 	}
 	complete := p.Complete
 	if p.CompleteAfter != nil {
-		complete = func() []app.Suggestion { return p.CompleteAfter(at.before) }
+		complete = func() []app.Suggestion { return p.CompleteAfter(next.before) }
 	}
 	if complete != nil {
 		out = append(out, t.runCompleter(spec.Name+" "+p.Name, complete)...)

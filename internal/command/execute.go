@@ -36,7 +36,7 @@ func (e *PanicError) Error() string {
 	return fmt.Sprintf("the command panicked: %v", e.Value)
 }
 
-// Unwrap returns the error that has the position in typed code, or nil.
+// Unwrap returns the error that has the position in interpreted Go code, or nil.
 func (e *PanicError) Unwrap() error { return e.inCode }
 
 // ErrAbandoned is the error of a command that was cancelled and did not return. Its output is

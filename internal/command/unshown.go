@@ -26,29 +26,29 @@ type resultRecorder struct {
 	result valuetext.Result
 }
 
-// listen returns a context through which app.Func reports its conversions to c.
-func (c *resultRecorder) listen(ctx context.Context) context.Context {
+// listen returns a context through which app.Func reports its conversions to r.
+func (r *resultRecorder) listen(ctx context.Context) context.Context {
 	return context.WithValue(ctx, valuetext.ListenerKey{}, func(shown any, result valuetext.Result) {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.shown, c.result = shown, result
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.shown, r.result = shown, result
 	})
 }
 
 // unshown returns what the command's result loses. result is the JSON that is shown. If that is not
 // the recorded result, the command has returned something else, and unshown returns the zero value.
-func (c *resultRecorder) unshown(result string) (u Unshown) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if !c.result.Ambiguous && !c.result.HidesFields {
+func (r *resultRecorder) unshown(result string) (u Unshown) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !r.result.Ambiguous && !r.result.HidesFields {
 		return u
 	}
-	if shown, _ := JSON(c.shown); shown != result {
+	if shown, _ := JSON(r.shown); shown != result {
 		return u
 	}
-	if c.result.Ambiguous {
-		u.Exact = valuetext.ExactJSON(c.result.Tree)
+	if r.result.Ambiguous {
+		u.Exact = valuetext.ExactJSON(r.result.Tree)
 	}
-	u.Fields, u.Struct = c.result.HidesFields, c.result.HidesStruct
+	u.Fields, u.Struct = r.result.HidesFields, r.result.HidesStruct
 	return u
 }

@@ -17,7 +17,7 @@ import (
 )
 
 // Builtins are the commands of the console itself, such as help, set and quit. help describes the
-// table of all commands, which can be built only from these. So call Specs first, build the table,
+// table of all commands, and is itself a part of that table. So call Specs first, build the table,
 // and then pass it to Bind.
 type Builtins struct {
 	// AllowShell lets remote callers use the command shell.

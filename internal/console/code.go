@@ -55,8 +55,8 @@ func (s *Session) executeCode(ctx context.Context, to, text string, out io.Write
 	return o
 }
 
-// ownCodeMode gives a script a code mode of its own: it leaves code mode while the script starts.
-// restore returns the prompt to its earlier mode, whatever mode the script has entered.
+// ownCodeMode switches code mode off before a script runs. restore returns the prompt to its
+// earlier mode, whatever mode the script has entered.
 func (s *Session) ownCodeMode() (restore func()) {
 	before, inMode := s.talkingTo(), s.CodeMode() != ""
 	if inMode {

@@ -101,8 +101,8 @@ func (s *Session) split(line string, always bool) []commandSpan {
 
 // separates reports whether a ; between two texts separates commands.
 func (s *Session) separates(before, after string) bool {
-	// p.text is the kind of argument that takes the rest of the command before the ;, if it has
-	// one.
+	// p.textKind is the kind of the argument that takes the rest of the command before the ;, or
+	// "".
 	switch p := s.partsOf(before); {
 	case p.textKind == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
 		return false // the text is for a shell

@@ -151,7 +151,8 @@ func (s *Service) Commands(context.Context, *consolev1.CommandsRequest) (*consol
 	})}, nil
 }
 
-// rest tells clients how a command reads the rest of its line, by the kind of its last parameter.
+// rest tells clients how a command reads the rest of its line, by the kind of its free text. The
+// kind is "" if the command has none.
 var rest = map[app.Kind]consolev1.Rest{
 	"": consolev1.Rest_REST_WORDS, app.Text: consolev1.Rest_REST_TEXT, app.Raw: consolev1.Rest_REST_RAW,
 	app.Code: consolev1.Rest_REST_RAW, // older consoles then expand no variables in it

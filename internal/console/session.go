@@ -170,7 +170,7 @@ func frameOf(ctx context.Context) *commandFrame {
 // run runs a statement, and delivers its result to the screen, a variable, a file or a pipe. out is
 // the screen, or whatever captures it.
 func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command.Outcome {
-	// The statement is NAME = VALUE, and has no command.
+	// A statement without a command is NAME = VALUE.
 	if st.line == "" {
 		if st.meantCommand != "" {
 			s.printNote(out, fmt.Sprintf("%s is now the text %q; did you mean the command %q?", st.target.what, st.value.Text, st.meantCommand))

@@ -21,8 +21,7 @@ type statement struct {
 	line   string // for the engine; empty if the statement only sets a value
 	target resultTarget
 	value  command.Variable // what to set the variable to
-	// meantCommand is set if the value of an assignment looks like a misspelled command. It is that
-	// command.
+	// meantCommand is the command that the value of an assignment may be a misspelling of, or "".
 	meantCommand string
 	// columns maps the columns of line to columns of the typed line, for errors. It is empty if
 	// they are equal.
@@ -93,9 +92,9 @@ type statementParts struct {
 	variable string         // the NAME of an assignment
 	words    []command.Word // the command or the value
 	redirect []command.Word // the |, > or >> after the command, and the words after it
-	// Some commands take the rest of the line as text, in which | and > are not special. textStart is
-	// the index in words where that text begins, or len(words). text is its kind, or "". known is
-	// set if words begin with a command that exists.
+	// Some commands take the rest of the line as text, in which | and > are not special. textStart
+	// is the index in words where that text begins, or len(words). textKind is its kind, or "".
+	// known is set if words begin with a command that exists.
 	textStart int
 	textKind  app.Kind
 	known     bool
@@ -177,8 +176,8 @@ func (s *Session) expand(st *statement, line string, p statementParts) error {
 	}
 	st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: raw + 1})
 	st.line = strings.TrimSpace(st.line + rest)
-	// The line has become a command with code only through its variables. Data must not run as
-	// code.
+	// Data must not run as code. So reject a line that has become a command with code only through
+	// its variables.
 	if _, _, found := s.syntax().CodeAtEnd(st.line); found && !last.Code {
 		return command.IndirectCode(first.Col)
 	}

@@ -15,8 +15,8 @@ import (
 	"peerlab.example/peerlab/internal/command"
 )
 
-// resultTarget is where the result of a command goes: the screen, a variable (NAME = …), a file (>
-// FILE) or a shell command (| PROGRAM).
+// resultTarget is where the result of a command goes: the screen, a variable, a file, or a pipe to
+// a shell command.
 type resultTarget struct {
 	kind targetKind
 	what string // a variable, a path or a shell command

@@ -37,9 +37,9 @@ func ranked(samples []record.Sample) []Point {
 
 // Curve returns the points of the cumulative distribution of the samples, in ascending order and
 // without those that are Never. If there are more than steps, it thins them out to at most
-// 2·steps+2, and keeps the smallest and the largest value. It omits a point only if that is close
-// to an earlier one: within 1/steps of the total count in rank, and within 1/steps of the range in
-// value.
+// 2·steps+2, and keeps the smallest and the largest value. It omits a value only if that is close
+// to an earlier one: within 1/steps of the total count in rank, and within 1/steps of the range of
+// values.
 func Curve(samples []record.Sample, steps int) []Point {
 	all := ranked(samples)
 	if len(all) <= steps {

@@ -10,9 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file measures the shape of an overlay network, such as a gossip mesh or a DHT. Each running
-// peer lists its neighbours. From those lists, it computes components, degrees, path lengths and
-// clustering.
+// This file measures the shape of an overlay network, such as a gossip mesh or a DHT. It computes
+// components, degrees, path lengths and clustering from the neighbours that each running peer
+// lists.
 
 // MaxPathStarts limits the number of peers from which shortest paths are computed, so that the cost
 // stays linear in the number of links.

@@ -24,8 +24,8 @@ type Latency struct {
 	// SameID is set if each end is known to have the ID of its start. Otherwise, Take guesses that
 	// from the events.
 	SameID bool
-	// Until is when the check began. It waits for the ends of earlier starts, but not for those of
-	// later ones.
+	// Until is when the suite began to check the measure. That check waits for the ends of earlier
+	// starts, but not for those of later ones.
 	Until time.Duration
 }
 
@@ -63,8 +63,8 @@ func (l Latency) queueOf(m Mark) peerKey {
 // endQueues is the state of Latency.Take.
 type endQueues struct {
 	Latency
-	// now is the time of the run so far. waitUntil is the last deadline for which the check must still
-	// wait.
+	// now is the time of the run so far. waitUntil is the last deadline for which the check must
+	// still wait.
 	now, waitUntil time.Duration
 	// lives says when each peer was up. chosen has the peers whose values count.
 	lives        livesByPeer
@@ -130,8 +130,8 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 		return end, false
 	}
 	end = ends[0]
-	// The peer has restarted since the start. If the new process has a start of its own, the end
-	// belongs to that.
+	// If the peer has restarted since the start, and the new process has a start of its own, the
+	// end belongs to that.
 	if end.restartedSince(start) && ofProcess(since(q.starts[queue], start.At), end)[0].Life > start.Life {
 		return end, false
 	}

@@ -63,13 +63,13 @@ type pendingNews struct {
 	dropped  int
 }
 
-func (r *pendingNews) addReceiver(e record.Event) {
-	if r.informed == nil {
-		r.informed = map[string]bool{}
+func (news *pendingNews) addReceiver(e record.Event) {
+	if news.informed == nil {
+		news.informed = map[string]bool{}
 	}
-	if !r.informed[e.GetNode()] {
-		r.informed[e.GetNode()] = true
-		r.Knew = append(r.Knew, record.Sample{Peer: e.GetNode(), To: e.At})
+	if !news.informed[e.GetNode()] {
+		news.informed[e.GetNode()] = true
+		news.Knew = append(news.Knew, record.Sample{Peer: e.GetNode(), To: e.At})
 	}
 }
 
@@ -86,15 +86,15 @@ func memberNews(events []record.Event, up uptimes) (out []News) {
 			continue
 		}
 		key := [2]string{event.Kind(e.Event), member.GetPeer()}
-		r := latest[key]
-		if r == nil || r.informed[e.GetNode()] || e.At-r.Knew[len(r.Knew)-1].To > quiet {
-			r = &pendingNews{News: News{Kind: key[0], Peer: key[1]}}
-			latest[key], all = r, append(all, r)
+		news := latest[key]
+		if news == nil || news.informed[e.GetNode()] || e.At-news.Knew[len(news.Knew)-1].To > quiet {
+			news = &pendingNews{News: News{Kind: key[0], Peer: key[1]}}
+			latest[key], all = news, append(all, news)
 		}
-		r.addReceiver(e)
+		news.addReceiver(e)
 	}
-	for _, r := range all {
-		if n := r.amongRunning(up); len(n.Knew) > 0 && n.Due > 1 {
+	for _, news := range all {
+		if n := news.amongRunning(up); len(n.Knew) > 0 && n.Due > 1 {
 			out = append(out, n)
 		}
 	}
@@ -133,27 +133,27 @@ func messageNews(events []record.Event) (out []News) {
 		if m.GetId() == "" {
 			key[2], key[3] = m.GetFrom(), m.GetText()
 		}
-		r := latest[key]
-		if r == nil || e.GetSent() != nil && r.Cause != nil {
-			r = &pendingNews{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
-			latest[key], all = r, append(all, r)
+		news := latest[key]
+		if news == nil || e.GetSent() != nil && news.Cause != nil {
+			news = &pendingNews{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
+			latest[key], all = news, append(all, news)
 		}
 		switch {
 		case e.GetDropped() != nil:
-			r.dropped++
+			news.dropped++
 		case e.GetMessage() != nil:
-			r.addReceiver(e)
+			news.addReceiver(e)
 		// The remaining events are "sent". This one has a single receiver.
 		case len(m.GetReceivers()) == 0 && m.GetTo() != "":
-			r.Cause, r.Due = new(e.At), 1
+			news.Cause, news.Due = new(e.At), 1
 		default:
-			r.Cause, r.Due = new(e.At), len(m.GetReceivers())
+			news.Cause, news.Due = new(e.At), len(m.GetReceivers())
 		}
 	}
-	for _, r := range all {
-		if r.Cause != nil && r.Due != 1 && len(r.Knew)+r.dropped >= 2 {
-			r.Due = max(r.Due, len(r.Knew))
-			out = append(out, r.News)
+	for _, news := range all {
+		if news.Cause != nil && news.Due != 1 && len(news.Knew)+news.dropped >= 2 {
+			news.Due = max(news.Due, len(news.Knew))
+			out = append(out, news.News)
 		}
 	}
 	return out

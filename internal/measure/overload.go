@@ -76,7 +76,7 @@ func (o *Overload) Warnings(m record.Measure) []record.Warning {
 	}
 	distorted := 0
 	for _, s := range m.Samples {
-		// A program has reported this duration at its end. Work out when it began.
+		// A duration that a program has reported has only its end time. Work out when it began.
 		if s.From == s.To && m.Unit == record.Nanoseconds && s.Value != record.Never {
 			s.From -= time.Duration(s.Value)
 		}

@@ -66,15 +66,14 @@ func (p *pairing) markOverdue(open []Mark, owed Requests) (due time.Duration) {
 	}
 	lives, excused := livesOf(owed.Run), len(open)
 	for _, start := range open {
-		// own has the processes of the peer. A request is excused unless its process stayed up
-		// until the limit.
-		own, limit := lives[start.Peer], start.At+patience
+		// A request is excused unless its process stayed up until the limit.
+		processes, limit := lives[start.Peer], start.At+patience
 		switch {
-		case start.Life >= len(own) || owed.Ended(start):
-		case own[start.Life].UpDuring(start.At, limit):
+		case start.Life >= len(processes) || owed.Ended(start):
+		case processes[start.Life].UpDuring(start.At, limit):
 			p.samples = append(p.samples, neverEnded(start, start.Peer, limit))
 			excused--
-		case !own[start.Life].Ended() && start.At <= owed.Until && limit > owed.Run.Duration:
+		case !processes[start.Life].Ended() && start.At <= owed.Until && limit > owed.Run.Duration:
 			due = limit
 		}
 	}

@@ -69,7 +69,7 @@ func joinWarnings(earlier, later []record.Warning) []record.Warning {
 	const kept = 3
 	all := slices.Clone(earlier)
 	for _, warning := range later {
-		differs := func(g record.Warning) bool { return g.Kind != warning.Kind || g.Topic != warning.Topic }
+		differs := func(w record.Warning) bool { return w.Kind != warning.Kind || w.Topic != warning.Topic }
 		switch alike := len(slices.DeleteFunc(slices.Clone(earlier), differs)); {
 		case alike < kept:
 			all = append(all, warning)

@@ -56,7 +56,7 @@ func (e Episode) Hinders(peer string) bool {
 	if e.Network.Kind == "" {
 		return e.haltedPeer() == peer
 	}
-	// The fault names no groups, so it hits all links of the peers that have it. Every other peer
+	// A fault that names no groups hits all links of the peers that have it, and every other peer
 	// has a link to those.
 	if len(e.Sides) == 0 {
 		return severe(e.Network)

@@ -35,8 +35,9 @@ type Explanation struct {
 	Logged []string `json:"logged,omitempty"`
 	// AboutMembers is set if the line that failed is about members, and not about an application.
 	AboutMembers bool `json:"about_members,omitempty"`
-	// LastChange is set if the suite waited in vain for a state. It is the last time at which the
-	// application did anything, which may be long before Moment.
+	// LastChange is set if the suite waited in vain for a state. It is the last event or change of
+	// state that the application showed, or with AboutMembers the last change of membership. That
+	// may be long before Moment.
 	LastChange *Part `json:"last_change,omitempty"`
 	// Hint is advice about the faults, or "".
 	Hint string `json:"hint,omitempty"`

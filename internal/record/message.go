@@ -11,9 +11,9 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// A run has two sources of events about messages. The peer traces all messages and packets, and
-// some applications also log their own. This file removes the duplicates, and matches each packet's
-// arrival with its sending.
+// A run has two sources of events about messages. A peer traces the messages and packets of its
+// applications, and an application may also log its own. This file removes the duplicates, and
+// matches each packet's arrival with its sending.
 
 // MessageEvents is the key in Run.LeftOut for traced events about messages.
 const MessageEvents = "events about messages"

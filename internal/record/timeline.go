@@ -50,7 +50,7 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	}
 	peers := states.peersToShow(r.Peers, evidence.Peers)
 	changes, most := states.describeChanges(peers, faults), changesShown
-	// Only restless fields have changed, if any. Show them, since they cannot bury anything.
+	// If only restless fields have changed, show them, since they cannot bury anything.
 	if len(changes) == 0 {
 		states.Restless, most = nil, leastChanges
 		changes = states.describeChanges(peers, faults)
@@ -138,9 +138,9 @@ func (t Timeline) LeftOut() string {
 }
 
 // Lines returns a line with the latest reading of each peer. all has the names of all peers, in
-// order. If they are too many, it prefers the peers in first.
-func (s States) Lines(all, first []string) []string {
-	shown := s.peersToShow(all, first)
+// order. If they are too many, the preferred ones are chosen first.
+func (s States) Lines(all, preferred []string) []string {
+	shown := s.peersToShow(all, preferred)
 	lines := phrase.Each(shown, func(peer string) string {
 		return fmt.Sprintf("%-*s  %s", maxNameWidth(shown), peer, s.Latest[peer].text())
 	})
@@ -150,11 +150,11 @@ func (s States) Lines(all, first []string) []string {
 	return lines
 }
 
-// peersToShow returns as many peers with readings as there is room for, in the order of the list
-// all. It prefers the peers in the list first.
-func (s States) peersToShow(all, first []string) []string {
+// peersToShow returns as many peers with readings as there is room for, in their order in all. It
+// chooses the preferred ones first.
+func (s States) peersToShow(all, preferred []string) []string {
 	chosen := map[string]bool{}
-	for _, peer := range slices.Concat(first, all) {
+	for _, peer := range slices.Concat(preferred, all) {
 		if _, read := s.Latest[peer]; read && len(chosen) < peersShown {
 			chosen[peer] = true
 		}

@@ -66,9 +66,9 @@ func (k WarningKind) At(peers []string, format string, args ...any) Warning {
 }
 
 // About returns the warning with a topic.
-func (g Warning) About(topic string) Warning {
-	g.Topic = topic
-	return g
+func (w Warning) About(topic string) Warning {
+	w.Topic = topic
+	return w
 }
 
 // StrictInconclusive is the Warning.Strict of a warning that proves no failure, but leaves too
@@ -76,21 +76,21 @@ func (g Warning) About(topic string) Warning {
 const StrictInconclusive FailureKind = "inconclusive"
 
 // FailsStrict returns a copy of the warning that fails a strict suite with the given kind.
-func (g Warning) FailsStrict(kind FailureKind) Warning {
-	g.Strict = kind
-	return g
+func (w Warning) FailsStrict(kind FailureKind) Warning {
+	w.Strict = kind
+	return w
 }
 
 // IsStrict reports whether the warning fails a strict suite.
-func (g Warning) IsStrict() bool { return g.Strict != "" }
+func (w Warning) IsStrict() bool { return w.Strict != "" }
 
 // Unsupported returns the warnings about features that the simulation lacks, the latest first. They
 // may explain any failure of the run.
 func (r *Run) Unsupported() []Warning {
-	return slices.DeleteFunc(slices.Clone(r.Warnings), func(g Warning) bool { return g.Kind != Unsupported })
+	return slices.DeleteFunc(slices.Clone(r.Warnings), func(w Warning) bool { return w.Kind != Unsupported })
 }
 
 // WarningLines returns a line for each warning.
 func WarningLines(warnings []Warning) []string {
-	return phrase.Each(warnings, func(g Warning) string { return "warning: " + g.Text })
+	return phrase.Each(warnings, func(w Warning) string { return "warning: " + w.Text })
 }

@@ -124,7 +124,7 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 		}
 	}
 	_, isError := pointer.(error)
-	// The value is in an unexported field, and its method might race with other goroutines or
+	// Do not call a method of an unexported field if it might race with other goroutines or
 	// deadlock.
 	if at.private && l.printsItself && !isError && !mayCall(v.Type(), at) {
 		return notShownObject(v), true
@@ -161,8 +161,8 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 	return nil, false
 }
 
-// convertLogged converts a slog.Value part by part, so that each part can redact itself. Its String
-// method would print their secrets.
+// convertLogged converts a slog.Value part by part, so that each part can redact itself.
+// slog.Value.String would print their secrets.
 func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 	at.inField = true
 	v = v.Resolve()

@@ -79,7 +79,7 @@ func newLayout(t reflect.Type) *structLayout {
 }
 
 // isConcurrent reports whether a struct contains or points to a channel, raw memory, or
-// synchronization other than a plain mutex. Any of these suggests that other goroutines use it.
+// synchronization other than its own mutex. Any of these suggests that other goroutines use it.
 func isConcurrent(root reflect.Type) bool {
 	isMutex := func(f reflect.StructField) bool { return isLock(WithoutPointers(f.Type)) }
 	// A part that points to its owner is often guarded by the owner's mutex.

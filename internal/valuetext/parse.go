@@ -54,8 +54,8 @@ func setWord(v reflect.Value, word string) error {
 	// The type parses JSON itself. Try the word as JSON, and then as a JSON string.
 	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
 	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
-	// The last case looks for an integer whose String method returns the word. It does not suit
-	// this type.
+	// The only way left is to search for an integer whose String method returns the word. Give up
+	// if the type is not such an enum.
 	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
 		return err
 	case !(enumCache{}).set(v, word):

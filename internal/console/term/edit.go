@@ -36,8 +36,8 @@ func (e *editor) replace(before, after, text string) {
 		return
 	}
 	typed := before+after == ""
+	// Begin a new undo step, unless the user is only typing on within a word.
 	if !typed || !e.typing || strings.HasPrefix(text, " ") {
-		// Begin a new undo step, unless the user is only typing on within a word.
 		e.earlier = append(e.earlier, e.Document())
 	}
 	e.typing = typed

@@ -25,28 +25,27 @@ func arrange(text []rune, at, cols int) layout {
 	cols = max(cols, 2) // a wide character needs two columns
 	var l layout
 	row, width := "", 0
-	feed := func() {
-		// This ends the current row, and begins an empty one.
+	endRow := func() {
 		l.rows = append(l.rows, row)
 		row, width = "", 0
 	}
 	for i, r := range append(slices.Clip(text), 0) { // the cursor can be after the text
 		wide := runewidth.RuneWidth(r)
 		if width+wide > cols || i == at && width == cols {
-			feed()
+			endRow()
 		}
 		if i == at {
 			l.x, l.y = width, len(l.rows)
 		}
 		switch {
 		case r == '\n':
-			feed()
+			endRow()
 			row, width = continued, len(continued)
 		case i < len(text):
 			row, width = row+string(r), width+wide
 		}
 	}
-	feed()
+	endRow()
 	return l
 }
 

@@ -88,19 +88,18 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 	indent := strings.Repeat(" ", max(0, min(at-1, cols-3-textWidth-descWidth-2)))
 	var out []string
 	for i, o := range shown {
-		// text and about are the colours of the offer and of its description.
-		text, about := offerColor, aboutColor
+		textColor, descColor := offerColor, aboutColor
 		switch selected := p.first+i+1 == p.selected; {
 		case color && selected:
-			text, about = aboutColor+";1", offerColor
+			textColor, descColor = aboutColor+";1", offerColor
 		case selected:
-			text, about = reverse, ""
+			textColor, descColor = reverse, ""
 		case !color:
-			text, about = "", ""
+			textColor, descColor = "", ""
 		}
-		row := indent + paint(text, " "+pad(o.Text, textWidth)+" ")
+		row := indent + paint(textColor, " "+pad(o.Text, textWidth)+" ")
 		if descWidth > 0 {
-			row += paint(about, " "+pad(o.Description, descWidth)+" ")
+			row += paint(descColor, " "+pad(o.Description, descWidth)+" ")
 		}
 		out = append(out, row)
 	}
