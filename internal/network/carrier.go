@@ -24,9 +24,10 @@ type Carrier struct {
 	// belongs to a Memory, the in-memory network.
 	pipes map[string][]*pipe
 
-	timers     []time.Duration // the times at which the pending timers fire, the earliest last
-	late       time.Duration   // the longest time by which a delivery was overdue
-	delivering bool            // set while HandleEvent may run, so that a Send from there does not recurse
+	timers []time.Duration // the times at which the pending timers fire, the earliest last
+	late   time.Duration   // the longest time by which a delivery was overdue
+	// delivering is set while HandleEvent may run, so that a Send from there does not recurse.
+	delivering bool
 }
 
 // Cargo is a packet, or one direction of a connection, that a Carrier transports.

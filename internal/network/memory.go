@@ -26,9 +26,10 @@ type Memory struct {
 	// lock of carrier guards both.
 	firstAddrOf, currentAddrOf map[string]string
 
-	mu        sync.Mutex                       // may be taken with the lock of carrier held
-	hosts     map[string]*memoryHost           // guarded by mu; by IP address
-	lastPort  int                              // guarded by mu; counts the ports that were assigned automatically
+	mu    sync.Mutex             // may be taken with the lock of carrier held
+	hosts map[string]*memoryHost // guarded by mu; by IP address
+	// lastPort counts the ports that were assigned automatically. Guarded by mu.
+	lastPort  int
 	packets   map[memoryAddr]*memoryPacketConn // guarded by mu
 	listeners map[memoryAddr]*memoryListener   // guarded by mu
 }
