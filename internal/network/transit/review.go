@@ -66,7 +66,8 @@ func (m *Model) reviewFlights(flights []*transmission) {
 	}
 	for _, p := range flights {
 		path := p.load.Path(p.kind == isAck)
-		path.From, path.To = p.path.From, p.path.To // the hosts must not change, because they are keys of Model.held
+		// The hosts must not change, because they are keys of Model.held.
+		path.From, path.To = p.path.From, p.path.To
 		p.path = path
 		switch {
 		case p.kind != isPacket:
@@ -130,7 +131,8 @@ func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 func (p *transmission) reviewLimit() (stays bool) {
 	before := p.path
 	p.path = p.load.Path(false)
-	p.path.From, p.path.To = before.From, before.To // the hosts must not change, because they are keys of the queue
+	// The hosts must not change, because they are keys of the queue.
+	p.path.From, p.path.To = before.From, before.To
 	sameRank := func(a, b Queue) bool { return a.rank() == b.rank() }
 	if p.limit.Kind == Limit && !slices.EqualFunc(before.Queues, p.path.Queues, sameRank) {
 		p.passed = Queue{Kind: Uplink}.rank()

@@ -101,7 +101,8 @@ func (m *Model) stopTimer(s *stream) {
 // timeOut handles the expiry of the timer. It sends one segment, to get an acknowledgement. Unless
 // that is a tail loss probe, the congestion window shrinks to one segment.
 func (m *Model) timeOut(s *stream) {
-	if s.timer = nil; s.inTransit > 0 { // data that was written meanwhile may still bring an acknowledgement
+	// Data that was written meanwhile may still bring an acknowledgement.
+	if s.timer = nil; s.inTransit > 0 {
 		return
 	}
 	last := s.sent[len(s.sent)-1].byteRange
