@@ -30,9 +30,10 @@ type Runner struct {
 	*supervised.Containers
 	supervisorFlag string
 
-	preparing  sync.Mutex // held by prepare, which sets the fields below
-	engine     *engine
-	claims     string                 // the directory with the lock files that mark runs as alive, or ""
+	preparing sync.Mutex // held by prepare, which sets the fields below
+	engine    *engine
+	// claims is the directory with the lock files that mark runs as alive, or "".
+	claims     string
 	supervisor string                 // the path of the binary that the containers start
 	configs    map[string]imageConfig // by image; fetchImages adds to it
 	release    func()                 // lets the build cache delete that binary
