@@ -139,7 +139,8 @@ func (j *job) update(ctx context.Context, all []pod) {
 	for i, p := range j.peers {
 		now, exists := pods[i]
 		switch {
-		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp: // a newer pod has replaced it
+		// A newer pod has replaced it.
+		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
 			p.pod = now
 		case p.pod.condition().ended: // it keeps its final state
 		case exists:

@@ -94,7 +94,8 @@ func (p pod) condition() podCondition {
 	c, status := p.container(), &p.Status
 	switch end := c.State.Terminated; {
 	case p.lacksRights:
-		return podCondition{text: noRights, ended: true} // problem stays empty, because the run fails with this text anyway
+		// problem stays empty, because the run fails with this text anyway.
+		return podCondition{text: noRights, ended: true}
 	case p.refusal != "":
 		return podCondition{problem: "FailedCreate", text: p.refusal}
 	case p.deleted || p.Metadata.DeletionTimestamp != "":
