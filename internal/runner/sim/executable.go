@@ -98,7 +98,8 @@ func interpreterOf(file string) (string, error) {
 		return words[0], nil
 	default:
 		isProgram := func(word string) bool { return word[0] != '-' && !strings.Contains(word, "=") }
-		return words[1+slices.IndexFunc(words[1:], isProgram)], nil // without a program, the index is 0, which is env itself
+		// Without a program, the index is 0, which is env itself.
+		return words[1+slices.IndexFunc(words[1:], isProgram)], nil
 	}
 }
 

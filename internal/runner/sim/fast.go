@@ -45,7 +45,8 @@ func (s *Simulator) buildWorker(ctx context.Context, setup *lab.Setup, debug boo
 	switch {
 	case s.NoBuild:
 		return nil, errors.New("--no-build is set")
-	case testing.Testing() && !s.inTest(): // a test binary may act as several programs, so it cannot be rebuilt as one
+	// A test binary may act as several programs, so it cannot be rebuilt as one.
+	case testing.Testing() && !s.inTest():
 		return nil, errors.New("this is a test binary; use package labtest instead")
 	}
 	b, err := gobuild.UserBuilder(setup.Say)
