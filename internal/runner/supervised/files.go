@@ -33,8 +33,9 @@ func isSent(of *suite.Suite, program string) bool {
 type fileSender struct {
 	list []suiteFile
 
-	mu       sync.Mutex
-	contents map[[2]string]fileContent // guarded by mu; a cache by {path, OS/ARCH}, the latter only for Go source
+	mu sync.Mutex
+	// contents is a cache by {path, OS/ARCH}, the latter only for Go source. Guarded by mu.
+	contents map[[2]string]fileContent
 }
 
 // suiteFile is a program, another file or a directory of a suite.

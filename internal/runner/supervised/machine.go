@@ -33,7 +33,8 @@ type machine struct {
 
 	// prepare sets these fields.
 	prepared *supervisorv1.SetPeersResponse // the supervisor's answer, which says what it supports
-	paths    map[string]string              // maps the local path of each uploaded file to its path on the machine
+	// paths maps the local path of each uploaded file to its path on the machine.
+	paths map[string]string
 }
 
 func (m *machine) Addresses() crew.Addresses {
