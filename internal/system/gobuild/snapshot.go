@@ -15,7 +15,8 @@ type Snapshot map[string]string
 
 // Add records the editable files of a source. The source need not compile.
 func (shot Snapshot) Add(ctx context.Context, s Source) {
-	l, _ := s.list(ctx, Target{}) // the build reports the error, and a fix would change go.mod or go.sum
+	// The build reports the error, and a fix would change go.mod or go.sum.
+	l, _ := s.list(ctx, Target{})
 	paths := l.paths()
 	if root := firstMatch(withParents(s.Dir), hasModule); root != "" {
 		paths = append(paths, filepath.Join(root, "go.mod"), filepath.Join(root, "go.sum"))
