@@ -33,7 +33,8 @@ func Probe() map[network.FaultKind]error {
 	lacks := map[network.FaultKind]error{
 		network.Partition: drop, network.Loss: drop, network.Bandwidth: queue,
 		network.Unreachable: cmp.Or(drop, checkRoutes(peers)), network.Reset: plug.CheckReset(),
-		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay, // suites can use either all three or none
+		// Suites can use either all three or none.
+		network.Latency: delay, network.Reorder: delay, network.Duplicate: delay,
 	}
 	maps.DeleteFunc(lacks, func(_ network.FaultKind, lack error) bool { return lack == nil })
 	return lacks

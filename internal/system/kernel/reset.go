@@ -19,7 +19,8 @@ func Reset(self string, peers map[string]netip.AddrPort, r network.Fault, key ui
 	}
 	names := map[netip.AddrPort]string{}
 	for key, at := range peers {
-		names[netip.AddrPortFrom(at.Addr().Unmap(), at.Port())], _, _ = strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
+		// A further address of a peer has the key NAME/ADDRESS.
+		names[netip.AddrPortFrom(at.Addr().Unmap(), at.Port())], _, _ = strings.Cut(key, "/")
 	}
 	var open []network.Connection
 	for _, s := range sockets {

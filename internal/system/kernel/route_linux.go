@@ -87,7 +87,8 @@ func missingRoutes(self string, peers map[string]netip.AddrPort, faults []networ
 		switch {
 		case name == self || !at.IsValid():
 		case to.Port() != 0 && !refused(network.RPC):
-		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC): // one rule covers all
+		// One rule covers all.
+		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
 			missing[noRoute{to, 0}] = true
 		default:
 			for i, s := range selectors[1:] {

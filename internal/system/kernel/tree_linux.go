@@ -141,7 +141,8 @@ func (t *htbTree) leaf(w leafSpec) filterResult {
 	case w.delay != netemDelay{}: // only a delay, so the key is complete
 	case w.link.BytesPerSecond == 0:
 		return filterResult{}
-	case w.traffic.tcp(): // TCP fills any queue, and its contents still arrive after a partition or a kill
+	// TCP fills any queue, and its contents still arrive after a partition or a kill.
+	case w.traffic.tcp():
 		at.buckets, s.room = t.buckets, w.link.Room()
 	default:
 		at.buckets, s.room = t.buckets/4, w.link.Room()
