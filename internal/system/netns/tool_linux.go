@@ -14,7 +14,7 @@ import (
 // isolate starts a tool in its own process group, so that Ctrl-C does not interrupt it. Otherwise
 // partly built namespaces could not be removed.
 //
-// Without root, a batch of ip commands also starts in a new, empty network namespace. "ip netns
+// Without root, a plain "ip -batch -" also starts in a new, empty network namespace. "ip netns
 // add" returns to the namespace in which it began, and only root may enter that of the machine.
 func isolate(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
