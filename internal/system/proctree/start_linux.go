@@ -147,7 +147,8 @@ func (k *keptTree) closeOutputs() {
 
 // watch reads the reports of the keeper until the tree is gone.
 func (k *keptTree) watch(t *Tree, spare *Spare) {
-	var finishing sync.WaitGroup // waits for the output in the background, so that signals are still answered
+	// finishing waits for the output in the background, so that signals are still answered.
+	var finishing sync.WaitGroup
 	var once sync.Once
 	finish := func(status string) {
 		once.Do(func() {
