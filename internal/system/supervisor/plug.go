@@ -21,7 +21,8 @@ func (m *machine) SetPlug(_ context.Context, r *supervisorv1.SetPlugRequest) (*s
 	}
 	var others []plug.Other
 	for key, at := range m.peers {
-		if name, _, _ := strings.Cut(key, "/"); name != m.Hello.GetName() { // a further address has the key NAME/ADDRESS
+		// A further address has the key NAME/ADDRESS.
+		if name, _, _ := strings.Cut(key, "/"); name != m.Hello.GetName() {
 			others = append(others, plug.Host(at))
 		}
 	}
