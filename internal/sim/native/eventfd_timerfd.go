@@ -161,7 +161,7 @@ func (t *timerFile) Read(p *Process, b []byte) (int, machine.Errno) {
 	case t.interval == 0:
 		t.next = 0
 	default:
-		// Left is 0 or negative, so this adds the missed expiries.
+		// The time left is 0 or negative, so this adds the missed expiries.
 		expiries -= t.left(p) / t.interval
 		t.next += expiries * t.interval
 	}

@@ -225,7 +225,8 @@ func (p *Process) recvmsg(a Args) int64 {
 func (p *Process) sendmmsg(a Args) int64 {
 	fd, entries, count, flags := a[0], a[1], uint32(a[2]), a[3]
 	s := p.socket(fd)
-	// Sendmmsg may stop after any message, and must after a short write.
+	// The call may stop after any message, and must stop after a short write. So it sends only one
+	// message on a socket that can make short writes.
 	if s.Protocol() != machine.UDP {
 		count = min(count, 1)
 	}
