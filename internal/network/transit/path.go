@@ -28,8 +28,8 @@ type Path struct {
 	// Local is set if the data is not traffic between peers, for example on loopback. Such data has
 	// no TCP slow start, and is not counted in Traffic.
 	Local bool
-	// Copied is set for the extra copies of a broadcast. They do not count as sent, so that the
-	// broadcast counts only once.
+	// Copied is set for the copy of a broadcast that goes to each receiver. Copies do not count as
+	// sent, so that the broadcast counts only once.
 	Copied bool
 	// Releases is set if a packet that a fault delays stops waiting when that fault is healed. The
 	// segments of a stream always do.
