@@ -6,8 +6,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// AddTo returns a function that adds the changes of a simulation to a record.Book. The book keeps
-// its own description of the run, except for the start time.
+// AddTo returns a function that copies the changes of a simulation into book, the caller's record
+// of the run. The simulation does not know where its suite is, so the book keeps its own
+// description of the run, and takes only the start time from the simulation.
 func AddTo(book *record.Book) func(record.Change) {
 	dir := filepath.Dir(book.Run().File)
 	return func(c record.Change) {

@@ -25,7 +25,9 @@ var oneWay = [regions][regions]float64{
 // jitter is the fraction by which a latency varies.
 const jitter = 0.1
 
-// LinkConditions returns the properties of the links between machines, by address.
+// LinkConditions returns a function that gives the delay and loss between two addresses, for a
+// latency profile: "wan", "lossy", or else a local network. Traffic with the coordinator, which
+// runs the suite, has neither delay nor loss.
 func LinkConditions(latency string) func(from, to netip.Addr) transit.Conditions {
 	outside := netip.MustParseAddr(CoordinatorIP)
 	return func(from, to netip.Addr) transit.Conditions {

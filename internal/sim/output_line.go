@@ -16,8 +16,9 @@ import (
 // outputLine is one item in the output of a simulation. Only one field is set. WriteRun writes these
 // lines, and a Receiver parses them.
 //
-// Most are JSON with a line break. A run has many events, and their JSON is slow, so an event is
-// binary: eventMark, At (8 bytes), Life (4 bytes), a size (4 bytes), and so many bytes of protobuf.
+// Most lines are JSON, followed by a line break. But a run has many events, for which JSON is too
+// slow. So the line of an event is binary: eventMark, its time (At, 8 bytes), the number of
+// restarts of its peer (Life, 4 bytes), a size (4 bytes), and that many bytes of protobuf.
 type outputLine struct {
 	Change *record.Change `json:",omitempty"`
 	End    *runResult     `json:",omitempty"` // the last line

@@ -13,16 +13,19 @@ import (
 // In most runs, the second list shows no pile, and the check is over.
 //
 // But the goroutines of a pile may only be waiting for a timeout, so the peers then get more time.
-// That must not change the verdict. So it happens only in runs with Spec.Abrupt that have passed,
-// and the coordinator must not notice it.
+// That extra time must not change the verdict. So it is given only in runs that have passed and
+// that skip the graceful shutdown (Spec.Abrupt), and the coordinator, which runs the suite, must
+// not notice it.
 
 const (
-	// A peer has a pile if it has this many more goroutines in a function than any peer had before the faults,
-	// plus two for each peer, as for the reader and the writer of a connection.
+	// A peer has a pile if it has pileSize more goroutines in a function than any peer had before
+	// the faults. Two more are allowed for each peer of the run, such as the reader and the writer
+	// of a connection.
 	pileSize = 8
-	// pileMoments is in how many different milliseconds they must have started. A pool starts at once.
+	// pileMoments is the least number of different milliseconds in which they must have started.
+	// That tells a leak from a pool of workers, which all start at once.
 	pileMoments = 3
-	// pileWait outlasts the usual timeouts.
+	// pileWait is the extra time. It is longer than the usual timeouts.
 	pileWait = 64 * time.Second
 )
 
@@ -37,8 +40,9 @@ type Goroutine struct {
 // is down has none.
 type Census map[string][]Goroutine
 
-// Baseline has the most goroutines that one peer had in each function before the faults. It also holds
-// for restarted peers, which have no goroutines yet when they start, and for peers that take over a role.
+// Baseline has, for each function, the most goroutines that any one peer had in it before the
+// faults. One baseline serves all peers. So it also fits a restarted peer, which begins without
+// goroutines, and a peer that takes over the role of another.
 type Baseline map[string]int
 
 // NewBaseline never returns nil.

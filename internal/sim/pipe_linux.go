@@ -7,18 +7,21 @@ import (
 	"time"
 )
 
-// recordPipe returns a pipe for a worker that writes thousands of short messages. Waking the reader for
-// each costs far more than the write, so the reader lets them gather in the pipe. A buffer in the worker
-// would lose the end of the record in a crash.
+// recordPipe returns the pipe through which a worker process sends the record of its simulation, as
+// thousands of short messages. Waking the reader for each costs far more than the write, so the
+// reader lets them gather in the pipe. A buffer in the worker would lose the end of the record in a
+// crash.
 func recordPipe() (r io.ReadCloser, w *os.File, err error) {
-	var fds [2]int // os.Pipe adds them to Go's poller, which wakes up at each write
+	// Avoid os.Pipe, which registers the ends with Go's poller. That would wake up at each write.
+	var fds [2]int
 	if err := syscall.Pipe2(fds[:], syscall.O_CLOEXEC); err != nil {
 		return nil, nil, os.NewSyscallError("pipe2", err)
 	}
 	return &pacedReader{ReadCloser: os.NewFile(uintptr(fds[0]), "|0")}, os.NewFile(uintptr(fds[1]), "|1"), nil
 }
 
-// After a read of less than fullRead bytes, which every pipe can hold, the next one waits for readPause.
+// A read of fewer than fullRead bytes means that the pipe is empty, since every pipe can hold that
+// many. The next read then waits for readPause.
 const fullRead, readPause = 4096, 5 * time.Millisecond
 
 // pacedReader pauses whenever it has caught up with the writer.

@@ -13,7 +13,8 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// Visitor runs the lines that a user types at the prompt of a replay.
+// Visitor runs the lines of a suite that a user types at the prompt of a replay, such as "alice
+// member list". It works inside the simulation, and collects the steps that each line causes.
 type Visitor struct {
 	live interp.Live
 
@@ -37,6 +38,7 @@ func NewVisitor(c *interp.Coordinator) *Visitor {
 
 // Ask runs a line of a suite, and returns an Answered as JSON.
 func (v *Visitor) Ask(ctx context.Context, line string) []byte {
+	// A line with this prefix is no command. It asks for samples of the peers' state.
 	if subject, ok := strings.CutPrefix(line, snapshotPrefix); ok {
 		text, _ := json.Marshal(Answered{Readings: v.live.Snapshot(ctx, subject)}) // cannot fail
 		return text

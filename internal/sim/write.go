@@ -8,8 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// WriteRun calls run, and writes its record and its result to out, for a Receiver. run runs a
-// suite, passes each change of the record to follow, and returns the logs of the peers.
+// WriteRun is the sending side of a simulation's output, which a Receiver parses. It calls run,
+// which must run a suite, pass each change of the record to follow, and return the logs of the
+// peers. WriteRun writes each change to out, and finally the logs and the error.
 func WriteRun(out io.Writer, run func(follow func(record.Change)) (map[string]string, error)) error {
 	var writing sync.Mutex
 	logs, err := run(func(c record.Change) {

@@ -3,7 +3,7 @@ package machine
 // SharedMemoryDir has the files of shm_open and memfd_create. Disk.Mount makes it a tmpfs, as on Linux.
 const SharedMemoryDir = "/dev/shm"
 
-// sharedMemory returns nil unless the disk has that tmpfs.
+// sharedMemory returns the inode of SharedMemoryDir, or nil if the disk has no tmpfs there.
 func (d *Disk) sharedMemory() *inode {
 	if !d.hasTmpfs {
 		return nil

@@ -2,8 +2,9 @@ package machine
 
 import "net/netip"
 
-// connectStdio makes the standard input and output of a program a connection to Command.Stdio. The
-// program waits for it as for any other connection.
+// connectStdio turns the standard input and output of a program into a TCP connection to the
+// listener at Command.Stdio. Both become non-blocking, so the program waits for them in its poller,
+// as for any other connection.
 func (p *Process) connectStdio() {
 	s := &Socket{machine: p.Machine, local: netip.AddrPortFrom(p.Machine.addr, 1), remote: p.Stdio}
 	p.stdio = p.open(s)
@@ -13,7 +14,8 @@ func (p *Process) connectStdio() {
 	s.connect()
 }
 
-// openInput makes the standard input of a program a pipe to which nobody writes.
+// openInput makes the standard input of a program a pipe to which nobody writes, so that a read
+// waits forever.
 func (p *Process) openInput() {
 	n := p.Machine.Disk.newInode(pipe, 0o600)
 	p.Close(0)

@@ -47,6 +47,8 @@ func (s *Socket) state() StreamState {
 		return Listening
 	case s.connecting:
 		return SynSent
+	// s.eof means that the other end sends no more, and s.ended that this end sends no more. s.dead
+	// means that the connection was reset or has timed out.
 	case s.other == nil || s.dead || s.eof && s.ended:
 		return Closed
 	case s.eof:

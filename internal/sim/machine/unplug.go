@@ -2,9 +2,9 @@ package machine
 
 import "slices"
 
-// Unplug makes a machine fail silently: it forgets its connections to other machines, and nothing
-// reaches or leaves it until PlugIn. Call it before Process.Kill, which would close them
-// gracefully.
+// Unplug makes a machine fail silently, as if its cable were pulled: it forgets its connections to
+// other machines, and nothing reaches or leaves it until PlugIn. To crash a machine silently, call
+// Unplug before Process.Kill, which would otherwise close the connections gracefully.
 func (m *Machine) Unplug() {
 	w := m.world
 	w.unplugged[m.IP] = true
@@ -38,7 +38,8 @@ func (m *Machine) PlugIn() {
 	}
 }
 
-// unplugged reports whether this end of a connection needs a machine that is unplugged.
+// unplugged reports whether the machine of this socket is unplugged, and the connection leads to
+// another machine.
 func (s *Socket) unplugged() bool {
 	w := s.machine.world
 	return w.unplugged[s.machine.IP] && !w.path(s.local.Addr(), s.remote.Addr(), s.channel()).Local

@@ -9,7 +9,8 @@ import (
 // producersName is the name of the custom section with the release of Go.
 const producersName = "producers"
 
-// release reads the release of Go from the beginning of that section.
+// release reads the release of Go, such as "go1.25.0", from the beginning of the section
+// "producers".
 func (r *reader) release() string {
 	r.number() // of fields
 	r.sized()  // "language"
