@@ -80,6 +80,7 @@ func (t Comparison) byValue(got string) (order int, ok bool) {
 	switch {
 	case t.isOrdering():
 		return order, ok
+	// Quoted text, and IDs that only happen to parse as numbers, must be equal as text.
 	case t.Exact, isID(t.Want), strings.Contains(got, "_"), isID(got) && strings.ContainsAny(got, "eEx"):
 		return 0, false
 	case !ok: // equality is symmetric, as in 50% = 0.5
@@ -191,8 +192,8 @@ func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error)
 
 // readComparison parses a comparison, and looks for a tail. least is how likely a tail must be to
 // count as a mistake. A mistaken tail becomes part of the expected text, so the real text never
-// equals it. If that would make the check pass, the line is rejected. Otherwise, a failure mentions
-// the tail.
+// equals it. If that would make the check pass, or if the tail is certainly a mistake, the line is
+// rejected. Otherwise, a failure mentions the tail.
 func (env *Env) readComparison(l words.Line, example string, least likelihood) (t Comparison, err error) {
 	value := l.After(1)
 	if l.Is(0, "~") && len(l.Words) > 1 {
@@ -202,27 +203,28 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 		t.Want, t.Exact = value.Text(), slices.ContainsFunc(value.Words, hasQuotes)
 		t.passesOnTypo = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
 	}
-	end := findTail(t.Op, value)
+	tail := findTail(t.Op, value)
 	switch {
-	case end.odds < least && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
+	case tail.odds < least && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
 		return t, words.ErrorAt(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
-	case t.Op == "" || end.odds < least:
+	case t.Op == "" || tail.odds < least:
 		return t, err
 	case t.isOrdering():
-		return t, end.asError()
+		return t, tail.asError()
 	}
-	t.Doubt = end.warningText(t.Op + " " + inQuotes(value.Unquoted()))
+	t.Doubt = tail.warningText(t.Op + " " + inQuotes(value.Unquoted()))
 	// A final semicolon may be real text, as in SQL. It is accepted here, because the run notices
 	// an answer that differs only by it.
-	mayBeText := t.passesOnTypo && end.Is(0, ";") && !strings.HasSuffix(t.Want, " ;")
-	if end.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
-		err = words.ErrorAt(end.Col(0), "", "%s", t.Doubt)
+	mayBeText := t.passesOnTypo && tail.Is(0, ";") && !strings.HasSuffix(t.Want, " ;")
+	if tail.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
+		err = words.ErrorAt(tail.Col(0), "", "%s", t.Doubt)
 	}
 	return t, err
 }
 
 // passesWithTail reports whether a check with this operator passes when the expected text matches
-// nothing. That is so for "!=", and for "=" in a line such as "never", which is negated.
+// nothing. That is so for "!=" in a plain line, and for the other operators in a negated line, such
+// as one with "never".
 func (env *Env) passesWithTail(op string) bool { return env.negated != (op == "!=") }
 
 // ReadBound parses "OP QUANTITY" for a metric or a measure. With run-time variables, only Op is set.

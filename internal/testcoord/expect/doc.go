@@ -1,13 +1,13 @@
 // Package expect has the expectations of a suite. Each predicate has a file: how suites write it,
 // when it is true at a peer, what people see of it, and why it failed.
 //
-// A Peer collects the events of one peer as they arrive. After each event, a Watch knows whether an
-// expectation is met. Explain uses the events of the whole run to say why it is not:
+// A record.Peer collects the events of one peer as they arrive. After each event, a Watch knows
+// whether an expectation is met. Explain uses the events of the whole run to say why it is not:
 //
 //	carol was not a recipient: alice had considered carol lost since 2.93 s; a partition separated them since 1.95 s
 //
 // The same run always gets the same explanation. If the events show no cause, there is none. The
-// package never blocks, locks or starts goroutines.
+// package starts no goroutines, and only [Mentions] has a lock.
 //
 // To add a predicate, copy roster.go, then:
 //

@@ -43,8 +43,9 @@ func (l linkTraffic) has(e record.Episode) bool {
 	})
 }
 
-// explainLinkFault returns a reason if a peer of the link was frozen, or if a partition cut the link. Other
-// faults are no certain causes, because some traffic gets through them.
+// explainLinkFault returns a reason if one of the two peers was frozen, or if a partition or a
+// missing route separated them. Other faults are not certain causes, because some traffic gets
+// through them.
 func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	for _, e := range h.faults {
 		if e.Kind == event.Freeze && l.has(e) {

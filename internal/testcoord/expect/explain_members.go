@@ -11,12 +11,12 @@ import (
 // This file explains why a peer's membership view differs from what a suite expects.
 
 // explainExtraMembers explains why a peer sees members that the suite does not expect. If the
-// peer's view is correct, so that the expectation is wrong, it returns the reason in right.
-func (h *runHistory) explainExtraMembers(peer string, names []string, right reason) []reason {
+// peer's view is correct, so that the expectation is wrong, it returns ifCorrect.
+func (h *runHistory) explainExtraMembers(peer string, names []string, ifCorrect reason) []reason {
 	if out := h.explainView(peer, names); len(out) > 0 || len(names) == 0 {
 		return out
 	}
-	return []reason{right}
+	return []reason{ifCorrect}
 }
 
 // explainMissingState explains why a peer does not see others in a state.

@@ -24,8 +24,8 @@ func (h *runHistory) explainMissingMessage(to string, senders []string, wanted f
 			arrived[m.GetApp()+" "+m.GetId()] = true
 		}
 	}
-	// sent counts the wanted messages that did arrive, and own those that the peer sent itself.
-	sent, own := 0, 0
+	// Count the wanted messages that did arrive, and those that the peer sent itself.
+	delivered, fromItself := 0, 0
 	for _, from := range h.Peers {
 		for _, e := range slices.Backward(h.Of[from]) {
 			m := e.GetSent()
@@ -33,22 +33,22 @@ func (h *runHistory) explainMissingMessage(to string, senders []string, wanted f
 			case m == nil || !wanted(e.Event):
 			case m.GetVia() != "" && m.GetTo() != "" && m.GetTo() != to: // a traced message for another peer
 			case from == to:
-				own++
+				fromItself++
 			case !arrived[m.GetApp()+" "+m.GetId()]:
 				return []reason{h.explainUndelivered(e, to)}
 			default:
-				sent++
+				delivered++
 			}
 		}
 	}
 	switch {
-	case own > 0:
+	case fromItself > 0:
 		return []reason{fact("%s sent the message, and no peer receives its own messages", to)}
-	case sent > 0:
-		return []reason{fact("the other peers sent only %s", phrase.Counted(sent, "such message"))}
+	case delivered > 0:
+		return []reason{fact("the other peers sent only %s", phrase.Counted(delivered, "such message"))}
 	}
 	// Look only at the chat, because other applications do not log every message.
-	other := lastEvent(h.Events, func(e record.Event) bool {
+	lastChat := lastEvent(h.Events, func(e record.Event) bool {
 		return e.GetSent().GetApp() == "chat" && slices.Contains(senders, e.GetNode())
 	})
 	who := "no peer sent such a message"
@@ -56,8 +56,8 @@ func (h *runHistory) explainMissingMessage(to string, senders []string, wanted f
 		who = senders[0] + " sent no such message"
 	}
 	switch {
-	case other.Event != nil:
-		return []reason{fact("%s; the last one was %s", who, quoted(other.GetSent().GetText()))}
+	case lastChat.Event != nil:
+		return []reason{fact("%s; the last one was %s", who, quoted(lastChat.GetSent().GetText()))}
 	case len(senders) == 1 && slices.Contains(h.Peers, senders[0]):
 		return []reason{fact("%s sent no chat message", senders[0])}
 	}
@@ -122,7 +122,7 @@ func (h *runHistory) explainDrop(sent record.Event, to string) reason {
 // explainStoppedApp explains that an application was not running at a peer, if the commands of the run
 // show that.
 func (h *runHistory) explainStoppedApp(peer, application string, t time.Duration) reason {
-	not := fact("the %s was not running at %s", application, peer)
+	notRunning := fact("the %s was not running at %s", application, peer)
 	life, _ := h.LifeAt(peer, t)
 	stepwise := false
 	for _, e := range slices.Backward(h.Of[peer]) {
@@ -134,13 +134,13 @@ func (h *runHistory) explainStoppedApp(peer, application string, t time.Duration
 		case line == "init", strings.HasPrefix(line, "init "), line == application+" start":
 			return reason{}
 		case line == application+" stop", line == application+" leave":
-			return not
+			return notRunning
 		case strings.HasPrefix(line, "member"): // joining step by step does not start applications
 			stepwise = true
 		}
 	}
 	if stepwise {
-		return not
+		return notRunning
 	}
 	return reason{}
 }
@@ -160,6 +160,8 @@ func (h *runHistory) explainMissingData(peer string, want Event) []reason {
 		return []reason{fact("no peer changed %s", quoted(key))}
 	}
 	writer, seen := wrote.GetNode(), lastEvent(h.Of[peer], func(e record.Event) bool { return ofKey(e.Event) }).GetData()
+	// newer is the write of the value that the peer saw last. It may have overwritten the expected
+	// one.
 	newer := h.lastWrite(func(e *eventv1.Event) bool {
 		return ofKey(e) && e.GetData().GetValue() == seen.GetValue() && e.GetNode() == seen.GetBy()
 	})

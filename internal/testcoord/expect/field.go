@@ -140,7 +140,8 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 // variables.
 func typed(w command.Word, text string) bool { return !w.Quoted && strings.Contains(w.Raw, text) }
 
-// splitTest splits a test at its operator. It also knows the operators of other languages.
+// splitTest splits a test at its operator. It accepts some operators of other languages, and
+// rejects the rest with advice.
 func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	m := testShape().FindStringSubmatch(w.Text)
 	if quoted := quotedField().FindStringSubmatch(w.Raw); quoted != nil {
@@ -164,6 +165,7 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 		return t, words.ErrorAt(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
 	case t.Field == "x" && s.fields == nil && t.isOrdering() && !w.Quoted:
 		return t, words.ErrorAt(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
+	// Accept the operators ==, !== and =~ of other languages.
 	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
 		t.Want = t.Want[1:]
 	case t.Op == "=" && begins("~"):

@@ -95,33 +95,32 @@ func (t *Test) normalize(s testSubject, col int) error {
 // aliases.
 func (t *Test) matchEnum(values []string, col int) error {
 	all := strings.Join(phrase.Each(values, command.Quote), ", ")
-	// means reports whether the test selects a value. is reports whether it selects an alias, which
-	// a regular expression must match as a whole.
-	is := func(word string) bool { return strings.EqualFold(word, t.Want) }
-	means := is
+	// A regular expression may match a part of a value, but must match an alias as a whole.
+	selectsAlias := func(word string) bool { return strings.EqualFold(word, t.Want) }
+	selectsValue := selectsAlias
 	if t.Op == "~" {
 		re, err := regexp.Compile("(?i)" + t.Match.String())
 		if err != nil {
 			return words.ErrorAt(col, "", "%s", err)
 		}
 		re.Longest()
-		is, means = func(word string) bool { return re.FindString(word) == word }, re.MatchString
+		selectsAlias, selectsValue = func(word string) bool { return re.FindString(word) == word }, re.MatchString
 	}
-	meant := slices.DeleteFunc(slices.Clone(values), func(value string) bool {
-		return !means(value) && !slices.ContainsFunc(enumAliases[value], is)
+	selected := slices.DeleteFunc(slices.Clone(values), func(value string) bool {
+		return !selectsValue(value) && !slices.ContainsFunc(enumAliases[value], selectsAlias)
 	})
-	names := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
+	mentions := func(word string) bool { return strings.Contains(strings.ToLower(t.Want), word) }
 	switch {
-	case t.Field == "level" && (names("fatal") || names("panic")) && !slices.Contains(meant, "error"):
+	case t.Field == "level" && (mentions("fatal") || mentions("panic")) && !slices.Contains(selected, "error"):
 		return words.ErrorAt(col, "", "fatal lines and panics have the level \"error\"; write: level=error text~(?i)fatal|panic")
-	case len(meant) == 0:
+	case len(selected) == 0:
 		return words.ErrorAt(col, phrase.Nearest(t.Want, values), "invalid %s %q; use one of %s", t.Field, t.Want, all)
 	case t.isOrdering():
-		return t.chooseLevels(meant[0], col)
+		return t.chooseLevels(selected[0], col)
 	case t.Op == "~":
-		t.Match = regexp.MustCompile(oneOf(meant))
+		t.Match = regexp.MustCompile(oneOf(selected))
 	default:
-		t.Want = meant[0]
+		t.Want = selected[0]
 	}
 	return nil
 }

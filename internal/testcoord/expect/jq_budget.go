@@ -97,7 +97,8 @@ func ownSize(v any) int {
 // exceeds limit. If counted is not nil, values in it are skipped, and new ones are added to it.
 func wholeSize(v any, limit int, counted map[valueAddress]any) int {
 	size := ownSize(v)
-	if counted != nil && size > fieldSize { // a map entry would be larger than a smaller value
+	// Small values are not remembered, because the map entry would be larger than the value.
+	if counted != nil && size > fieldSize {
 		at := valueAddress{reflect.ValueOf(v).Pointer(), size}
 		if counted[at] != nil {
 			return 0

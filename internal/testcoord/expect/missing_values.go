@@ -51,7 +51,8 @@ func (p *watchedPeer) lacksValue() bool {
 	return false
 }
 
-// IsVoid reports whether a predicate is about a value of the last command, and that is no real one.
+// IsVoid reports whether a predicate checks a value of the peer's last command, and that value is
+// void or cannot be compared.
 func IsVoid(p *record.Peer, want Predicate) bool {
 	return (&watchedPeer{Peer: p, want: want}).lacksValue()
 }

@@ -42,7 +42,8 @@ func fact(format string, args ...any) reason {
 	return r
 }
 
-// withCause combines an event with its reason. It returns an empty reason if why is empty.
+// withCause returns the statement what, with why as its cause. It returns an empty reason if why is
+// empty.
 func withCause(what, why reason) reason {
 	if why.text == "" {
 		return reason{}
@@ -51,7 +52,7 @@ func withCause(what, why reason) reason {
 	return what
 }
 
-// withOptionalCause also combines an event with its reason, but returns the event alone if why is empty.
+// withOptionalCause also gives what a cause, but returns what alone if why is empty.
 func withOptionalCause(what, why reason) reason { return cmp.Or(withCause(what, why), what) }
 
 func addCause(e *record.Explanation, r reason) {

@@ -80,14 +80,14 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, t := range m.tests {
-		misfit := t.wrongField
+		whyUnmatched := t.wrongField
 		switch {
 		case t.kind == "shown":
-			misfit = t.wrongView
+			whyUnmatched = t.wrongView
 		case t.kind == "log_line" && isLineField(t.field):
-			misfit = t.wrongLine
+			whyUnmatched = t.wrongLine
 		}
-		if why := misfit(events); why != "" {
+		if why := whyUnmatched(events); why != "" {
 			notes = append(notes, why+": "+m.lines[t])
 		}
 	}
@@ -97,7 +97,7 @@ func (m *Mentions) Notes(events []record.Event) (notes []string) {
 // wrongField returns a note if no event had the test's field with a value that it can compare. It
 // returns "" if one did, or if the program emitted no events of that kind.
 func (t runtimeTest) wrongField(events []record.Event) string {
-	names, other := map[string]string{}, ""
+	seenFields, uncomparable := map[string]string{}, ""
 	for _, e := range events {
 		if !t.isAbout(e) {
 			continue
@@ -107,16 +107,16 @@ func (t runtimeTest) wrongField(events []record.Event) string {
 		if has && (t.like == "" || Comparison{Op: "<", Want: t.like}.canCompare(value)) {
 			return ""
 		}
-		if maps.Copy(names, fields); has {
-			other = strconv.Quote(phrase.Shorten(value))
+		if maps.Copy(seenFields, fields); has {
+			uncomparable = strconv.Quote(phrase.Shorten(value))
 		}
 	}
 	switch kind := t.subject(); {
-	case other != "":
-		return fmt.Sprintf("no %s event had a comparable value in field %s; got values such as %s", kind, t.field, other)
-	case len(names) > 0:
+	case uncomparable != "":
+		return fmt.Sprintf("no %s event had a comparable value in field %s; got values such as %s", kind, t.field, uncomparable)
+	case len(seenFields) > 0:
 		const shown = 12
-		only := phrase.Clean(phrase.JoinFirst(slices.Sorted(maps.Keys(names)), shown, ", "))
+		only := phrase.Clean(phrase.JoinFirst(slices.Sorted(maps.Keys(seenFields)), shown, ", "))
 		return fmt.Sprintf("no event %s had a field %q, only %s", kind, t.field, only)
 	case t.kind == "log_line":
 		return fmt.Sprintf("no log lines were recorded, so field %q was never seen", t.field)
@@ -155,7 +155,8 @@ func (t runtimeTest) wrongView(events []record.Event) string {
 	return ""
 }
 
-// wrongLine returns a text if no log line had a level, or if the wanted text was only a part of a line.
+// wrongLine returns a note if no log line had a level, or if the wanted text was only a part of a
+// line.
 func (t runtimeTest) wrongLine(events []record.Event) (why string) {
 	part := strings.Trim(t.like, "/*") // as in text=/boom/ and text=*boom*
 	for _, e := range events {
