@@ -94,6 +94,6 @@ func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	if unread == nil {
 		return record.Warning{}, false
 	}
-	g := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
-	return g.FailsStrict(record.StrictInconclusive), true
+	warning := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
+	return warning.FailsStrict(record.StrictInconclusive), true
 }

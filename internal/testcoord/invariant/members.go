@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// This file checks the built-in invariants about membership, on the events of a finished run. A
+// This file checks the built-in invariants about membership, on the recorded events of a run. A
 // life is the time from one start of a peer to the end of that process. Each life has its own
 // member ID.
 

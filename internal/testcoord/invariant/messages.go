@@ -26,21 +26,21 @@ var guaranteedBy = map[string][]string{
 func (i *Invariant) ChecksMessages() bool { return guaranteedBy[i.Name] != nil }
 
 // messages returns the events about messages that the invariant can check. If the trace reached its
-// size limit, gaps says that some were not recorded. Otherwise it is "".
-func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, gaps string) {
+// size limit, whyIncomplete says that some were not recorded. Otherwise it is "".
+func (i *Invariant) messages(run *record.Run, events []record.Event) (out []record.Event, whyIncomplete string) {
 	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {
 		m := event.MessageOf(e.Event)
 		traced := slices.Contains(guaranteedBy[i.Name], m.GetVia())
 		if traced && leftOut > 0 {
-			gaps = fmt.Sprintf("not all messages were checked, because %d %s were not recorded", leftOut, record.MessageEvents)
-			traced = i.Name != "no-silent-loss" // a gap would look like a loss
+			whyIncomplete = fmt.Sprintf("not all messages were checked, because %d %s were not recorded", leftOut, record.MessageEvents)
+			traced = i.Name != "no-silent-loss" // an unrecorded arrival would look like a loss
 		}
 		if traced || m != nil && m.GetVia() == "" {
 			out = append(out, e)
 		}
 	}
-	return out, gaps
+	return out, whyIncomplete
 }
 
 // perSenderOrder checks that each receiver gets the messages of a sender in order. When a sender
@@ -54,13 +54,13 @@ func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation,
 			continue
 		}
 		checked++
-		f := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
-		if before := last[f]; before.GetMessage().GetSeq() > m.GetSeq() {
+		stream := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()[:slash]} // the ID without the number
+		if before := last[stream]; before.GetMessage().GetSeq() > m.GetSeq() {
 			out = append(out, violation(e.At, []record.Event{before, e}, "%s received message %d from %s after message %d",
 				e.GetNode(), m.GetSeq(), m.GetFrom(), before.GetMessage().GetSeq()))
 			continue
 		}
-		last[f] = e
+		last[stream] = e
 	}
 	return out, checked
 }

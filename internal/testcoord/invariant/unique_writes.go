@@ -10,10 +10,11 @@ import (
 
 // This file checks the linearizability of a register without a search. That is possible if each
 // value is written only once, because each read then identifies its write. The operations are
-// grouped into blocks (see opBlock). The history is linearizable if each block has a valid order,
-// and no two blocks must each precede the other. See Gibbons and Korach, "Testing Shared Memories",
-// 1997.
+// grouped into blocks, such as a write and its reads, which no other operation can come between.
+// The history is linearizable if each block has a valid order, and no two blocks must each precede
+// the other. See Gibbons and Korach, "Testing Shared Memories", 1997.
 
+// never is later than any time of a run, and -never is earlier.
 const never = time.Duration(math.MaxInt64)
 
 // end returns the latest time at which an operation can take effect.
@@ -139,9 +140,9 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 			swaps[value] = o
 		}
 	}
-	// left counts the values that are in no block yet. Some remain if two swaps found the same
+	// unplaced counts the values that are in no block yet. Some remain if two swaps found the same
 	// value, or if swaps form a cycle.
-	left := len(had)
+	unplaced := len(had)
 	for value := range had {
 		w, written := writes[value]
 		b := opBlock{firstEnd: w.end(), lastStart: w.Start}
@@ -151,7 +152,7 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 		case w.Old != "":
 			continue
 		}
-		for more := true; more; left-- {
+		for more := true; more; unplaced-- {
 			next, swapped := swaps[value]
 			if !b.extend(reads[value]...) || swapped && !b.extend(next) {
 				return nil, false
@@ -160,7 +161,7 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 		}
 		blocks = append(blocks, b)
 	}
-	return blocks, left == 0
+	return blocks, unplaced == 0
 }
 
 // interleave reports whether two blocks must each come before the other.
