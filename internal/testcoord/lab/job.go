@@ -66,7 +66,8 @@ type Job struct {
 	// Join receives the coordinator and the address of its bootstrap service before the run begins.
 	// It may be nil, and so may the next three.
 	Join func(c *interp.Coordinator, bootstrap string)
-	// Keep is called after the steps, so that the user can inspect the peers before they stop.
+	// Keep is called after the steps, so that the user can inspect the peers before they stop. If
+	// it returns true, an interruption counts as a normal end.
 	Keep func(context.Context) bool
 	// Before is called before each step. If it returns an error, the step ends with that error.
 	Before func(context.Context, record.Step) error

@@ -36,7 +36,7 @@ func newNodes(b *baseProgram) *nodeProgram {
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
 		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
-		Note: func(gap record.Warning) { b.run.Book.Write(record.Change{Gap: &gap}) },
+		Note: func(warning record.Warning) { b.run.Book.Write(record.Change{Gap: &warning}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
 	return n
@@ -136,7 +136,8 @@ func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
 	}
 }
 
-// dropped records the loss of a message that was queued behind a bandwidth limit.
+// dropped records the loss of a message that carried has already recorded as sent. fault is "" if a
+// link had no room for it.
 func (n *nodeProgram) dropped(m maelstrom.Message, fault string) {
 	reason := cmp.Or(fault, "too many messages wait for a link")
 	n.print(m, reason)

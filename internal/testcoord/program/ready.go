@@ -64,7 +64,7 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a 
 	results := make(chan error)
 	next, patience := time.NewTimer(0), firstProbeWait
 	defer next.Stop()
-	last, began := errors.New("it did not finish"), time.Now()
+	lastErr, began := errors.New("it did not finish"), time.Now()
 	for {
 		select {
 		case <-next.C:
@@ -84,11 +84,11 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a 
 				return err
 			}
 			if ctx.Err() == nil {
-				last, patience = err, max(patience/2, firstProbeWait)
+				lastErr, patience = err, max(patience/2, firstProbeWait)
 			}
 			next.Reset(sleep.Backoff(ctx, readyEvery, time.Since(began)))
 		case <-ctx.Done():
-			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), last)}
+			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), lastErr)}
 		}
 	}
 }

@@ -34,9 +34,9 @@ func newRequest(ctx context.Context, a Action, vars escapedVars, rest []string) 
 	if len(a.Line) == 2 && !slices.Contains(withBody, method) {
 		inURL, rest = rest, nil
 	}
-	target, wrongURL := bindURL(a.Line[1], vars, inURL)
-	body, wrongBody := bindBody(a.Line[2:], vars, rest)
-	if err := cmp.Or(wrongURL, wrongBody); err != nil {
+	target, errURL := bindURL(a.Line[1], vars, inURL)
+	body, errBody := bindBody(a.Line[2:], vars, rest)
+	if err := cmp.Or(errURL, errBody); err != nil {
 		return nil, err
 	}
 	r, err := http.NewRequestWithContext(ctx, method, target, strings.NewReader(body))
@@ -60,8 +60,8 @@ func bindURL(text string, vars escapedVars, rest []string) (string, error) {
 		text = strings.ReplaceAll(text, "#", "%23") // otherwise nothing after it would be sent
 	}
 	path, query, hasQuery := strings.Cut(text, "?")
-	target, wrongPath := words.Expand(path, vars(url.PathEscape))
-	query, wrongQuery := words.Expand(query, vars(url.QueryEscape))
+	target, errPath := words.Expand(path, vars(url.PathEscape))
+	query, errQuery := words.Expand(query, vars(url.QueryEscape))
 	segments := strings.Join(phrase.Each(rest, url.PathEscape), "/")
 	switch {
 	case hasQuery:
@@ -71,7 +71,7 @@ func bindURL(text string, vars escapedVars, rest []string) (string, error) {
 	default:
 		target = strings.TrimSuffix(target, "/") + "/" + segments
 	}
-	return target, cmp.Or(wrongPath, wrongQuery)
+	return target, cmp.Or(errPath, errQuery)
 }
 
 // addHeader adds "Name: value" to a request.
