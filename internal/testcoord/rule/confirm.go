@@ -100,9 +100,9 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 		probe.Question = cmp.Or(probe.Question, probe.Flush)
 		probes[name] = probe
 	}
-	// against is what remains of the suspicion. seen is set if it was credible enough to deserve a
-	// warning when it is refuted.
-	against, seen := suspects, h.answersOverlap(suspects, latest(suspects).Since)
+	// against is what remains of the suspicion. credible is set if it deserves a warning when it is
+	// refuted.
+	against, credible := suspects, h.answersOverlap(suspects, latest(suspects).Since)
 	n := 0
 	for ; against != nil && h.needsMoreChecks(n, start); n++ {
 		asked := against
@@ -124,9 +124,9 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 				return h.violationVerdict(against, start, h.rule.describe(against, start))
 			})
 		}
-		seen = seen || !refuted || against != nil
+		credible = credible || !refuted || against != nil
 	}
-	if against == nil && seen {
+	if against == nil && credible {
 		h.suspicions.drop(n, h.rule.describe(suspects, start), suspects)
 	}
 	return against
@@ -139,7 +139,7 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.Verdict) (found checkResult) {
 	start, view := h.now(), h.samples()
 	suspects := filter(view, hasAnswered)
-	seen := h.answersOverlap(suspects, h.wrongSince)
+	credible := h.answersOverlap(suspects, h.wrongSince)
 	n := 0
 	for ; n == 0 || found.wrong != "" && h.needsMoreChecks(n, start); n++ {
 		names := h.peersToRecheck(ctx, n, start, view)
@@ -153,12 +153,12 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 		if found.wrong != "" {
 			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict { return suspicion })
 		}
-		seen = seen || !found.right
+		credible = credible || !found.right
 	}
 	for _, got := range view {
 		h.setLatest(got, h.now())
 	}
-	if found.wrong == "" && seen {
+	if found.wrong == "" && credible {
 		h.suspicions.drop(n, suspicion.Summary, suspects)
 	}
 	return found

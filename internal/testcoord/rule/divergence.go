@@ -147,13 +147,13 @@ func (h *stateInvariant) tooFastWarnings() []record.Warning {
 		return nil
 	}
 	slices.Sort(h.tooFastAt)
-	gap := record.Uncompared.At(h.tooFastAt,
+	warning := record.Uncompared.At(h.tooFastAt,
 		"in %s, the values at %s changed too fast between samples to tell lag from divergence; lower the write rate",
 		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))
 	if h.tooFastSince > 0 && h.now()-h.tooFastSince > h.rule.grace() { // they were never seen to agree again
-		gap = gap.FailsStrict(expect.Uncomparable)
+		warning = warning.FailsStrict(expect.Uncomparable)
 	}
-	return []record.Warning{gap}
+	return []record.Warning{warning}
 }
 
 // explainMoving adds a warning and advice if the peers that did not agree may only be lagging.

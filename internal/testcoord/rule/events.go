@@ -28,8 +28,8 @@ func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, 
 			metAt = now
 		}
 		why = t.whyUnmet(now)
-		broken := !r.Agree && t.violations() != nil // peers may come to agree on their latest events
-		return !broken && (why != "" || fragile && now-metAt < SeenWithin)
+		violated := !r.Agree && t.violations() != nil // peers may come to agree on their latest events
+		return !violated && (why != "" || fragile && now-metAt < SeenWithin)
 	})
 	ev.recordEvents(t)
 	switch lost := ev.countLostEvents(r); {
@@ -88,23 +88,23 @@ func (ev *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.D
 	return tooFew
 }
 
-// followEvents keeps a tally up to date, and calls each after every update: at the start, after new
-// events, periodically, and at the end. It returns when ctx ends, over is closed, or each returns
-// false.
-func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, each func() bool) {
+// followEvents keeps a tally up to date, and calls keepGoing after every update: at the start,
+// after new events, periodically, and at the end. It returns when ctx ends, over is closed, or
+// keepGoing returns false.
+func (ev *Evaluator) followEvents(ctx context.Context, t *eventTally, over <-chan struct{}, keepGoing func() bool) {
 	events, stop := ev.peers.Listen(func(e record.Event) bool {
 		probe, ok := t.Probes[e.GetNode()]
 		return ok && probe.Event.Matches(e.Event)
 	})
 	defer stop()
-	var news burstLimiter
-	for ev.updateTally(t); each() && ctx.Err() == nil && !isClosed(over); ev.updateTally(t) {
+	var limiter burstLimiter
+	for ev.updateTally(t); keepGoing() && ctx.Err() == nil && !isClosed(over); ev.updateTally(t) {
 		select {
 		case <-ctx.Done():
 		case <-over:
 		case <-time.After(SeenWithin):
 		case <-events:
-			news.wait(ctx)
+			limiter.wait(ctx)
 		}
 		for len(events) > 0 {
 			<-events

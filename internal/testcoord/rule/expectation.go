@@ -45,10 +45,10 @@ func (w *expectationRun) isExplained(name string, now time.Duration) bool {
 	return w.explains(name)
 }
 
-// Expect waits until an expectation about each of some peers is decided. It calls begun when it has begun
-// to watch them. unmet has the peers at which it failed.
+// Expect waits until an expectation about each of some peers is decided. It calls onWatching once
+// it watches them. unmet has the peers at which it failed.
 func (ev *Evaluator) Expect(
-	ctx context.Context, e expect.Expectation, names []string, begun func(),
+	ctx context.Context, e expect.Expectation, names []string, onWatching func(),
 ) (v record.Verdict, unmet []expect.Unmet) {
 	w := &expectationRun{evaluator: ev, names: names}
 	e.AwaitsValues = ev.Strict
@@ -58,7 +58,7 @@ func (ev *Evaluator) Expect(
 	})
 	defer stop()
 	w.locked = locked
-	begun()
+	onWatching()
 
 	ctx, cancel := context.WithCancel(ctx)
 	defer w.asking.Wait()
@@ -173,9 +173,9 @@ func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 	return lacking
 }
 
-// ask polls peer i until limited ends, which is the expectation's deadline. The last question may
-// take until ctx ends. If the peer still owes a value then, ask retries for up to questionTimeout,
-// the time that a silent peer would get.
+// ask polls peer i until the context limited ends, at the expectation's deadline. The last question
+// may take until ctx ends. If the peer still owes a value then, ask retries for up to
+// questionTimeout, the time that a silent peer would get.
 func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
@@ -183,20 +183,20 @@ func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, p
 	retries := func() bool {
 		return time.Since(end) < questionTimeout && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
-	for rested := false; limited.Err() == nil || retries(); rested = w.pause(limited) {
+	for suspended := false; limited.Err() == nil || retries(); suspended = w.pause(limited) {
 		number := w.evaluator.samples.Add(1)
-		patient, stop := context.WithTimeout(ctx, questionTimeout)
-		reply, ok := w.evaluator.peers.Query(patient, name, probe.Question, "")
-		silent := patient.Err() != nil && ctx.Err() == nil
+		questionCtx, stop := context.WithTimeout(ctx, questionTimeout)
+		reply, ok := w.evaluator.peers.Query(questionCtx, name, probe.Question, "")
+		silent := questionCtx.Err() != nil && ctx.Err() == nil
 		stop()
 		got := w.evaluator.sampleOf(name, probe, reply, ok)
 		got.Number = number
 		w.evaluator.readings.add(w.subject, got, w.evaluator.peers.Now())
-		now, before := w.evaluator.peers.Now(), hung
+		now, hungBefore := w.evaluator.peers.Now(), hung
 		hung = silent && !w.isExplained(name, now)
 		// Warn only after two unanswered questions in a row. The first may have been blocked by a
 		// fault that ended just before its timeout.
-		if hung && before {
+		if hung && hungBefore {
 			w.locked(func() { w.hang = cmp.Or(w.hang, hangWarning([]string{name}, now)) })
 		}
 		switch {
@@ -209,7 +209,7 @@ func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, p
 			w.evaluator.backoff.resetIfChanged(latest, got)
 			latest = got
 		}
-		if rested {
+		if suspended {
 			w.locked(w.Resume)
 		}
 	}
@@ -218,18 +218,18 @@ func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, p
 // pause waits until the next question is due. If it backs off, the peer's latest answer becomes too
 // old to be combined with those of other peers. It then suspends the Watch and returns true, and
 // the caller must resume the Watch after the next question.
-func (w *expectationRun) pause(ctx context.Context) (rested bool) {
+func (w *expectationRun) pause(ctx context.Context) (suspended bool) {
 	if sleep.For(ctx, samplePause) != nil || w.When != expect.Within {
 		return false
 	}
-	extra, lullEnded := w.evaluator.backoff.extraPause(ctx, w.Every)
+	extra, backoffEnded := w.evaluator.backoff.extraPause(ctx, w.Every)
 	if extra == 0 {
 		return false
 	}
 	w.locked(w.Suspend)
 	select {
 	case <-ctx.Done():
-	case <-lullEnded:
+	case <-backoffEnded:
 	case <-time.After(extra):
 	}
 	return true

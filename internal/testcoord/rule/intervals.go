@@ -10,12 +10,12 @@ import (
 // This file records the intervals in which the condition of a rule was true at a peer. Reports draw them
 // as bands.
 
-// maxIntervals limits the intervals of a run. Those that break a rule are always kept.
+// maxIntervals limits the intervals of a run. Those that violate a rule are always kept.
 const maxIntervals = 20_000
 
-// recordInterval records one interval. breaks is set if the interval is part of a violation.
-func (ev *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, breaks bool) {
-	if ev.intervals.Add(1) > maxIntervals && !breaks {
+// recordInterval records one interval. violates is set if the interval is part of a violation.
+func (ev *Evaluator) recordInterval(r *Rule, peer string, from, to time.Duration, violates bool) {
+	if ev.intervals.Add(1) > maxIntervals && !violates {
 		ev.book.Write(record.Change{LeftOut: map[string]uint64{"times at which a rule was true": 1}})
 		return
 	}

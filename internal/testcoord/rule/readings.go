@@ -19,8 +19,8 @@ const (
 	readingOverhead = 100
 	// lastReadings is how many readings per peer are kept for a failure once the budget is used up.
 	lastReadings = 20
-	// longPause is longer than any normal gap between two samples. After a longer gap, a reading
-	// says that nobody was looking.
+	// longPause is longer than any normal gap between two samples. A reading records a longer gap,
+	// because the value may have changed at any time during it.
 	longPause = maxWatchAge + time.Second
 )
 

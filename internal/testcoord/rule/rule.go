@@ -29,8 +29,9 @@ type Peers interface {
 	EndOf(name string, life int) time.Duration
 	// Present returns the peers, without those that "lab add" has not started yet.
 	Present() []string
-	// Query runs the command question without recording it. ok is false if ctx ends first. If
-	// unless is an earlier result, the peer may delay its answer until the result differs.
+	// Query runs the command question without recording it. ok is false if there is no answer, as
+	// when ctx ends first. If unless is an earlier result, the peer may delay its answer until the
+	// result differs.
 	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
 	// Inspect calls look for each peer, under a lock.
 	Inspect(names []string, look func(*record.Peer))
@@ -48,8 +49,8 @@ type Rule struct {
 	// rule began. Their events count only if they are started again.
 	Peers, Ended []string
 	Probes       Probes
-	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule may be
-	// broken.
+	// Limit is how long the rule is awaited or must hold. For an invariant, it is how long the rule
+	// may be violated.
 	Limit time.Duration
 	// Every is the slow polling interval that "every D" sets, or 0. See pollBackoff.
 	Every time.Duration

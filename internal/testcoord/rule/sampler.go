@@ -125,9 +125,10 @@ func (ev *Evaluator) newSampler(r *Rule) *sampler {
 
 func (s *sampler) now() time.Duration { return s.evaluator.peers.Now() }
 
-// run calls each after every round, until it returns false or ctx ends. When over is closed, the next round
-// asks all peers. run returns an error if the peers cannot run the command of the rule.
-func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() bool) error {
+// run calls keepGoing after every round, until it returns false or ctx ends. When over is closed,
+// the next round asks all peers. run returns an error if the peers cannot run the command of the
+// rule.
+func (s *sampler) run(ctx context.Context, over <-chan struct{}, keepGoing func() bool) error {
 	// Without a question, a round costs nothing, so any event but a traced message may start one.
 	free := s.rule.probe().Question == ""
 	news, stop := s.evaluator.peers.Listen(func(e record.Event) bool {
@@ -151,20 +152,20 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, each func() boo
 		if s.round(ctx); ctx.Err() != nil {
 			return nil
 		}
-		if err := s.errIfNoneCanRun(); err != nil || !each() {
+		if err := s.errIfNoneCanRun(); err != nil || !keepGoing() {
 			return err
 		}
 	}
 }
 
-// await is like run, for a rule that must become true. It polls as often as an expectation does,
-// and backs off while nothing happens.
-func (s *sampler) await(ctx context.Context, each func() bool) error {
+// await calls keepGoing after every round, for a rule that must become true. It polls as often as
+// an expectation does, and backs off while nothing happens.
+func (s *sampler) await(ctx context.Context, keepGoing func() bool) error {
 	s.mayBackOff = true
 	if s.rule.probe().Question != "" {
 		s.limiter.pause = samplePause
 	}
-	return s.run(ctx, nil, func() bool { return s.hasStaleAnswer() || each() })
+	return s.run(ctx, nil, func() bool { return s.hasStaleAnswer() || keepGoing() })
 }
 
 // hasStaleAnswer reports whether a slow peer's latest answer dates from before a backoff pause. It
@@ -301,7 +302,7 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	s.updateHistory(got, at)
 	if hasAnswered(got) {
 		p.lastLife = got.Life
-	} else if s.rule.Each && got.Presence == expect.Failed { // it breaks the rule, unless the peer is still starting
+	} else if s.rule.Each && got.Presence == expect.Failed { // it violates the rule, unless the peer is still starting
 		got.True = p.everAnswered && p.lastLife == got.Life && s.evaluator.isRunning(got.Peer)
 	}
 	if s.mayBackOff {
@@ -352,16 +353,16 @@ func (s *sampler) errIfAnyCannotRun() error {
 // of a program. Faults, events of applications and wake end it, because states often begin with them.
 func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	var extra time.Duration
-	var lullEnded <-chan struct{}
+	var backoffEnded <-chan struct{}
 	if s.mayBackOff && !s.hasStaleAnswer() {
-		extra, lullEnded = s.evaluator.backoff.extraPause(ctx, s.rule.Every)
+		extra, backoffEnded = s.evaluator.backoff.extraPause(ctx, s.rule.Every)
 		s.backedOff = s.backedOff || extra > 0
 		extra += samplePause / 10 // so that the mean pause is samplePause
 	}
 	select {
 	case <-ctx.Done():
 	case <-over:
-	case <-lullEnded:
+	case <-backoffEnded:
 	case <-time.After(extra + samplePause - time.Duration(s.random.Int64N(int64(samplePause/5)))):
 	case <-s.wake:
 		s.forceAsking()

@@ -75,7 +75,7 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 type stateInvariant struct {
 	*sampler
 	bounds       Bounds        // the rule's bounds; an invariant's minimum applies only once reached
-	tolerance    time.Duration // how long the rule may be broken
+	tolerance    time.Duration // how long the rule may be violated
 	testedRounds int           // the number of rounds that have put the rule to the test
 	// blockedSince is the time since which the result has depended on peers that do not answer. It
 	// is negative while that is not so.
@@ -214,9 +214,9 @@ const followViolation = 250 * time.Millisecond
 func (h *stateInvariant) needsAnotherRound() bool {
 	r, now := h.rule, h.now()
 	switch {
-	case h.verdict.Result == record.CheckViolated: // further rounds only show for how long it stays broken
-		lingers := now < h.verdict.At+followViolation && len(filter(h.samples(), isTrue)) > r.Most
-		return !r.Agree && (lingers || r.isInvariant() && !h.over)
+	case h.verdict.Result == record.CheckViolated: // further rounds only show how long it lasts
+		stillViolated := now < h.verdict.At+followViolation && len(filter(h.samples(), isTrue)) > r.Most
+		return !r.Agree && (stillViolated || r.isInvariant() && !h.over)
 	case !h.over:
 		return h.verdict.Result == "" || r.isInvariant()
 	case !h.heardSinceOver():
@@ -227,9 +227,9 @@ func (h *stateInvariant) needsAnotherRound() bool {
 		return true
 	}
 	// A violation that has begun gets its time to end.
-	begun := h.wrongSince >= 0 || h.bounds.counterexample(h.samples(), now) != nil
+	violating := h.wrongSince >= 0 || h.bounds.counterexample(h.samples(), now) != nil
 	patience := max(samplePause, h.answerTimeout(peersOf(filter(h.samples(), hasAnswered))))
-	return h.tolerance > 0 && now <= h.end+h.tolerance+patience && begun
+	return h.tolerance > 0 && now <= h.end+h.tolerance+patience && violating
 }
 
 // awaitsValues reports whether peers that lack a value after the end of the rule get more time for one.
@@ -271,6 +271,7 @@ func (h *stateInvariant) failingPeers() []expect.Sample {
 	switch {
 	case len(lacking) == 0:
 		return nil
+	// These rules need a value from every peer, so only network faults are an excuse.
 	case r.Named || r.Each || r.Agree && !r.isInvariant():
 		return h.unexplained(h.faults().OfNetwork(), lacking)
 	case h.testedRounds == 0 || r.probe().Question == "":
@@ -278,6 +279,7 @@ func (h *stateInvariant) failingPeers() []expect.Sample {
 	case r.Agree:
 		undecided := func(s expect.Sample) bool { return s.Fit == expect.Lacking && !h.lostValue(s) }
 		return h.unexplained(h.faults(), slices.DeleteFunc(lacking, undecided))
+	// If the condition were true at the peers without a value, it would be true at too many.
 	case h.allAnswered && len(filter(h.samples(), isTrue))+len(lacking) > r.Most:
 		return h.unexplained(h.faults(), filter(lacking, func(s expect.Sample) bool { return s.Fit != expect.Unfit }))
 	}
