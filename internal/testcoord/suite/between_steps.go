@@ -80,21 +80,21 @@ func eachStep(steps []*Step, times int, visit func(s *Step, times int)) {
 func (b *BetweenPlan) expose(s *Suite, peers []string) {
 	b.Last = lastSection(s.Steps)
 	var group []*Step // the steps since the first command after the latest expectation
-	// open is set once faults may begin, and over once the last section is reached.
-	open, afterExpect := !s.NeedsInit(), true
+	// faultsBegun is set once faults may begin, and over once the last section is reached.
+	faultsBegun, afterExpect := !s.NeedsInit(), true
 	over := false
 	eachStep(s.Steps, 1, func(step *Step, times int) {
 		over = over || step == b.Last
 		if over || len(step.Body) > 0 || step.Is(Heading) {
 			return
 		}
-		if open && step.Filter == "" {
+		if faultsBegun && step.Filter == "" {
 			step.Exposure, b.Steps = Exposed, b.Steps+times
 			group = append(group, step)
 		}
 		switch a := step.Action.(type) {
 		case HasCommand:
-			open = open || a.Sends().Name == "init"
+			faultsBegun = faultsBegun || a.Sends().Name == "init"
 			if afterExpect {
 				group, afterExpect = nil, false
 			}

@@ -115,10 +115,10 @@ func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fau
 	if err := p.needKind(l.Col(0), f.Kind); err != nil {
 		return f, err
 	}
-	// In a later step, "others" refers to the peers that the previous step named. A line of this
-	// block is not a step, so it must not count.
+	// "others" is valid only after a step that has named peers. A line of this block is not a step,
+	// so it must not count.
 	named := p.namesPeers
-	defer func() { p.namesPeers = named }() // "others" does not depend on this line
+	defer func() { p.namesPeers = named }()
 	to, err := p.parseMoveTarget(given)
 	f.AsNew, f.Moves, f.To = given.Has(optAsNew), given.Has(optAndMove) || f.Kind == chaos.Move, to.V
 	p.suite.Renews = p.suite.Renews || f.AsNew

@@ -88,8 +88,8 @@ func (p *parser) restartAs(who, as words.Line) (any, error) {
 		if peer := p.firstPeerWithout(peers, has); peer != "" {
 			return words.ErrorAt(as.Col(0), "", "%s has no program %q", peer, name)
 		}
-		if heirs := p.suite.PeersInheriting(peers, name); len(heirs) > 0 && len(peers) > 1 {
-			p.note(as, `%s also replaces the program that a "for" block gives %s`, name, phrase.JoinFirst(heirs, 5, ", "))
+		if inheriting := p.suite.PeersInheriting(peers, name); len(inheriting) > 0 && len(peers) > 1 {
+			p.note(as, `%s also replaces the program that a "for" block gives %s`, name, phrase.JoinFirst(inheriting, 5, ", "))
 		}
 		return nil
 	})
@@ -141,6 +141,8 @@ func (p *parser) isName(word string) bool {
 		if l.Is(0, "expect") || l.Is(0, "retry") || l.Is(0, "!") || l.Is(0, "?") {
 			l = l.After(1)
 		}
+		// Any word of a "group" line or of most "lab" lines may be a peer. In other lines, only the
+		// leading words count.
 		if !l.Is(0, "group") && (!l.Is(0, "lab") || l.Is(1, "kill") || l.Is(1, "chaos")) {
 			l, _ = words.CutPeers(l)
 		}

@@ -75,11 +75,11 @@ func (p *parser) uncheckable() map[string]string {
 // withoutPeer returns the checks that cannot work with a server or a node, each with the reason.
 func withoutPeer(s *program.Spec) map[string]string {
 	const noMembers, noRoster = "only peerlab's own program and services support membership", "the program is not passed $BOOTSTRAP"
-	blind := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
+	uncheckable := map[string]string{"members": noMembers, "views-agree": noMembers, "no-false-death": noMembers}
 	if !s.Gets(program.VarBootstrap) {
-		blind["roster"], blind["roster-bounded"] = noRoster, noRoster
+		uncheckable["roster"], uncheckable["roster-bounded"] = noRoster, noRoster
 	}
-	return blind
+	return uncheckable
 }
 
 // mergeCommands combines the commands that a suite defines with the built-in ones. A command of the

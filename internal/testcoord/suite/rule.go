@@ -57,7 +57,8 @@ func (r *Rule) CheckSize(col, peers int) error {
 }
 
 // CheckLasting returns an error if a probe cannot be used in a rule that must stay true. Event
-// counts only grow, so a count such as "x 2" or "x < 3" would change from true to false by itself.
+// counts only grow, so a count such as "x 2" or "x < 3" can change from true to false with the next
+// event.
 func CheckLasting(col int, probe expect.Probe) error {
 	if probe.Basis == expect.Log && !probe.Event.Count.Lasts() {
 		return words.ErrorAt(col, "", `unsupported event count in this rule, because counts only grow; use "x >= N" with N at least 1`)

@@ -134,17 +134,17 @@ func (l Line) Bind(vars Vars) (Line, error) {
 	for i, w := range l.Words {
 		bound := &l.Words[i]
 		bound.Open, bound.Bound = false, w.Open || w.Bound
-		var wrong error
+		var errWord error
 		if w.Code {
-			bound.Text, wrong = expand(w.Text, vars, command.Variable.Literal)
+			bound.Text, errWord = expand(w.Text, vars, command.Variable.Literal)
 		} else {
-			bound.Text, wrong = Expand(w.Text, vars)
+			bound.Text, errWord = Expand(w.Text, vars)
 			// Also keep the unambiguous spelling of the values, such as bytes(hex:ff01) for ff01.
 			// The second argument of SetExact says whether the whole word is one variable.
 			exact, _ := expand(w.Text, vars, command.Variable.ExactText)
 			bound.SetExact(exact, placeholder.FindString(w.Text) == w.Text)
 		}
-		err = cmp.Or(err, wrong)
+		err = cmp.Or(err, errWord)
 	}
 	return l, err
 }

@@ -32,10 +32,11 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		o, n := all.First(l)
 		word := l.First()
 		if _, err := l.Duration(0); err != nil && n > 0 {
-			// The keyword need not be the first word: in "D into start", it follows the duration.
+			// Unless the match begins with a duration, its keyword may be the name of a peer. The
+			// keyword need not be the first word: in "D into start", it is the second.
 			word = o.keyword()
 		}
-		name := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
+		isPeer := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
 		// If the last word of the match begins another option, then this option lacks its value. In
 		// "recovery for 1s", "for" is not the value of "recovery".
 		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.endsInDuration(l.After(n-1), m) {
@@ -43,7 +44,7 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		}
 		switch {
 		// The word is a peer's name, or no option starts with it, so it belongs to the rest.
-		case name && !o.winsOverPeerName(l, n), n == 0 && len(all.startingWith(l)) == 0:
+		case isPeer && !o.winsOverPeerName(l, n), n == 0 && len(all.startingWith(l)) == 0:
 			rest.Words, n = append(rest.Words, l.Words[0]), 1
 		case n == 0:
 			return rest, nil, ErrorAt(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.startingWith(l))
