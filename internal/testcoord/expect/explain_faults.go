@@ -36,8 +36,8 @@ type linkTraffic struct {
 	both     string // text to use instead of the two names, such as "them"; may be empty
 }
 
-// has reports whether the fault e affected one of the two peers between from and to.
-func (l linkTraffic) has(e record.Episode) bool {
+// affectedBy reports whether the fault e affected one of the two peers between from and to.
+func (l linkTraffic) affectedBy(e record.Episode) bool {
 	return slices.ContainsFunc(e.At, func(f record.Fault) bool {
 		return (f.Peer == l.a || f.Peer == l.b) && f.From <= l.to && l.from <= f.To
 	})
@@ -48,12 +48,12 @@ func (l linkTraffic) has(e record.Episode) bool {
 // through them.
 func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	for _, e := range h.faults {
-		if e.Kind == event.Freeze && l.has(e) {
+		if e.Kind == event.Freeze && l.affectedBy(e) {
 			return fact("%s was frozen %s", e.At[0].Peer, describePeriod(e))
 		}
 	}
 	for _, e := range h.faults {
-		if effect := l.cut(e.Network); effect != "" && l.has(e) {
+		if effect := l.describeBlock(e.Network); effect != "" && l.affectedBy(e) {
 			cause := "a partition"
 			if e.Network.Kind == network.Unreachable {
 				cause = "a missing route"
@@ -66,9 +66,9 @@ func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	return reason{}
 }
 
-// cut describes how a network fault blocks the traffic. It returns "" if the fault does not block
+// describeBlock describes how a network fault blocks the traffic. It returns "" if the fault does not block
 // it.
-func (l linkTraffic) cut(r network.Fault) string {
+func (l linkTraffic) describeBlock(r network.Fault) string {
 	if !r.Kind.Blocks() || !slices.ContainsFunc(l.traffic, r.On) {
 		return ""
 	}

@@ -38,7 +38,7 @@ type jqBudget struct {
 	steps          int  // the steps so far
 	extra          int  // the steps that guards have added, which do not count
 	maxBytes, kept int  // the limit for one value, and the bytes collected in arrays so far
-	full           bool // whether a guard has found a value too large
+	tooLarge       bool // whether a guard has found a value too large
 	// counted has the values that kept already includes, so that a shared one counts once. It holds
 	// on to them, so that no other value gets their address.
 	counted map[valueAddress]any
@@ -50,7 +50,7 @@ type valueAddress struct {
 	size  int
 }
 
-func (b *jqBudget) spent() bool { return b.steps-b.extra > maxJQSteps || b.full }
+func (b *jqBudget) spent() bool { return b.steps-b.extra > maxJQSteps || b.tooLarge }
 
 func (b *jqBudget) Done() <-chan struct{} {
 	b.steps++
@@ -64,7 +64,7 @@ func (b *jqBudget) Done() <-chan struct{} {
 
 func (b *jqBudget) Err() error {
 	switch {
-	case b.full:
+	case b.tooLarge:
 		return ErrTooLarge
 	case b.spent():
 		return ErrEndless

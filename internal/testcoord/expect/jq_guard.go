@@ -132,7 +132,7 @@ func (b *jqBudget) guards() []gojq.CompilerOption {
 	guard := func(name string, arity int, need func(input any, args []any) float64) gojq.CompilerOption {
 		return gojq.WithFunction(name, arity, arity, func(input any, args []any) any {
 			b.steps-- // the call of a guard does not count as a step
-			b.full = b.full || need(input, args) > float64(b.maxBytes)
+			b.tooLarge = b.tooLarge || need(input, args) > float64(b.maxBytes)
 			return input
 		})
 	}

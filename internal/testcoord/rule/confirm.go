@@ -214,16 +214,16 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 			if try < mostTries && s.mayAnswerNextTime(got) {
 				names = append(names, got.Peer)
 			} else {
-				out = append(out, s.orKnown(ctx, got))
+				out = append(out, s.replaceFailedFlush(ctx, got))
 			}
 		}
 	}
 	return out
 }
 
-// orKnown returns got, unless it is a Flush that failed. It then returns the state that the peer's
+// replaceFailedFlush returns got, unless it is a Flush that failed. It then returns the state that the peer's
 // events show, so that the failure does not refute a violation.
-func (s *sampler) orKnown(ctx context.Context, got expect.Sample) expect.Sample {
+func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) expect.Sample {
 	if probe := s.rule.Probes[got.Peer]; probe.Flush != "" && !hasAnswered(got) {
 		return s.evaluator.sample(ctx, got.Peer, probe, "")
 	}

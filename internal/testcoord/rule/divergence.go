@@ -97,7 +97,7 @@ func (c historyComparison) divergedPeers(grace time.Duration) []expect.Sample {
 	first := c.apart[0]
 	proof := []expect.Sample{first.Sample}
 	for _, other := range c.apart[1:] {
-		if followed || !first.moves() || !other.moves() || min(first.steps, other.steps) >= counterSteps {
+		if followed || !first.isChanging() || !other.isChanging() || min(first.steps, other.steps) >= counterSteps {
 			proof = append(proof, other.Sample)
 		}
 	}
@@ -159,7 +159,7 @@ func (h *stateInvariant) tooFastWarnings() []record.Warning {
 // explainMoving adds a warning and advice if the peers that did not agree may only be lagging.
 func (s *sampler) explainMoving(v *record.Verdict) {
 	c := s.compare()
-	moving := peersOfWindows(slices.DeleteFunc(slices.Clone(c.windows), func(one valueWindow) bool { return !one.moves() }))
+	moving := peersOfWindows(slices.DeleteFunc(slices.Clone(c.windows), func(one valueWindow) bool { return !one.isChanging() }))
 	if len(moving) > 0 && c.divergedPeers(s.rule.grace()) == nil {
 		v.Help = "stop the load before this line, which waits until the values are equal"
 		v.Warnings = append(v.Warnings, record.Uncompared.At(moving, "the values at %s were still changing", shortList(moving)))

@@ -26,8 +26,8 @@ type eventTally struct {
 	read         map[string]int // the number of events that addEvents has seen, by peer
 	groups       []*eventGroup
 	byKey        map[string]*eventGroup
-	open         []*eventGroup      // the groups that may not fulfil the rule yet
-	fresh        []*eventGroup      // the groups that have changed since the last call of violations
+	maybeUnmet   []*eventGroup      // the groups that may not fulfil the rule yet
+	unchecked    []*eventGroup      // the groups that have changed since the last call of violations
 	found        []record.Violation // the violations so far
 	shared       bool               // whether a group has events of two peers
 	missingField string             // describes an event that matched, but lacked a field
@@ -38,9 +38,9 @@ type eventGroup struct {
 	key   string
 	first time.Duration
 	of    map[string]*peerEvents
-	// open and fresh say whether the group is in the eventTally's lists of these names. violated is
+	// maybeUnmet and unchecked say whether the group is in the eventTally's lists of these names. violated is
 	// set once it has a violation.
-	open, fresh, violated bool
+	maybeUnmet, unchecked, violated bool
 }
 
 // peerEvents is what one peer has logged in a group.
@@ -87,11 +87,11 @@ func (t *eventTally) addEvents(peer string, events []record.Event) {
 
 // changed queues a group to be checked again.
 func (t *eventTally) changed(g *eventGroup) {
-	if !g.open {
-		g.open, t.open = true, append(t.open, g)
+	if !g.maybeUnmet {
+		g.maybeUnmet, t.maybeUnmet = true, append(t.maybeUnmet, g)
 	}
-	if !g.fresh && !g.violated {
-		g.fresh, t.fresh = true, append(t.fresh, g)
+	if !g.unchecked && !g.violated {
+		g.unchecked, t.unchecked = true, append(t.unchecked, g)
 	}
 }
 
@@ -145,16 +145,16 @@ func byTime(a, b record.Event) int { return cmp.Compare(a.At, b.At) }
 // violations returns the violations that further events cannot repair, the earliest first.
 func (t *eventTally) violations() []record.Violation {
 	before := len(t.found)
-	for _, g := range t.fresh {
+	for _, g := range t.unchecked {
 		n := len(t.found)
 		if t.Agree {
 			t.found = append(t.found, t.conflict(g)...)
 		} else if at := t.trueAt(g); len(at) > t.Most && t.probe.Event.Count.Lasts() {
 			t.found = append(t.found, t.tooManyViolation(g, at))
 		}
-		g.fresh, g.violated = false, len(t.found) > n
+		g.unchecked, g.violated = false, len(t.found) > n
 	}
-	t.fresh = nil
+	t.unchecked = nil
 	if len(t.found) > before {
 		slices.SortStableFunc(t.found, func(a, b record.Violation) int { return cmp.Compare(a.At, b.At) })
 	}
@@ -238,9 +238,9 @@ func (t *eventTally) whyUnmet(until time.Duration) string {
 		return t.whyGroupUnmet(&eventGroup{})
 	}
 	var later []*eventGroup
-	defer func() { t.open = append(t.open, later...) }()
-	for ; len(t.open) > 0; t.open = t.open[1:] {
-		g := t.open[0]
+	defer func() { t.maybeUnmet = append(t.maybeUnmet, later...) }()
+	for ; len(t.maybeUnmet) > 0; t.maybeUnmet = t.maybeUnmet[1:] {
+		g := t.maybeUnmet[0]
 		if g.first > until {
 			later = append(later, g)
 			continue
@@ -248,7 +248,7 @@ func (t *eventTally) whyUnmet(until time.Duration) string {
 		if why := t.whyGroupUnmet(g); why != "" {
 			return why
 		}
-		g.open = false
+		g.maybeUnmet = false
 	}
 	return ""
 }

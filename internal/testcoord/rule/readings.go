@@ -42,7 +42,7 @@ type readingSeries struct {
 	latest    record.Reading
 	number    int64            // the sequence number of the newest sample
 	sampledAt time.Duration    // when the newest sample was taken
-	held      []record.Reading // the latest readings beyond the budget; written only on failure
+	unwritten []record.Reading // the latest readings beyond the budget; written only on failure
 }
 
 // add records a sample if it differs from the one before it. A silent peer keeps its reading.
@@ -72,9 +72,9 @@ func (r *readingLog) add(subject string, got expect.Sample, at time.Duration) {
 		r.book.Write(record.Change{Reading: &now})
 		return
 	}
-	s.held = append(s.held, now)
-	if len(s.held) > lastReadings {
-		s.held = s.held[1:]
+	s.unwritten = append(s.unwritten, now)
+	if len(s.unwritten) > lastReadings {
+		s.unwritten = s.unwritten[1:]
 		r.book.Write(record.Change{LeftOut: map[string]uint64{"changes of states": 1}})
 	}
 }
@@ -117,10 +117,10 @@ func (r *readingLog) flush(subject string, peers []string) {
 	defer r.mu.Unlock()
 	for _, peer := range peers {
 		if s := r.series[seriesID{subject, peer}]; s != nil {
-			for _, held := range s.held {
+			for _, held := range s.unwritten {
 				r.book.Write(record.Change{Reading: &held})
 			}
-			s.held = nil
+			s.unwritten = nil
 		}
 	}
 }

@@ -103,11 +103,11 @@ func (t valueHistory) window(latest expect.Sample, from time.Duration) valueWind
 	return c
 }
 
-func (c valueWindow) moves() bool { return len(c.valueHistory) > 1 }
+func (c valueWindow) isChanging() bool { return len(c.valueHistory) > 1 }
 
-// passed reports whether this peer's value is a growing counter that has gone through the other
+// countedPast reports whether this peer's value is a growing counter that has gone through the other
 // peer's latest value, perhaps between two samples.
-func (c valueWindow) passed(other valueWindow) bool {
+func (c valueWindow) countedPast(other valueWindow) bool {
 	n := other.valueHistory[len(other.valueHistory)-1].number
 	return c.steps > 0 && c.valueHistory[0].number <= n && n <= c.valueHistory[len(c.valueHistory)-1].number
 }
@@ -119,6 +119,6 @@ func (c valueWindow) sharesValueFunc() func(other valueWindow) bool {
 		had[s.hash] = true
 	}
 	return func(other valueWindow) bool {
-		return c.passed(other) || other.passed(c) || slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
+		return c.countedPast(other) || other.countedPast(c) || slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
 	}
 }

@@ -66,17 +66,17 @@ func (p *parser) waitsFor(peer, goal string, seen map[string]bool) []string {
 	return nil
 }
 
-// shortestPause is the minimum delay of "respawn". It keeps a program that exits immediately from
+// minRespawnDelay is the minimum delay of "respawn". It keeps a program that exits immediately from
 // filling the report with restarts.
-const shortestPause = 100 * time.Millisecond
+const minRespawnDelay = 100 * time.Millisecond
 
 func (p *parser) respawn(l words.Line) error {
 	pause, err := l.Duration(1)
 	if err := cmp.Or(err, l.MustEndAt(2), p.scope.rejectDuplicate(l)); err != nil {
 		return err
 	}
-	if pause.V < shortestPause {
-		return words.ErrorAt(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", shortestPause)
+	if pause.V < minRespawnDelay {
+		return words.ErrorAt(l.Col(1), "", "the respawn delay must be at least %s, as a literal or a param", minRespawnDelay)
 	}
 	p.scope.spec.Respawn = pause.V
 	p.afterEndChecks(l, func() error {
