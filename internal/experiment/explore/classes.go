@@ -88,7 +88,7 @@ func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Cl
 	}
 	for _, run := range known[0].runs {
 		g := new(*known[0])
-		s := e.newShrinking(g, run, known)
+		s := e.newShrinker(g, run, known)
 		s.passed = passed
 		run.Faults = e.weakened(e.withoutKnownCauses(run.Faults, known, class), class)
 		if e.classOf(run.Faults) != class || !s.needsClass(ctx, run.Faults, class) {

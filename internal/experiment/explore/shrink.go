@@ -120,7 +120,7 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 // the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
 	for _, run := range g.runs[:min(len(g.runs), seedsTried)] {
-		s := e.newShrinking(g, run, nil)
+		s := e.newShrinker(g, run, nil)
 		// Try the cheapest first: no faults, then those before the failure, and then all.
 		if s.fails(ctx, nil) || s.failsEarly(ctx, run) || s.fails(ctx, run.Faults) {
 			g.Shrunk = &s.Shrunk
@@ -132,8 +132,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 	g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
 }
 
-// newShrinking begins the work on a run of a group. earlier has the results that the group already has.
-func (e *explorer) newShrinking(g *Group, run failedRun, earlier []*Group) *shrinker {
+// newShrinker begins the work on a run of a group. earlier has the results that the group already has.
+func (e *explorer) newShrinker(g *Group, run failedRun, earlier []*Group) *shrinker {
 	s := &shrinker{explorer: e, group: g, passed: map[string]bool{}}
 	s.Shrunk = Shrunk{Seed: run.Seed, Origin: run.Seed, From: len(run.Faults), Faults: run.Faults}
 	for _, other := range earlier {

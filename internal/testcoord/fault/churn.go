@@ -29,7 +29,7 @@ type Churn struct {
 // up.
 type churnRun struct {
 	Churn
-	play    *faultStep
+	step    *faultStep
 	next    absenceHeap
 	planned float64 // the seconds of all absences so far
 	// These count the departures that did not happen.
@@ -62,7 +62,7 @@ func (h *absenceHeap) Pop() any {
 const departureRetryInterval = 10 * time.Millisecond
 
 func (c Churn) supply(ctx context.Context, p *faultStep) {
-	run := &churnRun{Churn: c, play: p}
+	run := &churnRun{Churn: c, step: p}
 	p.mustInject, p.churn = true, run
 	for _, name := range c.Targets {
 		own := rand.New(rand.NewPCG(c.Rand.Uint64(), c.Rand.Uint64()))
@@ -78,8 +78,8 @@ func (c Churn) supply(ctx context.Context, p *faultStep) {
 
 // advance draws the next absence of a peer. It skips those that are shorter than the precision of faults.
 func (c *churnRun) advance(a *absence) {
-	for a.from = a.to; a.from == a.to && a.from < c.play.Length; {
-		if a.from, a.to = a.later.Next(); a.from < c.play.Length {
+	for a.from = a.to; a.from == a.to && a.from < c.step.Length; {
+		if a.from, a.to = a.later.Next(); a.from < c.step.Length {
 			a.from, a.to = a.from.Truncate(Tick), a.to.Truncate(Tick)
 		}
 	}
@@ -90,13 +90,13 @@ func (c *churnRun) advance(a *absence) {
 // little later, as long as the absence lasts. Otherwise, it takes the peer down or counts the
 // departure as skipped, and schedules the peer's next absence.
 func (c *churnRun) begin(a *absence) {
-	switch free := c.play.claims.free(a.peer); {
+	switch free := c.step.claims.free(a.peer); {
 	case !free && a.from+departureRetryInterval < a.to:
 		a.from += departureRetryInterval
 		return
 	case !free:
 		c.overdue++
-	case !c.play.crew.Awake(a.peer):
+	case !c.step.crew.Awake(a.peer):
 		c.ended++
 	default:
 		f := c.Departure
@@ -108,12 +108,12 @@ func (c *churnRun) begin(a *absence) {
 
 // depart takes a peer down, unless that breaks a limit such as "at most 1 down" of another step.
 func (c *churnRun) depart(f chaos.Fault) {
-	d := c.play.newDecision()
+	d := c.step.newDecision()
 	defer d.close()
 	if d.allows(f.Peers) {
-		c.play.injectAndSchedule(f)
+		c.step.injectAndSchedule(f)
 	} else {
-		c.play.noteRefusal(d)
+		c.step.noteRefusal(d)
 	}
 }
 
@@ -124,7 +124,7 @@ const downtimeTolerance = 0.01
 // compareWithSchedule reports the real and the planned downtime, and warns if they differ. Call it
 // after all faults have ended.
 func (c *churnRun) compareWithSchedule(out *StepResult) {
-	p := c.play
+	p := c.step
 	whole := p.Length.Seconds() * float64(len(c.Targets))
 	got, planned := p.downSeconds/whole, c.planned/whole
 	shares := fmt.Sprintf("downtime was %.1f%% (target: %.1f%%)", 100*got, 100*planned)
@@ -151,7 +151,7 @@ func (c *churnRun) skippedDepartures() (lines []string) {
 			lines = append(lines, phrase.Counted(n, "departure")+" did not happen, because "+why)
 		}
 	}
-	add(c.play.refused, "of "+c.play.refusal)
+	add(c.step.refused, "of "+c.step.refusal)
 	add(c.ended, "the peer was down or frozen")
 	add(c.overdue, "the peer was still busy with another fault")
 	return lines
@@ -163,7 +163,7 @@ const MildChurn record.FailureKind = "mild-churn"
 // noDepartureVerdict returns the verdict on a churn that has reached no peer.
 func (c *churnRun) noDepartureVerdict() *record.Verdict {
 	if c.planned == 0 {
-		v := inconclusive(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.play.Length)
+		v := inconclusive(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.step.Length)
 		v.Kind = MildChurn
 		return v
 	}

@@ -151,7 +151,7 @@ func nothingToCorrupt(f chaos.Fault, peers []string) string {
 // damage is permanent, and no program survives it in a majority of its replicas.
 func (d *randomRun) limitCorruption(free map[chaos.Kind][]string) {
 	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
-		_, is := d.play.corrupted.Load(name)
+		_, is := d.step.corrupted.Load(name)
 		return !is
 	})
 	most := d.MostCorrupted

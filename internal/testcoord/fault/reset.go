@@ -54,9 +54,9 @@ func (d *randomRun) dropUnconnectedResets(free map[chaos.Kind][]string) {
 	case d.Connected != nil:
 		free[chaos.Reset] = phrase.Only(free[chaos.Reset], d.Connected())
 		if len(d.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
-			d.play.unconnected = true
+			d.step.unconnected = true
 		}
-	case len(d.Kinds) > 1 && !d.play.reached.Load():
+	case len(d.Kinds) > 1 && !d.step.reached.Load():
 		delete(free, chaos.Reset)
 	}
 }

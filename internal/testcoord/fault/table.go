@@ -83,7 +83,7 @@ type Table struct {
 	// channel, because the check may query peers, and waiting for a mutex would stop virtual time.
 	turn           chan struct{}
 	timers         sync.WaitGroup  // the goroutines that wait to end faults of the suite
-	open           context.Context // ends with Close
+	lifetime       context.Context // ends with Close
 	close          context.CancelFunc
 	played         atomic.Int64 // counts the active played faults that end or freeze no peer
 	stalls         atomic.Int64 // the active stalls
@@ -109,7 +109,7 @@ func New(crew Crew, config Config) *Table {
 		down:   newDownTracker(crew),
 		stacks: map[faultTarget]*faultStack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
 	}
-	t.open, t.close = context.WithCancel(context.Background())
+	t.lifetime, t.close = context.WithCancel(context.Background())
 	return t
 }
 
@@ -179,12 +179,12 @@ func (t *Table) restore(name string, after *chaos.Fault) (err error) {
 	switch runs := t.crew.Runs(name); {
 	case !t.latestTakedown.CompareAndDelete(name, after): // a later step has taken over the peer
 	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
-		err = t.crew.ThawAfter(t.open, name, 0)
+		err = t.crew.ThawAfter(t.lifetime, name, 0)
 	case after.Kind != chaos.Freeze && !runs:
 		defer t.claims.reserve(name)()
-		err = cmp.Or(t.crew.RestartAfterFault(t.open, name, 0), t.restoreClock(t.open, name))
+		err = cmp.Or(t.crew.RestartAfterFault(t.lifetime, name, 0), t.restoreClock(t.lifetime, name))
 	}
-	if err != nil && t.open.Err() == nil {
+	if err != nil && t.lifetime.Err() == nil {
 		problem := record.Problem{Text: fmt.Sprintf("%s did not recover: %v", name, err), At: t.crew.Now()}
 		t.config.Book.Write(record.Change{Problem: &problem})
 	}
@@ -214,7 +214,7 @@ func (t *Table) HealFault(ctx context.Context, id string) error {
 // EndLater ends a fault of the suite after its length.
 func (t *Table) EndLater(length time.Duration, end func() error) {
 	t.timers.Go(func() {
-		if sleep.For(t.open, length) == nil {
+		if sleep.For(t.lifetime, length) == nil {
 			_ = end() // the peer may have ended
 		}
 	})

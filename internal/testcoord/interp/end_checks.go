@@ -31,12 +31,12 @@ type endCheckQueue struct {
 type pendingChecks struct {
 	invariants []*invariant.Invariant
 	measures   []*expect.Measure
-	rules      []heldRule
+	rules      []watchedRule
 }
 
-// heldRule is an invariant rule that a goroutine is evaluating. Closing stop ends that, and the
+// watchedRule is an invariant rule that a goroutine is evaluating. Closing stop ends that, and the
 // goroutine then sends on verdict.
-type heldRule struct {
+type watchedRule struct {
 	*suite.InvariantRule
 	stop    chan struct{}
 	verdict chan ruleVerdict
@@ -66,7 +66,7 @@ func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite
 	c.retainEvents(now.Measures[len(before.Measures):])
 	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
 	for _, r := range now.Rules[len(before.Rules):] {
-		held := heldRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
+		held := watchedRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
 		e.due.rules = append(e.due.rules, held)
 		go func() { // runEndChecks waits for this goroutine
 			v := c.holdInvariant(ctx, r, held.stop)

@@ -44,7 +44,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err
 	}
-	overlay.Warnings = c.withValueless(views.gaps(), views.lacking, running)
+	overlay.Warnings = c.withValueless(views.warnings(), views.lacking, running)
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
 	for _, m := range measures {
@@ -146,8 +146,8 @@ func (r *viewReader) useless(running int) error {
 	return nil
 }
 
-// gaps returns a warning for each sort of answer that could not be used.
-func (r *viewReader) gaps() (all []record.Warning) {
+// warnings returns a warning for each sort of answer that could not be used.
+func (r *viewReader) warnings() (all []record.Warning) {
 	add := func(kind record.WarningKind, f peerProblems, format string) {
 		if len(f.peers) > 0 {
 			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, warningPeers, ", "), f.example).About("neighbours"))
