@@ -51,9 +51,9 @@ func (s *Service) apply(ctx context.Context, group string, change changeFunc) (*
 	r := &changeRequest{change: change, now: time.Now(), done: make(chan struct{})}
 	s.mu.Lock()
 	// A group has a key in s.waiting, even with no requests, for as long as its worker runs.
-	waiting, busy := s.waiting[group]
+	waiting, hasWorker := s.waiting[group]
 	s.waiting[group] = append(waiting, r)
-	if !busy {
+	if !hasWorker {
 		go s.applyQueued(group)
 	}
 	s.mu.Unlock()

@@ -17,7 +17,7 @@ import (
 // time, oldest first. Each entry has a lease, which its peer must renew. This file has the rules:
 // pure functions, such as Join and Leave, that compute the next roster.
 //
-// The rules below return a new roster with the next revision, or the same pointer if nothing
+// The rules return a new roster with the next revision, or the same pointer if nothing
 // changes. They never modify a roster, because others may be reading it. Each rule except Reset
 // drops entries whose lease has ended.
 

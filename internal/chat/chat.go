@@ -2,8 +2,7 @@
 // uses only package app, like any other application.
 //
 // It sends with app.Peer.Post, which delivers in order, at most once, and without waiting for slow
-// receivers.
-// Members announce their applications, so each member knows the others in the chat.
+// receivers. Members announce their applications, so each member knows the others in the chat.
 package chat
 
 import (

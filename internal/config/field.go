@@ -27,7 +27,7 @@ type Live string
 const (
 	// AtStart means that a change needs a restart. It is the default.
 	AtStart Live = "no"
-	// WhileStopped means that the field can change while the peer is not in a group.
+	// WhileStopped means that the field can change only while membership (gossip) does not run.
 	WhileStopped Live = "before member start"
 	// Always means that the field can change at any time.
 	Always Live = "yes"

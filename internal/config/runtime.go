@@ -37,7 +37,7 @@ type Runtime struct {
 	table       *Table
 	started     func() bool
 	targets     []Target
-	targetByKey map[string]*Target // by key
+	targetByKey map[string]*Target
 
 	mu sync.Mutex // held while values change
 	// values is the configuration as of the start or the last Apply. It lacks changes that commands
@@ -46,7 +46,7 @@ type Runtime struct {
 }
 
 // NewRuntime returns a Runtime for a daemon that already uses the values v. started reports whether
-// the peer is in a group. While it is, fields that are marked WhileStopped cannot change.
+// membership (gossip) runs. While it does, fields that are marked WhileStopped cannot change.
 func NewRuntime(v Values, started func() bool, targets ...Target) *Runtime {
 	r := &Runtime{table: v.table, started: started, targets: targets, targetByKey: map[string]*Target{}}
 	for i, t := range targets {

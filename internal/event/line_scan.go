@@ -31,10 +31,10 @@ type lineScanner struct {
 // fields come from that object. Otherwise they are the line's key=value pairs. hasLevel says
 // whether the line is known to have a log level.
 //
-// A pair may also be part of a sentence, as in "retrying with n=3", which has no fields. There are
-// two signs that pairs are real fields: there are several, or they end the line. Usually one sign
-// is enough. Both are needed if the line looks like prose, which means that it has no log level,
-// and a plain word comes right before the first pair.
+// A pair may also be part of a sentence, as in "retrying with n=3". Two signs show that pairs are
+// real fields: there are several, or they end the line. Usually one sign is enough. Both are needed
+// if the line looks like prose: it has no log level, and a plain word comes right before the first
+// pair.
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil

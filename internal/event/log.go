@@ -97,8 +97,7 @@ type Reader struct {
 }
 
 // Read returns a reader for the events with a seq larger than after. Read(0) begins with the oldest
-// kept event.
-// The max guards against an overflow of after+1.
+// kept event. (The call of max guards against an overflow of after+1.)
 func (l *Log) Read(after uint64) *Reader { return &Reader{log: l, next: max(after, after+1)} }
 
 // Try returns the next event, or nil if it has not been logged yet. missed counts the events before

@@ -82,7 +82,7 @@ func View(content []byte) string {
 // traceBuffer has the events about messages until a coordinator gets them. They are not part of the
 // log.
 type traceBuffer struct {
-	take     func(*eventv1.Event) // if set, gets each event instead of waiting
+	take     func(*eventv1.Event) // if set, gets each event at once, and none is kept
 	discards bool                 // whether take ignores all events
 	waiting  []tracedEvent        // events that Reader.Take has not returned yet
 	count    int                  // all events so far

@@ -61,8 +61,8 @@ func (u dataUsage) add(k dataKey, e app.Entry, sign int) dataUsage {
 }
 
 func newStore(clock *Clock, self string) *dataStore {
-	former, _ := lru.New(maxOldTombstones) // fails only for sizes below 1
-	return &dataStore{clock: clock, self: self, data: make(map[dataKey]app.Entry), oldTombstones: former, writers: make(map[string]dataUsage)}
+	stamps, _ := lru.New(maxOldTombstones) // fails only for sizes below 1
+	return &dataStore{clock: clock, self: self, data: make(map[dataKey]app.Entry), oldTombstones: stamps, writers: make(map[string]dataUsage)}
 }
 
 func checkKey(k dataKey) error {
@@ -111,7 +111,7 @@ func (s *dataStore) write(k dataKey, e app.Entry) error {
 // There are limits for all data together, and a share of them for each writer. slack is 1 for a
 // write of this member: the total may reach the limits, and the writer half of them. slack is
 // dataSlack for a write of another member: the total may reach twice the limits, and the writer
-// three quarters of them, because its deletions may still be on their way.
+// three quarters of the plain limits, because its deletions may still be on their way.
 func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	total, own := s.total, s.writers[e.Stamp.Node]
 	if old, ok := s.data[k]; ok && !old.Deleted {

@@ -98,7 +98,7 @@ func (g *guard) admits(m []byte) bool {
 		g.seenRumours.Add(key, nil)
 		g.updateView(func() { g.view.applyRumour(r) })
 	case r.kind == msgDead && r.From == r.Node:
-		// This is memberlist's leave message, which anyone can forge. Only our own leave messages
+		// This is memberlist's leave message, which anyone can forge. Only peerlab's leave messages
 		// count, because they prove their sender.
 		return false
 	case r.kind == msgDead && !g.suspectedLongEnough(r.Node):

@@ -85,7 +85,7 @@ func (n *Peer) Leave(ctx context.Context) error {
 	}
 	n.healing.Store(false)
 	alone := n.listed.Load() <= 1
-	// There are two leave messages. Ours proves its sender, and memberlist's own follows below.
+	// There are two leave messages. peerlab's proves its sender; memberlist's own follows below.
 	n.broadcastLeave(ml)
 	n.left.Store(true)
 	if n.TransportDown() {

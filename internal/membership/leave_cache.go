@@ -29,8 +29,8 @@ import (
 const (
 	// maxLeaveMessages is how many leave messages a peer remembers. They take about 4 MB.
 	maxLeaveMessages = 16 << 10
-	// leavesAtJoin is how many leave messages a full sync carries if a peer started it itself: to
-	// join, to reach a lost member, or to repair a difference.
+	// leavesAtJoin is how many leave messages a full sync carries if it is not a periodic one, but
+	// serves to join, to reach a lost member, or to repair a difference.
 	leavesAtJoin = 1024
 	// leavesInSync is how many leave messages a periodic full sync carries.
 	leavesInSync = 64

@@ -32,8 +32,8 @@ func splitNodeName(node string) (name, id string) {
 
 // encodeMeta checks and encodes what a member announces about itself, which memberlist gossips as
 // the node's metadata. memberlist would panic if it were too large. The announcement includes a
-// hash of secret. A member's ID is the hash of that proof and its addresses, so others can verify
-// them.
+// proof, which is a hash of the random part of secret. A member's ID is a hash of that proof and of
+// its addresses, so others can verify the addresses.
 func encodeMeta(m app.Member, secret []byte) ([]byte, error) {
 	if err := checkMember(m); err != nil {
 		return nil, fmt.Errorf("announce: %w", err)

@@ -33,10 +33,10 @@ func (n *Peer) Retune(t Tuning) (needsRestart []string, err error) {
 	return needsRestart, nil
 }
 
-// retune copies the timings that can change into the configuration of the running memberlist. That
-// is safe only under memberlist's node lock, under which it reads these four fields (v0.7.0,
-// state.go: resetNodes, gossip and suspectNode). We cannot take that lock, but memberlist holds it
-// when it calls our NotifyAlive. So retune is called from there.
+// retune copies four settings into the configuration of the running memberlist. That is safe only
+// under memberlist's node lock, which it holds whenever it reads them (v0.7.0, state.go:
+// resetNodes, gossip and suspectNode). We cannot take that lock, but memberlist also holds it when
+// it calls our NotifyAlive. So retune is called from there.
 func (n *Peer) retune() {
 	if n.Memberlist() == nil { // it is still starting, and reads GossipNodes without the lock
 		return

@@ -15,9 +15,9 @@ import (
 	bootstrapv1 "peerlab.example/peerlab/proto/peerlab/bootstrap/v1"
 )
 
-// contacts is the list of known peers for a peer that runs without membership (gossip). It has the
-// same methods as membership.Peer. The contacts usually come from the roster, the short list of
-// peers that the bootstrap service keeps.
+// contacts is the list of known peers for a peer that runs without membership (gossip). It takes
+// the place of membership.Peer behind the interface directory. The contacts usually come from the
+// roster, the short list of peers that the bootstrap service keeps.
 //
 // The ID of such a peer is name@ip:port, so an ID is all that is needed to reach it. There is no
 // failure detector and no gossip, so each peer counts as alive, and as running the same

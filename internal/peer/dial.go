@@ -73,26 +73,26 @@ type onDemandConn struct {
 }
 
 // addressed names the intended receiver in the call, because another peer may have its address now.
-func (l onDemandConn) addressed(ctx context.Context) context.Context {
-	return metadata.AppendToOutgoingContext(ctx, addresseeKey, l.peer.qualifiedName(l.name))
+func (c onDemandConn) addressed(ctx context.Context) context.Context {
+	return metadata.AppendToOutgoingContext(ctx, addresseeKey, c.peer.qualifiedName(c.name))
 }
 
-func (l onDemandConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
-	conn, giveBack, err := l.borrow()
+func (c onDemandConn) Invoke(ctx context.Context, method string, args, reply any, opts ...grpc.CallOption) error {
+	conn, giveBack, err := c.borrow()
 	if err != nil {
 		return err
 	}
 	defer giveBack()
-	return conn.Invoke(l.addressed(ctx), method, args, reply, opts...)
+	return conn.Invoke(c.addressed(ctx), method, args, reply, opts...)
 }
 
-func (l onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
-	conn, giveBack, err := l.borrow()
+func (c onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, method string, opts ...grpc.CallOption) (grpc.ClientStream, error) {
+	conn, giveBack, err := c.borrow()
 	if err != nil {
 		return nil, err
 	}
 	finished := grpc.OnFinish(func(error) { giveBack() })
-	stream, err := conn.NewStream(l.addressed(ctx), desc, method, append([]grpc.CallOption{finished}, opts...)...)
+	stream, err := conn.NewStream(c.addressed(ctx), desc, method, append([]grpc.CallOption{finished}, opts...)...)
 	if err != nil {
 		giveBack()
 	}
@@ -100,11 +100,11 @@ func (l onDemandConn) NewStream(ctx context.Context, desc *grpc.StreamDesc, meth
 }
 
 // borrow returns the real connection. giveBack restarts its idle timer, and may be called twice.
-func (l onDemandConn) borrow() (_ *memberConn, giveBack func(), err error) {
-	p := l.peer
+func (c onDemandConn) borrow() (_ *memberConn, giveBack func(), err error) {
+	p := c.peer
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	conn, err := p.connTo(l.addr)
+	conn, err := p.connTo(c.addr)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -15,7 +15,8 @@ import (
 
 // directory is what a peer knows of its group. Normally it is a *membership.Peer, which learns of
 // all members by gossip. With the profile "none", the peer runs without membership, and it is a
-// *contacts, which knows only a few. The life-cycle step "create" makes the directory.
+// *contacts, which knows only a few. A peer creates its directory in the first step of joining
+// ("create" below), and drops it when it leaves.
 type directory interface {
 	Self() app.Member
 	// Members returns a slice that all callers share.

@@ -40,42 +40,42 @@ type addressOwner struct {
 }
 
 func newAddressBook(bootstrapAddr string) *addressBook {
-	p := &addressBook{bootstrap: make(map[string]bool)}
-	p.byAddr, _ = lru.New(maxBookAddrs) // fails only for sizes below 1
+	book := &addressBook{bootstrap: make(map[string]bool)}
+	book.byAddr, _ = lru.New(maxBookAddrs) // fails only for sizes below 1
 	for _, addr := range strings.Split(bootstrapAddr, ",") {
 		if u, err := url.Parse(addr); err == nil && u.Host != "" {
 			addr = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
 		}
-		p.bootstrap[addr] = true
+		book.bootstrap[addr] = true
 	}
-	return p
+	return book
 }
 
 // name returns the member at an address, or "".
-func (p *addressBook) name(addr string) string {
-	if p.bootstrap[addr] {
+func (book *addressBook) name(addr string) string {
+	if book.bootstrap[addr] {
 		return network.Bootstrap
 	}
-	at, _ := p.byAddr.Get(addr)
+	at, _ := book.byAddr.Get(addr)
 	known, _ := at.(addressOwner)
 	return known.name
 }
 
 // record stores which member is at an address. If seen is false, it does not replace a member that
 // was seen there.
-func (p *addressBook) record(name, addr string, seen bool) {
-	p.recordMu.Lock()
-	defer p.recordMu.Unlock()
-	at, _ := p.byAddr.Peek(addr)
+func (book *addressBook) record(name, addr string, seen bool) {
+	book.recordMu.Lock()
+	defer book.recordMu.Unlock()
+	at, _ := book.byAddr.Peek(addr)
 	if known, _ := at.(addressOwner); seen || !known.seen {
-		p.byAddr.Add(addr, addressOwner{name, seen})
+		book.byAddr.Add(addr, addressOwner{name, seen})
 	}
 }
 
 // recordMember records both addresses of a member, which may be gone.
-func (p *addressBook) recordMember(m app.Member) {
-	p.record(m.Name, m.Addr, m.Live())
-	p.record(m.Name, m.RPCAddr, m.Live())
+func (book *addressBook) recordMember(m app.Member) {
+	book.record(m.Name, m.Addr, m.Live())
+	book.record(m.Name, m.RPCAddr, m.Live())
 }
 
 // SkewClock sets how far this peer's clock is ahead of the true time. It changes the times of its
@@ -86,7 +86,7 @@ func (p *Peer) SkewClock(d time.Duration) {
 }
 
 // SetLinks applies the normal latencies and bandwidths of a test run's network to the peer's
-// sockets. It returns the addresses of other sockets of this process, which they do not affect.
+// sockets. It returns the addresses of this process's other TCP listeners, which bypass them.
 func (p *Peer) SetLinks(links network.Links) (unaffected []string) {
 	p.faults.SetLinks(links)
 	return p.faults.Strangers()

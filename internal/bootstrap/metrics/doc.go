@@ -1,7 +1,7 @@
 // Package metrics keeps the numbers of a bootstrap service for Prometheus.
 //
 //	m := metrics.New()
-//	server := node.NewServer(daemon.ServerConfig{Observer: m, …})
+//	server := daemon.NewServer(daemon.ServerConfig{Observer: m, …})
 //	service := bootstrap.NewService(store, bootstrap.Options{Meter: m, …})
 //	mux.Handle("/metrics", m.Handler())
 //

@@ -227,10 +227,10 @@ func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome
 		return a.takeLinks(r.GetLinks())
 	case r.GetLine() == TrafficQuestion && a.count != nil:
 		return a.traffic()
-	// A quiet command only inspects the peer: it prints nothing, and is not logged.
 	case !r.GetQuiet():
 		return a.exec.Execute(ctx, r.GetLine(), env)
-	// Repeat the command until its result differs from Unless.
+	// The remaining commands are quiet: they only inspect the peer, so their result is not printed
+	// and they are not logged. With Unless, a command is repeated until its result differs from it.
 	case r.GetUnless() != "":
 		return a.watch(ctx, r)
 	}

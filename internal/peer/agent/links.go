@@ -9,7 +9,7 @@ import (
 
 // WithLinks lets the coordinator of a test tell the peer the links of the run: the latencies and
 // bandwidth limits of its network when there are no faults. set applies them to the peer's sockets,
-// and returns the addresses of other sockets, which they do not affect.
+// and returns the addresses of the process's other TCP listeners, which bypass them.
 func WithLinks(set func(network.Links) (unaffected []string)) Option {
 	return func(a *agent) { a.setLinks = set }
 }

@@ -21,7 +21,7 @@ const (
 	// before a cancellation. A dump is slow, and a workload may cancel thousands of commands.
 	dumpsPerCommand = 3
 	// stuckAfter is how long a cancelled command may keep running before it counts as stuck, and
-	// gets a dump despite that limit. The coordinator waits twice as long.
+	// gets a dump if it has had none. The coordinator waits twice as long.
 	stuckAfter = time.Second
 )
 

@@ -154,8 +154,8 @@ func Table(apps []func() app.App) (*command.Table, error) {
 	return table, errors.Join(err, l.Close())
 }
 
-// rulesOf returns the rules of all applications by name. A rule is a check, written in Go, that a
-// test suite can apply to the results of a command.
+// rulesOf returns the rules of all applications by name. A rule is a predicate, written in Go, over
+// the states of several peers. A test suite can check it.
 func rulesOf(apps []func() app.App) (map[string]app.Rule, error) {
 	rules, owners := map[string]app.Rule{}, map[string]string{}
 	for _, a := range apps {
