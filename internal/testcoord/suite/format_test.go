@@ -131,7 +131,7 @@ func sameMeaning() cmp.Options {
 		cmp.FilterPath(typed, cmp.Comparer(func(a, b string) bool { return slices.Equal(strings.Fields(a), strings.Fields(b)) })),
 		cmp.Comparer(func(a, b *regexp.Regexp) bool { return a == b || a != nil && b != nil && a.String() == b.String() }),
 		cmp.FilterPath(func(p cmp.Path) bool {
-			return slices.Contains([]string{".read", ".look", ".runs", ".Sources", ".parser"}, p.Last().String())
+			return slices.Contains([]string{".read", ".evaluate", ".runs", ".Sources", ".parser"}, p.Last().String())
 		}, cmp.Ignore()),
 	}
 }
