@@ -66,8 +66,8 @@ func (h *runHistory) explainLinkFault(l linkTraffic) reason {
 	return reason{}
 }
 
-// describeBlock describes how a network fault blocks the traffic. It returns "" if the fault does not block
-// it.
+// describeBlock describes how a network fault blocks the traffic. It returns "" if the fault does
+// not block it.
 func (l linkTraffic) describeBlock(r network.Fault) string {
 	if !r.Kind.Blocks() || !slices.ContainsFunc(l.traffic, r.On) {
 		return ""

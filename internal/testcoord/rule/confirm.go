@@ -221,8 +221,8 @@ func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (o
 	return out
 }
 
-// replaceFailedFlush returns got, unless it is a Flush that failed. It then returns the state that the peer's
-// events show, so that the failure does not refute a violation.
+// replaceFailedFlush returns got, unless it is a Flush that failed. It then returns the state that
+// the peer's events show, so that the failure does not refute a violation.
 func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) expect.Sample {
 	if probe := s.rule.Probes[got.Peer]; probe.Flush != "" && !hasAnswered(got) {
 		return s.evaluator.sample(ctx, got.Peer, probe, "")

@@ -38,8 +38,8 @@ type eventGroup struct {
 	key   string
 	first time.Duration
 	of    map[string]*peerEvents
-	// maybeUnmet and unchecked say whether the group is in the eventTally's lists of these names. violated is
-	// set once it has a violation.
+	// maybeUnmet and unchecked say whether the group is in the eventTally's lists of these names.
+	// violated is set once it has a violation.
 	maybeUnmet, unchecked, violated bool
 }
 

@@ -105,8 +105,8 @@ func (t valueHistory) window(latest expect.Sample, from time.Duration) valueWind
 
 func (c valueWindow) isChanging() bool { return len(c.valueHistory) > 1 }
 
-// countedPast reports whether this peer's value is a growing counter that has gone through the other
-// peer's latest value, perhaps between two samples.
+// countedPast reports whether this peer's value is a growing counter that has gone through the
+// other peer's latest value, perhaps between two samples.
 func (c valueWindow) countedPast(other valueWindow) bool {
 	n := other.valueHistory[len(other.valueHistory)-1].number
 	return c.steps > 0 && c.valueHistory[0].number <= n && n <= c.valueHistory[len(c.valueHistory)-1].number
