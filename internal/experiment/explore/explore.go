@@ -73,8 +73,8 @@ type Config struct {
 	Searched func(*Findings)
 }
 
-// Runner runs a simulation. If the simulation breaks, it returns a sim.AbortError, and the run counts as
-// failed. If it returns another error and no failure, the exploration ends.
+// Runner runs a simulation. If the simulation aborts, it returns a sim.AbortError, and the run
+// counts as failed. If it returns another error and no failure, the exploration ends.
 type Runner func(context.Context, *sim.Spec) (*record.Run, error)
 
 // explorer is the state of a search.
@@ -242,8 +242,8 @@ func (e *explorer) searchedVariant() suiteVariant {
 // runSeed runs one seed. An error ends the search.
 func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	v := e.searchedVariant()
-	// The position of the seed in the search decides whether the run ends by killing its peers,
-	// which is quicker than shutting them down.
+	// Most runs end by killing their peers, which is quicker than shutting them down. The position
+	// of the seed in the search decides which.
 	nth := seed - e.cfg.First
 	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
 		nth /= max(e.cfg.Share.Of, 1)
@@ -282,7 +282,7 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 // seedResult is a seed that has run.
 type seedResult struct {
 	seed      uint64
-	run       *record.Run // may be nil if the simulation broke
+	run       *record.Run // may be nil if the simulation aborted
 	failure   *Group      // nil if the run has passed
 	totals    Totals
 	summaries []Summary // one for a study
@@ -352,8 +352,8 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v suiteVariant) (
 	if run != nil {
 		v.restoreLines(run)
 	}
-	if broke, ok := errors.AsType[*sim.AbortError](err); ok {
-		return run, e.aborted(run, broke), nil
+	if abort, ok := errors.AsType[*sim.AbortError](err); ok {
+		return run, e.aborted(run, abort), nil
 	}
 	if run == nil || !run.Over {
 		return nil, nil, err

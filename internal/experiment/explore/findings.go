@@ -51,8 +51,8 @@ func (f *Findings) OK() bool {
 
 // Failures returns the groups that keep the exploration from passing.
 func (f *Findings) Failures() []*Group {
-	allVoid := f.failedInconclusive > 0 && f.failedInconclusive == f.Runs
-	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool { return g.Result == record.Inconclusive && !allVoid })
+	allInconclusive := f.failedInconclusive > 0 && f.failedInconclusive == f.Runs
+	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool { return g.Result == record.Inconclusive && !allInconclusive })
 }
 
 // OftenInconclusive reports whether at least a fifth of the runs were inconclusive, but not all. If
@@ -132,7 +132,7 @@ type Group struct {
 	Harsher     []*Group
 	ClassesLeft bool
 
-	smallestSeed uint64        // the smallest seed
+	smallestSeed uint64
 	key          string        // tells failures apart, also in variants of the suite
 	at           time.Duration // when the first run failed
 	runs         []failedRun   // those with which shrinking may begin, the best first
@@ -145,8 +145,8 @@ type Sample struct {
 	// Why and Details explain its failure.
 	Why     string
 	Details []string
-	// Run has the numbers of the lines in the original suite. If the simulation broke, it is not over. After
-	// Merge, it may be nil.
+	// Run has the numbers of the lines in the original suite. If the simulation aborted, it is not
+	// over. After Merge, it may be nil.
 	Run *record.Run
 
 	spec    *sim.Spec    // of Run, if it is from this process and complete
@@ -196,8 +196,8 @@ func (g *Group) takeSample(from *Group) {
 // inconclusive or undecided check counts only if nothing was violated. file is the main file of the
 // suite.
 func firstFailure(r *record.Run, file string) *Group {
-	empty := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Inconclusive || !s.Outside() })
-	all := append(r.Failures(), empty...) // some invariants do not fail the run if they are Inconclusive
+	inconclusive := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Inconclusive || !s.Outside() })
+	all := append(r.Failures(), inconclusive...) // some invariants do not fail the run if they are Inconclusive
 	for _, result := range []record.Result{record.CheckViolated, record.Undecided, record.Inconclusive} {
 		for _, s := range all {
 			if resultOf(s) == result {
@@ -239,7 +239,7 @@ func withUnsupportedCalls(r *record.Run, details []string) []string {
 	if r == nil || len(r.Unsupported()) == 0 {
 		return details
 	}
-	calls := phrase.Each(r.Unsupported(), func(g record.Warning) string { return g.Topic })
+	calls := phrase.Each(r.Unsupported(), func(w record.Warning) string { return w.Topic })
 	return append([]string{"missing on simulated machines, the latest first: " + strings.Join(calls, "; ")}, details...)
 }
 

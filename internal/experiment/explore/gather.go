@@ -17,7 +17,8 @@ import (
 
 // Gathering is a search over seeds that is split into shards, which run on other machines. For each
 // shard, the caller sends the result of Task to a machine, and passes that machine's output to
-// Follow. If the machine is lost, it starts a new attempt at the shard. Finish merges the results.
+// Follow. If the machine is lost, the caller starts a new attempt at the shard. Finish merges the
+// results.
 //
 // A Gathering keeps one result for each shard, so no seed counts twice if a shard is repeated. It
 // is safe for concurrent use.

@@ -91,7 +91,7 @@ func (s *shardGroup) group() *Group {
 	}
 }
 
-// failed returns the number of seeds in which something was broken.
+// failed returns the number of seeds in which a check was violated.
 func (s *shardFile) failed() (n int) {
 	for _, g := range s.Groups {
 		if g.Result == record.CheckViolated {

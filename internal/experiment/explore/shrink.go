@@ -77,16 +77,16 @@ func (g *Group) keep(run failedRun) {
 
 // FailedAt returns the FailureTime of a seed's run in the search, or 0 if that is unknown.
 func (g *Group) FailedAt(seed uint64) time.Duration {
-	if i := slices.IndexFunc(g.runs, func(d failedRun) bool { return d.Seed == seed }); i >= 0 {
+	if i := slices.IndexFunc(g.runs, func(r failedRun) bool { return r.Seed == seed }); i >= 0 {
 		return g.runs[i].LookAt
 	}
 	return 0
 }
 
 // faultsBeforeFailure returns the number of faults that began before the failure.
-func (d failedRun) faultsBeforeFailure() (n int) {
-	for _, f := range d.Faults {
-		if f.At < d.Failed || d.Failed == 0 {
+func (r failedRun) faultsBeforeFailure() (n int) {
+	for _, f := range r.Faults {
+		if f.At < r.Failed || r.Failed == 0 {
 			n++
 		}
 	}
@@ -132,7 +132,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 	g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
 }
 
-// newShrinker begins the work on a run of a group. earlier has the results that the group already has.
+// newShrinker returns a shrinker for one run of a group. earlier has the shrunk failures that the
+// group already has.
 func (e *explorer) newShrinker(g *Group, run failedRun, earlier []*Group) *shrinker {
 	s := &shrinker{explorer: e, group: g, passed: map[string]bool{}}
 	s.Shrunk = Shrunk{Seed: run.Seed, Origin: run.Seed, From: len(run.Faults), Faults: run.Faults}
@@ -146,7 +147,7 @@ func (e *explorer) newShrinker(g *Group, run failedRun, earlier []*Group) *shrin
 	return s
 }
 
-// reduce shrinks faults that have repeated the failure.
+// reduce shrinks s.Faults, which must have reproduced the failure.
 func (s *shrinker) reduce(ctx context.Context) {
 	dropFaults(ctx, s.Faults, s.fails)
 	if s.cfg.Real { // shorter or milder faults would only make the failure rarer

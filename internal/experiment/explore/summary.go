@@ -26,7 +26,8 @@ type Summary struct {
 	Warnings []WarningSum     `json:"gaps,omitempty"`
 }
 
-// summaryOf returns the summary of a run. If the simulation broke, r is nil or not over, and failure says why.
+// summaryOf returns the summary of a run. If the simulation aborted, r is nil or not over, and
+// failure says why.
 func summaryOf(seed uint64, r *record.Run, failure *Group, warnings []WarningSum) Summary {
 	s := Summary{Seed: seed, Warnings: warnings}
 	switch {

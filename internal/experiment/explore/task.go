@@ -33,7 +33,7 @@ type Task struct {
 	Share                Shard
 	For, Spent           time.Duration
 	Study                bool
-	// Probe is the checksum of the sender's run of the seed First, or "" if its simulation broke.
+	// Probe is the checksum of the sender's run of the seed First, or "" if its simulation aborted.
 	// The machine must get the same, which shows that both simulate alike.
 	Probe string
 }
@@ -83,7 +83,7 @@ func (t *Task) explorer(jobs int, run Runner) *explorer {
 	return e
 }
 
-// probe returns a checksum of the run of the first seed, or "" if its simulation breaks.
+// probe returns a checksum of the run of the first seed, or "" if its simulation aborts.
 func (e *explorer) probe(ctx context.Context) (string, error) {
 	run, _, err := e.run(ctx, e.cfg.First, e.searchedVariant(), false)
 	if err := cmp.Or(context.Cause(ctx), err); err != nil || run == nil || !run.Over {

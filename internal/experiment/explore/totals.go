@@ -68,15 +68,15 @@ func totalsOf(r *record.Run, seed uint64, file string) Totals {
 	}
 	ofMeasures := map[string]bool{} // the steps that take or check a measure repeat these warnings
 	for _, m := range r.Measures {
-		for _, g := range m.Warnings {
-			ofMeasures[g.Text] = true
-			t.addWarning(WarningSum{Measure: m.Name, Text: "measure " + m.Name, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+		for _, w := range m.Warnings {
+			ofMeasures[w.Text] = true
+			t.addWarning(WarningSum{Measure: m.Name, Text: "measure " + m.Name, Kind: w.Kind, Topic: w.Topic, Count: 1, Seed: seed, Example: w.Text})
 		}
 	}
 	add := func(at record.Place, text string, warnings ...record.Warning) {
-		for _, g := range warnings {
-			if !ofMeasures[g.Text] {
-				t.addWarning(WarningSum{Place: at, Text: text, Kind: g.Kind, Topic: g.Topic, Count: 1, Seed: seed, Example: g.Text})
+		for _, w := range warnings {
+			if !ofMeasures[w.Text] {
+				t.addWarning(WarningSum{Place: at, Text: text, Kind: w.Kind, Topic: w.Topic, Count: 1, Seed: seed, Example: w.Text})
 			}
 		}
 	}
@@ -106,31 +106,31 @@ func (t *Totals) add(other Totals) {
 	t.DuringFaults.Requests += other.DuringFaults.Requests
 	t.DuringFaults.OK += other.DuringFaults.OK
 	t.KeptUnsynced = t.KeptUnsynced || other.KeptUnsynced
-	for _, g := range other.Warnings {
-		t.addWarning(g)
+	for _, w := range other.Warnings {
+		t.addWarning(w)
 	}
 }
 
-func (t *Totals) addWarning(g WarningSum) {
-	i, known := slices.BinarySearchFunc(t.Warnings, g, func(a, b WarningSum) int {
+func (t *Totals) addWarning(w WarningSum) {
+	i, known := slices.BinarySearchFunc(t.Warnings, w, func(a, b WarningSum) int {
 		return cmp.Or(
 			cmp.Compare(a.File, b.File), a.Line-b.Line, cmp.Compare(a.Measure, b.Measure),
 			cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Topic, b.Topic),
 		)
 	})
 	if !known {
-		t.Warnings = slices.Insert(t.Warnings, i, g)
+		t.Warnings = slices.Insert(t.Warnings, i, w)
 		return
 	}
 	sum := &t.Warnings[i]
-	sum.Count += g.Count
-	sum.Runs += g.Runs
-	if g.Seed < sum.Seed {
-		sum.Seed, sum.Example = g.Seed, g.Example
+	sum.Count += w.Count
+	sum.Runs += w.Runs
+	if w.Seed < sum.Seed {
+		sum.Seed, sum.Example = w.Seed, w.Example
 	}
 }
 
 // Nondeterministic reports whether some run has said that it was not deterministic.
 func (t *Totals) Nondeterministic() bool {
-	return slices.ContainsFunc(t.Warnings, func(g WarningSum) bool { return g.Topic == record.NotDeterministic })
+	return slices.ContainsFunc(t.Warnings, func(w WarningSum) bool { return w.Topic == record.NotDeterministic })
 }

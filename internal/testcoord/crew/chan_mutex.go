@@ -8,7 +8,7 @@ type ChanMutex chan struct{}
 func NewChanMutex() ChanMutex { return make(ChanMutex, 1) }
 
 // Lock waits for the lock.
-func (t ChanMutex) Lock() { t <- struct{}{} }
+func (m ChanMutex) Lock() { m <- struct{}{} }
 
 // Unlock frees the lock.
-func (t ChanMutex) Unlock() { <-t }
+func (m ChanMutex) Unlock() { <-m }

@@ -75,8 +75,7 @@ func (c *Crew) FailSyncs(name string, fail bool) error {
 }
 
 // DelaySyncs changes the time that each sync of a peer takes. from is the previous delay and to the
-// new one, where 0 means normal speed. It records the end of the old fault and the start of the
-// new.
+// new one, where 0 means normal speed. It records the change as a fault.
 func (c *Crew) DelaySyncs(name string, from, to time.Duration) error {
 	disk, err := c.simulatedDisk(name)
 	if err != nil {

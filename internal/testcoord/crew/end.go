@@ -15,7 +15,7 @@ import (
 
 // This file shuts peers down, during a run and at its end, and reports those that ended badly. An
 // attached peer, which has a gRPC stream to the coordinator, is asked over that stream. Any other
-// program gets SIGTERM. An instance is one process of a peer, and "the lock" is Crew.mu.
+// program gets SIGTERM. An instance is a peer from one start to its end, and "the lock" is Crew.mu.
 
 // killGrace is how long a process may run after SIGTERM. A cancelled command gets the same time.
 const killGrace = 2 * time.Second

@@ -21,21 +21,21 @@ type duplicateKey struct {
 }
 
 // isDuplicate reports whether e is the second copy of an event. Otherwise, it remembers e.
-func (t *duplicateFilter) isDuplicate(e *eventv1.Event, now time.Duration) bool {
-	if *t == nil || len(*t) > maxTrackedKinds {
-		*t = duplicateFilter{}
+func (f *duplicateFilter) isDuplicate(e *eventv1.Event, now time.Duration) bool {
+	if *f == nil || len(*f) > maxTrackedKinds {
+		*f = duplicateFilter{}
 	}
 	own := duplicateKey{e.GetCustom().GetKind(), event.FromLine(e)}
 	other := duplicateKey{own.kind, !own.logged}
 	recent := func(all []record.Event) []record.Event {
 		return all[sort.Search(len(all), func(i int) bool { return all[i].At > now-time.Second }):]
 	}
-	earlier := recent((*t)[other])
+	earlier := recent((*f)[other])
 	if i := slices.IndexFunc(earlier, func(first record.Event) bool { return coversFields(first.Event, e) }); i >= 0 {
-		(*t)[other] = slices.Delete(earlier, i, i+1)
+		(*f)[other] = slices.Delete(earlier, i, i+1)
 		return true
 	}
-	(*t)[own] = append(recent((*t)[own]), record.Event{At: now, Event: e})
+	(*f)[own] = append(recent((*f)[own]), record.Event{At: now, Event: e})
 	return false
 }
 

@@ -26,13 +26,13 @@ type eventBudget struct {
 }
 
 // admit counts an event, and reports whether it fits.
-func (r *eventBudget) admit(e *eventv1.Event, most int) bool {
+func (b *eventBudget) admit(e *eventv1.Event, most int) bool {
 	size := proto.Size(e)
-	if r.refused > 0 || r.count >= most || r.bytes+size > keepBytes {
-		r.refused++
+	if b.refused > 0 || b.count >= most || b.bytes+size > keepBytes {
+		b.refused++
 		return false
 	}
-	r.count, r.bytes = r.count+1, r.bytes+size
+	b.count, b.bytes = b.count+1, b.bytes+size
 	return true
 }
 

@@ -26,35 +26,35 @@ type RetainedEvents struct {
 func (c *Crew) RetainEvents(match func(*eventv1.Event) bool, traced bool) *RetainedEvents {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := &RetainedEvents{crew: c, match: match, traced: traced}
-	c.retainers = append(c.retainers, s)
-	return s
+	r := &RetainedEvents{crew: c, match: match, traced: traced}
+	c.retainers = append(c.retainers, r)
+	return r
 }
 
 // offerToRetainers passes on an event that exceeds a limit of the record. The caller holds the lock.
 func (c *Crew) offerToRetainers(i *instance, e *eventv1.Event) {
 	e.Node = i.peer.Name
-	for _, s := range c.retainers {
+	for _, r := range c.retainers {
 		switch {
-		case !s.traced && event.TracedVia(e) != "":
-		case !s.match(e):
-			s.accounted++
-		case len(s.events) < maxRetainedEvents*c.scale:
-			s.accounted++
-			s.events = append(s.events, record.Event{At: c.Now(), Life: i.n, Event: e})
+		case !r.traced && event.TracedVia(e) != "":
+		case !r.match(e):
+			r.accounted++
+		case len(r.events) < maxRetainedEvents*c.scale:
+			r.accounted++
+			r.events = append(r.events, record.Event{At: c.Now(), Life: i.n, Event: e})
 		}
 	}
 }
 
 // Events returns the retained events so far. lost counts the events that might have matched, but
 // are neither here nor in the record.
-func (s *RetainedEvents) Events() (events []record.Event, lost uint64) {
-	s.crew.mu.Lock()
-	defer s.crew.mu.Unlock()
-	for _, p := range s.crew.peers {
-		if lost += p.Missed; s.traced {
+func (r *RetainedEvents) Events() (events []record.Event, lost uint64) {
+	r.crew.mu.Lock()
+	defer r.crew.mu.Unlock()
+	for _, p := range r.crew.peers {
+		if lost += p.Missed; r.traced {
 			lost += p.LeftOut
 		}
 	}
-	return slices.Clip(s.events), lost - s.accounted
+	return slices.Clip(r.events), lost - r.accounted
 }

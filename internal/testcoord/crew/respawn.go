@@ -16,9 +16,9 @@ import (
 
 // respawningProcess is a Process that restarts its program whenever that exits on its own, as a
 // service manager does. The peer counts as up in the meantime, so its commands fail as those of
-// real clients would. It gives up only if a fault has corrupted the program's data and the
-// program keeps exiting. In this file, a "start" is one process of the program, and a "death" is an
-// exit that nobody asked for.
+// real clients would. It gives up if the program cannot be started at all, or if a fault has
+// corrupted its data and it keeps exiting. In this file, a "start" is one process of the program,
+// and a "death" is an exit that nobody asked for.
 type respawningProcess struct {
 	crew        *Crew
 	instance    *instance

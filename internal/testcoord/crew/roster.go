@@ -15,13 +15,13 @@ import (
 // waits until the crew has noticed. Otherwise the next steps could still see the old roster.
 func (c *Crew) ForgetRoster(ctx context.Context, do func(context.Context) error) error {
 	c.mu.Lock()
-	broke, known := c.rosterEnded, c.roster >= 0
+	ended, known := c.rosterEnded, c.roster >= 0
 	c.mu.Unlock()
 	if err := do(ctx); err != nil || !known {
 		return err
 	}
 	select {
-	case <-broke:
+	case <-ended:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)

@@ -15,7 +15,7 @@ import (
 
 // This file starts peers, and waits until they take commands. A peer that contains peerlab must
 // first attach, that is, connect to the coordinator. Each start creates an instance, which stands
-// for that one process of the peer.
+// for the peer until it ends.
 
 // DefaultStartTimeout limits the start of a peer, unless the options set another limit.
 const DefaultStartTimeout = 30 * time.Second

@@ -149,14 +149,14 @@ func nothingToCorrupt(f chaos.Fault, peers []string) string {
 // limitCorruption limits how many targets get corrupted during the whole run. Once the limit is
 // reached, it leaves only the already corrupted peers in free, the candidates for each kind. The
 // damage is permanent, and no program survives it in a majority of its replicas.
-func (d *randomRun) limitCorruption(free map[chaos.Kind][]string) {
-	corrupted := slices.DeleteFunc(slices.Clone(d.Targets), func(name string) bool {
-		_, is := d.step.corrupted.Load(name)
+func (r *randomRun) limitCorruption(free map[chaos.Kind][]string) {
+	corrupted := slices.DeleteFunc(slices.Clone(r.Targets), func(name string) bool {
+		_, is := r.step.corrupted.Load(name)
 		return !is
 	})
-	most := d.MostCorrupted
+	most := r.MostCorrupted
 	if most == 0 {
-		most = max(1, (len(d.Targets)-1)/2)
+		most = max(1, (len(r.Targets)-1)/2)
 	}
 	if len(corrupted) >= most {
 		free[chaos.Corrupt] = phrase.Only(free[chaos.Corrupt], corrupted)

@@ -48,15 +48,15 @@ func (t *Table) reset(ctx context.Context, f chaos.Fault, id string) (ends []str
 // resets go only to peers with a connection. If the connections are unknown, it allows no reset
 // until a fault of another kind has had an effect, because a step fails if its only fault finds
 // nothing.
-func (d *randomRun) dropUnconnectedResets(free map[chaos.Kind][]string) {
+func (r *randomRun) dropUnconnectedResets(free map[chaos.Kind][]string) {
 	switch {
-	case !slices.Contains(d.Kinds, chaos.Reset):
-	case d.Connected != nil:
-		free[chaos.Reset] = phrase.Only(free[chaos.Reset], d.Connected())
-		if len(d.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
-			d.step.unconnected = true
+	case !slices.Contains(r.Kinds, chaos.Reset):
+	case r.Connected != nil:
+		free[chaos.Reset] = phrase.Only(free[chaos.Reset], r.Connected())
+		if len(r.Kinds) == 1 && len(free[chaos.Reset]) == 0 {
+			r.step.unconnected = true
 		}
-	case len(d.Kinds) > 1 && !d.step.reached.Load():
+	case len(r.Kinds) > 1 && !r.step.reached.Load():
 		delete(free, chaos.Reset)
 	}
 }

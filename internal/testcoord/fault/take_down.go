@@ -62,7 +62,7 @@ func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce 
 		countAsUp = p.down.hold([]string{name})
 	}
 	// Let whoever waits for all peers to be back also wait for this fault. Churn is exempt, because
-	// that moment may never come.
+	// its peers may never all be up at once.
 	if p.churn == nil {
 		stopAwaiting = p.claims.await(name)
 	}
@@ -111,8 +111,8 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 	// as extra time.
 	extra := max(0, p.Length-began)
 	if f.Kind != chaos.Freeze {
-		// End the clock and disk faults that such steps have injected at this peer, because many
-		// programs do not start with a broken disk.
+		// End the clock and disk faults that chaos or a "faults" block has injected at this peer,
+		// because many programs do not start with a broken disk.
 		for _, kind := range append([]chaos.Kind{chaos.Clock}, diskStacks...) {
 			_ = p.remove(ctx, faultTarget{kind, name}, func(l *stackedFault) bool { return l.played })
 		}

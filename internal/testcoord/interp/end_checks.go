@@ -42,7 +42,7 @@ type watchedRule struct {
 	verdict chan ruleVerdict
 }
 
-// ruleVerdict is the verdict on a heldRule. cut is why it had to end early, or nil.
+// ruleVerdict is the verdict on a watchedRule. cut is why it had to end early, or nil.
 type ruleVerdict struct {
 	record.Verdict
 	cut error
@@ -51,26 +51,26 @@ type ruleVerdict struct {
 // countEndChecks returns the number of invariants and cleanup blocks.
 func countEndChecks(s *suite.Suite) int { return len(s.Invariants) + len(s.Rules) + len(s.Cleanup) }
 
-// addEndChecks queues the invariants, measures and cleanup blocks that are in now but not in
+// addEndChecks queues the invariants, measures and cleanup blocks that are in after but not in
 // before. Invariant rules start to watch the peers at once. They call abort if they cannot be
 // evaluated, for example because the peers reject their command.
-func (c *Coordinator) addEndChecks(ctx context.Context, before, now *suite.Suite, abort func()) {
+func (c *Coordinator) addEndChecks(ctx context.Context, before, after *suite.Suite, abort func()) {
 	e := &c.endChecks
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.closed {
 		return
 	}
-	e.due.invariants = append(e.due.invariants, now.Invariants[len(before.Invariants):]...)
-	e.due.measures = append(e.due.measures, now.Measures[len(before.Measures):]...)
-	c.retainEvents(now.Measures[len(before.Measures):])
-	e.cleanup = append(e.cleanup, now.Cleanup[len(before.Cleanup):]...)
-	for _, r := range now.Rules[len(before.Rules):] {
-		held := watchedRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
-		e.due.rules = append(e.due.rules, held)
+	e.due.invariants = append(e.due.invariants, after.Invariants[len(before.Invariants):]...)
+	e.due.measures = append(e.due.measures, after.Measures[len(before.Measures):]...)
+	c.retainEvents(after.Measures[len(before.Measures):])
+	e.cleanup = append(e.cleanup, after.Cleanup[len(before.Cleanup):]...)
+	for _, r := range after.Rules[len(before.Rules):] {
+		watched := watchedRule{r, make(chan struct{}), make(chan ruleVerdict, 1)}
+		e.due.rules = append(e.due.rules, watched)
 		go func() { // runEndChecks waits for this goroutine
-			v := c.holdInvariant(ctx, r, held.stop)
-			held.verdict <- ruleVerdict{v, context.Cause(ctx)}
+			v := c.holdInvariant(ctx, r, watched.stop)
+			watched.verdict <- ruleVerdict{v, context.Cause(ctx)}
 			if v.Result == record.Undecided {
 				abort()
 			}
@@ -104,8 +104,8 @@ func (c *Coordinator) runEndChecks(ctx context.Context, last bool) (cleanup []*s
 	for _, r := range lines.rules {
 		got := <-r.verdict
 		v := got.Verdict
-		unbroken := v.Result == record.CheckPassed || v.Result == record.Inconclusive
-		if unbroken && got.cut != nil && c.nothingFailed() { // the run must not pass on a part of its samples
+		notViolated := v.Result == record.CheckPassed || v.Result == record.Inconclusive
+		if notViolated && got.cut != nil && c.nothingFailed() { // the run must not pass on a part of its samples
 			v = record.Undecided.Verdict("%v", got.cut)
 			v.Warnings = got.Warnings
 		}

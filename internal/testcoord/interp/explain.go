@@ -87,9 +87,9 @@ func (f *stepRunner) initHint() string {
 	return fmt.Sprintf("after a restart, run %q to rejoin", strings.Join(peers, ",")+" init")
 }
 
-// programHint returns advice if the current step may have failed because a peer runs a private copy
-// of its program, which lacks the files next to the original. Checks and workloads get no such
-// advice after faults, which make commands fail anyway.
+// programHint returns advice if the current step may have failed because a peer got a private copy
+// of a file, such as a script, without the files next to the original. Checks and workloads get no
+// such advice after faults, which make commands fail anyway.
 func (f *stepRunner) programHint(e record.Explanation) string {
 	switch f.step.Action.(type) {
 	case *suite.Change, *suite.Add:

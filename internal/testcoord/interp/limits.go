@@ -21,9 +21,9 @@ func (f *stepRunner) targets(at words.Peers) []string {
 }
 
 // limits converts the limits of a step that injects faults, such as "at most 1 down", for package
-// fault. It returns nil if the step has none. surveyor evaluates the limit "keeping RULE", which
+// fault. It returns nil if the step has none. keeping evaluates the limit "keeping RULE", which
 // allows a fault only if RULE would still hold without the peers that it takes down.
-func (f *stepRunner) limits(a suite.Limits, surveyor *rule.KeepingChecker) *fault.Limits {
+func (f *stepRunner) limits(a suite.Limits, keeping *rule.KeepingChecker) *fault.Limits {
 	if a.Spelled == "" {
 		return nil
 	}
@@ -42,7 +42,7 @@ func (f *stepRunner) limits(a suite.Limits, surveyor *rule.KeepingChecker) *faul
 			if err != nil {
 				return nil, err
 			}
-			return surveyor.Survey(ctx, names, probes), nil
+			return keeping.Survey(ctx, names, probes), nil
 		}
 	}
 	return l

@@ -30,11 +30,11 @@ func (c *Coordinator) Live(tell func(record.Change)) Live {
 // Invariants and cleanup blocks are only queued, and run at the end of the run.
 func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 	c := l.runner.coord
-	// before is a copy, and now points to the suite that ParseMore extends. forget undoes the
+	// ParseMore extends the current suite in place, so before must be a copy. forget undoes the
 	// parsing.
-	before, now := *c.suite.Current(), c.suite.Current()
+	before, extended := *c.suite.Current(), c.suite.Current()
 	forget, err := c.suite.ParseMore(text)
-	if err == nil && l.Visiting && countEndChecks(now) > countEndChecks(&before) {
+	if err == nil && l.Visiting && countEndChecks(extended) > countEndChecks(&before) {
 		err = errors.New("this line is evaluated at the end of a run; add it to the suite, or use \"expect\"")
 	}
 	if err == nil && l.Visiting && !c.opt.Trace && c.suite.Mentions.Extras().CountsTraced {
@@ -48,12 +48,12 @@ func (l Live) Run(ctx context.Context, text string) (passed bool, err error) {
 		return false, err
 	}
 	c.enableLogEvents()
-	c.addEndChecks(context.WithoutCancel(ctx), &before, now, func() {})
+	c.addEndChecks(context.WithoutCancel(ctx), &before, extended, func() {})
 	c.stepsRun.Store(0)
 	// Cancel the steps if ctx ends during this call, but let background steps outlive it.
 	running, cancel := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
-	return l.runner.steps(running, now.Steps), nil
+	return l.runner.steps(running, extended.Steps), nil
 }
 
 // Close waits for the steps in the background, and reports whether all passed. If cut is set, it

@@ -66,7 +66,7 @@ func checkAgainstBaseline(a *suite.ExpectAgain, before, now record.Measure, sile
 	if now.Count > 0 && now.Unit != before.Unit {
 		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
 	}
-	if i := slices.IndexFunc(now.Warnings, func(g record.Warning) bool { return g.Kind == record.Uncompared }); i >= 0 {
+	if i := slices.IndexFunc(now.Warnings, func(w record.Warning) bool { return w.Kind == record.Uncompared }); i >= 0 {
 		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Warnings[i].Text)
 	}
 	earlier, show := byPeer(largestOfEach(before)), before.Format

@@ -70,9 +70,9 @@ func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 	// it only lacks its links, which makes the result worse and so is safe. The exception is an
 	// upper bound on the number of links, which missing links would help to meet.
 	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
-	for _, g := range m.Warnings {
-		if g.Kind == record.Silent && (g.Topic == "peers" || limitsLinks) {
-			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(g.Peers, warningPeers, ", "))
+	for _, w := range m.Warnings {
+		if w.Kind == record.Silent && (w.Topic == "peers" || limitsLinks) {
+			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(w.Peers, warningPeers, ", "))
 		}
 	}
 	got := measure.StatisticNamed(a.Statistic)(m)

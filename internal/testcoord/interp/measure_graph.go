@@ -88,10 +88,10 @@ type peerProblems struct {
 	example string
 }
 
-func (f *peerProblems) add(peer, trouble string) {
-	f.peers = append(f.peers, peer)
-	if len(f.peers) == 1 {
-		f.example = peer + ": " + phrase.Clean(trouble)
+func (p *peerProblems) add(peer, trouble string) {
+	p.peers = append(p.peers, peer)
+	if len(p.peers) == 1 {
+		p.example = peer + ": " + phrase.Clean(trouble)
 	}
 }
 
@@ -131,9 +131,9 @@ func (r *viewReader) find(peer string, entries []string) []string {
 // useless returns an error if the answers of the running peers say nothing about the overlay.
 func (r *viewReader) useless(running int) error {
 	var examples []string
-	for _, f := range []peerProblems{r.unreadable, r.silent, r.strangers} {
-		if f.example != "" {
-			examples = append(examples, f.example)
+	for _, p := range []peerProblems{r.unreadable, r.silent, r.strangers} {
+		if p.example != "" {
+			examples = append(examples, p.example)
 		}
 	}
 	switch {
@@ -148,9 +148,9 @@ func (r *viewReader) useless(running int) error {
 
 // warnings returns a warning for each sort of answer that could not be used.
 func (r *viewReader) warnings() (all []record.Warning) {
-	add := func(kind record.WarningKind, f peerProblems, format string) {
-		if len(f.peers) > 0 {
-			all = append(all, kind.At(f.peers, format, phrase.JoinFirst(f.peers, warningPeers, ", "), f.example).About("neighbours"))
+	add := func(kind record.WarningKind, p peerProblems, format string) {
+		if len(p.peers) > 0 {
+			all = append(all, kind.At(p.peers, format, phrase.JoinFirst(p.peers, warningPeers, ", "), p.example).About("neighbours"))
 		}
 	}
 	add(record.Silent, r.silent, "the graph omits the links of %s: no answer (%s); fix the command, or raise --step-timeout")

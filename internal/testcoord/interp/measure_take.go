@@ -40,8 +40,8 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
 	var more []record.Event
-	if spared, ok := c.retained.Load(m.Name); ok {
-		more, lost = spared.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
+	if retained, ok := c.retained.Load(m.Name); ok {
+		more, lost = retained.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
 	}
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]

@@ -85,12 +85,12 @@ func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 		m.Why = cmp.Or(m.Why, why)
 		return
 	}
-	for _, gap := range measure.Lacking(asked, m.Samples) {
+	for _, warning := range measure.Lacking(asked, m.Samples) {
 		if len(silent) > 0 {
-			gap.Text += "; " + why
+			warning.Text += "; " + why
 		}
-		gap.Kind = record.Silent // a check of the measure fails
-		m.Warnings = append(m.Warnings, gap)
+		warning.Kind = record.Silent // a check of the measure fails
+		m.Warnings = append(m.Warnings, warning)
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 // reportUnmatchedTests looks for lines that test events by a name that never occurred in the run,
 // such as a misspelled field. A line that forbids such an event would pass without checking
-// anything. So it gets a warning, and is inconclusive if the name is probably a typo. The latter
-// needs a run that is complete, has lost no events and has not failed.
+// anything. So the line is inconclusive if the name is probably a typo, and the run is complete,
+// has lost no events and has not failed. Otherwise, it gets a warning.
 func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
@@ -26,8 +26,8 @@ func (c *Coordinator) reportUnmatchedTests(complete bool) {
 		case inFile && d.Likely && decides && s.Kind != record.SometimesStep:
 			c.failSpelling(s, d)
 		default:
-			gap := record.Uncompared.At(nil, "%s: %s; %s", d.Text(), d.Why, d.Help).About(d.Name)
-			c.opt.Book.Write(record.Change{Gap: &gap})
+			warning := record.Uncompared.At(nil, "%s: %s; %s", d.Text(), d.Why, d.Help).About(d.Name)
+			c.opt.Book.Write(record.Change{Gap: &warning})
 		}
 	}
 }

@@ -58,10 +58,10 @@ func (c *Coordinator) readLoad(use func(*measure.Overload)) {
 // adds a warning to each part that depends on time.
 func (c *Coordinator) withOverload(parts ...record.Measure) []record.Measure {
 	c.readLoad(func(o *measure.Overload) {
-		gaps := o.Warnings(parts[0])
+		warnings := o.Warnings(parts[0])
 		for i, part := range parts {
 			if measure.OfTime(part) {
-				parts[i].Warnings = slices.Concat(part.Warnings, gaps)
+				parts[i].Warnings = slices.Concat(part.Warnings, warnings)
 			}
 		}
 	})
@@ -76,12 +76,12 @@ func (c *Coordinator) noteOverload(ready bool) {
 	if ready {
 		since = c.began
 	}
-	var gap *record.Warning
+	var warning *record.Warning
 	c.readLoad(func(o *measure.Overload) {
 		marked := slices.ContainsFunc(c.opt.Book.Run().Measures, record.Measure.Overloaded)
-		gap = o.RunWarning(since, c.Now(), marked)
+		warning = o.RunWarning(since, c.Now(), marked)
 	})
-	if gap != nil {
-		c.opt.Book.Write(record.Change{Gap: gap})
+	if warning != nil {
+		c.opt.Book.Write(record.Change{Gap: warning})
 	}
 }

@@ -89,11 +89,11 @@ func (b *parallelBranch) leave() {
 }
 
 // missing describes the branches that have not arrived, by their lines.
-func (m *barrierGroup) missing() []string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
+func (g *barrierGroup) missing() []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	var out []string
-	for _, b := range m.branches {
+	for _, b := range g.branches {
 		if b.pass == nil {
 			out = append(out, fmt.Sprint("line ", b.line))
 		}
@@ -103,17 +103,17 @@ func (m *barrierGroup) missing() []string {
 
 // release lets all branches continue if all have arrived. If they wait at different barriers, they
 // would wait forever, so each of them gets an error. The caller holds the lock.
-func (m *barrierGroup) release() {
+func (g *barrierGroup) release() {
 	var err error
-	for _, b := range m.branches {
+	for _, b := range g.branches {
 		if b.pass == nil {
 			return
 		}
-		if first := m.branches[0]; b.barrier != first.barrier {
+		if first := g.branches[0]; b.barrier != first.barrier {
 			err = fmt.Errorf("branches wait at different barriers, so none can continue: %q in line %d, %q in line %d", first.barrier, first.at, b.barrier, b.at)
 		}
 	}
-	for _, b := range m.branches {
+	for _, b := range g.branches {
 		b.pass <- err
 		b.pass = nil
 	}

@@ -91,8 +91,8 @@ func (f *stepRunner) candidates(which words.Peers) []string {
 }
 
 // chooseUp picks n of the names at random, and returns them in their original order. It prefers
-// peers that are up. If the step sends commands to its peers, chooseUp waits until n of them are
-// free of faults, and keeps kills and freezes away from them until release is called.
+// peers that are up. If the step uses its peers, for example to run commands, chooseUp waits until
+// n of them are free of faults, and keeps kills and freezes away from them until release is called.
 func (f *stepRunner) chooseUp(ctx context.Context, names []string, n int) (_ []string, release func(), err error) {
 	ranked := f.shuffled(names)
 	keep := func(match func(record.PeerStatus) bool) {

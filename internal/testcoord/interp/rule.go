@@ -47,7 +47,8 @@ func (c *Coordinator) bindRule(r *suite.Rule, line int, names []string, vars wor
 // hold watches a rule that must stay true, and returns its verdict.
 func (c *Coordinator) hold(ctx context.Context, r *rule.Rule) record.Verdict {
 	v := c.evaluator.Hold(ctx, r)
-	// In virtual time, a rule can break at time 0, but an At of 0 means that the time is unknown.
+	// In virtual time, a rule can be violated at time 0, but an At of 0 means that the time is
+	// unknown.
 	if len(v.Violations) > 0 {
 		v.At = max(v.At, time.Nanosecond)
 	}

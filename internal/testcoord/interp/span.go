@@ -16,9 +16,9 @@ import (
 // outage or a "faults" block. source supplies the faults, and limits, such as "at most 1 down", can
 // reject them. The span is either a duration or, with s.Between, the gaps between the other steps.
 func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
-	// surveyor evaluates the limit "keeping RULE" before each fault.
-	surveyor := f.coord.evaluator.NewKeepingChecker()
-	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, surveyor), Begun: f.begun}
+	// keeping evaluates the limit "keeping RULE" before each fault.
+	keeping := f.coord.evaluator.NewKeepingChecker()
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, keeping), Begun: f.begun}
 	_, span.Deliberate = f.step.Action.(*suite.Outage)
 	if s.Between {
 		span.Gate = f.coord.between.Gate
@@ -32,12 +32,12 @@ func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits su
 	if check, ok := errors.AsType[*rule.CheckError](err); ok { // the function of the rule after "keeping" has failed
 		return &record.Verdict{Summary: check.Message, Details: check.Details()}
 	}
-	gaps := surveyor.Warnings(ctx)
+	warnings := keeping.Warnings(ctx)
 	if err := f.applyFaultResult(played, err); err != nil {
-		f.warn(gaps)
+		f.warn(warnings)
 		return err
 	}
-	return f.warnOrFail(gaps)
+	return f.warnOrFail(warnings)
 }
 
 // waitWithoutFaults lets the time of a span pass without faults.

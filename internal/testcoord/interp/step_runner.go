@@ -179,7 +179,7 @@ func (f *stepRunner) runAction(ctx context.Context) (err error) {
 	return err
 }
 
-// pause calls Options.Before, which can wait for a person.
+// pause calls RunOptions.Before, which can wait for a person.
 func (f *stepRunner) pause(ctx context.Context) error {
 	if f.coord.opt.Before == nil || f.onLiveChange != nil {
 		return nil

@@ -31,11 +31,11 @@ func (c *Coordinator) applyStrict(v record.Verdict) record.Verdict {
 
 // warnOrFail adds warnings to the current step. It returns an error if one of them fails a strict
 // suite.
-func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
-	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: gaps}); v.Result != record.CheckPassed {
+func (f *stepRunner) warnOrFail(warnings []record.Warning) error {
+	if v := f.coord.applyStrict(record.Verdict{Result: record.CheckPassed, Warnings: warnings}); v.Result != record.CheckPassed {
 		return f.applyVerdict(v)
 	}
-	f.warn(gaps)
+	f.warn(warnings)
 	return nil
 }
 
@@ -43,14 +43,14 @@ func (f *stepRunner) warnOrFail(gaps []record.Warning) error {
 // their samples, and asked lists all peers of the measure. A peer that is down or hit by a fault is
 // excused. For each other one, it marks the warning that already names the peer as failing a strict
 // suite, or else adds a new warning.
-func (c *Coordinator) withValueless(gaps []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
-	owing := c.evaluator.UnexcusedMissing(lacking, asked)
-	for i, gap := range gaps {
-		inGap := phrase.In(gap.Peers)
-		named := func(s expect.Sample) bool { return inGap(s.Peer) }
-		if (gap.Kind == record.Silent || gap.Kind == record.Uncompared) && slices.ContainsFunc(owing, named) {
-			gaps[i], owing = gap.FailsStrict(expect.NoValue), slices.DeleteFunc(owing, named)
+func (c *Coordinator) withValueless(warnings []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
+	unexcused := c.evaluator.UnexcusedMissing(lacking, asked)
+	for i, warning := range warnings {
+		listsPeer := phrase.In(warning.Peers)
+		named := func(s expect.Sample) bool { return listsPeer(s.Peer) }
+		if (warning.Kind == record.Silent || warning.Kind == record.Uncompared) && slices.ContainsFunc(unexcused, named) {
+			warnings[i], unexcused = warning.FailsStrict(expect.NoValue), slices.DeleteFunc(unexcused, named)
 		}
 	}
-	return append(gaps, expect.NoValueWarnings(owing)...)
+	return append(warnings, expect.NoValueWarnings(unexcused)...)
 }

@@ -38,9 +38,9 @@ func (f *stepRunner) runCapture(ctx context.Context, a *suite.Capture) error {
 	}
 	f.trace.Detail("%s = %s", a.Name, strconv.Quote(phrase.Shorten(values[0].Text)))
 	if len(values) > 1 && !expect.ProvesAgreement(sent.Answer(0)) {
-		gap := record.Valueless.At(f.names, "$%s is %s, which is empty or not shown in full, so the peers may differ",
+		warning := record.Valueless.At(f.names, "$%s is %s, which is empty or not shown in full, so the peers may differ",
 			a.Name, record.Quoted(values[0].Text))
-		if err := f.warnOrFail([]record.Warning{gap.FailsStrict(expect.NoValue)}); err != nil {
+		if err := f.warnOrFail([]record.Warning{warning.FailsStrict(expect.NoValue)}); err != nil {
 			return err
 		}
 	}

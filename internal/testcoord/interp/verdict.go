@@ -34,9 +34,9 @@ func (f *stepRunner) applyVerdict(v record.Verdict) error {
 }
 
 // warn adds warnings to the step, apart from those of its verdict.
-func (f *stepRunner) warn(gaps []record.Warning) {
-	f.rec.Warnings = append(f.rec.Warnings, gaps...)
-	f.trace.Details = append(f.trace.Details, record.WarningLines(gaps)...)
+func (f *stepRunner) warn(warnings []record.Warning) {
+	f.rec.Warnings = append(f.rec.Warnings, warnings...)
+	f.trace.Details = append(f.trace.Details, record.WarningLines(warnings)...)
 }
 
 // inconclusiveIfNoEffect turns a failure for a missing event into an inconclusive result, if an
@@ -70,8 +70,8 @@ func (f *stepRunner) applyFaultResult(out fault.StepResult, err error) error {
 }
 
 // recordInvariant completes line, the record of an invariant, with its verdict, and writes it. If
-// mayBeEmpty is set, an inconclusive verdict counts as OK.
-func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, about checkTopic, mayBeEmpty bool) {
+// mayBeInconclusive is set, an inconclusive verdict counts as OK.
+func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, about checkTopic, mayBeInconclusive bool) {
 	v = c.applyStrict(v)
 	c.endChecks.noteQuestion(v)
 	line.Violations = v.Violations
@@ -80,7 +80,7 @@ func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, a
 	if len(v.Violations) == 0 {
 		line.Err = v.Summary
 	}
-	line.OK = v.Result == record.CheckPassed || v.Result == record.Inconclusive && mayBeEmpty
+	line.OK = v.Result == record.CheckPassed || v.Result == record.Inconclusive && mayBeInconclusive
 	if line.OK {
 		line.OnlyInconclusive = false
 	} else {

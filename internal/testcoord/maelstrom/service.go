@@ -60,10 +60,10 @@ func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body
 	return fail(KeyDoesNotExist, "there is no key "+Text(request["key"]))
 }
 
-// sequential returns a sequentially consistent store that remembers its last kept states. It
-// answers from a random one of them, but never from an older state than this node has seen before.
-// A request that would change the chosen state runs on the newest state instead. Any other request
-// runs on the chosen state, even if it is a write.
+// sequential returns a sequentially consistent store that remembers its latest states, as many as
+// kept says. It answers from a random one of them, but never from an older state than this node has
+// seen before. A request that would change the chosen state runs on the newest state instead. Any
+// other request runs on the chosen state, even if it is a write.
 func sequential(chance *rand.Rand, kept int) service {
 	type write struct {
 		key string

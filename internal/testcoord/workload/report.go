@@ -18,17 +18,17 @@ func MustSucceed(what string) bool { return what != listOffsets }
 // number of these messages at the start of the workload.
 func (r *nodeRun) report(found record.Verdict, before int) record.Verdict {
 	_, byType := count(r.ops)
-	empty := false
+	neverSucceeded := false
 	for _, what := range slices.Sorted(maps.Keys(byType)) {
 		switch {
 		case byType[what].ok() > 0:
 		case !MustSucceed(what):
 			r.wire.WarnOnce("no %s succeeded, which Maelstrom does not detect", what)
 		case found.Result != record.CheckViolated:
-			found, empty = failedVerdict("", "", r.firstError(what), "no %s succeeded", what), true
+			found, neverSucceeded = failedVerdict("", "", r.firstError(what), "no %s succeeded", what), true
 		}
 	}
-	if found = r.completeVerdict(found); empty { // Maelstrom calls this invalid, but nothing wrong was seen
+	if found = r.completeVerdict(found); neverSucceeded { // Maelstrom calls this invalid, but nothing wrong was seen
 		found.Result = record.Inconclusive
 	}
 	for _, id := range r.wire.Nodes {

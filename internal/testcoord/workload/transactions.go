@@ -91,8 +91,8 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	case !written:
 		return []record.Warning{record.Unacknowledged.At(behind, "no node acknowledged the final write").FailsStrict(noRecovery)}
 	}
-	g := record.Unconfirmed.At(behind, "%s did not show the final write, to key %s, in time", phrase.Ranges(behind), key)
-	return []record.Warning{g.FailsStrict(replicaBehind)}
+	warning := record.Unconfirmed.At(behind, "%s did not show the final write, to key %s, in time", phrase.Ranges(behind), key)
+	return []record.Warning{warning.FailsStrict(replicaBehind)}
 }
 
 // outcomes translates outcomes for the checker.

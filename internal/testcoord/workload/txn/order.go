@@ -59,8 +59,9 @@ func (c *checker) addWriteOrder(k *key, before, w *write) {
 }
 
 // orderWrites adds the ww edges of a key. For a list, the longest read shows the order of the
-// writes, and all writes that it lacks came later. For a register, the only known order comes from
-// transactions that read it and then wrote it, which checkReads has already added.
+// writes, and all writes that it lacks came later. For a register, all writes follow the initial
+// state. Any further order comes from transactions that read it and then wrote it, which checkReads
+// has already added.
 func (c *checker) orderWrites(k *key) {
 	var last, lastOK *write // lastOK is for read-uncommitted, which ignores unknown outcomes
 	follow := func(w *write) {
