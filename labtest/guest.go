@@ -102,7 +102,8 @@ func runAsChild(t *testing.T, call string, apps []func() app.App) {
 		os.Exit(code) //nolint:forbidigo // this process is a program, not a test
 	}
 	t.Cleanup(func() {
-		printProgress("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time", call, flag.Arg(0))
+		printProgress("the simulation reruns the test, and got the call %q instead of %q; use the same pattern each time",
+			call, flag.Arg(0))
 	})
 }
 

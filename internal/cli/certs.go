@@ -36,14 +36,16 @@ func newCerts(std cmdline.Stdio) *cobra.Command {
 			}
 			for _, name := range names {
 				path := filepath.Join(c.Dir, name)
-				_, _ = fmt.Fprintf(std.Out, "%s: --tls-cert %s.crt --tls-key %s.key --tls-ca %s\n", name, path, path, filepath.Join(c.Dir, "ca.crt"))
+				_, _ = fmt.Fprintf(std.Out, "%s: --tls-cert %s.crt --tls-key %s.key --tls-ca %s\n",
+					name, path, path, filepath.Join(c.Dir, "ca.crt"))
 			}
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&c.Dir, "dir", "certs", "write the files to `DIR`")
-	f.StringSliceVar(&c.Hosts, "host", nil, "make the certificates valid for these `HOSTS` too: names or IP addresses, separated by commas")
+	f.StringSliceVar(&c.Hosts, "host", nil,
+		"make the certificates valid for these `HOSTS` too: names or IP addresses, separated by commas")
 	f.IntVar(&c.Days, "days", 365, fmt.Sprintf("validity of the certificates in days, up to %d", daemon.MaxCertDays))
 	f.BoolVar(&c.Force, "force", false, "replace existing certificates, but not the CA")
 	f.BoolVar(&c.NewCA, "new-ca", false, "replace the CA; existing certificates stop working")

@@ -14,7 +14,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/inside"
 )
 
-// This file is part of the guest: the build of peerlab that runs on the simulated machines of a
+// This file is part of the guest: the build of peerlab that runs on the machines of a
 // simulation. It replaces commands.go, and has stubs for what only a real machine can do.
 
 const isGuest = true

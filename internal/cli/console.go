@@ -116,7 +116,8 @@ func runConsole(ctx context.Context, std cmdline.Stdio, f *consoleFlags, addr st
 	output := console.NewOutput(std.Out, std.Err)
 	session := console.NewSession(console.SessionConfig{
 		Engine: engine, Output: output,
-		Events: console.ClientEvents(eventv1.NewEventServiceClient(conn)), Interactive: interactive, KeepGoing: f.Bool("keep-going"),
+		Events:      console.ClientEvents(eventv1.NewEventServiceClient(conn)),
+		Interactive: interactive, KeepGoing: f.Bool("keep-going"),
 	})
 	defer session.Close()
 	_ = session.SetOption("output", f.Get("output")) // always a valid format
@@ -182,7 +183,9 @@ func promptEnd(s *console.Session) string {
 
 // runLines runs the commands from -e or -f if scripted is set, and otherwise from standard input. A
 // person may type them there, for example with TERM=dumb, in Windows, or before "| tee log".
-func runLines(ctx context.Context, session *console.Session, prompt term.Prompt, in *os.File, scripted bool, exec, file string) error {
+func runLines(
+	ctx context.Context, session *console.Session, prompt term.Prompt, in *os.File, scripted bool, exec, file string,
+) error {
 	out := session.Output.Command()
 	switch {
 	case !scripted && cmdline.IsTerminal(in):

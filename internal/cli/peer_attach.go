@@ -24,29 +24,30 @@ import (
 // attach connects the peer to a coordinator, the process that runs a test suite, and executes the
 // commands that the coordinator sends until the test ends. While the coordinator is unreachable,
 // attach tries again for up to --coordinator-timeout.
-func (l *peerProcess) attach(ctx context.Context) error {
-	addr := l.flags.coordinator
-	conn, err := daemon.DialCoordinator(network.System(), l.security, addr)
+func (p *peerProcess) attach(ctx context.Context) error {
+	addr := p.flags.coordinator
+	conn, err := daemon.DialCoordinator(network.System(), p.security, addr)
 	if err != nil {
 		return cmdline.UsageError(fmt.Errorf("--coordinator: %w", err))
 	}
 	defer func() { _ = conn.Close() }()
-	l.Peer.SetSuiteFaults(faultv1.NewFaultServiceClient(conn))
+	p.Peer.SetSuiteFaults(faultv1.NewFaultServiceClient(conn))
 	hello := &testcoordv1.Hello{
-		Name: l.Peer.Name(), Pid: int64(os.Getpid()), Addr: l.Peer.RPCAddr(), Version: daemon.VersionLine(),
+		Name: p.Peer.Name(), Pid: int64(os.Getpid()), Addr: p.Peer.RPCAddr(), Version: daemon.VersionLine(),
 	}
 	attached := false
 	onAttached := func() {
 		attached = true
-		_, _ = fmt.Fprintf(l.output.Command(), "peer %s serves gRPC on %s, attached to the coordinator at %s\n", l.Peer.Name(), l.Peer.RPCAddr(), addr)
+		_, _ = fmt.Fprintf(p.output.Command(), "peer %s serves gRPC on %s, attached to the coordinator at %s\n",
+			p.Peer.Name(), p.Peer.RPCAddr(), addr)
 	}
 	if os.Getenv(agent.TrustEnv) == "1" {
 		ctx = command.WithTrust(ctx)
 	}
-	deadline := time.Now().Add(l.flags.coordinatorTimeout)
+	deadline := time.Now().Add(p.flags.coordinatorTimeout)
 	for {
-		_, err = agent.Attach(ctx, testcoordv1.NewCoordinatorServiceClient(conn), hello, l.Executor, l.Events,
-			agent.WhenAttached(onAttached), agent.WithLinks(l.Peer.SetLinks), agent.WithTraffic(l.Peer.Traffic))
+		_, err = agent.Attach(ctx, testcoordv1.NewCoordinatorServiceClient(conn), hello, p.Executor, p.Events,
+			agent.WhenAttached(onAttached), agent.WithLinks(p.Peer.SetLinks), agent.WithTraffic(p.Peer.Traffic))
 		if interrupted := cmdline.Interrupted(ctx); interrupted != nil {
 			return interrupted
 		}
@@ -70,7 +71,8 @@ func attachError(addr string, attached bool, err error) error {
 	case status.Code(err) == codes.NotFound: // the suite has no such peer
 		return cmdline.UsageError(text)
 	case status.Code(err) == codes.Unavailable && attached:
-		return cmdline.UnreachableError(fmt.Errorf("lost the connection to the coordinator %s; exiting: %s", addr, daemon.Reason(err)))
+		return cmdline.UnreachableError(
+			fmt.Errorf("lost the connection to the coordinator %s; exiting: %s", addr, daemon.Reason(err)))
 	case status.Code(err) == codes.Unavailable:
 		return cmdline.UnreachableError(text)
 	}

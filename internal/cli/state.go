@@ -115,7 +115,7 @@ func (d *dataDirs) appDir(application string) (string, error) {
 }
 
 // open creates and locks the directory of the peer. Without --data, the directory depends on the group
-// and name of the peer. Peers that run only once get a temporary directory.
+// and name of the peer. A peer with a random name or a coordinator gets a temporary directory.
 func (d *dataDirs) open() (err error) {
 	switch {
 	case d.flags.data != "":
@@ -134,7 +134,7 @@ func (d *dataDirs) open() (err error) {
 	}
 	lock := flock.New(filepath.Join(d.path, ".lock"))
 	switch free, err := lock.TryLock(); {
-	case lockUnsupported(err):
+	case lockUnsupported(err): // go on without a lock
 	case err != nil:
 		return fmt.Errorf("%s cannot be used: %w", d.path, atomicfile.Reason(err))
 	case !free:

@@ -118,7 +118,8 @@ func (f *superviseFlags) hello(ctx context.Context) (*supervisorv1.Hello, error)
 	host := at.Addr().Unmap().String()
 	anyPort := net.JoinHostPort(host, "0")
 	return &supervisorv1.Hello{
-		Name: f.name, Restricted: !f.allowAll, Host: host, Port: int32(cmp.Or(f.port, at.Port())), Listen: anyPort, Gossip: anyPort,
+		Name: f.name, Restricted: !f.allowAll,
+		Host: host, Port: int32(cmp.Or(f.port, at.Port())), Listen: anyPort, Gossip: anyPort,
 	}, nil
 }
 
@@ -207,7 +208,8 @@ func absoluteSecrets(s daemon.SecurityConfig) *supervisorv1.Secrets {
 		return path
 	}
 	return &supervisorv1.Secrets{
-		Token: absolute(s.TokenFile), Cert: absolute(s.CertFile), Key: absolute(s.KeyFile), Ca: absolute(s.CAFile), CaKey: absolute(s.CAKeyFile),
+		Token: absolute(s.TokenFile), Cert: absolute(s.CertFile), Key: absolute(s.KeyFile),
+		Ca: absolute(s.CAFile), CaKey: absolute(s.CAKeyFile),
 		Insecure: s.Insecure,
 	}
 }

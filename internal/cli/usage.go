@@ -34,7 +34,8 @@ func usageError(root *cobra.Command, args []string, err error) error {
 	case errors.As(err, &unknown):
 		return unknownFlag(root, cmd, unknown)
 	case errors.As(err, &value):
-		return fmt.Errorf("--%s %q: %s", value.GetFlag().Name, value.GetValue(), describeValidValues(value.GetFlag().Value.Type(), value.Unwrap()))
+		return fmt.Errorf("--%s %q: %s", value.GetFlag().Name, value.GetValue(),
+			describeValidValues(value.GetFlag().Value.Type(), value.Unwrap()))
 	case errors.As(err, &missing):
 		return fmt.Errorf("the value of --%s is missing", missing.GetFlag().Name)
 	}
@@ -106,7 +107,8 @@ func describeValidValues(kind string, err error) string {
 	}
 	rule := map[string]string{
 		"bool": "must be true or false", "int": "must be a whole number", "int32": "must be a whole number",
-		"uint64": "must be a whole number, 0 or more", "duration": "must be a duration such as 300ms, 1.5s or 2m", "func": err.Error(),
+		"uint64": "must be a whole number, 0 or more", "duration": "must be a duration such as 300ms, 1.5s or 2m",
+		"func": err.Error(),
 	}[kind]
 	return cmp.Or(rule, "invalid value; quote a value that contains quotes or commas")
 }

@@ -108,7 +108,8 @@ func charts(s *Study, m *StudyMeasure) (out []*chart) {
 
 func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *chart {
 	c := &chart{
-		Title: cutTo(title, 58), Subtitle: cutTo(s.Suite, 28) + ": " + s.Basis(), XName: cutTo(s.Axes[0].Name, 50), Curves: curves,
+		Title: cutTo(title, 58), Subtitle: cutTo(s.Suite, 28) + ": " + s.Basis(),
+		XName: cutTo(s.Axes[0].Name, 50), Curves: curves,
 		Empty: !m.anyCell(func(c Cell) bool { return c.Runs > 0 }), measure: m, top: frameTop,
 	}
 	const inset = 36 // between the frame and the first and last value
@@ -145,7 +146,8 @@ func (c *chart) addRows() {
 			case e.Margin == record.Never:
 				numbers = append(numbers, float64(e.Mean))
 			default:
-				numbers, intervalEnds = append(numbers, float64(e.Mean)), append(intervalEnds, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
+				numbers, intervalEnds = append(numbers, float64(e.Mean)),
+					append(intervalEnds, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
 			}
 		}
 	}
@@ -185,7 +187,8 @@ func (c *chart) draw(s *Study, line *chartLine, shift float64) {
 			continue
 		}
 		d := chartDot{X: x, Y: c.y(e.Mean), Hollow: cell.Runs < s.Runs || cell.BrokeOff > 0 || cell.Overloaded > 0}
-		d.Tip = fmt.Sprintf("%s: %s %s", Label(s.Axes, s.Points[point].Values), line.statistic, c.measure.figure(cell, line.statistic))
+		d.Tip = fmt.Sprintf("%s: %s %s",
+			Label(s.Axes, s.Points[point].Values), line.statistic, c.measure.figure(cell, line.statistic))
 		if e.Margin != record.Never {
 			d.Bar = fmt.Sprintf("M%v %vV%v", x, c.y(e.Mean-e.Margin), c.y(e.Mean+e.Margin))
 		}

@@ -15,7 +15,8 @@ import (
 
 // This file removes the results of earlier runs from an output directory. The user may keep other
 // files there, even with the same names, so a file is removed only if its content begins as
-// peerlab's own files do.
+// peerlab's own files do. Logs can have any content, so they are recognized by the files of events
+// beside them.
 
 // The patterns match the beginnings of the files that this package writes.
 const (
@@ -71,7 +72,9 @@ func partsOfReport(dir string) []string {
 // result.
 func ClearVerdicts(dir string) (err error) {
 	for _, sub := range append(partsOfReport(dir), dir) {
-		err = errors.Join(err, removeIfMatches(filepath.Join(sub, FileJUnit), ownJUnit), removeIfMatches(filepath.Join(sub, FileTAP), ownTAP))
+		err = errors.Join(err,
+			removeIfMatches(filepath.Join(sub, FileJUnit), ownJUnit),
+			removeIfMatches(filepath.Join(sub, FileTAP), ownTAP))
 	}
 	return err
 }
@@ -111,7 +114,8 @@ func ClearStudy(dir string) error {
 		return err
 	}
 	return errors.Join(
-		err, removeIfMatches(filepath.Join(dir, FileStudy), `^\{\n  "`), removeIfMatches(filepath.Join(dir, FileStudySVG), `<svg`),
+		err, removeIfMatches(filepath.Join(dir, FileStudy), `^\{\n  "`),
+		removeIfMatches(filepath.Join(dir, FileStudySVG), `<svg`),
 		os.Remove(page),
 	)
 }

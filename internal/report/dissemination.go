@@ -55,7 +55,9 @@ var reportedFractions = []float64{0.5, 0.95, 1}
 // disseminationsOf returns a curve for each piece of news in a run. events must be on the common
 // clock of the run, as record.Run.Aligned returns them.
 func disseminationsOf(r *record.Run, events []record.Event) *disseminationList {
-	list := &disseminationList{Pieces: []disseminationCurve{}, Counts: map[string]int{}, Partial: r.Missed > 0 || len(r.LeftOut) > 0}
+	list := &disseminationList{
+		Pieces: []disseminationCurve{}, Counts: map[string]int{}, Partial: r.Missed > 0 || len(r.LeftOut) > 0,
+	}
 	var kept []measure.News
 	for _, n := range measure.NewsOf(r, events) {
 		list.Counts[n.Kind]++

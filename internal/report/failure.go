@@ -59,7 +59,8 @@ func failureOf(r *record.Run) *pageFailure {
 	}
 	first := failures[0]
 	same := func(s record.Step) bool {
-		return s.Status == record.Failed && s.File == first.File && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
+		return s.Status == record.Failed &&
+			s.File == first.File && s.Line == first.Line && s.Text == first.Text && s.Start == first.Start
 	}
 	f := &pageFailure{
 		At: (first.Start + first.Duration).Microseconds(), From: first.Start.Microseconds(),

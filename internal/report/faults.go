@@ -30,8 +30,8 @@ type pageFault struct {
 	OneWay bool       `json:"oneWay,omitempty"`
 	Except [][]string `json:"except,omitempty"` // pairs of peers that it does not affect
 	faultSpan
-	// At has the time during which the fault was active at each peer's process. It is empty if a
-	// peer was down.
+	// At has the span of the fault at each process that logged it. It is empty if the fault is that
+	// a peer was down.
 	At []faultSpan `json:"at,omitempty"`
 }
 

@@ -132,11 +132,13 @@ func readRun(file string) (*record.Run, error) {
 	err = json.Unmarshal(text, run) // also reads the format if other fields have changed their types
 	switch {
 	case run.Format > record.Format:
-		return nil, fmt.Errorf("%s has format %d, and this peerlab supports %d: use a newer peerlab", file, run.Format, record.Format)
+		return nil, fmt.Errorf("%s has format %d, and this peerlab supports %d: use a newer peerlab",
+			file, run.Format, record.Format)
 	case err != nil:
 		return nil, fmt.Errorf("%s: %w", file, err)
 	case run.Format == 0 && !namesFormat(text):
-		return nil, fmt.Errorf(`%s has no "format" field: it is not a run report, or is from an older peerlab; run the suite again with --report`, file)
+		return nil, fmt.Errorf(
+			`%s has no "format" field: it is not a run report, or is from an older peerlab; run the suite again with --report`, file)
 	}
 	run.Over = true
 	run.Upgrade()

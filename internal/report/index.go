@@ -53,7 +53,8 @@ type Entry struct {
 // EntryOf returns the entry for a run.
 func EntryOf(r *record.Run, name, link string) Entry {
 	e := Entry{
-		Name: tableText(cmp.Or(name, r.Suite)), File: tableText(r.File), Runner: tableText(r.Runner), Seed: r.Seed, Peers: len(r.Peers),
+		Name: tableText(cmp.Or(name, r.Suite)), File: tableText(r.File), Runner: tableText(r.Runner),
+		Seed: r.Seed, Peers: len(r.Peers),
 		Status: record.Running, Start: r.Start.UTC(), Link: link,
 	}
 	if !r.Over {

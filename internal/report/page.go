@@ -23,7 +23,8 @@ import (
 
 // runFiles are the style and script files of the page.
 var runFiles = []string{
-	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js", "diagram.js", "follow.js", "moment.js",
+	"page.css", "dom.js", "data.js", "axis.js", "faults.js", "rows.js", "lanes.js", "density.js",
+	"diagram.js", "follow.js", "moment.js",
 	"bands.js", "program.js", "legend.js", "gossip.js", "states.js", "json.js", "state.js", "state.css",
 	"beliefs.js", "matrix.js", "plot.js", "news.js", "steps.js", "list.js", "live.js",
 	"panels.css", "logs.js", "latency.js", "measures.css", "layout.js", "graph.js", "measures.js", "main.js",
@@ -72,8 +73,10 @@ func newRunPage(r *record.Run, log []eventBlock, f liveStatus) runPage {
 	return runPage{
 		Run: r, liveStatus: f, Title: titleOf(r), Failed: testCasesOf(r, r.Failures()), Groups: groups,
 		pageAssets: newAssets(f.Next != "", runData{
-			Peers: phrase.Each(r.Peers, shortText), Lives: phrase.Each(r.Lives, shortLife), Steps: phrase.Each(r.Steps, shortStep),
-			Sections: phrase.Each(r.Sections, shortSection), Measures: groups, Duration: r.Duration.Microseconds(), Blocks: log, liveStatus: f,
+			Peers: phrase.Each(r.Peers, shortText), Lives: phrase.Each(r.Lives, shortLife),
+			Steps:    phrase.Each(r.Steps, shortStep),
+			Sections: phrase.Each(r.Sections, shortSection), Measures: groups,
+			Duration: r.Duration.Microseconds(), Blocks: log, liveStatus: f,
 			programTrace: traceOf(r), NoMembership: measure.WithoutMembership(r),
 		}, runFiles...),
 	}
@@ -105,7 +108,8 @@ var symbols = map[record.Status]string{record.Passed: "✓", record.Failed: "✗
 const detailsShown = 60
 
 var templateFuncs = template.FuncMap{
-	"took": phrase.Duration, "at": formatSeconds, "clean": tableText, "short": shortText, "counted": phrase.Counted, "barsOf": barsOf,
+	"took": phrase.Duration, "at": formatSeconds, "clean": tableText, "short": shortText,
+	"counted": phrase.Counted, "barsOf": barsOf,
 	"headlineOf": headlineOf,
 	"symbol":     func(s record.Status) string { return symbols[s] },
 	"first":      func(lines []string) []string { return phrase.FirstLines(lines, detailsShown) },

@@ -82,7 +82,10 @@ type pageChange struct {
 }
 
 func readingOf(r record.Reading, differences []record.Difference) pageReading {
-	out := pageReading{Peer: shortText(r.Peer), At: r.At.Microseconds(), Fields: fieldsOf(r.Value), Lack: tableText(r.Lack), Late: r.Unread > 0}
+	out := pageReading{
+		Peer: shortText(r.Peer), At: r.At.Microseconds(),
+		Fields: fieldsOf(r.Value), Lack: tableText(r.Lack), Late: r.Unread > 0,
+	}
 	listed := map[string]int{} // by field
 	for _, d := range differences {
 		field := ""
@@ -166,7 +169,9 @@ func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, omitt
 		}
 		// Mark where changes are omitted, because otherwise the old value would seem to hold.
 		if omitted++; !c.minor && !inGap[key] {
-			s.Readings, inGap[key] = append(s.Readings, pageReading{Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true}), true
+			s.Readings, inGap[key] = append(s.Readings, pageReading{
+				Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true,
+			}), true
 		}
 	}
 	return subjects, omitted

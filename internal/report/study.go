@@ -144,7 +144,7 @@ type Trial struct {
 	// Failure is the first failure, or "".
 	Failure  string
 	BrokeOff bool
-	// Measures have summaries and gaps, but no samples.
+	// Measures have summaries and warnings, but no samples.
 	Measures []record.Measure
 }
 

@@ -23,7 +23,8 @@ func WriteStudyCSV(s *Study, dir string) error {
 // writeCSV writes a row for each run and measure of a study. The first columns have the values of
 // the varied params. docs/reference/formats.md describes the others.
 func (s *Study) writeCSV(w io.Writer) error {
-	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"}, measure.Statistics, []string{"gaps", "failure"})
+	head := slices.Concat([]string{"seed", "result", "measure", "unit", "count", "missed"},
+		measure.Statistics, []string{"gaps", "failure"})
 	for _, a := range slices.Backward(s.Axes) {
 		name := a.Name
 		// A param must not have the name of another column.
@@ -72,8 +73,8 @@ func measureColumns(m record.Measure, unit record.Unit) []string {
 			row = append(row, strconv.FormatFloat(float64(n)/divisor, 'f', -1, 64))
 		}
 	}
-	gaps := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })
-	return append(row, cmp.Or(strings.Join(gaps, "; "), m.Why))
+	warnings := phrase.Each(m.Warnings, func(g record.Warning) string { return g.Text })
+	return append(row, cmp.Or(strings.Join(warnings, "; "), m.Why))
 }
 
 var plainNumber = regexp.MustCompile(`^[-+]?(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?$`)

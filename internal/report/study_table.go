@@ -119,11 +119,11 @@ func (s *Study) Table(m *StudyMeasure) Table {
 }
 
 // warningNotes returns a note for each distinct warning, with the points at which it occurred.
-func (s *Study) warningNotes(gaps func(point int) []StudyWarning) (notes []string) {
+func (s *Study) warningNotes(warningsAt func(point int) []StudyWarning) (notes []string) {
 	var order []StudyWarning
 	points := map[StudyWarning][]string{}
 	for i, p := range s.Points {
-		for _, g := range gaps(i) {
+		for _, g := range warningsAt(i) {
 			if points[g] == nil {
 				order = append(order, g)
 			}

@@ -43,8 +43,12 @@ func traceOf(r *record.Run) programTrace {
 	t := programTrace{Failure: failureOf(r), Latencies: latenciesOf(r.Operations)}
 	focus := t.Failure.focus(r)
 	polls := foldPolls(r)
-	ops := downsample(polls, maxPageOperations, func(p foldedPoll) time.Duration { return max(p.Start-focus, focus-max(p.Start, p.End)) })
-	truths := downsample(r.Truths, maxPageTruths, func(t record.ConditionSpan) time.Duration { return max(t.From-focus, focus-t.To) })
+	ops := downsample(polls, maxPageOperations, func(p foldedPoll) time.Duration {
+		return max(p.Start-focus, focus-max(p.Start, p.End))
+	})
+	truths := downsample(r.Truths, maxPageTruths, func(t record.ConditionSpan) time.Duration {
+		return max(t.From-focus, focus-t.To)
+	})
 	faults, noRoom := faultsOf(r, focus)
 	t.Operations, t.Truths, t.Faults = phrase.Each(ops, foldedPoll.operation), phrase.Each(truths, truthOf), faults
 	if n := len(polls) - len(ops); n > 0 {

@@ -111,7 +111,8 @@ func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
 
 // AddFile adds the flag --config to a command with settings.
 func AddFile(cmd *cobra.Command, heading string) {
-	cmd.Flags().String("config", os.Getenv(config.ConfigEnv), "read settings from `FILE`; environment variables such as PEERLAB_NAME and flags override it")
+	cmd.Flags().String("config", os.Getenv(config.ConfigEnv),
+		"read settings from `FILE`; environment variables such as PEERLAB_NAME and flags override it")
 	GroupFlags(cmd, heading)
 	cmd.Flags().Lookup("config").DefValue = "" // keep the environment out of the help
 }

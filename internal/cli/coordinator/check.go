@@ -70,7 +70,8 @@ func newCheck(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&opt.Runner, "runner", "process", "also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
+	cmd.Flags().StringVar(&opt.Runner, "runner", "process",
+		"also check that the suites work with this runner: "+strings.Join(runnerNames(), ", "))
 	for flag, name := range runnerOfModeFlag {
 		// Let the runner define all its flags in a scratch set, and take only this one from it.
 		runnerFlags := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -156,7 +157,9 @@ func findPrograms(std cmdline.Stdio, r runnerAbilities, suites []*suite.Suite) e
 }
 
 // parseSuites parses all files for a runner, and prints their errors.
-func parseSuites(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, files []string, opt *suite.Options) ([]*suite.Suite, error) {
+func parseSuites(
+	std cmdline.Stdio, apps []func() app.App, r runnerAbilities, files []string, opt *suite.Options,
+) ([]*suite.Suite, error) {
 	table, err := workbench.Table(apps)
 	if err != nil {
 		return nil, err

@@ -53,7 +53,8 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.SortFlags = false
 	flags.Uint64Var(&f.seed, "seed", 1, "random seed; a \"seed\" line overrides the default")
-	flags.StringVar(&debugger.Listen, "listen", "", "serve Delve's API at this loopback `host:port`, instead of opening its prompt")
+	flags.StringVar(&debugger.Listen, "listen", "",
+		"serve Delve's API at this loopback `host:port`, instead of opening its prompt")
 	f.set = addSet(flags)
 	f.addNear(flags)
 	debugger.LatencyFlag(flags)
@@ -101,7 +102,8 @@ func debugJob(ctx context.Context, debugger *runnersim.Debugger, job *lab.Job) e
 // debugHint returns a line with the command that replays a run under Delve, or no line if the runner
 // cannot do that.
 func debugHint(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint64) []string {
-	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() || len(settingsOf(r, testSuite).Unmodified) > 0 {
+	if engine, fast := fastEngine(r, testSuite); !fast || !engine.Deterministic() ||
+		len(settingsOf(r, testSuite).Unmodified) > 0 {
 		return nil
 	}
 	runnerFlags, _ := r.ReproduceFlags()

@@ -18,12 +18,14 @@ import (
 // limits each kind of line separately, so that a long list of faults or states cannot displace the
 // proof.
 func briefReasons(g *explore.Group) []string {
-	// A failure at no line of the suite is a crash or a data race. Its stack traces are its only
-	// evidence, so they get more room.
+	// A failure that belongs to no line of the suite, such as a crash or a data race, has only its
+	// stack traces as evidence, so they get more room.
 	if g.Line == 0 {
 		return failureReasons(g, detailsShown)
 	}
-	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool { return line == "" || workloadCountsPattern.MatchString(line) })
+	all := slices.DeleteFunc(slices.Clone(g.Details), func(line string) bool {
+		return line == "" || workloadCountsPattern.MatchString(line)
+	})
 	kept := withBlamedStates(all, g.Why)
 	faultsListed := g.Shrunk != nil && g.Shrunk.Repeats && len(g.Shrunk.Faults) > 0
 	total, seen := map[evidencePart]int{}, map[evidencePart]int{}
@@ -53,8 +55,8 @@ func briefReasons(g *explore.Group) []string {
 // prints its own totals instead.
 var workloadCountsPattern = regexp.MustCompile(`^\S+: \d+ ok, \d+ failed, \d+ unknown$|^checked \d+ operations?, \d+ during faults`)
 
-// withBlamedStates keeps only the "state" lines of those peers that the failure message why names,
-// and all other lines of details. If no state would remain, it returns details unchanged.
+// withBlamedStates keeps only the "state" lines of those peers that are named in why, the message
+// of the failure. Other lines stay. If no state would remain, it returns details unchanged.
 func withBlamedStates(details []string, why string) []string {
 	named := strings.FieldsFunc(why, func(r rune) bool { return strings.ContainsRune(` ,:;"()[]`, r) })
 	isState := func(line string) bool { return strings.HasPrefix(line, "state   ") }

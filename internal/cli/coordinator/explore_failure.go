@@ -102,7 +102,8 @@ func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file stri
 	switch _, deterministic := f.ReproduceFlags(); {
 	// The faults come from --faults, a flag that "peerlab run" does not have.
 	case f.explore.Chaos != "" && file == testSuite.File:
-		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)}, buildFlagsHint(f, &testSuite)...)
+		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)},
+			buildFlagsHint(f, &testSuite)...)
 	case f.reproduceCommand != nil && file == testSuite.File:
 		return append([]string{"to repeat this run: " + f.reproduceCommand(seed)}, buildFlagsHint(f, &testSuite)...)
 	case !deterministic || f.explore.Real:
@@ -153,7 +154,7 @@ func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
 	return lines
 }
 
-// faultsShown is how many faults of a failure are printed. The suite has all.
+// faultsShown is how many faults of a failure are printed. Its reproducer has all.
 const faultsShown = 12
 
 // detailsShown is how many lines of a crash are printed, and how many of any failure are in JUnit.

@@ -41,7 +41,10 @@ const foundBy = "Found by: peerlab "
 // how to run it, and set its base directory and its seed.
 func (f *exploreCommand) reproducerHeader(seed uint64, nth int) []string {
 	name := phrase.Clean(filepath.Base(f.explore.Suite.File))
-	lines := []string{fmt.Sprintf("# %sexplore, in %s.", foundBy, name), "# Run it with: " + f.runLine(seed, f.reproducerPath(seed, nth))}
+	lines := []string{
+		fmt.Sprintf("# %sexplore, in %s.", foundBy, name),
+		"# Run it with: " + f.runLine(seed, f.reproducerPath(seed, nth)),
+	}
 	lines = append(lines, indent("# ", buildFlagsHint(f, f.explore.Suite))...)
 	if paths := f.explore.Suite.PathsFrom(filepath.Dir(f.reproducerPath(seed, nth))); paths != "" {
 		lines = append(lines, paths)
@@ -63,7 +66,8 @@ func (f *exploreCommand) showFound(g *explore.Group) {
 
 // showSearched says that only the shrinking is left.
 func (f *exploreCommand) showSearched(found *explore.Findings) {
-	f.print([]string{fmt.Sprintf("searched %s; shrinking for at most %s, or until Ctrl-C", describeCounts(found), f.explore.Shrink)})
+	f.print([]string{fmt.Sprintf("searched %s; shrinking for at most %s, or until Ctrl-C",
+		describeCounts(found), f.explore.Shrink)})
 }
 
 func indent(by string, lines []string) []string {
@@ -90,20 +94,24 @@ func (f *exploreCommand) showFindings(found *explore.Findings, endedEarly bool) 
 	}
 	f.showDurations(found.Durations)
 	for _, s := range found.Sometimes {
-		f.print([]string{fmt.Sprintf("true in %d of %s: %s:%d: %s", s.Runs, phrase.Counted(found.Runs, "seed"), s.File, s.Line, s.Text)})
+		f.print([]string{fmt.Sprintf("true in %d of %s: %s:%d: %s",
+			s.Runs, phrase.Counted(found.Runs, "seed"), s.File, s.Line, s.Text)})
 	}
 	f.showTotals(found)
 	if found.OftenInconclusive() {
-		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n", 100*found.Inconclusive/found.Runs, f.inconclusiveAdvice(found))
+		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n",
+			100*found.Inconclusive/found.Runs, f.inconclusiveAdvice(found))
 	}
 	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards skip some seeds
-		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n", found.First, found.Last)
+		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n",
+			found.First, found.Last)
 	}
 	ran := phrase.Duration(found.Virtual) + " of virtual time"
 	if f.explore.Real {
 		ran = phrase.Duration(found.Virtual) + " of runs"
 	}
-	r.summary = fmt.Sprintf("%s %s  %s, %s in %s", r.Verdict, r.Suite, describeCounts(found), ran, phrase.Duration(time.Since(f.began)))
+	r.summary = fmt.Sprintf("%s %s  %s, %s in %s",
+		r.Verdict, r.Suite, describeCounts(found), ran, phrase.Duration(time.Since(f.began)))
 	f.printEngine(r.Settings)
 	if line := found.Totals.Untested(); line != "" && r.Verdict == "PASS" {
 		f.print([]string{line})
@@ -171,7 +179,8 @@ func (f *exploreCommand) showDurations(all []explore.Duration) {
 		if d.Without > 0 {
 			name += ", no value in " + phrase.Counted(d.Without, "seed")
 		}
-		lines = append(lines, fmt.Sprintf(row, format(d.Mean), format(d.Min), format(d.P50), format(d.P95), format(d.Max), d.Count, name))
+		lines = append(lines, fmt.Sprintf(row,
+			format(d.Mean), format(d.Min), format(d.P50), format(d.P95), format(d.Max), d.Count, name))
 	}
 	f.print(append(lines, ""))
 }

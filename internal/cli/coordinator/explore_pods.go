@@ -88,7 +88,8 @@ func (f *searchSession) searchInPods(ctx context.Context) (*explore.Findings, er
 		return nil, err
 	}
 	err = f.cluster().RunSearch(ctx, &f.real.Setup, kubernetes.Search{
-		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For, Work: shardWork(localTask, shards), Say: cmdline.NoticePrinter(f.std.Err),
+		Title: f.explore.Suite.Name, Shards: f.pods, For: f.explore.For,
+		Work: shardWork(localTask, shards), Say: cmdline.NoticePrinter(f.std.Err),
 	})
 	if _, ok := errors.AsType[*supervised.ExitError](err); ok {
 		err = fmt.Errorf("%w\n%s", err, imageAdvice)

@@ -87,7 +87,8 @@ type searchShrunk struct {
 
 func newSearchResult(testSuite *suite.Suite, found *explore.Findings, endedEarly bool) *searchResult {
 	return &searchResult{
-		Format: searchFormat, Verdict: verdict(!found.OK(), endedEarly), Suite: testSuite.Name, File: testSuite.File, Version: daemon.VersionLine(),
+		Format: searchFormat, Verdict: verdict(!found.OK(), endedEarly),
+		Suite: testSuite.Name, File: testSuite.File, Version: daemon.VersionLine(),
 		FirstSeed: found.First, LastSeed: found.Last, Complete: found.Complete,
 		Runs: found.Runs, Failed: found.Failed, Empty: found.Inconclusive, Undecided: found.Undecided,
 		Failures: []*searchFailure{}, Sometimes: append([]*explore.Sometimes{}, found.Sometimes...), // never null
@@ -159,7 +160,8 @@ func (r *searchResult) asRun(runnerName string, began time.Time) *record.Run {
 	if r.Verdict == "FAIL" || r.Verdict == "ENDED" {
 		why = cmp.Or(why, r.summary)
 	}
-	add(record.Place{}, report.SearchStep, why, r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed), totalsLine(r.Totals))
+	add(record.Place{}, report.SearchStep, why,
+		r.summary, fmt.Sprintf("seeds %d..%d", r.FirstSeed, r.LastSeed), totalsLine(r.Totals))
 	return run
 }
 

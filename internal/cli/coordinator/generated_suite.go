@@ -27,9 +27,9 @@ type GeneratedSuite struct {
 type Store interface {
 	// Begin is called before a run. It returns the directory for the logs of the peers, or "".
 	Begin(suite string, peers []string, now time.Time) (logs string)
-	// End is called after a run, and may print to out. broken is the error that kept the run from
-	// starting or finishing, or nil.
-	End(out io.Writer, run *record.Run, broken error)
+	// End is called after a run, and may print to out. runnerErr is the error that kept the run
+	// from starting or finishing, or nil.
+	End(out io.Writer, run *record.Run, runnerErr error)
 }
 
 // Run does the work of "peerlab run" for a GeneratedSuite.

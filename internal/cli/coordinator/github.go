@@ -64,7 +64,8 @@ func limitAnnotations(lines []string, level, plural string) []string {
 // addRun annotates the failures of a run.
 func (a *annotations) addRun(run *record.Run) {
 	for _, s := range run.Failures() {
-		a.add(cmp.Or(s.File, run.File), s.Line, s.Text, slices.Concat([]string{s.Err}, s.Explained(), record.WarningLines(run.Unsupported()))...)
+		a.add(cmp.Or(s.File, run.File), s.Line, s.Text,
+			slices.Concat([]string{s.Err}, s.Explained(), record.WarningLines(run.Unsupported()))...)
 	}
 }
 

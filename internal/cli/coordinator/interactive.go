@@ -32,13 +32,13 @@ type interactiveMode struct {
 }
 
 // flag returns the flag or command that asked for a prompt, or "" if there is none.
-func (h *interactiveMode) flag() string {
+func (m *interactiveMode) flag() string {
 	switch {
-	case h.keep:
+	case m.keep:
 		return "--keep"
-	case h.step:
+	case m.step:
 		return "--step"
-	case h.lab:
+	case m.lab:
 		return "lab"
 	}
 	return ""
@@ -46,10 +46,10 @@ func (h *interactiveMode) flag() string {
 
 // usesLineEditor reports whether a person types at a terminal, so that the prompt can use the line
 // editor.
-func (h *interactiveMode) usesLineEditor() bool { return term.Available() && !h.json }
+func (m *interactiveMode) usesLineEditor() bool { return term.Available() && !m.json }
 
 // endOnInterrupt ends all runs at the first Ctrl-C outside prompts, until stop is called.
-func (h *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
+func (m *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt)
 	return sleep.Background(ctx, func(ctx context.Context) {
@@ -57,8 +57,8 @@ func (h *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
 		for {
 			select {
 			case <-signals:
-				if !h.promptOpen.Load() {
-					h.cancelRuns()
+				if !m.promptOpen.Load() {
+					m.cancelRuns()
 					return
 				}
 			case <-ctx.Done():

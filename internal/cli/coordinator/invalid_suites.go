@@ -77,7 +77,9 @@ func (e invalidSuitesError) placeholderSuites() (suites []*suite.Suite) {
 func (r *runBatch) addInvalidSuite(w invalidSuite, testSuite *suite.Suite) error {
 	r.done, r.failed = r.done+1, append(r.failed, r.dirNames[testSuite])
 	r.flags.github.addInvalidSuite(w)
-	run := record.New(record.Run{Suite: testSuite.Name, File: testSuite.File, Runner: r.flags.runnerName, Start: time.Now()}).Run()
+	run := record.New(record.Run{
+		Suite: testSuite.Name, File: testSuite.File, Runner: r.flags.runnerName, Start: time.Now(),
+	}).Run()
 	if r.many {
 		run.Title = r.dirNames[testSuite]
 	}

@@ -92,7 +92,9 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // Otherwise they are peer names or a number of peers, and src is a generated suite in which those
 // peers join the group.
 func labSuite(args []string, profile string) (file string, src []byte, err error) {
-	if i := slices.IndexFunc(args, func(arg string) bool { return slices.Contains(suite.Extensions, filepath.Ext(arg)) }); i >= 0 {
+	if i := slices.IndexFunc(args, func(arg string) bool {
+		return slices.Contains(suite.Extensions, filepath.Ext(arg))
+	}); i >= 0 {
 		if len(args) > 1 {
 			return "", nil, fmt.Errorf("expected either one file or peer names: give only %s", args[i])
 		}

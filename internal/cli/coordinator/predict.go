@@ -54,7 +54,8 @@ func newPredict(std cmdline.Stdio) *cobra.Command {
 		},
 	}
 	flags := cmd.Flags()
-	flags.StringVar(&f.profile, "profile", "lan", "gossip timing profile: "+strings.Join(phrase.Without(membership.Profiles(), []string{membership.NoMembership}), ", "))
+	flags.StringVar(&f.profile, "profile", "lan",
+		"gossip timing profile: "+strings.Join(phrase.Without(membership.Profiles(), []string{membership.NoMembership}), ", "))
 	cmdline.AddTune(flags)
 	flags.StringVar(&f.loss, "loss", "0%", "percentage of lost packets")
 	flags.BoolVar(&f.json, "json", false, "print JSON, with durations in nanoseconds")
@@ -68,7 +69,8 @@ func (f *predictFlags) figures(timings map[string]string, args []string) ([]pred
 		return nil, fmt.Errorf("--profile: %w", err)
 	}
 	if tuning.Off {
-		return nil, errors.New("--profile: profile \"none\" has no gossip to predict; measure your overlay with \"peerlab study\"")
+		return nil, errors.New(
+			"--profile: profile \"none\" has no gossip to predict; measure your overlay with \"peerlab study\"")
 	}
 	for name, value := range timings {
 		if err := tuning.Set(name, value); err != nil {
@@ -108,10 +110,13 @@ states    member entries in full syncs, both ways, with memberlist's pushPullSca
 func printFigures(w io.Writer, all []predict.Figures, profile string) error {
 	_, _ = fmt.Fprintf(w, "gossip profile %s\n", profile)
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
-	_, _ = fmt.Fprintln(t, "peers\tmessage to half\tto 99 %\tto all\tsuspected\tlost\tlost by all\tfalse suspicion\tpackets/s\tstates/s\t")
+	_, _ = fmt.Fprintln(t,
+		"peers\tmessage to half\tto 99 %\tto all\tsuspected\tlost\tlost by all\tfalse suspicion\tpackets/s\tstates/s\t")
 	for _, f := range all {
-		_, _ = fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%.2g\t%.1f\t%.1f\t\n", f.Peers, formatSpreadTime(f.Half, f.Peers <= 2), formatSpreadTime(f.Most, f.Peers == 1), formatSpreadTime(f.All, f.Peers == 1),
-			formatPredicted(f.Suspected), formatPredicted(f.Lost), formatPredicted(f.LostByAll), f.FalseSuspicion, f.Packets, f.States)
+		_, _ = fmt.Fprintf(t, "%d\t%s\t%s\t%s\t%s\t%s\t%s\t%.2g\t%.1f\t%.1f\t\n", f.Peers,
+			formatSpreadTime(f.Half, f.Peers <= 2), formatSpreadTime(f.Most, f.Peers == 1), formatSpreadTime(f.All, f.Peers == 1),
+			formatPredicted(f.Suspected), formatPredicted(f.Lost), formatPredicted(f.LostByAll),
+			f.FalseSuspicion, f.Packets, f.States)
 	}
 	if err := t.Flush(); err != nil {
 		return err

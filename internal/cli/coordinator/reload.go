@@ -130,7 +130,8 @@ func commandsOf(ctx context.Context, program string) (*command.Table, error) {
 		return nil, fmt.Errorf("read the commands of the new program: %w", err)
 	}
 	table, err := command.New(phrase.Each(list.Specs, func(s *app.Spec) app.Spec {
-		s.Run = func(context.Context, *app.Env, app.Args) (any, error) { return nil, errors.ErrUnsupported } // only peers run commands
+		// Only peers run commands, so this process needs just a stub.
+		s.Run = func(context.Context, *app.Env, app.Args) (any, error) { return nil, errors.ErrUnsupported }
 		return *s
 	})...)
 	table.Metrics = list.Metrics

@@ -105,7 +105,8 @@ func replayCommand(r runnerInfo, s *lab.Setup, testSuite *suite.Suite, seed uint
 	if err != nil {
 		return ""
 	}
-	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)}, reproduceFlags(runnerFlags, s, seed)...)
+	words := append([]string{"lab", "--at", prompt.Seconds(at), "--sums", sums + realFilesSum(run)},
+		reproduceFlags(runnerFlags, s, seed)...)
 	return commandLine(words, testSuite.File)
 }
 

@@ -140,7 +140,9 @@ func writeEventLogs(dir string, run *record.Run) error {
 		eventsByPeer[e.GetNode()] = append(eventsByPeer[e.GetNode()], e)
 	}
 	for _, name := range run.Peers {
-		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+report.PeerEvents), func(w io.Writer) error { return report.WriteEvents(w, "", eventsByPeer[name]) })
+		err := cmdline.WriteTo("--logs", filepath.Join(dir, name+report.PeerEvents), func(w io.Writer) error {
+			return report.WriteEvents(w, "", eventsByPeer[name])
+		})
 		if err != nil {
 			return err
 		}

@@ -74,7 +74,8 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	if f.parallel > 1 {
 		std.Out = &buffered // parallel runs would mix their output
 	}
-	title := testSuite.Name + strings.TrimPrefix(r.dirNames[testSuite], safeFileName(testSuite.Name)) // unique, like the directory
+	// If two suites have the same name, the title gets the suffix of the directory, such as _2.
+	title := testSuite.Name + strings.TrimPrefix(r.dirNames[testSuite], safeFileName(testSuite.Name))
 	if f.rounds() != 1 {
 		title = fmt.Sprintf("%s, round %d", title, round)
 		_, _ = fmt.Fprintf(std.Out, "-- round %d of %s\n", round, phrase.Clean(testSuite.Name))
@@ -202,7 +203,8 @@ func (s *session) head(job *lab.Job) record.Run {
 // runHead returns the initial record of a run: what is known before its first step.
 func runHead(testSuite *suite.Suite, r runnerInfo, seed uint64) record.Run {
 	return record.Run{
-		Suite: testSuite.Name, File: testSuite.File, Tags: testSuite.Tags, Peers: testSuite.Peers, Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
+		Suite: testSuite.Name, File: testSuite.File, Tags: testSuite.Tags, Peers: testSuite.Peers,
+		Runner: r.About().Name, Seed: seed, Version: daemon.VersionLine(),
 		Start: time.Now(), Gossip: gossipOf(testSuite), Settings: settingsOf(r, testSuite), Strict: testSuite.Strict,
 	}
 }

@@ -72,18 +72,18 @@ func newStatusLine(std cmdline.Stdio) (*terminal.Line, cmdline.Stdio) {
 const refreshInterval = 125 * time.Millisecond
 
 // start shows the status of the runs until stop is called.
-func (a *runDisplay) start() (stop func()) {
+func (d *runDisplay) start() (stop func()) {
 	stopRefresh, stopLog := func() {}, func() {}
-	if a.line != nil || a.site != nil {
-		stopRefresh = sleep.Repeat(context.Background(), refreshInterval, func(context.Context) { a.refresh() })
+	if d.line != nil || d.site != nil {
+		stopRefresh = sleep.Repeat(context.Background(), refreshInterval, func(context.Context) { d.refresh() })
 	}
-	if a.line == nil && a.log != nil {
-		stopLog = sleep.Repeat(context.Background(), heartbeatInterval, func(context.Context) { a.logQuietRuns() })
+	if d.line == nil && d.log != nil {
+		stopLog = sleep.Repeat(context.Background(), heartbeatInterval, func(context.Context) { d.logQuietRuns() })
 	}
 	return func() {
 		stopRefresh()
 		stopLog()
-		a.line.Set("")
+		d.line.Set("")
 	}
 }
 
@@ -92,53 +92,55 @@ func (a *runDisplay) start() (stop func()) {
 const heartbeatInterval = 30 * time.Second
 
 // logQuietRuns prints the status of each run that has printed no step since the last call.
-func (a *runDisplay) logQuietRuns() {
-	active := a.running()
+func (d *runDisplay) logQuietRuns() {
+	active := d.running()
 	for _, s := range active {
 		run, name := s.book.Run(), ""
 		if len(active) > 1 {
 			name = phrase.Clean(s.name)
 		}
-		// Steps inside a repeat block have a Round, and do not count, since their output may be
-		// folded.
-		printedStep := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool { return step.Round == "" })
+		// Steps inside a "repeat" block have a Round. They do not count, because they may not have
+		// been printed.
+		printedStep := slices.ContainsFunc(run.Steps[min(s.steps, len(run.Steps)):], func(step record.Step) bool {
+			return step.Round == ""
+		})
 		quiet := !printedStep && time.Since(s.began) >= heartbeatInterval/2
 		if status := terminal.Status(run, nil); quiet && status != "" {
-			_, _ = fmt.Fprintln(a.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
+			_, _ = fmt.Fprintln(d.log, terminal.Join(terminal.Elapsed(time.Since(s.began)), name, status))
 		}
 		s.steps = len(run.Steps)
 	}
 }
 
-func (a *runDisplay) running() []*displayedRun {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	return slices.Clone(a.active)
+func (d *runDisplay) running() []*displayedRun {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.active)
 }
 
 // startedFraction returns the fraction of peers that have started, or 0 unless exactly one run is
 // active.
-func (a *runDisplay) startedFraction() float64 {
-	if going := a.running(); len(going) == 1 {
+func (d *runDisplay) startedFraction() float64 {
+	if going := d.running(); len(going) == 1 {
 		return fractionStarted(going[0].book.Run())
 	}
 	return 0
 }
 
 // pause removes the status until resume is called.
-func (a *runDisplay) pause() (resume func()) {
-	a.terminalMu.Lock()
-	a.line.Set("")
-	return a.terminalMu.Unlock
+func (d *runDisplay) pause() (resume func()) {
+	d.terminalMu.Lock()
+	d.line.Set("")
+	return d.terminalMu.Unlock
 }
 
 // refresh updates the status line and the live pages.
-func (a *runDisplay) refresh() {
-	a.terminalMu.Lock()
-	defer a.terminalMu.Unlock()
-	a.mu.Lock()
-	active, finished, failed := slices.Clone(a.active), a.finished, a.failed
-	a.mu.Unlock()
+func (d *runDisplay) refresh() {
+	d.terminalMu.Lock()
+	defer d.terminalMu.Unlock()
+	d.mu.Lock()
+	active, finished, failed := slices.Clone(d.active), d.finished, d.failed
+	d.mu.Unlock()
 	line := ""
 	for _, s := range active {
 		var waiting []string
@@ -154,7 +156,7 @@ func (a *runDisplay) refresh() {
 	if len(active) > 1 {
 		line = parallelStatus(active, finished, failed)
 	}
-	a.line.Set(line)
+	d.line.Set(line)
 }
 
 // parallelStatus returns the status of several parallel runs.
@@ -162,21 +164,22 @@ func parallelStatus(active []*displayedRun, finished, failed int) string {
 	names := phrase.Each(active, func(s *displayedRun) string {
 		return phrase.Clean(s.name) + " " + terminal.Elapsed(time.Since(s.began))
 	})
-	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", finished, failed), fmt.Sprintf("%d running: %s", len(active), strings.Join(names, ", ")))
+	return terminal.Join(fmt.Sprintf("%d runs finished, %d failed", finished, failed),
+		fmt.Sprintf("%d running: %s", len(active), strings.Join(names, ", ")))
 }
 
 // begin shows a new run. head describes the run, and followers get its changes. The caller must
 // call displayedRun.finish when the run ends.
-func (a *runDisplay) begin(head record.Run, name string, followers ...func(record.Change)) *displayedRun {
-	s := &displayedRun{display: a, name: name, began: time.Now()}
-	if a.site != nil {
-		s.page = a.site.Begin(&head, name)
+func (d *runDisplay) begin(head record.Run, name string, followers ...func(record.Change)) *displayedRun {
+	s := &displayedRun{display: d, name: name, began: time.Now()}
+	if d.site != nil {
+		s.page = d.site.Begin(&head, name)
 		followers = append(followers, s.page.Follow)
 	}
 	s.book = record.New(head, followers...)
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	a.active = append(a.active, s)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.active = append(d.active, s)
 	return s
 }
 

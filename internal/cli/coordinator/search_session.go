@@ -59,7 +59,9 @@ func (f *searchSession) checkRunner(cmd *cobra.Command) error {
 }
 
 // readSuite parses a suite with these params for the chosen runner.
-func (f *searchSession) readSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
+func (f *searchSession) readSuite(
+	std cmdline.Stdio, apps []func() app.App, file string, set map[string]string,
+) (*suite.Suite, error) {
 	if f.real.isReal() {
 		return f.real.readSuite(std, apps, file, set)
 	}

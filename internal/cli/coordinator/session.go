@@ -157,7 +157,10 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	}
 	placeholders := invalid.placeholderSuites()
 	all := slices.Concat(suites, placeholders)
-	r := &runBatch{session: s, suites: suites, dirNames: uniqueDirNames(all), many: len(all) > 1 || f.rounds() != 1, reports: f.reports}
+	r := &runBatch{
+		session: s, suites: suites, dirNames: uniqueDirNames(all),
+		many: len(all) > 1 || f.rounds() != 1, reports: f.reports,
+	}
 	// If no suite can run, keep the pages and events of earlier runs, but still write JUnit XML, so
 	// that CI sees the failure. clearVerdicts has removed our old junit.xml; if one still exists,
 	// it is the user's, and must not be replaced.
@@ -170,8 +173,8 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	} else if err := f.clearResults(); err != nil {
 		return err
 	}
-	for interrupted, w := range invalid {
-		r.err = cmp.Or(r.err, r.addInvalidSuite(w, placeholders[interrupted]))
+	for i, w := range invalid {
+		r.err = cmp.Or(r.err, r.addInvalidSuite(w, placeholders[i]))
 	}
 	if len(suites) > 0 {
 		memoryErr := s.newMemoryGuard(suites).run(ctx, r.runAll)
@@ -180,7 +183,8 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 	err = errors.Join(r.err, r.reports.write())
 	// Print where the report is, even after Ctrl-C.
 	defer r.reports.printPath(s.std.Out)
-	if interrupted := cmdline.Interrupted(ctx); interrupted != nil && !f.interactive.keptPeers.Load() { // with --keep, Ctrl-C is the normal end
+	// With --keep, Ctrl-C is the normal end.
+	if interrupted := cmdline.Interrupted(ctx); interrupted != nil && !f.interactive.keptPeers.Load() {
 		return errors.Join(interrupted, err)
 	}
 	r.summary()
@@ -196,7 +200,10 @@ func (s *session) runOnce(ctx context.Context, paths []string) error {
 // newMemoryGuard returns the guard for the runs of some suites.
 func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 	f := s.flags
-	g := memoryGuard{memoryEstimate: memoryEstimate{concurrentRuns: f.parallel, concurrencyFlag: "--parallel"}, free: memory.Free, say: f.Say, started: s.display.startedFraction}
+	g := memoryGuard{
+		memoryEstimate: memoryEstimate{concurrentRuns: f.parallel, concurrencyFlag: "--parallel"},
+		free:           memory.Free, say: f.Say, started: s.display.startedFraction,
+	}
 	if rounds := f.rounds(); rounds > 0 {
 		g.concurrentRuns = min(g.concurrentRuns, min(rounds, g.concurrentRuns)*len(suites))
 	}

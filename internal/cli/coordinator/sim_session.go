@@ -50,7 +50,9 @@ func (s *simSession) addSimFlags(flags *pflag.FlagSet, jobs *int) {
 }
 
 // readSimSuite parses a suite with these params.
-func (s *simSession) readSimSuite(std cmdline.Stdio, apps []func() app.App, file string, set map[string]string) (*suite.Suite, error) {
+func (s *simSession) readSimSuite(
+	std cmdline.Stdio, apps []func() app.App, file string, set map[string]string,
+) (*suite.Suite, error) {
 	s.setup.Suites.Params = set
 	return parseOne(std, apps, s, file, &s.setup.Suites)
 }
@@ -69,7 +71,9 @@ func parseOne(std cmdline.Stdio, apps []func() app.App, r runnerAbilities, file 
 
 // withSimulator builds and starts the simulator for the run that spec describes, calls work, and
 // closes the simulator.
-func (s *simSession) withSimulator(ctx context.Context, spec *sim.Spec, work func(context.Context) (failed bool, err error)) error {
+func (s *simSession) withSimulator(
+	ctx context.Context, spec *sim.Spec, work func(context.Context) (failed bool, err error),
+) error {
 	s.setup.Itself = cmdline.SelfCommand
 	s.setup.Say = cmdline.NoticePrinter(s.std.Err)
 	if err := s.Open(ctx, &s.setup, spec); err != nil {
@@ -166,9 +170,10 @@ func verdict(failed, early bool) string {
 // process.
 func newWorkers(std cmdline.Stdio, apps []func() app.App) []*cobra.Command {
 	return []*cobra.Command{
-		cmdline.Worker(runnersim.Worker+" FILE DIR", "run machines for --runner sim", 2, func(ctx context.Context, args []string) error {
-			return runMachines(ctx, std.In, std.Out, args[0], args[1])
-		}),
+		cmdline.Worker(runnersim.Worker+" FILE DIR", "run machines for --runner sim", 2,
+			func(ctx context.Context, args []string) error {
+				return runMachines(ctx, std.In, std.Out, args[0], args[1])
+			}),
 		cmdline.Worker(sim.FastWorker, "run peers for --fast --no-build", 0, func(context.Context, []string) error {
 			fast.Work(std.In, os.Stdout, apps)
 			return nil

@@ -60,7 +60,8 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.SortFlags = false
-	flags.StringArrayVar(&f.vary, "vary", nil, "param to vary and its values, `NAME=V1,V2,…`, or a range such as 1..3 or 0ms..100ms:20; repeatable")
+	flags.StringArrayVar(&f.vary, "vary", nil,
+		"param to vary and its values, `NAME=V1,V2,…`, or a range such as 1..3 or 0ms..100ms:20; repeatable")
 	flags.IntVar(&f.grid.Runs, "runs", 3, "runs for each combination of values")
 	flags.Uint64Var(&f.grid.Seed, "seed", 1, "seed of the first run of each combination; each further run adds 1")
 	flags.StringVar(&f.dir, "report", "", "write a web page, charts and the data to `DIR`")
@@ -127,7 +128,8 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec.ShutdownTimeout = time.Millisecond // a study ignores the records of interrupted runs
-		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: testSuite.Peers, Suite: testSuite}), append(runners, run)
+		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: testSuite.Peers, Suite: testSuite}),
+			append(runners, run)
 	}
 	search := g.Search(runners)
 	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
@@ -248,11 +250,11 @@ func (f *studyCommand) write(s *report.Study) error {
 	return nil
 }
 
-// summary prints the last line, with the verdict. broken says that the study ended with an error.
-func (f *studyCommand) summary(s *report.Study, found *explore.Findings, broken bool) {
+// summary prints the last line, with the verdict.
+func (f *studyCommand) summary(s *report.Study, found *explore.Findings, endedWithError bool) {
 	total, failed := len(s.Trials), len(s.Failures)
 	notRun := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
-	word, missing := verdict(failed > 0 || broken, notRun > 0), ""
+	word, missing := verdict(failed > 0 || endedWithError, notRun > 0), ""
 	if word == "PASS" && f.shard != "" { // one shard has only some runs, so only --merge may say PASS
 		word = "SHARD"
 	}

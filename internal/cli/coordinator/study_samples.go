@@ -40,92 +40,92 @@ type sampleRuns struct {
 }
 
 // addRun is called for each run that finishes on this machine.
-func (k *sampleRuns) addRun(s explore.Summary, run *record.Run) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.printFailure(s)
-	k.all = append(k.all, s)
-	if k.dir != "" && k.prefers(s, k.samples) {
-		k.save(s, run)
+func (r *sampleRuns) addRun(s explore.Summary, run *record.Run) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.printFailure(s)
+	r.all = append(r.all, s)
+	if r.dir != "" && r.prefers(s, r.samples) {
+		r.save(s, run)
 	}
 }
 
 // resume takes over the runs of an earlier command, which has saved their reports.
-func (k *sampleRuns) resume(earlier []explore.Summary) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	k.all = slices.Clone(earlier)
+func (r *sampleRuns) resume(earlier []explore.Summary) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.all = slices.Clone(earlier)
 	for _, s := range earlier {
-		k.printFailure(s)
-		point, _ := k.grid.Locate(s.Seed)
-		_, err := os.Stat(filepath.Join(k.dir, report.PointDir(point), report.FilePage))
-		if err == nil && k.prefers(s, k.samples) {
-			k.samples[point] = s
+		r.printFailure(s)
+		point, _ := r.grid.Locate(s.Seed)
+		_, err := os.Stat(filepath.Join(r.dir, report.PointDir(point), report.FilePage))
+		if err == nil && r.prefers(s, r.samples) {
+			r.samples[point] = s
 		}
 	}
 }
 
 // updateCSV writes the runs so far. After an error, the next call tries again, and so does the end
 // of the study.
-func (k *sampleRuns) updateCSV() {
-	k.mu.Lock()
-	runs := k.all
-	k.mu.Unlock()
-	if k.dir == "" || len(runs) == k.inCSV {
+func (r *sampleRuns) updateCSV() {
+	r.mu.Lock()
+	runs := r.all
+	r.mu.Unlock()
+	if r.dir == "" || len(runs) == r.inCSV {
 		return
 	}
 	runs = slices.SortedFunc(slices.Values(runs), func(a, b explore.Summary) int { return cmp.Compare(a.Seed, b.Seed) })
-	if report.WriteStudyCSV(k.grid.Results(runs), k.dir) == nil {
-		k.inCSV = len(runs)
+	if report.WriteStudyCSV(r.grid.Results(runs), r.dir) == nil {
+		r.inCSV = len(runs)
 	}
 }
 
-func (k *sampleRuns) printFailure(s explore.Summary) {
+func (r *sampleRuns) printFailure(s explore.Summary) {
 	if s.Failure != "" {
-		hint := indent("  ", k.debug(k.grid.Locate(s.Seed)))
-		k.print(append([]string{k.grid.Name(s.Seed) + " fails: " + s.Failure}, hint...))
+		hint := indent("  ", r.debug(r.grid.Locate(s.Seed)))
+		r.print(append([]string{r.grid.Name(s.Seed) + " fails: " + s.Failure}, hint...))
 	}
 }
 
 // prefers reports whether a run should replace the sample of its point in soFar.
-func (k *sampleRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
-	point, seed := k.grid.Locate(s.Seed)
+func (r *sampleRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) bool {
+	point, seed := r.grid.Locate(s.Seed)
 	old := soFar[point]
 	if s.Failure == "" {
-		return old.Failure == "" && seed == k.grid.Seed
+		return old.Failure == "" && seed == r.grid.Seed
 	}
 	return old.Failure == "" || s.Seed < old.Seed
 }
 
 // save writes the report of a run. The lock is held.
-func (k *sampleRuns) save(s explore.Summary, run *record.Run) {
+func (r *sampleRuns) save(s explore.Summary, run *record.Run) {
 	if run == nil {
 		return
 	}
 	whole := *run
-	whole.Title = run.Suite + ", " + k.grid.Name(s.Seed)
+	whole.Title = run.Suite + ", " + r.grid.Name(s.Seed)
 	if s.Failure != "" && (run.OK() || !run.Over) {
 		withProblem(&whole, "the simulation aborted", errors.New(s.Failure))
 	}
-	point, _ := k.grid.Locate(s.Seed)
-	if err := report.Write(&whole, filepath.Join(k.dir, report.PointDir(point))); err != nil {
-		k.err = cmp.Or(k.err, err)
+	point, _ := r.grid.Locate(s.Seed)
+	if err := report.Write(&whole, filepath.Join(r.dir, report.PointDir(point))); err != nil {
+		r.err = cmp.Or(r.err, err)
 		return
 	}
-	k.samples[point] = s
+	r.samples[point] = s
 }
 
 // replayRemoteSamples prints the failures and saves the samples of runs on other machines. Those
 // send only summaries, so it simulates the sample of each point again to get its report.
-func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Config, found *explore.Findings) error {
+func (r *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Config, found *explore.Findings) error {
 	wanted := map[int]explore.Summary{}
 	for _, s := range found.Summaries {
-		k.printFailure(s)
-		if point, _ := k.grid.Locate(s.Seed); k.prefers(s, wanted) {
+		r.printFailure(s)
+		if point, _ := r.grid.Locate(s.Seed); r.prefers(s, wanted) {
 			wanted[point] = s
 		}
 	}
-	if k.dir == "" || !found.Complete || ctx.Err() != nil {
+	if r.dir == "" || !found.Complete || ctx.Err() != nil {
 		return nil
 	}
 	points := slices.Sorted(maps.Keys(wanted))
@@ -138,10 +138,10 @@ func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Con
 		return run(ctx, &sim.Spec{Seed: wanted[points[spec.Seed-1]].Seed})
 	}
 	search.Ran = func(s explore.Summary, run *record.Run) {
-		k.mu.Lock()
-		defer k.mu.Unlock()
+		r.mu.Lock()
+		defer r.mu.Unlock()
 		s.Seed = wanted[points[s.Seed-1]].Seed
-		k.save(s, run)
+		r.save(s, run)
 	}
 	if _, err := explore.Run(ctx, search); err != nil {
 		return fmt.Errorf("replay a run for --report: %w", err)
@@ -150,13 +150,13 @@ func (k *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Con
 }
 
 // addTo tells the points of a study where their runs are. It returns the first error of saving a run.
-func (k *sampleRuns) addTo(s *report.Study) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	for point, run := range k.samples {
+func (r *sampleRuns) addTo(s *report.Study) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for point, run := range r.samples {
 		p := &s.Points[point]
 		p.Dir = report.PointDir(point)
-		_, p.KeptSeed = k.grid.Locate(run.Seed)
+		_, p.KeptSeed = r.grid.Locate(run.Seed)
 	}
-	return k.err
+	return r.err
 }

@@ -24,6 +24,7 @@ import (
 // applications are compiled into this program, so an edit of their source needs a new process. From
 // the first such edit on, the original process only builds: it starts each new version as a child
 // with the same arguments, and the child exits with exitEdited at the next edit.
+
 const (
 	// exitEdited is the exit code with which a child asks for a rebuild.
 	exitEdited = 75

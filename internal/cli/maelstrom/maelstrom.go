@@ -105,7 +105,9 @@ func (t *testCommand) test(cmd *cobra.Command, args []string) error {
 	}
 	saved := &store{root: storeDir, say: cmdline.NoticePrinter(t.std.Err)}
 	t.run.Rounds, t.run.Store = t.count, saved
-	err = t.run.Do(cmd, t.std, t.apps, t.generatedSuite(text, func(seed uint64) string { return reproduceTestCommand(cmd, args, seed) }))
+	err = t.run.Do(cmd, t.std, t.apps, t.generatedSuite(text, func(seed uint64) string {
+		return reproduceTestCommand(cmd, args, seed)
+	}))
 	exit, ok := errors.AsType[cmdline.Exit](err)
 	switch {
 	case saved.undecided && ok && exit.Code == cmdline.Failed:

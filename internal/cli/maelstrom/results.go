@@ -54,7 +54,9 @@ func resultsOf(run *record.Run, runnerErr error) *runResults {
 }
 
 // ednVerdicts are the values of the key :valid?.
-var ednVerdicts = map[record.Result]string{record.CheckPassed: "true", record.CheckViolated: "false", record.Undecided: ":unknown"}
+var ednVerdicts = map[record.Result]string{
+	record.CheckPassed: "true", record.CheckViolated: "false", record.Undecided: ":unknown",
+}
 
 // ednOutcomes are Maelstrom's words for outcomes.
 var ednOutcomes = map[record.Outcome]string{record.OutcomeOK: "ok", record.OutcomeFailed: "fail", record.OutcomeUnknown: "info"}

@@ -85,7 +85,9 @@ var nemeses = []string{"kill", "partition", "pause"}
 
 // checkNemesis returns an error if the flags for faults do not fit a run of this length.
 func (t *testCommand) checkNemesis(length time.Duration) error {
-	t.nemesis = slices.DeleteFunc(phrase.Each(t.nemesis, strings.TrimSpace), func(k string) bool { return k == "" || k == "none" })
+	t.nemesis = slices.DeleteFunc(phrase.Each(t.nemesis, strings.TrimSpace), func(k string) bool {
+		return k == "" || k == "none"
+	})
 	for _, kind := range t.nemesis {
 		if !slices.Contains(nemeses, kind) {
 			return fmt.Errorf("--nemesis %q: use %s, or a comma-separated list", kind, strings.Join(nemeses, ", "))
@@ -128,7 +130,8 @@ func (t *testCommand) warnOfDashes(flags *pflag.FlagSet, args []string) {
 		if len(name) == 1 {
 			right = "-" + name
 		}
-		cmdline.NoticePrinter(t.std.Err)("warning: %q is passed to the node, because its dash is not an ASCII hyphen; retype it as %s",
+		cmdline.NoticePrinter(t.std.Err)(
+			"warning: %q is passed to the node, because its dash is not an ASCII hyphen; retype it as %s",
 			arg, phrase.Clean(right))
 	}
 }

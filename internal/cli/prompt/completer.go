@@ -63,7 +63,7 @@ func (c completer) complete(line string) (offers []app.Suggestion, start int) {
 		part   string
 		before int
 	}
-	done := map[place]bool{} // many forms continue alike
+	done := map[place]bool{}
 	for _, f := range withOptions(c.forms, typed) {
 		for _, form := range expandForm(strings.Replace(f.Line, "invariant NAME", "invariant INVARIANT", 1)) {
 			part, before := c.nextPart(strings.Fields(form), typed)

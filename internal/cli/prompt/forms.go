@@ -68,9 +68,9 @@ func (c completer) nextPart(form, typed []string) (part string, before int) {
 		switch {
 		case part == "COMMAND", part == "LINKS", i == len(typed):
 			return part, i
-		// The typed word does not fit if it differs from a literal; if it is a keyword or a count
-		// where peers (WHO) belong; if it is no variable or no number where one is needed; or if
-		// the line begins with a peer, and the form does not.
+		// The typed word does not fit in five cases: it differs from a literal; it is a keyword or
+		// a count where peers (WHO) belong; a variable is needed; a number is needed; or the line
+		// begins with a peer, and the form does not.
 		case literalPattern().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
 			part == "WHO" && (slices.Contains(c.Keywords, typed[i]) || beginsCount(typed[i])) && !c.declares(typed[i]),
 			part == "$NAME" && typed[i][0] != '$',

@@ -126,7 +126,9 @@ func (p *Prompt) flushNotices(wait time.Duration) {
 func mergeNotices(items []notice) []notice {
 	var perPeer, out []notice
 	for _, i := range items {
-		at := slices.IndexFunc(perPeer, func(o notice) bool { return i.members != nil && o.Text == i.Text && o.Peers[0] == i.Peers[0] })
+		at := slices.IndexFunc(perPeer, func(o notice) bool {
+			return i.members != nil && o.Text == i.Text && o.Peers[0] == i.Peers[0]
+		})
 		if at < 0 {
 			perPeer = append(perPeer, i)
 		} else {

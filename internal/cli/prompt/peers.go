@@ -25,9 +25,12 @@ import (
 // the address of their bootstrap service. tell receives the steps that the typed lines run.
 func (p *Prompt) Attach(c *interp.Coordinator, bootstrap string, tell func(record.Change)) {
 	p.peers, p.runner = c, c.Live(tell)
-	p.builtins["peers"] = builtin{summary: "shows how to open each peer's console", run: func(*Prompt, context.Context, string) (string, error) {
-		return p.consoles() + "  bootstrap  " + bootstrap, nil
-	}}
+	p.builtins["peers"] = builtin{
+		summary: "shows how to open each peer's console",
+		run: func(*Prompt, context.Context, string) (string, error) {
+			return p.consoles() + "  bootstrap  " + bootstrap, nil
+		},
+	}
 }
 
 // OpenLab suggests some commands of the applications, and runs lines until the user closes the
@@ -164,7 +167,8 @@ func suggestions(s *suite.Suite, apps []func() app.App) string {
 	}
 	canPartition := s.Can(suite.CanPartition)
 	if canPartition && len(names) > 1 {
-		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "), "partition the network, and wait a moment")
+		row("lab partition "+names[0]+" | "+strings.Join(names[1:min(len(names), 4)], " "),
+			"partition the network, and wait a moment")
 	}
 	if s.Program.Gossips() {
 		row("view", "show each peer's view")

@@ -92,12 +92,11 @@ type Prompt struct {
 	// of record.Run.Lives. They can differ after "reload" has rebuilt the program.
 	commands []*command.Table
 
-	faults    atomic.Pointer[[]string] // the active faults; first set by readLoop
+	faults    atomic.Pointer[[]string] // the active faults; never nil once readLoop reads lines
 	anyFailed atomic.Bool              // whether a line has failed, or a peer has crashed
 
-	mu sync.Mutex
-	// mu guards the fields below. open is set while the prompt reads lines and shows notices.
-	open         bool
+	mu           sync.Mutex   // guards the fields below
+	open         bool         // whether the prompt reads lines and shows notices
 	echo         bool         // whether to show each step before its result
 	closedByUser bool         // whether the user has ended the lab
 	result       *lineResult  // the result of the running line; nil between lines
@@ -119,7 +118,7 @@ type builtin struct {
 	// yieldsToPeer is set if a peer or group with this name wins whenever the line is a valid
 	// command for it.
 	yieldsToPeer bool
-	// forms give the syntax of the arguments for completion, such as "[WHO] [KIND]".
+	// forms give the syntax of the arguments for completion, such as "[WHO] KIND".
 	forms []string
 	// run returns the output. It is nil if the builtin closes the prompt.
 	run func(p *Prompt, ctx context.Context, text string) (string, error)
@@ -224,7 +223,8 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		return o
 	}
 	p.mu.Lock()
-	p.result, p.echo = &lineResult{Line: typed, pipe: shellPipe, hasCode: p.suite.Syntax().HasCode(text)}, strings.Contains(text, "\n")
+	p.result, p.echo = &lineResult{Line: typed, pipe: shellPipe, hasCode: p.suite.Syntax().HasCode(text)},
+		strings.Contains(text, "\n")
 	p.mu.Unlock()
 	passed, err, output := false, error(nil), ""
 	if isBuiltin {
@@ -273,7 +273,8 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		t, began, shown := p.out.Terminal(), time.Now(), false
 		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
-				t.Block([]string{fmt.Sprintf("  %.1fs  waiting for %s; Ctrl-C stops this line", took.Seconds(), phrase.JoinFirst(p.runner.Waiting(), 3, ", "))})
+				t.Block([]string{fmt.Sprintf("  %.1fs  waiting for %s; Ctrl-C stops this line",
+					took.Seconds(), phrase.JoinFirst(p.runner.Waiting(), 3, ", "))})
 				shown = true
 			}
 		})

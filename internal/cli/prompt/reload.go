@@ -28,7 +28,10 @@ type Program interface {
 
 // reloadBuiltin returns the builtin "reload". Help lists it only if the prompt has a program.
 func reloadBuiltin(listed bool) builtin {
-	w := builtin{usage: "[WHO]", takesArgs: true, argsOptional: true, yieldsToPeer: true, forms: []string{"WHO"}, run: (*Prompt).reload}
+	w := builtin{
+		usage: "[WHO]", takesArgs: true, argsOptional: true, yieldsToPeer: true,
+		forms: []string{"WHO"}, run: (*Prompt).reload,
+	}
 	if listed {
 		w.summary = "rebuilds, then does a rolling restart of the peers; files are kept"
 	}

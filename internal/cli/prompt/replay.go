@@ -35,12 +35,15 @@ func (p *Prompt) AttachReplay(run *sim.Replay, at time.Duration, link func(time.
 	}
 	p.runner = m
 	m.addBuiltins()
-	p.builtins["save"] = builtin{summary: "prints the command that replays to this time", takesArgs: true, run: func(_ *Prompt, _ context.Context, file string) (string, error) {
-		if file != "" {
-			return "", errors.New("in a replay, \"save\" takes no file; it prints the command that replays to this time")
-		}
-		return link(run.Now), nil
-	}}
+	p.builtins["save"] = builtin{
+		summary: "prints the command that replays to this time", takesArgs: true,
+		run: func(_ *Prompt, _ context.Context, file string) (string, error) {
+			if file != "" {
+				return "", errors.New("in a replay, \"save\" takes no file; it prints the command that replays to this time")
+			}
+			return link(run.Now), nil
+		},
+	}
 	return nil
 }
 
@@ -51,26 +54,27 @@ func (p *Prompt) OpenReplay(ctx context.Context) error {
 }
 
 // addBuiltins adds the builtins that only work in a replay.
-func (m *replayRunner) addBuiltins() {
+func (r *replayRunner) addBuiltins() {
 	eventForms := []string{"KIND", "disagreement"}
 	forms := map[string][]string{"next": eventForms, "prev": eventForms}
-	m.prompt.builtins["watch"] = builtin{
-		usage: "PEER COMMAND", summary: "shows how a command's result changes over time", takesArgs: true, forms: []string{"WHO COMMAND"},
-		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return m.watch(ctx, text) },
+	r.prompt.builtins["watch"] = builtin{
+		usage: "PEER COMMAND", summary: "shows how a command's result changes over time",
+		takesArgs: true, forms: []string{"WHO COMMAND"},
+		run: func(_ *Prompt, ctx context.Context, text string) (string, error) { return r.watch(ctx, text) },
 	}
 	for _, w := range []struct {
 		name, usage, about string
 		run                func(string) (string, error)
 	}{
-		{"at", "1.7s", "jumps to a virtual time", m.at},
-		{"next", "[KIND [TEST…]]", "jumps to a later event, such as lost, message from=alice, or disagreement", m.next},
-		{"prev", "[KIND [TEST…]]", "jumps to an earlier event", m.prev},
-		{"step", "", "jumps to the next event", m.next},
-		{"why", "", "explains the latest failure, with timestamps", m.why},
-		{"go", "", "forks the run here and advances time; so does any line that changes state", m.fork},
-		{"back", "", "returns from a fork to the original run", m.back},
+		{"at", "1.7s", "jumps to a virtual time", r.at},
+		{"next", "[KIND [TEST…]]", "jumps to a later event, such as lost, message from=alice, or disagreement", r.next},
+		{"prev", "[KIND [TEST…]]", "jumps to an earlier event", r.prev},
+		{"step", "", "jumps to the next event", r.next},
+		{"why", "", "explains the latest failure, with timestamps", r.why},
+		{"go", "", "forks the run here and advances time; so does any line that changes state", r.fork},
+		{"back", "", "returns from a fork to the original run", r.back},
 	} {
-		m.prompt.builtins[w.name] = builtin{
+		r.prompt.builtins[w.name] = builtin{
 			usage: w.usage, summary: w.about, takesArgs: true, forms: forms[w.name],
 			run: func(_ *Prompt, _ context.Context, text string) (string, error) { return w.run(text) },
 		}
@@ -79,8 +83,8 @@ func (m *replayRunner) addBuiltins() {
 
 // syncPrompt rebuilds the state of the prompt after a jump, so that it shows the new time and its
 // faults.
-func (m *replayRunner) syncPrompt() {
-	p, run := m.prompt, m.Record()
+func (r *replayRunner) syncPrompt() {
+	p, run := r.prompt, r.Record()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	open := p.open
@@ -91,29 +95,29 @@ func (m *replayRunner) syncPrompt() {
 	for _, e := range run.Events {
 		p.queueNotice(e)
 	}
-	p.open, p.name = open, m.name()
+	p.open, p.name = open, r.name()
 }
 
 // name returns the text before typed lines, which shows the current virtual time.
-func (m *replayRunner) name() string {
-	if m.forked {
-		return Seconds(m.run.Now) + ", another future"
+func (r *replayRunner) name() string {
+	if r.forked {
+		return Seconds(r.run.Now) + ", another future"
 	}
-	return Seconds(m.run.Now)
+	return Seconds(r.run.Now)
 }
 
 // Record implements lineRunner.
-func (m *replayRunner) Record() *record.Run {
-	run := m.run.Record()
-	run.Extend(m.run.Now)
+func (r *replayRunner) Record() *record.Run {
+	run := r.run.Record()
+	run.Extend(r.run.Now)
 	return run
 }
 
 // Waiting implements lineRunner.
-func (m *replayRunner) Waiting() []string { return m.run.Run.Peers }
+func (r *replayRunner) Waiting() []string { return r.run.Run.Peers }
 
 // Close implements lineRunner.
-func (m *replayRunner) Close(bool) bool { return true }
+func (r *replayRunner) Close(bool) bool { return true }
 
 // eventRecordDelay is how long events take to reach the record.
 const eventRecordDelay = 100 * time.Microsecond
@@ -129,27 +133,27 @@ const (
 func Seconds(t time.Duration) string { return fmt.Sprintf("%.4fs", t.Seconds()) }
 
 // jump goes to a time of the run. A fork can only go forward.
-func (m *replayRunner) jump(t time.Duration) error {
-	defer m.syncPrompt()
-	defer m.showProgress("going to " + Seconds(t))()
-	if !m.forked {
-		err := m.run.At(t)
+func (r *replayRunner) jump(t time.Duration) error {
+	defer r.syncPrompt()
+	defer r.showProgress("going to " + Seconds(t))()
+	if !r.forked {
+		err := r.run.At(t)
 		if err == nil {
-			m.jumpTarget = t
+			r.jumpTarget = t
 		}
 		return err
 	}
-	if t < m.run.Now {
-		return fmt.Errorf("this fork of the run is already at %s; \"back\" returns to the original", Seconds(m.run.Now))
+	if t < r.run.Now {
+		return fmt.Errorf("this fork of the run is already at %s; \"back\" returns to the original", Seconds(r.run.Now))
 	}
-	return m.run.Go(t)
+	return r.run.Go(t)
 }
 
 // showProgress regularly tells the user what a long replay is doing, until stop is called.
-func (m *replayRunner) showProgress(doing string) (stop func()) {
-	out := m.prompt.cfg.Err
-	if m.prompt.out != nil {
-		out = m.prompt.out.Aside()
+func (r *replayRunner) showProgress(doing string) (stop func()) {
+	out := r.prompt.cfg.Err
+	if r.prompt.out != nil {
+		out = r.prompt.out.Aside()
 	}
 	return sleep.Remind(context.Background(), func(waited time.Duration) {
 		_, _ = fmt.Fprintf(out, "still %s, after %s\n", doing, waited)
@@ -157,49 +161,49 @@ func (m *replayRunner) showProgress(doing string) (stop func()) {
 }
 
 // at implements "at", which jumps to a time such as 1.7s.
-func (m *replayRunner) at(text string) (string, error) {
+func (r *replayRunner) at(text string) (string, error) {
 	t, err := time.ParseDuration(text)
 	if err != nil || t < 0 {
 		return "", fmt.Errorf("invalid time %q; expected an offset from the start of the run, such as 1.7s", text)
 	}
-	return "", m.jump(t)
+	return "", r.jump(t)
 }
 
 // fork implements "go". It forks the run, so that lines can take time.
-func (m *replayRunner) fork(string) (string, error) {
-	m.forked = true
-	m.syncPrompt()
+func (r *replayRunner) fork(string) (string, error) {
+	r.forked = true
+	r.syncPrompt()
 	return "", nil
 }
 
 // back discards the fork, and returns to the original run.
-func (m *replayRunner) back(string) (string, error) {
-	if !m.forked {
+func (r *replayRunner) back(string) (string, error) {
+	if !r.forked {
 		return "", errors.New("already in the original run; \"back\" only returns from a fork")
 	}
-	m.forked = false
-	return "", m.jump(min(m.run.Now, m.run.End))
+	r.forked = false
+	return "", r.jump(min(r.run.Now, r.run.End))
 }
 
-func (m *replayRunner) next(text string) (string, error) { return m.seek(text, 1) }
-func (m *replayRunner) prev(text string) (string, error) { return m.seek(text, -1) }
+func (r *replayRunner) next(text string) (string, error) { return r.seek(text, 1) }
+func (r *replayRunner) prev(text string) (string, error) { return r.seek(text, -1) }
 
 // seek goes to the nearest event in one direction. The text is like an expectation, for example
 // "message from=alice", or "disagreement", or empty for any event.
-func (m *replayRunner) seek(text string, direction int) (string, error) {
-	if m.forked {
+func (r *replayRunner) seek(text string, direction int) (string, error) {
+	if r.forked {
 		return "", errors.New("cannot jump to events in a fork of the run; use \"at\" or \"back\"")
 	}
-	e, err := m.nearest(text, direction)
+	e, err := r.nearest(text, direction)
 	if err != nil {
 		return "", err
 	}
-	return e.String(), m.jump(e.At + eventRecordDelay)
+	return e.String(), r.jump(e.At + eventRecordDelay)
 }
 
 // nearest returns the event to which seek goes.
-func (m *replayRunner) nearest(text string, direction int) (record.Event, error) {
-	found, err := m.find(text)
+func (r *replayRunner) nearest(text string, direction int) (record.Event, error) {
+	found, err := r.find(text)
 	if err != nil {
 		return record.Event{}, err
 	}
@@ -207,35 +211,35 @@ func (m *replayRunner) nearest(text string, direction int) (record.Event, error)
 		slices.Reverse(found)
 	}
 	for _, e := range found {
-		if t := e.At + eventRecordDelay; (t-m.jumpTarget)*time.Duration(direction) > 0 && t <= m.run.End {
+		if t := e.At + eventRecordDelay; (t-r.jumpTarget)*time.Duration(direction) > 0 && t <= r.run.End {
 			return e, nil
 		}
 	}
 	side := map[int]string{1: "after", -1: "before"}[direction]
-	return record.Event{}, fmt.Errorf("no matching event %s %s", side, Seconds(m.jumpTarget))
+	return record.Event{}, fmt.Errorf("no matching event %s %s", side, Seconds(r.jumpTarget))
 }
 
 // Run implements lineRunner. If the line causes an event that the original run lacks, the replay
 // becomes a fork.
-func (m *replayRunner) Run(ctx context.Context, text string) (passed bool, err error) {
+func (r *replayRunner) Run(ctx context.Context, text string) (passed bool, err error) {
 	limit := pausedLineTimeout
-	if m.forked {
+	if r.forked {
 		limit = forkedLineTimeout
 	}
-	now, before := m.jumpTarget, len(m.run.Record().Events)
-	a, err := m.run.Ask(ctx, text, limit)
+	now, before := r.jumpTarget, len(r.run.Record().Events)
+	a, err := r.run.Ask(ctx, text, limit)
 	// The attempt has advanced the simulation, so jump back to where it was paused.
-	if errors.Is(err, sim.ErrNeedsTime) && !m.forked {
-		return false, cmp.Or(m.jump(now), pausedTimeError(m.run.Run, now))
+	if errors.Is(err, sim.ErrNeedsTime) && !r.forked {
+		return false, cmp.Or(r.jump(now), pausedTimeError(r.run.Run, now))
 	}
 	for _, s := range a.Steps {
-		m.prompt.Follow(record.Change{Step: &s})
+		r.prompt.Follow(record.Change{Step: &s})
 	}
-	events := m.run.Record().Events
-	m.forked = m.forked || divergesFromRun(m.run.Run, events, before)
+	events := r.run.Record().Events
+	r.forked = r.forked || divergesFromRun(r.run.Run, events, before)
 	for _, e := range events[before:] {
-		m.prompt.Follow(record.Change{Event: &e})
+		r.prompt.Follow(record.Change{Event: &e})
 	}
-	m.prompt.name = m.name()
+	r.prompt.name = r.name()
 	return a.Passed, err
 }

@@ -18,8 +18,8 @@ import (
 // find returns the events that match a filter such as "message from=alice". An empty filter matches
 // all but commands and log lines, and "disagreement" finds where peers begin to disagree about a
 // member.
-func (m *replayRunner) find(text string) ([]record.Event, error) {
-	run := m.run.Run
+func (r *replayRunner) find(text string) ([]record.Event, error) {
+	run := r.run.Run
 	if text == "disagreement" {
 		return disagreements(run), nil
 	}

@@ -29,28 +29,28 @@ const noAnswer = "no answer"
 
 // watch takes a line such as "alice member count", and lists how its answer changes in the whole
 // run.
-func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
+func (r *replayRunner) watch(ctx context.Context, line string) (string, error) {
 	peer, _, _ := strings.Cut(line, " ")
-	if !slices.Contains(m.run.Run.Peers, peer) {
-		return "", fmt.Errorf("unknown peer %q; example: watch %s member count", peer, m.run.Run.Peers[0])
+	if !slices.Contains(r.run.Run.Peers, peer) {
+		return "", fmt.Errorf("unknown peer %q; example: watch %s member count", peer, r.run.Run.Peers[0])
 	}
-	defer m.showProgress("watching " + peer)()
+	defer r.showProgress("watching " + peer)()
 	seen := answerSamples{}
-	ask := func(times []time.Duration) error { return m.sample(ctx, line, times, seen) }
-	if err := ask(m.eventTimes(peer)); err != nil {
+	ask := func(times []time.Duration) error { return r.sample(ctx, line, times, seen) }
+	if err := ask(r.eventTimes(peer)); err != nil {
 		return "", err
 	}
-	if len(seen.changes()) == 0 && seen[m.run.End] == noAnswer {
+	if len(seen.changes()) == 0 && seen[r.run.End] == noAnswer {
 		return "", fmt.Errorf("%w, but \"watch\" needs a result while virtual time is paused", sim.ErrNeedsTime)
 	}
-	times, complete, err := m.scan(ctx, peer, line)
+	times, complete, err := r.scan(ctx, peer, line)
 	if err != nil {
 		return "", err
 	}
 	note := ""
 	if !complete {
-		every := max((m.run.End / evenSamples).Round(sim.ScanEvery), sim.ScanEvery)
-		for t := m.run.Run.Ready; t < m.run.End; t += every {
+		every := max((r.run.End / evenSamples).Round(sim.ScanEvery), sim.ScanEvery)
+		for t := r.run.Run.Ready; t < r.run.End; t += every {
 			times = append(times, t)
 		}
 		note = "\na result that lasted less than " + phrase.Duration(every) + " may be missing"
@@ -64,20 +64,20 @@ func (m *replayRunner) watch(ctx context.Context, line string) (string, error) {
 // scan asks the simulation to poll a line's command throughout one rerun, and returns the times
 // around each change of its answer. ok is false if the line is no plain console command, if the
 // simulation is not that of --fast, or if there are too many changes.
-func (m *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
-	command, ok := m.prompt.suite.ConsoleLine(peer, line)
+func (r *replayRunner) scan(ctx context.Context, peer, line string) (times []time.Duration, ok bool, err error) {
+	command, ok := r.prompt.suite.ConsoleLine(peer, line)
 	if !ok {
 		return nil, false, nil
 	}
-	return m.run.Scan(ctx, peer, command, maxSamples)
+	return r.run.Scan(ctx, peer, command, maxSamples)
 }
 
 // eventTimes returns the first and the last moment of the run, and those after the events of a peer.
-func (m *replayRunner) eventTimes(peer string) []time.Duration {
-	times := []time.Duration{m.run.Run.Ready}
-	for _, e := range m.run.Run.Events {
+func (r *replayRunner) eventTimes(peer string) []time.Duration {
+	times := []time.Duration{r.run.Run.Ready}
+	for _, e := range r.run.Run.Events {
 		t := e.At + eventRecordDelay
-		if e.GetNode() != peer || isTraced(e) || t <= times[0] || t >= m.run.End {
+		if e.GetNode() != peer || isTraced(e) || t <= times[0] || t >= r.run.End {
 			continue
 		}
 		if last := len(times) - 1; last > 0 && t < times[last]+time.Millisecond {
@@ -86,12 +86,12 @@ func (m *replayRunner) eventTimes(peer string) []time.Duration {
 			times = append(times, t)
 		}
 	}
-	return append(times, m.run.End)
+	return append(times, r.run.End)
 }
 
 // sample runs a line at some times, and adds its answers to seen.
-func (m *replayRunner) sample(ctx context.Context, line string, times []time.Duration, seen answerSamples) error {
-	answers, err := m.run.Watch(ctx, line, times, pausedLineTimeout)
+func (r *replayRunner) sample(ctx context.Context, line string, times []time.Duration, seen answerSamples) error {
+	answers, err := r.run.Watch(ctx, line, times, pausedLineTimeout)
 	if err != nil {
 		return err
 	}

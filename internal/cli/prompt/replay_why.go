@@ -21,15 +21,15 @@ import (
 
 // why implements "why" in a replay. It explains the last failed check at the prompt, or else the
 // failures of the run, with timestamps to jump to.
-func (m *replayRunner) why(string) (string, error) {
-	run := m.run.Run
+func (r *replayRunner) why(string) (string, error) {
+	run := r.run.Run
 	failures := run.Failures()
-	m.prompt.mu.Lock()
-	typed := m.prompt.failure
-	m.prompt.mu.Unlock()
+	r.prompt.mu.Lock()
+	typed := r.prompt.failure
+	r.prompt.mu.Unlock()
 	checks := []record.StepKind{record.ExpectStep, record.RetryStep, record.WorkloadStep}
 	if typed != nil && slices.Contains(checks, typed.Kind) { // other lines fail for obvious reasons
-		run, failures = m.Record(), []record.Step{*typed}
+		run, failures = r.Record(), []record.Step{*typed}
 	}
 	var out []string
 	for _, s := range failures {

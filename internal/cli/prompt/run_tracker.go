@@ -119,7 +119,7 @@ func (s *runTracker) mark(run *record.Run) {
 func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	// Allow half as much time again as has passed, plus five seconds.
+	// The timeout is 1.5 times the time since mark, plus five seconds.
 	within := fmt.Sprintf("within %ds ", int((run.Duration-s.marked).Seconds()*1.5)+5)
 	same := map[string][]string{} // the peers with the same expectation
 	for _, at := range s.catchUp(run) {

@@ -33,7 +33,10 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if _, err := os.Lstat(file); err == nil && !overwritesOriginal && !slices.Contains(p.saved, file) {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
-	d := &suiteDraft{prompt: p, file: file, header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.history)}
+	d := &suiteDraft{
+		prompt: p, file: file,
+		header: strings.TrimRight(string(p.suite.Sources[0]), "\n"), lines: slices.Clone(p.history),
+	}
 	if !overwritesOriginal {
 		d.header = withSetParams(d.header, p.suite.Params)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // This file records the history of a prompt for "save", which turns it into a test suite. Each
-// typed line becomes a suite line that expects the same outcome. If "alice get k" printed red, the
+// typed line becomes a suite line that expects the same outcome. If "alice get k" printed 42, the
 // suite checks that answer. If the command failed, the suite gets "! alice get k", which passes
 // only if it fails again.
 
@@ -49,7 +49,8 @@ const (
 type peerAnswer struct{ peers, comparison string }
 
 // commandLine matches "[VARIABLE =] WHO [within TIMEOUT] COMMAND", and expectLine matches
-// "expect WHO [within TIMEOUT] CONDITION". Each part in capitals is a submatch.
+// "expect WHO [within TIMEOUT] CONDITION". Each part in capitals is a submatch. In commandLine, the
+// submatch of TIMEOUT includes the word "within".
 var (
 	commandLine = regexp.MustCompile(`^(?:(\w+)\s+=\s+)?([\w$]\S*(?:\s+!\S+)*)\s+(within\s+\S+\s+)?(.+)$`)
 	expectLine  = regexp.MustCompile(`^expect\s+(\S+(?:\s+!\S+)*)\s+(?:within\s+(\S+)\s+)?(.+)$`)

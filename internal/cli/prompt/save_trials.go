@@ -123,7 +123,9 @@ func (d *suiteDraft) retries(l *savedLine, timeout string) []string {
 	}
 	for _, form := range forms {
 		rest := " within " + timeout + " " + form
-		lines := phrase.Each(l.answers, func(a peerAnswer) string { return "retry " + a.peers + rest + " until output " + a.comparison })
+		lines := phrase.Each(l.answers, func(a peerAnswer) string {
+			return "retry " + a.peers + rest + " until output " + a.comparison
+		})
 		if len(lines) == 0 {
 			lines = []string{"retry " + l.who + rest}
 		}
@@ -221,7 +223,7 @@ func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 		origin := result.origins[step.Line]
 		l := origin.line
 		// Weaken each failed line of the history at most once. After a retried line has failed, the
-		// failures of later lines may only be its consequence, so skip those that are not retried.
+		// failures of later lines may be mere consequences, so skip those that are not retried.
 		if step.Status != record.Failed || step.File != "" || l == nil || l == previous || disturbed && l.retry != retried {
 			continue
 		}

@@ -14,10 +14,14 @@ import (
 // Hostile has texts that could be mistaken for something else: markup, commands to a terminal, or
 // lines of a report.
 var Hostile = []string{
-	`</script><script>document.title="owned"</script>`, `"><img src=x onerror=document.title="owned">`, `' onmouseover='document.title="owned"`,
-	`</title></style></svg><svg onload=document.title="owned">`, `<!--<script>`, `]]><x/>`, `&lt;&#60;%3C`, `{{.Script}}${alert(1)}`,
-	"\x1b[2J\x1b]0;owned\x07", "two\nlines\r\nok 99 - not a step", "nul\x00del\x7fc1\u009b", "\u202egnp.exe\u2066", "\xff\xfe not utf8",
-	`# SKIP \# TODO`, "--- \n...\n1..0", "javascript:alert(1)", "\u2028\u2029", "名前 𝒳 é", strings.Repeat("long ", 5000), "\ufffe\uffff", "__proto__", "constructor", "",
+	`</script><script>document.title="owned"</script>`, `"><img src=x onerror=document.title="owned">`,
+	`' onmouseover='document.title="owned"`,
+	`</title></style></svg><svg onload=document.title="owned">`, `<!--<script>`, `]]><x/>`,
+	`&lt;&#60;%3C`, `{{.Script}}${alert(1)}`,
+	"\x1b[2J\x1b]0;owned\x07", "two\nlines\r\nok 99 - not a step", "nul\x00del\x7fc1\u009b",
+	"\u202egnp.exe\u2066", "\xff\xfe not utf8",
+	`# SKIP \# TODO`, "--- \n...\n1..0", "javascript:alert(1)", "\u2028\u2029", "名前 𝒳 é",
+	strings.Repeat("long ", 5000), "\ufffe\uffff", "__proto__", "constructor", "",
 }
 
 // HostileRun returns a run that uses each text of Hostile wherever a text is possible.
@@ -33,24 +37,45 @@ func HostileRun() *record.Run {
 		r.Tags, r.Reproduce = append(r.Tags, s), append(r.Reproduce, s)
 		r.Sections = append(r.Sections, record.Section{Title: s})
 		r.Steps = append(r.Steps,
-			record.Step{Line: i, Text: s, Section: s, Status: record.Failed, CheckResult: record.CheckResult{Err: s, Details: []string{s, s}}, Explanation: why},
-			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, CheckResult: record.CheckResult{Err: s}}, record.Step{Line: i, Text: s, File: s, Status: record.Passed, CheckResult: record.CheckResult{Details: []string{s}}})
+			record.Step{
+				Line: i, Text: s, Section: s, Status: record.Failed,
+				CheckResult: record.CheckResult{Err: s, Details: []string{s, s}}, Explanation: why,
+			},
+			record.Step{Line: i, Text: s, Section: s, Status: record.Skipped, CheckResult: record.CheckResult{Err: s}},
+			record.Step{
+				Line: i, Text: s, File: s, Status: record.Passed,
+				CheckResult: record.CheckResult{Details: []string{s}},
+			})
 		r.Problems = append(r.Problems, record.Problem{Text: s, Details: []string{s}})
 		unit := []record.Unit{record.PerSecond, record.Nanoseconds}[i%2]
 		r.Measures = append(r.Measures, measure.New(s, unit, []record.Sample{record.DurationSample(s, 0, ms)}))
 		r.Measures, r.Graphs = append(r.Measures, hostileSpread(s)...), append(r.Graphs, hostileGraph(s))
 		r.Lives = append(r.Lives, record.Life{Peer: s, To: 5 * ms, End: s})
 		clean := strings.ToValidUTF8(s, "?")
-		proof := record.Event{At: at, Event: &eventv1.Event{Node: clean, Seq: 1, What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}}}}
+		proof := record.Event{At: at, Event: &eventv1.Event{
+			Node: clean, Seq: 1, What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}},
+		}}
 		r.Invariants = append(r.Invariants, record.Invariant{
-			Name: s, Violations: []record.Violation{{Message: s, Proof: []record.Event{proof}, Operations: []record.Operation{{Peer: s, Line: s, Result: &s}, {Err: s, End: -1}}}}, Explanation: why,
+			Name: s, Violations: []record.Violation{{
+				Message: s, Proof: []record.Event{proof},
+				Operations: []record.Operation{{Peer: s, Line: s, Result: &s}, {Err: s, End: -1}},
+			}}, Explanation: why,
 		})
-		m := &eventv1.Message{App: clean, Id: clean + "/1", From: clean, To: clean, Text: clean, Reason: clean, Receivers: []string{clean, "x"}}
+		m := &eventv1.Message{
+			App: clean, Id: clean + "/1", From: clean, To: clean, Text: clean, Reason: clean,
+			Receivers: []string{clean, "x"},
+		}
 		for n, e := range []*eventv1.Event{
-			{What: &eventv1.Event_Joined{Joined: &eventv1.Member{Peer: clean, Id: clean}}}, {What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}}},
-			{What: &eventv1.Event_Sent{Sent: m}}, {What: &eventv1.Event_Message{Message: m}}, {What: &eventv1.Event_Dropped{Dropped: m}},
-			{What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: clean, Active: true}}}, {What: &eventv1.Event_Shown{Shown: &eventv1.Shown{View: clean, Text: clean}}},
-			{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{App: clean, Kind: clean, Fields: map[string]string{clean: clean}}}},
+			{What: &eventv1.Event_Joined{Joined: &eventv1.Member{Peer: clean, Id: clean}}},
+			{What: &eventv1.Event_Lost{Lost: &eventv1.Member{Peer: clean}}},
+			{What: &eventv1.Event_Sent{Sent: m}},
+			{What: &eventv1.Event_Message{Message: m}},
+			{What: &eventv1.Event_Dropped{Dropped: m}},
+			{What: &eventv1.Event_Fault{Fault: &eventv1.Fault{Rule: clean, Active: true}}},
+			{What: &eventv1.Event_Shown{Shown: &eventv1.Shown{View: clean, Text: clean}}},
+			{What: &eventv1.Event_Custom{Custom: &eventv1.Custom{
+				App: clean, Kind: clean, Fields: map[string]string{clean: clean},
+			}}},
 			{What: &eventv1.Event_Command{Command: &eventv1.Command{Line: clean, Error: clean}}},
 			{What: &eventv1.Event_Data{Data: &eventv1.Data{Key: clean, Value: clean, By: clean}}}, {},
 		} {

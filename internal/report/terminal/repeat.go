@@ -102,7 +102,8 @@ func (s *Screen) showRound(round string) {
 	// Keep the lines of other rounds, because a step in the background can still make those fail.
 	var others []record.Change
 	for _, c := range f.lines {
-		if lineRound := stepOf(c).Round + " "; strings.HasPrefix(round+" ", lineRound) || strings.HasPrefix(lineRound, round+" ") {
+		if lineRound := stepOf(c).Round + " "; strings.HasPrefix(round+" ", lineRound) ||
+			strings.HasPrefix(lineRound, round+" ") {
 			s.show(c)
 		} else {
 			others = append(others, c)

@@ -51,7 +51,7 @@ func (s *Screen) Follow(c record.Change) {
 	// These changes are frequent and never printed. Return before locking, because a slow terminal
 	// may hold the lock.
 	if c.Event != nil || c.Life != nil || c.Operation != nil || c.Truth != nil || c.Reading != nil || c.Watch != nil {
-		return // before locking, because a slow terminal may hold the lock
+		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +93,9 @@ func (s *Screen) show(c record.Change) {
 const indent = "              "
 
 // statusLabels has the text and the colour for each result of a step.
-var statusLabels = map[record.Status][2]string{record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow}}
+var statusLabels = map[record.Status][2]string{
+	record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow},
+}
 
 // printStep prints a step, such as "ok   12ms  3  alice init", and its details below it. The first
 // line of a block has no time, and has a result only if the block is skipped.
@@ -138,7 +140,8 @@ func (s *Screen) Summary(r *record.Run) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, section := range r.Sections {
-		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s", phrase.Duration(section.Duration), phrase.Clean(section.Title))))
+		s.line("%s", s.paint(dim, fmt.Sprintf("     %7s       section %s",
+			phrase.Duration(section.Duration), phrase.Clean(section.Title))))
 	}
 	s.printMeasures(r)
 	clear(s.warned)
@@ -156,7 +159,8 @@ func (s *Screen) Summary(r *record.Run) {
 	if r.Interrupted {
 		counts += ", interrupted"
 	}
-	s.line("%s %s  %s, %s, %.1fs", s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
+	s.line("%s %s  %s, %s, %.1fs",
+		s.paint(code, word), phrase.Clean(r.Suite), phrase.Counted(len(r.Peers), "peer"), counts, r.Duration.Seconds())
 }
 
 // printMeasures prints the measures with their warnings.
