@@ -10,6 +10,8 @@
 //   - A busy-wait loop, such as "for time.Now().Before(deadline) {}", would stop the time forever.
 //     So each operation that such a loop may repeat counts as a "poll", and has a cost. When the
 //     costs add up to seededShortPause, the goroutine sleeps.
+//
+// In a deterministic run, only one goroutine runs at a time. That goroutine has "the turn".
 
 package runtime
 

@@ -1,7 +1,9 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It tells debuggers and logs which peer has the turn, and
+// This file is added to Go's package runtime. It tells debuggers and logs which peer is running, and
 // where its goroutines are.
+//
+// In a deterministic run, only one goroutine runs at a time. That goroutine has "the turn".
 
 package runtime
 
@@ -12,7 +14,7 @@ import (
 
 // Users name these variables in the conditions of breakpoints. See docs/debugging.md.
 var (
-	Peer    string  // the peer that has the turn, or "" for the coordinator
+	Peer    string  // the peer whose goroutine has the turn, or "" for the coordinator
 	Seconds float64 // the virtual time of the run
 )
 
@@ -49,7 +51,8 @@ func SeededHolder() (goid uint64, name string) {
 	return 0, ""
 }
 
-// SeededGoroutine is seeded.Goroutine.
+// SeededGoroutine describes a goroutine: its stack, the virtual time of its go statement, and the
+// result of waitsInPool. It must have the same fields as seeded.Goroutine.
 type SeededGoroutine struct {
 	Calls   []uintptr
 	Started int64

@@ -2,6 +2,8 @@
 
 // This file is added to Go's package runtime. It lets a group of goroutines act as a process, which can
 // be frozen and can end. See seeded_shared.go for what groups have in common.
+//
+// In a deterministic run, only one goroutine runs at a time. That goroutine has "the turn".
 
 package runtime
 

@@ -3,6 +3,8 @@
 // This file is added to Go's package runtime. It puts the whole program, with its init functions, into
 // one synctest bubble that never ends. Only the bubble's clock and timers are in use: channels and
 // WaitGroups do not belong to it, and every wait lets its time move.
+//
+// In a deterministic run, only one goroutine runs at a time. That goroutine has "the turn".
 
 package runtime
 

@@ -1,6 +1,7 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package runtime. It has the goroutines that wait for the turn.
+// This file is added to Go's package runtime. In a deterministic run, only one goroutine runs at a
+// time: it has "the turn". This file has the queue of the goroutines that wait for the turn.
 
 package runtime
 

@@ -1,8 +1,15 @@
 //go:build peerlab_seeded
 
 // This file is added to Go's package runtime. It lets goroutines wait for real sockets, pipes and
-// subprocesses. While an answer can be expected, virtual time moves no faster than real time. Otherwise
-// each timeout would expire before its answer arrives.
+// subprocesses. While an answer can be expected, virtual time moves no faster than real time.
+// Otherwise each timeout would expire before its answer arrives.
+//
+// In a deterministic run, only one goroutine runs at a time. That goroutine has "the turn", and
+// keeps it during a system call. If the call blocks for long, a watchdog gives the turn to another
+// goroutine. The run is then "disturbed": its seed may not reproduce it.
+//
+// Each goroutine belongs to a group, which stands for a process. seededSharedGroup is the group of
+// init and main, which start before the simulation does (seededRun.begun).
 
 package runtime
 
@@ -14,25 +21,33 @@ import (
 // These are the real nanoseconds after which a listener and a connection count as idle.
 const seededListenerIdle, seededConnectionIdle = 100e6, 10e9
 
-// seededRealIO tracks real I/O. Only the goroutine with the turn uses it, except that
-// seededWatchSyscalls takes the turn through the field call.
+// seededRealIO tracks real I/O. Only the goroutine with the turn uses it, and the watchdog
+// seededWatchSyscalls.
 var seededRealIO struct {
 	waits     []seededIOWait
 	slept     int64 // real time that virtual time has not followed yet
 	busyUntil int64 // the real time until which the latest write can get an answer
 
-	calls, polled uint64        // the number of system calls, now and at the latest netpoll
-	call          atomic.Uint64 // the number of the call that has the turn, or 0
-	caller        guintptr      // the goroutine that makes this call
+	// calls counts the system calls so far. Each call gets the new count as its ID. polled is the
+	// count at the latest netpoll.
+	calls, polled uint64
+	// call is the ID of the system call that the goroutine with the turn is making now, or 0.
+	// Whoever swaps it to 0 owns the turn: either that goroutine, when its call returns, or the
+	// watchdog, when the call has blocked for too long.
+	call atomic.Uint64
+	// caller is the goroutine that makes that system call.
+	caller guintptr
 }
 
-// seededIOWait is a goroutine's wait for real I/O. The wait is over when gp.seeded.idleAt differs
-// from idleAt.
+// seededIOWait is a goroutine's wait for real I/O. The goroutine has a copy of idleAt in
+// gp.seeded.idleAt. That copy changes when the wait is over, which marks this entry as stale.
 type seededIOWait struct {
 	gp      *g
 	idleAt  int64 // the real time from which no answer is expected
-	listens bool  // see seededCallerListens
-	inRun   bool  // it began in the run, and not in init or main
+	listens bool  // it waits for a connection or a packet from anybody
+	// inRun is set if the wait began after the start of the simulation. The method g.inRun asks
+	// something else: whether a goroutine runs in virtual time, as init and main do, too.
+	inRun bool
 }
 
 func seededAddWait(gp *g, idleAt int64, listens bool) {
@@ -76,11 +91,16 @@ func seededCallerListens() bool {
 }
 
 // expectsAnswer reports whether the I/O may still finish, so that virtual time must not jump. now
-// is the real time.
+// is the real time. A goroutine of a frozen or ended group expects nothing. Any other expects an
+// answer if one of these is true:
+//
+//   - Its I/O has just finished (answered).
+//   - Its wait is not idle yet, and the simulation has not started since the wait began (fresh).
+//   - It is no listener, and a subprocess of its group or a recent write may still cause an answer.
 func (w seededIOWait) expectsAnswer(now int64) bool {
 	group, status := w.gp.seeded.group, readgstatus(w.gp)&^_Gscan
-	answered := status != _Gwaiting && status != _Gsyscall                              // it is on its way to the queue
-	hasChild := group.children > 0 && (group != &seededSharedGroup || !seededRun.begun) // main may have started a server
+	answered := status != _Gwaiting && status != _Gsyscall                              // it is about to queue for the turn
+	hasChild := group.children > 0 && (group != &seededSharedGroup || !seededRun.begun) // a child of main may be a permanent server
 	fresh := now < w.idleAt && w.inRun == seededRun.begun
 	return !group.frozen && !group.ended && (answered || fresh || !w.listens && (hasChild || now < seededRealIO.busyUntil))
 }
@@ -128,8 +148,8 @@ func seededAllowedStep(want int64) int64 {
 	return step
 }
 
-// seededEnterSyscall numbers the system call that begins, so that seededWatchSyscalls can see
-// whether it blocks.
+// seededEnterSyscall gives an ID to the system call that begins, so that seededWatchSyscalls can
+// see whether it blocks.
 //
 //go:nosplit
 func seededEnterSyscall() {
@@ -154,10 +174,11 @@ func seededExitSyscall(gp *g) {
 	}
 }
 
-// seededWatchSyscalls takes the turn from a system call that blocks. Otherwise a read from a pipe
-// could wait forever for a goroutine that needs the turn to write. That ends determinism, so the
-// first such call gets 2 s. The watchdog counts its checks instead of reading the clock, which also
-// moves while a debugger or a busy computer stops this process.
+// seededWatchSyscalls is the watchdog. It takes the turn from a goroutine whose system call blocks.
+// Otherwise a read from a pipe could wait forever for a goroutine that needs the turn to write.
+// Taking the turn disturbs the run, so a call may block for 2 s, unless the run is disturbed
+// already. The watchdog counts its checks instead of reading the clock, which also moves while a
+// debugger or a busy computer stops this process.
 func seededWatchSyscalls() {
 	r := &seededRealIO
 	for last, checks := uint64(0), 0; ; {

@@ -1,7 +1,7 @@
 //go:build peerlab_seeded
 
-// This file is added to Go's package sync. In a run, a Pool is a stack that the garbage collector never empties.
-// Only the goroutine with the turn uses it.
+// This file is added to Go's package sync. In a deterministic run, a Pool is a stack that the
+// garbage collector never empties. It needs no lock, because only one goroutine runs at a time.
 
 package sync
 
@@ -22,7 +22,7 @@ func (p *Pool) seededPut(x any) {
 		race.ReleaseMerge(poolRaceAddr(x))
 	}
 	race.Disable()
-	runtime_procPin() // so that its atomic loads keep the turn
+	runtime_procPin() // so that no other goroutine gets to run at the atomic loads in pushHead
 	p.seededStack().pushHead(x)
 	runtime_procUnpin()
 	race.Enable()

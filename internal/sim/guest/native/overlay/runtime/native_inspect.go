@@ -10,8 +10,8 @@ import (
 	"unsafe"
 )
 
-// nativeRunOrder carries out Header.Order, if there is one, and then exits. The host sends
-// OrderMeasureHeap only to a copy of the process.
+// nativeRunOrder returns at once if Header.Order is 0. Otherwise it carries out that order of the
+// host, and exits. The host sends OrderMeasureHeap only to a copy of the process.
 func nativeRunOrder() {
 	gp, h := getg(), nativeHeader()
 	order := h.Order

@@ -15,11 +15,13 @@ func nativeReadAuxv(tag, value uintptr) {
 	}
 }
 
-// nativeLeave calls Header.Leave, which returns at the next turn of the program.
+// nativeLeave calls Header.Leave, which switches to the host. It returns when the host lets the
+// program run again.
 func nativeLeave(leave uint64)
 
-// nativeNeedsNoHandler reports whether the program can never get a signal. Skipping its handler
-// speeds up the start in a slot, where installing one costs two trapped system calls.
+// nativeNeedsNoHandler reports whether the program runs in a slot, and can never get the signal sig
+// there. Skipping the handler speeds up the start, since installing one costs two trapped system
+// calls.
 //
 //go:nosplit
 func nativeNeedsNoHandler(sig uint32) bool {
