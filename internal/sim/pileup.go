@@ -78,8 +78,8 @@ func (b Baseline) PileUps(c Census) (warnings []record.Warning) {
 				moments[g.Started.Truncate(time.Millisecond)] = true
 			}
 			if len(pile) >= b[function]+pileSize+2*len(c) && len(moments) >= pileMoments && !warned[function] {
-				gap := record.Tolerated.At([]string{peer}, text, function, peer, len(pile), b[function], place)
-				warnings, warned[function] = append(warnings, gap.About("goroutines in "+function)), true
+				warning := record.Tolerated.At([]string{peer}, text, function, peer, len(pile), b[function], place)
+				warnings, warned[function] = append(warnings, warning.About("goroutines in "+function)), true
 			}
 		}
 	}
@@ -104,7 +104,7 @@ func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Wa
 	if len(book.ActiveFaults(now)) > 0 {
 		return
 	}
-	for _, gap := range find() {
-		book.Write(record.Change{Gap: &gap})
+	for _, warning := range find() {
+		book.Write(record.Change{Gap: &warning})
 	}
 }

@@ -64,8 +64,7 @@ type Scan struct{ Peer, Command string }
 // Scan finds out when the result of a peer's command changes. It runs the seed once more, calls the
 // command every ScanEvery, and returns the times just before and after each change. A command with
 // side effects disturbs that run, so the caller should get the true results at these times from
-// Watch. ok is false unless all peers run in one process (--fast), or if there are more than limit
-// times.
+// Watch. ok is true only if all peers run in one process, and there are at most limit times.
 func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (times []time.Duration, ok bool, err error) {
 	if !r.pool.Once {
 		return nil, false, nil

@@ -35,7 +35,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	sameFailure := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
 	// Give up unless the replay is complete, fails in the same way, and is deterministic.
 	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, sameFailure) ||
-		slices.ContainsFunc(r.Run.Warnings, func(g record.Warning) bool { return g.Topic == record.NotDeterministic }) {
+		slices.ContainsFunc(r.Run.Warnings, func(w record.Warning) bool { return w.Topic == record.NotDeterministic }) {
 		return nil
 	}
 	subject, asked, moments := failed.Evidence.Subject, phrase.In(failed.Evidence.Asked), r.Run.UnreadMoments(*failed)

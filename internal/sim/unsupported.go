@@ -38,8 +38,8 @@ func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 			result = "fails with " + l.Errno
 		}
 		who := peers[l.Call]
-		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), l.Call, result)
-		book.Write(record.Change{Gap: new(gap.About(l.Call))})
+		warning := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), l.Call, result)
+		book.Write(record.Change{Gap: new(warning.About(l.Call))})
 	}
 }
 
@@ -60,8 +60,8 @@ func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile) {
 			text = "%s looked for %s, which simulated machines lack; if the program needs it, use --runner process or netns"
 		}
 		who, name := peers[f.Name], phrase.Clean(f.Name)
-		gap := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), name)
-		book.Write(record.Change{Gap: new(gap.About(name))})
+		warning := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), name)
+		book.Write(record.Change{Gap: new(warning.About(name))})
 	}
 }
 

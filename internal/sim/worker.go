@@ -41,7 +41,7 @@ type TaskResult struct {
 	// Lacked are the unsupported system calls that programs made, and Hidden are the real files
 	// that they looked for but could not see. In both, the most recent comes last.
 	Lacked []LackedCall
-	Hidden []HiddenFile // likewise
+	Hidden []HiddenFile
 	// RealFiles has a checksum for each file of this computer that programs have read.
 	RealFiles map[string]string
 	Seen      *ReplayResult // the result of a ReplayRequest; after a run, it has only End

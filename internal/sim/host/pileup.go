@@ -29,8 +29,8 @@ func (l *simulatedLab) census(w *machine.World) sim.Census {
 	return c
 }
 
-// countBeforeFaults is called at each fault, and takes the baseline at the first. Leaks are sought
-// only in runs that skip the graceful shutdown, and whose machines can be copied.
+// countBeforeFaults takes the baseline, unless an earlier call has. Leaks are sought only in runs
+// that skip the graceful shutdown, and whose machines can be copied.
 func (l *simulatedLab) countBeforeFaults(w *machine.World) {
 	if l.baseline == nil && l.abrupt && l.mayCopy() {
 		l.baseline = sim.NewBaseline(l.census(w))

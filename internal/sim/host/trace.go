@@ -119,8 +119,8 @@ func (l *simulatedLab) addLines(w *machine.World, peer int, lines []*eventv1.Eve
 	for _, e := range lines {
 		l.addEvent(w, peer, w.Now(), e, &l.trace.peers[peer].log)
 	}
-	if gap := l.trace.peers[peer].lines.TruncationWarning(l.peers[peer]); gap != nil {
-		l.write(record.Change{Gap: gap})
+	if warning := l.trace.peers[peer].lines.TruncationWarning(l.peers[peer]); warning != nil {
+		l.write(record.Change{Gap: warning})
 	}
 }
 

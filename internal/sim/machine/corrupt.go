@@ -21,8 +21,8 @@ type Damage struct {
 
 // Corrupt damages one bit or one sector of a file's durable data, and returns what it has damaged,
 // or nil if no file qualifies. key seeds all random choices. choose says which files qualify. Its
-// argument written is false for a file that the simulation has put on the disk, and that no program
-// has changed.
+// argument written is false for a file that the simulation has put on the disk, and whose
+// durable data has not changed since.
 //
 // Reads see the damage at once, as if Linux had evicted the page, unless a program has overwritten that data.
 func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) bool) *Damage {

@@ -23,9 +23,8 @@ const (
 // firstFreePort is the lowest port that a socket gets if it asks for any.
 const firstFreePort = 49152
 
-// Unnamed reports whether no program has asked for these ports by number: both are ephemeral, or
-// one is the port of peerlab's gossip. peerlab's own traffic looks like that, so a trace can leave
-// it out.
+// Unnamed reports whether both ports are ephemeral, or one is the port of peerlab's gossip.
+// peerlab's own traffic looks like that, so a trace can leave it out.
 func (f Delivery) Unnamed() bool {
 	from, to := f.From.Port(), f.To.Port()
 	return min(from, to) >= firstFreePort || from == gossipPort || to == gossipPort

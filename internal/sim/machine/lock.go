@@ -75,26 +75,26 @@ func (p *Process) UnlockRecords(f *File) {
 	}
 }
 
-// unlock removes the range gap from the caller's locks of one family, and splits locks that overlap
-// it. It makes new slices, because copies of the world share the old ones.
-func (p *Process) unlock(f *File, gap Lock) {
+// unlock removes the range of freed from the caller's locks of one family, and splits locks that
+// overlap it. It makes new slices, because copies of the world share the old ones.
+func (p *Process) unlock(f *File, freed Lock) {
 	for _, open := range p.files {
 		// A lock of F_SETLK belongs to the process, so it may be stored in any of its open files of
 		// this inode. Other locks belong to f alone.
-		if open == nil || open.inode != f.inode || open != f && gap.Family != OfProcess {
+		if open == nil || open.inode != f.inode || open != f && freed.Family != OfProcess {
 			continue
 		}
 		var kept []heldLock
 		for _, l := range open.locks {
-			if l.Family != gap.Family || l.pid != p.asOwner(gap).pid || !l.overlaps(gap) {
+			if l.Family != freed.Family || l.pid != p.asOwner(freed).pid || !l.overlaps(freed) {
 				kept = append(kept, l)
 				continue
 			}
-			if l.Start < gap.Start {
-				kept = append(kept, heldLock{Lock{l.Family, l.Type, l.Start, gap.Start}, l.pid})
+			if l.Start < freed.Start {
+				kept = append(kept, heldLock{Lock{l.Family, l.Type, l.Start, freed.Start}, l.pid})
 			}
-			if gap.End < l.End {
-				kept = append(kept, heldLock{Lock{l.Family, l.Type, gap.End, l.End}, l.pid})
+			if freed.End < l.End {
+				kept = append(kept, heldLock{Lock{l.Family, l.Type, freed.End, l.End}, l.pid})
 			}
 		}
 		open.locks = kept

@@ -19,8 +19,9 @@ type SignalInfo struct {
 	Status       int32 // the exit code of that child, or its signal
 }
 
-// Signal sends a signal, such as 15 for SIGTERM, to a process and all its descendants. Without a
-// handler, it ends a process or is ignored, as for a Go program on Linux.
+// Signal sends a signal, such as 15 for SIGTERM, to all processes in the tree of p: the one that
+// Machine.Start has started, and its descendants. Without a handler, it ends a process or is
+// ignored, as for a Go program on Linux.
 func (p *Process) Signal(s int32) {
 	p.terminated = p.terminated || s == sigterm
 	for _, q := range p.Tree() {

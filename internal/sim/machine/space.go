@@ -26,8 +26,8 @@ func (n *inode) updateUsage() {
 	d, takes := n.disk, diskUsage{}
 	if n.links+n.users > 0 && n.stored() && n.kind != terminal {
 		takes = diskUsage{1, n.data.blocks.count(), n.data.blocks.countFilled()}
-		// A power loss could undo the file's removal, so its data stays in memory for now.
 	} else if len(d.journal) > 0 {
+		// A power loss could undo the file's removal, so its data stays in memory for now.
 		d.removed += n.accounted.filled
 	}
 	d.used, n.accounted = d.used.plus(takes).minus(n.accounted), takes

@@ -27,7 +27,8 @@ type instance struct {
 	// watched also has the module, for the method Stack, which another goroutine calls.
 	watched atomic.Value
 	called  bool // whether it has called the host; a module that has not may lack a memory
-	// parts are the functions that were compiled on demand for this process, by their number.
+	// parts are the functions that were compiled on demand for this process, by their number. The
+	// key restKey has the module that completes code which several versions of the program share.
 	parts map[int]api.Module
 }
 

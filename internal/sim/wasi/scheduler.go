@@ -88,7 +88,7 @@ func (p *instance) registerRandom(arg []uint64) uint64 {
 }
 
 // renewRandom replaces the random state in the guest's memory whenever the process has begun a new
-// stream of random numbers, which happens at fixed intervals of virtual time.
+// stream of random numbers, which happens as virtual time passes.
 func (p *instance) renewRandom() {
 	if p.Renew() {
 		for _, r := range p.randomRegions {

@@ -9,9 +9,10 @@ import "slices"
 // jump, and a goroutine that resumes there, set localPC and enter at the head of the loop, which
 // dispatches on localPC.
 
-// findLoops sets two fields of each segment. from is the first segment that jumps to it, or -1 if a
-// goroutine may resume there. last is the final segment of the loop that begins there, or -1 if
-// none does. Loops that overlap are extended until one contains the other.
+// findLoops sets two fields of each segment. from is the first earlier segment that jumps to it, or
+// else its own index, but -1 if a goroutine may resume there. last is the final segment of the loop
+// that begins there, or -1 if none does. Loops that overlap are extended until one contains the
+// other.
 func (f *funcRewriter) findLoops() {
 	all := f.segments
 	for s := range all {
