@@ -83,13 +83,13 @@ const (
 // output before it. It is not safe for concurrent use.
 type Stderr struct {
 	text []byte
-	// broke is set once the first line of a panic, fatal error or data race has arrived.
-	broke bool
+	// crashed is set once the first line of a panic, fatal error or data race has arrived.
+	crashed bool
 }
 
 // Write never fails.
 func (s *Stderr) Write(b []byte) (int, error) {
-	if s.broke {
+	if s.crashed {
 		s.text = append(s.text, b[:min(len(b), max(0, maxStacks-len(s.text)))]...)
 		return len(b), nil
 	}
@@ -98,9 +98,9 @@ func (s *Stderr) Write(b []byte) (int, error) {
 	end := len(s.text)
 	from := bytes.LastIndexByte(s.text[:known], '\n') + 1 // the last line may have arrived in pieces
 	if at := panicLine.FindIndex(s.text[from:]); at != nil {
-		s.broke, end = true, from+at[0]
+		s.crashed, end = true, from+at[0]
 	}
-	if end > 2*keptBefore || s.broke {
+	if end > 2*keptBefore || s.crashed {
 		s.text = bytes.Clone(s.text[max(0, end-keptBefore):])
 	}
 	return len(b), nil

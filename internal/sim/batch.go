@@ -13,8 +13,8 @@ type Batch struct {
 	// All holds the other lines back, too. A crash then loses the end of the record.
 	All bool
 
-	mu   sync.Mutex
-	held []byte // guarded by mu
+	mu       sync.Mutex
+	buffered []byte // guarded by mu
 }
 
 // Write takes complete lines. It ignores errors of Out, because a reader that goes away also ends
@@ -22,8 +22,8 @@ type Batch struct {
 func (b *Batch) Write(lines []byte) (int, error) {
 	const most = 32 << 10
 	b.mu.Lock()
-	b.held = append(b.held, lines...)
-	due := len(b.held) >= most || !b.All && len(lines) > 0 && lines[0] != eventMark
+	b.buffered = append(b.buffered, lines...)
+	due := len(b.buffered) >= most || !b.All && len(lines) > 0 && lines[0] != eventMark
 	b.mu.Unlock()
 	if due {
 		b.Flush()
@@ -35,8 +35,8 @@ func (b *Batch) Write(lines []byte) (int, error) {
 func (b *Batch) Flush() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if len(b.held) > 0 {
-		_, _ = b.Out.Write(b.held)
-		b.held = b.held[:0]
+	if len(b.buffered) > 0 {
+		_, _ = b.Out.Write(b.buffered)
+		b.buffered = b.buffered[:0]
 	}
 }

@@ -9,17 +9,17 @@ import "fmt"
 const DefaultMemory = 4 << 30
 
 // A disk reports a large size, because programs reserve space and check how much is free. But its
-// actual data, which takes real memory, is limited to defaultHeld bytes, unless SetSize raises
+// actual data, which takes real memory, is limited to defaultDiskMemory bytes, unless SetSize raises
 // that.
 const (
-	defaultDiskSize = 64 << 30
-	defaultHeld     = 4 << 30
+	defaultDiskSize   = 64 << 30
+	defaultDiskMemory = 4 << 30
 )
 
 // SetSize sets the size of a disk, in bytes. A program that fills it gets ENOSPC.
 func (d *Disk) SetSize(size int64) {
 	d.blocks = (size + blockSize - 1) / blockSize
-	d.maxHeld = size + defaultHeld // a write to a mapping cannot fail, so it may overfill the disk
+	d.maxMemory = size + defaultDiskMemory // a write to a mapping cannot fail, so it may overfill the disk
 }
 
 // LimitError says that a machine needs more memory than it may have, for its processes or for its disk.
@@ -50,11 +50,11 @@ func (p *Process) exceed(e *LimitError) {
 	p.overLimit = true
 }
 
-// checkHeld returns ENOSPC if the files of a disk take too much real memory. Each inode counts as
+// checkDiskMemory returns ENOSPC if the files of a disk take too much real memory. Each inode counts as
 // one block.
-func (p *Process) checkHeld(d *Disk) Errno {
-	if (d.used.filled+d.used.files)*blockSize > d.maxHeld {
-		p.exceed(&LimitError{Machine: p.Machine.Name, OfDisk: true, Limit: d.maxHeld})
+func (p *Process) checkDiskMemory(d *Disk) Errno {
+	if (d.used.filled+d.used.files)*blockSize > d.maxMemory {
+		p.exceed(&LimitError{Machine: p.Machine.Name, OfDisk: true, Limit: d.maxMemory})
 		return ENOSPC
 	}
 	return 0
@@ -88,7 +88,7 @@ func (p *Process) allowance() MemoryLimits {
 	if m.Memory == 0 {
 		return MemoryLimits{}
 	}
-	return MemoryLimits{Memory: max(1, m.Memory-m.usedMemory+p.memory), Mapped: m.Disk.maxHeld}
+	return MemoryLimits{Memory: max(1, m.Memory-m.usedMemory+p.memory), Mapped: m.Disk.maxMemory}
 }
 
 // CheckMemory calls Instance.CheckMemory for the running process. Call it often from another goroutine,

@@ -95,7 +95,7 @@ func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
 }
 
 func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
-	errno := cmp.Or(p.touch(f.inode), p.checkHeld(f.disk))
+	errno := cmp.Or(p.touch(f.inode), p.checkDiskMemory(f.disk))
 	if errno != 0 {
 		return 0, errno
 	}

@@ -117,7 +117,7 @@ func TestDiskHoldsLimitedData(t *testing.T) {
 	p := newProcess(t, 1)
 	var exceeded []string
 	p.world.Exceeded = func(_ *World, e *LimitError) { exceeded = append(exceeded, e.Error()) }
-	p.Machine.Disk.maxHeld = 1 << 20
+	p.Machine.Disk.maxMemory = 1 << 20
 	f := p.mustOpen(t, "file")
 	reserve := p.Allocate(f, 0, 0, 8<<30)
 	_, writeZeros := p.Write(f, make([]byte, 2<<20), nil)
