@@ -9,8 +9,8 @@ import "fmt"
 const DefaultMemory = 4 << 30
 
 // A disk reports a large size, because programs reserve space and check how much is free. But its
-// actual data, which takes real memory, is limited to defaultDiskMemory bytes, unless SetSize raises
-// that.
+// actual data, which takes real memory, is limited to defaultDiskMemory bytes, unless SetSize
+// raises that.
 const (
 	defaultDiskSize   = 64 << 30
 	defaultDiskMemory = 4 << 30
