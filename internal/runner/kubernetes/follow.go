@@ -148,7 +148,7 @@ func (j *job) update(ctx context.Context, all []pod) {
 		case p.pod.Metadata.Name != "": // it was seen earlier, and is gone now
 			p.pod.deleted = true
 		default: // the cluster has never created it
-			p.pod.refusal, p.pod.lacksRights = refusal, j.server && aboutRights.MatchString(refusal)
+			p.pod.refusal, p.pod.lacksRights = refusal, j.privileged && aboutRights.MatchString(refusal)
 		}
 	}
 }

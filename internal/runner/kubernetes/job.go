@@ -16,7 +16,7 @@ import (
 type job struct {
 	cluster    cluster
 	name, uid  string
-	server     bool // whether the pods ask for root, or for the privileges of a third-party server
+	privileged bool // whether the pods ask for root, or for the privileges of a third-party server
 	replaces   bool // whether the cluster replaces a pod that has failed
 	jobPerPeer bool // whether each peer has its own Job
 	peers      []*peerPod
@@ -45,7 +45,7 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	if err := checkManifest(manifest, run); err != nil {
 		return nil, err
 	}
-	j := &job{cluster: c, name: run.Name, server: run.Server || len(run.images) > 0, replaces: run.Search, jobPerPeer: run.needsOwnJobs(manifest)}
+	j := &job{cluster: c, name: run.Name, privileged: run.Server || len(run.images) > 0, replaces: run.Search, jobPerPeer: run.needsOwnJobs(manifest)}
 	render := renderObjects
 	if j.jobPerPeer {
 		render = renderJobPerPeer

@@ -157,7 +157,7 @@ func TestRefusedRights(t *testing.T) {
 	} {
 		c := recorded(t, map[string]string{"create": createdJob, "get pods": podList(), "get events": test.refusal})
 		j := create(t, c, "alice")
-		j.server = test.server
+		j.privileged = test.server
 		look(t, j)
 		if got := j.peer("alice").lastSeen().condition(); got.ended != test.ends {
 			t.Errorf("%+v: got %+v", test, got)

@@ -14,9 +14,9 @@ import (
 type routers struct {
 	spaces *netns.Namespaces
 
-	mu     sync.Mutex
-	crew   *crew.Crew  // guarded by mu; the peers, clock and events of the run; nil before join
-	ledger nat.DropLog // guarded by mu
+	mu    sync.Mutex
+	crew  *crew.Crew  // guarded by mu; the peers, clock and events of the run; nil before join
+	drops nat.DropLog // guarded by mu
 }
 
 // join is called when the run begins. Earlier reports are ignored.
@@ -34,7 +34,7 @@ func (r *routers) report(p nat.Packet) {
 	if r.crew == nil {
 		return
 	}
-	if r.ledger.Add(r.crew.Now(), p); p.Why != "" {
+	if r.drops.Add(r.crew.Now(), p); p.Why != "" {
 		r.crew.CaptureEvent(event.RouterDrop(p))
 	}
 }
@@ -49,5 +49,5 @@ func (r *routers) Blocked() []nat.Blocked {
 	r.spaces.AwaitReports()
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.ledger.Blocked()
+	return r.drops.Blocked()
 }

@@ -134,7 +134,7 @@ func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error))
 // retainGuest keeps a guest in the cache until Close. It prints at most one warning, for a guest
 // that was built with an unknown version of Go, or whose coverage data would be lost.
 func (s *Simulator) retainGuest(setup *lab.Setup, g *guest.Guest) {
-	s.held = append(s.held, g)
+	s.retained = append(s.retained, g)
 	warning := ""
 	if b := gobuild.ReadBinary(g.File); b == nil {
 		warning = wasm.Warning(g.File)

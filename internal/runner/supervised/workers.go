@@ -44,7 +44,7 @@ type Workers struct {
 	working sync.WaitGroup
 	changed chan struct{} // signals a change of parts
 	mu      sync.Mutex
-	parts   []shardState // guarded by mu; the state of each shard, in the order of names
+	shards  []shardState // guarded by mu; the state of each shard, in the order of names
 }
 
 // shardState is the state of one shard of a job.
@@ -61,7 +61,7 @@ const (
 func NewWorkers(names []string, work Work) *Workers {
 	return &Workers{
 		names: names, work: work, files: &fileSender{contents: map[[2]string]fileContent{}},
-		changed: make(chan struct{}, 1), parts: make([]shardState, len(names)),
+		changed: make(chan struct{}, 1), shards: make([]shardState, len(names)),
 	}
 }
 
@@ -102,7 +102,7 @@ func (all *Workers) Fail(err error) { all.end(err) }
 func (all *Workers) Attached() bool {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	return slices.ContainsFunc(all.parts, func(p shardState) bool { return p != shardPending })
+	return slices.ContainsFunc(all.shards, func(p shardState) bool { return p != shardPending })
 }
 
 // Wait waits until all shards are done, or one fails. If no shard runs for the duration within, it
@@ -131,12 +131,12 @@ func (all *Workers) Wait(within time.Duration) (missing []string, err error) {
 func (all *Workers) missing() (names []string, idle bool) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	for i, p := range all.parts {
+	for i, p := range all.shards {
 		if p != shardFinished {
 			names = append(names, all.names[i])
 		}
 	}
-	return names, !slices.Contains(all.parts, shardRunning)
+	return names, !slices.Contains(all.shards, shardRunning)
 }
 
 // Connect implements SupervisorService. The supervisor's stream is a tunnel for a second gRPC
@@ -173,9 +173,9 @@ func (all *Workers) begin(w *Worker) (answer chan error, err error) {
 	switch {
 	case index < 0:
 		return nil, status.Errorf(codes.NotFound, "unknown shard %q", phrase.Shorten(phrase.Clean(name)))
-	case all.parts[index] == shardRunning: // the new one tries again, until the old one counts as lost
+	case all.shards[index] == shardRunning: // the new one tries again, until the old one counts as lost
 		return nil, status.Errorf(codes.Unavailable, "%s still has a supervisor", name)
-	case all.parts[index] == shardFinished || all.job.Err() != nil:
+	case all.shards[index] == shardFinished || all.job.Err() != nil:
 		answer <- w.machine.pipe.Close()
 		return answer, nil
 	}
@@ -205,7 +205,7 @@ func (all *Workers) finish(index int, err error) error {
 
 // set changes the state of a shard. The lock is held.
 func (all *Workers) set(index int, p shardState) {
-	all.parts[index] = p
+	all.shards[index] = p
 	select {
 	case all.changed <- struct{}{}:
 	default:
