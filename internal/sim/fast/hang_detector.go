@@ -29,7 +29,7 @@ const socketSamples = 15
 //
 // The detector never ends a run only because real time has passed, since a long computation or a
 // busy computer looks the same as an endless loop. It does end a deadlock, that is, a hang in which
-// no goroutine can run.
+// no goroutine can run. endsSocketWaits makes one exception to this rule.
 type hangDetector struct {
 	checksPerSample int                 // checks between two samples of the stacks
 	show            func(time.Duration) // gets the virtual time at each check

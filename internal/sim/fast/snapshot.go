@@ -153,8 +153,8 @@ func readChunks(path string, size int64) (map[int64][]byte, error) {
 	return chunks, nil
 }
 
-// nextData returns the first offset from at on that is not in a hole. It uses SEEK_DATA, and
-// returns at itself on systems without that.
+// nextData skips a hole of a sparse file that begins at an offset, and returns the offset after it.
+// It uses SEEK_DATA, and skips nothing on systems without that.
 func nextData(f *os.File, at, size int64) int64 {
 	seekData, known := map[string]int{"linux": 3, "darwin": 4}[runtime.GOOS]
 	if !known || at >= size {

@@ -34,7 +34,7 @@ const stackBytes = 16 << 10
 // and so does reading all stacks. The hang detector then samples less often.
 const manyPeers = 1000
 
-// worker runs one task of a pool, and watches it for hangs. It has its process to itself.
+// worker runs one simulation, and watches it for hangs. In a pool, it has its process to itself.
 type worker struct {
 	task     *sim.Task
 	apps     []func() app.App

@@ -30,8 +30,8 @@ func (s Sources) JSON() string {
 const listModules = "-f={{with .Module}}{{.Path}}\t{{with .Version}}@{{.}}{{end}}\t{{.Dir}}\t{{$.DepOnly}}{{end}}"
 
 // debuggable changes a native build target for a debugger. The build keeps symbols, adds the
-// directories of its modules to s, and turns off optimizations in the main module and in modules
-// outside the module cache. If s is nil, t is returned unchanged.
+// directories of its modules to s, and turns off optimizations in the main module and in the user's
+// other modules outside the module cache. If s is nil, t is returned unchanged.
 func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 	if s == nil {
 		return t

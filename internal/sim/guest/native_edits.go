@@ -105,8 +105,8 @@ var nativeEdits = []stdlib.Edit{
 
 const needsThread = "a simulated machine has no thread for a profile or a trace; use --runner process"
 
-// hostCall returns the source of a function body that makes the system call trap, which only the
-// simulation has, with the arguments a and b.
+// hostCall returns the source of a function body that makes a system call which only the simulation
+// has. trap is its number, and a and b are its arguments.
 func hostCall(trap int, a, b string) string {
 	return fmt.Sprintf("{ r, _, _ := syscall.RawSyscall(%d, uintptr(%s), uintptr(%s), 0); return int32(r) }", trap, a, b)
 }

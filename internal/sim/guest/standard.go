@@ -33,8 +33,8 @@ func standardFiles(root string) (map[string][]byte, error) {
 }
 
 // changedFiles checks the files of the standard library that the simulation replaces as a whole. It
-// returns a line for each that is missing from the GOROOT root, or has another checksum than in the
-// supported releases.
+// returns a line for each that is missing from the Go in the directory root, or has another checksum
+// than in the supported releases.
 func changedFiles(root string) (lines []string) {
 	for _, file := range slices.Sorted(maps.Keys(goabi.Replaced)) {
 		text, err := os.ReadFile(filepath.Join(root, "src", file))

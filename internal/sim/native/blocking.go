@@ -91,7 +91,8 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 }
 
 // Block ends the current attempt, so that the caller sleeps for up to timeout. No file wakes it. It
-// is for waits such as on a futex, whose end the calling package detects by itself.
+// is for waits such as on a futex, whose end the calling package detects by itself. It returns only
+// if the timeout has passed since the first attempt.
 func (p *Process) Block(timeout int64) { p.block(timeout) }
 
 // await blocks the call until a descriptor has events. It returns if the call must not wait or has

@@ -20,8 +20,8 @@ type Handler = func(*Process, Args) int64
 // Calls has the system calls of one kind of guest, indexed by their numbers.
 type Calls [1024]Row
 
-// NewCalls returns the calls that all kinds of guests share, plus those in the tables own, which
-// take precedence.
+// NewCalls returns the calls that all kinds of guests share, plus those of one kind, which take
+// precedence.
 func NewCalls(own ...Table) *Calls {
 	shared := []Table{
 		systemCalls, userCalls, timeCalls, descriptorCalls, fileCalls, pathCalls, statCalls, socketCalls, mappingCalls,

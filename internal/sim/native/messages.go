@@ -28,7 +28,7 @@ type outgoingMessage struct {
 func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
 	lacked := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
 	if s.Protocol() == machine.UDP {
-		lacked |= flags & unix.MSG_MORE // on a stream, MSG_MORE is only a hint
+		lacked |= flags & unix.MSG_MORE // for UDP it joins packets; on a stream, it is only a hint
 	}
 	if lacked != 0 {
 		p.Ignores(messageFlagNames.ofBits(lacked))

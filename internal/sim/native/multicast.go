@@ -11,7 +11,7 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// This file implements the socket options for multicast on a simulated machine. That has two
+// This file implements the socket options for multicast on a simulated machine. A machine has two
 // interfaces: index 1 is the loopback, and index 2 is machine.Ethernet. Index 0 means the default.
 
 var multicastInterface = socketOption{unix.SOL_IP, unix.IP_MULTICAST_IF}
@@ -24,7 +24,7 @@ func interfaceAt(index uint32) machine.Interface {
 }
 
 // interfaceIn returns the interface that a request names by its index or its address, or 0 if it
-// names none. If there is no such interface, it fails the system call with the errno unknown.
+// names none. If there is no such interface, it fails the system call with the given errno.
 func (p *Process) interfaceIn(r unix.IPMreqn, unknown unix.Errno) machine.Interface {
 	if r.Ifindex != 0 || r.Address == [4]byte{} {
 		Require(uint32(r.Ifindex) <= uint32(machine.Ethernet), unknown)

@@ -8,9 +8,9 @@ import (
 	"peerlab.example/peerlab/internal/sim/machine"
 )
 
-// Object is a special kind of open file, such as an epoll or a signalfd, that this package
-// implements instead of the simulated kernel in package machine. Its methods get the process that
-// uses it, and never wait. After a change for which other processes may wait, call WakeHolders.
+// Object is a special kind of open file, such as an epoll or a signalfd, that the simulated kernel
+// (package machine) does not implement itself. Its methods get the process that uses it, and never
+// wait. After a change for which other processes may wait, call WakeHolders.
 type Object interface {
 	Events(*Process) machine.Events
 	// Read and Write return EAGAIN if the caller must wait for Events.

@@ -9,8 +9,8 @@ import (
 )
 
 // This file implements select and pselect6 for simulated programs. If nothing is ready, p.block
-// ends the handler with a panic, and the call is repeated when a file has changed. It returns only
-// after the timeout. Try catches a failure of the call, and returns its errno.
+// ends the handler with a panic, and the call is repeated when a file has changed. p.block returns
+// only after the timeout. Try catches a failure of the call, and returns its errno.
 
 // selectEvents has the events that each of the three sets of select asks for. No socket has urgent data.
 var selectEvents = [3]machine.Events{machine.Readable | machine.Hangup | machine.Failed, machine.Writable | machine.Failed, 0}

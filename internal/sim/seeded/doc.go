@@ -23,8 +23,8 @@ import (
 	"time"
 )
 
-// ExecutableVariable names an environment variable. In a worker, the program that Worker has built,
-// os.Executable returns its value.
+// ExecutableVariable names an environment variable. In a program that Worker has built,
+// os.Executable returns the value of that variable.
 const ExecutableVariable = "PEERLAB_WORKER_OF"
 
 // DateEnv returns the environment variable that starts the clock of a worker at a date, so that init

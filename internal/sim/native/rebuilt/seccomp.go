@@ -44,8 +44,8 @@ func loaderFilter() seccomp.Filter {
 }
 
 // guestFilter lets a guest manage its anonymous memory and its signals. It turns other calls into
-// SIGSYS, whose handler passes them to the simulator. Only the function at the address trusted can
-// make any real call. filesAt is where simulated files are mapped.
+// SIGSYS, whose handler passes them to the simulator. trusted is the address of the one function
+// whose calls all reach the real kernel. filesAt is where simulated files are mapped.
 //
 // Package slot, which runs guests without a process, must emulate the calls that this allows.
 func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
@@ -59,7 +59,9 @@ func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
 			seccomp.OnCalls(seccomp.Allow, unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX)), // C must not block SIGSYS
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(3), kinds, []uint32{unix.MAP_ANONYMOUS}, seccomp.Allow), unix.SYS_MMAP),
 		seccomp.OnCalls(slices.Concat(inMappedFile, seccomp.Allow), unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE),
-		seccomp.OnCalls(seccomp.If(seccomp.Arg(0), uint32(unix.SIGSEGV), seccomp.Trap), unix.SYS_RT_SIGACTION), // the simulator must know
+		// The simulator must learn of a handler for SIGSEGV, because it uses page faults to detect
+		// writes to mapped files.
+		seccomp.OnCalls(seccomp.If(seccomp.Arg(0), uint32(unix.SIGSEGV), seccomp.Trap), unix.SYS_RT_SIGACTION),
 		seccomp.OnCalls(seccomp.Allow, unix.SYS_BRK, unix.SYS_SCHED_YIELD, unix.SYS_EXIT_GROUP,
 			unix.SYS_RT_SIGACTION, unix.SYS_RT_SIGRETURN, unix.SYS_SIGALTSTACK, unix.SYS_RESTART_SYSCALL),
 		seccomp.Trap)

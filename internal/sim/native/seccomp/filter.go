@@ -36,8 +36,7 @@ var (
 	Refuse = Filter{{Code: unix.BPF_RET, K: unix.SECCOMP_RET_ERRNO | uint32(unix.ENOSYS)}}
 )
 
-// IfBits returns a filter that runs then if field&mask is one of the values, and skips it
-// otherwise.
+// IfBits returns a filter that runs the given filters only if field&mask is one of the values.
 func IfBits(field Field, mask uint32, values []uint32, then ...Filter) Filter {
 	f := Filter{{Code: unix.BPF_LD | unix.BPF_ABS, K: uint32(field)}, {Code: unix.BPF_ALU | unix.BPF_AND, K: mask}}
 	for i, v := range values {

@@ -15,7 +15,7 @@ type addrRange struct {
 
 func (r addrRange) size() uint64 { return r.end - r.at }
 
-// contains reports whether the size bytes from at are within r. It cannot overflow, because its
+// contains reports whether the size bytes from at are within r. It must not overflow, because its
 // arguments come from the simulated program, and may be anything.
 func (r addrRange) contains(at, size uint64) bool {
 	return r.at <= at && at < r.end && size <= r.end-at

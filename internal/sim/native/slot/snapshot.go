@@ -23,8 +23,7 @@ type snapshot struct {
 	pages map[uint64]*page // those that are not zero, by address
 }
 
-// eachPage calls f for each page in the ranges that is in memory or in swap. All others were never
-// touched, and are zero.
+// eachPage calls f for each page in the ranges that is in memory or in swap. All others are zero.
 func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
 	const exists, batch = 3 << 62, 8192
 	s.pageMap = slices.Grow(s.pageMap[:0], batch)
@@ -100,7 +99,7 @@ func (s *slot) restore(saved *snapshot) error {
 }
 
 // saveOthers is called before the memory in the slot changes. Several copies may still share that
-// memory, so it gives all of them but except one common snapshot.
+// memory. It gives them one common snapshot, apart from the guest that is about to run (except).
 func (s *slot) saveOthers(except *Guest) error {
 	var saved *snapshot
 	for _, g := range s.residents {

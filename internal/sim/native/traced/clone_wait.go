@@ -85,8 +85,8 @@ func (t *thread) clone(a args) int64 {
 	return int64(c.id)
 }
 
-// spawn makes the simulated process for real, a new real child, and returns its first thread. After
-// vfork, the caller sleeps until the child executes a program or exits.
+// spawn makes the simulated process that belongs to a new real child, and returns its first thread.
+// After vfork, the caller sleeps until the child executes a program or exits.
 func (t *thread) spawn(real tracee, isVfork bool) *thread {
 	var c *process
 	t.Flush()
