@@ -66,14 +66,14 @@ const evictionSample = 64
 // connToEvict returns the connection to close. The lock is held.
 func (in *inboundLimiter) connToEvict() *inboundConn {
 	var some []*inboundConn
-	from := map[string]int{}
+	perSource := map[string]int{}
 	for c := range in.open {
 		some = append(some, c)
-		if from[c.from]++; len(some) == evictionSample {
+		if perSource[c.from]++; len(some) == evictionSample {
 			break
 		}
 	}
-	return slices.MinFunc(some, func(a, b *inboundConn) int { return slices.Compare(a.rank(from), b.rank(from)) })
+	return slices.MinFunc(some, func(a, b *inboundConn) int { return slices.Compare(a.rank(perSource), b.rank(perSource)) })
 }
 
 type inboundConn struct {
@@ -85,18 +85,18 @@ type inboundConn struct {
 }
 
 // rank returns the sort key of a connection. The connection with the lowest key is closed first.
-// The map from counts the connections of each source. The lock is held.
+// perSource counts the sampled connections of each source. The lock is held.
 //
 // A new connection counts as active until maxConns/4 newer ones have been accepted, because its
 // first bytes may still be on their way.
-func (c *inboundConn) rank(from map[string]int) []uint64 {
-	heard := c.lastActive.Load()
-	if heard == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.maxConns)/4 { //nolint:gosec // the limit is positive
-		heard = c.number
+func (c *inboundConn) rank(perSource map[string]int) []uint64 {
+	lastActive := c.lastActive.Load()
+	if lastActive == 0 && c.limit.accepted.Load()-c.number < uint64(c.limit.maxConns)/4 { //nolint:gosec // the limit is positive
+		lastActive = c.number
 	}
 	// A source with more connections gets a smaller number, and so sorts first.
-	sourceRank := uint64(evictionSample - from[c.from]) //nolint:gosec // a source has at most the whole sample
-	return []uint64{min(heard, 1), sourceRank, heard, c.number}
+	sourceRank := uint64(evictionSample - perSource[c.from]) //nolint:gosec // a source has at most the whole sample
+	return []uint64{min(lastActive, 1), sourceRank, lastActive, c.number}
 }
 
 func (c *inboundConn) Read(b []byte) (int, error) {

@@ -154,9 +154,9 @@ type memoryPacket struct {
 }
 
 // HandleEvent implements Cargo.
-func (p *memoryPacket) HandleEvent(o transit.Event) {
-	if o.What != transit.Arrived {
-		p.lostBy = o.Fault
+func (p *memoryPacket) HandleEvent(event transit.Event) {
+	if event.What != transit.Arrived {
+		p.lostBy = event.Fault
 		return
 	}
 	p.memory.mu.Lock()

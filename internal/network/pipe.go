@@ -77,16 +77,16 @@ func (r returnPath) Path(back bool) transit.Path { return r.route.Path(!back) }
 var _ Cargo = (*pipe)(nil)
 
 // HandleEvent implements Cargo.
-func (p *pipe) HandleEvent(o transit.Event) {
+func (p *pipe) HandleEvent(event transit.Event) {
 	switch {
-	case o.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
-		if p.arrived += o.Bytes; p.reader.err != nil {
+	case event.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
+		if p.arrived += event.Bytes; p.reader.err != nil {
 			p.consume(p.arrived)
 		}
 		if p.atData != nil {
 			p.atData()
 		}
-	case o.What == transit.Ended:
+	case event.What == transit.Ended:
 		if p.ended = true; p.atEnd != nil {
 			p.atEnd()
 		}

@@ -14,8 +14,7 @@ import (
 )
 
 // This file implements the fault "reset", as in "reset alice <-> bob". It ends one open TCP
-// connection between the named peers, and both ends get ECONNRESET. Unlike other faults, it happens
-// once and does not last.
+// connection between the named peers. Unlike other faults, it happens once and does not last.
 
 // ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseFault. The result
 // only selects connections; see Fault.ResetOne. Errors are *ParseError.
@@ -54,9 +53,9 @@ func (c Connection) ToPeer() bool { return c.Other != "" && c.Other != Outside &
 // fault selects none.
 //
 // The choice is random, but reproducible: each connection gets a score from KeyedRandom, and the
-// highest wins. The score depends only on the key, on the connection's ends, and on how many older
-// connections have the same ends. So connections to other peers or ports can come and go without
-// changing the order of the rest.
+// highest wins. The score depends only on the key, on the connection's other end, channel and
+// ports, and on how many older connections have the same three. So connections to other peers or
+// ports can come and go without changing the order of the rest.
 func (r *Fault) ResetOne(self string, open []Connection, key uint64) (other string, err error) {
 	var chosen *Connection
 	var best uint64
@@ -90,7 +89,7 @@ func (f *Faults) Connections() (open []Connection) {
 	if f.host != nil {
 		// Accepted connections are listed too, but without a name, because their remote port
 		// identifies no peer.
-		return f.host.memory.connections(f.host.ip, resolve) // the remote port of an accepted one has no name
+		return f.host.memory.connections(f.host.ip, resolve)
 	}
 	since := map[*faultConn]time.Time{}
 	for c, at := range f.dialled.Range {

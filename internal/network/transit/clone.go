@@ -23,8 +23,8 @@ func (m *Model) Clone(load func(Load) Load) *Model {
 		return copies
 	}
 	n.agenda, n.events, n.freeList = copyAll(m.agenda), append([]Event(nil), m.events...), nil
-	for i, o := range n.events {
-		n.events[i].Load = load(o.Load)
+	for i, event := range n.events {
+		n.events[i].Load = load(event.Load)
 	}
 	n.links, n.traffic, n.stalled = cloneValues(m.links), cloneValues(m.traffic), maps.Clone(m.stalled)
 	n.queues, n.streams, n.held = cloneValues(m.queues), cloneValues(m.streams), maps.Clone(m.held)

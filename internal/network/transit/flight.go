@@ -57,9 +57,9 @@ type linkKey struct {
 // SetSeed restarts all random streams with another seed.
 func (m *Model) SetSeed(seed uint64) {
 	m.seed = seed
-	for key, w := range m.links {
-		if w.last > m.now {
-			w.random = m.random(key)
+	for key, link := range m.links {
+		if link.last > m.now {
+			link.random = m.random(key)
 		} else {
 			delete(m.links, key)
 		}
@@ -73,12 +73,12 @@ func (m *Model) random(key linkKey) rand.PCG {
 }
 
 func (m *Model) linkStateOf(key linkKey) *linkState {
-	w := m.links[key]
-	if w == nil {
-		w = &linkState{random: m.random(key)}
-		m.links[key] = w
+	link := m.links[key]
+	if link == nil {
+		link = &linkState{random: m.random(key)}
+		m.links[key] = link
 	}
-	return w
+	return link
 }
 
 // sampleEffect draws what a fault does to a transmission, from that fault's own random numbers.
@@ -143,9 +143,9 @@ func (m *Model) inOrder(p *transmission) time.Duration {
 // reorder packets, so none is due before the previous one.
 func (m *Model) startPacketFlight(p *transmission, copies int) {
 	if p.path.Base.Jitter > 0 {
-		w := m.linkStateOf(linkKey{hostPair: p.pair()})
-		p.due = max(p.due, w.last+1) // not at the same moment, so that the receiver can read in between
-		w.last = p.due
+		link := m.linkStateOf(linkKey{hostPair: p.pair()})
+		p.due = max(p.due, link.last+1) // not at the same moment, so that the receiver can read in between
+		link.last = p.due
 	}
 	for range copies - 1 {
 		m.scheduleArrival(clone(p))

@@ -91,19 +91,19 @@ type sampledEffect struct {
 }
 
 // constant reports whether the conditions need no random numbers.
-func (w Conditions) constant() bool { return w == Conditions{Delay: w.Delay} }
+func (c Conditions) constant() bool { return c == Conditions{Delay: c.Delay} }
 
-func (w Conditions) sample(chance *rand.Rand, isPacket bool) (f sampledEffect) {
+func (c Conditions) sample(chance *rand.Rand, isPacket bool) (effect sampledEffect) {
 	happens := func(share float64) bool { return share > 0 && chance.Float64() < share }
-	f.late = w.Delay
-	if w.Jitter > 0 {
-		f.late += time.Duration(chance.Int64N(int64(2*w.Jitter)+1)) - w.Jitter
+	effect.late = c.Delay
+	if c.Jitter > 0 {
+		effect.late += time.Duration(chance.Int64N(int64(2*c.Jitter)+1)) - c.Jitter
 	}
-	if w.Delayed > 0 && !happens(w.Delayed) {
-		f.late = 0
+	if c.Delayed > 0 && !happens(c.Delayed) {
+		effect.late = 0
 	}
-	if f.lost = happens(w.Lost); isPacket && !f.lost {
-		f.twice, f.held = happens(w.Twice), happens(w.Overtaken)
+	if effect.lost = happens(c.Lost); isPacket && !effect.lost {
+		effect.twice, effect.held = happens(c.Twice), happens(c.Overtaken)
 	}
-	return f
+	return effect
 }

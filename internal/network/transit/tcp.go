@@ -241,8 +241,8 @@ func (m *Model) receive(s *stream, p *transmission) {
 
 // delaysAck reports whether the receiver delays its acknowledgement until the next segment arrives.
 // After the first quickAcks segments, Linux acknowledges only every second full segment, unless
-// there is a gap. So under loss, a small window often gets no acknowledgement at all. before is the
-// value that s.arrived had before the segment got.
+// there is a gap. So under loss, a small window often gets no acknowledgement at all. got is the
+// segment that has just arrived, and before is the value that s.arrived had until then.
 func (s *stream) delaysAck(got segment, before int) bool {
 	inOrder := got.byteRange == byteRange{before, s.arrived} && len(s.outOfOrder) == 0
 	return inOrder && got.to-got.from == MSS && before >= quickAcks*MSS && got.number < s.count && !s.owesAck
@@ -270,13 +270,13 @@ func (m *Model) acknowledge(s *stream, ack *transmission) {
 // retransmission, and returns the bytes that were delivered and lost.
 func (s *stream) resolveSent(number int) (delivered, lost int) {
 	for len(s.sent) > 0 && s.sent[0].number <= number {
-		what := s.sent[0].byteRange
-		size := what.to - what.from
+		span := s.sent[0].byteRange
+		size := span.to - span.from
 		s.sent, s.unackedBytes = s.sent[1:], s.unackedBytes-size
-		if s.has(what) {
+		if s.has(span) {
 			delivered += size
-		} else if lost += size; !slices.Contains(s.toRetransmit, what) {
-			s.toRetransmit = append(s.toRetransmit, what)
+		} else if lost += size; !slices.Contains(s.toRetransmit, span) {
+			s.toRetransmit = append(s.toRetransmit, span)
 		}
 	}
 	return delivered, lost

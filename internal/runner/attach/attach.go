@@ -107,10 +107,10 @@ type machines struct {
 
 func (machines) Machine(string) crew.Machine { return crew.Bare{} }
 
-func (m machines) Open(_ context.Context, a lab.Plan) error {
-	m.runner.bound = a
-	text := addresses(a)
-	if !net.ParseIP(network.HostOf(a.Coordinator)).IsLoopback() {
+func (m machines) Open(_ context.Context, plan lab.Plan) error {
+	m.runner.bound = plan
+	text := addresses(plan)
+	if !net.ParseIP(network.HostOf(plan.Coordinator)).IsLoopback() {
 		text += "each peer needs an address that the others can reach: add --listen ADDRESS:0 --gossip ADDRESS:0\n"
 	}
 	_, err := io.WriteString(m.job.Out, text)

@@ -156,12 +156,12 @@ func (c *containers) watch(ctx context.Context, ended func(name, why string)) {
 // statusOf describes the container of a peer, and reports whether it has ended.
 func (c *containers) statusOf(resources []dockerResource, peer string) (status string, over bool) {
 	name := c.nameOf(peer)
-	at := slices.IndexFunc(resources, func(t dockerResource) bool { return t.name == name })
+	at := slices.IndexFunc(resources, func(r dockerResource) bool { return r.name == name })
 	if at < 0 {
 		return "container " + name + ": removed", true
 	}
-	t := resources[at]
-	return "container " + name + ": " + strings.ToLower(t.status), t.state == "exited" || t.state == "dead"
+	r := resources[at]
+	return "container " + name + ": " + strings.ToLower(r.status), r.state == "exited" || r.state == "dead"
 }
 
 // Describe returns the status and the last lines of a peer's container.

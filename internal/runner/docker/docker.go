@@ -122,8 +122,8 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	c := newClaim(r.claims, r.engine.now())
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
-	// The engine's bridge is not visible here, and this process runs in one of its containers. So
-	// that container joins the network of the run.
+	// If the engine's bridge is not visible here, and this process runs in one of the engine's
+	// containers, that container joins the network of the run.
 	if err == nil && gateway == "" && r.engine.ownContainerID != "" && addressUnspecified(j.Setup, r.Advertise) {
 		gateway, err = r.engine.joinNetwork(ctx, c)
 	}

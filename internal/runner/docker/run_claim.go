@@ -105,9 +105,9 @@ func (e *engine) remove(ctx context.Context, c runClaim) error {
 	resources, err := e.list(ctx, c.labelFilter(), resourceKinds...)
 	for _, kind := range resourceKinds {
 		var names []string
-		for _, t := range resources {
-			if t.kind == kind {
-				names = append(names, t.name)
+		for _, r := range resources {
+			if r.kind == kind {
+				names = append(names, r.name)
 			}
 		}
 		args := []string{kind, "rm"}
@@ -133,8 +133,8 @@ func (e *engine) remove(ctx context.Context, c runClaim) error {
 func (e *engine) removeAbandoned(ctx context.Context, dir string, say sayFunc) error {
 	resources, err := e.list(ctx, runLabel, resourceKinds...)
 	active := map[string]bool{}
-	for _, t := range resources {
-		active[t.run] = active[t.run] || !slices.Contains([]string{"", "created", "exited", "dead"}, t.state)
+	for _, r := range resources {
+		active[r.run] = active[r.run] || !slices.Contains([]string{"", "created", "exited", "dead"}, r.state)
 	}
 	for name, active := range active {
 		if c, dead := claimIfDead(dir, name, active, e.now()); dead {

@@ -67,11 +67,11 @@ func (j *job) announcement(coordinator string) string {
 	return fmt.Sprintf("job %s in namespace %s: %s to %s", j.name, j.cluster.Namespace, attach, coordinator)
 }
 
-func (p *pods) Open(ctx context.Context, a lab.Plan, ended func(name, why string)) (err error) {
-	if p.job, err = p.runner.launch(ctx, p.values(a)); err != nil {
+func (p *pods) Open(ctx context.Context, plan lab.Plan, ended func(name, why string)) (err error) {
+	if p.job, err = p.runner.launch(ctx, p.values(plan)); err != nil {
 		return err
 	}
-	_, _ = fmt.Fprintln(p.run.Out, p.job.announcement(a.Coordinator))
+	_, _ = fmt.Fprintln(p.run.Out, p.job.announcement(plan.Coordinator))
 	for _, name := range p.run.Suite.Peers {
 		if p.job.jobPerPeer && !hostname.MatchString(name) {
 			const note = " is not the host name of its pod, which may have only lower-case letters, digits and hyphens"
@@ -143,9 +143,9 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 }
 
 // values returns the data for the manifest template.
-func (p *pods) values(a lab.Plan) *manifestValues {
+func (p *pods) values(plan lab.Plan) *manifestValues {
 	of := p.run.Suite
-	files, args := supervised.Launch(p.run, a, secretDir)
+	files, args := supervised.Launch(p.run, plan, secretDir)
 	images := map[string]string{}
 	for _, peer := range phrase.Without(of.Peers, supervised.WithoutImage(of)) {
 		images[peer] = of.Program.Of(peer).Image

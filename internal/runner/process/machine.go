@@ -28,8 +28,8 @@ type Network interface {
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
 	// Dial opens a TCP connection to addr from the machine of a peer.
 	Dial(ctx context.Context, name, addr string) (net.Conn, error)
-	// Unplug drops all traffic of a peer, and PlugIn ends that. Move gives the peer another
-	// address.
+	// Unplug cuts the machine of a peer off from the other peers, and PlugIn ends that. Move gives
+	// the peer another address.
 	Unplug(name string) error
 	PlugIn(name string) error
 	Move(name string, to crew.Address) error

@@ -33,15 +33,15 @@ func newRunDir(hasPrograms bool) (*runDir, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create the peers' directory: %w", err)
 	}
-	f := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: hasPrograms && os.Geteuid() == 0}
-	_, _ = f.lock.TryLock() // if the system has no locks, the directory of a killed run stays
-	if f.dir, err = filepath.Abs(filepath.Join(root, "peers", rand.Text()[:12])); err == nil {
-		err = os.MkdirAll(f.dir, 0o700)
+	d := &runDir{root: root, lock: flock.New(filepath.Join(root, "lock")), worldWritable: hasPrograms && os.Geteuid() == 0}
+	_, _ = d.lock.TryLock() // if the system has no locks, the directory of a killed run stays
+	if d.dir, err = filepath.Abs(filepath.Join(root, "peers", rand.Text()[:12])); err == nil {
+		err = os.MkdirAll(d.dir, 0o700)
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("create the peers' directory: %w", err), f.close())
+		return nil, errors.Join(fmt.Errorf("create the peers' directory: %w", err), d.close())
 	}
-	return f, nil
+	return d, nil
 }
 
 // removeAbandoned removes the directories of killed runs.
@@ -59,21 +59,21 @@ func removeAbandoned() {
 }
 
 // peerPath returns the path of a file or directory of a peer.
-func (f *runDir) peerPath(name, what string) string { return filepath.Join(f.dir, name, what) }
+func (d *runDir) peerPath(name, what string) string { return filepath.Join(d.dir, name, what) }
 
 // makeEmpty makes dir an empty directory for a peer.
-func (f *runDir) makeEmpty(dir string) error {
+func (d *runDir) makeEmpty(dir string) error {
 	err := cmp.Or(os.RemoveAll(dir), os.MkdirAll(dir, 0o700))
-	if err != nil || !f.worldWritable {
+	if err != nil || !d.worldWritable {
 		return err
 	}
-	for parent := filepath.Dir(dir); parent != filepath.Dir(f.dir); parent = filepath.Dir(parent) {
+	for parent := filepath.Dir(dir); parent != filepath.Dir(d.dir); parent = filepath.Dir(parent) {
 		err = cmp.Or(err, os.Chmod(parent, searchOnlyMode))
 	}
-	return cmp.Or(err, os.Chmod(filepath.Dir(f.dir), searchOnlyMode), os.Chmod(f.root, searchOnlyMode), os.Chmod(dir, 0o777|os.ModeSticky))
+	return cmp.Or(err, os.Chmod(filepath.Dir(d.dir), searchOnlyMode), os.Chmod(d.root, searchOnlyMode), os.Chmod(dir, 0o777|os.ModeSticky))
 }
 
 // searchOnlyMode is the mode of a directory that all can pass through, but only its owner can list.
 const searchOnlyMode = 0o711
 
-func (f *runDir) close() error { return errors.Join(f.lock.Close(), os.RemoveAll(f.root)) }
+func (d *runDir) close() error { return errors.Join(d.lock.Close(), os.RemoveAll(d.root)) }

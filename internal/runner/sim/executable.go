@@ -29,8 +29,8 @@ type executable struct {
 func findExecutable(name, suiteDir string) (*executable, error) {
 	const mostInterpreters = 4 // as on Linux
 	var first *executable
-	// next points to where the executable of this round goes: first, or the interpreter of the
-	// last.
+	// next points to where the executable of this round goes: the variable first, or the
+	// interpreter field of the previous executable.
 	for next, depth := &first, 0; name != ""; depth++ {
 		file, err := proctree.Locate(name)
 		if err == nil {
@@ -98,7 +98,7 @@ func interpreterOf(file string) (string, error) {
 		return words[0], nil
 	default:
 		isProgram := func(word string) bool { return word[0] != '-' && !strings.Contains(word, "=") }
-		// Without a program, the index is 0, which is env itself.
+		// If no word names a program, this returns words[0], which is env itself.
 		return words[1+slices.IndexFunc(words[1:], isProgram)], nil
 	}
 }

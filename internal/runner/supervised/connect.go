@@ -63,7 +63,7 @@ func (all *machines) Connect(stream supervisorv1.SupervisorService_ConnectServer
 	defer m.detach()
 	defer context.AfterFunc(all.run, m.disconnect)()
 	// An empty response tells the supervisor that it is accepted.
-	_ = stream.Send(&supervisorv1.ConnectResponse{}) // accepts it; if this fails, Relay ends at once
+	_ = stream.Send(&supervisorv1.ConnectResponse{}) // if this fails, Relay ends at once
 	conn.Connect()
 	supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectResponse{Data: b}) }, stream.Recv)
 	return nil

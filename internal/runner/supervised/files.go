@@ -133,8 +133,8 @@ func (m *machine) noteMissingCopies() {
 	if m.hello.GetRestricted() {
 		why = "lacks --allow-all"
 	}
-	gap := record.Unapplied.At([]string{m.name}, "%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
-	m.all.job.Book.Write(record.Change{Gap: new(gap.About("copy"))})
+	warning := record.Unapplied.At([]string{m.name}, "%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	m.all.job.Book.Write(record.Change{Gap: new(warning.About("copy"))})
 }
 
 // put sends one file, or makes a directory. If source is set, e is Go source, and put sends the
@@ -146,9 +146,9 @@ func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, sourc
 		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
 			return err
 		}
-		// An older supervisor would create a file instead of a directory. Skip it: sending the files
-		// inside creates the directory.
 	} else if !m.hello.GetTakesCopies() {
+		// An older supervisor would create a file instead of a directory. Skip the directory:
+		// sending the files inside creates it.
 		return nil
 	}
 	for at := 0; at == 0 || at < len(data); at += most {

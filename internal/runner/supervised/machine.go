@@ -74,7 +74,7 @@ func (m *machine) Wipe() error {
 	return m.all.files.sendCopies(m.all.run, m)
 }
 
-// Unplug drops all traffic of the peer, as if its cable were pulled. PlugIn ends that.
+// Unplug cuts the machine off from the other peers, as if its cable were pulled. PlugIn ends that.
 func (m *machine) Unplug() error { return m.setPlug(true) }
 func (m *machine) PlugIn() error { return m.setPlug(false) }
 

@@ -156,7 +156,7 @@ func (p *process) Signal(s crew.Signal) error {
 		// The process has exited, and its status is on the way. Only a kill waits for it. The
 		// caller of a freeze or thaw holds a lock that is needed to deliver the last output.
 		if s == crew.Kill {
-			<-p.done // its status is on the way
+			<-p.done
 		}
 		return os.ErrProcessDone
 	case ctx.Err() != nil:

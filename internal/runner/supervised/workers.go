@@ -42,7 +42,7 @@ type Workers struct {
 	end    context.CancelCauseFunc
 
 	working sync.WaitGroup
-	changed chan struct{} // signals a change of parts
+	changed chan struct{} // signals a change of shards
 	mu      sync.Mutex
 	shards  []shardState // guarded by mu; the state of each shard, in the order of names
 }

@@ -29,8 +29,8 @@ func splitImport(path string) (dir, importPath string) {
 	return dir, importPath
 }
 
-// IsImport reports whether a path is a directory with an import path after it. A suite joins all relative
-// names to its directory, and the module of that directory chooses the version of the package.
+// IsImport reports whether a path is a directory with an import path after it. The module of that
+// directory chooses the version of the package.
 func IsImport(path string) bool {
 	dir, _ := splitImport(path)
 	return dir != ""

@@ -119,7 +119,7 @@ func (g *Go) modulesOf(ctx context.Context, b *Binary) (replace []string, vendor
 		}
 		replacement := used.Path + "@" + used.Version
 		switch {
-		case dep.Path == sockaddr.Module: // the build of a guest replaces this module itself
+		case dep.Path == sockaddr.Module: // builds for simulated machines replace this module anyway
 			continue
 		case used.Version == "(devel)":
 			if replacement, err = g.moduleDir(ctx, used); err != nil {

@@ -15,7 +15,8 @@ type Snapshot map[string]string
 
 // Add records the editable files of a source. The source need not compile.
 func (shot Snapshot) Add(ctx context.Context, s Source) {
-	// The build reports the error, and a fix would change go.mod or go.sum.
+	// Ignore an error here, because the build reports it. Its fix is an edit of go.mod or go.sum,
+	// which are recorded in any case.
 	l, _ := s.list(ctx, Target{})
 	paths := l.paths()
 	if root := firstMatch(withParents(s.Dir), hasModule); root != "" {

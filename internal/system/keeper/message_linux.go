@@ -20,8 +20,8 @@ type Order struct {
 	Path, Dir string
 	Args, Env []string
 	// Daemon and Client say what happens when the first process exits. By default, the rest of the
-	// tree is killed. With Daemon, the tree lives on if the exit was successful. With Client, the
-	// exit is reported at once, and the rest may keep running.
+	// tree is killed. With Daemon, the tree lives on if the exit was successful, or came after an
+	// order to terminate. With Client, the exit is reported at once, and the rest may keep running.
 	Daemon, Client bool
 	// User is empty, or has the IDs of a user, its group, and its further groups.
 	User []int

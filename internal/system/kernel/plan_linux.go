@@ -232,8 +232,8 @@ func (p *plan) sentToMany(hosts []remoteHost) (c jobChoices) {
 // taken it once, they always do. The reason is that the device marks each packet to skip the next
 // filter action that it meets, which should be ours. If our filter were gone by then, the packet
 // would skip the faults of its receiver instead.
-func (p *plan) diverts(h remoteHost, l trafficKind, leaves randomChoice) bool {
-	key := divertedTraffic{h.addr, l}
+func (p *plan) diverts(h remoteHost, traffic trafficKind, leaves randomChoice) bool {
+	key := divertedTraffic{h.addr, traffic}
 	p.diverted[key] = p.diverted[key] || leaves != randomChoice{}
 	return p.diverted[key]
 }

@@ -137,7 +137,9 @@ func (p bpfProgram) loadHost() code {
 
 // loadTrafficKind stores the kind of traffic of the packet in the register X.
 func (p bpfProgram) loadTrafficKind() code {
-	is := func(l trafficKind) bpf.Instruction { return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(l)} }
+	is := func(traffic trafficKind) bpf.Instruction {
+		return bpf.LoadConstant{Dst: bpf.RegX, Val: uint32(traffic)}
+	}
 	protocol, ports := p.offsets()
 	c := code{is(others), load(protocol, 1)}
 	if p.v6 {
@@ -168,9 +170,9 @@ func (p bpfProgram) chooseByTrafficKind(e hostEntry) code {
 			code{load(at, 2)}, when(bpf.JumpNotEqual, uint32(port), pass...), p.choose(e.choices[rpc]))
 	}
 	c := code{bpf.TXA{}}
-	for l := range others {
-		if e.choices[l] != e.choices[others] {
-			c = append(c, when(bpf.JumpEqual, uint32(l), p.choose(e.choices[l])...)...)
+	for traffic := range others {
+		if e.choices[traffic] != e.choices[others] {
+			c = append(c, when(bpf.JumpEqual, uint32(traffic), p.choose(e.choices[traffic])...)...)
 		}
 	}
 	return append(c, p.choose(e.choices[others])...)

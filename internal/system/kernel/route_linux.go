@@ -87,7 +87,7 @@ func missingRoutes(self string, peers map[string]netip.AddrPort, faults []networ
 		switch {
 		case name == self || !at.IsValid():
 		case to.Port() != 0 && !refused(network.RPC):
-		// One rule covers all.
+		// One rule is enough for the bootstrap service, or if the faults cover all channels.
 		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
 			missing[noRoute{to, 0}] = true
 		default:

@@ -123,51 +123,52 @@ func (t *htbTree) add(at classKey) (c *htbClass) {
 
 // leaf adds the classes for some packets to the plan, and returns the filter result that sends them
 // to their leaf. That is the zero value if they need not wait.
-func (t *htbTree) leaf(w leafSpec) filterResult {
-	at, s := classKey{parent: root, delay: w.delay}, classSettings{}
-	if w.link.BytesPerSecond > 0 {
-		at.parent = t.use(classKey{parent: root}, classSettings{rate: w.link.BytesPerSecond})
+func (t *htbTree) leaf(spec leafSpec) filterResult {
+	at, s := classKey{parent: root, delay: spec.delay}, classSettings{}
+	if spec.link.BytesPerSecond > 0 {
+		at.parent = t.use(classKey{parent: root}, classSettings{rate: spec.link.BytesPerSecond})
 	}
 	switch {
-	case len(w.limits) > 0 && w.oneLeaf:
-		at.peer, at.traffic = w.peer, numTrafficKinds
-		s = classSettings{rate: w.limits[0].BytesPerSecond, room: w.limits[0].Room(), cut: w.cut}
-	case len(w.limits) > 0:
-		at.parent, s = t.limit(at.parent, w)
-		at.traffic = w.traffic
-		if w.delay == (netemDelay{}) && !w.traffic.tcp() {
+	case len(spec.limits) > 0 && spec.oneLeaf:
+		at.peer, at.traffic = spec.peer, numTrafficKinds
+		s = classSettings{rate: spec.limits[0].BytesPerSecond, room: spec.limits[0].Room(), cut: spec.cut}
+	case len(spec.limits) > 0:
+		at.parent, s = t.limit(at.parent, spec)
+		at.traffic = spec.traffic
+		if spec.delay == (netemDelay{}) && !spec.traffic.tcp() {
 			at.traffic = packets
 		}
-	case w.delay != netemDelay{}: // only a delay, so the key is complete
-	case w.link.BytesPerSecond == 0:
+	case spec.delay != netemDelay{}: // only a delay, so the key is complete
+	case spec.link.BytesPerSecond == 0:
 		return filterResult{}
-	// TCP fills any queue, and its contents still arrive after a partition or a kill.
-	case w.traffic.tcp():
-		at.buckets, s.room = t.buckets, w.link.Room()
+	// TCP would fill a queue of any size, and the packets that wait still arrive after a partition
+	// or a kill. So its leaves get a limit in bytes, too.
+	case spec.traffic.tcp():
+		at.buckets, s.room = t.buckets, spec.link.Room()
 	default:
-		at.buckets, s.room = t.buckets/4, w.link.Room()
+		at.buckets, s.room = t.buckets/4, spec.link.Room()
 	}
-	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && w.traffic.tcp()}
+	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && spec.traffic.tcp()}
 }
 
 // limit adds the classes above a leaf with bandwidth limits. It returns the leaf's parent and
 // settings. If two limits share only one of their two channels, that channel counts only for the
 // smaller one.
-func (t *htbTree) limit(parent uint32, w leafSpec) (uint32, classSettings) {
+func (t *htbTree) limit(parent uint32, spec leafSpec) (uint32, classSettings) {
 	var byChannels [4]transit.Queue // the smallest limit that covers 1, 2 or 3 channels, by that number
-	for _, q := range w.limits {
+	for _, q := range spec.limits {
 		least := &byChannels[bits.OnesCount8(q.Channels)]
 		if least.BytesPerSecond == 0 || q.BytesPerSecond < least.BytesPerSecond {
 			*least = q
 		}
 	}
-	parent = t.use(classKey{parent: parent, peer: w.peer}, classSettings{rate: byChannels[3].BytesPerSecond})
+	parent = t.use(classKey{parent: parent, peer: spec.peer}, classSettings{rate: byChannels[3].BytesPerSecond})
 	if two := byChannels[2]; two.BytesPerSecond > 0 {
 		parent = t.use(classKey{parent: parent, channels: two.Channels}, classSettings{rate: two.BytesPerSecond})
 	}
-	s := classSettings{rate: byChannels[1].BytesPerSecond, cut: w.cut}
-	if !w.traffic.tcp() {
-		s.room = w.limits[0].Room()
+	s := classSettings{rate: byChannels[1].BytesPerSecond, cut: spec.cut}
+	if !spec.traffic.tcp() {
+		s.room = spec.limits[0].Room()
 	}
 	return parent, s
 }

@@ -20,14 +20,14 @@ func (l *Namespaces) parseLoggedPacket(p *peer, prefix string, packet []byte) (n
 		return nat.Packet{}, false
 	}
 	from, to := netip.AddrFrom4([4]byte(packet[12:])), netip.AddrFrom4([4]byte(packet[16:]))
-	passage := nat.Packet{
+	logged := nat.Packet{
 		Router: p.name, From: l.owner(from), To: l.owner(to), TCP: packet[9] == protocolTCP,
 		Address: netip.AddrPortFrom(to, binary.BigEndian.Uint16(packet[ports+2:])),
 	}
 	if prefix != "in" {
-		passage.Why = nat.Reason(prefix)
+		logged.Why = nat.Reason(prefix)
 	}
-	return passage, passage.From != "" && passage.To != ""
+	return logged, logged.From != "" && logged.To != ""
 }
 
 // owner returns the name of the peer with this private or public address, or "". All addresses of a

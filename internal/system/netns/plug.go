@@ -10,8 +10,9 @@ import (
 	"peerlab.example/peerlab/internal/system/plug"
 )
 
-// Unplug drops all traffic between a peer and the others until PlugIn, as if its cable were pulled.
-// Only the coordinator can still reach it. Changing the faults with Set does not undo that.
+// Unplug cuts a peer's machine off until PlugIn, as if its cable were pulled: it receives nothing
+// from the others, and sends them no TCP. Only the coordinator can still reach it. Changing the
+// faults with Set does not undo that.
 func (l *Namespaces) Unplug(name string) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

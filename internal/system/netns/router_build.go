@@ -80,8 +80,8 @@ func (l *Namespaces) buildRouter(ctx context.Context, p *peer) error {
 	}
 	var err error
 	p.router.log, err = readLog(ns, l.log, func(prefix string, packet []byte) {
-		if passage, ok := l.parseLoggedPacket(p, prefix, packet); ok {
-			p.router.report(passage)
+		if logged, ok := l.parseLoggedPacket(p, prefix, packet); ok {
+			p.router.report(logged)
 		}
 	})
 	return err

@@ -16,7 +16,7 @@ import (
 )
 
 // enteredBy names an environment variable. Enter sets it to its own process ID for the process that
-// it starts in a user namespace, so that this process can recognize itself.
+// it starts in a user namespace, so that the new process knows that it is inside.
 const enteredBy = "PEERLAB_ENTERED_BY"
 
 // Enter gives an ordinary user the privileges to create network namespaces. A running Go program

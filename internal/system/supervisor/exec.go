@@ -22,8 +22,8 @@ import (
 
 // A supervisor starts processes on its machine for the coordinator of a test. This file implements
 // the calls that start and signal them. A process is either the peer itself, or a client, which is
-// a command of the test. A supervisor that was started without --allow-all is "restricted": it runs
-// only peerlab itself, or the program that its owner has named.
+// a command of the test. A supervisor that somebody has started by hand without --allow-all is
+// "restricted": it runs only peerlab itself, or the program that its owner has named.
 
 var (
 	modes = map[supervisorv1.Role]proctree.Mode{
