@@ -34,7 +34,7 @@ func TestProgram(t *testing.T) {
 		wasm, err := os.ReadFile(g.File)
 		wantTexts(t, wasm, err, text, "it has a tag", "it has a value")
 	}
-	if files[0] != files[1] || strings.Count(said.String(), "building") != 1 || strings.Count(said.String(), "compiling") != 2 {
+	if files[0] != files[1] || strings.Count(said.String(), "from the source") != 1 || strings.Count(said.String(), "compiling") != 2 {
 		t.Errorf("got the files %v; the user was told:\n%s", files, said)
 	}
 }
