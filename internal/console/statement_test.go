@@ -66,7 +66,7 @@ func checkWords(t *testing.T, s *Session, typed, line string) {
 	p := s.splitStatement(words)
 	want := p.words
 	for i, w := range want {
-		if p.text == app.Raw && i >= p.free {
+		if p.textKind == app.Raw && i >= p.textStart {
 			break
 		}
 		expanded, err := s.splitVars(w.Raw)

@@ -46,9 +46,9 @@ func TestIsWork(t *testing.T) {
 func TestBlindResetIsNotFirst(t *testing.T) {
 	t.Parallel()
 	mayReset := func(reached bool, kinds ...chaos.Kind) bool {
-		d, free := randomRun{play: &faultStep{}}, map[chaos.Kind][]string{chaos.Reset: {"alice"}}
+		d, free := randomRun{step: &faultStep{}}, map[chaos.Kind][]string{chaos.Reset: {"alice"}}
 		d.Kinds = kinds
-		d.play.reached.Store(reached)
+		d.step.reached.Store(reached)
 		d.dropUnconnectedResets(free)
 		return len(free[chaos.Reset]) > 0
 	}
