@@ -35,7 +35,11 @@ func CheckAddr(addr string) error {
 // address, so that all defaults and examples work there.
 func withLoopback(addr string) string {
 	host, port, err := net.SplitHostPort(addr)
-	if err != nil || host != "127.0.0.1" && host != "localhost" || !lacksAddress("127.0.0.1") || lacksAddress("::1") {
+	if err != nil || host != "127.0.0.1" && host != "localhost" {
+		return addr
+	}
+	onlyIPv6 := lacksAddress("127.0.0.1") && !lacksAddress("::1")
+	if !onlyIPv6 {
 		return addr
 	}
 	return net.JoinHostPort("::1", port)
@@ -63,7 +67,7 @@ func HostOf(addr string) string {
 // --gossip and --advertise, because members exchange IP addresses. It does not change invalid
 // addresses: peer.New reports them. If resolver is nil, the system's resolver answers.
 func ResolveHosts(ctx context.Context, resolver *net.Resolver, listen, gossip, advertise *string) error {
-	addr := func(flag string, addr *string) error {
+	resolveAddr := func(flag string, addr *string) error {
 		if CheckAddr(*addr) != nil {
 			return nil
 		}
@@ -72,7 +76,11 @@ func ResolveHosts(ctx context.Context, resolver *net.Resolver, listen, gossip, a
 		*addr = net.JoinHostPort(host, port)
 		return err
 	}
-	return errors.Join(addr("--listen", listen), addr("--gossip", gossip), resolveHost(ctx, resolver, "--advertise", advertise))
+	return errors.Join(
+		resolveAddr("--listen", listen),
+		resolveAddr("--gossip", gossip),
+		resolveHost(ctx, resolver, "--advertise", advertise),
+	)
 }
 
 func resolveHost(ctx context.Context, resolver *net.Resolver, flag string, host *string) error {

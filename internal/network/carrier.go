@@ -110,17 +110,22 @@ func (c *Carrier) deliverDue(now time.Duration) (wait time.Duration, ok bool) {
 		event.Load.(Cargo).HandleEvent(event) //nolint:forcetypeassert // the model has no other loads
 	}
 	c.delivering = false
-	for len(c.timers) > 0 && c.timers[len(c.timers)-1] <= now {
+	for c.timerFiresBy(now) {
 		c.timers = c.timers[:len(c.timers)-1]
 	}
 	// A timer is never moved to an earlier time, because Go's runtime then visits all timers. In a
 	// simulation, those are the timers of all peers.
 	at, ok := c.model.Due()
-	if !ok || len(c.timers) > 0 && c.timers[len(c.timers)-1] <= at {
+	if !ok || c.timerFiresBy(at) {
 		return 0, false
 	}
 	c.timers = append(c.timers, at)
 	return c.begin.Add(at).Sub(c.now()), true
+}
+
+// timerFiresBy reports whether the earliest pending timer fires at t or before.
+func (c *Carrier) timerFiresBy(t time.Duration) bool {
+	return len(c.timers) > 0 && c.timers[len(c.timers)-1] <= t
 }
 
 // onTimer handles a timer. It sleeps through short waits, because each timer starts a new goroutine,

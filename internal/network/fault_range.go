@@ -41,7 +41,10 @@ func (r nameRange) name(n int) string { return fmt.Sprintf("%s%0*d", r.prefix, r
 
 func (r nameRange) has(name string) bool {
 	digits, ok := strings.CutPrefix(name, r.prefix)
-	if !ok || len(digits) < r.width || len(digits) > r.width && digits[0] == '0' {
+	if !ok || len(digits) < r.width {
+		return false
+	}
+	if hasExtraZero := len(digits) > r.width && digits[0] == '0'; hasExtraZero {
 		return false
 	}
 	n, ok := parseNumber(digits)
@@ -67,7 +70,8 @@ func WithRanges(names []string) (group []string) {
 	for len(names) > 0 {
 		prefix := strings.TrimRight(names[0], "0123456789")
 		first, numbered := parseNumber(names[0][len(prefix):])
-		r, n := nameRange{prefix: prefix, width: len(names[0]) - len(prefix)}, 1
+		r := nameRange{prefix: prefix, width: len(names[0]) - len(prefix)}
+		n := 1 // the length of the run that begins with names[0]
 		for numbered && n < len(names) && names[n] == r.name(first+n) {
 			n++
 		}

@@ -69,7 +69,8 @@ func (in *inboundLimiter) connToEvict() *inboundConn {
 	perSource := map[string]int{}
 	for c := range in.open {
 		some = append(some, c)
-		if perSource[c.from]++; len(some) == evictionSample {
+		perSource[c.from]++
+		if len(some) == evictionSample {
 			break
 		}
 	}
@@ -96,7 +97,8 @@ func (c *inboundConn) rank(perSource map[string]int) []uint64 {
 	}
 	// A source with more connections gets a smaller number, and so sorts first.
 	sourceRank := uint64(evictionSample - perSource[c.from]) //nolint:gosec // a source has at most the whole sample
-	return []uint64{min(lastActive, 1), sourceRank, lastActive, c.number}
+	everActive := min(lastActive, 1)                         // 0 or 1, so that silent connections sort first
+	return []uint64{everActive, sourceRank, lastActive, c.number}
 }
 
 func (c *inboundConn) Read(b []byte) (int, error) {

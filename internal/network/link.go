@@ -121,9 +121,14 @@ func bandwidthQueues(faults []*Fault) (queues []transit.Queue) {
 		return a.BytesPerSecond <= b.BytesPerSecond && a.Channels&b.Channels == b.Channels
 	}
 	for _, r := range faults {
+		if r.Kind != Bandwidth {
+			continue
+		}
 		q := transit.Queue{Kind: transit.Limit, Channels: r.channelBits(), BytesPerSecond: r.BytesPerSecond, Fault: r.ID}
-		if r.Kind == Bandwidth && !slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) }) {
-			queues = append(slices.DeleteFunc(queues, func(other transit.Queue) bool { return covers(q, other) }), q)
+		redundant := slices.ContainsFunc(queues, func(other transit.Queue) bool { return covers(other, q) })
+		if !redundant {
+			queues = slices.DeleteFunc(queues, func(other transit.Queue) bool { return covers(q, other) })
+			queues = append(queues, q)
 		}
 	}
 	slices.SortFunc(queues, func(a, b transit.Queue) int { return cmp.Compare(a.Channels, b.Channels) })

@@ -47,15 +47,21 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	}
 	// The path is silent, and drops everything, if one end was killed silently, or if the receiver
 	// has moved away from its address. Traffic within one host passes no link.
-	links, local, silent := m.links, from == to, m.unplugged[from] || m.unplugged[to] || m.vacant(to)
-	if from, to = m.firstAddr(from), m.firstAddr(to); from == to {
+	silent := m.unplugged[from] || m.unplugged[to] || m.vacant(to)
+	sameAddr := from == to
+	from, to = m.firstAddr(from), m.firstAddr(to) // a host's first address identifies it
+	links := m.links
+	if from == to {
 		links = Links{}
 	}
 	l, active := r.faults.activeFaults(back)
 	p := r.faults.pathWith(l, active, func(faults []*Fault) transit.Path {
 		return links.path(m.conditions(from, to), faults, m.names(from), m.names(to))
 	})
-	p.From, p.To, p.Local = from, to, p.Local || local && len(active) == 0
+	p.From, p.To = from, to
+	if sameAddr && len(active) == 0 {
+		p.Local = true
+	}
 	if !p.Local && silent {
 		p.Faults = append(p.Faults, transit.Unplugged)
 	}

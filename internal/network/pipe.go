@@ -80,14 +80,16 @@ var _ Cargo = (*pipe)(nil)
 func (p *pipe) HandleEvent(event transit.Event) {
 	switch {
 	case event.What == transit.Arrived && len(p.data) > 0: // drop may have removed the data
-		if p.arrived += event.Bytes; p.reader.err != nil {
+		p.arrived += event.Bytes
+		if p.reader.err != nil { // nobody reads any more, so discard the bytes
 			p.consume(p.arrived)
 		}
 		if p.atData != nil {
 			p.atData()
 		}
 	case event.What == transit.Ended:
-		if p.ended = true; p.atEnd != nil {
+		p.ended = true
+		if p.atEnd != nil {
 			p.atEnd()
 		}
 	}
@@ -108,7 +110,8 @@ func (p *pipe) write(b []byte) (written int, err error) {
 			m.Write(p.stream, n)
 			m.Flush(now, p.stream)
 		})
-		if b, written = b[n:], written+n; len(b) == 0 {
+		b, written = b[n:], written+n
+		if len(b) == 0 {
 			return written, nil
 		}
 	}
@@ -158,7 +161,8 @@ func (p *pipe) length() int {
 
 // consume removes bytes that have arrived. The lock is held.
 func (p *pipe) consume(n int) {
-	if p.data, p.arrived = p.data[n:], p.arrived-n; len(p.data) == 0 {
+	p.data, p.arrived = p.data[n:], p.arrived-n
+	if len(p.data) == 0 {
 		p.data = nil
 	}
 	p.signal()
@@ -233,7 +237,8 @@ func (c *Carrier) handshake(ctx context.Context, route transit.Load) error {
 		c.mu.Unlock()
 		stop := context.AfterFunc(ctx, func() { p.abort(ctx.Err(), nil) })
 		_, err := p.read(nil)
-		if stop(); !errors.Is(err, io.EOF) {
+		stop()
+		if !errors.Is(err, io.EOF) {
 			return err
 		}
 	}
