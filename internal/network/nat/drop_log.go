@@ -41,7 +41,8 @@ func (l *DropLog) Add(now time.Duration, p Packet) {
 	}
 	// The packet has passed, so forget its earlier drops, whatever their reason was.
 	if p.Why == "" {
-		for _, p.Why = range Reasons {
+		for _, reason := range Reasons {
+			p.Why = reason
 			delete(l.dropped, p)
 		}
 		if p.TCP { // a new connection replaces those that have ended
@@ -49,13 +50,14 @@ func (l *DropLog) Add(now time.Duration, p Packet) {
 		}
 		return
 	}
-	s, known := l.dropped[p]
+	times, known := l.dropped[p]
 	if !known {
-		if s.since = now; len(l.dropped) == maxFlows {
+		times.since = now
+		if len(l.dropped) == maxFlows {
 			clear(l.dropped)
 		}
 	}
-	l.dropped[p] = dropTimes{s.since, now}
+	l.dropped[p] = dropTimes{times.since, now}
 }
 
 // Clone returns a copy.
