@@ -86,7 +86,8 @@ func (m *Model) sampleEffect(p *transmission, f Fault) sampledEffect {
 	if f.constant() {
 		return sampledEffect{late: f.Delay}
 	}
-	return f.sample(rand.New(&m.linkStateOf(linkKey{p.pair(), f.ID}).random), p.kind == isPacket)
+	link := m.linkStateOf(linkKey{p.pair(), f.ID})
+	return f.sample(rand.New(&link.random), p.kind == isPacket)
 }
 
 // startFlight samples the latency and the loss of a transmission, first for the path itself and
@@ -118,7 +119,8 @@ func (m *Model) startFlight(p *transmission) {
 		}
 		if drawn != (sampledEffect{}) {
 			p.hit(f.ID, false) // count that the fault has affected it without losing it
-			p.delays, p.held = append(p.delays, faultDelay{f, drawn.late, drawn.held}), p.held || drawn.held
+			p.delays = append(p.delays, faultDelay{f, drawn.late, drawn.held})
+			p.held = p.held || drawn.held
 		}
 	}
 	if p.kind == isPacket {
@@ -166,7 +168,8 @@ func (m *Model) scheduleArrival(p *transmission) {
 	for _, overtaken := range m.held[p.pair()] {
 		m.cancel(overtaken)
 		overtaken.held = false
-		m.schedule(overtaken, min(overtaken.at, max(overtaken.arrivalTime(), p.at)))
+		behindP := max(overtaken.arrivalTime(), p.at)
+		m.schedule(overtaken, min(overtaken.at, behindP)) // never later than it was scheduled
 	}
 	delete(m.held, p.pair())
 }

@@ -102,16 +102,21 @@ func (p *transmission) cost() int64 {
 // since a fair queue would let them pass at once.
 func (p *transmission) nextQueue() (Queue, bool) {
 	for _, q := range p.path.Queues {
-		if q.rank() > p.passed && p.kind != isAck && (q.Kind != Limit || !p.path.isCut()) {
-			return q, q.rank() < flightRank || p.passed >= flightRank
+		if q.rank() <= p.passed || p.kind == isAck {
+			continue
 		}
+		if q.Kind == Limit && p.path.isCut() {
+			continue
+		}
+		flightComesFirst := p.passed < flightRank && q.rank() >= flightRank
+		return q, !flightComesFirst
 	}
 	return Queue{}, false
 }
 
 func (m *Model) enterQueue(p *transmission, limit Queue) {
 	key := queueKey{p.pair(), limit.rank()}
-	switch limit.Kind {
+	switch limit.Kind { // a host has one uplink for all receivers, and one downlink for all senders
 	case Uplink:
 		key.to = ""
 	case Downlink:
@@ -129,6 +134,7 @@ func (m *Model) enterQueue(p *transmission, limit Queue) {
 	if limit.Kind != Limit {
 		room = max(room, p.path.LinkRoom)
 	}
+	// Drop packets until the others fit, or p itself is dropped, which sets p.queue to nil.
 	for p.kind == isPacket && p.queue != nil && q.bytes-p.cost() > room {
 		dropped := q.dropLastPacket()
 		m.lose(dropped, Fault{ID: dropped.limit.Fault})
@@ -177,8 +183,9 @@ func (q *queue) dropLastPacket() *transmission {
 	}
 	p := q.waiting[i]
 	q.waiting = slices.Delete(q.waiting, i, i+1)
-	if q.release(p); p.turn-p.cost() > q.turn { // its flow has an earlier packet here
-		q.last[p.flow()] = p.turn - p.cost()
+	q.release(p)
+	if previousTurn := p.turn - p.cost(); previousTurn > q.turn { // its flow has an earlier packet here
+		q.last[p.flow()] = previousTurn
 	}
 	return p
 }

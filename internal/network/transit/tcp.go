@@ -144,13 +144,16 @@ func (m *Model) sendSegments(s *stream, force bool) {
 		s.decayAfterIdle(m.now-s.since, s.timeout())
 		s.since = m.now
 	}
-	for most := segmentSize(&path); s.hasMore(); force = false {
+	maxSize := segmentSize(&path)
+	for s.hasMore() {
 		room := s.room(s.unackedBytes)
 		if path.Local {
 			room = localWindow - s.unackedBytes
 		}
-		next := s.nextSpan(min(most, max(MSS, room-room%MSS)))
-		if next.to-next.from > room && len(s.sent) > 0 && !force {
+		wholePackets := max(MSS, room-room%MSS) // room in bytes, rounded down, but at least one packet
+		next := s.nextSpan(min(maxSize, wholePackets))
+		fits := next.to-next.from <= room
+		if !fits && len(s.sent) > 0 && !force {
 			return
 		}
 		if len(s.toRetransmit) > 0 {
@@ -159,11 +162,13 @@ func (m *Model) sendSegments(s *stream, force bool) {
 			s.next = next.to
 		}
 		m.transmit(s, next, path)
+		force = false
 	}
 }
 
 func (s *stream) hasMore() bool {
-	return len(s.toRetransmit) > 0 || s.next < s.written || s.ends && s.next == s.written
+	owesFIN := s.ends && s.next == s.written
+	return len(s.toRetransmit) > 0 || s.next < s.written || owesFIN
 }
 
 // nextSpan returns the bytes to send next: a lost range, or else at most n new bytes, or else the
@@ -224,12 +229,13 @@ func (m *Model) receive(s *stream, p *transmission) {
 	if n := min(s.arrived, s.written) - before; n > 0 {
 		m.report(Event{Load: s.load, What: Arrived, Bytes: n})
 	}
-	if s.arrived > s.written {
+	if s.arrived > s.written { // the extra byte is the FIN
 		m.report(Event{Load: s.load, What: Ended})
 		m.Close(s.id)
 		return
 	}
-	if s.owesAck = s.delaysAck(p.segment, before); s.owesAck {
+	s.owesAck = s.delaysAck(p.segment, before)
+	if s.owesAck {
 		s.inTransit--
 		m.armRetransmitTimer(s)
 		return
@@ -245,7 +251,10 @@ func (m *Model) receive(s *stream, p *transmission) {
 // segment that has just arrived, and before is the value that s.arrived had until then.
 func (s *stream) delaysAck(got segment, before int) bool {
 	inOrder := got.byteRange == byteRange{before, s.arrived} && len(s.outOfOrder) == 0
-	return inOrder && got.to-got.from == MSS && before >= quickAcks*MSS && got.number < s.count && !s.owesAck
+	isFull := got.to-got.from == MSS
+	pastQuickAcks := before >= quickAcks*MSS
+	moreFollow := got.number < s.count
+	return inOrder && isFull && pastQuickAcks && moreFollow && !s.owesAck
 }
 
 // acknowledge handles the arrival of an acknowledgement.
@@ -275,7 +284,10 @@ func (s *stream) resolveSent(number int) (delivered, lost int) {
 		s.sent, s.unackedBytes = s.sent[1:], s.unackedBytes-size
 		if s.has(span) {
 			delivered += size
-		} else if lost += size; !slices.Contains(s.toRetransmit, span) {
+			continue
+		}
+		lost += size
+		if !slices.Contains(s.toRetransmit, span) {
 			s.toRetransmit = append(s.toRetransmit, span)
 		}
 	}
@@ -293,7 +305,8 @@ func (s *stream) firstUnacked() int {
 // resumeSending sends what the window allows, and reports Drained if new bytes have left.
 func (m *Model) resumeSending(s *stream, force bool) {
 	before := s.next
-	if m.sendSegments(s, force); s.next > before {
+	m.sendSegments(s, force)
+	if s.next > before {
 		m.report(Event{Load: s.load, What: Drained})
 	}
 	m.armRetransmitTimer(s)

@@ -36,7 +36,13 @@ type retransmitState struct {
 // SYNTimeout returns how long TCP waits for the answer to a SYN after tries retransmissions.
 func SYNTimeout(tries int) time.Duration {
 	const linear = 4 // net.ipv4.tcp_syn_linear_timeouts, since Linux 6.5
-	return min(FirstTimeout<<min(max(tries-linear, 0), 10), maxTimeout)
+	return backOff(FirstTimeout, max(tries-linear, 0))
+}
+
+// backOff doubles a timeout n times, up to maxTimeout.
+func backOff(timeout time.Duration, n int) time.Duration {
+	const maxDoublings = 10 // enough to reach maxTimeout, and too few to overflow
+	return min(timeout<<min(n, maxDoublings), maxTimeout)
 }
 
 // timeout returns the retransmission timeout (RTO), which doubles with each try.
@@ -45,7 +51,7 @@ func (r *retransmitState) timeout() time.Duration {
 	if r.opening {
 		return SYNTimeout(r.tries)
 	}
-	return min(first<<min(r.tries, 10), maxTimeout)
+	return backOff(first, r.tries)
 }
 
 // sendsTailProbe reports whether the next timer only sends a tail loss probe (RFC 8985), which is sooner.
@@ -102,7 +108,8 @@ func (m *Model) stopTimer(s *stream) {
 // that is a tail loss probe, the congestion window shrinks to one segment.
 func (m *Model) timeOut(s *stream) {
 	// Data that was written meanwhile may still bring an acknowledgement.
-	if s.timer = nil; s.inTransit > 0 {
+	s.timer = nil
+	if s.inTransit > 0 {
 		return
 	}
 	last := s.sent[len(s.sent)-1].byteRange
@@ -112,11 +119,14 @@ func (m *Model) timeOut(s *stream) {
 		if s.tries == 0 && !s.inRecovery(s.firstUnacked()) {
 			s.shrink(s.next)
 		}
-		s.size, s.reno, s.recovery = 1, 0, s.next
+		s.size = 1 // the congestion window, in segments
+		s.reno = 0 // CUBIC's curve begins anew
+		s.recovery = s.next
 		s.tries++
 		s.resolveSent(s.count)
 	}
-	if s.since = m.now; !s.hasMore() {
+	s.since = m.now
+	if !s.hasMore() { // with nothing else to send, repeat the last segment
 		s.toRetransmit = append(s.toRetransmit, last)
 	}
 	m.resumeSending(s, true)
