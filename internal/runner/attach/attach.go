@@ -72,7 +72,9 @@ func (r *Runner) Check(s *lab.Setup) error {
 	if strings.Contains(r.Advertise, ":") && net.ParseIP(r.Advertise) == nil {
 		return &runner.UsageError{Err: fmt.Errorf("--advertise %s: give a host name or an IP address without a port; peers use the port of --listen", r.Advertise)}
 	}
-	if host, port, err := net.SplitHostPort(s.Listen); err == nil && host != "" && host != r.Advertise && !net.ParseIP(host).IsUnspecified() {
+	host, port, err := net.SplitHostPort(s.Listen)
+	listensEverywhere := host == "" || net.ParseIP(host).IsUnspecified()
+	if err == nil && !listensEverywhere && host != r.Advertise {
 		return &runner.UsageError{Err: fmt.Errorf("--advertise %s: peers would not reach the coordinator there, because --listen is %s: add --listen 0.0.0.0:%s",
 			r.Advertise, s.Listen, port)}
 	}
