@@ -135,7 +135,9 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 		return err
 	}
 	remote := &runner.Remote{Advertise: advertise}
-	if j, err = withCertificateFor(j, network.HostOf(listen), network.HostOf(remote.Reach(listen, true))); err != nil {
+	coordinatorAddr := remote.Reach(listen, true) // as the containers dial it
+	j, err = withCertificateFor(j, network.HostOf(listen), network.HostOf(coordinatorAddr))
+	if err != nil {
 		return err
 	}
 	launcher := &containers{

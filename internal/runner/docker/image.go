@@ -52,8 +52,10 @@ func (c imageConfig) settings() lab.Image {
 	}
 	// Wait as long as Docker does before it calls a container unhealthy, but at least 30s, because
 	// short limits assume that only one container starts at a time.
-	const interval, retries = 30 * time.Second, 3
-	i.HealthWithin = max(interval, check.StartPeriod+cmp.Or(check.Interval, interval)*time.Duration(cmp.Or(check.Retries, retries)))
+	const minWait = 30 * time.Second
+	const defaultInterval, defaultRetries = 30 * time.Second, 3 // those of Docker
+	interval, retries := cmp.Or(check.Interval, defaultInterval), cmp.Or(check.Retries, defaultRetries)
+	i.HealthWithin = max(minWait, check.StartPeriod+interval*time.Duration(retries))
 	return i
 }
 

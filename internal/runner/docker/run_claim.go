@@ -85,13 +85,19 @@ func (e *engine) list(ctx context.Context, labeled string, kinds ...string) (res
 		if kind == "container" {
 			args, format = append(args, "--all"), "{{.Names}}|{{.State}}|{{.Status}}"
 		}
-		out, err := e.call(ctx, dockerCall{args: append(args, "--format", format+`|{{.Label "`+runLabel+`"}}`), ignoreInterrupt: true})
+		format += `|{{.Label "` + runLabel + `"}}` // each line is NAME|STATE|STATUS|RUN
+		out, err := e.call(ctx, dockerCall{args: append(args, "--format", format), ignoreInterrupt: true})
 		if err != nil {
 			return nil, fmt.Errorf("docker %s ls: %w", kind, err)
 		}
 		for _, line := range lines(out) {
-			if f := strings.Split(line, "|"); len(f) == 4 && runName.MatchString(f[3]) && strings.HasPrefix(f[0], f[3]) {
-				resources = append(resources, dockerResource{kind: kind, name: f[0], state: f[1], status: f[2], run: f[3]})
+			fields := strings.Split(line, "|")
+			if len(fields) != 4 {
+				continue
+			}
+			r := dockerResource{kind: kind, name: fields[0], state: fields[1], status: fields[2], run: fields[3]}
+			if runName.MatchString(r.run) && strings.HasPrefix(r.name, r.run) {
+				resources = append(resources, r)
 			}
 		}
 	}
@@ -119,7 +125,8 @@ func (e *engine) remove(ctx context.Context, c runClaim) error {
 		}
 	}
 	if c.lock != nil {
-		if _ = c.lock.Close(); err == nil {
+		_ = c.lock.Close()
+		if err == nil {
 			_ = os.Remove(c.lock.Path()) // an empty file does no harm
 		}
 	}
@@ -157,6 +164,8 @@ func claimIfDead(dir, name string, active bool, now time.Time) (c runClaim, dead
 		dead, _ = c.lock.TryLock()
 		return c, dead
 	}
-	began, _ := strconv.ParseInt(runName.FindStringSubmatch(name)[1], 36, 64) // the pattern allows only numbers
-	return runClaim{name: name}, !active && now.Sub(time.Unix(began, 0)) > abandonedAfter
+	timestamp := runName.FindStringSubmatch(name)[1]
+	began, _ := strconv.ParseInt(timestamp, 36, 64) // the pattern allows only numbers
+	age := now.Sub(time.Unix(began, 0))
+	return runClaim{name: name}, !active && age > abandonedAfter
 }
