@@ -45,7 +45,13 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	if err := checkManifest(manifest, run); err != nil {
 		return nil, err
 	}
-	j := &job{cluster: c, name: run.Name, privileged: run.Server || len(run.images) > 0, replaces: run.Search, jobPerPeer: run.needsOwnJobs(manifest)}
+	j := &job{
+		cluster:    c,
+		name:       run.Name,
+		privileged: run.Server || len(run.images) > 0,
+		replaces:   run.Search,
+		jobPerPeer: run.needsOwnJobs(manifest),
+	}
 	render := renderObjects
 	if j.jobPerPeer {
 		render = renderJobPerPeer
@@ -61,7 +67,7 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	switch {
 	case err == nil:
 		err = j.createOthers(ctx, answer, others)
-	case ctx.Err() == nil:
+	case ctx.Err() == nil: // kubectl has failed by itself, so there is no Job to delete
 		return nil, err
 	}
 	if err != nil { // kubectl may have created the Job before ctx ended

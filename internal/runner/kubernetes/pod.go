@@ -61,7 +61,9 @@ func (p pod) container() (peer containerStatus) {
 		}
 	}
 	for _, c := range p.Status.InitContainerStatuses {
-		if end := c.State.Terminated; !peer.started() && (c.stuck() || end != nil && end.ExitCode != 0) {
+		end := c.State.Terminated
+		failed := end != nil && end.ExitCode != 0
+		if !peer.started() && (c.stuck() || failed) {
 			return c
 		}
 	}
@@ -99,7 +101,8 @@ func (p pod) condition() podCondition {
 	case p.refusal != "":
 		return podCondition{problem: "FailedCreate", text: p.refusal}
 	case p.deleted || p.Metadata.DeletionTimestamp != "":
-		return podCondition{"Deleted", withClusterMessage("pod was deleted", cmp.Or(p.disruption(), status.Message)), true}
+		text := withClusterMessage("pod was deleted", cmp.Or(p.disruption(), status.Message))
+		return podCondition{problem: "Deleted", text: text, ended: true}
 	case end != nil:
 		problem := cmp.Or(status.Reason, end.Reason, problemError)
 		text := fmt.Sprintf("pod terminated with exit code %d", end.ExitCode)
@@ -109,10 +112,12 @@ func (p pod) condition() podCondition {
 		if problem != problemError && problem != problemCompleted {
 			text += " (" + problem + ")"
 		}
-		return podCondition{problem, withClusterMessage(text, cmp.Or(end.Message, status.Message)), true}
+		text = withClusterMessage(text, cmp.Or(end.Message, status.Message))
+		return podCondition{problem: problem, text: text, ended: true}
 	case status.Phase == "Failed" || status.Phase == "Succeeded":
 		problem := cmp.Or(status.Reason, status.Phase)
-		return podCondition{problem, withClusterMessage("pod terminated: "+problem, status.Message), true}
+		text := withClusterMessage("pod terminated: "+problem, status.Message)
+		return podCondition{problem: problem, text: text, ended: true}
 	}
 	for _, c := range status.Conditions {
 		if c.Type == "PodScheduled" && c.Status == "False" {
