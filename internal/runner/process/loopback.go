@@ -53,15 +53,19 @@ func (l *loopback) Move(name string, to crew.Address) (err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if _, known := l.addresses[to]; !known {
-		place, gossip := crew.Addresses{Host: l.ip}, 0
-		// If peers move, the address also gets a fixed gossip port, so that a peer that takes over
-		// the address takes over that port too.
-		if place.Port, err = l.freePort(); err == nil && l.moves {
-			gossip, err = l.freePort()
-			place.Gossip = net.JoinHostPort(l.ip, strconv.Itoa(gossip))
-		}
+		place := crew.Addresses{Host: l.ip}
+		place.Port, err = l.freePort()
 		if err != nil {
 			return err
+		}
+		// If peers move, the address also gets a fixed gossip port, so that a peer that takes over
+		// the address takes over that port too.
+		if l.moves {
+			gossipPort, err := l.freePort()
+			if err != nil {
+				return err
+			}
+			place.Gossip = net.JoinHostPort(l.ip, strconv.Itoa(gossipPort))
 		}
 		l.addresses[to] = place
 	}
