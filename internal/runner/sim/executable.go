@@ -27,11 +27,9 @@ type executable struct {
 // findExecutable finds a program, and the chain of interpreters that it needs if it is a script.
 // suiteDir is the directory of the suite, which selects the version behind a shim.
 func findExecutable(name, suiteDir string) (*executable, error) {
-	const mostInterpreters = 4 // as on Linux
-	var first *executable
-	// next points to where the executable of this round goes: the variable first, or the
-	// interpreter field of the previous executable.
-	for next, depth := &first, 0; name != ""; depth++ {
+	const mostInterpreters = 4  // as on Linux
+	var first, last *executable // the ends of the chain so far
+	for depth := 0; name != ""; depth++ {
 		file, err := proctree.Locate(name)
 		if err == nil {
 			file, err = resolveShim(file, suiteDir)
@@ -45,10 +43,16 @@ func findExecutable(name, suiteDir string) (*executable, error) {
 			return nil, fmt.Errorf("%s: the interpreters in its first line form a loop", first.file)
 		}
 		e := &executable{file: file, inPath: filepath.Base(name) == name}
-		if name, err = interpreterOf(e.file); err != nil {
+		name, err = interpreterOf(e.file) // for the next round
+		if err != nil {
 			return nil, proctree.Explain(e.file, err)
 		}
-		*next, next = e, &e.interpreter
+		if first == nil {
+			first = e
+		} else {
+			last.interpreter = e
+		}
+		last = e
 	}
 	return first, nil
 }
@@ -98,8 +102,11 @@ func interpreterOf(file string) (string, error) {
 		return words[0], nil
 	default:
 		isProgram := func(word string) bool { return word[0] != '-' && !strings.Contains(word, "=") }
-		// If no word names a program, this returns words[0], which is env itself.
-		return words[1+slices.IndexFunc(words[1:], isProgram)], nil
+		env, args := words[0], words[1:]
+		if i := slices.IndexFunc(args, isProgram); i >= 0 {
+			return args[i], nil
+		}
+		return env, nil
 	}
 }
 

@@ -140,7 +140,8 @@ func (v *hostView) add(m sim.Mount) {
 // machine in v.Commands, under the path by which the suite's lines refer to it.
 func (v *hostView) addCommand(of *suite.Suite, key string, e *executable) {
 	at := v.addProgram(e)
-	if v.Commands[key] = []string{at}; !e.inPath && !isSystem(at) {
+	v.Commands[key] = []string{at}
+	if !e.inPath && !isSystem(at) {
 		v.addModules(of, at, e.file)
 	}
 	if proctree.IsBareScript(e.file) {
@@ -156,8 +157,12 @@ func (v *hostView) addProgram(e *executable) string {
 		v.addToPath(path.Dir(at))
 	}
 	v.addFile(at, e.file)
-	if i := e.interpreter; i != nil && v.addProgram(i) != i.file && !i.inPath {
-		v.addFile(i.file, i.file) // the script has this path
+	if interpreter := e.interpreter; interpreter != nil {
+		interpreterAt := v.addProgram(interpreter)
+		// If the script's first line has the interpreter's host path, that path must work too.
+		if interpreterAt != interpreter.file && !interpreter.inPath {
+			v.addFile(interpreter.file, interpreter.file)
+		}
 	}
 	return at
 }
@@ -180,15 +185,17 @@ func (v *hostView) addFile(at, file string) {
 		v.mount(at, file)
 		return
 	}
+	// next is the link's target on the host, and nextAt is its path on the machines.
 	next, nextAt := target, target
 	if !filepath.IsAbs(target) {
-		next, nextAt = filepath.Join(withoutLinks(filepath.Dir(file)), target), path.Join(path.Dir(at), target)
+		next = filepath.Join(withoutLinks(filepath.Dir(file)), target)
+		nextAt = path.Join(path.Dir(at), target)
 	}
 	switch {
 	case v.isMounted(at) && at == file: // the machine follows the real link
 		nextAt = next
-	case v.isMounted(at):
-	case v.pathOf(next) != "":
+	case v.isMounted(at): // the machine has the link already, and it leads to nextAt
+	case v.pathOf(next) != "": // the target has a path of its own, so link to that
 		nextAt = v.pathOf(next)
 		v.add(sim.Mount{Path: at, Link: nextAt})
 	default: // the target takes the place of the link
