@@ -61,11 +61,14 @@ func newFiles(of *suite.Suite) *fileSender {
 				continue
 			}
 			whole, _ := filepath.Abs(local) // without a working directory, the suite could not be read
-			if !slices.Contains(dirs, filepath.Dir(whole)) {
-				dirs = append(dirs, filepath.Dir(whole))
+			dir := filepath.Dir(whole)
+			if !slices.Contains(dirs, dir) {
+				dirs = append(dirs, dir)
 			}
-			name := path.Join(fmt.Sprint(slices.Index(dirs, filepath.Dir(whole))+1), filepath.Base(whole))
-			all.list = append(all.list, suiteFile{local, name, f.Program, f.Program && runner.IsSource(of, local)})
+			dirNumber := slices.Index(dirs, dir) + 1
+			name := path.Join(fmt.Sprint(dirNumber), filepath.Base(whole))
+			isSource := f.Program && runner.IsSource(of, local)
+			all.list = append(all.list, suiteFile{path: local, name: name, program: f.Program, source: isSource})
 		}
 	}
 	return all
@@ -82,7 +85,8 @@ func (all *fileSender) send(ctx context.Context, m *machine) error {
 		if f.source && m.hello.GetOs() == "windows" {
 			f.name += ".exe"
 		}
-		if m.paths[f.path] = m.hello.GetFiles() + "/" + f.name; sent[f.name] {
+		m.paths[f.path] = m.hello.GetFiles() + "/" + f.name
+		if sent[f.name] {
 			continue
 		}
 		sent[f.name] = true
@@ -140,7 +144,7 @@ func (m *machine) noteMissingCopies() {
 // put sends one file, or makes a directory. If source is set, e is Go source, and put sends the
 // built program. If forPeer is set, e goes into the peer's own directory.
 func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
-	const most = 1 << 20 // below gRPC's limit for a message
+	const chunkSize = 1 << 20 // below gRPC's limit for a message
 	var data []byte
 	if !e.Mode.IsDir() {
 		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
@@ -151,11 +155,12 @@ func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, sourc
 		// sending the files inside creates it.
 		return nil
 	}
-	for at := 0; at == 0 || at < len(data); at += most {
+	for at := 0; at == 0 || at < len(data); at += chunkSize { // an empty file needs one request, too
+		end := min(at+chunkSize, len(data))
 		request := &supervisorv1.PutFileRequest{
-			Name: e.Name, Data: data[at:min(at+most, len(data))], Folder: e.Mode.IsDir(), ForPeer: forPeer,
+			Name: e.Name, Data: data[at:end], Folder: e.Mode.IsDir(), ForPeer: forPeer,
 		}
-		if at+most >= len(data) { // only now, because the mode may forbid writing
+		if end == len(data) { // only with the last chunk, because the mode may forbid writing
 			request.Mode = uint32(e.Mode.Perm())
 		}
 		if _, err := m.client.PutFile(ctx, request); err != nil {

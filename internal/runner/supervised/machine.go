@@ -66,10 +66,12 @@ func (m *machine) Wipe() error {
 	// reports no host name. Otherwise it is a warning. Only the runners of containers have images.
 	if m.all.images != nil && !answer.GetWhole() {
 		const why = "was not wiped outside $DIR: the supervisor is an older peerlab, or is not PID 1 in its container"
-		if m.image() != nil || m.all.kernelFaults && m.hello.GetHostname() == "" {
+		serverWithOldSupervisor := m.all.kernelFaults && m.hello.GetHostname() == ""
+		if m.image() != nil || serverWithOldSupervisor {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
-		m.all.job.Book.Write(record.Change{Gap: new(record.Unapplied.At([]string{m.name}, "%s %s", m.name, why).About("wipe"))})
+		warning := record.Unapplied.At([]string{m.name}, "%s %s", m.name, why)
+		m.all.job.Book.Write(record.Change{Gap: new(warning.About("wipe"))})
 	}
 	return m.all.files.sendCopies(m.all.run, m)
 }
