@@ -188,7 +188,8 @@ func (b *Binary) isInModule(root string) bool {
 	if root == "" || found == nil {
 		return false
 	}
-	rest, ok := strings.CutPrefix(b.Program+"/", string(found[1])+"/")
+	modulePath := string(found[1])
+	rest, ok := strings.CutPrefix(b.Program+"/", modulePath+"/")
 	dir := filepath.Join(root, filepath.FromSlash(rest))
 	return ok && len(goFiles(dir)) > 0 && firstMatch(withParents(dir), hasModule) == root
 }
@@ -201,7 +202,8 @@ func inModule(dir string) bool { return firstMatch(withParents(dir), hasModule) 
 // the binary with the same checksums.
 func (b *Binary) isRequiredBy(root string) bool {
 	mod, _ := os.ReadFile(filepath.Join(root, "go.mod"))
-	if b.info == nil || !slices.Contains(strings.Fields(moduleLine.ReplaceAllString(string(mod), "")), b.info.Main.Path) {
+	withoutOwnName := moduleLine.ReplaceAllString(string(mod), "")
+	if b.info == nil || !slices.Contains(strings.Fields(withoutOwnName), b.info.Main.Path) {
 		return false
 	}
 	sums, _ := os.ReadFile(filepath.Join(root, "go.sum"))
@@ -233,7 +235,8 @@ func (b *Binary) moduleBelow(dirs ...string) string {
 		roots = slices.Concat(roots, children, subdirs(children...), subdirs(filepath.Dir(dir)))
 	}
 	slices.Sort(roots)
-	if roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.isInModule(root) }); len(roots) != 1 {
+	roots = slices.DeleteFunc(slices.Compact(roots), func(root string) bool { return !b.isInModule(root) })
+	if len(roots) != 1 {
 		return ""
 	}
 	return roots[0]

@@ -56,7 +56,8 @@ func (g *Go) Run(ctx context.Context, env []string, args ...string) ([]byte, err
 	}
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(ctx, name, args...) //nolint:gosec // the toolchain of the user
-	cmd.Dir, cmd.Env, cmd.Stderr, cmd.WaitDelay = g.Dir, slices.Concat(os.Environ(), own, g.Env, env), &stderr, time.Second
+	cmd.Env = slices.Concat(os.Environ(), own, g.Env, env)
+	cmd.Dir, cmd.Stderr, cmd.WaitDelay = g.Dir, &stderr, time.Second
 	out, err := cmd.Output()
 	switch text := strings.TrimSpace(stderr.String()); {
 	case err == nil:
@@ -76,10 +77,11 @@ func adviceOnVersion(output string) string {
 	if found == nil {
 		return ""
 	}
-	if found[2] == "" { // "1.26" is a language version; its toolchain is "1.26.0"
-		found[2] = ".0"
+	language, patch := found[1], found[2]
+	if patch == "" { // "1.26" is a language version; its toolchain is "1.26.0"
+		patch = ".0"
 	}
-	return fmt.Sprintf("\ninstall Go %s or newer, or let Go download it: set GOTOOLCHAIN=go%[1]s", found[1]+found[2])
+	return fmt.Sprintf("\ninstall Go %s or newer, or let Go download it: set GOTOOLCHAIN=go%[1]s", language+patch)
 }
 
 // InModuleCache reports whether a file is in the module cache.

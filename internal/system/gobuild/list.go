@@ -40,8 +40,13 @@ func (s Source) list(ctx context.Context, t Target) (sourceListing, error) {
 			out = append(out, more...)
 		}
 		for line := range strings.SplitSeq(string(out), "\n") {
-			if fields := strings.Split(line, "\t"); len(fields) >= 3 && !j.InModuleCache(fields[1]) {
-				l.add(fields[0], fields[1], fields[2], fields[3:], s.Tests)
+			fields := strings.Split(line, "\t")
+			if len(fields) < 3 {
+				continue
+			}
+			importPath, dir, moduleDir, files := fields[0], fields[1], fields[2], fields[3:]
+			if !j.InModuleCache(dir) {
+				l.add(importPath, dir, moduleDir, files, s.Tests)
 			}
 		}
 		return err
