@@ -141,8 +141,9 @@ func credential(ids []int) *syscall.Credential {
 	if len(ids) < 2 {
 		return nil
 	}
-	c := &syscall.Credential{Uid: uint32(ids[0]), Gid: uint32(ids[1])}
-	for _, id := range ids[2:] {
+	user, group, furtherGroups := ids[0], ids[1], ids[2:]
+	c := &syscall.Credential{Uid: uint32(user), Gid: uint32(group)}
+	for _, id := range furtherGroups {
 		c.Groups = append(c.Groups, uint32(id))
 	}
 	return c
@@ -169,7 +170,7 @@ func (k *keeper) reap(first int) {
 		switch pid, err := syscall.Wait4(-1, &status, syscall.WALL|syscall.WNOHANG, nil); {
 		case errors.Is(err, syscall.ECHILD):
 			return
-		case pid == 0:
+		case pid == 0: // no child has exited yet
 			<-k.ended
 		case pid == first:
 			first = 0 // another process may get its ID
@@ -219,7 +220,7 @@ func (k *keeper) serve() bool {
 			// stop. Otherwise the rest of the tree is killed.
 			if k.order.Client {
 				k.report(Report{Done: true, Text: status})
-			} else if !k.order.Daemon || status != "" && !terminated {
+			} else if crashed := status != "" && !terminated; crashed || !k.order.Daemon {
 				err = k.kill()
 			}
 		case <-empty:

@@ -57,12 +57,18 @@ func receiveOrder(r io.Reader) (Order, error) {
 	if err != nil || len(lists) != 4 || len(lists[0]) != 6 {
 		return Order{}, orMalformed(err)
 	}
-	head := lists[0]
+	head, args, env, user := lists[0], lists[1], lists[2], lists[3]
 	o := Order{
-		Signal: syscall.Signal(number(head[0])), Path: head[1], Dir: head[2], Daemon: head[3] == "true", Client: head[4] == "true",
-		Stop: syscall.Signal(number(head[5])), Args: lists[1], Env: lists[2],
+		Signal: syscall.Signal(number(head[0])),
+		Path:   head[1],
+		Dir:    head[2],
+		Daemon: head[3] == "true",
+		Client: head[4] == "true",
+		Stop:   syscall.Signal(number(head[5])),
+		Args:   args,
+		Env:    env,
 	}
-	for _, id := range lists[3] {
+	for _, id := range user {
 		o.User = append(o.User, number(id))
 	}
 	return o, nil
