@@ -124,12 +124,13 @@ func (d *Device) apply(p *plan) error {
 	if err := d.setFilters(c, p, drop); err != nil {
 		return explain(fmt.Errorf("drop packets: %w", err), filterModules)
 	}
+	const usedClasses, unusedClasses = true, false
 	for _, step := range []func() error{
 		func() error { return d.setOffload(p.offload) },
 		func() error { return d.addTrees(c, p) },
-		func() error { return d.setClasses(c, true) },
+		func() error { return d.setClasses(c, usedClasses) },
 		func() error { return d.setFilters(c, p, classify, postpone, duplicate, divert, divertCopy) },
-		func() error { return d.setClasses(c, false) },
+		func() error { return d.setClasses(c, unusedClasses) },
 	} {
 		if err := step(); err != nil {
 			return explain(fmt.Errorf("queue packets: %w", err), queueModules+", and for delays sch_netem")
@@ -142,7 +143,8 @@ func (d *Device) apply(p *plan) error {
 // segments as one packet. It does nothing if the interface had no offload to begin with.
 func (d *Device) setOffload(on bool) error {
 	segments := int(d.link.Attrs().GSOMaxSegs)
-	if d.segmented != on || segments <= 1 {
+	isOn := !d.segmented
+	if isOn == on || segments <= 1 {
 		return nil
 	}
 	if !on {
@@ -226,7 +228,11 @@ var errForeignQueue = errors.New("the peer's network interface already has an eg
 
 // addIFB adds the ifb device for a direction, with an empty tree.
 func (d *Device) addIFB(c *conn, t *htbTree, sent bool) error {
-	name := fmt.Sprint(map[bool]string{false: "lab-in", true: "lab-out"}[sent], d.link.Attrs().Index)
+	prefix := "lab-in"
+	if sent {
+		prefix = "lab-out"
+	}
+	name := fmt.Sprint(prefix, d.link.Attrs().Index)
 	link := &netlink.Ifb{LinkAttrs: netlink.LinkAttrs{Name: name, TxQLen: tcpQueueLimit}}
 	if err := netlink.LinkAdd(link); err != nil {
 		return err

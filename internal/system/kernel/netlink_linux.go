@@ -158,7 +158,9 @@ const firstPriority = 7946
 func (c *conn) addDiscard(dev int) {
 	to := target(dev, netlink.HANDLE_MIN_INGRESS, 1)
 	to.Info = netlink.MakeHandle(firstPriority, nl.Swap16(unix.ETH_P_ALL))
-	options := programOptions([]unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K, K: stolen}}, 1, true)
+	const returnsVerdict = true
+	dropAll := []unix.SockFilter{{Code: unix.BPF_RET | unix.BPF_K, K: stolen}}
+	options := programOptions(dropAll, len(dropAll), returnsVerdict)
 	c.request(unix.RTM_NEWTFILTER, socket.Create, to, kind("bpf"), options, nl.NewRtAttr(nl.TCA_CHAIN, nl.Uint32Attr(discardChain)))
 }
 
@@ -186,7 +188,9 @@ func (c *conn) setFilter(f filter, dev, tree int, ignored uint32, entries []host
 		return err
 	}
 	options := programOptions(instructions, len(instructions), f.job == drop)
-	if verdict, redirects := map[filterJob]uint32{duplicate: verdictContinue, divert: stolen, divertCopy: discard}[f.job]; redirects {
+	// These jobs send the packet to the tree. The verdict says what then happens to the original.
+	verdicts := map[filterJob]uint32{duplicate: verdictContinue, divert: stolen, divertCopy: discard}
+	if verdict, redirects := verdicts[f.job]; redirects {
 		action := netlink.NewMirredAction(tree)
 		action.Action = netlink.TcAct(verdict) //nolint:gosec // verdictContinue is -1
 		if err := netlink.EncodeActions(options.AddRtAttr(nl.TCA_BPF_ACT, nil), []netlink.Action{action}); err != nil {

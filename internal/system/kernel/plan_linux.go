@@ -75,17 +75,18 @@ func (d *Device) plan(self string, peers map[string]netip.AddrPort, links networ
 	for _, t := range p.trees() {
 		t.begin(len(peers))
 	}
+	const incoming, outgoing = false, true
 	var hosts []remoteHost
 	for i, key := range slices.Sorted(maps.Keys(peers)) {
 		name, _, _ := strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
 		if at := peers[key]; name != self && at.IsValid() {
 			h := remoteHost{name, netip.AddrPortFrom(at.Addr().Unmap(), at.Port()), i / hostsPerFilter}
-			p.add(h, false, p.received(h))
-			p.add(h, true, p.sent(h))
+			p.add(h, incoming, p.received(h))
+			p.add(h, outgoing, p.sent(h))
 			hosts = append(hosts, h)
 		}
 	}
-	p.add(remoteHost{}, true, p.sentToMany(hosts))
+	p.add(remoteHost{}, outgoing, p.sentToMany(hosts))
 	return p
 }
 
@@ -103,11 +104,15 @@ func needsFewerClasses(self string, peers map[string]netip.AddrPort, faults []ne
 
 // add adds the entries for one direction of a host to the filters.
 func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
-	for j, c := range all {
+	anyHost := !h.addr.IsValid() // as for broadcasts, which need an entry for both IP versions
+	for job, choices := range all {
+		if choices == [numTrafficKinds]randomChoice{} { // the job does nothing for this host
+			continue
+		}
 		for _, v6 := range []bool{false, true} {
-			if c != [numTrafficKinds]randomChoice{} && (!h.addr.IsValid() || h.addr.Addr().Is6() == v6) {
-				f := filter{filterJob(j), sent, v6, h.group}
-				p.filters[f] = append(p.filters[f], hostEntry{h.addr, c})
+			if anyHost || h.addr.Addr().Is6() == v6 {
+				f := filter{filterJob(job), sent, v6, h.group}
+				p.filters[f] = append(p.filters[f], hostEntry{h.addr, choices})
 			}
 		}
 	}
@@ -117,8 +122,9 @@ func (p *plan) add(h remoteHost, sent bool, all jobChoices) {
 // bandwidth faults, and either the uplink or the downlink, as link says. If the path has any limit,
 // it also turns offload off.
 func (p *plan) leafSpecFor(faults []network.Fault, from, to string, traffic trafficKind, link transit.Kind) leafSpec {
-	onChannel := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
-	spec := leafSpec{traffic: traffic, oneLeaf: p.fewerClasses && !slices.ContainsFunc(faults, onChannel)}
+	// Traffic of the kind "others" obeys only the faults that cover all channels.
+	limitsSomeChannels := func(r network.Fault) bool { return r.Kind == network.Bandwidth && !others.obeys(&r) }
+	spec := leafSpec{traffic: traffic, oneLeaf: p.fewerClasses && !slices.ContainsFunc(faults, limitsSomeChannels)}
 	for _, q := range p.links.Queues(faults, from, to, traffic.channel()) {
 		if q.Kind == transit.Limit {
 			spec.limits = append(spec.limits, q)

@@ -82,13 +82,16 @@ func (p bpfProgram) assemble(entries []hostEntry) ([]bpf.RawInstruction, error) 
 		}
 		keys[kind] = append(keys[kind], p.key(e.addr.Addr()))
 	}
+	// For each combination, a list of comparisons jumps to its body if the host's key matches. If
+	// none does, the jump that follows them skips the body.
 	all = append(all, bpf.LoadScratch{Dst: bpf.RegA})
 	for _, kind := range kinds {
 		for i, key := range keys[kind] {
 			all = append(all, bpf.JumpIf{Val: key, SkipTrue: uint8(len(keys[kind]) - i)}) //nolint:gosec // see hostsPerFilter
 		}
 		body := p.chooseByTrafficKind(kind)
-		all = append(append(all, bpf.Jump{Skip: uint32(len(body))}), body...) //nolint:gosec // a length
+		all = append(all, bpf.Jump{Skip: uint32(len(body))}) //nolint:gosec // a length
+		all = append(all, body...)
 	}
 	return bpf.Assemble(append(all, p.ret(filterResult{})...))
 }
@@ -121,12 +124,12 @@ func (p bpfProgram) key(host netip.Addr) (key uint32) {
 
 // loadHost returns code that stores the key of the other host in the first word of scratch memory.
 func (p bpfProgram) loadHost() code {
-	at, size := uint32(12), uint32(4)
+	at, size := uint32(12), uint32(4) // the offset and the length of the source address
 	if p.v6 {
 		at, size = 8, 16
 	}
 	if p.sent {
-		at += size
+		at += size // the destination follows the source
 	}
 	c := code{load(at, 4)}
 	for i := uint32(4); i < size; i += 4 {
@@ -163,7 +166,7 @@ func (p bpfProgram) chooseByTrafficKind(e hostEntry) code {
 	if port := e.addr.Port(); port != 0 {
 		protocol, at := p.offsets()
 		if p.sent {
-			at += 2
+			at += 2 // the destination port follows the source port
 		}
 		pass := p.ret(filterResult{})
 		return slices.Concat(code{load(protocol, 1)}, when(bpf.JumpNotEqual, unix.IPPROTO_TCP, pass...),

@@ -84,12 +84,14 @@ func missingRoutes(self string, peers map[string]netip.AddrPort, faults []networ
 		name, _, _ := strings.Cut(key, "/") // a further address of a peer has the key NAME/ADDRESS
 		refused := func(ch network.Channel) bool { return network.Refusal(faults, self, name, ch) != nil }
 		to := netip.AddrPortFrom(at.Addr().Unmap(), at.Port())
+		isService := to.Port() != 0 // only an external bootstrap service has a port
 		switch {
 		case name == self || !at.IsValid():
-		case to.Port() != 0 && !refused(network.RPC):
+		case isService && !refused(network.RPC):
 		// One rule is enough for the bootstrap service, or if the faults cover all channels.
-		case to.Port() != 0, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
-			missing[noRoute{to, 0}] = true
+		case isService, refused(network.Packets) && refused(network.Streams) && refused(network.RPC):
+			const allTraffic = 0 // the index in selectors
+			missing[noRoute{to, allTraffic}] = true
 		default:
 			for i, s := range selectors[1:] {
 				if refused(s.channel) {

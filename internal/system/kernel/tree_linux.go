@@ -109,13 +109,15 @@ func (t *htbTree) add(at classKey) (c *htbClass) {
 		t.byKey = map[classKey]*htbClass{}
 	}
 	idle := t.idle[at.parent]
-	if i := slices.IndexFunc(idle, func(c *htbClass) bool { return !c.used }); i >= 0 && at.delay != (netemDelay{}) {
+	hasDelay := at.delay != netemDelay{}
+	if i := slices.IndexFunc(idle, func(c *htbClass) bool { return !c.used }); i >= 0 && hasDelay {
 		c = idle[i]
 		delete(t.byKey, c.classKey)
 		c.classKey, c.exists = at, false
 	} else {
 		c = &htbClass{classKey: at, id: root + t.next + 1}
-		t.classes, t.next = append(t.classes, c), t.next+max(at.buckets, 1)
+		t.classes = append(t.classes, c)
+		t.next += max(at.buckets, 1) // each bucket takes an ID
 	}
 	t.byKey[at] = c
 	return c
@@ -130,7 +132,7 @@ func (t *htbTree) leaf(spec leafSpec) filterResult {
 	}
 	switch {
 	case len(spec.limits) > 0 && spec.oneLeaf:
-		at.peer, at.traffic = spec.peer, numTrafficKinds
+		at.peer, at.traffic = spec.peer, numTrafficKinds // this value stands for all kinds
 		s = classSettings{rate: spec.limits[0].BytesPerSecond, room: spec.limits[0].Room(), cut: spec.cut}
 	case len(spec.limits) > 0:
 		at.parent, s = t.limit(at.parent, spec)
@@ -148,7 +150,7 @@ func (t *htbTree) leaf(spec leafSpec) filterResult {
 	default:
 		at.buckets, s.room = t.buckets/4, spec.link.Room()
 	}
-	return filterResult{t.use(at, s), at.buckets, at.buckets > 0 && spec.traffic.tcp()}
+	return filterResult{value: t.use(at, s), buckets: at.buckets, tcp: at.buckets > 0 && spec.traffic.tcp()}
 }
 
 // limit adds the classes above a leaf with bandwidth limits. It returns the leaf's parent and
@@ -181,7 +183,8 @@ func (t *htbTree) flush(c *conn, used bool) error {
 	}
 	var changed []*htbClass
 	for _, class := range t.classes {
-		if class.used != used || class.exists && class.want == class.have {
+		upToDate := class.exists && class.want == class.have
+		if class.used != used || upToDate {
 			continue
 		}
 		if class.exists && class.want.cut && !class.have.cut { // the packets that wait are lost, too
