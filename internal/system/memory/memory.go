@@ -39,7 +39,8 @@ func AwaitShortage(ctx context.Context, room int64, free func() (int64, bool)) b
 			continue
 		}
 		fall := max(0, before-now)
-		if fall > 0 && now-min(fall, earlierFall) < room/100 {
+		predicted := now - min(fall, earlierFall)
+		if fall > 0 && predicted < room/100 {
 			return true
 		}
 		wait = max(every, time.Duration(now/2/fastest)) // before half of the free memory can fill
@@ -58,12 +59,15 @@ func freeIn(root fs.FS) (int64, bool) {
 	free := freeBytes{ram: available << 10, swap: kilobytes["SwapFree:"] << 10, both: math.MaxInt64}
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup") // without the file, there are no cgroups
 	for line := range strings.Lines(string(groups)) {
-		switch fields := strings.SplitN(strings.TrimSpace(line), ":", 3); {
-		case len(fields) < 3:
-		case fields[1] == "":
-			free = version2.limit(root, fields[2], free)
-		case slices.Contains(strings.Split(fields[1], ","), "memory"):
-			free = version1.limit(root, fields[2], free)
+		fields := strings.SplitN(strings.TrimSpace(line), ":", 3) // ID:CONTROLLERS:GROUP
+		if len(fields) < 3 {
+			continue
+		}
+		switch controllers, group := fields[1], fields[2]; {
+		case controllers == "":
+			free = version2.limit(root, group, free)
+		case slices.Contains(strings.Split(controllers, ","), "memory"):
+			free = version1.limit(root, group, free)
 		}
 	}
 	return min(free.ram+free.swap, free.both), known
