@@ -29,7 +29,8 @@ func (l *Namespaces) Move(ctx context.Context, name, first string, round int) er
 	}
 	p := l.peers[name]
 	old := p.addr()
-	p.moved.Store(int32(l.peers[first].index + round*roundSize - p.index)) //nolint:gosec // within the subnet
+	newIndex := l.peers[first].index + round*roundSize
+	p.moved.Store(int32(newIndex - p.index)) //nolint:gosec // within the subnet
 	hub := []string{fmt.Sprint("route add blackhole ", old), neighbour(p.addr(), macAddr(p.index), "br0")}
 	if l.vacant[p.addr()] {
 		hub = append(hub, fmt.Sprint("route delete blackhole ", p.addr()))
@@ -87,7 +88,7 @@ func (l *Namespaces) moveRouter(ctx context.Context, p *peer, old netip.Addr) er
 // two may be the same peer.
 func (l *Namespaces) announce(ctx context.Context, p, moved *peer, old netip.Addr) error {
 	ns, dev := l.edge(p)
-	err := batch(ctx, "ip", ns, []string{neighbour(old, macAddr(-1), dev), neighbour(moved.addr(), macAddr(moved.index), dev)})
+	err := batch(ctx, "ip", ns, []string{neighbour(old, macAddr(hubIndex), dev), neighbour(moved.addr(), macAddr(moved.index), dev)})
 	if err == nil && p.router != nil {
 		err = batch(ctx, "ip", l.Namespace(p.name), []string{neighbour(moved.addr(), lanMAC, "eth0")})
 	}

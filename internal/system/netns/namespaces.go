@@ -70,7 +70,10 @@ func (p *peer) port() string { return fmt.Sprintf("p%d", p.index+1) }
 // addr returns the current address of the peer.
 func (p *peer) addr() netip.Addr { return addr(p.index + int(p.moved.Load())) }
 
-// addr returns the first address of a peer by its index. The index of the hub is -1. The subnet
+// hubIndex stands for the hub where the index of a peer is expected.
+const hubIndex = -1
+
+// addr returns the first address of a peer by its index, or that of the hub. The subnet
 // 10.213.0.0/16 exists only inside the lab, so several labs can use it, even if the machine's real
 // network has the same addresses.
 func addr(index int) netip.Addr {
@@ -89,8 +92,8 @@ func macAddr(index int) string {
 // addresses that it resolves, with room for 1024 (gc_thresh3 in arp(7)). Permanent entries do not
 // count.
 func (l *Namespaces) neighbours(dev string, self int, mac func(index int) string) (lines []string) {
-	if self != -1 {
-		lines = append(lines, neighbour(l.HubAddr(), mac(-1), dev))
+	if self != hubIndex {
+		lines = append(lines, neighbour(l.HubAddr(), mac(hubIndex), dev))
 	}
 	for _, p := range l.order {
 		if p.index != self {
@@ -98,7 +101,7 @@ func (l *Namespaces) neighbours(dev string, self int, mac func(index int) string
 		}
 	}
 	for ip := range l.vacant { // the hub drops these packets
-		lines = append(lines, neighbour(ip, mac(-1), dev))
+		lines = append(lines, neighbour(ip, mac(hubIndex), dev))
 	}
 	return lines
 }
@@ -125,7 +128,7 @@ func New(peers []string, log zerolog.Logger) (*Namespaces, error) {
 
 // HubAddr returns the address of the bridge. Peers use it to reach sockets that were opened with
 // HubNetwork.
-func (l *Namespaces) HubAddr() netip.Addr { return addr(-1) }
+func (l *Namespaces) HubAddr() netip.Addr { return addr(hubIndex) }
 
 // Addr returns the address of a peer or of the bootstrap service, or the zero Addr if the name is
 // unknown.
@@ -199,7 +202,7 @@ func (l *Namespaces) build(ctx context.Context) error {
 	}
 	hub := []string{
 		"link set lo up",
-		fmt.Sprintf("link add br0 address %s type bridge stp_state 0 forward_delay 0 mcast_snooping 0", macAddr(-1)),
+		fmt.Sprintf("link add br0 address %s type bridge stp_state 0 forward_delay 0 mcast_snooping 0", macAddr(hubIndex)),
 		fmt.Sprintf("address add %s/16 broadcast + dev br0", l.HubAddr()),
 		"link set br0 up",
 	}
@@ -208,7 +211,7 @@ func (l *Namespaces) build(ctx context.Context) error {
 		hub = append(hub, fmt.Sprintf("link add %s type veth peer name %s netns %s", p.port(), dev, ns),
 			fmt.Sprintf("link set %s master br0 group %s up", p.port(), linkGroup))
 	}
-	hub = append(hub, l.neighbours("br0", -1, macAddr)...)
+	hub = append(hub, l.neighbours("br0", hubIndex, macAddr)...)
 	if err := batch(ctx, "ip", l.hub, hub); err != nil {
 		return err
 	}

@@ -22,7 +22,7 @@ func (p *peer) publicRoute(moves int) string {
 
 // publicGateway returns the ip command that sends packets for public addresses to the hub.
 func publicGateway(dev string) string {
-	return fmt.Sprintf("route add %s via %s dev %s", nat.PublicAddrs, addr(-1), dev)
+	return fmt.Sprintf("route add %s via %s dev %s", nat.PublicAddrs, addr(hubIndex), dev)
 }
 
 // buildRouters starts all routers, after build has linked their namespaces to the hub.
