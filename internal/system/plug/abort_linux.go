@@ -28,11 +28,12 @@ type socket struct {
 
 // remote returns the address of the other end.
 func (s socket) remote() netip.AddrPort {
-	addr := netip.AddrFrom16([16]byte(s.id[20:])).Unmap()
+	const portAt, addrAt = 2, 20 // the offsets of idiag_dport and idiag_dst in id
+	addr := netip.AddrFrom16([16]byte(s.id[addrAt:])).Unmap()
 	if s.family == unix.AF_INET {
-		addr = netip.AddrFrom4([4]byte(s.id[20:]))
+		addr = netip.AddrFrom4([4]byte(s.id[addrAt:]))
 	}
-	return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(s.id[2:]))
+	return netip.AddrPortFrom(addr, binary.BigEndian.Uint16(s.id[portAt:]))
 }
 
 // request sends a struct inet_diag_req_v2 for sockets in some states, and returns the answers.
