@@ -120,14 +120,18 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	if err != nil {
 		return nil, err
 	}
-	switch peer := s.GetRole() != supervisorv1.Role_ROLE_CLIENT; {
-	case peer && len(m.Program) == 1 && line[0] == "": // another build of peerlab's own program
+	peer := s.GetRole() != supervisorv1.Role_ROLE_CLIENT
+	wantsPeerlab := s.GetFile() == ""
+	ownerNamedFile := len(m.Program) == 1 // without arguments
+	ownerNamedLine := len(m.Program) > 1
+	switch {
+	case peer && ownerNamedFile && wantsPeerlab: // another build of peerlab's own program
 		line = append([]string{m.Program[0]}, m.Own(s.GetArgs())...)
-	case peer && len(m.Program) == 1:
+	case peer && ownerNamedFile:
 		line[0] = m.Program[0]
-	case peer && len(m.Program) > 1:
+	case peer && ownerNamedLine:
 		line = m.Program
-	case peer && line[0] == "":
+	case peer && wantsPeerlab:
 		cmd, err := m.Itself(m.Own(s.GetArgs())...)
 		if err == nil {
 			cmd.Env = env // with the settings in the machine's variables
@@ -193,7 +197,8 @@ func (m *machine) plugOutput(cmd *exec.Cmd, s *supervisorv1.Start, send func(*su
 		}
 		return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Log{Log: b}})
 	}}
-	if cmd.Stdout = cmd.Stderr; s.GetOutput() {
+	cmd.Stdout = cmd.Stderr
+	if s.GetOutput() {
 		cmd.Stdout = &sender{func(b []byte) error {
 			return send(&supervisorv1.ExecResponse{What: &supervisorv1.ExecResponse_Output{Output: b}})
 		}}

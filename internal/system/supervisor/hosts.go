@@ -64,11 +64,15 @@ func withoutProxy(hosts []string) (env []string) {
 	if !hasProxy {
 		return nil
 	}
-	direct := slices.Compact(slices.Sorted(slices.Values(hosts)))
+	direct := strings.Join(slices.Compact(slices.Sorted(slices.Values(hosts))), ",")
 	for _, pair := range [][2]string{{"no_proxy", "NO_PROXY"}, {"NO_PROXY", "no_proxy"}} {
-		if before := cmp.Or(os.Getenv(pair[0]), os.Getenv(pair[1])); before != "*" {
-			env = append(env, pair[0]+"="+strings.TrimPrefix(before+","+strings.Join(direct, ","), ","))
+		name, otherSpelling := pair[0], pair[1]
+		before := cmp.Or(os.Getenv(name), os.Getenv(otherSpelling))
+		if before == "*" { // all hosts bypass the proxy already
+			continue
 		}
+		value := strings.TrimPrefix(before+","+direct, ",")
+		env = append(env, name+"="+value)
 	}
 	return env
 }
