@@ -62,7 +62,9 @@ func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault
 	if len(peers) == 0 {
 		return nil, nil
 	}
-	return []Fault{{Kind: Kill, Peers: peers, KillOptions: g.killOptions(), At: at, For: g.clipLength(at, g.pickLength(Kill))}}, peers
+	options := g.killOptions()
+	length := g.clipLength(at, g.pickLength(Kill))
+	return []Fault{{Kind: Kill, Peers: peers, KillOptions: options, At: at, For: length}}, peers
 }
 
 // choose returns faults of a random kind, and all peers that this kind can hit.
@@ -116,7 +118,9 @@ func (g *Generator) smallerAllowed(f Fault, peers []string, allowed func(...Faul
 		if !allowed(other) {
 			continue
 		}
-		if hit, found = append(hit, name), []Fault{other}; len(hit) >= len(f.Peers) {
+		hit = append(hit, name)
+		found = []Fault{other}
+		if len(hit) >= len(f.Peers) {
 			break
 		}
 	}
@@ -181,7 +185,9 @@ func (g *Generator) machineFault(f Fault, peers []string) Fault {
 	case Reset:
 		return reset(f)
 	case Clock:
-		f.Skew = pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour) * pick[time.Duration](g, -1, 1)
+		size := pick(g, time.Second, 10*time.Second, time.Minute, 10*time.Minute, time.Hour)
+		sign := pick[time.Duration](g, -1, 1)
+		f.Skew = size * sign
 	case Disk:
 		f.State = pick(g, "full", "readonly")
 	case Failing, Slow, Corrupt:
@@ -224,10 +230,15 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 		case !g.Real && g.lowYieldChance(lateMessagesChance): // some messages come long after their timeouts, and the others overtake them
 			// Peers of older releases do not know this form, and a real run may have such peers.
 			f.For = g.clipLength(f.At, g.logUniform(min(time.Second, g.longest()), g.longest()))
-			r.Delay, r.Percent, everywhere = rounded(f.For/2+g.upTo(f.For/2)), pick(g, 10.0, 20, 40), lateEverywhereChance
+			r.Delay = rounded(f.For/2 + g.upTo(f.For/2))
+			r.Percent = pick(g, 10.0, 20, 40)
+			everywhere = lateEverywhereChance
 		case g.chance(racingMessagesChance): // a long jitter, so that messages overtake each other
-			r.Delay, everywhere = rounded(g.logUniform(min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay))), racingEverywhereChance
-			r.Jitter, f.For = r.Delay, max(f.For, g.clipLength(f.At, g.upTo(g.longest())))
+			least, most := min(10*time.Millisecond, r.Delay), min(time.Second, r.Delay)
+			r.Delay = rounded(g.logUniform(least, most))
+			r.Jitter = r.Delay
+			f.For = max(f.For, g.clipLength(f.At, g.upTo(g.longest())))
+			everywhere = racingEverywhereChance
 		}
 		// Without a Length, the faults come between the steps of a suite. The timeouts of those
 		// steps allow for only Longest extra time, so the fault and its delays must fit into that.
@@ -274,7 +285,9 @@ func (g *Generator) pickSides(peers []string) (sides [][]string, oneWay bool) {
 	case g.lowYieldChance(singleLinkChance):
 		sides[1] = peers[1:2]
 	case !g.Aimed && g.chance(groupSideChance):
-		sides[0] = g.inSuiteOrder(peers[:1+g.random.IntN(min(len(peers)/2, maxNamedPeers))])
+		largest := min(len(peers)/2, maxNamedPeers)
+		size := 1 + g.random.IntN(largest)
+		sides[0] = g.inSuiteOrder(peers[:size])
 	}
 	if oneWay = g.lowYieldChance(oneWayChance); oneWay && g.chance(inboundChance) {
 		slices.Reverse(sides)

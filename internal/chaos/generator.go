@@ -120,7 +120,9 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 		return g.logUniform(g.scale/100, g.scale)
 	}
 	first := g.scale == 0
-	g.burst, g.drawn, g.scale = 1+g.random.IntN(8), 0, g.longest()
+	g.burst = 1 + g.random.IntN(8)
+	g.drawn = 0
+	g.scale = g.longest()
 	if g.Real {
 		g.burst = 1 + g.burst/3
 	}
@@ -130,7 +132,8 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 		g.scale = g.logUniform(g.scale/8, g.scale)
 		quiet = g.scale / 4
 	case g.Longest == 0:
-		g.scale = g.logUniform(min(max(250*time.Millisecond, g.Every), g.scale), g.scale)
+		smallest := max(250*time.Millisecond, g.Every)
+		g.scale = g.logUniform(min(smallest, g.scale), g.scale)
 	}
 	if first && g.AtOnce {
 		return 0
@@ -165,9 +168,11 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 		return "", false
 	}
 	if g.isRapid() {
-		return g.rapidFollows(now, e, !known || now-last > g.rareAfter)
+		rare := !known || now-last > g.rareAfter
+		return g.rapidFollows(now, e, rare)
 	}
-	if known && now-last <= g.upTo(g.rareAfter) || g.chance(ignoreEventChance) {
+	tooFrequent := known && now-last <= g.upTo(g.rareAfter)
+	if tooFrequent || g.chance(ignoreEventChance) {
 		return "", false
 	}
 	if g.chance(aimAtEventChance) {

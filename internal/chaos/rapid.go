@@ -96,9 +96,11 @@ func (g *Generator) planRestart(f Fault, followsEvent bool, peers []string) {
 	}
 	switch {
 	case followsEvent && g.chance(g.witnessRestart):
-		g.planned = []plannedKill{{f.At, peers[1:2]}}
+		g.planned = []plannedKill{{at: f.At, peers: peers[1:2]}}
 	case f.Kind == Partition && f.At < g.restDue && g.chance(g.healedRestart):
-		g.planned = []plannedKill{{f.At + f.For + g.logUniform(g.maxIsolation/10, g.maxIsolation/2), g.pickVictims(peers)}}
+		healedAt := f.At + f.For
+		catchUp := g.logUniform(g.maxIsolation/10, g.maxIsolation/2)
+		g.planned = []plannedKill{{at: healedAt + catchUp, peers: g.pickVictims(peers)}}
 	}
 }
 
@@ -133,8 +135,10 @@ func (g *Generator) rapidFollows(now time.Duration, e Event, rare bool) (aim str
 // gets the time to begin its work in a new role.
 func (g *Generator) Lag(now time.Duration) time.Duration {
 	if g.isRapid() && g.chance(rapidLagChance) {
-		rest, _ := g.rest()
-		return min(g.logUniform(g.maxIsolation/200, g.maxIsolation/4), (min(rest, g.Length)-now)/2)
+		restBegins, _ := g.rest()
+		lag := g.logUniform(g.maxIsolation/200, g.maxIsolation/4)
+		timeLeft := min(restBegins, g.Length) - now
+		return min(lag, timeLeft/2)
 	}
 	return 0
 }
