@@ -164,7 +164,8 @@ func (e *explorer) search(ctx context.Context) error {
 	}
 	err := runs.Wait()
 	ran := uint64(e.found.Runs) //nolint:gosec // not negative
-	e.found.Complete = ran == e.seeds() || err == nil && ctx.Err() == nil && !e.hasEnough()
+	endedEarly := err != nil || ctx.Err() != nil || e.hasEnough()
+	e.found.Complete = ran == e.seeds() || !endedEarly
 	if !e.found.Complete {
 		e.found.Sometimes = nil
 	}
@@ -182,7 +183,8 @@ func (e *explorer) nextSeed() (seed uint64, ok bool) {
 	for e.cfg.Journal.has(e.seed(e.begun)) {
 		e.begun++
 	}
-	late := e.cfg.For > 0 && e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast && time.Since(e.began) >= e.cfg.For
+	ranMinimum := e.begun > 0 && e.lastSeedBegun() >= e.cfg.AtLeast
+	late := e.cfg.For > 0 && ranMinimum && time.Since(e.began) >= e.cfg.For
 	if late || e.hasEnough() || e.begun == e.seeds() {
 		return 0, false
 	}

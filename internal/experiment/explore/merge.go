@@ -80,16 +80,19 @@ func (m *shardMerger) take(file string, s *shardFile) error {
 // check returns an error if a shard does not belong to the search, or is not whole.
 func (m *shardMerger) check(s *shardFile) error {
 	share, first := s.Share, m.first
-	if s.Format <= shardFormat && (s.Format < 1 || share.Number < 1 || share.Number > share.Of || !s.consistent()) {
+	validNumber := share.Number >= 1 && share.Number <= share.Of
+	readable := s.Format <= shardFormat // checkOrigin reports a newer format
+	if readable && (s.Format < 1 || !validNumber || !s.consistent()) {
 		return errors.New("not a shard result file")
 	}
 	if err := m.checkOrigin(s); err != nil {
 		return err
 	}
+	sameSeeds := s.Last == first.Last && (s.First == first.First || s.drewSeeds())
 	switch {
 	case m.cfg.Study && !s.summarizes(m.cfg.Last):
 		return errors.New("not a shard result file of a study")
-	case share.Of != first.Share.Of || s.For != first.For || s.Last != first.Last || s.First != first.First && !s.drewSeeds():
+	case share.Of != first.Share.Of || s.For != first.For || !sameSeeds:
 		return fmt.Errorf("--seeds, --for or shard count differs from %s", m.files[first.Share.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
@@ -167,7 +170,9 @@ func (m *shardMerger) checkAllShards() error {
 
 func (m *shardMerger) add(s *shardFile) {
 	f := &m.found
-	f.Runs, f.failedInconclusive, f.Virtual = f.Runs+s.Runs, f.failedInconclusive+s.Void, f.Virtual+s.Virtual
+	f.Runs += s.Runs
+	f.failedInconclusive += s.Void
+	f.Virtual += s.Virtual
 	f.Totals.add(s.Totals)
 	f.addInjected(s.Injected)
 	m.addRealFiles(s.RealFiles)
@@ -208,7 +213,9 @@ func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return
 	}
-	if run, failure, _ := m.run(ctx, g.smallestSeed, m.searchedVariant(), false); ctx.Err() == nil && g.reproducedBy(run, failure) {
+	const abrupt = false // the peers shut down gracefully
+	run, failure, _ := m.run(ctx, g.smallestSeed, m.searchedVariant(), abrupt)
+	if ctx.Err() == nil && g.reproducedBy(run, failure) {
 		g.takeSample(failure)
 		m.repeat(ctx, g)
 	}

@@ -28,7 +28,9 @@ func dropFaults(ctx context.Context, faults []record.TimedFault, fails failureTe
 
 // weakenFaults returns shorter and simpler faults with which the suite still fails.
 func weakenFaults(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
-	return shortenAndRound(ctx, dropKillOptions(ctx, dropPeers(ctx, faults, fails), fails), fails)
+	faults = dropPeers(ctx, faults, fails)
+	faults = dropKillOptions(ctx, faults, fails)
+	return shortenAndRound(ctx, faults, fails)
 }
 
 // removeMildest removes as many faults as it can while the suite still fails. It tries those first
@@ -45,7 +47,9 @@ func removeMildest(ctx context.Context, faults []record.TimedFault, fails failur
 		}
 		return kept
 	}
-	return only(remove(ctx, order, func(ctx context.Context, some []int) bool { return fails(ctx, only(some)) }))
+	failsWithOnly := func(ctx context.Context, some []int) bool { return fails(ctx, only(some)) }
+	needed := remove(ctx, order, failsWithOnly)
+	return only(needed)
 }
 
 // severity guesses how likely a fault is to matter, from 0 to 1.
@@ -73,7 +77,9 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 	for size := (len(items) + 1) / 2; size > 0; {
 		before := len(items)
 		for to := len(items); to > 0 && len(items) > 1; to -= size {
-			if fewer := slices.Delete(slices.Clone(items), max(0, to-size), to); len(fewer) > 0 && fails(ctx, fewer) {
+			from := max(0, to-size)
+			fewer := slices.Delete(slices.Clone(items), from, to)
+			if len(fewer) > 0 && fails(ctx, fewer) {
 				items = fewer
 			}
 		}
@@ -170,7 +176,9 @@ func dropKillOptions(ctx context.Context, faults []record.TimedFault, fails fail
 func shortenAndRound(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	try := func(i int, at, length time.Duration) bool {
 		other := slices.Clone(faults)
-		if other[i].At, other[i].For = at, length; !other[i].Equal(faults[i]) && !fails(ctx, other) {
+		other[i].At, other[i].For = at, length
+		changed := !other[i].Equal(faults[i])
+		if changed && !fails(ctx, other) {
 			return false
 		}
 		faults = other

@@ -175,7 +175,8 @@ type shrinker struct {
 }
 
 func (s *shrinker) variant(seed uint64, faults []record.TimedFault) suiteVariant {
-	return s.text.withScriptedFaults(slices.Concat(s.cfg.Head(seed, s.Nth), s.engineHeader(), s.powerCutHeader(faults)), faults, s.limit)
+	head := slices.Concat(s.cfg.Head(seed, s.Nth), s.engineHeader(), s.powerCutHeader(faults))
+	return s.text.withScriptedFaults(head, faults, s.limit)
 }
 
 // failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
@@ -184,7 +185,9 @@ func (s *shrinker) failsEarly(ctx context.Context, run failedRun) bool {
 	var early []record.TimedFault
 	for _, f := range run.Faults {
 		if f.At < run.Failed {
-			f.For = min(f.For, (s.limit-f.At).Truncate(100*time.Millisecond)+100*time.Millisecond)
+			const unit = 100 * time.Millisecond
+			untilLimit := (s.limit - f.At).Truncate(unit) + unit // rounded up
+			f.For = min(f.For, untilLimit)
 			early = append(early, f)
 		}
 	}
@@ -207,11 +210,11 @@ func (s *shrinker) tryOtherSeeds(ctx context.Context) {
 		kept := 1 + try%min(mostKept, len(s.Faults)-1)
 		// An early beginning makes the run short, and a different one meets other phases of the program's timers.
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
-		last, earlier := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
+		last, movedBy := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
 		restore := s.save()
 		s.Seed = s.Origin + uint64(try)*apart
 		if s.limit > 0 {
-			s.limit = (s.limit - earlier).Truncate(time.Second) + 2*time.Second
+			s.limit = (s.limit - movedBy).Truncate(time.Second) + 2*time.Second
 		}
 		// A seed that also fails without faults shows nothing about them.
 		if s.fails(ctx, last) && !s.fails(ctx, nil) && ctx.Err() == nil {
