@@ -67,7 +67,8 @@ func readAxis(text string) (a report.Axis, err error) {
 	}
 	a.Name = name
 	for _, match := range listItem.FindAllStringSubmatch(list+" ,", -1) {
-		values, err := expandRange(strings.TrimSpace(strings.ReplaceAll(match[1], `\,`, ",")))
+		item := strings.ReplaceAll(match[1], `\,`, ",")
+		values, err := expandRange(strings.TrimSpace(item))
 		if err != nil {
 			return a, err
 		}
@@ -90,20 +91,25 @@ func expandRange(text string) (values []string, err error) {
 	if m == nil {
 		return []string{strings.ReplaceAll(text, `\..`, "..")}, nil
 	}
-	from, errFrom := strconv.ParseFloat(m[1], 64)
-	to, errTo := strconv.ParseFloat(m[3], 64)
-	step, errStep := strconv.ParseFloat(cmp.Or(m[5], "1"), 64)
-	unit := m[4]
+	fromText, toText, stepText := m[1], m[3], m[5]
+	fromUnit, unit, stepUnit := m[2], m[4], m[6]
+	from, errFrom := strconv.ParseFloat(fromText, 64)
+	to, errTo := strconv.ParseFloat(toText, 64)
+	step, errStep := strconv.ParseFloat(cmp.Or(stepText, "1"), 64)
+	malformed := cmp.Or(errFrom, errTo, errStep) != nil
+	badStep := step == 0 || step > to-from && to > from
+	mixedUnits := cmp.Or(fromUnit, unit) != unit || cmp.Or(stepUnit, unit) != unit
 	switch {
-	case cmp.Or(errFrom, errTo, errStep) != nil || to < from || step == 0 || step > to-from && to > from,
-		cmp.Or(m[2], unit) != unit || cmp.Or(m[6], unit) != unit:
+	case malformed, to < from, badStep, mixedUnits:
 		return nil, errors.New("invalid range: it must ascend and use one unit, as in 1..3, or with a step 0ms..100ms:20")
 	case (to-from)/step >= mostValues:
 		return nil, fmt.Errorf("the range has more than %d values; use a larger step, as in 100..1000:100", mostValues)
 	}
 	const precision = 1e9 // 3 × 0.1 is a little more than 0.3
-	for i := range int((to-from)/step+1/precision) + 1 {
-		values = append(values, strconv.FormatFloat(math.Round((from+float64(i)*step)*precision)/precision, 'f', -1, 64)+unit)
+	steps := int((to-from)/step + 1/precision)
+	for i := range steps + 1 {
+		value := math.Round((from+float64(i)*step)*precision) / precision
+		values = append(values, strconv.FormatFloat(value, 'f', -1, 64)+unit)
 	}
 	return values, nil
 }
