@@ -113,15 +113,19 @@ func lastMessage(output, peers []string) record.FailureKind {
 // "" otherwise. It looks at the lines before for the place in the code.
 func reportAt(output []string, at int, peers []string) record.FailureKind {
 	line := output[at]
-	if old := rustPanic().FindStringSubmatch(line); old != nil {
-		return withLocation(Symptom("panic "+old[1], peers), old[2])
+	const message, location = 1, 2 // the groups of rustPanic
+	if oldRust := rustPanic().FindStringSubmatch(line); oldRust != nil {
+		return withLocation(Symptom("panic "+oldRust[message], peers), oldRust[location])
 	}
 	for i, before := range slices.Backward(output[:at]) {
-		if rust := rustPanic().FindStringSubmatch(before); len(rust) > 1 && rust[1] == "" && i == at-1 {
-			return withLocation(Symptom("panic "+line, peers), rust[2])
+		rust := rustPanic().FindStringSubmatch(before)
+		messageFollows := len(rust) > message && rust[message] == ""
+		if messageFollows && i == at-1 {
+			return withLocation(Symptom("panic "+line, peers), rust[location])
 		}
 		if python := pythonFrame().FindStringSubmatch(before); python != nil {
-			return withLocation(Symptom(line, peers), python[1])
+			function := python[1]
+			return withLocation(Symptom(line, peers), function)
 		}
 		if !strings.HasPrefix(before, " ") {
 			break

@@ -33,8 +33,8 @@ type LogLines struct {
 	// and these lines are left out.
 	Own bool
 
-	begun  []byte // the incomplete last line, cut to maxScanBytes
-	length int    // the uncut length of that line
+	partial []byte // the incomplete last line, cut to maxScanBytes
+	length  int    // the uncut length of that line
 	// lossy is set once a line has lost fields, and warned once TruncationWarning has said so.
 	lossy, warned bool
 }
@@ -42,7 +42,7 @@ type LogLines struct {
 // Clone returns a copy.
 func (l *LogLines) Clone() LogLines {
 	c := *l
-	c.begun = bytes.Clone(l.begun)
+	c.partial = bytes.Clone(l.partial)
 	return c
 }
 
@@ -50,7 +50,8 @@ func (l *LogLines) Clone() LogLines {
 func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 	for line := range bytes.Lines(b) {
 		line, whole := bytes.CutSuffix(line, []byte("\n"))
-		l.begun = append(l.begun, line[:min(len(line), maxScanBytes-len(l.begun))]...)
+		room := maxScanBytes - len(l.partial)
+		l.partial = append(l.partial, line[:min(len(line), room)]...)
 		l.length += len(line)
 		if whole {
 			events = append(events, l.End()...)
@@ -62,9 +63,10 @@ func (l *LogLines) Add(b []byte) (events []*eventv1.Event) {
 // End completes the current line, and returns its events: a log_line event, followed by a custom
 // event if the line names one in its field "event".
 func (l *LogLines) End() []*eventv1.Event {
-	begun, length := l.begun, l.length
-	l.begun, l.length = nil, 0
-	text := strings.TrimRight(string(begun[:min(length, maxLineBytes)]), " \t\r") + cutMark(length-maxLineBytes)
+	partial, length := l.partial, l.length
+	l.partial, l.length = nil, 0
+	head := partial[:min(length, maxLineBytes)]
+	text := strings.TrimRight(string(head), " \t\r") + cutMark(length-maxLineBytes)
 	level, text := event.LevelOf(colors.ReplaceAllString(text, ""))
 	if text == "" || l.Own && repeatsEvent(level, text) {
 		return nil
@@ -73,10 +75,12 @@ func (l *LogLines) End() []*eventv1.Event {
 	// The text is truncated, so parse the fields from the whole line now, and store them
 	// separately.
 	if length > maxLineBytes {
-		whole := printable(colors.ReplaceAllString(string(begun), "")) + cutMark(length-maxScanBytes)
+		whole := printable(colors.ReplaceAllString(string(partial), "")) + cutMark(length-maxScanBytes)
 		all := event.LineFields(&eventv1.LogLine{Level: level, Text: whole})
 		line.Level, line.Fields = cmp.Or(level, event.LevelIn(all)), fieldsThatFit(all)
-		l.lossy = l.lossy || len(line.Fields) < len(all) || length > maxScanBytes && strings.ContainsAny(text, "={")
+		droppedFields := len(line.Fields) < len(all)
+		unscannedFields := length > maxScanBytes && strings.ContainsAny(text, "={")
+		l.lossy = l.lossy || droppedFields || unscannedFields
 	}
 	events := []*eventv1.Event{{What: &eventv1.Event_LogLine{LogLine: line}}}
 	if named := event.OfLine(line); named != nil && (length <= maxLineBytes || len(line.Fields) > 0) {

@@ -119,7 +119,8 @@ func (c *Crew) moveToFresh(p *peer) error {
 
 // moveTo moves the machine of a peer, and records that with a remark.
 func (c *Crew) moveTo(p *peer, a Address, remark string) error {
-	from, known := p.machine.Addresses(), c.Aliases(p.Name)
+	from := p.machine.Addresses()
+	oldAliases := c.Aliases(p.Name)
 	if err := p.machine.Move(a); err != nil {
 		return fmt.Errorf("move %s: %w", p.Name, err)
 	}
@@ -135,12 +136,15 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.moves++ // its router moves with it
-	p.aliases = slices.Compact(slices.Sorted(slices.Values(slices.Concat(p.aliases, known))))
+	aliases := slices.Concat(p.aliases, oldAliases)
+	slices.Sort(aliases)
+	p.aliases = slices.Compact(aliases)
 	old := []string{from.Host}
 	if at.Host == from.Host {
 		old = []string{net.JoinHostPort(from.Host, strconv.Itoa(from.Port)), from.Gossip}
 	}
-	p.formerHosts = slices.DeleteFunc(append(p.formerHosts, old...), func(alias string) bool { return alias == "" || inherited(alias) })
+	emptyOrCurrent := func(alias string) bool { return alias == "" || inherited(alias) }
+	p.formerHosts = slices.DeleteFunc(append(p.formerHosts, old...), emptyOrCurrent)
 	for _, other := range c.peers {
 		other.aliases = slices.DeleteFunc(other.aliases, inherited)
 	}
