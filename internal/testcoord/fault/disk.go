@@ -73,7 +73,7 @@ func (t *Table) applySyncFault(of faultTarget, was, l *stackedFault) error {
 func (t *Table) reachedBy(l *stackedFault) []string {
 	return slices.DeleteFunc(slices.Clone(l.Peers), func(name string) bool {
 		s := t.lock(faultTarget{l.Kind, name})
-		defer func() { <-s.turn }()
+		defer s.mu.Unlock()
 		_, hit := l.hit.Load(name)
 		return !hit
 	})
@@ -111,7 +111,8 @@ func (t *Table) beginCorruption(f chaos.Fault) (StepResult, error) {
 // playCorruption damages data, and lists the fault only if it has found some.
 func (p *faultStep) playCorruption(f chaos.Fault) {
 	_, intact, err := p.corrupt(f, idOf(p.timed(f)))
-	if p.failOnError(f, err); len(intact) > 0 {
+	p.failOnError(f, err)
+	if len(intact) > 0 {
 		p.foundNoData = true
 		p.skip(&p.skipped, f, "found "+nothingToCorrupt(f, intact))
 	}

@@ -117,9 +117,9 @@ func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 	all := d.crew.Present()
 	d.refresh(all)
 	return slices.DeleteFunc(all, func(name string) bool {
-		_, is := d.until[name]
-		last, was := d.last[name]
-		return !is && (!was || d.crew.Now()-last >= recovery)
+		_, isDown := d.until[name]
+		last, wasDown := d.last[name]
+		return !isDown && (!wasDown || d.crew.Now()-last >= recovery)
 	})
 }
 
@@ -129,15 +129,18 @@ func (d *downTracker) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	all := d.crew.Present()
-	o, n := outage{at, len(d.observe(all)), len(all), "down or partitioned"}, len(d.outages)
-	// Count the peers that are ended or frozen. The rest of those that are down are cut off.
-	switch len(slices.DeleteFunc(all, d.crew.Awake)) {
+	o := outage{at: at, down: len(d.observe(all)), of: len(all), how: "down or partitioned"}
+	// A peer that is down, but neither ended nor frozen, is cut off.
+	endedOrFrozen := slices.DeleteFunc(all, d.crew.Awake)
+	switch len(endedOrFrozen) {
 	case 0:
 		o.how = "cut off"
 	case o.down:
 		o.how = "down"
 	}
-	if o.down > max(1, o.of/2) && (n == 0 || o.down > d.outages[n-1].down) {
+	isMajority := o.down > max(1, o.of/2)
+	worstSoFar := len(d.outages) == 0 || o.down > d.outages[len(d.outages)-1].down
+	if isMajority && worstSoFar {
 		d.outages = append(d.outages, o)
 	}
 }

@@ -70,11 +70,11 @@ func (t *Table) neverKept(l *Limits) string {
 }
 
 // limitDecision decides whether the limits allow some peers, the victims, to go down now. It holds
-// the lock Table.turn from its first check of the limits until close. So only one decision is made
+// the lock Table.deciding from its first check of the limits until close. So only one decision is made
 // at a time, and two steps cannot both take down the last peer that a limit allows.
 type limitDecision struct {
 	*faultStep
-	hasTurn bool               // whether it holds Table.turn
+	locked  bool               // whether it holds Table.deciding
 	surveys map[*Limits]Survey // so that each decision asks the peers only once
 	// refusal says why the latest answer was no.
 	refusal string
@@ -85,17 +85,17 @@ func (p *faultStep) newDecision() *limitDecision {
 }
 
 func (d *limitDecision) close() {
-	if d.hasTurn {
-		d.hasTurn = false
-		<-d.turn
+	if d.locked {
+		d.locked = false
+		<-d.deciding
 	}
 }
 
-// limits acquires Table.turn, unless the decision holds it already, and returns the active limits.
+// limits acquires Table.deciding, unless the decision holds it already, and returns the active limits.
 func (d *limitDecision) limits() []*Limits {
-	if !d.hasTurn {
-		d.turn <- struct{}{}
-		d.hasTurn = true
+	if !d.locked {
+		d.deciding <- struct{}{}
+		d.locked = true
 	}
 	return d.activeLimits()
 }
@@ -126,7 +126,9 @@ func (d *limitDecision) allowsRandom(faults ...chaos.Fault) bool {
 		return true
 	}
 	for _, l := range d.limits() {
-		if down := d.down.downOrRecovering(l.Recovery); len(phrase.Without(victims, down)) < len(victims) {
+		down := d.down.downOrRecovering(l.Recovery)
+		victimsStillUp := phrase.Without(victims, down)
+		if len(victimsStillUp) < len(victims) {
 			if d.refusal == "" {
 				d.refuse(l, "already down: %s", down)
 			}
@@ -208,7 +210,8 @@ func (d *limitDecision) ruleHoldsWithout(l *Limits, victims []string) bool {
 // once per decision.
 func (d *limitDecision) survey(l *Limits) (_ Survey, err error) {
 	if d.surveys[l] == nil {
-		d.surveys[l], err = l.Keeping(d.stepCtx, phrase.Without(d.crew.Present(), d.down.downOrRecovering(l.Recovery)))
+		up := phrase.Without(d.crew.Present(), d.down.downOrRecovering(l.Recovery))
+		d.surveys[l], err = l.Keeping(d.stepCtx, up)
 	}
 	return d.surveys[l], cmp.Or(err, context.Cause(d.stepCtx))
 }

@@ -148,7 +148,8 @@ func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecisio
 	defer release()
 	d.close()
 	for _, f := range allowed {
-		p.due, p.mustInject = p.due+1, p.mustInject || f.Kind != chaos.Sync // a sync is no fault
+		p.due++
+		p.mustInject = p.mustInject || f.Kind != chaos.Sync // a sync is no fault
 		p.injectAndSchedule(f)
 	}
 	return true
@@ -199,11 +200,13 @@ func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
 	case f.Kind == chaos.Stop && p.churn == nil:
 		// Other faults can block a graceful shutdown, so kill the process if it takes too long.
-		_, err = p.crew.InterruptStop(f.Peers[0], max(stopGrace, p.Length-p.elapsed(), f.For), chaos.KillOptions{Process: true})
+		killAfter := max(stopGrace, p.Length-p.elapsed(), f.For)
+		_, err = p.crew.InterruptStop(f.Peers[0], killAfter, chaos.KillOptions{Process: true})
 	default:
 		end, err = p.begin(ctx, f, true) // true: the fault comes from Play
 	}
-	if p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0 && len(chaos.Down(p.crew.Present(), f)) > 0 {
+	unlimited := p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0
+	if unlimited && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}
 	return end, err
@@ -247,7 +250,8 @@ func (p *faultStep) injectAndSchedule(f chaos.Fault) {
 		}
 		release := p.down.hold(chaos.Down(p.crew.Present(), f))
 		end, err := p.inject(ctx, withID)
-		if p.failOnError(f, err); end == nil {
+		p.failOnError(f, err)
+		if end == nil {
 			release()
 			return
 		}
@@ -286,10 +290,12 @@ func (l List) supply(ctx context.Context, p *faultStep) {
 	byTime := func(a, b chaos.Fault) int { return cmp.Compare(a.At, b.At) }
 	var moments [][]chaos.Fault // faults with the same time are one decision, as in chaos
 	for _, f := range slices.SortedStableFunc(slices.Values(l), byTime) {
-		switch f.At -= p.earlierRounds; {
+		f.At -= p.earlierRounds
+		last := len(moments) - 1
+		switch {
 		case f.At < 0 || p.Gate == nil && f.At >= p.Length: // it belongs to another round
-		case len(moments) > 0 && moments[len(moments)-1][0].At == f.At:
-			moments[len(moments)-1] = append(moments[len(moments)-1], f)
+		case last >= 0 && moments[last][0].At == f.At:
+			moments[last] = append(moments[last], f)
 		default:
 			moments = append(moments, []chaos.Fault{f})
 		}
@@ -297,7 +303,8 @@ func (l List) supply(ctx context.Context, p *faultStep) {
 	for _, faults := range moments {
 		// Without a gate, a fault that was due within Length still begins if the wait ends late.
 		over := p.sleepUntil(ctx, faults[0].At) != nil && (p.Gate != nil || p.stepCtx.Err() != nil)
-		if over || !p.injectAllowed(ctx, func(d *limitDecision) []chaos.Fault { return d.applyLimits(faults) }) {
+		withinLimits := func(d *limitDecision) []chaos.Fault { return d.applyLimits(faults) }
+		if over || !p.injectAllowed(ctx, withinLimits) {
 			for _, f := range faults {
 				p.skip(&p.skipped, f, "did not happen: the steps ended before its start time")
 			}

@@ -9,6 +9,7 @@ import (
 
 	"peerlab.example/peerlab/internal/chaos"
 	"peerlab.example/peerlab/internal/lib/phrase"
+	"peerlab.example/peerlab/internal/testcoord/crew"
 )
 
 // This file has the faults of disks, clocks and the bootstrap service. Such a target is in only one
@@ -25,13 +26,13 @@ type faultTarget struct {
 
 // faultStack has the active faults of one target. The last one applies.
 type faultStack struct {
-	// turn is the lock of the stack: send to acquire it, and receive to release it. It is a channel
-	// because a change may take time, and waiting for a mutex would stop virtual time.
-	turn chan struct{}
-	// layers are the faults, oldest first. A writer holds both turn and Table.mu.
+	// mu is the lock of the stack. It is a ChanMutex because a change may take time, and waiting
+	// for a sync.Mutex would stop virtual time.
+	mu crew.ChanMutex
+	// layers are the faults, oldest first. A writer holds both mu and Table.mu.
 	layers []*stackedFault
 	// syncs is how many syncs of the disk had been failed or delayed when the stack was last
-	// locked. turn guards it.
+	// locked. mu guards it.
 	syncs int
 }
 
@@ -96,17 +97,19 @@ func (t *Table) remove(ctx context.Context, of faultTarget, match func(*stackedF
 // change edits a stack, and applies its new top. If that fails, the stack gains nothing.
 func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stackedFault) []*stackedFault) (err error) {
 	s := t.lock(of)
-	defer func() { <-s.turn }()
+	defer s.mu.Unlock()
 	layers := edit(slices.Clone(s.layers))
-	was, is := top(s.layers), top(layers)
+	oldTop, newTop := top(s.layers), top(layers)
 	// The bootstrap service returns an error if it is stopped twice. That is the user's mistake
 	// only if two plain steps do it. If chaos or a "faults" block is involved, skip the second
 	// stop.
-	stopped := of.kind == chaos.Bootstrap && was.State == is.State && (was.played || is.played)
-	if was != is && !stopped {
-		err = t.apply(ctx, of, was, is)
+	sameState := of.kind == chaos.Bootstrap && oldTop.State == newTop.State
+	redundant := sameState && (oldTop.played || newTop.played)
+	if oldTop != newTop && !redundant {
+		err = t.apply(ctx, of, oldTop, newTop)
 	}
-	if err == nil || is == intact || slices.Contains(s.layers, is) {
+	onlyRemoves := newTop == intact || slices.Contains(s.layers, newTop)
+	if err == nil || onlyRemoves {
 		t.set(s, layers)
 	}
 	return err
@@ -126,16 +129,16 @@ func (t *Table) apply(ctx context.Context, of faultTarget, was, l *stackedFault)
 	}
 }
 
-// lock locks the stack of a target, and returns it. The caller unlocks it with <-s.turn.
+// lock locks the stack of a target, and returns it. The caller unlocks it with s.mu.Unlock.
 func (t *Table) lock(of faultTarget) *faultStack {
 	t.mu.Lock()
 	s := t.stacks[of]
 	if s == nil {
-		s = &faultStack{turn: make(chan struct{}, 1)}
+		s = &faultStack{mu: crew.NewChanMutex()}
 		t.stacks[of] = s
 	}
 	t.mu.Unlock()
-	s.turn <- struct{}{}
+	s.mu.Lock()
 	t.creditSyncs(of, s)
 	return s
 }
@@ -153,7 +156,7 @@ func (t *Table) Forget(kind chaos.Kind, names []string) {
 	for _, of := range repair.targets() {
 		s := t.lock(of)
 		t.set(s, nil)
-		<-s.turn
+		s.mu.Unlock()
 	}
 }
 
@@ -161,7 +164,7 @@ func (t *Table) Forget(kind chaos.Kind, names []string) {
 func (t *Table) restoreClock(ctx context.Context, name string) error {
 	of := faultTarget{chaos.Clock, name}
 	s := t.lock(of)
-	defer func() { <-s.turn }()
+	defer s.mu.Unlock()
 	if len(s.layers) == 0 || !t.crew.Runs(name) { // a corrupted peer may stay down
 		return nil
 	}
@@ -184,7 +187,11 @@ func (t *Table) hasTimedFault(of faultTarget) bool {
 func (t *Table) Pending() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.stalls.Load()+t.ending.Load() > 0 || slices.ContainsFunc(slices.Collect(maps.Values(t.stacks)), (*faultStack).timed)
+	if t.stalls.Load()+t.ending.Load() > 0 {
+		return true
+	}
+	stacks := slices.Collect(maps.Values(t.stacks))
+	return slices.ContainsFunc(stacks, (*faultStack).timed)
 }
 
 // each calls a function for each element, and returns all errors.

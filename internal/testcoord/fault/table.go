@@ -79,9 +79,9 @@ type Table struct {
 	config Config
 	claims *peerClaims
 	down   *downTracker
-	// turn is the lock for checking a fault against limits such as "at most 1 down". It is a
+	// deciding is the lock for checking a fault against limits such as "at most 1 down". It is a
 	// channel, because the check may query peers, and waiting for a mutex would stop virtual time.
-	turn           chan struct{}
+	deciding       chan struct{}
 	timers         sync.WaitGroup  // the goroutines that wait to end faults of the suite
 	lifetime       context.Context // ends with Close
 	close          context.CancelFunc
@@ -105,7 +105,7 @@ type Table struct {
 // New returns an empty table.
 func New(crew Crew, config Config) *Table {
 	t := &Table{
-		crew: crew, config: config, claims: newClaims(), turn: make(chan struct{}, 1),
+		crew: crew, config: config, claims: newClaims(), deciding: make(chan struct{}, 1),
 		down:   newDownTracker(crew),
 		stacks: map[faultTarget]*faultStack{}, spent: map[record.Place]time.Duration{}, rounds: map[string]int{},
 	}
