@@ -77,9 +77,14 @@ func (f *stepRunner) failedPeers() []string {
 	return f.names
 }
 
+// failureText returns the lines and the error of the current step as one text.
+func (f *stepRunner) failureText() string {
+	return strings.Join(append(f.rec.Lines(), f.rec.Err), "\n")
+}
+
 // initHint returns advice if the current step has failed because a restarted peer has not run init.
 func (f *stepRunner) initHint() string {
-	said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n")
+	said := f.failureText()
 	peers := slices.DeleteFunc(slices.Clone(f.failedPeers()), func(peer string) bool { return !f.coord.LacksInit(peer) })
 	if len(peers) == 0 || !strings.Contains(said, app.ErrNotStarted.Error()) {
 		return ""
@@ -106,7 +111,8 @@ func (f *stepRunner) programHint(e record.Explanation) string {
 		return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, suite.IsCode)
 	}
 	suspects := slices.DeleteFunc(slices.Clone(e.Peers), hasNoScript)
-	if said := strings.Join(append(f.rec.Lines(), f.rec.Err), "\n"); regexp.MustCompile(`(?i)\bfile|not found`).MatchString(said) {
+	missingFile := regexp.MustCompile(`(?i)\bfile|not found`)
+	if missingFile.MatchString(f.failureText()) {
 		suspects = append(suspects, f.coord.Record().FailedSince(f.rec.Start)...)
 	}
 	return f.coord.opt.ProgramHint(suspects)
@@ -116,7 +122,8 @@ func (f *stepRunner) programHint(e record.Explanation) string {
 func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanation {
 	run := c.Record()
 	moment := fail.moment(run)
-	out := c.Facts(run, moment, slices.Compact(slices.Sorted(slices.Values(peers))))
+	distinctPeers := slices.Compact(slices.Sorted(slices.Values(peers)))
+	out := c.Facts(run, moment, distinctPeers)
 	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
 	if fail.evidence != nil && fail.evidence.Loss != nil && c.Missed() == 0 {
 		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)

@@ -47,7 +47,8 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 			return err
 		}
 		now.LeftOut.Add("peers without an earlier value", f.countNewPeers(a, before))
-		v, waited := checkAgainstBaseline(a, before, now, silent, slack), f.coord.Now()-began
+		v := checkAgainstBaseline(a, before, now, silent, slack)
+		waited := f.coord.Now() - began
 		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a restart does not hide a high rate
 			v = f.coord.accountForRestarts(v, before, now)
 		}
@@ -55,7 +56,8 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 			v.Warnings = slices.Concat(before.Warnings, now.Warnings)
 			return f.applyVerdict(v)
 		}
-		if err := sleep.For(ctx, min(max(time.Second, waited/4), a.Limit.V-waited)); err != nil {
+		pause, timeLeft := max(time.Second, waited/4), a.Limit.V-waited
+		if err := sleep.For(ctx, min(pause, timeLeft)); err != nil {
 			return err
 		}
 	}
@@ -125,7 +127,9 @@ func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) 
 	if err != nil || !which.All || which.Any > 0 {
 		return 0
 	}
-	return len(phrase.Without(which.Of(f.coord.Present()), phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })))
+	selected := which.Of(f.coord.Present())
+	measured := phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })
+	return len(phrase.Without(selected, measured))
 }
 
 // accountForRestarts adjusts a passed leak check, because a restart hides a leak. The check is
@@ -133,16 +137,18 @@ func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) 
 // two measurements.
 func (c *Coordinator) accountForRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
 	var restarted []string
-	latest, aged := byPeer(before.Samples), false
+	baselines := byPeer(before.Samples)
+	anyOldEnough := false
 	for _, s := range now.Samples {
-		up, since := c.Uptime(s.Peer), c.Now()-latest[s.Peer].To
+		up := c.Uptime(s.Peer)
+		sinceBaseline := c.Now() - baselines[s.Peer].To
 		age := up.Total - up.Earlier
-		aged = aged || 10*age >= since
-		if up.Starts > 1 && age < since {
+		anyOldEnough = anyOldEnough || 10*age >= sinceBaseline
+		if up.Starts > 1 && age < sinceBaseline {
 			restarted = append(restarted, s.Peer)
 		}
 	}
-	if !aged {
+	if !anyOldEnough {
 		return record.InconclusiveVerdict("all peers have only just restarted; let them run for longer")
 	}
 	if len(restarted) > 0 {

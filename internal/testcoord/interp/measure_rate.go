@@ -24,13 +24,13 @@ func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 	if f.names, err = f.ratePeers(); err != nil {
 		return err
 	}
-	away := f.coord.peersDownByFault(f.names)
+	downAtStart := f.coord.peersDownByFault(f.names)
 	m, err := f.takeRate(ctx, r)
 	if err != nil {
 		return err
 	}
 	f.coord.addMeasure(m)
-	if m.Count == 0 && len(away)+len(f.coord.peersDownByFault(f.names)) == 0 {
+	if m.Count == 0 && len(downAtStart)+len(f.coord.peersDownByFault(f.names)) == 0 {
 		return f.applyVerdict(record.InconclusiveVerdict(m.Why))
 	}
 	f.trace.Detail("%s", m)
@@ -39,14 +39,17 @@ func (f *stepRunner) runRate(ctx context.Context, r *suite.Rate) (err error) {
 
 // takeRate measures the rate at the peers of the stepRunner.
 func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measure, error) {
-	counters, atRisk := make([]*counterSampler, len(f.names)), f.onLiveChange != nil || f.coord.suite.ChangesLab()
+	counters := make([]*counterSampler, len(f.names))
+	interactive := f.onLiveChange != nil // at the prompt, the user may kill a peer at any time
+	mayBeKilled := interactive || f.coord.suite.ChangesLab()
 	err := f.forEachPeer(func(_ *stepRunner, i int) error {
 		bound, err := words.BindAll(r, f.varsAt(f.names[i]))
 		if err != nil {
 			return err
 		}
 		counters[i] = &counterSampler{
-			coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V, atRisk: atRisk,
+			coord: f.coord, peer: f.names[i], metric: bound.Metric.V, length: bound.Length.V,
+			mayBeKilled: mayBeKilled,
 		}
 		return counters[i].begin(ctx)
 	})
@@ -57,7 +60,8 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 	if err := f.forEachPeer(func(_ *stepRunner, i int) error { return counters[i].follow(ctx) }); err != nil {
 		return record.Measure{}, err
 	}
-	counters = slices.DeleteFunc(counters, func(c *counterSampler) bool { return f.coord.Uptime(c.peer).Starts == 0 }) // not added yet
+	neverStarted := func(c *counterSampler) bool { return f.coord.Uptime(c.peer).Starts == 0 }
+	counters = slices.DeleteFunc(counters, neverStarted)
 	m := measure.Rate(r.Name, phrase.Each(counters, func(c *counterSampler) *measure.Growth { return c.growth }))
 	m.Bytes = strings.Contains(r.Metric.V.Name, "_bytes_") // Prometheus puts the unit into the name
 	var unlisted []expect.Sample
@@ -73,7 +77,9 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 // ratePeers returns the peers at which to measure. "all" includes the peers that are down, and
 // those that a later step may add, because they may run before the measurement ends.
 func (f *stepRunner) ratePeers() ([]string, error) {
-	if which, err := f.step.Peers.Bind(f.vars); err == nil && which.All && which.Any == 0 {
+	which, err := f.step.Peers.Bind(f.vars)
+	picksAtRandom := which.Any != 0 // Any is the number of peers to pick
+	if err == nil && which.All && !picksAtRandom {
 		return which.Of(f.coord.Names()), nil
 	}
 	return f.rulePeers()
@@ -85,8 +91,9 @@ type counterSampler struct {
 	peer   string
 	metric expect.Metric
 	length time.Duration
-	atRisk bool // whether the suite may end the peer
-	growth *measure.Growth
+	// mayBeKilled is set if a step or a fault may end the peer during the measurement.
+	mayBeKilled bool
+	growth      *measure.Growth
 	// unlisted is set if the latest reading is 0 only because the peer does not list the counter.
 	unlisted bool
 }
@@ -121,14 +128,15 @@ func (c *counterSampler) follow(ctx context.Context) error {
 	return nil
 }
 
-// pause returns the time until the next reading. Reading the counter just before a kill would delay
-// the kill, so whatever a process counts after its last reading is lost. The pause grows with the
-// age of the process, so that long measurements stay cheap.
+// pause returns the time until the next reading. A kill loses whatever the process has counted
+// since its last reading, and one more reading just before the kill would delay it. So a peer that
+// may be killed is read more often. The pause grows with the age of the process, so that long
+// measurements stay cheap.
 func (c *counterSampler) pause() time.Duration {
 	switch {
 	case c.metered():
 		return c.length
-	case c.atRisk:
+	case c.mayBeKilled:
 		return max(time.Second, c.growth.Unbroken()/10)
 	}
 	return max(time.Second, c.growth.Unbroken()) // only to notice if the counter falls
@@ -152,14 +160,15 @@ func (c *counterSampler) ask(ctx context.Context) (measure.Reading, error) {
 	limit := c.coord.opt.StepTimeout
 	ctx, stop := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%s has not answered within %s", c.peer, limit))
 	defer stop()
-	life := c.coord.Uptime(c.peer).Starts
+	startsBefore := c.coord.Uptime(c.peer).Starts
 	reply, answered := c.coord.Query(ctx, c.peer, c.metric.Question(), "")
 	up, got := c.coord.Uptime(c.peer), c.metric.Read(reply)
 	r := measure.Reading{At: c.coord.Now(), Uptime: up.Total, Life: up.Starts, Began: up.Earlier, Value: got.Sum}
-	r.Known = answered && got.HasValue() && up.Starts == life
+	restarted := up.Starts != startsBefore
+	r.Known = answered && got.HasValue() && !restarted
 	c.unlisted = r.Known && got.Unlisted
 	switch {
-	case r.Known, up.Starts != life, !c.coord.Awake(c.peer):
+	case r.Known, restarted, !c.coord.Awake(c.peer):
 		return r, nil
 	case answered:
 		return r, fmt.Errorf("cannot read the metrics of %s: %s", c.peer, phrase.Clean(cmp.Or(got.Err, "there is no "+c.metric.Text)))

@@ -51,7 +51,8 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	}
 	// In these cases, the cache cannot be used. It takes all events of the run to align real
 	// clocks, and to pair the sending of a traced message with its arrival.
-	if len(more) > 0 || m.UsesTraced() || c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure {
+	alignsClocks := c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure
+	if len(more) > 0 || m.UsesTraced() || alignsClocks {
 		return m.Compute(run, c.began, check), lost
 	}
 	return c.measureNew(m, run, check), lost
@@ -62,9 +63,9 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 // Due, the time until which to wait for them.
 func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Measurement) {
 	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
-	earlier, ok := stored.(closedMeasure)
-	ok = ok && earlier.events <= len(run.Events)
-	if ok {
+	earlier, cached := stored.(closedMeasure)
+	usesCache := cached && earlier.events <= len(run.Events)
+	if usesCache {
 		rest := *run
 		rest.Events = run.Events[earlier.events:]
 		t = m.Compute(&rest, c.began, check)
@@ -72,9 +73,9 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 			c.closedMeasures.Store(m.Name, earlier)
 			return measure.Measurement{Due: t.Due}
 		}
-		t, ok = earlier.Continued(t)
+		t, usesCache = earlier.Continued(t)
 	}
-	if !ok {
+	if !usesCache {
 		t = m.Compute(run, c.began, check)
 	}
 	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Warnings) == 0 {
