@@ -152,7 +152,8 @@ func (n *Node) next() [][]byte {
 // Write receives output of the program. Lines may arrive in pieces.
 func (n *Node) Write(b []byte) (int, error) {
 	for part := range bytes.Lines(b) {
-		n.line = append(n.line, part[:min(len(part), maxLine+1-len(n.line))]...)
+		room := maxLine + 1 - len(n.line) // one byte more shows that the line is too long
+		n.line = append(n.line, part[:min(len(part), room)]...)
 		whole := bytes.HasSuffix(part, []byte("\n"))
 		if len(n.line) > maxLine {
 			n.wire.WarnOnce("%s wrote a line of more than %d MB to stdout, which is ignored", n.name, maxLine>>20)
@@ -178,8 +179,9 @@ func (n *Node) receive(line []byte) {
 	if err != nil {
 		var repaired bool
 		m, repaired = n.repair(line)
-		if !repaired || !n.wire.Tolerates(n.name, SuchAs(fmt.Sprintf("an invalid message (%v)", err), excerpt(line))) {
-			n.wire.WarnOnce("%s wrote to stdout %v", n.name, SuchAs(fmt.Sprintf("a line that is not a valid message (%v)", err), excerpt(line)))
+		describe := func(what string) error { return SuchAs(fmt.Sprintf("%s (%v)", what, err), excerpt(line)) }
+		if !repaired || !n.wire.Tolerates(n.name, describe("an invalid message")) {
+			n.wire.WarnOnce("%s wrote to stdout %v", n.name, describe("a line that is not a valid message"))
 			return
 		}
 	}
