@@ -38,7 +38,8 @@ func (w *counter) begin(context.Context) *record.Verdict {
 		used = true
 		sum += certainDelta(o, *add.Delta, &w.uncertainAdds)
 	}
-	if w.starts = []int{sum}; used {
+	w.starts = []int{sum}
+	if used {
 		w.each(func(c *client) { c.do(newRequestFor[int]("value", "read", nil)) })
 	}
 	for _, o := range w.ops {
@@ -49,10 +50,10 @@ func (w *counter) begin(context.Context) *record.Verdict {
 	return nil
 }
 
-// certainDelta returns what an addition has certainly added, and appends it to doubt if that is unknown.
-func certainDelta(o record.Operation, delta int, doubt *[]int) int {
+// certainDelta returns what an addition has certainly added, and appends it to uncertain if that is unknown.
+func certainDelta(o record.Operation, delta int, uncertain *[]int) int {
 	if o.Outcome == record.OutcomeUnknown {
-		*doubt = append(*doubt, delta)
+		*uncertain = append(*uncertain, delta)
 	}
 	if o.Passed() {
 		return delta
@@ -65,7 +66,8 @@ func subsetSums(numbers []int) func(sum int) bool {
 	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
 	for _, n := range numbers {
 		least += min(n, 0)
-		sums.Or(sums, new(big.Int).Lsh(sums, uint(max(n, -n))))
+		shifted := new(big.Int).Lsh(sums, uint(max(n, -n)))
+		sums.Or(sums, shifted)
 	}
 	return func(sum int) bool { return sum-least >= 0 && sums.Bit(sum-least) == 1 }
 }
@@ -81,13 +83,13 @@ func (w *counter) final(_ context.Context, c *client) { c.do(newRequestFor[int](
 
 // expected returns the sum of all certain additions, and a function that reports whether a final count is right.
 func (w *counter) expected() (sum int, right func(count int) bool) {
-	added, doubt := 0, slices.Clone(w.uncertainAdds)
+	added, uncertain := 0, slices.Clone(w.uncertainAdds)
 	for _, o := range w.ops {
 		if o.Type == "add" {
-			added += certainDelta(o.Operation, o.number("delta"), &doubt)
+			added += certainDelta(o.Operation, o.number("delta"), &uncertain)
 		}
 	}
-	possible := subsetSums(doubt)
+	possible := subsetSums(uncertain)
 	return w.starts[len(w.starts)-1] + added, func(count int) bool {
 		return slices.ContainsFunc(w.starts, func(start int) bool { return possible(count - start - added) })
 	}

@@ -120,7 +120,8 @@ func (w *kafka) final(ctx context.Context, c *client) {
 	highest := offsets{}
 	for _, o := range w.beforeFinalRound {
 		for _, e := range entriesOf(o) {
-			highest[e.key], c.offsets[e.key] = max(highest[e.key], e.offset), 0
+			highest[e.key] = max(highest[e.key], e.offset)
+			c.offsets[e.key] = 0
 		}
 	}
 	left := func() (n int) {
@@ -148,7 +149,11 @@ func (w *kafka) final(ctx context.Context, c *client) {
 // converged reports whether the final phase has read all logs to their end at some node or, in a
 // strict suite, at each node that must answer.
 func (w *kafka) converged() bool {
-	return len(w.complete) > 0 && (!w.Strict || len(w.mustShowFinalWrite(slices.Collect(maps.Keys(w.complete)))) == 0)
+	if len(w.complete) == 0 {
+		return false
+	}
+	complete := slices.Collect(maps.Keys(w.complete))
+	return !w.Strict || len(w.mustShowFinalWrite(complete)) == 0
 }
 
 // noteBehind notes the nodes at which the final polls did not get all messages.
@@ -287,9 +292,10 @@ func (w *kafka) checkCommits(found mistakes) {
 // checkMessages finds messages that were lost, or are in several places, or were read although sending
 // them had failed. It returns the messages of each key by their offsets.
 func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[string]map[int]string {
-	// logs has the message at each offset, places the offset of each message, polled the messages
-	// that a poll returned, and last the highest polled offset of each key.
-	logs, places, polled, last := map[string]map[int]string{}, map[message]int{}, map[message]bool{}, offsets{}
+	logs := map[string]map[int]string{}
+	offsetOf := map[message]int{}
+	polled := map[message]bool{}
+	highestPolled := offsets{}
 	for _, o := range w.ops {
 		for _, e := range entriesOf(o) {
 			if logs[e.key] == nil {
@@ -298,14 +304,15 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			if old, ok := logs[e.key][e.offset]; ok && old != e.msg {
 				found.add(o, "one offset for two messages", "offset %d of key %s has %s and, at %s, %s", e.offset, e.key, old, o.Peer, e.msg)
 			}
-			if old, ok := places[e.message]; ok && old != e.offset {
+			if old, ok := offsetOf[e.message]; ok && old != e.offset {
 				found.add(o, "one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d", e.msg, e.key, old, o.Peer, e.offset)
 			}
-			logs[e.key][e.offset], places[e.message] = e.msg, e.offset
+			logs[e.key][e.offset], offsetOf[e.message] = e.msg, e.offset
 			if o.Type == "send" {
 				continue
 			}
-			polled[e.message], last[e.key] = true, max(last[e.key], e.offset)
+			polled[e.message] = true
+			highestPolled[e.key] = max(highestPolled[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
 				w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
@@ -319,7 +326,7 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 				continue
 			}
 			kind := "lost messages"
-			if e.offset > last[e.key] {
+			if e.offset > highestPolled[e.key] {
 				kind = "unseen messages"
 			}
 			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, formatTime(o.End))
