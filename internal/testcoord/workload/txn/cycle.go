@@ -10,16 +10,25 @@ import (
 // the kinds of its edges decide which isolation levels forbid it. The edges are Adya's: ww
 // (overwrote), wr (read from) and rw (missed a write), and also the order of real time and of a
 // client's session. A "set" is a strongly connected component, and a "state" is a node of the
-// search; state/2 is its transaction.
+// search, which stands for one transaction.
+
+// Each transaction has two states: a normal one, and one for having been reached by an rw edge.
+func normalState(txn int) int  { return 2 * txn }
+func stateAfterRW(txn int) int { return 2*txn + 1 }
+func isAfterRW(state int) bool { return state%2 == 1 }
+func txnOfState(state int) int { return state / 2 }
+
+// noState is where an edge leads that the search must not follow.
+const noState = -1
 
 // findCycles reports one cycle from each strongly connected component of the dependency graph at a
 // level. It skips components that contain a transaction from a cycle of a weaker level.
 func (c *checker) findCycles(level Level) {
 	s := &cycleSearch{checker: c, level: level}
 	for _, set := range s.stronglyConnected() {
-		known := slices.ContainsFunc(set, func(state int) bool { return c.inCycle[state/2] })
+		known := slices.ContainsFunc(set, func(state int) bool { return c.inCycle[txnOfState(state)] })
 		for _, state := range set {
-			c.inCycle[state/2] = true
+			c.inCycle[txnOfState(state)] = true
 		}
 		if !known {
 			c.addCycle(level, s.shortest(set))
@@ -88,11 +97,10 @@ func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
 	c.add(kind, txns, "%s\n%s", strings.Join(lines, "\n"), conclusion)
 }
 
-// cycleSearch finds the cycles that a level forbids. It walks over states instead of transactions,
-// and the normal state of transaction t is 2*t.
+// cycleSearch finds the cycles that a level forbids. It walks over states instead of transactions.
 //
 // Snapshot isolation allows cycles with two consecutive rw edges (anti-dependencies). So at that
-// level, an rw edge leads to the state 2*t+1, from which the search follows no further rw edge.
+// level, an rw edge leads to a separate state, from which the search follows no further rw edge.
 type cycleSearch struct {
 	*checker
 	level Level
@@ -100,18 +108,18 @@ type cycleSearch struct {
 	set   []int          // by state: the number of its set, or 0
 }
 
-// follow returns the state to which an edge leads, or -1 if the search must not follow it.
+// follow returns the state to which an edge leads, or noState if the search must not follow it.
 func (s *cycleSearch) follow(state int, e edge) int {
 	switch {
 	case reasons[e.dependencyKind].level > s.level && e.dependencyKind != s.order,
 		s.level == ReadUncommitted && s.txns[e.to].Outcome != OK:
-		return -1
+		return noState
 	case s.level != SnapshotIsolation || e.dependencyKind != rw:
-		return 2 * e.to
-	case state%2 == 1:
-		return -1
+		return normalState(e.to)
+	case isAfterRW(state):
+		return noState
 	}
-	return 2*e.to + 1
+	return stateAfterRW(e.to)
 }
 
 // stronglyConnected returns the strongly connected components with two or more states, by Tarjan's
@@ -127,12 +135,12 @@ func (s *cycleSearch) stronglyConnected() (sets [][]int) {
 		number, first := visits, len(open)
 		low[state] = number
 		open = append(open, state)
-		for _, e := range s.graph[state/2] {
+		for _, e := range s.graph[txnOfState(state)] {
 			to := s.follow(state, e)
-			if to >= 0 && low[to] == 0 {
+			if to != noState && low[to] == 0 {
 				visit(to)
 			}
-			if to >= 0 && s.set[to] == 0 {
+			if to != noState && s.set[to] == 0 {
 				low[state] = min(low[state], low[to])
 			}
 		}
@@ -194,13 +202,13 @@ func (s *cycleSearch) cycle(start, limit int) *visit {
 	queue := []*visit{{state: start}}
 	for ; len(queue) > 0 && queue[0].length+1 < limit; queue = queue[1:] {
 		v := queue[0]
-		for _, e := range s.graph[v.state/2] {
+		for _, e := range s.graph[txnOfState(v.state)] {
 			to := s.follow(v.state, e)
-			if to < 0 || s.set[to] != s.set[start] || seen[to] {
+			if to == noState || s.set[to] != s.set[start] || seen[to] {
 				continue
 			}
 			seen[to] = true
-			next := &visit{to, v.length + 1, v, e}
+			next := &visit{state: to, length: v.length + 1, before: v, edge: e}
 			if to == start {
 				return next
 			}

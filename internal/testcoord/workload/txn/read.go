@@ -21,8 +21,9 @@ func (c *checker) checkOwn(t int) {
 		case "w":
 			now = state{[]int{s.Value}, true}
 		default:
-			unknown := len(s.Read) - len(now.value)
-			if unknown < 0 || now.whole && unknown > 0 || !slices.Equal(s.Read[unknown:], now.value) {
+			prefixLen := len(s.Read) - len(now.value) // the values before those that are known
+			wrongLength := prefixLen < 0 || now.whole && prefixLen > 0
+			if wrongLength || !slices.Equal(s.Read[prefixLen:], now.value) {
 				want := values(now.value)
 				if !now.whole {
 					want = "a list that ends with " + want
@@ -55,12 +56,12 @@ func (c *checker) checkReads(t int) (reads []*read) {
 		// If the last value comes from another transaction that wrote to the key again later, this
 		// read saw an intermediate state.
 		foreign := last != nil && last.txn != t && last.txn != nobody
-		early := foreign && last.step != lastWrite(c.txns[last.txn].Steps, s.Key)
-		if early {
+		intermediate := foreign && last.step != lastWrite(c.txns[last.txn].Steps, s.Key)
+		if intermediate {
 			c.add("G1b", []int{last.txn, t}, "T%d read %d from key %s, but T%d wrote another value there later",
 				t, last.Value, s.Key, last.txn)
 		}
-		if k.register && (early || !firstUse(steps, i)) {
+		if k.register && (intermediate || !firstUse(steps, i)) {
 			continue // as in Elle, such reads show no order
 		}
 		reads = append(reads, r)
