@@ -73,7 +73,8 @@ func (f *frame) makeValue(e *ast.CallExpr) value {
 	f.checkUsage(e, len(e.Args) > 0, needs)
 	t, sizes := f.resolveType(e.Args[0], nil), e.Args[1:]
 	isSlice := t.Kind() == reflect.Slice && (len(sizes) == 1 || len(sizes) == 2)
-	f.checkUsage(e, isSlice || (t.Kind() == reflect.Map || t.Kind() == reflect.Chan) && len(sizes) <= 1, needs)
+	isMapOrChan := (t.Kind() == reflect.Map || t.Kind() == reflect.Chan) && len(sizes) <= 1
+	f.checkUsage(e, isSlice || isMapOrChan, needs)
 	var length, capacity int
 	for i, size := range f.list(sizes, func(int) reflect.Type { return nil }) {
 		capacity = f.toCount(sizes[i], size)
@@ -111,7 +112,8 @@ func (f *frame) newVariable(e ast.Expr) value {
 
 func (f *frame) appendElements(e *ast.CallExpr) value {
 	const needs = "a slice, and then elements or one slice with ..."
-	f.checkUsage(e, len(e.Args) == 2 || len(e.Args) > 0 && !e.Ellipsis.IsValid(), needs)
+	listsElements := len(e.Args) > 0 && !e.Ellipsis.IsValid()
+	f.checkUsage(e, listsElements || len(e.Args) == 2, needs)
 	slice := f.concrete(e.Args[0])
 	f.checkUsage(e, slice.Kind() == reflect.Slice, needs)
 	elemType := slice.Type().Elem()
@@ -155,7 +157,7 @@ func (f *frame) deleteKey(e *ast.CallExpr) {
 	f.checkUsage(e, m.Kind() == reflect.Map, needs)
 	key := f.evalAs(e.Args[1], m.Type().Key())
 	f.awaitPrinting(e)
-	m.SetMapIndex(key, value{})
+	m.SetMapIndex(key, value{}) // the zero Value deletes the key
 }
 
 // minOrMax evaluates min if op is <, and max if op is >.

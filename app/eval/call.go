@@ -18,7 +18,8 @@ func (f *frame) call(e *ast.CallExpr, count int) []value {
 	if last < 0 || count == len(results) || !isError(typeOf(results[last])) {
 		return results
 	}
-	if err, _ := reflect.TypeAssert[error](results[last]); !results[last].IsNil() {
+	err, _ := reflect.TypeAssert[error](results[last])
+	if !results[last].IsNil() {
 		defer f.locatePanic(e)
 		// If err holds a nil pointer, its Error method panics. Provoke that here, where it is
 		// recovered.
@@ -61,7 +62,8 @@ func (f *frame) allResults(e *ast.CallExpr) (results []value) {
 	f.unlocked(func() { results = call(args) })
 	// If the user has interrupted the line during the call, and the application still runs, save a
 	// result that may need closing in a variable.
-	if f.line.abandoned && f.appCtx.Err() == nil && len(results) > 0 && isHandle(results[0]) {
+	interrupted := f.line.abandoned && f.appCtx.Err() == nil
+	if interrupted && len(results) > 0 && isHandle(results[0]) {
 		f.saveLateResult(e, results[0])
 	}
 	f.checkAborted()
@@ -119,11 +121,15 @@ func (f *frame) arguments(e *ast.CallExpr, t reflect.Type) (args []value) {
 	if len(e.Args) < len(params) {
 		written = slices.DeleteFunc(slices.Clone(params), func(p reflect.Type) bool { return p == contextType })
 	}
-	given, used := f.operands(e, written), 0
+	given := f.operands(e, written)
+	used := 0 // how many of the given values already have a parameter
+	// If the code gives a value for every parameter, it has omitted no context, so nil can be one.
+	nilIsContext := len(given) >= len(params)
+	nextIsContext := func() bool { return used < len(given) && isContext(given[used], nilIsContext) }
 	position := func() ast.Node { return e.Args[min(used, len(e.Args)-1)] }
 	for _, param := range params {
 		switch {
-		case param == contextType && (used == len(given) || !isContext(given[used], len(given) >= len(params))):
+		case param == contextType && !nextIsContext():
 			args = append(args, f.context())
 		case used == len(given):
 			panic(f.errorf(&ast.Ident{NamePos: e.Rparen}, "not enough arguments for %s", typeText(t)))

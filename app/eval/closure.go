@@ -69,9 +69,11 @@ func (c *closure) fits(t reflect.Type) bool {
 	same := func(p parameter, want reflect.Type) bool {
 		return p.typeExpr == nil || c.definedIn.resolveType(p.typeExpr, want) == want
 	}
+	if t.Kind() != reflect.Func || !slices.EqualFunc(inputsOf(c.literal), slices.Collect(t.Ins()), same) {
+		return false
+	}
 	results := parametersOf(c.literal.Type.Results)
-	return t.Kind() == reflect.Func && slices.EqualFunc(inputsOf(c.literal), slices.Collect(t.Ins()), same) &&
-		(results == nil || slices.EqualFunc(results, slices.Collect(t.Outs()), same))
+	return results == nil || slices.EqualFunc(results, slices.Collect(t.Outs()), same)
 }
 
 // callClosure calls a literal from interpreted code.
@@ -93,7 +95,8 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 	if c.literal.Type.Results == nil {
 		return c.run(f.line, nil, args)
 	}
-	return c.run(f.line, c.definedIn.resolveType(&ast.FuncType{Results: c.literal.Type.Results}, nil), args)
+	resultsOnly := c.definedIn.resolveType(&ast.FuncType{Results: c.literal.Type.Results}, nil)
+	return c.run(f.line, resultsOnly, args)
 }
 
 // run runs the body as a part of the line l. t is a function type that gives the types of the
@@ -112,12 +115,16 @@ func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	for i, p := range inputsOf(c.literal) {
 		f.define(p.name, args[i])
 	}
-	results, named := zeroResults(t, nil), false
+	results := zeroResults(t, nil)
+	hasNamedResults := false
 	for i, p := range parametersOf(c.literal.Type.Results) {
 		if p.name != "_" {
-			f.locals, named = &local{p.name, results[i], f.locals}, true
+			f.locals = &local{name: p.name, variable: results[i], previous: f.locals}
+			hasNamedResults = true
 		}
 	}
+	onlyError := len(results) == 1 && returnsError(t)
+	mustReturnValues := len(results) > 0 && !onlyError && !hasNamedResults
 	var values []value
 	var jump token.Token
 	err := f.catch(c.literal, func() { values, jump = f.statements(c.literal.Body.List) })
@@ -130,7 +137,7 @@ func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 		return zeroResults(t, err)
 	case jump == token.RETURN && len(values) > 0:
 		return values
-	case !named && (len(results) > 1 || len(results) == 1 && !returnsError(t)):
+	case mustReturnValues:
 		panic(f.errorf(&ast.Ident{NamePos: c.literal.Body.Rbrace}, "missing return of a %s", typeText(t.Out(0))))
 	}
 	return results
@@ -194,11 +201,13 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 		if l == nil {
 			var end func()
 			l, end = in.beginLine(nil)
-			if l.passedBy = passedBy; passedBy.userWaiting() {
+			l.passedBy = passedBy
+			if passedBy.userWaiting() {
 				// Setting ctxUsed keeps the context of passedBy alive when that line ends normally.
 				// So only its interruption or failure aborts the callback.
 				passedBy.ctxUsed = true
-				defer context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })()
+				detach := context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })
+				defer detach()
 			}
 			defer end()
 			defer in.reportFailure(l)

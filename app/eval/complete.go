@@ -24,7 +24,9 @@ const cursor = "_cursor_"
 // Complete offers names for the end of code. It follows only types, and calls nothing, because callers
 // without the permission to run code can ask for it.
 func (in *interpreter) Complete(code string) (offers []app.Suggestion, start int) {
-	before := strings.TrimRightFunc(code, func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) })
+	inName := func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
+	before := strings.TrimRightFunc(code, inName)
+	unfinishedName := code[len(before):]
 	whole, body := parseUnfinished(before + cursor)
 	if body == nil {
 		return nil, len(before)
@@ -33,13 +35,14 @@ func (in *interpreter) Complete(code string) (offers []app.Suggestion, start int
 	defer in.mu.Unlock()
 	c := &completer{frame: &frame{interpreter: in, code: whole}, scope: typesByName{}, offers: map[string]string{}}
 	for name, v := range in.globals {
-		if c.scope[name] = v.Type(); dynamic(v).IsValid() {
+		c.scope[name] = v.Type()
+		if dynamic(v).IsValid() {
 			c.scope[name] = dynamic(v).Type()
 		}
 	}
 	c.visit(body, nil)
 	for _, name := range slices.Sorted(maps.Keys(c.offers)) {
-		if strings.HasPrefix(name, code[len(before):]) {
+		if strings.HasPrefix(name, unfinishedName) {
 			offers = append(offers, app.Suggestion{Text: name, Description: c.offers[name]})
 		}
 	}
@@ -55,15 +58,18 @@ func parseUnfinished(code string) (whole string, body *ast.BlockStmt) {
 	for _, tok, _ := s.Scan(); tok != token.EOF && len(closers) < maxNesting; _, tok, _ = s.Scan() {
 		switch tok {
 		case token.LPAREN, token.LBRACK, token.LBRACE:
-			closers = (tok - token.LPAREN + token.RPAREN).String() + closers
+			closer := tok - token.LPAREN + token.RPAREN // package token lists ( [ { and ) ] } in the same order
+			closers = closer.String() + closers
 		case token.RPAREN, token.RBRACK, token.RBRACE:
 			closers = strings.TrimPrefix(closers, tok.String())
 		}
 	}
 	endings := []string{closers}
 	for i := range len(closers) + 1 {
-		endings = append(endings, closers[:i]+"{}"+closers[i:], closers[:i]+";_{}"+closers[i:],
-			closers[:i]+";{}"+closers[i:], closers[:i]+";;{}"+closers[i:])
+		// These finish "if x", "if x := y", "for i := 0; x" and "for i := x".
+		for _, block := range []string{"{}", ";_{}", ";{}", ";;{}"} {
+			endings = append(endings, closers[:i]+block+closers[i:])
+		}
 	}
 	for _, ending := range endings {
 		if body, err := parse(code + ending); err == nil {
@@ -129,7 +135,8 @@ func (c *completer) infer(n ast.Node, hint reflect.Type) []reflect.Type {
 		return []reflect.Type{c.composite(n, hint)}
 	case *ast.IndexExpr:
 		c.visit(n.Index, nil)
-		return partsOf(pointee(c.typeOf(n.X)))[:1]
+		container := pointee(c.typeOf(n.X))
+		return partsOf(container)[:1] // the type of its elements
 	case *ast.UnaryExpr:
 		if n.Op == token.ARROW {
 			return partsOf(c.typeOf(n.X))
@@ -210,7 +217,8 @@ func (c *completer) call(e *ast.CallExpr) (results []reflect.Type) {
 		}
 		t := c.visit(arg, hint)[0]
 		given = append(given, t)
-		if !t.Implements(contextType) && nameOf(arg) != "ctx" && len(params) > 1 {
+		passesContext := t.Implements(contextType) || nameOf(arg) == "ctx"
+		if !passesContext && len(params) > 1 { // the last parameter stays, because it may be variadic
 			params = params[1:]
 		}
 	}
@@ -285,7 +293,8 @@ func (c *completer) assignment(s *ast.AssignStmt) {
 func (c *completer) define(names []ast.Expr, types []reflect.Type) {
 	for i, e := range names {
 		if name := nameOf(e); name != "" && name != "_" {
-			if c.scope[name] = anyType; i < len(types) {
+			c.scope[name] = anyType
+			if i < len(types) {
 				c.scope[name] = types[i]
 			}
 		}

@@ -67,7 +67,9 @@ func (f *frame) pair(e ast.Expr) *ast.KeyValueExpr {
 func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 	given := map[string]bool{}
 	for i, element := range e.Elts {
-		if _, keyed := e.Elts[0].(*ast.KeyValueExpr); !keyed && len(e.Elts) == v.NumField() && v.Field(i).CanSet() {
+		_, keyed := e.Elts[0].(*ast.KeyValueExpr)
+		positional := !keyed && len(e.Elts) == v.NumField()
+		if positional && v.Field(i).CanSet() {
 			v.Field(i).Set(f.evalAs(element, v.Field(i).Type()))
 			continue
 		}
@@ -85,7 +87,8 @@ func (f *frame) fillStruct(e *ast.CompositeLit, v value) {
 // sliceLiteral evaluates the elements of a slice or array literal, which may have indexes as keys.
 // It returns a slice of at most limit elements.
 func (f *frame) sliceLiteral(e *ast.CompositeLit, elemType reflect.Type, limit int) value {
-	elements, next, length := map[int]value{}, 0, 0
+	elements := map[int]value{} // by index
+	next, length := 0, 0
 	for _, element := range e.Elts {
 		if pair, ok := element.(*ast.KeyValueExpr); ok {
 			next, element = f.index(pair.Key, limit), pair.Value

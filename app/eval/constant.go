@@ -38,16 +38,19 @@ func isNumber(t reflect.Type) bool  { return t.Kind() >= reflect.Int && t.Kind()
 var literalTypes = map[token.Token]string{token.INT: "int", token.CHAR: "rune", token.FLOAT: "float64", token.STRING: "string"}
 
 func (f *frame) basicLiteral(e *ast.BasicLit) value {
-	return f.checkedConstant(e, constValue{exact: constant.MakeFromLiteral(e.Value, e.Kind, 0), typ: basicTypes[literalTypes[e.Kind]]})
+	exact := constant.MakeFromLiteral(e.Value, e.Kind, 0)
+	defaultType := basicTypes[literalTypes[e.Kind]]
+	return f.checkedConstant(e, constValue{exact: exact, typ: defaultType})
 }
 
 // represent converts the constant to the type t. ok is false if it does not fit. Rounding to a
 // float is allowed.
 func (c constValue) represent(t reflect.Type) (v value, ok bool) {
-	switch v = reflect.New(t).Elem(); {
+	v = reflect.New(t).Elem()
+	switch {
 	case !isNumber(c.typ) && c.typ.Kind() == t.Kind():
 		return valueOf(constant.Val(c.exact)).Convert(t), true
-	case !isNumber(c.typ):
+	case !isNumber(c.typ): // a string or a bool fits no other kind
 	case v.CanInt():
 		n, exact := constant.Int64Val(constant.ToInt(c.exact))
 		v.SetInt(n)
@@ -67,7 +70,8 @@ func (c constValue) represent(t reflect.Type) (v value, ok bool) {
 // checkedConstant returns c as an operand, and fails if it overflows. A typed constant is rounded
 // to its type.
 func (f *frame) checkedConstant(at ast.Node, c constValue) value {
-	if kind := c.exact.Kind(); kind == constant.Unknown || kind == constant.Int && constant.BitLen(c.exact) > maxConstantBits {
+	tooManyBits := c.exact.Kind() == constant.Int && constant.BitLen(c.exact) > maxConstantBits
+	if tooManyBits || c.exact.Kind() == constant.Unknown {
 		panic(f.errorf(at, "constant overflow"))
 	}
 	if c.typed {
@@ -87,15 +91,19 @@ func (f *frame) checkedConstant(at ast.Node, c constValue) value {
 // Go.
 func (f *frame) sameConstantType(at ast.Node, x, y constValue) (constValue, constValue) {
 	result := x
-	if y.typed || !x.typed && cmp.Less(x.typ.Kind(), y.typ.Kind()) { // int < rune < float64
+	yIsWider := cmp.Less(x.typ.Kind(), y.typ.Kind()) // int < rune < float64
+	if y.typed || !x.typed && yIsWider {
 		result = y
 	}
 	if x.typed && x.typ != result.typ {
 		panic(f.errorf(at, "mismatched types %s and %s", x.typ, y.typ))
 	}
-	x, _ = as[constValue](f.checkedConstant(at, constValue{x.exact, result.typ, result.typed}))
-	y, _ = as[constValue](f.checkedConstant(at, constValue{y.exact, result.typ, result.typed}))
-	return x, y
+	withCommonType := func(c constValue) constValue {
+		c.typ, c.typed = result.typ, result.typed
+		checked, _ := as[constValue](f.checkedConstant(at, c))
+		return checked
+	}
+	return withCommonType(x), withCommonType(y)
 }
 
 // fold applies an operator other than a shift to two numbers.

@@ -49,7 +49,8 @@ func (in *interpreter) beginLine(out io.Writer) (l *execution, end func()) {
 	in.lines[id] = l
 	return l, func() {
 		delete(in.lines, id)
-		if l.ended = true; !l.ctxUsed {
+		l.ended = true
+		if !l.ctxUsed {
 			l.abort(nil)
 		}
 	}
@@ -67,7 +68,9 @@ func (in *interpreter) currentLine() *execution {
 // an earlier line defined. If that panics, the line that inserts must fail.
 func goroutineID() string {
 	var stack [32]byte
-	return strings.Fields(string(stack[:runtime.Stack(stack[:], false)]))[1] // "goroutine 7 [running]"
+	n := runtime.Stack(stack[:], false)
+	header := strings.Fields(string(stack[:n])) // "goroutine 7 [running]"
+	return header[1]
 }
 
 // Run returns the value of the last statement. It returns when ctx ends, even if a call is blocked.
@@ -125,7 +128,8 @@ func (f *frame) rejectUncalled(s *ast.ExprStmt, values []value) {
 	result := values[0]
 	_, isLiteral := as[*closure](result)
 	t := typeOf(result)
-	if isLiteral || t.Kind() == reflect.Func && !t.CanSeq() && !t.CanSeq2() {
+	isIterator := t.CanSeq() || t.CanSeq2()
+	if isLiteral || t.Kind() == reflect.Func && !isIterator {
 		panic(f.errorf(s, "%s is a %s; add parentheses to call it", f.text(s), typeText(signatureOf(t))))
 	}
 }

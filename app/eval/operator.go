@@ -59,14 +59,16 @@ func (f *frame) binary(e *ast.BinaryExpr, hint reflect.Type) value {
 	case isComparison(e.Op):
 		hint = nil
 	}
-	// right is the hint for the right operand.
-	x, right := f.expression(e.X, hint), hint
+	x := f.expression(e.X, hint)
+	yHint := hint
 	if isShift(e.Op) {
-		right = nil
+		yHint = nil
 	} else if !isUntyped(x) {
-		right = typeOf(x)
+		yHint = typeOf(x)
 	}
-	return f.operate(&ast.Ident{NamePos: e.OpPos}, e.Op, x, f.expression(e.Y, right), hint)
+	y := f.expression(e.Y, yHint)
+	atOperator := &ast.Ident{NamePos: e.OpPos}
+	return f.operate(atOperator, e.Op, x, y, hint)
 }
 
 // operate applies a binary operator, other than && and ||, to evaluated operands.
@@ -95,9 +97,10 @@ func (f *frame) operate(at ast.Node, op token.Token, x, y value, hint reflect.Ty
 }
 
 func (f *frame) checkOperator(at ast.Node, op token.Token, t reflect.Type) {
-	ordered := op == token.ADD || isComparison(op)
-	arithmetic := ordered || op == token.SUB || op == token.MUL || op == token.QUO
-	if defined := isInteger(t) || isNumber(t) && arithmetic || t.Kind() == reflect.String && ordered; !defined {
+	forStrings := op == token.ADD || isComparison(op)
+	forFloats := forStrings || op == token.SUB || op == token.MUL || op == token.QUO
+	defined := isInteger(t) || isNumber(t) && forFloats || t.Kind() == reflect.String && forStrings
+	if !defined {
 		panic(f.errorf(at, "operator %s is not defined on %s", op, typeText(t)))
 	}
 }
@@ -127,7 +130,9 @@ func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
 	}
 	t := typeOf(x)
 	if isUntyped(x) || !adapts(y, x) {
-		if t = typeOf(y); !adapts(x, y) || isUntyped(y) && !isUntyped(x) {
+		t = typeOf(y)
+		onlyYIsUntyped := isUntyped(y) && !isUntyped(x) // a typed x never adapts to an untyped y
+		if !adapts(x, y) || onlyYIsUntyped {
 			panic(f.errorf(at, "mismatched operands: %s and %s", describe(x), describe(y)))
 		}
 	}
@@ -141,7 +146,8 @@ func (f *frame) toCount(at ast.Node, v value) int {
 	if isUntyped(v) {
 		v = f.convert(at, v, basicTypes["int"])
 	}
-	switch v = f.withDefaultType(at, dynamic(v)); {
+	v = f.withDefaultType(at, dynamic(v))
+	switch {
 	case v.CanUint():
 		return int(min(v.Uint(), math.MaxInt))
 	case v.CanInt() && v.Int() >= 0:

@@ -45,13 +45,15 @@ func (in *interpreter) printText(l *execution, text string) {
 	var out io.Writer
 	in.mu.Lock()
 	if l != nil {
-		if l = cmp.Or(l.passedBy, l); l.userWaiting() {
-			out, l.needsNewline = l.out, !strings.HasSuffix(text, "\n")
+		if owner := cmp.Or(l.passedBy, l); owner.userWaiting() {
+			out = owner.out
+			owner.needsNewline = !strings.HasSuffix(text, "\n")
 		}
 	}
 	in.mu.Unlock()
 	if out != nil {
-		fmt.Fprint(out, strings.Join(phrase.Each(strings.Split(text, "\n"), phrase.Clean), "\n"))
+		cleanRows := phrase.Each(strings.Split(text, "\n"), phrase.Clean)
+		fmt.Fprint(out, strings.Join(cleanRows, "\n"))
 		return
 	}
 	for row := range strings.SplitSeq(strings.TrimSuffix(text, "\n"), "\n") {
@@ -83,7 +85,8 @@ func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) erro
 	f.printing++
 	defer func() { f.printing-- }()
 	var err error
-	if f.unlocked(func() { err = do(plain) }); err != nil {
+	f.unlocked(func() { err = do(plain) })
+	if err != nil {
 		panic(failure{err})
 	}
 }

@@ -22,7 +22,8 @@ func standardConstant(v any) value {
 	if x.Kind() == reflect.String {
 		return untyped(constant.MakeString(x.String()), "string")
 	}
-	return valueOf(constValue{constant.MakeInt64(x.Int()), x.Type(), x.Type().PkgPath() != ""})
+	hasNamedType := x.Type().PkgPath() != ""
+	return valueOf(constValue{exact: constant.MakeInt64(x.Int()), typ: x.Type(), typed: hasNamedType})
 }
 
 // standardVariable returns the value of a package's variable, such as io.EOF. It takes a pointer so
@@ -125,12 +126,14 @@ func nestsTooDeeply(v value, depth int) bool {
 		found = nestsTooDeeply(part, depth+1)
 		return !found
 	}
-	switch kind := v.Kind(); {
+	kind := v.Kind()
+	hasElements := kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array
+	switch {
 	case kind == reflect.Interface, kind == reflect.Pointer && depth == 0:
 		visit(v.Elem())
 	case kind == reflect.Struct:
 		v.Fields()(func(_ reflect.StructField, field value) bool { return visit(field) })
-	case (kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array) && !isNumber(v.Type().Elem()):
+	case hasElements && !isNumber(v.Type().Elem()):
 		v.Seq2()(func(_, element value) bool { return visit(element) })
 	}
 	return found

@@ -163,8 +163,8 @@ func (f *frame) callIterator(at ast.Node, iterator value, round func(...value) b
 		return []value{valueOf(more && err == nil)}
 	})
 	f.unlocked(func() { iterator.Call([]value{yield}) })
-	// Clearing more makes yield do nothing if the iterator calls it later.
-	if more = false; err != nil {
+	more = false // yield now does nothing if the iterator calls it later
+	if err != nil {
 		panic(failure{err})
 	}
 }

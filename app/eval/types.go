@@ -194,10 +194,12 @@ func (f *frame) namedType(e ast.Expr, hint reflect.Type) reflect.Type {
 	for hint != nil && hint.Name() == "" && len(partsOf(hint)) > 0 {
 		hint = partsOf(hint)[0]
 	}
+	// bolt.Tx is unknown, but ends in the name of the expected bbolt.Tx.
+	isAliasOfHint := len(found) == 0 && hint != nil && strings.HasSuffix("."+name, "."+hint.Name())
 	switch {
 	case len(found) == 1:
 		return found[0]
-	case slices.Contains(found, hint), len(found) == 0 && hint != nil && strings.HasSuffix("."+name, "."+hint.Name()):
+	case slices.Contains(found, hint), isAliasOfHint:
 		return hint
 	case len(found) > 1:
 		panic(f.errorf(e, "several packages have a type %s; use it directly in an argument or a field", name))
