@@ -126,19 +126,22 @@ func (f *commandFunc) bind(s *Spec) error {
 		return fmt.Errorf("it is a %s, but the number of names in capitals in the usage text is %d", signature, len(params))
 	}
 	for i := range signature.NumIn() {
+		isLast := i == signature.NumIn()-1
 		switch t := signature.In(i); {
 		case t == contextType:
 			f.inputs = append(f.inputs, contextInput)
-		case i == signature.NumIn()-1 && hasOptions(signature):
+		case isLast && hasOptions(signature):
 			f.inputs = append(f.inputs, func(context.Context, *Env, Args) (reflect.Value, error) { return reflect.Zero(t), nil })
 		case unnamed == 1 && f.receiver == nil:
-			f.inputs, f.receiver = append(f.inputs, valueInput), t
+			f.inputs = append(f.inputs, valueInput)
+			f.receiver = t
 		default:
-			a, err := newArgument(&params[0], t, signature.IsVariadic() && i == signature.NumIn()-1)
+			a, err := newArgument(&params[0], t, isLast && signature.IsVariadic())
 			if err != nil {
 				return err
 			}
-			f.inputs, params = append(f.inputs, a.input), params[1:]
+			f.inputs = append(f.inputs, a.input)
+			params = params[1:]
 			s.Example += " " + a.example
 		}
 	}

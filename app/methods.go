@@ -59,8 +59,11 @@ func WithoutReplacedMethods(specs []Spec) []Spec {
 	joined := func(name string) string { return strings.ReplaceAll(name, " ", "") } // "dbset" means "db set"
 	taken := map[string]bool{}
 	for _, s := range specs {
+		if s.method {
+			continue
+		}
 		for _, name := range slices.Concat([]string{s.Name}, s.Aliases, s.OldNames) {
-			taken[joined(name)] = taken[joined(name)] || !s.method
+			taken[joined(name)] = true
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(specs), func(s Spec) bool { return s.method && taken[joined(s.Name)] })
@@ -115,12 +118,15 @@ func (s methodSource) command(name string, method reflect.Method) Spec {
 	if s.receiverType.Kind() != reflect.Interface { // leave out the receiver
 		signature = reflect.Zero(s.receiverType).Method(method.Index).Type()
 	}
-	in := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
-	wrapper := reflect.FuncOf(in, slices.Collect(signature.Outs()), signature.IsVariadic())
-	f := &commandFunc{name: method.Name, value: reflect.MakeFunc(wrapper, func(in []reflect.Value) []reflect.Value {
-		return call(s.get(in[:len(s.needs)]).Method(method.Index), in[len(s.needs):])
-	})}
-	spec := f.spec(name, method.Name+strings.TrimPrefix(signature.String(), "func"), paramsOf(signature))
+	paramTypes := slices.AppendSeq(slices.Clone(s.needs), signature.Ins())
+	wrapperType := reflect.FuncOf(paramTypes, slices.Collect(signature.Outs()), signature.IsVariadic())
+	wrapper := reflect.MakeFunc(wrapperType, func(in []reflect.Value) []reflect.Value {
+		needed, args := in[:len(s.needs)], in[len(s.needs):]
+		return call(s.get(needed).Method(method.Index), args)
+	})
+	f := &commandFunc{name: method.Name, value: wrapper}
+	summary := method.Name + strings.TrimPrefix(signature.String(), "func")
+	spec := f.spec(name, summary, paramsOf(signature))
 	spec.method = true
 	return spec
 }
@@ -143,6 +149,8 @@ func commandWord(name string) string {
 	if !regexp.MustCompile(`^[A-Za-z][A-Za-z0-9]*$`).MatchString(name) {
 		return ""
 	}
+	// A word begins at a capital after a lower-case letter or a digit (groups 1 and 2), or after an
+	// acronym, as in TLSConfig (groups 3 and 4).
 	boundary := regexp.MustCompile(`([a-z0-9])([A-Z])|([A-Z])([A-Z][a-z]{2})`)
 	for boundary.MatchString(name) { // matches can overlap
 		name = boundary.ReplaceAllString(name, "$1$3-$2$4")

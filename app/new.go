@@ -28,7 +28,7 @@ import (
 // T must then be a concrete type. Register is called again on each value that starts.
 // The counters of each value must start at 0: the peer adds those of the earlier values.
 func New[T any](name string, start func(ctx context.Context, peer Peer) (T, error), commands ...Spec) func() App {
-	of := reflect.TypeFor[T]()
+	valueType := reflect.TypeFor[T]()
 	startValue := func(ctx context.Context, peer Peer) (reflect.Value, error) {
 		value, err := start(ctx, peer)
 		return reflect.ValueOf(&value).Elem(), err
@@ -37,15 +37,17 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 	funcs := map[string]bool{}
 	for i, c := range commands {
 		funcs[c.Name] = c.fn != nil
-		if f := c.fn; f != nil && f.err == nil && f.receiver != nil && of.AssignableTo(f.receiver) {
-			commands[i].fn = nil // Spec.Err has nothing left to report
-		}
-		if c.opener != nil && of.AssignableTo(c.opener.needs) {
+		// Spec.Err reports a command that needs the application's value, unless a T can be that value.
+		funcNeedsValue := c.fn != nil && c.fn.err == nil && c.fn.receiver != nil
+		fitsFunc := funcNeedsValue && valueType.AssignableTo(c.fn.receiver)
+		fitsInterpreter := c.opener != nil && valueType.AssignableTo(c.opener.needs)
+		if fitsFunc || fitsInterpreter {
 			commands[i].fn = nil
 		}
 	}
 	return func() App {
-		return withOptionalInterfaces(&managed{name: name, valueType: of, start: startValue, commands: commands, funcs: funcs})
+		m := &managed{name: name, valueType: valueType, start: startValue, commands: commands, funcs: funcs}
+		return withOptionalInterfaces(m)
 	}
 }
 
