@@ -39,7 +39,8 @@ func assignArguments(spec *app.Spec, words []Word) (out []argument, next nextArg
 		if n := len(next.before); n < len(spec.Params) {
 			next.param = &spec.Params[n]
 			// Once the rest of the line is text, a word such as --x is text too.
-			next.flags = !isRest(*next.param) || len(next.wordsSoFar) == 0 && len(spec.Flags) > 0
+			flagMayPrecede := len(next.wordsSoFar) == 0 && len(spec.Flags) > 0
+			next.flags = !isRest(*next.param) || flagMayPrecede
 		}
 		if len(words) == 0 {
 			return out, next
@@ -93,7 +94,11 @@ func flagParam(f *app.Flag) *app.Param {
 
 // isFlag reports whether a word looks like a flag, even if the command does not have it.
 func isFlag(spec *app.Spec, w Word) bool {
-	return !w.Quoted && (strings.HasPrefix(w.Text, "--") && w.Text != "--" || findFlag(spec, w.Text) != nil)
+	if w.Quoted {
+		return false
+	}
+	isLongFlag := strings.HasPrefix(w.Text, "--") && w.Text != "--"
+	return isLongFlag || findFlag(spec, w.Text) != nil
 }
 
 // findFlag finds a flag by its written form, --NAME or -N. It returns nil if the command does not

@@ -43,14 +43,17 @@ func (t *Table) CodeFollows(words []Word) bool {
 	if !t.hasCode {
 		return false
 	}
-	spec, n := t.Find(words)
-	if spec == nil || TakesCode(spec) {
-		return spec != nil && n == len(words)
+	spec, nameWords := t.Find(words)
+	if spec == nil {
+		return false
+	}
+	if TakesCode(spec) {
+		return nameWords == len(words)
 	}
 	if last := len(spec.Params) - 1; last < 0 || spec.Params[last].Kind != app.Line {
 		return false
 	}
-	_, next := assignArguments(spec, words[n:])
+	_, next := assignArguments(spec, words[nameWords:])
 	return t.CodeFollows(next.wordsSoFar)
 }
 
@@ -61,7 +64,8 @@ func (t *Table) Syntax() Syntax {
 		return nil
 	}
 	return func(before []Word) CodeExtent {
-		if t.CodeFollows(before) || len(before) > 2 && before[1].Raw == "=" && t.CodeFollows(before[2:]) {
+		isAssignment := len(before) > 2 && before[1].Raw == "="
+		if t.CodeFollows(before) || isAssignment && t.CodeFollows(before[2:]) {
 			return CodeRest
 		}
 		return NoCode
@@ -139,22 +143,31 @@ func EndsInComparison(code string) (compares, alone bool) {
 	start := strings.LastIndexByte(string(outer), ';') + 1
 	// Remove arrows and shifts, and reduce the comparisons with = to <. Any = that remains is an
 	// assignment.
-	last := strings.NewReplacer("<-", "", "<<", "", ">>", "", "==", "<", "!=", "<", "<=", "<", ">=", "<").Replace(string(outer[start:]))
-	return strings.ContainsAny(last, "<>") && !strings.Contains(last, "=") && !strings.HasSuffix(code, "}"), start == 0
+	simplifier := strings.NewReplacer(
+		"<-", "", "<<", "", ">>", "",
+		"==", "<", "!=", "<", "<=", "<", ">=", "<",
+	)
+	last := simplifier.Replace(string(outer[start:]))
+	assigns := strings.Contains(last, "=")
+	endsInBlock := strings.HasSuffix(code, "}")
+	compares = strings.ContainsAny(last, "<>") && !assigns && !endsInBlock
+	return compares, start == 0
 }
 
 // code reads the Go code after the name of a command, as one word. It stops early at text that
 // cannot be Go: a # comment, a trailing &, or a ; followed by the same command.
 func (l *lexer) code(extent CodeExtent, name string) Word {
-	code, open := l.line[l.pos:], false
+	code := l.line[l.pos:]
+	inBrackets := false
 	for at, depth := range outsideText(code) {
 		c, after := code[at], code[at+1:]
 		blank := c == ' ' || c == '\t'
 		separator := c == '\n' || c == ';' && strings.HasPrefix(strings.TrimLeft(after, " "), name+" ")
-		open = depth > 0
-		// The code ends before a comment or a trailing &. Outside brackets, it also ends at a blank
-		// if it is only one word, and where the next command begins.
-		if blank && l.comments && endsStep(after) || !open && (blank && extent == CodeWord || separator && l.commands) {
+		inBrackets = depth > 0
+		atLineEnd := blank && l.comments && endsStep(after)
+		atWordEnd := blank && extent == CodeWord
+		atNextCommand := separator && l.commands
+		if atLineEnd || !inBrackets && (atWordEnd || atNextCommand) {
 			code = code[:at]
 			break
 		}
@@ -162,7 +175,7 @@ func (l *lexer) code(extent CodeExtent, name string) Word {
 	first, _, _ := strings.Cut(code, "\n")
 	// The code continues on the next line only if it has opened a block. Other open brackets are
 	// mistakes.
-	l.unclosed = open && strings.HasSuffix(strings.TrimSpace(first), "{")
+	l.unclosed = inBrackets && strings.HasSuffix(strings.TrimSpace(first), "{")
 	code = strings.TrimRightFunc(code, isBlank)
 	w := Word{Text: code, Raw: code, Col: l.pos + 1, Quoted: true, Code: true}
 	l.pos += len(code)
@@ -181,7 +194,8 @@ func endsStep(rest string) bool {
 // ExpandCode replaces $NAME and ${NAME} outside the strings and comments of code. literal must return
 // a string literal of Go, so that a value stays data.
 func ExpandCode(w Word, literal Lookup) (string, error) {
-	l := lexer{line: strings.Repeat(" ", w.Col-1) + w.Raw, pos: w.Col - 1, lookup: literal}
+	indent := strings.Repeat(" ", w.Col-1) // so that an error has its column in the whole line
+	l := lexer{line: indent + w.Raw, pos: len(indent), lookup: literal}
 	for at := range outsideText(l.line) {
 		if l.line[at] != '$' {
 			continue

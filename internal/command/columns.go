@@ -16,6 +16,8 @@ const (
 	minColumnWidth = 12
 	// shortID is the length of a shortened UUID. It is enough to distinguish a thousand members.
 	shortID = 8
+	// uuidLength is the length of a whole UUID with its dashes.
+	uuidLength = 36
 )
 
 // alignColumns aligns the cells of rows. All rows must have the same number of cells. Columns that
@@ -30,7 +32,8 @@ func alignColumns(rows [][]string, width int) string {
 		}
 		line, used := "", 0
 		for i, text := range row {
-			if i > 0 && width > 0 && used+min(widths[i], minColumnWidth) > width {
+			fits := width <= 0 || used+min(widths[i], minColumnWidth) <= width
+			if i > 0 && !fits {
 				line, used = strings.TrimRight(line, " ")+"\n  ", columnGap
 			}
 			line += runewidth.FillRight(text, widths[i]+columnGap)
@@ -58,35 +61,37 @@ func columnWidths(rows [][]string) []int {
 func shortenColumns(rows [][]string, width int) {
 	end := len(rows[0]) // after the last column that can be shortened
 	// If the last column has prose, leave it out, and reserve a minimal width for it.
-	if slices.ContainsFunc(rows[1:], func(row []string) bool { return strings.Contains(row[end-1], " ") }) {
+	endsInProse := func(row []string) bool { return strings.Contains(row[len(rows[0])-1], " ") }
+	if slices.ContainsFunc(rows[1:], endsInProse) { // rows[0] is the heading
 		end--
 		width -= minColumnWidth + columnGap
 	}
 	// excess returns by how much the columns before end are too wide.
 	excess := func(widths []int) int {
-		all := -columnGap - width
+		total := -columnGap // no gap follows the last column
 		for _, w := range widths[:end] {
-			all += w + columnGap
+			total += w + columnGap
 		}
-		return all
+		return total - width
 	}
 	if excess(columnWidths(rows)) <= 0 {
 		return
 	}
 	for _, row := range rows {
 		for i, text := range row {
-			if len(text) == 36 && uuid.Validate(text) == nil {
+			if len(text) == uuidLength && uuid.Validate(text) == nil {
 				row[i] = text[:shortID] + "…"
 			}
 		}
 	}
 	widths := columnWidths(rows)
 	for over := excess(widths); over > 0 && end > 1; over-- {
-		widest := 1 + slices.Index(widths[1:end], slices.Max(widths[1:end]))
-		if widths[widest] <= minColumnWidth {
+		shrinkable := widths[1:end]
+		widest := slices.Index(shrinkable, slices.Max(shrinkable))
+		if shrinkable[widest] <= minColumnWidth {
 			break
 		}
-		widths[widest]--
+		shrinkable[widest]--
 	}
 	for _, row := range rows {
 		for i := 1; i < end; i++ {
@@ -98,10 +103,13 @@ func shortenColumns(rows [][]string, width int) {
 // cutMiddle shortens a text, but keeps its beginning and end, such as the host and port of an
 // address.
 func cutMiddle(text string, width int) string {
-	now := runewidth.StringWidth(text)
-	if now <= width {
+	textWidth := runewidth.StringWidth(text)
+	if textWidth <= width {
 		return text
 	}
-	tail := (width - 1) / 2
-	return runewidth.Truncate(text, width-1-tail, "") + "…" + runewidth.TruncateLeft(text, now-tail, "")
+	kept := width - 1 // the … takes one column
+	endWidth := kept / 2
+	beginning := runewidth.Truncate(text, kept-endWidth, "")
+	end := runewidth.TruncateLeft(text, textWidth-endWidth, "")
+	return beginning + "…" + end
 }

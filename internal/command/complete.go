@@ -35,13 +35,15 @@ func (t *Table) Complete(line string, cursor int, live Live) (offers []app.Sugge
 	if err != nil {
 		return nil, start
 	}
-	switch spec, taken := t.Find(words); {
-	case spec != nil && !(taken == 1 && len(words) == 1 && t.isGroupWord(words[0].Text)):
-		offers = t.completeArgument(spec, words[taken:], prefix, live)
-	case spec != nil: // a command whose name is also the first word of other commands
+	spec, nameWords := t.Find(words)
+	onlyOneWordName := nameWords == 1 && len(words) == 1
+	switch {
+	case spec == nil:
+		offers = t.completeCommand(words, prefix)
+	case onlyOneWordName && t.isGroupWord(words[0].Text): // the name also begins other commands
 		offers = append(t.completeCommand(words, prefix), t.completeArgument(spec, nil, prefix, live)...)
 	default:
-		offers = t.completeCommand(words, prefix)
+		offers = t.completeArgument(spec, words[nameWords:], prefix, live)
 	}
 	return offers, start
 }
@@ -182,7 +184,9 @@ func (t *Table) completeValue(spec *app.Spec, next nextArgument, prefix string, 
 		out = []app.Suggestion{{Text: "true"}, {Text: "false"}}
 	case app.MemberName:
 		if live.Members != nil && (p.Complete == nil || live.Offline) {
-			out = phrase.Each(live.Members(), func(m app.Member) app.Suggestion { return app.Suggestion{Text: m.Name, Description: memberLine(m)} })
+			out = phrase.Each(live.Members(), func(m app.Member) app.Suggestion {
+				return app.Suggestion{Text: m.Name, Description: memberLine(m)}
+			})
 		}
 	case app.File:
 		if live.Files != nil {

@@ -15,21 +15,22 @@ import (
 // be the only argument, and ? is text: "msg ?" sends a question mark.
 func (t *Table) HelpTopic(words []Word) []Word {
 	spec, taken := t.Find(words)
-	// text is set if the command takes the rest of the line as text.
-	text := false
+	takesText := false // whether the command takes the rest of the line as text
 	switch {
 	case spec != nil:
-		text = slices.ContainsFunc(spec.Params, isRest)
+		takesText = slices.ContainsFunc(spec.Params, isRest)
 	case len(words) == 2 && t.isGroupWord(words[0].Text):
 		taken = 1
 	default:
 		return nil
 	}
 	args := words[taken:]
+	alone := len(args) == 1
 	for _, w := range args {
-		asks := w.Text == "--help" || w.Text == "-h" || w.Text == "?" && len(args) == 1 && !text
-		own := spec != nil && findFlag(spec, w.Text) != nil
-		if asks && !own && !w.Quoted && (len(args) == 1 || !text) {
+		isHelpFlag := (w.Text == "--help" || w.Text == "-h") && (alone || !takesText)
+		isQuestion := w.Text == "?" && alone && !takesText
+		isDeclaredFlag := spec != nil && findFlag(spec, w.Text) != nil
+		if (isHelpFlag || isQuestion) && !isDeclaredFlag && !w.Quoted {
 			return words[:taken]
 		}
 	}
@@ -169,13 +170,15 @@ func detailLines(s *app.Spec) []string {
 	lines := strings.Split(strings.TrimSpace(s.Detail), "\n")
 	out := lines[:1]
 	for _, line := range lines[1:] {
-		before := &out[len(out)-1]
-		// Keep the line break next to an empty or indented line, and after a sentence or a colon.
-		if *before == "" || line == "" || (*before)[0] == ' ' || line[0] == ' ' || strings.HasSuffix(*before, ".") || strings.HasSuffix(*before, ":") {
+		previous := out[len(out)-1]
+		endsSentence := strings.HasSuffix(previous, ".") || strings.HasSuffix(previous, ":")
+		if endsSentence || isEmptyOrIndented(previous) || isEmptyOrIndented(line) {
 			out = append(out, line)
 		} else {
-			*before += " " + line
+			out[len(out)-1] = previous + " " + line
 		}
 	}
 	return out
 }
+
+func isEmptyOrIndented(line string) bool { return line == "" || line[0] == ' ' }

@@ -78,7 +78,7 @@ func (s Syntax) CutComment(line string) string {
 // Unfinished reports whether the next line continues this one. It does if a quote is open, or if
 // the line ends with an unescaped \.
 func (s Syntax) Unfinished(line string) bool {
-	if n := len(line) - len(strings.TrimRight(line, `\`)); n%2 == 1 {
+	if backslashes := len(line) - len(strings.TrimRight(line, `\`)); backslashes%2 == 1 {
 		return true
 	}
 	l := lexer{line: line, syntax: s, commands: s.HasCode(line)}
@@ -111,7 +111,8 @@ func (l *lexer) split() (words []Word, err error) {
 	for l.pos < len(l.line) {
 		r, n := utf8.DecodeRuneInString(l.line[l.pos:])
 		if l.commands && (r == ';' || r == '\n') {
-			l.ends, first = append(l.ends, l.pos), len(words)
+			l.ends = append(l.ends, l.pos)
+			first = len(words)
 		}
 		if l.separates(r) {
 			l.pos += n
@@ -120,7 +121,8 @@ func (l *lexer) split() (words []Word, err error) {
 		if l.comments && r == '#' {
 			break
 		}
-		if l.syntax != nil && len(words) > first && !words[len(words)-1].Code {
+		afterPlainWord := len(words) > first && !words[len(words)-1].Code
+		if l.syntax != nil && afterPlainWord {
 			if extent := l.syntax(words[first:]); extent != NoCode && strings.TrimSpace(l.line[l.pos:]) != "--help" {
 				words = append(words, l.code(extent, words[len(words)-1].Raw))
 				continue
@@ -160,7 +162,7 @@ func (l *lexer) word() (Word, error) {
 		}
 		var err error
 		switch {
-		case mayQuote && closing[r] != "" && (r != '’' || strings.Count(l.line[at:], "’") > 1): // not the apostrophe of ’tis
+		case mayQuote && opensQuote(r, l.line[at:]):
 			err = l.quoted()
 			w.Quoted = w.Quoted || at == start
 			mayQuote = false
@@ -168,7 +170,8 @@ func (l *lexer) word() (Word, error) {
 			err = usageErrorAt(at, "control character %U in the line", r)
 		case r == '$' && l.lookup != nil:
 			err = l.variable()
-			w.Quoted = w.Quoted || at == start && l.pos > at+1
+			hasName := l.pos > at+len("$")
+			w.Quoted = w.Quoted || at == start && hasName
 			mayQuote = false
 		default:
 			l.text.WriteRune(r)
@@ -181,6 +184,12 @@ func (l *lexer) word() (Word, error) {
 	}
 	w.Text, w.Raw = l.text.String(), l.line[start:l.pos]
 	return w, nil
+}
+
+// opensQuote reports whether r, the first character of rest, opens a quote. Without a second ’, a ’
+// is an apostrophe, as in ’tis.
+func opensQuote(r rune, rest string) bool {
+	return closing[r] != "" && (r != '’' || strings.Count(rest, "’") > 1)
 }
 
 // quoted reads quoted text up to the closing quote.
@@ -199,8 +208,10 @@ func (l *lexer) quoted() error {
 		}
 		l.pos += n
 		next, _ := utf8.DecodeRuneInString(l.line[l.pos:])
+		isApostrophe := c == '’' && unicode.IsLetter(next) // as in don’t
+		isControl := c < ' ' || c == '\x7f'
 		switch {
-		case strings.ContainsRune(closing[quote], c) && (c != '’' || !unicode.IsLetter(next)): // not the apostrophe of don’t
+		case strings.ContainsRune(closing[quote], c) && !isApostrophe:
 			if text := l.text.String(); quote == '«' || quote == '‹' { // French has blanks inside its quotes
 				l.text.Reset()
 				l.text.WriteString(text[:before] + strings.TrimSpace(text[before:]))
@@ -213,7 +224,7 @@ func (l *lexer) quoted() error {
 			} else {
 				l.text.WriteRune(c)
 			}
-		case c < ' ' && c != '\t' && c != '\n' || c == 0x7f:
+		case isControl && c != '\t' && c != '\n':
 			return usageErrorAt(l.pos-1, "control character %U in the line", c)
 		default:
 			l.text.WriteRune(c)

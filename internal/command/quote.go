@@ -27,7 +27,8 @@ func Quote(s string) string {
 	special := func(r rune) bool {
 		return isBlank(r) || unicode.IsControl(r) || closing[r] != "" || strings.ContainsRune(";$\ufffd", r)
 	}
-	if s != "" && s[0] != '-' && s[0] != '#' && !strings.ContainsFunc(s, special) {
+	likeFlagOrComment := strings.HasPrefix(s, "-") || strings.HasPrefix(s, "#")
+	if s != "" && !likeFlagOrComment && !strings.ContainsFunc(s, special) {
 		return s
 	}
 	s = strings.Map(func(r rune) rune {
@@ -36,7 +37,8 @@ func Quote(s string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(s, "\ufffd"))
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "\n", `\n`, "\t", `\t`).Replace(s) + `"`
+	escaper := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "$", `\$`, "\n", `\n`, "\t", `\t`)
+	return `"` + escaper.Replace(s) + `"`
 }
 
 // Join returns a line that Split reads as the same words. Their columns may differ.
@@ -53,7 +55,8 @@ func join(w Word) string {
 		end = len(w.Text)
 	}
 	flag, value := w.Text[:end], w.Text[end:]
-	if w.Quoted || flag == "" || flag[0] != '-' || strings.ContainsFunc(flag, unicode.IsSpace) {
+	looksLikeFlag := !w.Quoted && strings.HasPrefix(flag, "-") && !strings.ContainsFunc(flag, unicode.IsSpace)
+	if !looksLikeFlag {
 		return Quote(w.Text)
 	}
 	if value == "" {

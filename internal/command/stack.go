@@ -57,7 +57,9 @@ func (f stackFrame) isUserCodeIn(module string) bool {
 		return f.in(ownModule+"/examples", ownModule+"/cmd", ownModule+"/integration")
 	}
 	host, _, nested := strings.Cut(f.function, "/")
-	return f.in("main", module) || nested && strings.Contains(host, ".") && !strings.Contains(f.fileLine, "@v")
+	outsideStandardLibrary := nested && strings.Contains(host, ".")
+	hasVersion := strings.Contains(f.fileLine, "@v")
+	return f.in("main", module) || outsideStandardLibrary && !hasVersion
 }
 
 // UsersCall returns the innermost call of the user's code in a result of runtime.Callers, or false if it has none.
@@ -88,14 +90,17 @@ func UsersLine(calls, module string) (function, place string, found bool) {
 	return "", "", false
 }
 
-// framesOf parses the stack of one goroutine.
+// framesOf parses the stack of one goroutine. Each call has two lines, such as "main.f(0x1)" and
+// "\tmain.go:7 +0x1d".
 func framesOf(stack string) (frames []stackFrame) {
 	lines := strings.Split(stack, "\n")
 	for i, line := range lines[1:] {
-		args := strings.LastIndex(lines[i], "(")
-		if place, ok := strings.CutPrefix(line, "\t"); ok && args > 0 && !strings.HasPrefix(lines[i], "created by ") {
-			place, _, _ = strings.Cut(place, " +0x")
-			frames = append(frames, stackFrame{lines[i][:args], place})
+		call := lines[i] // the line before
+		argsStart := strings.LastIndex(call, "(")
+		fileLine, indented := strings.CutPrefix(line, "\t")
+		if indented && argsStart > 0 && !strings.HasPrefix(call, "created by ") {
+			fileLine, _, _ = strings.Cut(fileLine, " +0x")
+			frames = append(frames, stackFrame{function: call[:argsStart], fileLine: fileLine})
 		}
 	}
 	return frames
@@ -123,7 +128,8 @@ func showFrames(frames []stackFrame) []string {
 // user's code, or at the panic if the stack has no such code.
 func PanicLines(stack string) []string {
 	frames := framesOf(stack)
-	frames = frames[slices.IndexFunc(frames, func(f stackFrame) bool { return f.function == "panic" })+1:]
+	panicIndex := slices.IndexFunc(frames, func(f stackFrame) bool { return f.function == "panic" })
+	frames = frames[panicIndex+1:] // all frames if none is the panic
 	if users := userFrames(frames); len(users) > 0 {
 		frames = users
 	}
@@ -177,7 +183,10 @@ func StackLines(stacks []string) []string {
 		frames := slices.DeleteFunc(framesOf(stack), func(f stackFrame) bool { return f.in("runtime", "internal") })
 		list := &others
 		if first := slices.IndexFunc(frames, stackFrame.isUserCode); first >= 0 {
-			list, frames = &users, frames[max(0, first-framesShown/2):first+len(userFrames(frames))]
+			list = &users
+			from := max(0, first-framesShown/2) // keep some of the calls into libraries
+			to := first + len(userFrames(frames))
+			frames = frames[from:to]
 		}
 		state, _ := stateOf(stack)
 		text := fmt.Sprintf("goroutine [%s] at\n  %s", state, strings.Join(showFrames(frames), "\n  "))
