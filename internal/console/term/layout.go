@@ -74,6 +74,8 @@ func paint(color, text string) string {
 // scroll returns the rows to show in a window of the given height, and the index of the first. Row
 // y is always visible. first is the previous index, and scroll changes it as little as possible.
 func scroll[T any](rows []T, y, height, first int) (shown []T, from int) {
-	from = max(0, min(max(first, y-height+1), y, len(rows)-height))
+	from = max(first, y-height+1)              // scroll down to row y
+	from = min(from, y)                        // scroll up to row y
+	from = max(0, min(from, len(rows)-height)) // stay within the rows
 	return rows[from:min(len(rows), from+height)], from
 }

@@ -18,6 +18,8 @@ const (
 	popupRows = 6
 	// popupCols is the minimum width of the popup.
 	popupCols = 8
+	// cellPadding is the number of blanks around a text or a description, one on each side.
+	cellPadding = 2
 )
 
 // popup shows completions at the cursor.
@@ -81,11 +83,15 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 	shown, p.first = scroll(p.offers, max(p.selected-1, 0), rows, p.first)
 	textWidth, descWidth := 0, 0
 	for _, o := range p.offers {
-		textWidth, descWidth = max(textWidth, runewidth.StringWidth(o.Text)), max(descWidth, runewidth.StringWidth(o.Description))
+		textWidth = max(textWidth, runewidth.StringWidth(o.Text))
+		descWidth = max(descWidth, runewidth.StringWidth(o.Description))
 	}
-	textWidth = min(textWidth, cols-3) // a blank on each side, and the last column stays free
-	descWidth = max(0, min(descWidth, cols-3-textWidth-2))
-	indent := strings.Repeat(" ", max(0, min(at-1, cols-3-textWidth-descWidth-2)))
+	free := cols - 1 // the last column stays empty
+	textWidth = min(textWidth, free-cellPadding)
+	free -= textWidth + cellPadding
+	descWidth = max(0, min(descWidth, free-cellPadding))
+	free -= descWidth + cellPadding
+	indent := strings.Repeat(" ", max(0, min(at-1, free)))
 	var out []string
 	for i, o := range shown {
 		textColor, descColor := offerColor, aboutColor
@@ -104,7 +110,8 @@ func (p *popup) draw(room, cols, at int, color bool) []string {
 		out = append(out, row)
 	}
 	if hidden := len(p.offers) - rows; hidden > 0 && room > 1 {
-		out = append(out, indent+" "+runewidth.Truncate(fmt.Sprintf("… %d more", hidden), cols-2-runewidth.StringWidth(indent), "…"))
+		more := fmt.Sprintf("… %d more", hidden)
+		out = append(out, indent+" "+runewidth.Truncate(more, cols-cellPadding-len(indent), "…"))
 	}
 	return out
 }

@@ -167,22 +167,27 @@ func (t *tty) fill(wait time.Duration) error {
 	for _, key := range keys {
 		switch {
 		case key == pasteBegin:
-			t.pasting, t.pasted, key = true, "", ""
+			t.pasting, t.pasted = true, ""
 		case key == pasteEnd:
-			lines := strings.FieldsFunc(t.pasted, func(r rune) bool { return r == '\r' })
-			t.pasting, key = false, strings.Join(lines, "\n")
-			// A single pasted line that ends with a newline runs at once, as if the user had
-			// pressed Enter. Several lines become one text.
-			if len(lines) == 1 && strings.HasSuffix(t.pasted, "\r") {
-				t.keys, key = append(t.keys, key), "\r"
-			}
+			t.endPaste()
 		case t.pasting:
 			t.pasted += pastedKey(key)
-			key = ""
-		}
-		if key != "" {
+		default:
 			t.keys = append(t.keys, key)
 		}
 	}
 	return nil
+}
+
+// endPaste queues the pasted lines as one key of text. A single line that ends with a newline runs
+// at once, as if the user had pressed Enter.
+func (t *tty) endPaste() {
+	t.pasting = false
+	lines := strings.FieldsFunc(t.pasted, func(r rune) bool { return r == '\r' })
+	if len(lines) > 0 {
+		t.keys = append(t.keys, strings.Join(lines, "\n"))
+	}
+	if len(lines) == 1 && strings.HasSuffix(t.pasted, "\r") {
+		t.keys = append(t.keys, "\r")
+	}
 }
