@@ -47,8 +47,9 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 		// After the text of a message, a ; separates only if a command follows. Drop the offers
 		// that would become a part of that text.
 		if head[from-1] == ';' {
-			n := len(s.split(head, false))
-			offers = slices.DeleteFunc(offers, func(o app.Suggestion) bool { return len(s.split(head[:start]+o.Text, false)) < n })
+			commands := len(s.split(head, false))
+			joinsText := func(o app.Suggestion) bool { return len(s.split(head[:start]+o.Text, false)) < commands }
+			offers = slices.DeleteFunc(offers, joinsText)
 		}
 		return offers, start
 	}
@@ -57,7 +58,8 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 		offers, start = s.complete(ctx, aliased+line[start:], cursor+grown)
 		return offers, max(0, start-grown)
 	}
-	if len(s.splitStatement(words).redirect) > 0 && strings.Trim(words[len(words)-1].Raw, ">") == "" { // > or >>
+	redirects := len(s.splitStatement(words).redirect) > 0
+	if redirects && strings.Trim(words[len(words)-1].Raw, ">") == "" { // a file follows > or >>
 		offers = CompleteFiles(head[start:])
 		for i := range offers {
 			offers[i].Text = command.Quote(offers[i].Text)
@@ -80,11 +82,13 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if at := strings.LastIndexByte(last, '$') + 1; at > 0 && !strings.ContainsAny(last, `'"`) && phrase.Clean(last) == last {
-		if strings.HasPrefix(last[at:], "{") {
-			return withPrefix(last, withValues(last[:at]+"{", s.vars, "}"))
+	dollar := strings.LastIndexByte(last, '$')
+	if dollar >= 0 && !strings.ContainsAny(last, `'"`) && phrase.Clean(last) == last {
+		throughDollar, name := last[:dollar+1], last[dollar+1:]
+		if strings.HasPrefix(name, "{") {
+			return withPrefix(last, withValues(throughDollar+"{", s.vars, "}"))
 		}
-		return withPrefix(last, withValues(last[:at], s.vars, ""))
+		return withPrefix(last, withValues(throughDollar, s.vars, ""))
 	}
 	switch before := command.Join(words); {
 	case before == "", before == "unalias":
@@ -149,8 +153,9 @@ func CompleteFiles(prefix string) []app.Suggestion {
 	var out []app.Suggestion
 	for _, e := range entries {
 		name := e.Name()
+		hidden := base == "" && strings.HasPrefix(name, ".")
 		switch {
-		case !strings.HasPrefix(name, base), base == "" && strings.HasPrefix(name, "."), phrase.Clean(name) != name:
+		case !strings.HasPrefix(name, base), hidden, phrase.Clean(name) != name: // not offered
 		case e.IsDir():
 			out = append(out, app.Suggestion{Text: dir + name + "/", Description: "directory"})
 		default:

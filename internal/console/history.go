@@ -52,7 +52,8 @@ func (h *History) load() error {
 		_ = os.Chmod(h.path, 0o600) // lines may have secrets; this fails for the file of another user
 	}
 	for line := range strings.SplitSeq(string(data), "\n") {
-		if line = cleanLines(strings.ReplaceAll(line, lineEnd, "\n"), 0); strings.TrimSpace(line) != "" {
+		line = cleanLines(strings.ReplaceAll(line, lineEnd, "\n"), noWrap)
+		if strings.TrimSpace(line) != "" {
 			h.lines = append(h.lines, line)
 		}
 	}
@@ -77,7 +78,7 @@ func inFile(line string) string { return strings.ReplaceAll(line, "\n", lineEnd)
 // Add appends a line, unless it begins with a blank or repeats the previous line. After an error,
 // the history is only in memory.
 func (h *History) Add(line string) error {
-	line = cleanLines(line, 0)
+	line = cleanLines(line, noWrap)
 	if line == "" || strings.HasPrefix(line, " ") {
 		return nil
 	}

@@ -31,7 +31,8 @@ func Wrap(line string, width int) string {
 	if width <= 0 || len(line) <= width || columns(line) <= width || strings.HasPrefix(line, "{") {
 		return line
 	}
-	indent := strings.Repeat(" ", max(len(line)-len(strings.TrimLeft(line, " ")), 2))
+	leadingBlanks := len(line) - len(strings.TrimLeft(line, " "))
+	indent := strings.Repeat(" ", max(leadingBlanks, 2))
 	if len(indent) > width/2 {
 		indent = "  "
 	}
@@ -46,7 +47,9 @@ func Wrap(line string, width int) string {
 		}
 		rest = rest[len(blanks)+len(word):]
 		size := columns(word)
-		if !empty && used+len(blanks)+size > width && len(indent)+size <= width {
+		fitsThisRow := used+len(blanks)+size <= width
+		fitsNextRow := len(indent)+size <= width
+		if !empty && !fitsThisRow && fitsNextRow {
 			b.WriteString("\n")
 			blanks, used = indent, 0
 		}
@@ -65,8 +68,11 @@ func columns(text string) int {
 	return runewidth.StringWidth(text)
 }
 
+// noWrap is the width at which lines are not wrapped.
+const noWrap = 0
+
 // cleanLines removes the control characters from all lines of a text. It wraps the lines, unless
-// width is 0.
+// width is noWrap.
 func cleanLines(text string, width int) string {
 	clean := func(line string) string { return Wrap(phrase.Clean(line), width) }
 	return strings.Join(phrase.Each(strings.Split(text, "\n"), clean), "\n")
@@ -76,8 +82,9 @@ func cleanLines(text string, width int) string {
 var color = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 func cleanKeepingColor(line string) string {
-	texts, colors := color.Split(line, -1), append(color.FindAllString(line, -1), "")
-	var clean strings.Builder // a long line can have many colours
+	texts := color.Split(line, -1)
+	colors := append(color.FindAllString(line, -1), "") // no colour follows the last text
+	var clean strings.Builder                           // a long line can have many colours
 	for i, text := range texts {
 		clean.WriteString(phrase.Clean(text) + colors[i])
 	}

@@ -56,7 +56,8 @@ func NewRemote(ctx context.Context, client consolev1.ConsoleServiceClient) (*Rem
 		}
 	}
 	table, _ := command.New(specs...) // leaves out invalid commands, which a peer of another version may have
-	return &Remote{client: client, local: &command.Executor{Table: own, Live: command.Live{Files: CompleteFiles}}, table: table}, nil
+	local := &command.Executor{Table: own, Live: command.Live{Files: CompleteFiles}}
+	return &Remote{client: client, local: local, table: table}, nil
 }
 
 // specOf builds an approximate spec from the peer's description of a command. The peer checks the
@@ -70,7 +71,8 @@ func specOf(c *consolev1.Command) app.Spec {
 	rest := app.Param{Name: "text", Optional: true}
 	// The synopsis is "NAME ARG [OPTIONAL] REST…". Take the required parameters from it.
 	for _, name := range strings.Fields(strings.TrimPrefix(c.GetSynopsis(), c.GetName())) {
-		if rest.Optional = name[0] == '['; rest.Optional || strings.HasSuffix(name, "…") {
+		rest.Optional = name[0] == '['
+		if rest.Optional || strings.HasSuffix(name, "…") {
 			break
 		}
 		s.Params = append(s.Params, app.Param{Name: name, Kind: app.Text})
@@ -87,7 +89,9 @@ func specOf(c *consolev1.Command) app.Spec {
 		s.Params = append(s.Params, rest)
 	case consolev1.Rest_REST_WORDS, consolev1.Rest_REST_UNSPECIFIED:
 		for i := len(s.Params); i < len(c.GetExact()); i++ {
-			s.Params = append(s.Params, app.Param{Name: fmt.Sprint("word", i), Kind: app.Word, Optional: true, Repeated: i == len(c.GetExact())-1})
+			isLast := i == len(c.GetExact())-1
+			word := app.Param{Name: fmt.Sprint("word", i), Kind: app.Word, Optional: true, Repeated: isLast}
+			s.Params = append(s.Params, word)
 		}
 	}
 	for i := range min(len(s.Params), len(c.GetExact())) {
@@ -124,7 +128,8 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 	if err != nil {
 		return command.Outcome{Err: callError(ctx, err)}
 	}
-	for got := 0; ; {
+	received := 0 // bytes
+	for {
 		m, err := stream.Recv()
 		if err != nil {
 			return command.Outcome{Err: callError(ctx, err)}
@@ -133,16 +138,19 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 		case *consolev1.ExecResponse_End:
 			// The command wants all further typed lines to go to the command "to", as in a chat.
 			// Accept only a command of the peer, because a hostile peer could name a local one.
-			if to := part.End.GetTalk(); to != "" && env.Talk != nil && r.table.Lookup(to) != nil && !r.runsLocally(to) {
+			to := part.End.GetTalk()
+			startsTalk := to != "" && env.Talk != nil
+			if startsTalk && r.table.Lookup(to) != nil && !r.runsLocally(to) {
 				env.Talk(to)
 			}
 			return outcome(part.End)
 		case *consolev1.ExecResponse_Output:
-			_, err = io.WriteString(as.To, cleanLines(part.Output, 0))
+			_, err = io.WriteString(as.To, cleanLines(part.Output, noWrap))
 		case *consolev1.ExecResponse_Note:
-			_, err = io.WriteString(env.Out, cleanLines(part.Note, 0))
+			_, err = io.WriteString(env.Out, cleanLines(part.Note, noWrap))
 		}
-		if got += len(m.GetOutput()) + len(m.GetNote()); err == nil && got > maxReceived {
+		received += len(m.GetOutput()) + len(m.GetNote())
+		if err == nil && received > maxReceived {
 			err = errTooMuchOutput
 		}
 		if err != nil {

@@ -87,9 +87,13 @@ type Session struct {
 // NewSession makes a console. Close ends it.
 func NewSession(cfg SessionConfig) *Session {
 	cfg.Output.times.Store(cfg.Interactive)
-	return &Session{SessionConfig: cfg, vars: map[string]command.Variable{}, aliases: map[string]string{}, options: map[string]string{
-		"output": string(command.FormatTable), "timing": "off", "pager": onOrOff(cfg.Interactive), "timestamps": onOrOff(cfg.Interactive),
-	}}
+	options := map[string]string{
+		"output":     string(command.FormatTable),
+		"timing":     "off",
+		"pager":      onOrOff(cfg.Interactive),
+		"timestamps": onOrOff(cfg.Interactive),
+	}
+	return &Session{SessionConfig: cfg, vars: map[string]command.Variable{}, aliases: map[string]string{}, options: options}
 }
 
 // Close ends the background work of the session, and waits for it.
@@ -197,12 +201,7 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 	o := f.execute(ctx, st.line)
 	if usage, ok := errors.AsType[*command.UsageError](o.Err); ok {
 		usage.Col = st.column(usage.Col)
-		// A | or > needs blanks around it. If the error is about a word such as list|grep, say so.
-		for word := range strings.FieldsSeq(st.line) {
-			if at := strings.IndexAny(word, "|>"); at >= 0 && strings.Trim(word, "|>") != "" && usage.Cause == nil && strings.Contains(usage.Msg, word) {
-				*usage = command.UsageError{Col: usage.Col, Msg: fmt.Sprintf("put blanks around the %c in %q", word[at], word)}
-			}
-		}
+		explainMissingBlanks(usage, st.line)
 	}
 	resultText, progressText := result.close(), progress.close()
 	// For a command without a result, such as shell, redirect what it has printed instead.
@@ -218,6 +217,18 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 	}
 	o.Err = cmp.Or(o.Err, err)
 	return o
+}
+
+// explainMissingBlanks rewrites an error that is about a word such as list|grep, to say that a | or
+// > needs blanks around it.
+func explainMissingBlanks(usage *command.UsageError, line string) {
+	for word := range strings.FieldsSeq(line) {
+		sign := strings.IndexAny(word, "|>")
+		touchesText := sign >= 0 && strings.Trim(word, "|>") != ""
+		if touchesText && usage.Cause == nil && strings.Contains(usage.Msg, word) {
+			*usage = command.UsageError{Col: usage.Col, Msg: fmt.Sprintf("put blanks around the %c in %q", word[sign], word)}
+		}
+	}
 }
 
 // Format returns the format of results.

@@ -72,8 +72,9 @@ func (s *Session) parse(line string) (*statement, error) {
 			if err != nil {
 				return nil, err
 			}
-			st.value = command.Variable{Text: words[2].Text, Exact: words[2].Exact}
-			if !words[2].Quoted && !strings.Contains(words[2].Raw, "$") {
+			value := words[2] // after NAME and =
+			st.value = command.Variable{Text: value.Text, Exact: value.Exact}
+			if !value.Quoted && !strings.Contains(value.Raw, "$") {
 				st.meantCommand = s.Engine.Commands().Near(st.value.Text)
 			}
 			return st, nil
@@ -113,7 +114,8 @@ func (s *Session) splitStatement(words []command.Word) statementParts {
 	}
 	for i := 1; i < p.textStart; i++ {
 		if slices.Contains([]string{"|", ">", ">>"}, p.words[i].Raw) {
-			p.words, p.redirect, p.textStart, p.textKind = p.words[:i], p.words[i:], i, ""
+			p.words, p.redirect = p.words[:i], p.words[i:]
+			p.textStart, p.textKind = i, "" // the command ends before any free text
 		}
 	}
 	return p
@@ -135,7 +137,8 @@ func (s *Session) redirect(st *statement, line string, to []command.Word) error 
 	case len(after) > 1:
 		return &command.UsageError{Col: after[1].Col, Msg: "unexpected " + after[1].Raw + " after the file name; put names with spaces in quotes"}
 	}
-	file, err := s.splitVars(strings.Repeat(" ", after[0].Col-1) + after[0].Raw)
+	indent := strings.Repeat(" ", after[0].Col-1) // so that an error has its column in the whole line
+	file, err := s.splitVars(indent + after[0].Raw)
 	if err != nil {
 		return err
 	}
@@ -190,7 +193,8 @@ func (s *Session) splitVars(line string) ([]command.Word, error) {
 	words, err := command.SplitVars(line, s.lookup(command.Variable.String))
 	exact, _ := command.SplitVars(line, s.lookup(command.Variable.ExactText))
 	for i, w := range words[:min(len(words), len(exact))] {
-		words[i].SetExact(exact[i].Text, command.IsName(strings.Trim(w.Raw, `"${}`)))
+		isVariable := command.IsName(strings.Trim(w.Raw, `"${}`))
+		words[i].SetExact(exact[i].Text, isVariable)
 	}
 	return words, err
 }

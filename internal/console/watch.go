@@ -75,13 +75,15 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for n := 1; ; n++ {
-		shown, err := f.collect(ctx, args.String("command"), screen != nil || f.as.Format == command.FormatTable)
+		forPeople := screen != nil || f.as.Format == command.FormatTable
+		shown, err := f.collect(ctx, args.String("command"), forPeople)
 		if err != nil || ctx.Err() != nil {
 			return nil, err
 		}
 		head := fmt.Sprintf("every %v: %s    %s\n", every, args.String("command"), time.Now().Format("15:04:05"))
 		if screen != nil {
-			screen.Block(strings.Split(strings.TrimSuffix(cleanLines(head+shown, 0), "\n"), "\n"))
+			block := strings.TrimSuffix(cleanLines(head+shown, noWrap), "\n")
+			screen.Block(strings.Split(block, "\n"))
 		} else {
 			if f.as.Format == command.FormatTable {
 				shown = head + shown
