@@ -112,8 +112,9 @@ func Compare(value, bound string) (order int, ok bool) {
 		return 0, false
 	}
 	v, ok := Parse(value)
-	// Quantity{} is a plain 0.
-	if !ok || v.Kind != b.Kind && v != (Quantity{}) && b != (Quantity{}) && (v.Kind != Number || b.Kind != Percentage) {
+	plainZero := Quantity{Value: 0, Kind: Number}
+	kindsFit := v.Kind == b.Kind || v == plainZero || b == plainZero || v.Kind == Number && b.Kind == Percentage
+	if !ok || !kindsFit {
 		return 0, false
 	}
 	// Large integers, such as IDs, can round to the same float. Compare them exactly.
