@@ -164,7 +164,8 @@ func (g *graph) clustering() record.Measure {
 	triangles := g.links.triangles()
 	return g.ofViews(func(peer int) float64 {
 		n := len(g.links[peer])
-		return float64(triangles[peer]) / float64(max(n*(n-1)/2, 1))
+		possibleTriangles := n * (n - 1) / 2
+		return float64(triangles[peer]) / float64(max(possibleTriangles, 1))
 	})
 }
 
@@ -174,11 +175,13 @@ func (g *graph) path() (m record.Measure) {
 	n := len(g.Views)
 	starts := rand.New(rand.NewPCG(g.Seed, 0)).Perm(n)[:min(n, MaxPathStarts)]
 	pairs := make([]int, n) // by distance
-	s, apart := g.links.newSearch(), 0
+	apart := 0              // the pairs without a path
+	search := g.links.newSearch()
 	for _, start := range starts {
-		apart += n - g.sizes[g.nodes[start].Component-1]
-		for _, peer := range s.from(start, g.sizes[g.nodes[start].Component-1]) {
-			pairs[s.distance[peer]]++
+		componentSize := g.sizes[g.nodes[start].Component-1] // components are numbered from 1
+		apart += n - componentSize
+		for _, peer := range search.from(start, componentSize) {
+			pairs[search.distance[peer]]++
 		}
 	}
 	for length := 1; length < n && pairs[length] > 0; length++ {

@@ -38,15 +38,19 @@ func (l Latency) Take(run *record.Run, starts, ends []Mark) Measurement {
 	for _, start := range starts {
 		// A request is identified by its start without the time.
 		request := start
-		if request.At = 0; !l.SameID || start.Text == "" || start.At >= openUntil[request] {
+		request.At = 0
+		isRetry := l.SameID && start.Text != "" && start.At < openUntil[request]
+		if !isRetry {
 			openUntil[request] = q.matchStart(start)
 		}
 	}
 	m := l.measureOf(q.samples)
-	if m.LeftOut.Add(withoutEnd, max(0, q.notOverdue-len(l.Lost))); m.Count == 0 {
+	m.LeftOut.Add(withoutEnd, max(0, q.notOverdue-len(l.Lost)))
+	if m.Count == 0 {
 		m.Why = cmp.Or(l.whyNoStart("", starts, starts), l.whyNoEnd(group(ends, peerOf)))
 	}
-	return Measurement{Parts: []record.Measure{m}, Due: q.waitUntil, Closed: l.Due == AtOrigin && l.SameID && q.notOverdue == 0}
+	closed := l.Due == AtOrigin && l.SameID && q.notOverdue == 0
+	return Measurement{Parts: []record.Measure{m}, Due: q.waitUntil, Closed: closed}
 }
 
 // queueOf returns the queue of a mark. The starts and ends of one queue pair in order.
@@ -77,12 +81,15 @@ type endQueues struct {
 // matchStart adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
 func (q *endQueues) matchStart(start Mark) (last time.Duration) {
 	// eachOwes is set if each of the peers must have an end. Otherwise one end is enough.
-	peers, eachOwes, answered := q.endPeers(start), q.Due != "" || start.Remote != "", false
-	for _, name := range peers {
+	eachOwes := q.Due != "" || start.Remote != ""
+	answered := false
+	for _, name := range q.endPeers(start) {
 		if end, ok := q.takeEnd(start, name); ok {
 			sample := record.DurationSample(name, min(start.At, end.At), end.At)
 			sample.Key = start.Text
-			q.samples, last, answered = append(q.samples, sample), max(last, end.At), true
+			q.samples = append(q.samples, sample)
+			last = max(last, end.At)
+			answered = true
 		} else if eachOwes {
 			last = q.miss(start, name)
 		}
@@ -132,8 +139,11 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 	end = ends[0]
 	// If the peer has restarted since the start, and the new process has a start of its own, the
 	// end belongs to that.
-	if end.restartedSince(start) && ofProcess(since(q.starts[queue], start.At), end)[0].Life > start.Life {
-		return end, false
+	if end.restartedSince(start) {
+		candidates := ofProcess(since(q.starts[queue], start.At), end)
+		if candidates[0].Life > start.Life {
+			return end, false
+		}
 	}
 	q.ends[queue] = ends[1:]
 	return end, true
@@ -154,7 +164,8 @@ func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
 	case deadline <= q.now:
 		q.samples = append(q.samples, neverEnded(start, peers[up], deadline))
 	default:
-		if q.notOverdue++; start.At <= q.Until {
+		q.notOverdue++
+		if start.At <= q.Until {
 			q.waitUntil = deadline
 		}
 	}

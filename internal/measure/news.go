@@ -79,17 +79,19 @@ func (news *pendingNews) addReceiver(e record.Event) {
 func memberNews(events []record.Event, up uptimes) (out []News) {
 	const quiet = 30 * time.Second
 	var all []*pendingNews
-	latest := map[[2]string]*pendingNews{}
+	type change struct{ kind, member string }
+	latest := map[change]*pendingNews{}
 	for _, e := range events {
 		member := cmp.Or(e.GetJoined(), e.GetLeft(), e.GetLost())
 		if member == nil {
 			continue
 		}
-		key := [2]string{event.Kind(e.Event), member.GetPeer()}
+		key := change{kind: event.Kind(e.Event), member: member.GetPeer()}
 		news := latest[key]
 		if news == nil || news.informed[e.GetNode()] || e.At-news.Knew[len(news.Knew)-1].To > quiet {
-			news = &pendingNews{News: News{Kind: key[0], Peer: key[1]}}
-			latest[key], all = news, append(all, news)
+			news = &pendingNews{News: News{Kind: key.kind, Peer: key.member}}
+			latest[key] = news
+			all = append(all, news)
 		}
 		news.addReceiver(e)
 	}
@@ -123,20 +125,24 @@ func (n News) amongRunning(up uptimes) News {
 // messageNews returns the messages that were sent to several peers.
 func messageNews(events []record.Event) (out []News) {
 	var all []*pendingNews
-	latest := map[[4]string]*pendingNews{}
+	// A message without an ID is recognized by its sender and its text.
+	type messageKey struct{ app, id, from, text string }
+	latest := map[messageKey]*pendingNews{}
 	for _, e := range events {
 		m := cmp.Or(e.GetSent(), e.GetMessage(), e.GetDropped())
 		if m == nil {
 			continue
 		}
-		key := [4]string{m.GetApp(), m.GetId()}
+		key := messageKey{app: m.GetApp(), id: m.GetId()}
 		if m.GetId() == "" {
-			key[2], key[3] = m.GetFrom(), m.GetText()
+			key.from, key.text = m.GetFrom(), m.GetText()
 		}
 		news := latest[key]
-		if news == nil || e.GetSent() != nil && news.Cause != nil {
+		sentAgain := news != nil && news.Cause != nil && e.GetSent() != nil
+		if news == nil || sentAgain {
 			news = &pendingNews{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
-			latest[key], all = news, append(all, news)
+			latest[key] = news
+			all = append(all, news)
 		}
 		switch {
 		case e.GetDropped() != nil:
@@ -151,7 +157,9 @@ func messageNews(events []record.Event) (out []News) {
 		}
 	}
 	for _, news := range all {
-		if news.Cause != nil && news.Due != 1 && len(news.Knew)+news.dropped >= 2 {
+		wasSent := news.Cause != nil
+		forSeveralPeers := news.Due != 1 && len(news.Knew)+news.dropped >= 2
+		if wasSent && forSeveralPeers {
 			news.Due = max(news.Due, len(news.Knew))
 			out = append(out, news.News)
 		}
