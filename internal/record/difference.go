@@ -74,14 +74,20 @@ func lineDifferences(field, from, to string) (out []Difference) {
 func namedLines(text string) (names []string, values map[string]string) {
 	values = map[string]string{}
 	for i, line := range strings.Split(text, "\n") {
-		if line = strings.TrimSpace(line); line == "" {
+		line = strings.TrimSpace(line)
+		if line == "" {
 			continue
 		}
 		name, value := fmt.Sprint("line ", i+1), line
-		if m := namedLine.FindStringSubmatch(line); len(m) > 0 && values[m[1]+m[2]] == "" {
-			name, value = m[1]+m[2], m[3]
+		if m := namedLine.FindStringSubmatch(line); m != nil {
+			beforeSign, beforeSpace, rest := m[1], m[2], m[3]
+			ownName := beforeSign + beforeSpace // one of them is empty
+			if values[ownName] == "" {          // no earlier line has that name
+				name, value = ownName, rest
+			}
 		}
-		names, values[name] = append(names, name), strconv.Quote(value)
+		names = append(names, name)
+		values[name] = strconv.Quote(value)
 	}
 	return names, values
 }
@@ -99,16 +105,21 @@ func parseBoth[T any](prefix, from, to string) (a, b T, ok bool) {
 // String returns, for example, `succs ["p5","p6"] → ["p5"]`. If the values are long, it shows the
 // part where they begin to differ.
 func (d Difference) String() string {
-	const most, before = 60, 15
+	const (
+		maxLength  = 60
+		keptBefore = 15 // characters before the first that differs
+	)
 	from, to := []rune(cmp.Or(d.From, "(none)")), []rune(cmp.Or(d.To, "(none)"))
 	same := 0
 	for same < min(len(from), len(to)) && from[same] == to[same] {
 		same++
 	}
-	if max(len(from), len(to)) > most && same > before {
-		from, to = append([]rune("…"), from[same-before:]...), append([]rune("…"), to[same-before:]...)
+	if max(len(from), len(to)) > maxLength && same > keptBefore {
+		from = append([]rune("…"), from[same-keptBefore:]...)
+		to = append([]rune("…"), to[same-keptBefore:]...)
 	}
-	text := fmt.Sprintf("%s %s → %s", phrase.Cut(d.Field, most), phrase.Cut(string(from), most), phrase.Cut(string(to), most))
+	cut := func(s string) string { return phrase.Cut(s, maxLength) }
+	text := fmt.Sprintf("%s %s → %s", cut(d.Field), cut(string(from)), cut(string(to)))
 	return escapeUnprintable(strings.TrimPrefix(text, " "))
 }
 

@@ -77,9 +77,10 @@ func (e Episode) Separates(a, b string) bool {
 
 // severe reports whether a rule makes a link worse than those of ordinary networks.
 func severe(r network.Fault) bool {
-	const slow, lossy, narrow = 250 * time.Millisecond, 10, 1e6
-	return r.Kind.Blocks() || r.Kind == network.Latency && r.Delay+r.Jitter >= slow ||
-		r.Kind == network.Loss && r.Percent >= lossy || r.Kind == network.Bandwidth && r.BytesPerSecond < narrow
+	slow := r.Kind == network.Latency && r.Delay+r.Jitter >= 250*time.Millisecond
+	lossy := r.Kind == network.Loss && r.Percent >= 10
+	narrow := r.Kind == network.Bandwidth && r.BytesPerSecond < 1e6
+	return r.Kind.Blocks() || slow || lossy || narrow
 }
 
 // haltedPeer returns the peer that the fault keeps from working, or "". A program that exited on

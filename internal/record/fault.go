@@ -42,16 +42,16 @@ func (h *History) findFaults() {
 			continue
 		}
 		r := rule{processKey{e.GetNode(), e.Life}, f.GetRule()}
-		i, is := active[r]
+		i, wasActive := active[r]
 		switch {
-		case f.GetActive() && !is:
+		case f.GetActive() && !wasActive:
 			fault := Fault{Peer: r.peer, Rule: r.text, From: e.At, To: h.End, fields: f, life: r.n}
 			if lives := h.Lives[r.peer]; r.n < len(lives) {
 				fault.To, fault.Over = lives[r.n].To, lives[r.n].Ended()
 			}
 			active[r] = len(h.faults)
 			h.faults = append(h.faults, fault)
-		case !f.GetActive() && is:
+		case !f.GetActive() && wasActive:
 			h.faults[i].To, h.faults[i].Over, h.faults[i].healed = e.At, true, true
 			delete(active, r)
 		}
@@ -108,11 +108,15 @@ func (h *History) Episodes() (out Faults) {
 		one := episodeOf(f)
 		i, known := latest[one.Text]
 		if !known || f.From > out[i].To && !h.continuesAfterRestart(out[i], f) {
-			latest[one.Text], out = len(out), append(out, one)
+			latest[one.Text] = len(out)
+			out = append(out, one)
 			continue
 		}
 		e := &out[i]
-		e.To, e.Over, e.Due, e.At = max(e.To, f.To), e.Over && f.Over, max(e.Due, one.Due), append(e.At, f)
+		e.To = max(e.To, f.To)
+		e.Over = e.Over && f.Over
+		e.Due = max(e.Due, one.Due)
+		e.At = append(e.At, f)
 	}
 	for i, e := range out {
 		out[i].Only = h.affectedSubset(e)
@@ -156,7 +160,9 @@ func (h *History) affectedSubset(e Episode) []string {
 	if len(e.Sides) > 0 {
 		return nil
 	}
-	peers := slices.Compact(slices.Sorted(slices.Values(phrase.Each(e.At, func(f Fault) string { return f.Peer }))))
+	peers := phrase.Each(e.At, func(f Fault) string { return f.Peer })
+	slices.Sort(peers)
+	peers = slices.Compact(peers)
 	for _, peer := range h.Peers {
 		_, has := slices.BinarySearch(peers, peer)
 		if l, running := h.LifeAt(peer, e.From); !has && running && l.readyTime() <= e.From {
@@ -171,8 +177,9 @@ func (h *History) affectedSubset(e Episode) []string {
 func (h *History) continuesAfterRestart(e Episode, f Fault) bool {
 	const soon = time.Second
 	lives := h.Lives[f.Peer]
-	lost := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.healed }
-	return f.life > 0 && f.life < len(lives) && f.From < lives[f.life].readyTime()+soon && slices.ContainsFunc(e.At, lost)
+	soonAfterRestart := f.life > 0 && f.life < len(lives) && f.From < lives[f.life].readyTime()+soon
+	endedByExit := func(old Fault) bool { return old.Peer == f.Peer && old.life == f.life-1 && !old.healed }
+	return soonAfterRestart && slices.ContainsFunc(e.At, endedByExit)
 }
 
 // readyTime returns when the process began to take commands. Older records lack that time, so it is
@@ -208,7 +215,8 @@ func (h *History) outages() (out []Episode) {
 			case l.Interrupted != "":
 				e.How += ", during its " + l.Interrupted
 			}
-			if e.Over = i+1 < len(lives) && lives[i+1].State != Starting; e.Over {
+			e.Over = i+1 < len(lives) && lives[i+1].State != Starting
+			if e.Over {
 				e.To = lives[i+1].readyTime()
 			}
 			if e.Kind != "" {

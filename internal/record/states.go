@@ -46,7 +46,8 @@ func (r *Run) States(subject string, moment time.Duration) States {
 		if old := values[one.Peer]; old != "" && one.Value != "" {
 			t.Differences = Differences(old, one.Value)
 		}
-		s.Latest[one.Peer], values[one.Peer] = one, cmp.Or(one.Value, values[one.Peer])
+		s.Latest[one.Peer] = one
+		values[one.Peer] = cmp.Or(one.Value, values[one.Peer])
 		s.Transitions = append(s.Transitions, t)
 	}
 	slices.SortStableFunc(s.Transitions, func(a, b Transition) int { return cmp.Compare(a.At, b.At) })
@@ -62,14 +63,15 @@ func (s States) Notable(t Transition) []Difference {
 		_, found := slices.BinarySearch(s.Restless, d.Field)
 		return found
 	})
+	const changed, addedOrRemoved, growing = 0, 1, 2
 	rank := func(d Difference) int {
 		switch {
 		case d.From == "" || d.To == "":
-			return 1
+			return addedOrRemoved
 		case d.grows():
-			return 2
+			return growing
 		}
-		return 0
+		return changed
 	}
 	slices.SortStableFunc(out, func(a, b Difference) int { return cmp.Compare(rank(a), rank(b)) })
 	return out
@@ -99,12 +101,14 @@ func findRestlessFields(all []Transition) (fields []string) {
 		if p := previous[t.Peer]; p.Value != "" {
 			answering[t.Peer] += t.At - t.Unread - p.At
 		}
-		if previous[t.Peer] = t.Reading; t.Fresh {
+		previous[t.Peer] = t.Reading
+		if t.Fresh {
 			continue // a restart resets counters
 		}
 		for _, d := range t.Differences {
 			c := cmp.Or(courses[d.Field], &course{times: map[string][]time.Duration{}})
-			c.times[t.Peer], c.falls = append(c.times[t.Peer], t.At), c.falls || !d.grows()
+			c.times[t.Peer] = append(c.times[t.Peer], t.At)
+			c.falls = c.falls || !d.grows()
 			courses[d.Field] = c
 		}
 	}
@@ -113,9 +117,11 @@ func findRestlessFields(all []Transition) (fields []string) {
 			answering[peer] += all[len(all)-1].At - p.At
 		}
 	}
+	counterRate := changeRate{minChanges: 6, maxPause: 5 * time.Second}
+	generalRate := changeRate{minChanges: 20, maxPause: time.Second}
 	for field, c := range courses {
-		// The first rate is for fields that only grow, and the second for all.
-		if !c.falls && (changeRate{6, 5 * time.Second}).reachedBy(c.times, answering) || (changeRate{20, time.Second}).reachedBy(c.times, answering) {
+		isCounter := !c.falls && counterRate.reachedBy(c.times, answering)
+		if isCounter || generalRate.reachedBy(c.times, answering) {
 			fields = append(fields, field)
 		}
 	}

@@ -42,24 +42,27 @@ type Timeline struct {
 
 // Timeline returns the timeline of a failure. Without readings, it has only faults.
 func (r *Run) Timeline(failure Explanation) (out Timeline) {
-	evidence, faults := cmp.Or(failure.Evidence, &Evidence{}), r.FaultsBefore(failure.Moment)
+	evidence := cmp.Or(failure.Evidence, &Evidence{})
+	faults := r.FaultsBefore(failure.Moment)
 	states := r.States(evidence.Subject, failure.Moment)
 	if evidence.Asked != nil {
 		asked := phrase.In(evidence.Asked)
 		maps.DeleteFunc(states.Latest, func(peer string, _ Reading) bool { return !asked(peer) })
 	}
 	peers := states.peersToShow(r.Peers, evidence.Peers)
-	changes, most := states.describeChanges(peers, faults), changesShown
+	changes := states.describeChanges(peers, faults)
+	maxChanges := changesShown
 	// If only restless fields have changed, show them, since they cannot bury anything.
 	if len(changes) == 0 {
-		states.Restless, most = nil, leastChanges
+		states.Restless, maxChanges = nil, leastChanges
 		changes = states.describeChanges(peers, faults)
 	}
 	faults = faults.mergeSimultaneousKills()
 	out.States = states.Lines(r.Peers, evidence.Peers)
 	// Show only changes since the first fault, and of those only the latest.
 	sinceFaults := slices.IndexFunc(changes, func(c Part) bool { return len(faults) > 0 && *c.At >= faults[0].From })
-	out.Changes, out.Faults = selectShown(changes[max(0, sinceFaults, len(changes)-most):], faults)
+	firstShown := max(0, sinceFaults, len(changes)-maxChanges)
+	out.Changes, out.Faults = selectShown(changes[firstShown:], faults)
 
 	count := func(n int, noun string) {
 		if n > 0 {
@@ -70,7 +73,9 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	count(len(changes)-len(out.Changes), "earlier change")
 	count(len(states.Latest)-len(peers), "more peer")
 	if len(states.Restless) > 0 {
-		names := phrase.Each(states.Restless, func(field string) string { return cmp.Or(escapeUnprintable(phrase.Shorten(field)), "the value") })
+		names := phrase.Each(states.Restless, func(field string) string {
+			return cmp.Or(escapeUnprintable(phrase.Shorten(field)), "the value")
+		})
 		out.leftOut = append(out.leftOut, "frequent changes to "+phrase.JoinFirst(names, fieldsShown, ", "))
 	}
 	return out
@@ -96,14 +101,20 @@ func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 // mergeSimultaneousKills makes one episode of equal kills that began and ended at the same time.
 func (all Faults) mergeSimultaneousKills() (out Faults) {
 	for _, e := range all {
-		if n := len(out) - 1; n >= 0 && e.Kind == Kill && out[n].Kind == Kill && e.How == out[n].How && e.Over == out[n].Over &&
-			max(e.From-out[n].From, (e.To-out[n].To).Abs()) < time.Millisecond {
-			out[n].Text += "," + e.Down
+		if last := len(out) - 1; last >= 0 && areSimultaneousKills(out[last], e) {
+			out[last].Text += "," + e.Down
 			continue
 		}
 		out = append(out, e)
 	}
 	return out
+}
+
+func areSimultaneousKills(earlier, later Episode) bool {
+	equalKills := earlier.Kind == Kill && later.Kind == Kill && earlier.How == later.How && earlier.Over == later.Over
+	sameStart := later.From-earlier.From < time.Millisecond
+	sameEnd := (later.To - earlier.To).Abs() < time.Millisecond
+	return equalKills && sameStart && sameEnd
 }
 
 // Lines returns the changes and the faults in the order of time, or nil without changes.
