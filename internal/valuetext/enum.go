@@ -5,6 +5,7 @@ import (
 	"reflect"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -32,7 +33,7 @@ func isInteger(v reflect.Value) bool { return v.CanInt() || v.CanUint() }
 func (e enumCache) format(v reflect.Value) (name, exact string) {
 	name, ok := nameOf(v)
 	if !ok {
-		return digitsAfter(v, 0), digitsAfter(v, 0)
+		return decimalPlus(v, 0), decimalPlus(v, 0)
 	}
 	other := reflect.New(v.Type()).Elem()
 	var ambiguous bool
@@ -41,10 +42,10 @@ func (e enumCache) format(v reflect.Value) (name, exact string) {
 	} else {
 		// The name cannot be parsed, as with a rounded size. It is ambiguous if a neighbour of v
 		// has it too.
-		ambiguous = setIfNamed(other, digitsAfter(v, 1), name) || setIfNamed(other, digitsAfter(v, -1), name)
+		ambiguous = setIfNamed(other, decimalPlus(v, 1), name) || setIfNamed(other, decimalPlus(v, -1), name)
 	}
 	if ambiguous {
-		return name, name + "(" + digitsAfter(v, 0) + ")"
+		return name, name + "(" + decimalPlus(v, 0) + ")"
 	}
 	return name, name
 }
@@ -73,7 +74,9 @@ func (e enumCache) set(v reflect.Value, word string) bool {
 // node-5000, 1f3a or 1.5s.
 func setFromDigits(v reflect.Value, word string) bool {
 	if match := lastNumber.FindStringSubmatch(word); match != nil {
-		if setIfNamed(v, match[1], word) || match[1][0] == '-' && setIfNamed(v, match[1][1:], word) {
+		number := match[1]
+		unsigned, hasDash := strings.CutPrefix(number, "-") // the dash of node-5000 is no minus sign
+		if setIfNamed(v, number, word) || hasDash && setIfNamed(v, unsigned, word) {
 			return true
 		}
 	}
@@ -102,8 +105,8 @@ func nameOf(v reflect.Value) (name string, ok bool) {
 	return s.String(), true
 }
 
-// digitsAfter returns v+step in decimal.
-func digitsAfter(v reflect.Value, step int64) string {
+// decimalPlus returns v+step in decimal.
+func decimalPlus(v reflect.Value, step int64) string {
 	if v.CanInt() {
 		return strconv.FormatInt(v.Int()+step, 10)
 	}

@@ -51,11 +51,14 @@ func newLayout(t reflect.Type) *structLayout {
 		base := WithoutPointers(f.Type)
 		l.printsItself = l.printsItself || f.Anonymous && printsItself(base)
 		inWhole := whole != nil && len(f.Index) > len(whole) && slices.Equal(f.Index[:len(whole)], whole)
-		if inWhole || f.Anonymous && tagName(f) == "" && base.Kind() == reflect.Struct && !isLock(base) {
+		replacedByFields := f.Anonymous && tagName(f) == "" && base.Kind() == reflect.Struct && !isLock(base)
+		if inWhole || replacedByFields {
 			continue
 		}
-		whole, f.Name = f.Index, cmp.Or(tagName(f), strings.ToLower(f.Name))
-		exported := f.IsExported() && (!isLock(base) || !f.Anonymous)
+		whole = f.Index
+		f.Name = cmp.Or(tagName(f), strings.ToLower(f.Name))
+		embeddedLock := f.Anonymous && isLock(base)
+		exported := f.IsExported() && !embeddedLock
 		l.opaque = l.opaque && !exported
 		if isLock(base) {
 			l.locks = append(l.locks, f)
@@ -88,8 +91,9 @@ func isConcurrent(root reflect.Type) bool {
 	}
 	isValue := func(t reflect.Type) bool { return isLock(t) || hasCodec(t) || isProtobuf(t) }
 	return leadsTo(root, isValue, func(t reflect.Type) bool {
-		return t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" || hasField(t, pointsToOwner) ||
-			t.Kind() == reflect.Chan || t.Kind() == reflect.UnsafePointer || t.Kind() == reflect.Uintptr
+		synchronizes := t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" || t.Kind() == reflect.Chan
+		isRawMemory := t.Kind() == reflect.UnsafePointer || t.Kind() == reflect.Uintptr
+		return synchronizes || isRawMemory || hasField(t, pointsToOwner)
 	})
 }
 

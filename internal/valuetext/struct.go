@@ -27,29 +27,33 @@ func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	}
 	inner := at
 	inner.inField = !at.private
-	// racy means that other goroutines may write the maps inside, so these must not be read. That
-	// is so if the struct has signs of concurrent use, and is shared or in an unexported field. It
-	// is also so for a struct with several fields in an unexported field, unless a mutex around it
-	// is held.
-	inner.racy = at.racy || (c.Shared || at.private) && (l.concurrent || len(l.locks) > 0) ||
-		at.private && !at.locked && len(l.public)+len(l.private) > 1
+	// racy means that other goroutines may write the maps inside, so these must not be read.
+	othersMayUseIt := c.Shared || at.private
+	looksConcurrent := l.concurrent || len(l.locks) > 0
+	unguardedPrivate := at.private && !at.locked && l.hasSeveralFields()
+	inner.racy = at.racy || othersMayUseIt && looksConcurrent || unguardedPrivate
 	object := Object{}
 	for _, f := range l.public {
 		value, _ := v.FieldByIndexErr(f.Index) // invalid behind an embedded nil pointer
 		object = append(object, Field{f.Name, c.convert(value, inner)})
 	}
 	// opaque means that the struct has no exported field.
-	switch shows := c.Unexported || l.opaque && !at.inField && !l.concurrent; {
+	showsPrivate := c.Unexported || l.opaque && !at.inField && !l.concurrent
+	switch {
 	case len(l.private) == 0 || c.err != nil:
 		return object
-	case !shows || l.printsItself:
-		c.HidesFields, c.HidesStruct = true, c.HidesStruct || len(object) == 0
+	case !showsPrivate || l.printsItself:
+		c.HidesFields = true
+		c.HidesStruct = c.HidesStruct || len(object) == 0
 		return object
 	case l.concurrent: // we cannot know what guards the fields
 		return append(object, notShownObject(v)...)
 	}
 	return append(object, c.convertPrivate(v, l, at)...)
 }
+
+// hasSeveralFields reports whether a struct does more than wrap one value.
+func (l *structLayout) hasSeveralFields() bool { return len(l.public)+len(l.private) > 1 }
 
 // convertPrivate reads the unexported fields, under the struct's mutex if it has one. If the struct
 // also has exported fields, it omits unexported ones that are empty.
@@ -65,7 +69,7 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 	}
 	// Without a mutex, a map is safe to read only if the struct does nothing but wrap it, and is
 	// not itself in an exported field.
-	inner.racy = !inner.locked && (at.racy || at.inField || len(l.public)+len(l.private) > 1)
+	inner.racy = !inner.locked && (at.racy || at.inField || l.hasSeveralFields())
 	for _, f := range l.private {
 		value, err := v.FieldByIndexErr(f.Index)
 		if err == nil && (len(l.public) == 0 || !isEmpty(value)) {
@@ -86,7 +90,9 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 func mayCall(t reflect.Type, at valueContext) bool {
 	return !leadsTo(t, nil, func(t reflect.Type) bool {
 		unknown := t.Kind() == reflect.Interface || t.Kind() == reflect.Func
-		return at.racy && (unknown || t.Kind() == reflect.Map) || at.locked && (unknown || isLock(t))
+		mayRace := at.racy && (unknown || t.Kind() == reflect.Map)
+		mayDeadlock := at.locked && (unknown || isLock(t))
+		return mayRace || mayDeadlock
 	})
 }
 
