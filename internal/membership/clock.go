@@ -50,9 +50,11 @@ func (c *Clock) steady() int64 { return c.start.UnixNano() + int64(time.Since(c.
 func (c *Clock) groupTime() (early, late int64) {
 	steady := c.steady()
 	others, _ := c.others.Load().([]int64)
-	all := append([]int64{c.Now().UnixNano() - steady}, others...)
-	slices.Sort(all)
-	early, late = steady+all[(len(all)-1)/2], steady+all[len(all)/2]
+	ownOffset := c.Now().UnixNano() - steady
+	offsets := append([]int64{ownOffset}, others...)
+	slices.Sort(offsets)
+	lowerMedian, upperMedian := offsets[(len(offsets)-1)/2], offsets[len(offsets)/2]
+	early, late = steady+lowerMedian, steady+upperMedian
 	if c.last.Wall > late+int64(maxAhead) {
 		c.last = app.Stamp{}
 	}
@@ -72,7 +74,9 @@ func (c *Clock) Stamp(node string) app.Stamp {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	early, _ := c.groupTime()
-	switch now := min(c.Now().UnixNano(), early+int64(maxAhead/2)); {
+	latestAllowed := early + int64(maxAhead/2)
+	now := min(c.Now().UnixNano(), latestAllowed)
+	switch {
 	case now > c.last.Wall:
 		c.last = app.Stamp{Wall: now}
 	case c.last.Logical == math.MaxUint32:

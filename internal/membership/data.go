@@ -27,6 +27,8 @@ const (
 	// dataSlack multiplies the limits app.MaxEntries and app.MaxData for entries from other
 	// members, because both sides of a partition may fill the group's data.
 	dataSlack = 2
+	// noSlack leaves these limits as they are, for this member's own writes.
+	noSlack = 1
 )
 
 // dataKey names an entry. Each application has its own keys.
@@ -55,7 +57,10 @@ type dataStore struct {
 // dataUsage is the number of keys that have a value, and the size of keys and values.
 type dataUsage struct{ keys, bytes int }
 
-// add adds an entry, or subtracts it if sign is -1.
+// These signs say whether an entry is added to a sum or subtracted from it.
+const signAdd, signSubtract = 1, -1
+
+// add adds an entry, or subtracts it if sign is signSubtract.
 func (u dataUsage) add(k dataKey, e app.Entry, sign int) dataUsage {
 	return dataUsage{u.keys + sign, u.bytes + sign*(len(k.key)+len(e.Value))}
 }
@@ -80,7 +85,7 @@ func (s *dataStore) set(k dataKey, value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	e := app.Entry{Key: k.key, Value: bytes.Clone(value), Stamp: app.Stamp{Node: s.self}}
-	if err := s.checkQuota(k, e, 1); err != nil {
+	if err := s.checkQuota(k, e, noSlack); err != nil {
 		return fmt.Errorf("set %s: %w", k.key, err)
 	}
 	return s.write(k, e)
@@ -108,25 +113,27 @@ func (s *dataStore) write(k dataKey, e app.Entry) error {
 
 // checkQuota returns ErrFull if storing e would exceed a limit. The lock is held.
 //
-// There are limits for all data together, and a share of them for each writer. slack is 1 for a
-// write of this member: the total may reach the limits, and the writer half of them. slack is
-// dataSlack for a write of another member: the total may reach twice the limits, and the writer
+// There are limits for all data together, and a share of them for each writer. With noSlack, for
+// a write of this member, the total may reach the limits, and the writer half of them. With
+// dataSlack, for a write of another member, the total may reach twice the limits, and the writer
 // three quarters of the plain limits, because its deletions may still be on their way.
 func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 	total, own := s.total, s.writers[e.Stamp.Node]
 	if old, ok := s.data[k]; ok && !old.Deleted {
-		total = total.add(k, old, -1)
+		total = total.add(k, old, signSubtract)
 		if old.Stamp.Node == e.Stamp.Node {
-			own = own.add(k, old, -1)
+			own = own.add(k, old, signSubtract)
 		}
 	}
-	newTotal, newOwn, quarters := total.add(k, e, 1), own.add(k, e, 1), 1+slack
+	newTotal, newOwn := total.add(k, e, signAdd), own.add(k, e, signAdd)
+	quarters := 1 + slack
+	share := dataUsage{keys: quarters * app.MaxEntries / 4, bytes: quarters * app.MaxData / 4}
 	switch {
 	case newTotal.keys > slack*app.MaxEntries:
 		return fmt.Errorf("%d keys have a value: %w", total.keys, ErrFull)
 	case newTotal.bytes > slack*app.MaxData:
 		return fmt.Errorf("keys and values have %d bytes of %d: %w", total.bytes, slack*app.MaxData, ErrFull)
-	case newOwn.keys > quarters*app.MaxEntries/4 || newOwn.bytes > quarters*app.MaxData/4:
+	case newOwn.keys > share.keys || newOwn.bytes > share.bytes:
 		return fmt.Errorf("one member has written %d keys with %d bytes, its share of the group's data: %w", own.keys, own.bytes, ErrFull)
 	}
 	return nil
@@ -158,10 +165,12 @@ func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 			_ = s.send(k, old) // a member that missed the deletion has brought the value back
 		}
 	}
-	// Keep the stored entry if e is not newer. The exception is a stored entry whose stamp is too
-	// far in the future, which observe rejects: it came from a wrong clock, and loses to any other.
-	if ok && !newer(e, old) && (e.Stamp == old.Stamp || s.clock.observe(old.Stamp)) {
-		return false, nil
+	if ok && !newer(e, old) {
+		// Keep the stored entry, unless its stamp is so far in the future that observe rejects it.
+		// Then it came from a wrong clock, and loses to any other.
+		if e.Stamp == old.Stamp || s.clock.observe(old.Stamp) {
+			return false, nil
+		}
 	}
 	if !s.clock.observe(e.Stamp) {
 		return false, fmt.Errorf("key %q: its time %s is more than %s ahead of the group's clocks", k.key, e.Stamp, maxAhead)
@@ -192,7 +201,7 @@ func newer(e, old app.Entry) bool {
 func (s *dataStore) put(k dataKey, e app.Entry) {
 	s.drop(k)
 	if !e.Deleted {
-		s.count(k, e, 1)
+		s.count(k, e, signAdd)
 	} else if s.tombstones() >= maxTombstones {
 		s.retireOldestTombstone()
 	}
@@ -203,17 +212,18 @@ func (s *dataStore) put(k dataKey, e app.Entry) {
 // drop removes an entry and leaves no tombstone. The lock is held.
 func (s *dataStore) drop(k dataKey) {
 	if e, ok := s.data[k]; ok && !e.Deleted {
-		s.count(k, e, -1)
+		s.count(k, e, signSubtract)
 	}
 	delete(s.data, k)
 }
 
-// count adds an entry to the totals, or subtracts it if sign is -1. The lock is held.
+// count adds an entry to the totals, or subtracts it if sign is signSubtract. The lock is held.
 func (s *dataStore) count(k dataKey, e app.Entry, sign int) {
 	s.hash += uint64(sign) * hash("%q %q %q %d %d %q", k.app, k.key, e.Value, e.Stamp.Wall, e.Stamp.Logical, e.Stamp.Node) //nolint:gosec // overflows on purpose
 	s.total = s.total.add(k, e, sign)
 	own := s.writers[e.Stamp.Node].add(k, e, sign)
-	if s.writers[e.Stamp.Node] = own; own.keys == 0 {
+	s.writers[e.Stamp.Node] = own
+	if own.keys == 0 {
 		delete(s.writers, e.Stamp.Node)
 	}
 }

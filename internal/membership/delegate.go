@@ -101,7 +101,8 @@ func (d delegate) decode(n *memberlist.Node) (app.Member, error) {
 func (d delegate) AckPayload() []byte {
 	members, _ := d.view.digest()
 	data, _ := d.store.digest()
-	b, _ := proto.Marshal(&membershipv1.Digest{Hash: members, DataHash: &data, Time: proto.Int64(d.cfg.Clock.Now().UnixNano())}) // numbers cannot fail to encode
+	now := d.cfg.Clock.Now().UnixNano()
+	b, _ := proto.Marshal(&membershipv1.Digest{Hash: members, DataHash: &data, Time: &now}) // numbers cannot fail to encode
 	return b
 }
 
@@ -111,8 +112,11 @@ func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payl
 	d.updateView(func() { d.view.probeAcked(name, rtt) })
 	var theirs membershipv1.Digest
 	if len(payload) > 0 && proto.Unmarshal(payload, &theirs) == nil {
-		if c := d.cfg.Clock; theirs.Time != nil {
-			c.others.Store(d.view.recordClockOffset(name, theirs.GetTime()-c.steady()))
+		if theirs.Time != nil { // early versions send none
+			clock := d.cfg.Clock
+			theirOffset := theirs.GetTime() - clock.steady()
+			allOffsets := d.view.recordClockOffset(name, theirOffset)
+			clock.others.Store(allOffsets)
 		}
 		d.queue.put(func() { d.compareDigests(addr, &theirs) })
 	}

@@ -87,7 +87,7 @@ func (g *guard) admitsNode(b []byte) bool {
 	kinds := []byte{msgAlive, msgSuspect, msgDead, msgDead}
 	// A member must be encoded as a map. From a list, memberlist and the guard would read different
 	// values for the same fields.
-	const fixmap = 0x8
+	const fixmap = 0x8 // the upper four bits of the first byte of a small map in msgpack
 	err := codec.NewDecoderBytes(b, &msgpack).Decode(&n)
 	switch {
 	case err != nil || n.Name == "" || b[0]>>4 != fixmap:

@@ -49,7 +49,8 @@ func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
 	addrs = slices.Compact(slices.Sorted(slices.Values(addrs)))
 	addrs = slices.DeleteFunc(addrs, func(a string) bool { return a == n.addr })
 	reached, errs := n.contact(ctx, addrs)
-	if err := n.claimName(ctx, n.Self(), true); err != nil {
+	const joining = true
+	if err := n.claimName(ctx, n.Self(), joining); err != nil {
 		n.healing.Store(false)
 		return len(reached), err
 	}
@@ -193,7 +194,11 @@ func (n *Peer) checkName(m app.Member) {
 		m = n.Self()
 	}
 	// Join checks this peer's own name itself, and outside a group the name does not matter.
-	if mine && (n.joining.Load() || !n.healing.Load()) || len(n.view.nameRivals(m, false)) == 0 {
+	if mine && (n.joining.Load() || !n.healing.Load()) {
+		return
+	}
+	const joining = false // only older members are rivals
+	if len(n.view.nameRivals(m, joining)) == 0 {
 		return
 	}
 	select {
@@ -203,7 +208,7 @@ func (n *Peer) checkName(m app.Member) {
 	}
 	n.spawn(func() {
 		defer func() { <-n.nameChecks }()
-		if err := n.claimName(n.ctx, m, false); err != nil && mine {
+		if err := n.claimName(n.ctx, m, joining); err != nil && mine {
 			n.nameTakenOnce.Do(func() {
 				n.log.Error().Err(err).Msg("name conflict; this peer should rejoin under another name")
 				if n.cfg.OnNameTaken != nil {

@@ -39,19 +39,19 @@ func fingerprint(message []byte) uint64 { return maphash.Bytes(seed, message) }
 // compound message has a count (1 byte), as many lengths (2 bytes each), and the messages.
 func messages(b []byte) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		if len(b) > 5 && b[0] == msgCRC && crc32.ChecksumIEEE(b[5:]) == binary.BigEndian.Uint32(b[1:]) {
-			b = b[5:]
-		}
-		if len(b) < 2 || b[0] != msgCompound {
+		b = trimChecksum(b)
+		const headerSize, lengthSize = 2, 2 // the header is the type and the count
+		if len(b) < headerSize || b[0] != msgCompound {
 			yield(b)
 			return
 		}
-		end := 2 + 2*int(b[1])
+		count := int(b[1])
+		end := headerSize + count*lengthSize
 		if len(b) < end {
 			return
 		}
-		lengths, rest := b[2:end], b[end:]
-		for ; len(lengths) > 0; lengths = lengths[2:] {
+		lengths, rest := b[headerSize:end], b[end:]
+		for ; len(lengths) > 0; lengths = lengths[lengthSize:] {
 			size := int(binary.BigEndian.Uint16(lengths))
 			if size > len(rest) || !yield(rest[:size]) {
 				return
@@ -59,6 +59,19 @@ func messages(b []byte) iter.Seq[[]byte] {
 			rest = rest[size:]
 		}
 	}
+}
+
+// trimChecksum removes the checksum at the beginning of a packet, if it has a correct one.
+func trimChecksum(b []byte) []byte {
+	const headerSize = 1 + crc32.Size // msgCRC and the checksum
+	if len(b) <= headerSize || b[0] != msgCRC {
+		return b
+	}
+	checksum, body := binary.BigEndian.Uint32(b[1:]), b[headerSize:]
+	if crc32.ChecksumIEEE(body) != checksum {
+		return b
+	}
+	return body
 }
 
 // rumour is SWIM's alive, suspect or dead message about a member. A peer gossips only those that it

@@ -38,10 +38,20 @@ const (
 	plain, sealed = 0, 1
 
 	gcmNonce, gcmTag = 12, 16 // bytes
-	packetOverhead   = gcmNonce + 4 + idInName + gcmTag
+	timeSize         = 4      // bytes
+	packetOverhead   = gcmNonce + timeSize + idInName + gcmTag
 
 	// packetSize is memberlist's default. Such packets fit into an Ethernet frame.
 	packetSize = 1400
+)
+
+// The letters for the types of sealed text.
+const (
+	letterPacket   = 'p'
+	letterHello    = 'h'
+	letterAnswer   = 'a'
+	letterDialer   = 'd'
+	letterReceiver = 'r'
 )
 
 // errEarlierPeer is for packets to an earlier peer at this address. They are normal for a while
@@ -70,7 +80,8 @@ func (s *sealer) mode() byte {
 
 // maxPacketPayload returns how many bytes of a packet memberlist can use.
 func (s *sealer) maxPacketPayload() int {
-	n := packetSize - len(s.header) - 1
+	const modeSize = 1
+	n := packetSize - len(s.header) - modeSize
 	if s.keys != nil {
 		n -= packetOverhead
 	}
@@ -78,14 +89,17 @@ func (s *sealer) maxPacketPayload() int {
 }
 
 // maxBroadcastSize is the size of the largest broadcast that fits into a packet. A larger one would
-// wait for ever. The packet also holds the header of a compound message (2), and the length (2) and
-// type (1) of each message.
-func (s *sealer) maxBroadcastSize() int { return s.maxPacketPayload() - 2 - 2 - 1 }
+// wait for ever. memberlist wraps it in a compound message, with its length and its type in front.
+func (s *sealer) maxBroadcastSize() int {
+	const compoundHeader, messageLength, messageType = 2, 2, 1 // bytes
+	return s.maxPacketPayload() - compoundHeader - messageLength - messageType
+}
 
 // additionalData returns the AEAD additional data of a sealed text: the letter for its type, the
 // earlier nonces of its stream, and the label.
 func (s *sealer) additionalData(letter byte, nonces ...[]byte) []byte {
-	return append(slices.Concat(append([][]byte{{letter}}, nonces...)...), s.header...)
+	parts := append([][]byte{{letter}}, nonces...)
+	return append(slices.Concat(parts...), s.header...)
 }
 
 // open returns the plain text and the key that opens it.
@@ -106,7 +120,8 @@ func encodedNow() []byte {
 
 // checkTime checks the time at the beginning of b.
 func checkTime(b []byte) error {
-	if ahead := time.Until(time.Unix(int64(binary.BigEndian.Uint32(b)), 0)); ahead.Abs() > maxAhead {
+	sentAt := time.Unix(int64(binary.BigEndian.Uint32(b)), 0)
+	if time.Until(sentAt).Abs() > maxAhead {
 		return otherClock
 	}
 	return nil
@@ -120,8 +135,9 @@ func (s *sealer) sealPacket(message []byte, to string) []byte {
 		return append(append(b, plain), message...)
 	}
 	text := slices.Concat(encodedNow(), make([]byte, idInName), message)
-	copy(text[4:4+idInName], to[max(0, len(to)-idInName):])
-	return s.keys()[0].Seal(append(b, sealed), nil, text, s.additionalData('p'))
+	receiver := to[max(0, len(to)-idInName):] // a node's name ends with its ID
+	copy(text[timeSize:timeSize+idInName], receiver)
+	return s.keys()[0].Seal(append(b, sealed), nil, text, s.additionalData(letterPacket))
 }
 
 func (s *sealer) openPacket(b []byte) ([]byte, error) {
@@ -136,14 +152,14 @@ func (s *sealer) openPacket(b []byte) ([]byte, error) {
 	case b[0] == plain:
 		return slices.Clone(b[1:]), nil // the caller uses its buffer again
 	}
-	text, _, err := s.open(b[1:], s.additionalData('p'))
+	text, _, err := s.open(b[1:], s.additionalData(letterPacket))
 	switch {
 	case err != nil:
 		return nil, err
-	case len(text) < 4+idInName:
+	case len(text) < timeSize+idInName:
 		return nil, notGossip
-	case string(text[4:4+idInName]) != s.id:
+	case string(text[timeSize:timeSize+idInName]) != s.id:
 		return nil, errEarlierPeer
 	}
-	return text[4+idInName:], checkTime(text)
+	return text[timeSize+idInName:], checkTime(text)
 }

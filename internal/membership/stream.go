@@ -18,7 +18,7 @@ import (
 // other end an encrypted answer. Then each end sends one message, usually a full sync of its state.
 //
 // The AES-GCM additional data of each part begin with a letter, so that no part can be replayed as
-// another: 'h' for hello, 'a' for answer, 'd' for the dialer's message, 'r' for the receiver's.
+// another. The hello, the answer, and the two messages each have their own letter.
 
 const (
 	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000
@@ -35,7 +35,7 @@ func (s *sealer) dial(c net.Conn) (*stream, error) {
 	var hello []byte
 	if s.keys != nil {
 		key = s.keys()[0]
-		hello = key.Seal(nil, nil, encodedNow(), s.additionalData('h'))
+		hello = key.Seal(nil, nil, encodedNow(), s.additionalData(letterHello))
 	}
 	if _, err := c.Write(slices.Concat(s.header, []byte{s.mode()}, hello)); err != nil {
 		return nil, err
@@ -54,10 +54,10 @@ func (s *sealer) dial(c net.Conn) (*stream, error) {
 	if _, err := io.ReadFull(c, answer); err != nil {
 		return nil, err
 	}
-	if _, err := key.Open(nil, nil, answer, s.additionalData('a', hello[:gcmNonce])); err != nil {
+	if _, err := key.Open(nil, nil, answer, s.additionalData(letterAnswer, hello[:gcmNonce])); err != nil {
 		return nil, otherToken
 	}
-	return s.stream(c, key, 'd', 'r', hello, answer), nil
+	return s.stream(c, key, letterDialer, letterReceiver, hello, answer), nil
 }
 
 // accept performs the handshake of an incoming stream.
@@ -69,42 +69,44 @@ func (s *sealer) accept(c net.Conn) (*stream, error) {
 		_, err := c.Write([]byte{plain})
 		return &stream{Conn: c}, err
 	}
-	hello := make([]byte, gcmNonce+4+gcmTag)
+	hello := make([]byte, gcmNonce+timeSize+gcmTag)
 	if _, err := io.ReadFull(c, hello); err != nil {
 		return nil, err
 	}
-	text, key, err := s.open(hello, s.additionalData('h'))
+	text, key, err := s.open(hello, s.additionalData(letterHello))
 	if err == nil {
 		err = checkTime(text)
 	}
 	if err != nil {
 		return nil, err
 	}
-	answer := key.Seal([]byte{sealed}, nil, nil, s.additionalData('a', hello[:gcmNonce]))
+	answer := key.Seal([]byte{sealed}, nil, nil, s.additionalData(letterAnswer, hello[:gcmNonce]))
 	if _, err := c.Write(answer); err != nil {
 		return nil, err
 	}
-	return s.stream(c, key, 'r', 'd', hello, answer[1:]), nil
+	return s.stream(c, key, letterReceiver, letterDialer, hello, answer[1:]), nil
 }
 
 // readHeader reads the label and the mode at the beginning of a stream, and checks them.
 func (s *sealer) readHeader(c net.Conn) error {
-	header := make([]byte, 2, 2+255+1) // with room for the longest header
+	// The header is msgLabel, the length of the label, the label, and the mode.
+	const labelStart, maxLabel, modeSize = 2, 255, 1
+	header := make([]byte, labelStart, labelStart+maxLabel+modeSize)
 	if _, err := io.ReadFull(c, header); err != nil {
 		return err
 	}
 	if header[0] != msgLabel {
 		return notGossip
 	}
-	end := 2 + int(header[1])
-	header = header[:end+1]
-	if _, err := io.ReadFull(c, header[2:]); err != nil {
+	labelEnd := labelStart + int(header[1])
+	header = header[:labelEnd+modeSize]
+	if _, err := io.ReadFull(c, header[labelStart:]); err != nil {
 		return err
 	}
 	switch {
-	case !bytes.Equal(header[:end], s.header):
-		return headerMismatch(header[:end])
-	case header[end] != s.mode():
+	case !bytes.Equal(header[:labelEnd], s.header):
+		return headerMismatch(header[:labelEnd])
+	case header[labelEnd] != s.mode():
 		return oneToken
 	}
 	return nil
@@ -114,7 +116,7 @@ func (s *sealer) readHeader(c net.Conn) error {
 // outgoing and the incoming message.
 func (s *sealer) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer []byte) *stream {
 	return &stream{
-		Conn: c, key: key, outbound: out == 'd',
+		Conn: c, key: key, outbound: out == letterDialer,
 		out: s.additionalData(out, hello[:gcmNonce], answer[:gcmNonce]),
 		in:  s.additionalData(in, hello[:gcmNonce], answer[:gcmNonce]),
 	}
@@ -188,14 +190,14 @@ func (s *stream) Close() error {
 	g := s.t.guard
 	g.budget.release(s)
 	switch {
-	case s.message == nil:
+	case s.message == nil: // no message has arrived, so there is nothing to wait for
 	case !s.outbound:
 		ctx, cancel := context.WithTimeout(g.ctx, answerTimeout)
 		g.barrier(ctx) // now the view has the members, too
 		cancel()
 	case g.joining.Load():
 		_ = s.SetReadDeadline(time.Now().Add(answerTimeout))
-		_, _ = s.Conn.Read(make([]byte, 1))
+		_, _ = s.Conn.Read(make([]byte, 1)) // returns when the other end closes
 	}
 	s.cancelAutoClose()
 	return s.Conn.Close()
@@ -213,25 +215,25 @@ type receiveBudget struct {
 	sizes map[*stream]int // guarded by mu
 }
 
-func (i *receiveBudget) reserve(s *stream, size int) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	i.sizes[s] = size
+func (b *receiveBudget) reserve(s *stream, size int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.sizes[s] = size
 	total, largest := 0, s
-	for o, size := range i.sizes {
+	for o, size := range b.sizes {
 		total += size
-		if size > i.sizes[largest] {
+		if size > b.sizes[largest] {
 			largest = o
 		}
 	}
 	if total > maxReceivingBytes {
-		delete(i.sizes, largest)
+		delete(b.sizes, largest)
 		_ = largest.Conn.Close() // receive then fails, and memberlist closes the stream
 	}
 }
 
-func (i *receiveBudget) release(s *stream) {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	delete(i.sizes, s)
+func (b *receiveBudget) release(s *stream) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	delete(b.sizes, s)
 }

@@ -200,7 +200,9 @@ func (v *view) nameRivals(m app.Member, joining bool) (out []app.Member) {
 			continue
 		}
 		age := time.Since(e.JoinedAt)
-		if compareAge(&e.Member, &m) < 0 || joining && (age < 0 || age >= establishedAfter) {
+		older := compareAge(&e.Member, &m) < 0
+		established := age >= establishedAfter || age < 0 // a negative age means that a clock is wrong
+		if older || joining && established {
 			out = append(out, e.Member)
 		}
 	}

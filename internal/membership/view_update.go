@@ -153,7 +153,11 @@ func (v *view) markLeft(id string) {
 // newer one.
 func (v *view) markCrashed(id, by string) {
 	e, newer := v.find(id), v.find(by)
-	if e == nil || newer == nil || e.Self || !e.Live() || newer.Name != e.Name || compareAge(&e.Member, &newer.Member) >= 0 {
+	if e == nil || newer == nil || e.Self || !e.Live() {
+		return
+	}
+	replaced := newer.Name == e.Name && compareAge(&e.Member, &newer.Member) < 0
+	if !replaced {
 		return
 	}
 	e.suspect = max(e.suspect, e.alive) // only a rumour with a higher incarnation refutes the loss
@@ -163,8 +167,8 @@ func (v *view) markCrashed(id, by string) {
 // maxSuspicion returns twice the longest time that memberlist suspects a member.
 func (v *view) maxSuspicion() time.Duration {
 	t := v.tuning()
-	members := max(1, math.Log10(float64(len(v.entries))))
-	return time.Duration(2 * members * float64(t.SuspicionMult*t.SuspicionMaxMult) * float64(t.ProbeInterval))
+	sizeFactor := max(1, math.Log10(float64(len(v.entries))))
+	return time.Duration(2 * sizeFactor * float64(t.SuspicionMult*t.SuspicionMaxMult) * float64(t.ProbeInterval))
 }
 
 // tick ends old suspicions: memberlist has cleared them, but this node missed the rumour. It also
@@ -173,10 +177,12 @@ func (v *view) tick() {
 	keep := v.tuning().KeepGone
 	for node, e := range v.entries {
 		age := time.Since(e.since)
+		gone := !e.Self && !e.listed && !e.Live()
+		crowded := len(v.entries) > 2*maxMembers
 		switch {
 		case e.State == app.Suspect && time.Now().After(e.suspectUntil):
 			v.setState(e, app.Alive)
-		case !e.Self && !e.listed && !e.Live() && (age > keep || len(v.entries) > 2*maxMembers):
+		case gone && (age > keep || crowded):
 			v.remove(node, e)
 			delete(v.owners, e.Name)
 		}
