@@ -45,7 +45,8 @@ func OfLine(l *eventv1.LogLine) *eventv1.Event {
 	if custom.GetKind() == "" {
 		return nil
 	}
-	if delete(all, KindField); all["level"] == "" && l.GetLevel() != "" {
+	delete(all, KindField)
+	if all["level"] == "" && l.GetLevel() != "" {
 		all["level"] = l.GetLevel()
 	}
 	return &eventv1.Event{What: &eventv1.Event_Custom{Custom: custom}}

@@ -63,11 +63,15 @@ func LevelsMentioned(text string) (found []string) {
 // LevelOf returns the level of a line, or "" if it has none. text is the line without the time and
 // level at its start if peerlab itself wrote it, and otherwise the whole line.
 func LevelOf(line string) (level, text string) {
-	if m := ownStart.FindStringSubmatch(line); len(m) > 1 && LevelNamed(m[1]) != "" {
-		return LevelNamed(m[1]), line[len(m[0]):]
+	if m := ownStart.FindStringSubmatch(line); m != nil {
+		timeAndLevel, word := m[0], m[1]
+		if level := LevelNamed(word); level != "" {
+			return level, line[len(timeAndLevel):]
+		}
 	}
+	const hasLevel = true             // makes scanLine accept pairs in a line that looks like prose
 	if strings.HasPrefix(line, "{") { // the patterns would also find a level in a nested object or a message
-		if level := LevelIn(scanLine(line, true)); level != "" {
+		if level := LevelIn(scanLine(line, hasLevel)); level != "" {
 			return level, line
 		}
 	}
@@ -76,7 +80,7 @@ func LevelOf(line string) (level, text string) {
 			return LevelNamed(m[1]), line
 		}
 	}
-	return LevelIn(scanLine(line, true)), line
+	return LevelIn(scanLine(line, hasLevel)), line
 }
 
 // LevelIn returns the level among the fields of a structured line, or "". A numeric level, such as
@@ -85,7 +89,12 @@ func LevelOf(line string) (level, text string) {
 func LevelIn(fields map[string]string) string {
 	for _, name := range levelFields {
 		word := fields[name]
-		if level := LevelNamed(word); level != "" && (word[0] > '9' || fields["time"] != "") {
+		level := LevelNamed(word)
+		if level == "" {
+			continue
+		}
+		numeric := word[0] <= '9'
+		if !numeric || fields["time"] != "" {
 			return level
 		}
 	}

@@ -41,33 +41,42 @@ func scanLine(line string, hasLevel bool) map[string]string {
 	}
 	s := lineScanner{rest: line, fields: map[string]string{}}
 	var (
-		// afterWord says that the last token was a plain word before any pair, and endsInPair that
-		// it was a pair. Only the first JSON object of the line is tried.
-		afterWord, endsInPair, triedJSON bool
-		inMessage                        bool // whether a plain word comes before the first pair
+		afterWord  bool // the last token was a plain word, and there are no fields yet
+		endsInPair bool // the last token was a pair
+		inSentence bool // a plain word comes right before the first pair
+		triedJSON  bool // only the first JSON object of the line is tried
 	)
 	for first := true; s.more(); first = false {
 		if s.pair() {
-			inMessage, afterWord, endsInPair = inMessage || afterWord && len(s.fields) == 1, false, true
+			if afterWord && len(s.fields) == 1 {
+				inSentence = true
+			}
+			afterWord, endsInPair = false, true
 			continue
 		}
 		word, _, _ := strings.Cut(s.rest, " ")
 		if at := strings.IndexByte(word, '{'); at >= 0 && !triedJSON && beginsObject(s.rest[at:]) {
 			triedJSON = true
 			inner := lineScanner{rest: s.rest[at:], fields: map[string]string{}}
-			if inner.object("", 1); first && at == 0 || !inner.more() {
+			const noPrefix, outermost = "", 1
+			inner.object(noPrefix, outermost)
+			objectBeginsLine := first && at == 0
+			if objectBeginsLine || !inner.more() {
 				maps.Copy(s.fields, inner.fields)
 				return s.fields
 			}
 		}
 		// A single pair between words is part of a sentence, so drop it.
-		if inMessage && len(s.fields) == 1 {
+		if inSentence && len(s.fields) == 1 {
 			s.fields = map[string]string{}
 		}
-		s.rest, afterWord, endsInPair = s.rest[len(word):], len(s.fields) == 0 && isPlain(word), false
+		s.rest = s.rest[len(word):]
+		afterWord = len(s.fields) == 0 && isPlain(word)
+		endsInPair = false
 	}
-	several, maybeProse := len(s.fields) > 1, inMessage && !hasLevel
-	if several && endsInPair || !maybeProse && (several || endsInPair) {
+	several, maybeProse := len(s.fields) > 1, inSentence && !hasLevel
+	bothSigns, anySign := several && endsInPair, several || endsInPair
+	if bothSigns || anySign && !maybeProse {
 		return s.fields
 	}
 	return nil
@@ -105,20 +114,23 @@ func (s *lineScanner) pair() bool {
 	if end < 0 || s.rest[end] != '=' {
 		return false
 	}
-	key := s.rest[strings.LastIndexByte(s.rest[:end], ']')+1 : end]
+	key := afterLast(s.rest[:end], ']')
 	if len(s.fields) == 0 {
-		key = key[strings.LastIndexByte(key, ':')+1:]
+		key = afterLast(key, ':')
 	}
-	foreign := func(r rune) bool {
+	notInKeys := func(r rune) bool {
 		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("_.-@:", r)
 	}
-	if key == "" || key[0] == '-' || strings.ContainsFunc(key, foreign) {
+	if key == "" || key[0] == '-' || strings.ContainsFunc(key, notInKeys) {
 		return false
 	}
 	s.rest = s.rest[end+1:]
 	s.fields[key] = s.pairValue()
 	return true
 }
+
+// afterLast returns what follows the last sign in text, or all of text if it has none.
+func afterLast(text string, sign byte) string { return text[strings.LastIndexByte(text, sign)+1:] }
 
 // pythonText matches a text as Python's repr writes it.
 var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
@@ -129,15 +141,17 @@ var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 func (s *lineScanner) pairValue() (value string) {
 	if strings.HasPrefix(s.rest, "'") {
 		if m := pythonText.FindStringSubmatch(s.rest); m != nil {
-			s.rest = s.rest[len(m[0]):]
-			return m[1]
+			withQuotes, content := m[0], m[1]
+			s.rest = s.rest[len(withQuotes):]
+			return content
 		}
 	}
 	word, after, _ := strings.Cut(s.rest, " ")
 	if n := enclosedLength(s.rest); n > len(word) && word[0] != '"' {
 		// Unclosed brackets extend to the end of any text, so they would include an added space.
 		closed := enclosedLength(s.rest[:n]+" ") == n
-		if !closed || strings.Count(word, ")") > strings.Count(word, "(") {
+		halfOpen := strings.Count(word, ")") > strings.Count(word, "(")
+		if !closed || halfOpen {
 			s.rest = after
 			return word
 		}
@@ -189,14 +203,16 @@ func (s *lineScanner) member(name string) bool {
 // ends. It only removes quotes, and parses no numbers, so that 007 and 1e3 stay as they are.
 func (s *lineScanner) value(ends string) (value string, quoted bool) {
 	n := enclosedLength(s.rest)
-	if quoted = strings.HasPrefix(s.rest, `"`); !quoted {
+	quoted = strings.HasPrefix(s.rest, `"`)
+	if !quoted {
 		if more := strings.IndexAny(s.rest[n:], ends); more >= 0 {
 			n += more
 		} else {
 			n = len(s.rest)
 		}
 	}
-	if value, s.rest = s.rest[:n], s.rest[n:]; quoted {
+	value, s.rest = s.rest[:n], s.rest[n:]
+	if quoted {
 		value = unquote(value)
 	}
 	return value, quoted

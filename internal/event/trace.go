@@ -64,6 +64,7 @@ func TracedVia(e *eventv1.Event) string {
 // View returns the beginning of a message's content: as text if it is printable, and otherwise in hex.
 func View(content []byte) string {
 	n := min(len(content), viewBytes)
+	// Do not cut through a character: go back to its first byte.
 	for n < len(content) && n > viewBytes-utf8.UTFMax && !utf8.RuneStart(content[n]) {
 		n--
 	}
@@ -137,13 +138,13 @@ func (l *Log) Trace(e *eventv1.Event) {
 		return
 	}
 	t, urgent := &l.trace, false
-	if t.count++; t.count > maxTraced {
+	t.count++
+	if t.count > maxTraced {
 		t.leftOut++
 	} else {
 		l.stamp(e)
 		t.waiting = append(t.waiting, tracedEvent{e, l.last})
-		urgent = TracedVia(e) != ViaPacket ||
-			len(l.events) > 0 && e.GetMonoNs()-l.events[len(l.events)-1].GetMonoNs() < int64(flushWindow)
+		urgent = TracedVia(e) != ViaPacket || l.inFlushWindow(e)
 	}
 	if urgent {
 		l.wake()
@@ -155,6 +156,16 @@ func (l *Log) Trace(e *eventv1.Event) {
 			l.wake()
 		})
 	}
+}
+
+// inFlushWindow reports whether e comes less than flushWindow after the newest logged event. The
+// caller holds the lock.
+func (l *Log) inFlushWindow(e *eventv1.Event) bool {
+	if len(l.events) == 0 {
+		return false
+	}
+	newest := l.events[len(l.events)-1]
+	return e.GetMonoNs()-newest.GetMonoNs() < int64(flushWindow)
 }
 
 // Batch is the result of Reader.Take.
@@ -174,11 +185,14 @@ func (r *Reader) Take(most int) (b Batch) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	t := &l.trace
-	b.More, b.LeftOut, t.leftOut = l.more, t.leftOut, 0
+	b.More, b.LeftOut = l.more, t.leftOut
+	t.leftOut = 0
 	for len(b.Events) < most {
+		// A traced event is due once the reader has passed the logged event before it.
 		if len(t.waiting) > 0 && t.waiting[0].after < r.next {
 			b.Events = append(b.Events, t.waiting[0].event)
-			t.waiting[0], t.waiting = tracedEvent{}, t.waiting[1:]
+			t.waiting[0] = tracedEvent{} // free its memory now
+			t.waiting = t.waiting[1:]
 			continue
 		}
 		e, missed := r.advance()
