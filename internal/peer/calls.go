@@ -44,7 +44,7 @@ func parseCallPacket(payload []byte) (p callPacket, ok bool) {
 	if len(fields) < 4 {
 		return p, false
 	}
-	p = callPacket{string(fields[0]), string(fields[1]), string(fields[2]), fields[3]}
+	p = callPacket{name: string(fields[0]), kind: string(fields[1]), id: string(fields[2]), body: fields[3]}
 	return p, p.kind == callRequest || p.kind == callReply || p.kind == callError
 }
 
@@ -105,7 +105,8 @@ func (h *host) Remote(name string, handler encodedCall) encodedCall {
 		return func(context.Context, app.Member, []byte) ([]byte, error) { return nil, err }
 	}
 	return func(ctx context.Context, to app.Member, body []byte) ([]byte, error) {
-		return c.call(ctx, to, callPacket{name, callRequest, strconv.FormatUint(rand.Uint64(), 36), body})
+		id := strconv.FormatUint(rand.Uint64(), 36)
+		return c.call(ctx, to, callPacket{name: name, kind: callRequest, id: id, body: body})
 	}
 }
 

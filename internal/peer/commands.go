@@ -16,10 +16,17 @@ import (
 // Commands returns the commands of the peer and of its applications. It may be called before Start.
 func (p *Peer) Commands() []app.Spec {
 	specs := slices.Concat(
-		[]app.Spec{p.initCommand(), p.statusCommand(), p.metricsCommand()}, p.bootstrapCommands(),
-		[]app.Spec{p.configureCommand()}, p.requireMembership(p.memberJoinCommands()...), p.memberLeaveCommands(), p.requireMembership(p.shutdownTransportCommand()),
-		p.requireMembership(p.memberListCommands()...), []app.Spec{p.localCommand()}, p.requireMembership(p.healthCommand()),
-		p.requireMembership(p.broadcastCommands()...), p.faultCommands(),
+		[]app.Spec{p.initCommand(), p.statusCommand(), p.metricsCommand()},
+		p.bootstrapCommands(),
+		[]app.Spec{p.configureCommand()},
+		p.requireMembership(p.memberJoinCommands()...),
+		p.memberLeaveCommands(),
+		p.requireMembership(p.shutdownTransportCommand()),
+		p.requireMembership(p.memberListCommands()...),
+		[]app.Spec{p.localCommand()},
+		p.requireMembership(p.healthCommand()),
+		p.requireMembership(p.broadcastCommands()...),
+		p.faultCommands(),
 	)
 	for _, h := range p.apps {
 		own := phrase.Each(h.app.Commands(), h.withMembers)
@@ -102,10 +109,12 @@ func (p *Peer) appCommands(h *host, own []app.Spec) []app.Spec {
 	name := h.app.Name()
 	// "NAME join" and "NAME leave" are old names, unless the application has such commands itself.
 	oldName := func(word string) []string {
-		if slices.ContainsFunc(own, func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), name+" "+word) }) {
+		spelling := name + " " + word
+		usesSpelling := func(s app.Spec) bool { return slices.Contains(command.Spellings(&s), spelling) }
+		if slices.ContainsFunc(own, usesSpelling) {
 			return nil
 		}
-		return []string{name + " " + word}
+		return []string{spelling}
 	}
 	return []app.Spec{
 		{

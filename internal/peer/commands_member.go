@@ -139,13 +139,13 @@ func (p *Peer) memberLeave(ctx context.Context, _ *app.Env, args app.Args) (any,
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("member leave gave up after %v", limit))
 	defer cancel()
-	return p.leaveOrShutdown(ctx, "member leave", true)
+	return p.leaveOrShutdown(ctx, "member leave", leaveGracefully)
 }
 
 func (p *Peer) memberShutdown(ctx context.Context, _ *app.Env, _ app.Args) (any, error) {
 	ctx, cancel := context.WithTimeout(ctx, leaveTimeout)
 	defer cancel()
-	return p.leaveOrShutdown(ctx, "member shutdown", false)
+	return p.leaveOrShutdown(ctx, "member shutdown", leaveSilently)
 }
 
 // leaveOrShutdown implements "member leave" (graceful) and "member shutdown". It fails if the peer
@@ -153,7 +153,7 @@ func (p *Peer) memberShutdown(ctx context.Context, _ *app.Env, _ app.Args) (any,
 func (p *Peer) leaveOrShutdown(ctx context.Context, command string, graceful bool) (any, error) {
 	membersBefore := p.snapshot().members
 	// This interrupts a running step, such as init, and waits for it to end.
-	ctx, release, err := p.beginStep(ctx, true)
+	ctx, release, err := p.beginStep(ctx, leavingStep)
 	if err != nil {
 		return nil, err
 	}

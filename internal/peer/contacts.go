@@ -85,13 +85,14 @@ func (c *contacts) Member(id string) (app.Member, bool) {
 		return app.Member{}, false
 	}
 	name, addr := id[:at], id[at+1:]
-	noted, hash := &c.noted[maphash.String(c.seed, addr)%uint64(len(c.noted))], maphash.String(c.seed, id)
-	if *noted != hash {
+	slot := maphash.String(c.seed, addr) % uint64(len(c.noted))
+	idHash := maphash.String(c.seed, id)
+	if c.noted[slot] != idHash {
 		if _, _, ok := parseID(id); !ok {
 			return app.Member{}, false
 		}
-		c.addrBook.record(name, addr, true)
-		*noted = hash
+		c.addrBook.record(name, addr, seenAlive)
+		c.noted[slot] = idHash
 	}
 	return app.Member{ID: id, Name: name, RPCAddr: addr, State: app.Alive, Apps: c.self.Apps}, true
 }

@@ -31,7 +31,7 @@ func (p *Peer) joinContacts(ctx context.Context, say Progress) error {
 		return err
 	}
 	if p.dns != nil {
-		p.updateFromDNS(ctx, true)
+		p.updateFromDNS(ctx, quickLookup)
 	}
 	for _, e := range p.snapshot().roster.GetPeers() {
 		if e.GetProtocol() != bootstrap.DirectProtocol {
@@ -56,7 +56,7 @@ func (p *Peer) createContacts() error {
 	if p.deps.Bootstrap != nil || p.dns != nil {
 		c.replace(p.recallContacts(c))
 	}
-	p.addrBook.record(p.cfg.Name, c.self.RPCAddr, true)
+	p.addrBook.record(p.cfg.Name, c.self.RPCAddr, seenAlive)
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.members == nil {

@@ -57,8 +57,11 @@ func (p *Peer) Members() []app.Member { return p.directory().Members() }
 // members come from the roster, a list that the bootstrap service keeps. If our copy of that is
 // older than one lease, AskMembers has it refreshed in the background, for later calls.
 func (p *Peer) AskMembers() []app.Member {
-	if s := p.snapshot(); !p.hasMembership() && s.keeper != nil && time.Since(s.seenAt) > s.roster.GetConfig().GetLease().AsDuration() {
-		signal(s.keeper.refresh)
+	if s := p.snapshot(); !p.hasMembership() && s.keeper != nil {
+		lease := s.roster.GetConfig().GetLease().AsDuration()
+		if time.Since(s.seenAt) > lease {
+			signal(s.keeper.refresh)
+		}
 	}
 	return slices.Clone(p.Members())
 }

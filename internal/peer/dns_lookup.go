@@ -39,16 +39,19 @@ func (p *Peer) askDNS(ctx context.Context, arrived func(addr string)) (addrs []s
 	return slices.Compact(addrs), err
 }
 
-// updateFromDNS looks up the members in DNS, and stores the result. If hurry is set, it ends soon
+// These values of updateFromDNS's parameter quick say whether it waits for all answers.
+const quickLookup, fullLookup = true, false
+
+// updateFromDNS looks up the members in DNS, and stores the result. If quick is set, it ends soon
 // after the first address of another peer has arrived. A lookup that the caller cancels says
 // nothing about DNS, so it changes nothing.
-func (p *Peer) updateFromDNS(ctx context.Context, hurry bool) {
+func (p *Peer) updateFromDNS(ctx context.Context, quick bool) {
 	limited, cancel := context.WithTimeout(ctx, lookupTimeout)
 	defer cancel()
 	ownAddr := p.self().Addr
 	var cutShort *time.Timer
 	addrs, err := p.askDNS(limited, func(addr string) {
-		if hurry && cutShort == nil && addr != ownAddr {
+		if quick && cutShort == nil && addr != ownAddr {
 			cutShort = time.AfterFunc(lookupShortTimeout, cancel)
 		}
 	})
@@ -83,11 +86,14 @@ func (p *Peer) pollDNS() {
 		}
 	}
 	for wait := lookupBackoffMin; sleep.For(p.ctx, wait) == nil; wait = min(2*wait, lookupBackoffMax) {
-		if !p.snapshot().joined || p.count(isAlive) > 1 && time.Now().Before(due) {
+		if !p.snapshot().joined {
+			continue
+		}
+		if alone := p.count(isAlive) <= 1; !alone && time.Now().Before(due) {
 			continue
 		}
 		due = time.Now().Add(lookupInterval)
-		p.updateFromDNS(p.ctx, false)
+		p.updateFromDNS(p.ctx, fullLookup)
 		p.notifyNewContacts()
 		switch a := p.dns.latest(); {
 		case a.err != nil:

@@ -44,7 +44,9 @@ func newAddressBook(bootstrapAddr string) *addressBook {
 	book.byAddr, _ = lru.New(maxBookAddrs) // fails only for sizes below 1
 	for _, addr := range strings.Split(bootstrapAddr, ",") {
 		if u, err := url.Parse(addr); err == nil && u.Host != "" {
-			addr = net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), map[string]string{"http": "80", "https": "443"}[u.Scheme]))
+			defaultPorts := map[string]string{"http": "80", "https": "443"}
+			port := cmp.Or(u.Port(), defaultPorts[u.Scheme])
+			addr = net.JoinHostPort(u.Hostname(), port)
 		}
 		book.bootstrap[addr] = true
 	}
@@ -60,6 +62,9 @@ func (book *addressBook) name(addr string) string {
 	known, _ := at.(addressOwner)
 	return known.name
 }
+
+// These values of record's parameter seen say how the peer knows that a member is at an address.
+const seenAlive, onlyHeardOf = true, false
 
 // record stores which member is at an address. If seen is false, it does not replace a member that
 // was seen there.
@@ -106,7 +111,9 @@ func (p *Peer) onFault(r network.Fault, active bool) {
 // another member relays gossip across the partition.
 func (p *Peer) warnAboutFault(r network.Fault, say Progress) {
 	for _, name := range slices.Concat(r.Groups...) {
-		if !p.hasMembership() || !p.snapshot().joined || name == network.Others || name == network.Bootstrap || network.IsRange(name) {
+		knowsMembers := p.hasMembership() && p.snapshot().joined
+		namesOneMember := name != network.Others && name != network.Bootstrap && !network.IsRange(name)
+		if !knowsMembers || !namesOneMember {
 			continue
 		}
 		if _, err := p.find(name); err != nil {
@@ -123,7 +130,8 @@ func (p *Peer) warnAboutFault(r network.Fault, say Progress) {
 			relay = m.Name
 		}
 	}
-	if p.hasMembership() && r.Kind.Blocks() && r.On(network.Packets) && cutOff != "" && relay != "" {
+	blocksGossip := p.hasMembership() && r.Kind.Blocks() && r.On(network.Packets)
+	if blocksGossip && cutOff != "" && relay != "" {
 		say("note: %s may still pass on news between %s and %s, so neither looks lost; to cut off %[3]s, run at every peer: fault %s %[3]s | *",
 			relay, p.Name(), cutOff, r.Kind)
 	}
@@ -140,8 +148,9 @@ func (p *Peer) connectBeforeFault(ctx context.Context, r network.Fault) {
 	defer cancel()
 	var connecting sync.WaitGroup
 	for _, m := range p.Members() {
+		blocked := m.Live() && !m.Self && r.Crosses(m.Name, p.Name())
 		for _, h := range p.apps {
-			if m.Live() && !m.Self && r.Crosses(m.Name, p.Name()) && m.Runs(h.app.Name()) && h.isRunning() {
+			if blocked && m.Runs(h.app.Name()) && h.isRunning() {
 				connecting.Go(func() { h.preconnect(ctx, m) })
 			}
 		}

@@ -150,9 +150,11 @@ func (in *inbox) receiveAll(req *appv1.DeliverRequest) error {
 		if err != nil {
 			return err
 		}
-		if req, err = in.stream.Recv(); errors.Is(err, io.EOF) {
+		req, err = in.stream.Recv()
+		if errors.Is(err, io.EOF) {
 			return in.respond()
-		} else if err != nil {
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -203,7 +205,9 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 	sender.last = m.GetSeq()
 	h.traceReceived(h.describeQueued(from, app.Member{Name: h.peer.Name()}, in.claim.GetEpoch(), m))
 	if !h.receive(from, m.GetPayload()) {
-		sender.failed = append(sender.failed[max(0, len(sender.failed)-maxQueued):], sender.last)
+		// The sender queues at most maxQueued messages, so it cannot repeat older ones.
+		sender.failed = sender.failed[max(0, len(sender.failed)-maxQueued):]
+		sender.failed = append(sender.failed, sender.last)
 	}
 	return nil
 }

@@ -56,9 +56,11 @@ func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, e
 			context.AfterFunc(ctx, func() { _ = c.Close() })
 			return frameSender{newFrameConn(c)}, nil
 		}
-		if s, answered := status.FromError(err); !answered {
+		s, answered := status.FromError(err)
+		if !answered {
 			return nil, status.Error(codes.Unavailable, err.Error())
-		} else if s.Code() != codes.Unimplemented {
+		}
+		if s.Code() != codes.Unimplemented {
 			return nil, err
 		}
 	}
@@ -78,6 +80,9 @@ func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, e
 // maxFrame limits the size of a frame. It has several messages, or one of up to app.MaxSend bytes.
 const maxFrame = app.MaxSend + batchBytes
 
+// frameHeadSize is the size of the length with which a frame begins.
+const frameHeadSize = 4
+
 // frameConn reads and writes frames. It keeps its buffers, unless a large message needed them.
 type frameConn struct {
 	net.Conn
@@ -90,11 +95,12 @@ func newFrameConn(c net.Conn) *frameConn {
 }
 
 func (f *frameConn) write(m proto.Message) error {
-	b, err := proto.MarshalOptions{}.MarshalAppend(append(f.out[:0], 0, 0, 0, 0), m)
+	head := append(f.out[:0], 0, 0, 0, 0) // room for the length, which is known only afterwards
+	b, err := proto.MarshalOptions{}.MarshalAppend(head, m)
 	if err != nil {
 		return err
 	}
-	binary.BigEndian.PutUint32(b, uint32(len(b)-4)) //nolint:gosec // at most maxFrame
+	binary.BigEndian.PutUint32(b, uint32(len(b)-frameHeadSize)) //nolint:gosec // at most maxFrame
 	f.out = reusableBuffer(b)
 	_, err = f.Write(b)
 	return err
@@ -102,7 +108,7 @@ func (f *frameConn) write(m proto.Message) error {
 
 // read returns io.EOF for an empty frame, or if the other end has closed the connection.
 func (f *frameConn) read(m proto.Message) error {
-	head, err := f.reader.Peek(4)
+	head, err := f.reader.Peek(frameHeadSize)
 	if err != nil {
 		return err
 	}

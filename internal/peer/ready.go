@@ -30,7 +30,9 @@ func (p *Peer) Ready() error {
 	case s.ready || p.Alive() > 1:
 		return nil
 	case p.dns != nil:
-		if a := p.dns.latest(); a.err != nil || !slices.Equal(a.addrs, []string{p.self().Addr}) {
+		a := p.dns.latest()
+		listsOnlyThisPeer := a.err == nil && slices.Equal(a.addrs, []string{p.self().Addr})
+		if !listsOnlyThisPeer {
 			return fmt.Errorf("the peer has found no member yet: %s", a.describe(p.dns.name))
 		}
 	case p.deps.Bootstrap != nil:
@@ -79,7 +81,9 @@ func (p *Peer) checkIfFirst(ctx context.Context) error {
 			return err
 		}
 	}
-	if time.Since(s.since) >= assumeFirstAfter && (len(a.addrs) == 0 && a.err == nil || slices.Contains(a.addrs, own)) {
+	listsNobody := len(a.addrs) == 0 && a.err == nil
+	listsThisPeer := slices.Contains(a.addrs, own)
+	if time.Since(s.since) >= assumeFirstAfter && (listsNobody || listsThisPeer) {
 		p.setReady(s)
 	}
 	return nil

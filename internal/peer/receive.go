@@ -114,7 +114,7 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	run := h.currentRun.Load()
 	traced := h.describeBroadcast(from, h.peer.cfg.Name, seq, payload)
 	if _, ok := h.app.(app.Receiver); !ok || run.Err() != nil {
-		h.traceDropped(traced, "the application does not receive messages", "")
+		h.traceDropped(traced, "the application does not receive messages", notByFault)
 		return
 	}
 	if h.broadcasts.Add(1) > maxBroadcasts {
@@ -128,7 +128,7 @@ func (h *host) broadcast(from app.Member, seq uint64, payload []byte) {
 	go func() { // this goroutine ends when the application stops, unless Receive never returns
 		defer h.broadcasts.Add(-1)
 		if h.acquire(run, h.turn) != nil {
-			h.traceDropped(traced, "the application has stopped", "")
+			h.traceDropped(traced, "the application has stopped", notByFault)
 			return
 		}
 		defer h.releaseTurn()

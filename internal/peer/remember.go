@@ -33,7 +33,7 @@ func (p *Peer) loadRemembered() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, m := range r.Members {
-		p.addrBook.record(m.Name, m.Addr, false)
+		p.addrBook.record(m.Name, m.Addr, onlyHeardOf)
 		p.knownAddrs = append(p.knownAddrs, m.Addr)
 	}
 }

@@ -101,18 +101,21 @@ func (k *rosterKeeper) pause(r *bootstrapv1.Roster) time.Duration {
 	if lease > 0 && !k.peer.hasMembership() && entryOf(r, k.self.GetId()) == nil {
 		return 1 + rand.N(idleLeases*lease)
 	}
-	return cmp.Or(lease/3, keeperBackoffMax)
+	const callsPerLease = 3
+	return cmp.Or(lease/callsPerLease, keeperBackoffMax) // lease is 0 before the first answer
 }
 
 func (k *rosterKeeper) run(ctx context.Context) {
 	answered := true
-	for retry := keeperBackoffMin; ; {
+	backoff := keeperBackoffMin
+	for {
 		r := k.peer.snapshot().roster
 		wait, isolated := k.pause(r), k.isIsolated(r)
 		if answered && r != nil && !isolated {
-			retry = keeperBackoffMin
+			backoff = keeperBackoffMin
 		} else {
-			wait, retry = min(wait, retry), min(2*retry, keeperBackoffMax)
+			wait = min(wait, backoff)
+			backoff = min(2*backoff, keeperBackoffMax)
 		}
 		refresh := k.refresh
 		if !answered {
@@ -135,8 +138,8 @@ func (k *rosterKeeper) run(ctx context.Context) {
 		if ctx.Err() != nil {
 			return
 		}
-		if asked := daemon.RetryAfter(err); asked > 0 {
-			_ = sleep.For(ctx, asked) // the next round notices the end of ctx
+		if retryAfter := daemon.RetryAfter(err); retryAfter > 0 {
+			_ = sleep.For(ctx, retryAfter) // the next round notices the end of ctx
 		} else if err == nil {
 			k.peer.notifyNewContacts()
 			k.peer.warnOfIgnored(ctx, k.self)
@@ -149,7 +152,8 @@ func (k *rosterKeeper) run(ctx context.Context) {
 
 // isIsolated reports whether the roster names others while this peer is alone.
 func (k *rosterKeeper) isIsolated(r *bootstrapv1.Roster) bool {
-	return k.peer.Alive() <= 1 && slices.ContainsFunc(r.GetPeers(), func(e *bootstrapv1.Peer) bool { return e.GetId() != k.self.GetId() })
+	isOther := func(e *bootstrapv1.Peer) bool { return e.GetId() != k.self.GetId() }
+	return k.peer.Alive() <= 1 && slices.ContainsFunc(r.GetPeers(), isOther)
 }
 
 // call calls the service if this peer has never reached the service, is in the roster, or is old
@@ -165,7 +169,8 @@ func (k *rosterKeeper) call(ctx context.Context) error {
 	if p.hasMembership() && entryOf(r, k.self.GetId()) == nil && p.rank(p.self()) >= candidates {
 		return nil
 	}
-	_, err := p.handleRosterAnswer(p.deps.Bootstrap.Refill(ctx, &bootstrapv1.RefillRequest{Group: p.cfg.Group, Candidate: k.self}))
+	req := &bootstrapv1.RefillRequest{Group: p.cfg.Group, Candidate: k.self}
+	_, err := p.handleRosterAnswer(p.deps.Bootstrap.Refill(ctx, req))
 	return err
 }
 

@@ -108,7 +108,7 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 	case <-ctx.Done():
 		o.remove(func(other *queuedMessage) bool { return other == msg }) // the member may already have received it
 		err = fmt.Errorf("%s: %w", o.explainTimeout(), ctx.Err())
-		h.traceDropped(msg.traced, err.Error(), "")
+		h.traceDropped(msg.traced, err.Error(), notByFault)
 	}
 	return sendError(to, err)
 }

@@ -23,6 +23,9 @@ func (interruptedError) Is(target error) bool { return target == context.Cancele
 // stepCheckInterval is how long a step waits before it checks why the running step does not end.
 const stepCheckInterval = time.Second
 
+// These values of beginStep's parameter leaving say whether the new step leaves the group.
+const leavingStep, ordinaryStep = true, false
+
 // beginStep waits until no other step runs, and takes the lock. The caller calls release when its
 // step is done. If leaving is set, the new step leaves the group, and cancels the running step.
 // Otherwise, beginStep fails if the running step waits for a bootstrap service that does not
@@ -60,7 +63,7 @@ func (p *Peer) beginStep(ctx context.Context, leaving bool) (_ context.Context, 
 // exclusive returns a command that runs while no other step runs.
 func (p *Peer) exclusive(f commandFunc) commandFunc {
 	return func(ctx context.Context, env *app.Env, args app.Args) (any, error) {
-		ctx, release, err := p.beginStep(ctx, false)
+		ctx, release, err := p.beginStep(ctx, ordinaryStep)
 		if err != nil {
 			return nil, err
 		}

@@ -113,8 +113,11 @@ func (h *host) traceReceived(m *eventv1.Message) {
 	}
 }
 
-// traceDropped traces the loss of a message. fault is the rule that dropped it, or "". It copies m,
-// which may already belong to an event "sent".
+// notByFault tells traceDropped that no injected fault caused a loss.
+const notByFault = ""
+
+// traceDropped traces the loss of a message. fault is the rule that dropped it, or notByFault. It
+// copies m, which may already belong to an event "sent".
 func (h *host) traceDropped(m *eventv1.Message, reason, fault string) {
 	if m == nil {
 		return

@@ -21,18 +21,20 @@ const (
 // two runs ends early if another command ends or an application logs an event, since the result may
 // have changed then.
 func (a *agent) watch(ctx context.Context, r *testcoordv1.Run) command.Outcome {
-	start, early := time.Now(), false
+	start := time.Now() // when the latest run of the command began
+	wokenEarly := false // whether activity ended the latest pause
 	return a.exec.Repeat(ctx, r.GetLine(), func(result string) bool {
 		if result != r.GetUnless() {
 			return false
 		}
 		events := a.log.Read(a.log.Last())
-		pause := min(max(100*time.Since(start), shortestPause), longestPause)
+		took := time.Since(start)
+		pause := min(max(100*took, shortestPause), longestPause)
 		// The watched command itself may cause such events, so keep it from spinning.
-		if early {
+		if wokenEarly {
 			time.Sleep(pause / 4)
 		}
-		early = awaitActivity(ctx, events, pause)
+		wokenEarly = awaitActivity(ctx, events, pause)
 		start = time.Now()
 		return ctx.Err() == nil
 	})
