@@ -99,7 +99,8 @@ func (s *Service) commit(group string, batch []*changeRequest) {
 	}
 	changed := false
 	for _, r := range batch {
-		if r.err = err; err == nil && r.before != r.after {
+		r.err = err
+		if err == nil && r.before != r.after {
 			changed = true
 			if n := countExpired(r.before, r.now); n > 0 {
 				s.meter.LeasesEnded(n)
@@ -146,13 +147,20 @@ func (s *Service) swap(group string, batch []*changeRequest) error {
 			return nil
 		}
 		if errors.Is(err, ErrConflict) {
-			// A random pause keeps two services from colliding again and again.
-			if sleep.For(ctx, rand.N(min(20*time.Millisecond, time.Millisecond<<min(try, 10)))) == nil {
+			if sleep.For(ctx, conflictPause(try)) == nil {
 				continue
 			}
 		}
 		return fmt.Errorf("change group %s: %w", group, err)
 	}
+}
+
+// conflictPause returns a random pause, which keeps two services from colliding again and again.
+// Its upper limit starts at 1 ms, and doubles with each try.
+func conflictPause(try int) time.Duration {
+	const longest = 20 * time.Millisecond
+	doublings := min(try, 10) // so that the shift cannot overflow
+	return rand.N(min(longest, time.Millisecond<<doublings))
 }
 
 // load reads a group from the store.
@@ -182,7 +190,8 @@ func (s *Service) loadLive(ctx context.Context, group string) (*bootstrapv1.Rost
 func callWithTimeout(ctx context.Context, timeout time.Duration, call func(context.Context) error) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		left := time.Until(deadline)
-		timeout = max(0, min(timeout, left-min(left/4, maxMargin)))
+		margin := min(left/4, maxMargin)
+		timeout = max(0, min(timeout, left-margin))
 	}
 	callCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

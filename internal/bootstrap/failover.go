@@ -57,7 +57,9 @@ func (f *failover) NewStream(ctx context.Context, desc *grpc.StreamDesc, method 
 	err = f.tryEach(ctx, func(index, _ int) error {
 		stream, err := f.endpoints[index].Conn.NewStream(ctx, desc, method, opts...)
 		// If the stream breaks, prefer the next endpoint, unless another call has already moved on.
-		out = failoverStream{stream, func() { f.preferred.CompareAndSwap(int64(index), int64((index+1)%len(f.endpoints))) }}
+		next := (index + 1) % len(f.endpoints)
+		preferNext := func() { f.preferred.CompareAndSwap(int64(index), int64(next)) }
+		out = failoverStream{ClientStream: stream, onBroken: preferNext}
 		return err
 	})
 	if err != nil {

@@ -34,13 +34,17 @@ func parseDNS(spec string, dns *net.Resolver) (*dnsSource, error) {
 		dns = net.DefaultResolver
 	}
 	if strings.HasPrefix(rest, "_") {
-		if labels := strings.SplitN(rest, ".", 3); len(labels) < 3 || labels[2] == "" || !strings.HasPrefix(labels[1], "_") || strings.Contains(rest, ":") {
+		_, afterService, _ := strings.Cut(rest, ".")
+		protocol, domain, _ := strings.Cut(afterService, ".")
+		hasPort := strings.Contains(rest, ":")
+		if !strings.HasPrefix(protocol, "_") || domain == "" || hasPort {
 			return nil, fmt.Errorf("%q: SRV records have names such as dns:_gossip._tcp.shop.example, without a port", spec)
 		}
 		return &dnsSource{name: rest, dns: dns}, checkName(spec, rest)
 	}
 	name, port, err := net.SplitHostPort(rest)
-	if n, bad := strconv.ParseUint(port, 10, 16); err != nil || name == "" || bad != nil || n == 0 {
+	portNumber, portErr := strconv.ParseUint(port, 10, 16)
+	if err != nil || name == "" || portErr != nil || portNumber == 0 {
 		return nil, fmt.Errorf("%q: name the host and the gossip port of its members, such as dns:shop.example:7946", spec)
 	}
 	// Members compare addresses as text, so the port must have no leading zeros.
@@ -53,7 +57,10 @@ var validName = regexp.MustCompile(`^([\w-]{1,63}\.)*[\w-]{1,63}\.?$`)
 // records, and the peer would stay alone.
 func checkName(spec, name string) error {
 	const longest = 253
-	if _, err := netip.ParseAddr(name); err == nil || validName.MatchString(name) && len(strings.TrimSuffix(name, ".")) <= longest {
+	if _, err := netip.ParseAddr(name); err == nil {
+		return nil
+	}
+	if validName.MatchString(name) && len(strings.TrimSuffix(name, ".")) <= longest {
 		return nil
 	}
 	return fmt.Errorf("%q: a name in DNS has at most %d characters, with 1 to 63 letters, digits, dashes or underscores between dots",

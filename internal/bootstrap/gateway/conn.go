@@ -95,8 +95,8 @@ func (c *Conn) NewStream(ctx context.Context, _ *grpc.StreamDesc, _ string, _ ..
 }
 
 // request builds the HTTP request for a gRPC method and its request message m. The route of the
-// method says what goes into the JSON body: all of m ("*"), one named field, or nothing (""). The
-// other fields become query parameters.
+// method says what goes into the JSON body: all of m, one named field, or nothing. The other
+// fields become query parameters.
 func (c *Conn) request(ctx context.Context, method string, m protoreflect.Message) (*http.Request, error) {
 	i := slices.IndexFunc(routes, func(r route) bool { return r.method == path.Base(method) })
 	if i < 0 {
@@ -104,10 +104,11 @@ func (c *Conn) request(ctx context.Context, method string, m protoreflect.Messag
 	}
 	r := routes[i]
 	var body []byte
-	if r.body != "" {
+	if r.body != noBody {
 		in := m
-		if r.body != "*" {
-			in = m.Get(m.Descriptor().Fields().ByName(protoreflect.Name(r.body))).Message()
+		if r.body != wholeRequest {
+			field := m.Descriptor().Fields().ByName(protoreflect.Name(r.body))
+			in = m.Get(field).Message()
 		}
 		var err error
 		if body, err = protojson.Marshal(in.Interface()); err != nil {
@@ -122,12 +123,13 @@ func (c *Conn) request(ctx context.Context, method string, m protoreflect.Messag
 	if err != nil {
 		return nil, status.Error(codes.Internal, err.Error())
 	}
-	if r.body != "" {
+	if r.body != noBody {
 		req.Header.Set("Content-Type", "application/json")
 	}
 	req.Header.Set("Accept", "application/json")
 	if deadline, ok := ctx.Deadline(); ok { // as gRPC does, so that the service can answer in time
-		req.Header.Set("Grpc-Timeout", fmt.Sprintf("%dm", max(1, time.Until(deadline).Milliseconds())))
+		milliseconds := max(1, time.Until(deadline).Milliseconds())
+		req.Header.Set("Grpc-Timeout", fmt.Sprintf("%dm", milliseconds))
 	}
 	return req, nil
 }

@@ -16,22 +16,28 @@ type route struct {
 	method string // the gRPC method, without the name of the service
 	verb   string
 	path   string
-	// body says what the HTTP body holds: "*" for the whole gRPC request, the name of one of its
-	// fields, or "" for nothing.
+	// body says what the HTTP body holds. It is wholeRequest, noBody, or the name of one field of
+	// the gRPC request.
 	body string
 }
 
+// The special values of route.body, as in google.api.HttpRule.
+const (
+	wholeRequest = "*"
+	noBody       = ""
+)
+
 var routes = []route{
-	{"Ping", http.MethodGet, "/v1/ping", ""},
-	{"Join", http.MethodPost, "/v1/join", "*"},
-	{"Leave", http.MethodPost, "/v1/leave", "*"},
-	{"Refill", http.MethodPost, "/v1/refill", "*"},
-	{"Renew", http.MethodPost, "/v1/renew", "*"},
-	{"List", http.MethodGet, "/v1/list", ""},
-	{"Reset", http.MethodPost, "/v1/reset", "*"},
-	{"GetConfig", http.MethodGet, "/v1/config", ""},
+	{"Ping", http.MethodGet, "/v1/ping", noBody},
+	{"Join", http.MethodPost, "/v1/join", wholeRequest},
+	{"Leave", http.MethodPost, "/v1/leave", wholeRequest},
+	{"Refill", http.MethodPost, "/v1/refill", wholeRequest},
+	{"Renew", http.MethodPost, "/v1/renew", wholeRequest},
+	{"List", http.MethodGet, "/v1/list", noBody},
+	{"Reset", http.MethodPost, "/v1/reset", wholeRequest},
+	{"GetConfig", http.MethodGet, "/v1/config", noBody},
 	{"UpdateConfig", http.MethodPatch, "/v1/config", "config"},
-	{"Watch", http.MethodGet, "/v1/watch", ""},
+	{"Watch", http.MethodGet, "/v1/watch", noBody},
 }
 
 // request describes the request message of the route.
@@ -45,7 +51,7 @@ func (r route) parameters() []protoreflect.FieldDescriptor {
 	var out []protoreflect.FieldDescriptor
 	fields := r.request().Fields()
 	for i := range fields.Len() {
-		if f := fields.Get(i); r.body != "*" && string(f.Name()) != r.body {
+		if f := fields.Get(i); r.body != wholeRequest && string(f.Name()) != r.body {
 			out = append(out, f)
 		}
 	}

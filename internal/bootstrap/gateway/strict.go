@@ -34,8 +34,8 @@ import (
 const limitRequestBytes = "max-request-bytes"
 
 // check validates the size, query and body of a request for route r. r.body says what the body must
-// hold: the whole gRPC request ("*"), one named field of it, or nothing (""). check reads the body,
-// and puts it back for the transcoder.
+// hold: the whole gRPC request, one named field of it, or nothing. check reads the body, and puts
+// it back for the transcoder.
 func (h *handler) check(w http.ResponseWriter, req *http.Request, r route) error {
 	body, err := io.ReadAll(http.MaxBytesReader(w, req.Body, h.MaxRequestBytes))
 	if tooLong := (*http.MaxBytesError)(nil); errors.As(err, &tooLong) {
@@ -50,7 +50,7 @@ func (h *handler) check(w http.ResponseWriter, req *http.Request, r route) error
 	if err := checkQuery(req, r); err != nil {
 		return err
 	}
-	if r.body == "" {
+	if r.body == noBody {
 		if len(body) > 0 {
 			return status.Errorf(codes.InvalidArgument, "%s %s takes no body: its fields are query parameters", r.verb, r.path)
 		}
@@ -100,9 +100,10 @@ func checkQuery(req *http.Request, r route) error {
 	if len(values) == 0 {
 		return nil
 	}
+	// The loop has removed all known parameters. Report the first of the others.
 	name := slices.Sorted(maps.Keys(values))[0]
 	switch {
-	case r.body == "*":
+	case r.body == wholeRequest:
 		return bootstrap.InvalidField(name, "%s %s takes its fields in the body, not as parameters", r.verb, r.path)
 	case len(known) == 0:
 		return bootstrap.InvalidField(name, "%s %s takes no parameters", r.verb, r.path)
@@ -113,8 +114,9 @@ func checkQuery(req *http.Request, r route) error {
 // checkJSON rejects a body that is not the JSON form of the message that the route expects.
 func checkJSON(body []byte, r route) error {
 	message, prefix := r.request(), ""
-	if r.body != "*" {
-		message, prefix = message.Fields().ByName(protoreflect.Name(r.body)).Message(), r.body+"."
+	if r.body != wholeRequest {
+		field := message.Fields().ByName(protoreflect.Name(r.body))
+		message, prefix = field.Message(), r.body+"."
 	}
 	err := protojson.Unmarshal(body, dynamicpb.NewMessage(message))
 	if err == nil {

@@ -38,7 +38,8 @@ func (w *pollingWatch) Context() context.Context { return w.ctx }
 func (w *pollingWatch) RecvMsg(m any) error {
 	for {
 		if w.last != nil {
-			if sleep.For(w.ctx, w.conn.poll-rand.N(w.conn.poll/5+1)) != nil {
+			jitter := rand.N(w.conn.poll/5 + 1)
+			if sleep.For(w.ctx, w.conn.poll-jitter) != nil {
 				return status.FromContextError(w.ctx.Err()).Err()
 			}
 		}
@@ -50,7 +51,8 @@ func (w *pollingWatch) RecvMsg(m any) error {
 		// KnownRevision 0 means that no revision is known. So while the roster is at revision 0, each
 		// response contains the roster, even if it is unchanged.
 		if r := resp.GetRoster(); r != nil && (w.last == nil || r.GetRevision() != w.last.GetRevision()) {
-			w.last, m.(*bootstrapv1.WatchResponse).Roster = r, r
+			w.last = r
+			m.(*bootstrapv1.WatchResponse).Roster = r
 			return nil
 		}
 	}

@@ -42,15 +42,17 @@ func Parse(spec string) (Config, error) {
 	if m == nil {
 		return Config{}, errAddress
 	}
-	user, errUser := url.PathUnescape(m[1])
-	password, errPassword := url.PathUnescape(m[2])
+	escapedUser, escapedPassword, endpoints, prefix := m[1], m[2], m[3], m[4]
+	user, errUser := url.PathUnescape(escapedUser)
+	password, errPassword := url.PathUnescape(escapedPassword)
 	if errUser != nil || errPassword != nil {
 		return Config{}, errAddress
 	}
-	c := Config{Endpoints: strings.Split(m[3], ","), Prefix: strings.Trim(m[4], "/"), Username: user, Password: password}
+	c := Config{Endpoints: strings.Split(endpoints, ","), Prefix: strings.Trim(prefix, "/"), Username: user, Password: password}
 	for _, endpoint := range c.Endpoints {
 		host, port, err := net.SplitHostPort(endpoint)
-		if n, errPort := strconv.ParseUint(port, 10, 16); err != nil || errPort != nil || host == "" || n == 0 {
+		portNumber, errPort := strconv.ParseUint(port, 10, 16)
+		if err != nil || errPort != nil || host == "" || portNumber == 0 {
 			return Config{}, fmt.Errorf("etcd store: endpoint %q must be host:port, as in 127.0.0.1:2379", endpoint)
 		}
 	}

@@ -58,8 +58,10 @@ func (s *Store) Close() error {
 	return nil
 }
 
-// changedAt returns the condition that key was last changed at the etcd revision modified. With
-// modified 0, the condition is that the key does not exist.
+// missingKey is the etcd revision of a key that does not exist.
+const missingKey = 0
+
+// changedAt returns the condition that key was last changed at the etcd revision modified.
 func changedAt(key string, modified int64) clientv3.Cmp {
 	return clientv3.Compare(clientv3.ModRevision(key), "=", modified)
 }
@@ -79,18 +81,19 @@ func (s *Store) get(ctx context.Context, requests ...clientv3.Op) ([]*etcdserver
 }
 
 // read returns a group and the etcd revision of its last change. For an unknown group, that
-// revision is 0.
+// revision is missingKey.
 func (s *Store) read(ctx context.Context, group string) (r *bootstrapv1.Roster, modified int64, err error) {
 	got, err := s.get(ctx, clientv3.OpGet(s.groupKey(group)), clientv3.OpGet(s.metaKey()))
 	if err != nil {
 		return nil, 0, err
 	}
-	if kvs := got[0].GetResponseRange().GetKvs(); len(kvs) > 0 {
+	groupResult, metaResult := got[0].GetResponseRange(), got[1].GetResponseRange()
+	if kvs := groupResult.GetKvs(); len(kvs) > 0 {
 		r, err = s.decode(kvs[0])
 		return r, kvs[0].GetModRevision(), err
 	}
-	m, err := decodeMeta(got[1].GetResponseRange().GetKvs())
-	return &bootstrapv1.Roster{Group: group, Revision: m.Floor}, 0, err
+	m, err := decodeMeta(metaResult.GetKvs())
+	return &bootstrapv1.Roster{Group: group, Revision: m.Floor}, missingKey, err
 }
 
 // decode returns the roster in the key of a group.
@@ -120,7 +123,7 @@ func (s *Store) CompareAndSwap(ctx context.Context, group string, revision uint6
 		return err
 	case current.GetRevision() != revision:
 		return bootstrap.ErrConflict
-	case modified == 0:
+	case modified == missingKey:
 		return s.create(ctx, group, revision, value)
 	}
 	key := s.groupKey(group)

@@ -57,8 +57,9 @@ func (s *Store) readMeta(ctx context.Context) (m meta, freeSlots int, err error)
 	if err != nil {
 		return meta{}, 0, err
 	}
-	m, err = decodeMeta(got[0].GetResponseRange().GetKvs())
-	return m, s.cfg.MaxGroups - int(got[1].GetResponseRange().GetCount()), err
+	metaResult, groupsResult := got[0].GetResponseRange(), got[1].GetResponseRange()
+	m, err = decodeMeta(metaResult.GetKvs())
+	return m, s.cfg.MaxGroups - int(groupsResult.GetCount()), err
 }
 
 // nearLimitMargin is the number of free slots below which replicas create groups one at a time. It
@@ -88,14 +89,14 @@ func (s *Store) create(ctx context.Context, group string, revision uint64, value
 	if m.Floor != revision {
 		return bootstrap.ErrConflict
 	}
-	conditions := []clientv3.Cmp{changedAt(s.groupKey(group), 0), changedAt(s.metaKey(), m.modified)}
+	conditions := []clientv3.Cmp{changedAt(s.groupKey(group), missingKey), changedAt(s.metaKey(), m.modified)}
 	changes := []clientv3.Op{clientv3.OpPut(s.groupKey(group), string(value))}
 	if freeSlots <= 0 {
-		oldest, revision, err := s.oldestEmpty(ctx)
+		oldest, oldestRevision, err := s.oldestEmpty(ctx)
 		if err != nil {
 			return err
 		}
-		m.Floor = max(m.Floor, revision)
+		m.Floor = max(m.Floor, oldestRevision)
 		conditions = append(conditions, changedAt(string(oldest.GetKey()), oldest.GetModRevision()))
 		changes = append(changes, clientv3.OpDelete(string(oldest.GetKey())))
 	}
