@@ -48,7 +48,7 @@ func (t *Table) Parse(name string, data []byte) (Settings, error) {
 		}
 		return nil, fmt.Errorf("%s: not YAML: %s", name, strings.TrimPrefix(err.Error(), "yaml: "))
 	}
-	var nodes []*yaml.Node // keys and values
+	var nodes []*yaml.Node // keys and values, alternating
 	if len(root.Content) > 0 && root.Content[0].Kind == yaml.MappingNode {
 		nodes = root.Content[0].Content
 	}
@@ -59,26 +59,33 @@ func (t *Table) Parse(name string, data []byte) (Settings, error) {
 		return nil, fmt.Errorf("%s: the file has more than one YAML document", name)
 	}
 	place := func(n *yaml.Node) string { return fmt.Sprintf("%s:%d:%d", name, n.Line, n.Column) }
-	if isEmpty(nodes[1]) {
-		return nil, fmt.Errorf("%s: the version is empty; write \"%s: %s\"", place(nodes[1]), versionKey, version)
+	fileVersion := nodes[1]
+	if isEmpty(fileVersion) {
+		return nil, fmt.Errorf("%s: the version is empty; write \"%s: %s\"", place(fileVersion), versionKey, version)
 	}
-	if nodes[1].Value != version {
-		return nil, fmt.Errorf("%s: this program reads version %s, not %q; try a newer peerlab", place(nodes[1]), version, nodes[1].Value)
+	if fileVersion.Value != version {
+		return nil, fmt.Errorf("%s: this program reads version %s, not %q; try a newer peerlab", place(fileVersion), version, fileVersion.Value)
 	}
-	settings, lines := Settings{}, map[string]int{}
+	return t.parseFields(nodes[2:], place)
+}
+
+// parseFields parses the fields after the version. nodes are their keys and values, alternating.
+// place returns the position of a node, such as "peer.yaml:3:1".
+func (t *Table) parseFields(nodes []*yaml.Node, place func(*yaml.Node) string) (Settings, error) {
+	settings, lineByKey := Settings{}, map[string]int{}
 	var errs []error
-	for i := 2; i+1 < len(nodes); i += 2 {
+	for i := 0; i+1 < len(nodes); i += 2 {
 		key, value := nodes[i], nodes[i+1]
 		f, err := t.field(key.Value)
 		switch {
 		case err != nil:
 			errs = append(errs, fmt.Errorf("%s: %w", place(key), err))
 			continue
-		case lines[f.Key] > 0:
-			errs = append(errs, fmt.Errorf("%s: %s is already in line %d", place(key), f.Key, lines[f.Key]))
+		case lineByKey[f.Key] > 0:
+			errs = append(errs, fmt.Errorf("%s: %s is already in line %d", place(key), f.Key, lineByKey[f.Key]))
 			continue
 		}
-		lines[f.Key] = key.Line
+		lineByKey[f.Key] = key.Line
 		text, err := f.fromYAML(value)
 		if err == nil {
 			err = settings.set(f, text, File, place(key))
@@ -165,8 +172,8 @@ func (v Values) Save(path string, force bool) error {
 	if err != nil {
 		return err
 	}
-	if real, err := filepath.EvalSymlinks(path); err == nil {
-		path = real // replace the file, not the link to it
+	if target, err := filepath.EvalSymlinks(path); err == nil {
+		path = target // replace the file, not the link to it
 	}
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return fmt.Errorf("%s: this is not a regular file", path)

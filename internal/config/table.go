@@ -29,8 +29,10 @@ func New(role string, fields []Field, check func(get func(key string) string) er
 	for i, f := range fields {
 		fields[i].Live = cmp.Or(f.Live, AtStart)
 		value, err := f.canonical(f.Default)
-		// Default must be valid and in canonical form, unless the real default is computed later.
-		if f.Summary == "" || f.Group == "" || f.DefaultDoc == "" && f.Inherit == nil && (err != nil || value != f.Default) {
+		defaultValid := err == nil && value == f.Default
+		defaultComputedLater := f.DefaultDoc != "" || f.Inherit != nil
+		incomplete := f.Summary == "" || f.Group == ""
+		if incomplete || !defaultValid && !defaultComputedLater {
 			panic(fmt.Sprintf("field %q is incomplete, or has an invalid default: %v", f.Key, err))
 		}
 	}
