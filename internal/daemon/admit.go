@@ -71,7 +71,8 @@ func (o *openCalls) add(ctx context.Context) context.Context {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if o.cancels.Len() >= maxHealthCalls {
-		o.cancels.Remove(o.cancels.Front()).(context.CancelFunc)()
+		cancelOldest := o.cancels.Remove(o.cancels.Front()).(context.CancelFunc)
+		cancelOldest()
 	}
 	e := o.cancels.PushBack(cancel)
 	context.AfterFunc(ctx, func() {
@@ -92,7 +93,8 @@ func watchClientKey(ctx context.Context) string {
 	switch {
 	case isLocal(p.Addr):
 		forwarded := strings.Join(metadata.ValueFromIncomingContext(ctx, "x-forwarded-for"), ",")
-		return network.Source(strings.TrimSpace(forwarded[strings.LastIndex(forwarded, ",")+1:]))
+		lastAddr := forwarded[strings.LastIndex(forwarded, ",")+1:]
+		return network.Source(strings.TrimSpace(lastAddr))
 	case isLoopback(addr):
 		return addr
 	}

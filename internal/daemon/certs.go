@@ -54,8 +54,9 @@ func (c CertsConfig) validate() error {
 		}
 	}
 	for _, host := range c.Hosts {
-		digits := strings.Trim(host, "0123456789.") == ""
-		if net.ParseIP(host) == nil && (digits || len(host) > 253 || !hostName.MatchString(host)) {
+		onlyNumbers := strings.Trim(host, "0123456789.") == "" // such as a mistyped IP address
+		isHostName := !onlyNumbers && len(host) <= 253 && hostName.MatchString(host)
+		if net.ParseIP(host) == nil && !isHostName {
 			wrong("host %q: must be an IP address or a host name, without a port", host)
 		}
 	}
@@ -84,7 +85,8 @@ func MakeCerts(c CertsConfig) (written []string, err error) {
 		certPEM, keyPEM, err := encode(cert)
 		path := filepath.Join(c.Dir, name)
 		for _, f := range []certFile{{path + ".key", keyPEM, 0o600}, {path + ".crt", certPEM, 0o644}} {
-			if _, missing := os.Lstat(f.path); missing == nil && !replace {
+			_, statErr := os.Lstat(f.path)
+			if exists := statErr == nil; exists && !replace {
 				return fmt.Errorf("%s: %w", f.path, fs.ErrExist)
 			}
 			files = append(files, f)

@@ -122,17 +122,18 @@ func (w *Watchdog) recordResult(err error) {
 	if w.ctx.Err() != nil {
 		return // the check was cancelled
 	}
-	first, changed := errors.Is(w.err, errNotChecked), (w.err == nil) != (publicErr == nil)
+	first := errors.Is(w.err, errNotChecked)
+	wasHealthy, isHealthy := w.err == nil, publicErr == nil
 	w.err = publicErr
-	if !first && !changed {
+	if !first && isHealthy == wasHealthy {
 		return
 	}
-	if publicErr != nil {
+	if !isHealthy {
 		w.log.Warn().Err(err).Msgf("not healthy: the %s is failing", w.cfg.What)
 	} else if !first {
 		w.log.Info().Msgf("healthy: the %s has recovered", w.cfg.What)
 	}
-	w.cfg.Changed(publicErr == nil)
+	w.cfg.Changed(isHealthy)
 }
 
 // Handler answers load balancers: 200 and "ok" while the daemon is healthy, else 503 and the reason.

@@ -100,9 +100,10 @@ func (l *limiter) watch(client string) (done func(), err error) {
 	defer l.mu.Unlock()
 	switch free, clientOpen := limit-l.open, l.watches[client]; {
 	case free <= 0:
-		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%d watches are open", limit))
+		return nil, l.exceeded(limitWatches, noRetryHint, fmt.Sprintf("%d watches are open", limit))
 	case clientOpen >= free:
-		return nil, l.exceeded(limitWatches, 0, fmt.Sprintf("%s has %d watches open, and the last %d are reserved for other clients", client, clientOpen, free))
+		text := fmt.Sprintf("%s has %d watches open, and the last %d are reserved for other clients", client, clientOpen, free)
+		return nil, l.exceeded(limitWatches, noRetryHint, text)
 	}
 	l.open++
 	l.watches[client]++
@@ -110,7 +111,8 @@ func (l *limiter) watch(client string) (done func(), err error) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.open--
-		if l.watches[client]--; l.watches[client] == 0 {
+		l.watches[client]--
+		if l.watches[client] == 0 {
 			delete(l.watches, client)
 		}
 	}, nil
@@ -120,10 +122,13 @@ func (l *limiter) watch(client string) (done func(), err error) {
 func (l *limiter) size(m any) error {
 	most := l.limits.MaxRequestBytes
 	if message, ok := m.(proto.Message); ok && most > 0 && proto.Size(message) > most {
-		return l.exceeded(limitRequestBytes, 0, fmt.Sprintf("the request has more than %d bytes", most))
+		return l.exceeded(limitRequestBytes, noRetryHint, fmt.Sprintf("the request has more than %d bytes", most))
 	}
 	return nil
 }
+
+// noRetryHint is the wait for a limit at which the server cannot tell when a retry would succeed.
+const noRetryHint = 0
 
 func (l *limiter) exceeded(limit string, wait time.Duration, text string) error {
 	l.hit(limit)

@@ -165,8 +165,9 @@ func (l *Logs) write(line []byte) {
 		if err == nil && s.lost == 0 {
 			continue
 		}
+		isFile := s == &l.file
 		report := zerolog.New(l.out.w).With().Timestamp().Logger()
-		if s == &l.file {
+		if isFile {
 			report = report.With().Str("file", l.path).Logger()
 		}
 		if err == nil {
@@ -174,7 +175,8 @@ func (l *Logs) write(line []byte) {
 			s.lost = 0
 			continue
 		}
-		if s.lost++; s.lost == 1 && s == &l.file {
+		s.lost++
+		if s.lost == 1 && isFile {
 			report.Error().Err(err).Msg("cannot write the log file; dropping lines until it is writable")
 		}
 	}

@@ -224,10 +224,14 @@ func (s *Server) serveStream(srv any, ss grpc.ServerStream, info *grpc.StreamSer
 	}
 	err = handler(srv, limitedStream{ServerStream: ss, ctx: ctx, limits: s.limits})
 	// If our shutdown cancelled the handler, and the client is still there, tell it why.
-	if s.closing.Err() != nil && ss.Context().Err() == nil && (errors.Is(err, context.Canceled) || status.Code(err) == codes.Canceled) {
+	if s.closing.Err() != nil && ss.Context().Err() == nil && isCancellation(err) {
 		return status.Error(codes.Unavailable, "the "+s.cfg.Role+" is shutting down")
 	}
 	return err
+}
+
+func isCancellation(err error) bool {
+	return errors.Is(err, context.Canceled) || status.Code(err) == codes.Canceled
 }
 
 func (s *Server) before(ctx context.Context, method string) {

@@ -129,14 +129,16 @@ func (t *tokens) gossipKeys(group string) []cipher.AEAD {
 		derive := sync.OnceValue(func() []cipher.AEAD { return deriveKeys(t.lab, group) })
 		keys, _ = t.keys.LoadOrStore(group, derive)
 	}
-	return keys.(func() []cipher.AEAD)()
+	deriveOnce := keys.(func() []cipher.AEAD)
+	return deriveOnce()
 }
 
 // deriveKeys returns a key for each token. The group is the salt.
 func deriveKeys(tokens []string, group string) []cipher.AEAD {
+	const keySize = 32 // bytes, for AES-256
 	var keys []cipher.AEAD
 	for _, token := range tokens {
-		secret, err := pbkdf2.Key(sha256.New, token, []byte("peerlab gossip "+group), keyRounds, 32)
+		secret, err := pbkdf2.Key(sha256.New, token, []byte("peerlab gossip "+group), keyRounds, keySize)
 		if err != nil {
 			panic(err) // the parameters are valid
 		}
@@ -211,13 +213,15 @@ func (s *Server) authorize(header, method string) error {
 		return nil
 	}
 	token := bearerOf(header)
-	member := len(known.lab) == 0 || matchesAny(token, known.lab)
+	isMember := len(known.lab) == 0 || matchesAny(token, known.lab)
+	isOperator := matchesAny(token, known.operator)
+	needsOperator := slices.Contains(s.cfg.OperatorMethods, method)
 	switch {
-	case matchesAny(token, known.operator), member && !slices.Contains(s.cfg.OperatorMethods, method):
+	case isOperator, isMember && !needsOperator:
 		return nil
-	case !member && token == "":
+	case !isMember && token == "":
 		return status.Error(codes.Unauthenticated, "this lab requires a token: send it as authorization: Bearer TOKEN (--token-file)")
-	case !member:
+	case !isMember:
 		return status.Error(codes.Unauthenticated, "this is not the token of this lab")
 	case len(known.operator) == 0:
 		return status.Errorf(codes.PermissionDenied,
