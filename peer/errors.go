@@ -55,12 +55,12 @@ func settingsToFields(e *daemon.SettingError) string {
 
 // flagsToFields replaces flags by fields of Config.
 func flagsToFields(text string) string {
-	return flag.ReplaceAllStringFunc(text, func(f string) string {
-		f = f[2:]
-		if field := flagFields[f]; field != "" {
+	return flag.ReplaceAllStringFunc(text, func(match string) string {
+		name := strings.TrimPrefix(match, "--")
+		if field := flagFields[name]; field != "" {
 			return "Config." + field
 		}
-		return "Config." + strings.ToUpper(f[:1]) + f[1:]
+		return "Config." + strings.ToUpper(name[:1]) + name[1:]
 	})
 }
 
