@@ -48,11 +48,15 @@ var storeAddress = regexp.MustCompile(`^firestore://((?:[a-z0-9.-]+:)?[a-z][a-z0
 // parse splits the address of a store.
 func parse(address string) (project, collection, database string, err error) {
 	m := storeAddress.FindStringSubmatch(address)
-	if len(m) != 4 || m[2] == "." || m[2] == ".." || strings.HasPrefix(m[2], "__") {
+	if m != nil {
+		project, collection, database = m[1], m[2], m[3]
+	}
+	reserved := collection == "." || collection == ".." || strings.HasPrefix(collection, "__")
+	if m == nil || reserved {
 		return "", "", "", fmt.Errorf("%q must be firestore://PROJECT/COLLECTION or firestore://PROJECT/COLLECTION?database=NAME, "+
 			"such as firestore://my-lab-123456/peerlab", address)
 	}
-	return m[1], m[2], cmp.Or(m[3], api.DefaultDatabaseID), nil
+	return project, collection, cmp.Or(database, api.DefaultDatabaseID), nil
 }
 
 // CheckStore returns an error unless address names a collection in Firestore.

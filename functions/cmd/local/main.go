@@ -15,6 +15,9 @@ import (
 	"peerlab.example/peerlab/functions"
 )
 
+// The exit codes are those of peerlab.
+const exitFailed, exitUsage, exitCannotBind = 1, 2, 3
+
 func main() {
 	store := pflag.String("store", os.Getenv(functions.EnvStore), "the `STORE` of the rosters: memory: or firestore://PROJECT/COLLECTION")
 	port := pflag.Uint16("port", 7780, "listen for HTTP on this port of 127.0.0.1")
@@ -29,15 +32,15 @@ Flags:
 	}
 	pflag.Parse()
 	if err := functions.CheckStore(*store); err != nil && *store != functions.MemoryStore {
-		fail(2, fmt.Errorf("--store: %w; for a first try, use %s", err, functions.MemoryStore))
+		fail(exitUsage, fmt.Errorf("--store: %w; for a first try, use %s", err, functions.MemoryStore))
 	}
 	for name, value := range map[string]string{functions.EnvStore: *store, "FUNCTION_TARGET": "Peerlab"} {
 		if err := os.Setenv(name, value); err != nil {
-			fail(1, err)
+			fail(exitFailed, err)
 		}
 	}
 	_, _ = fmt.Fprintf(os.Stdout, "serving the function at http://127.0.0.1:%d\n", *port)
-	fail(3, funcframework.StartHostPort("127.0.0.1", strconv.Itoa(int(*port))))
+	fail(exitCannotBind, funcframework.StartHostPort("127.0.0.1", strconv.Itoa(int(*port))))
 }
 
 func fail(code int, err error) {
