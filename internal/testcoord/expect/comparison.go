@@ -58,7 +58,8 @@ func (t Comparison) Compare(got string) (bool, error) {
 	if t.isOrdering() {
 		return false, fmt.Errorf("%s compares numbers or durations, not %q and %q", t.Op, phrase.Shorten(got), phrase.Shorten(t.Want))
 	}
-	equal := got == t.Want || !t.Exact && got == "null" && t.Want == "[]" // that is how Go encodes a nil slice
+	isEmptyList := !t.Exact && got == "null" && t.Want == "[]" // Go encodes a nil slice as null
+	equal := got == t.Want || isEmptyList
 	return t.Op == "=" && equal || t.Op == "!=" && !equal, nil
 }
 
@@ -66,8 +67,12 @@ func (t Comparison) Compare(got string) (bool, error) {
 // Exact is an unambiguous spelling, such as leader(3) for leader. It returns Exact only if the
 // check is written in that form.
 func (t Comparison) SpellingOf(v command.Variable) string {
-	inExact := t.Op != "~" && valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want) ||
-		t.Op == "~" && strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
+	var inExact bool
+	if t.Op == "~" {
+		inExact = strings.Contains(t.Match.String(), `\(`) && t.Match.MatchString(v.Exact)
+	} else {
+		inExact = valuetext.WithoutEscapes(v.Exact) == valuetext.WithoutEscapes(t.Want)
+	}
 	if inExact && v.Exact != "" {
 		return v.Exact
 	}
@@ -91,7 +96,12 @@ func (t Comparison) byValue(got string) (order int, ok bool) {
 
 // isID reports whether a text only happens to parse as a number, as 007, 0e12 and inf do.
 func isID(text string) bool {
-	return len(text) > 1 && (text[0] == '0' && strings.ContainsAny(text[1:2], "0123456789eEx") || text[0] > '9')
+	if len(text) < 2 {
+		return false
+	}
+	leadingZero := text[0] == '0' && strings.ContainsAny(text[1:2], "0123456789eEx")
+	beginsWithLetter := text[0] > '9'
+	return leadingZero || beginsWithLetter
 }
 
 // Holds reports whether got passes the comparison. It is false if got cannot be compared.
@@ -128,7 +138,8 @@ func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparabilit
 // "leader, really" or "/leader/". The parser cannot recognize every such ending.
 func (t Comparison) comparabilityOfText(got string) Comparability {
 	end, begins := strings.CutPrefix(t.Want, got)
-	if t.passesOnTypo && got != "" && (begins && strings.IndexAny(end, " ,;#") == 0 || t.Want == "/"+got+"/") {
+	hasStrayEnd := begins && strings.IndexAny(end, " ,;#") == 0
+	if t.passesOnTypo && got != "" && (hasStrayEnd || t.Want == "/"+got+"/") {
 		return Near
 	}
 	return Compared
@@ -179,7 +190,10 @@ func (t Comparison) whyUncomparable(fit Comparability, cut bool) string {
 // Seen returns the description of the compared text got, for a failure message. It appends Doubt,
 // unless got really has the suspected tail.
 func (t Comparison) Seen(description, got string) string {
-	if t.Doubt == "" || t.Holds(got) != (t.Op == "!=") {
+	if t.Doubt == "" {
+		return description
+	}
+	if gotHasTail := t.Holds(got) != (t.Op == "!="); gotHasTail {
 		return description
 	}
 	return description + "; " + t.Doubt
@@ -204,10 +218,11 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 		t.passesOnTypo = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
 	}
 	tail := findTail(t.Op, value)
+	isMistake := tail.likelihood >= least
 	switch {
-	case tail.odds < least && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
+	case !isMistake && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
 		return t, words.ErrorAt(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
-	case t.Op == "" || tail.odds < least:
+	case t.Op == "" || !isMistake:
 		return t, err
 	case t.isOrdering():
 		return t, tail.asError()
@@ -216,7 +231,7 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 	// A final semicolon may be real text, as in SQL. It is accepted here, because the run notices
 	// an answer that differs only by it.
 	mayBeText := t.passesOnTypo && tail.Is(0, ";") && !strings.HasSuffix(t.Want, " ;")
-	if tail.odds == certain || env.passesWithTail(t.Op) && !mayBeText {
+	if tail.likelihood == certain || env.passesWithTail(t.Op) && !mayBeText {
 		err = words.ErrorAt(tail.Col(0), "", "%s", t.Doubt)
 	}
 	return t, err

@@ -32,7 +32,10 @@ func (t Test) Holds(fields map[string]string) bool {
 	// Either may satisfy the test, but both must satisfy "!=".
 	if t.Field == "level" && event.LevelNamed(got) != "" {
 		spelled, meant := t.Comparison.Holds(got), t.Comparison.Holds(event.LevelNamed(got))
-		return spelled && meant || t.Op != "!=" && (spelled || meant)
+		if t.Op == "!=" {
+			return spelled && meant
+		}
+		return spelled || meant
 	}
 	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
@@ -84,15 +87,16 @@ func joinTests(l words.Line) words.Line {
 				join()
 			}
 		}
-		m := testShape().FindStringSubmatch(w.Text)
 		// Join the operator with its value.
-		if m != nil && i+1 < len(l.Words) && (spaced || m[3] == "" && Comparison{Op: m[2]}.isOrdering()) {
+		op, value, isTest := operatorAndValue(w.Text)
+		needsValue := spaced || value == "" && Comparison{Op: op}.isOrdering()
+		if isTest && needsValue && i+1 < len(l.Words) {
 			join()
 		}
-		m = testShape().FindStringSubmatch(w.Text)
 		// Join a number with its unit, as in took>500 ms.
-		if len(m) > 3 && isNumber(m[3]) && quantity.IsUnit(l.After(i+1).First()) &&
-			strings.ContainsAny(m[2], "<>") && !beginsWithOperator(l, i+2) {
+		op, value, _ = operatorAndValue(w.Text)
+		comparesNumber := strings.ContainsAny(op, "<>") && isNumber(value)
+		if comparesNumber && quantity.IsUnit(l.After(i+1).First()) && !beginsWithOperator(l, i+2) {
 			join()
 		}
 		out = append(out, w)
@@ -101,11 +105,22 @@ func joinTests(l words.Line) words.Line {
 	return l
 }
 
+// operatorAndValue returns ">=" and "3" for "term>=3". isTest is false if text has another shape.
+func operatorAndValue(text string) (op, value string, isTest bool) {
+	m := testShape().FindStringSubmatch(text)
+	if m == nil {
+		return "", "", false
+	}
+	return m[2], m[3], true
+}
+
 // addTest parses a test, and appends it to tests. If the word has run-time variables, only the
 // Field of the new test is set.
 func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, error) {
 	t, err := splitTest(w, s)
-	if s.name == "log_line" && s.noun == "field" && !isLineField(t.Field) && (t.Field != "x" || w.Quoted) {
+	ofLogLine := s.name == "log_line" && s.noun == "field"
+	meansCount := t.Field == "x" && !w.Quoted
+	if ofLogLine && !isLineField(t.Field) && !meansCount {
 		s.fields = nil // programs choose all other fields of a line
 		t, err = splitTest(w, s)
 	}
@@ -128,7 +143,8 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 		return nil, err
 	}
 	for _, o := range tests {
-		if o.Field == t.Field && o.Op == "=" && t.Op == "=" && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
+		bothFixValue := o.Field == t.Field && o.Op == "=" && t.Op == "="
+		if bothFixValue && !o.Comparison.Holds(t.Want) && !t.Comparison.Holds(o.Want) {
 			return nil, words.ErrorAt(w.Col, "", "conflicting conditions on the field %s; to match either value, write %s",
 				t.Field, anyOf(t.Field, o.Want, t.Want))
 		}
@@ -145,19 +161,21 @@ func typed(w command.Word, text string) bool { return !w.Quoted && strings.Conta
 func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	m := testShape().FindStringSubmatch(w.Text)
 	if quoted := quotedField().FindStringSubmatch(w.Raw); quoted != nil {
-		m = []string{w.Text, quoted[1], quoted[2], strings.TrimPrefix(w.Text, quoted[1]+quoted[2])}
+		field, op := quoted[1], quoted[2]
+		m = []string{w.Text, field, op, strings.TrimPrefix(w.Text, field+op)}
 	}
 	if m == nil {
 		return t, words.ErrorAt(w.Col, "", "invalid field condition %q: write %[2]s=value, %[2]s!=value or %[2]s~regexp", w.Text, s.noun)
 	}
-	t = Test{m[1], Comparison{Op: m[2], Want: m[3]}}
+	t = Test{Field: m[1], Comparison: Comparison{Op: m[2], Want: m[3]}}
 	_, typedValue, _ := strings.Cut(w.Raw, t.Field+t.Op)
-	t.Exact = strings.IndexAny(strings.TrimPrefix(typedValue, "="), quotes) == 0 || strings.TrimRight(w.Raw, quotes) != w.Raw
+	opensQuote := strings.IndexAny(strings.TrimPrefix(typedValue, "="), quotes) == 0
+	closesQuote := strings.TrimRight(w.Raw, quotes) != w.Raw
+	t.Exact = opensQuote || closesQuote
 	// begins reports whether the value begins with a sign that may belong to the operator.
 	begins := func(sign string) bool {
 		return len(t.Want) > 1 && strings.HasPrefix(t.Want, sign) && typed(w, t.Field+t.Op+sign)
 	}
-	second := secondTest().FindStringSubmatch(t.Want)
 	switch {
 	case t.Op == "!~":
 		return t, words.ErrorAt(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
@@ -172,18 +190,30 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 		t.Op, t.Want = "~", t.Want[1:]
 	case t.Op == "=" && (begins("<") || begins(">")) && isNumber(t.Want[1:]) && t.Field != "text":
 		return t, words.ErrorAt(w.Col, t.Field+t.Want[:1]+"="+t.Want[1:], "unknown operator =%s", t.Want[:1])
-	case t.Op != "~" && second != nil && typed(w, second[0]) && (s.fields == nil || slices.Contains(s.fields, second[1])):
+	case t.Op != "~" && hasSecondTest(t.Want, w, s):
 		return t, words.ErrorAt(w.Col, "", "separate field conditions with spaces; to match this literally, use %s%s%s",
 			t.Field, t.Op, inQuotes(t.Want))
 	}
 	return t, nil
 }
 
+// hasSecondTest reports whether the value of the test in w contains another test, as in a=1,b=2.
+func hasSecondTest(value string, w command.Word, s testSubject) bool {
+	m := secondTest().FindStringSubmatch(value)
+	if m == nil {
+		return false
+	}
+	text, field := m[0], m[1]
+	return typed(w, text) && (s.fields == nil || slices.Contains(s.fields, field))
+}
+
 // checkPeers returns an error if a test names a peer that the suite does not have, or several peers where
 // an event has only one.
 func (env *Env) checkPeers(t Test, w command.Word, s testSubject) (err error) {
 	single := slices.Contains([]string{"from", "to", "peer", "by"}, t.Field)
-	if s.fields == nil || t.Op != "=" && t.Op != "!=" || !single && t.Field != "peers" && t.Field != "receivers" {
+	namesPeers := single || t.Field == "peers" || t.Field == "receivers"
+	testsEquality := t.Op == "=" || t.Op == "!="
+	if s.fields == nil || !testsEquality || !namesPeers {
 		return nil
 	}
 	check := env.Names.Check

@@ -68,22 +68,22 @@ func (t *Test) normalize(s testSubject, col int) error {
 	if t.Field == "level" && t.isOrdering() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
 		return t.chooseLevels(event.LevelNamed(t.Want), col)
 	}
-	// ours is set for a field of one of peerlab's own events, whose type is known.
-	ours := s.fields != nil && s.noun == "field"
-	number := ours && slices.Contains(integerFields, t.Field)
-	t.Exact = t.Exact || ours && event.IsText(s.name, t.Field)
-	d, notTime := time.ParseDuration(t.Want)
-	if notTime == nil && strings.HasSuffix(t.Field, "_ns") && (number || t.isOrdering()) {
+	// builtIn is set for a field of one of peerlab's own events, whose type is known.
+	builtIn := s.fields != nil && s.noun == "field"
+	integerField := builtIn && slices.Contains(integerFields, t.Field)
+	t.Exact = t.Exact || builtIn && event.IsText(s.name, t.Field)
+	d, errDuration := time.ParseDuration(t.Want)
+	if errDuration == nil && strings.HasSuffix(t.Field, "_ns") && (integerField || t.isOrdering()) {
 		t.Want = strconv.FormatInt(int64(d), 10)
 	}
-	switch n, notWhole := strconv.ParseUint(t.Want, 10, 64); {
+	switch n, errInteger := strconv.ParseUint(t.Want, 10, 64); {
 	case t.Op == "~":
-	case t.isOrdering() && ours && !number && t.Field != "text" && t.Field != "value":
+	case t.isOrdering() && builtIn && !integerField && t.Field != "text" && t.Field != "value":
 		return words.ErrorAt(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
-	case t.isOrdering() && !isNumber(t.Want) && (number || !t.canCompare(t.Want)):
+	case t.isOrdering() && !isNumber(t.Want) && (integerField || !t.canCompare(t.Want)):
 		return words.ErrorAt(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
-	case t.isOrdering() || !number:
-	case notWhole != nil:
+	case t.isOrdering() || !integerField: // the value needs no conversion
+	case errInteger != nil:
 		return words.ErrorAt(col, "", "%s needs an integer, not %q; example: %[1]s%[3]s3", t.Field, t.Want, t.Op)
 	default:
 		t.Want = strconv.FormatUint(n, 10)

@@ -84,20 +84,21 @@ func (r ProbeReader) Answer(l words.Line) (Probe, error) {
 // checkArguments returns an error if the command after "agree on" ends with words that are no arguments.
 // Many commands would take them, and all peers would agree on a useless answer.
 func (r ProbeReader) checkArguments(l words.Line) error {
-	// name is the number of words in the command's name.
-	_, name := r.Commands.Find(l.Words)
+	_, nameLength := r.Commands.Find(l.Words)
 	for i := 1; i < len(l.Words); i++ {
-		t, next := tailAt(l, i), l.After(i+1)
-		second, _ := r.Commands.Find(next.Words)
+		t, next := tailAt(l, i), l.After(i+1) // t has the words from i on
+		secondCommand, _ := r.Commands.Find(next.Words)
 		// Right after the command's name or a selector, an operator or "//" is a mistake. Later on
 		// it may be an argument, as in an SQL query.
-		short := i <= name+1 || l.Is(i-1, "output") || l.Is(i-2, "json")
+		early := i <= nameLength+1 || l.Is(i-1, "output") || l.Is(i-2, "json")
+		isTimeout := t.advice == timeFirst
+		isComment := early && t.Is(0, "//")
+		isClause := t.mayBeSyntax() && (t.Is(0, "per") || secondCommand != nil)
+		isOperator := l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)
 		switch {
-		// t is the rest of the line. It looks like suite syntax: a timeout, a comment, "per FIELD"
-		// or a second command.
-		case t.odds == certain, t.advice == timeFirst, short && t.Is(0, "//"), t.odds != noTail && (t.Is(0, "per") || second != nil):
+		case t.likelihood == certain, isTimeout, isComment, isClause:
 			return words.ErrorAt(t.Col(0), "", "%s", t.warningText("the command in quotes"))
-		case short && len(next.Words) == 1 && (l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)):
+		case early && isOperator && len(next.Words) == 1:
 			return words.ErrorAt(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
 				l.Shown().V)
 		}
@@ -176,11 +177,13 @@ func cutPath(l words.Line) (rest words.Line, path Path, err error) {
 func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	out, end := Probe{Basis: Log}, l.Col(len(l.Words))
 	l = joinTests(l)
-	var named []command.Word
+	var fieldWords []command.Word
 	if n := len(l.Words); n > 1 && l.Is(n-1, "per") {
 		return out, words.ErrorAt(end, "", "missing field name after \"per\"; example: event elected per term")
 	} else if n > 2 && l.Is(n-2, "per") {
-		out.Per, named, l = l.Words[n-1].Text, []command.Word{l.Words[n-1]}, l.Part(0, n-2)
+		field := l.Words[n-1]
+		out.Per, fieldWords = field.Text, []command.Word{field}
+		l = l.Part(0, n-2)
 	}
 	if agree && len(l.Words) > 0 {
 		tests := []command.Word{l.Words[0]}
@@ -190,10 +193,10 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 				tests = append(tests, w)
 			case t.Is(0, "and"):
 				return out, words.ErrorAt(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
-			case t.odds != noTail && !isCondition(t.Line): // a field may have the name of a predicate
+			case t.mayBeSyntax() && !isCondition(t.Line): // a field may have the name of a predicate
 				return out, t.asError()
 			default:
-				named, out.Fields = append(named, w), append(out.Fields, w.Text)
+				fieldWords, out.Fields = append(fieldWords, w), append(out.Fields, w.Text)
 			}
 		}
 		l.Words = tests
@@ -207,14 +210,14 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 		return out, words.ErrorAt(end, "",
 			"missing field to agree on; example: agree on event committed value per index")
 	}
-	return out, out.Event.checkFields(named)
+	return out, out.Event.checkFields(fieldWords)
 }
 
 // checkFields returns an error unless such events can have these fields.
 func (e Event) checkFields(named []command.Word) error {
-	fields, free := event.Kinds()[e.Kind], e.Own || e.Kind == "custom" || e.Kind == "log_line"
+	fields, anyFieldAllowed := event.Kinds()[e.Kind], e.Own || e.Kind == "custom" || e.Kind == "log_line"
 	for _, w := range named {
-		if !free && !w.Open && !slices.Contains(fields, w.Text) {
+		if !anyFieldAllowed && !w.Open && !slices.Contains(fields, w.Text) {
 			return words.ErrorAt(w.Col, phrase.Nearest(w.Text, fields),
 				"unknown field %q; available: %s", w.Text, strings.Join(fields, ", "))
 		}

@@ -30,15 +30,18 @@ const (
 // trailingWords is the end of a line, from a word on.
 type trailingWords struct {
 	words.Line
-	odds likelihood
+	likelihood likelihood
 	// advice says how to write what the words probably mean.
 	advice string
 }
 
+// mayBeSyntax reports whether the words resemble any syntax of a suite.
+func (t trailingWords) mayBeSyntax() bool { return t.likelihood != noTail }
+
 // findTail returns the likeliest tail of the value after an operator.
 func findTail(op string, value words.Line) trailingWords {
 	found := findWords(op, value)
-	if end := semicolon(op, value); end.odds > found.odds {
+	if end := semicolon(op, value); end.likelihood > found.likelihood {
 		return end
 	}
 	return found
@@ -52,12 +55,19 @@ func semicolon(op string, l words.Line) trailingWords {
 	last := l.Words[len(l.Words)-1]
 	before, found := strings.CutSuffix(last.Raw, ";")
 	text := strings.TrimRight(l.Text(), "; ")
-	closed := strings.HasSuffix(text, "/") || strings.HasSuffix(text, "/i")
-	if !found || before == "" && len(l.Words) == 1 || strings.HasSuffix(before, `\`) || op == "~" && !closed {
+	isWholeValue := before == "" && len(l.Words) == 1
+	escaped := strings.HasSuffix(before, `\`)
+	insideRegexp := op == "~" && !closesRegexp(text)
+	if !found || isWholeValue || escaped || insideRegexp {
 		return trailingWords{}
 	}
 	l.Words = []command.Word{{Text: ";", Raw: ";", Col: last.Col + len(before)}}
 	return trailingWords{l, likely, "remove the semicolon"}
+}
+
+// closesRegexp reports whether a text ends like /RE/ or /RE/i.
+func closesRegexp(text string) bool {
+	return strings.HasSuffix(text, "/") || strings.HasSuffix(text, "/i")
 }
 
 // findWords returns the likeliest tail that consists of whole words, unlike a final semicolon.
@@ -72,12 +82,13 @@ func findWords(op string, value words.Line) (found trailingWords) {
 		return afterSlashes(value)
 	}
 	for i := 1; i < len(value.Words); i++ {
-		if t := tailAt(value, i); t.odds > found.odds {
+		if t := tailAt(value, i); t.likelihood > found.likelihood {
 			found = t
 		}
 	}
 	first, second := value.Words[0], value.Words[1]
-	if found.odds < likely && !second.Quoted && (isQuoted(first) || isNumber(first.Text) && value.Is(1, "and")) {
+	firstIsComplete := isQuoted(first) || isNumber(first.Text) && value.Is(1, "and")
+	if found.likelihood < likely && !second.Quoted && firstIsComplete {
 		return trailingWords{value.After(1), likely, cmp.Or(found.advice, oneValue)}
 	}
 	return found
@@ -86,10 +97,11 @@ func findWords(op string, value words.Line) (found trailingWords) {
 // afterSlashes returns the tail of /RE/. What appears between the slashes is text.
 func afterSlashes(value words.Line) trailingWords {
 	for i, w := range value.Words[:len(value.Words)-1] {
-		closes := (strings.HasSuffix(w.Raw, "/") || strings.HasSuffix(w.Raw, "/i")) && (i > 0 || len(w.Raw) > 2)
+		isOpeningSlash := i == 0 && len(w.Raw) <= len("/i")
+		closes := closesRegexp(w.Raw) && !isOpeningSlash
 		switch t := tailAt(value, i+1); {
-		case closes && t.odds != noTail:
-			t.odds = certain
+		case closes && t.mayBeSyntax():
+			t.likelihood = certain
 			return t
 		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/':
 			return trailingWords{t.Line, likely, oneValue}
@@ -98,6 +110,7 @@ func afterSlashes(value words.Line) trailingWords {
 	return trailingWords{}
 }
 
+// These texts advise how to rewrite a line.
 const (
 	oneCondition = "only one condition is allowed per line; use separate lines"
 	oneValue     = "only one value is allowed per comparison"
@@ -114,24 +127,24 @@ func tailAt(l words.Line, i int) trailingWords {
 	word, next := strings.ToLower(t.First()), t.After(1)
 	switch {
 	case strings.HasPrefix(word, "//"), word == "/*":
-		t.odds, t.advice = likely, "a comment begins with #"
+		t.likelihood, t.advice = likely, "a comment begins with #"
 	case slices.Contains([]string{"and", "or", "&&", "||"}, word) && len(next.Words) > 0:
-		t.odds, t.advice = joins(word, next)
+		t.likelihood, t.advice = joins(word, next)
 	case isTime(word, next.First()):
-		t.odds, t.advice = likely, timeFirst
+		t.likelihood, t.advice = likely, timeFirst
 		if first := l.Words[0]; i == 1 && (isNumber(first.Text) || isQuoted(first)) {
-			t.odds = certain
+			t.likelihood = certain
 		}
 	case isCondition(t.Line):
-		t.odds, t.advice = likely, oneCondition
+		t.likelihood, t.advice = likely, oneCondition
 	case word == "x" && isCount(next):
-		t.odds, t.advice = likely, "\"x N\" is valid only after \"event\"; example: event message x 2"
+		t.likelihood, t.advice = likely, "\"x N\" is valid only after \"event\"; example: event message x 2"
 	case word == "per" && len(next.Words) == 1:
-		t.odds, t.advice = likelyInRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
+		t.likelihood, t.advice = likelyInRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
 	case word == "as" && len(next.Words) == 1:
-		t.odds, t.advice = likelyInRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
+		t.likelihood, t.advice = likelyInRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
 	case word == "at" && next.Is(0, "once"):
-		t.odds, t.advice = likelyInRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
+		t.likelihood, t.advice = likelyInRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
 	}
 	return t
 }
