@@ -59,9 +59,14 @@ func viewsAgree(h *record.History, within time.Duration) (out []record.Violation
 	times := changes(h, faults)
 	for i, next := range times[1:] {
 		// Check the last instant of each quiet period that lasted for longer than within.
-		if before := next - 1; next-times[i] > within && !faultExplainsSilence(faults, before, h.Peers...) {
-			found, members := disagreement(h, before)
-			out, checked = append(out, found...), checked+min(members, 1)
+		lastInstant := next - time.Nanosecond
+		if next-times[i] <= within || faultExplainsSilence(faults, lastInstant, h.Peers...) {
+			continue
+		}
+		found, members := disagreement(h, lastInstant)
+		out = append(out, found...)
+		if members > 0 {
+			checked++
 		}
 	}
 	return out, checked

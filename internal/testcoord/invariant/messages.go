@@ -94,13 +94,14 @@ func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, c
 // as dropped. It ignores a message if the sender or the receiver ended soon afterwards, or ended
 // during a fault that could still delay the message.
 func noSilentLoss(h *record.History, within time.Duration) (out []record.Violation, checked int) {
-	settled := map[delivery]bool{}
+	const anyLife = 0              // it does not matter which process of the receiver got a message
+	settled := map[delivery]bool{} // the messages that arrived, or were counted as dropped
 	for _, e := range h.Events {
 		if m := e.GetMessage(); m != nil {
-			settled[delivery{e.GetNode(), 0, m.GetApp(), m.GetId()}] = true
+			settled[delivery{e.GetNode(), anyLife, m.GetApp(), m.GetId()}] = true
 		}
 		if m := e.GetDropped(); m != nil {
-			settled[delivery{m.GetTo(), 0, m.GetApp(), m.GetId()}] = true
+			settled[delivery{m.GetTo(), anyLife, m.GetApp(), m.GetId()}] = true
 		}
 	}
 	faults := h.Episodes()
@@ -116,7 +117,7 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 			if life, _ := h.LifeAt(to, e.At); m.GetVia() != "" && !tracing[to][life.From] {
 				continue // the receiver may have a version that does not trace
 			}
-			if settled[delivery{to, 0, m.GetApp(), m.GetId()}] {
+			if settled[delivery{to, anyLife, m.GetApp(), m.GetId()}] {
 				checked++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newestEvents(h, to, 2)...)

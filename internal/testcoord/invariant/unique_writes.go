@@ -76,16 +76,18 @@ func inOrder(ops []Operation, writes map[string]Operation) bool {
 func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
 	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.noResult && !o.Write })
 	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
-	gone := map[string]time.Duration{} // by value: when it was certainly no longer the first one
+	replacedBy := map[string]time.Duration{} // when each value, if it was the initial one, was certainly gone
 	for _, o := range ops {
 		value, sees := o.observedValue()
-		if _, known := gone[value]; sees && !known {
-			gone[value] = never
+		if _, known := replacedBy[value]; sees && !known {
+			replacedBy[value] = never
 			if i := slices.IndexFunc(ended, func(e Operation) bool { return e.Write || e.Value != value }); i >= 0 {
-				gone[value] = ended[i].End
+				replacedBy[value] = ended[i].End
 			}
 		}
-		if _, written := writes[value]; sees && o.Start <= gone[value] && (written || !o.Passed()) {
+		_, written := writes[value]
+		maySeeInitial := sees && o.Start <= replacedBy[value]
+		if maySeeInitial && (written || !o.Passed()) {
 			if !o.Write {
 				continue
 			}
@@ -118,7 +120,8 @@ func (b *opBlock) extend(ops ...Operation) bool {
 func effectiveValues(ops []Operation, writes map[string]Operation) map[string]bool {
 	had := map[string]bool{}
 	for _, o := range ops {
-		for value, more := o.Value, o.Passed() && (o.Write || !o.noResult); more && !had[value]; {
+		provesValue := o.Passed() && (o.Write || !o.noResult)
+		for value, more := o.Value, provesValue; more && !had[value]; {
 			had[value] = true
 			value = writes[value].Old
 			more = value != ""
@@ -149,9 +152,10 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 		switch {
 		case !written:
 			b = opBlock{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
-		case w.Old != "":
+		case w.Old != "": // a swap belongs to the block of the value that it replaced
 			continue
 		}
+		// Follow the chain of swaps, and add the reads of each value.
 		for more := true; more; unplaced-- {
 			next, swapped := swaps[value]
 			if !b.extend(reads[value]...) || swapped && !b.extend(next) {
