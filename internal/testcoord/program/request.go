@@ -30,12 +30,13 @@ type escapedVars func(escape func(string) string) words.Vars
 // newRequest returns the request for an action. rest follows at the end of its line: in the body, or in
 // the URL if the request has no body.
 func newRequest(ctx context.Context, a Action, vars escapedVars, rest []string) (*http.Request, error) {
-	method, inURL := a.Line[0], []string(nil)
-	if len(a.Line) == 2 && !slices.Contains(withBody, method) {
+	method, urlTemplate, bodyTemplate := a.Line[0], a.Line[1], a.Line[2:]
+	var inURL []string
+	if len(bodyTemplate) == 0 && !slices.Contains(withBody, method) {
 		inURL, rest = rest, nil
 	}
-	target, errURL := bindURL(a.Line[1], vars, inURL)
-	body, errBody := bindBody(a.Line[2:], vars, rest)
+	target, errURL := bindURL(urlTemplate, vars, inURL)
+	body, errBody := bindBody(bodyTemplate, vars, rest)
 	if err := cmp.Or(errURL, errBody); err != nil {
 		return nil, err
 	}
@@ -56,7 +57,9 @@ func newRequest(ctx context.Context, a Action, vars escapedVars, rest []string) 
 
 // bindURL returns a URL with its variables, and with further arguments at its end.
 func bindURL(text string, vars escapedVars, rest []string) (string, error) {
-	if _, after, _ := strings.Cut(text, "#"); len(rest) > 0 || words.BeforeVariables(after) != after {
+	_, fragment, _ := strings.Cut(text, "#")
+	fragmentHasVariable := words.BeforeVariables(fragment) != fragment
+	if len(rest) > 0 || fragmentHasVariable {
 		text = strings.ReplaceAll(text, "#", "%23") // otherwise nothing after it would be sent
 	}
 	path, query, hasQuery := strings.Cut(text, "?")
