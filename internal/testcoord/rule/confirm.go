@@ -103,16 +103,17 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 	// against is what remains of the suspicion. credible is set if it deserves a warning when it is
 	// refuted.
 	against, credible := suspects, h.answersOverlap(suspects, latest(suspects).Since)
-	n := 0
-	for ; against != nil && h.needsMoreChecks(n, start); n++ {
+	checks := 0
+	for ; against != nil && h.needsMoreChecks(checks, start); checks++ {
 		asked := against
 		if rule.Agree { // keep asking cleared peers, so that their value histories have no gaps
 			asked = filter(h.samples(), hasValue)
 		}
 		refuted := false
-		for _, got := range h.recheck(ctx, h.peersToRecheck(ctx, n, start, asked), probes) {
-			if at := h.peers[got.Peer].index; !rule.sameState(steady[at], got) {
-				steady[at], refuted = expect.Sample{}, refuted || hasAnswered(got)
+		for _, got := range h.recheck(ctx, h.peersToRecheck(ctx, checks, start, asked), probes) {
+			if i := h.peers[got.Peer].index; !rule.sameState(steady[i], got) {
+				steady[i] = expect.Sample{} // the peer has changed, so it is no longer a suspect
+				refuted = refuted || hasAnswered(got)
 				h.setLatest(got, h.now())
 			} else {
 				h.updateHistory(got, h.now())
@@ -120,14 +121,14 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 		}
 		against = rule.counterexample(steady, since)
 		if against != nil {
-			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict {
+			h.suspicions.survived(checks+1, h.now()-start, func() record.Verdict {
 				return h.violationVerdict(against, start, h.rule.describe(against, start))
 			})
 		}
 		credible = credible || !refuted || against != nil
 	}
 	if against == nil && credible {
-		h.suspicions.drop(n, h.rule.describe(suspects, start), suspects)
+		h.suspicions.drop(checks, h.rule.describe(suspects, start), suspects)
 	}
 	return against
 }
@@ -140,10 +141,10 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 	start, view := h.now(), h.samples()
 	suspects := filter(view, hasAnswered)
 	credible := h.answersOverlap(suspects, h.wrongSince)
-	n := 0
-	for ; n == 0 || found.wrong != "" && h.needsMoreChecks(n, start); n++ {
-		names := h.peersToRecheck(ctx, n, start, view)
-		if n%4 == 3 {
+	checks := 0
+	for ; checks == 0 || found.wrong != "" && h.needsMoreChecks(checks, start); checks++ {
+		names := h.peersToRecheck(ctx, checks, start, view)
+		if checks%4 == 3 {
 			names = h.rule.Peers
 		}
 		for _, got := range h.recheck(ctx, names, h.rule.Probes) {
@@ -151,7 +152,7 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 		}
 		found = h.checker.check(ctx, view)
 		if found.wrong != "" {
-			h.suspicions.survived(n+1, h.now()-start, func() record.Verdict { return suspicion })
+			h.suspicions.survived(checks+1, h.now()-start, func() record.Verdict { return suspicion })
 		}
 		credible = credible || !found.right
 	}
@@ -159,7 +160,7 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 		h.setLatest(got, h.now())
 	}
 	if found.wrong == "" && credible {
-		h.suspicions.drop(n, suspicion.Summary, suspects)
+		h.suspicions.drop(checks, suspicion.Summary, suspects)
 	}
 	return found
 }
@@ -193,7 +194,8 @@ func (h *stateInvariant) peersToRecheck(ctx context.Context, n int, start time.D
 	if n == 0 {
 		return peersOf(suspects)
 	}
-	if each := (h.now() - start) / time.Duration(n); each*enoughChecks <= slowCheckTime {
+	timePerCheck := (h.now() - start) / time.Duration(n)
+	if isFast := timePerCheck*enoughChecks <= slowCheckTime; isFast {
 		return h.randomHalf(suspects)
 	}
 	_ = sleep.For(ctx, time.Duration(h.random.Int64N(int64(samplePause)))) // the check notices the end of ctx
@@ -235,7 +237,8 @@ func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) exp
 func (s *sampler) mayAnswerNextTime(got expect.Sample) bool {
 	p := s.peers[got.Peer]
 	justBegun := hasAnswered(p.known) || s.now()-p.known.Since < missTime
-	return isSilent(got) || got.Presence == expect.Failed && p.everAnswered && p.lastLife == got.Life && justBegun
+	processHasAnswered := p.everAnswered && p.lastLife == got.Life
+	return isSilent(got) || got.Presence == expect.Failed && processHasAnswered && justBegun
 }
 
 // randomHalf chooses at least one of the peers at random.

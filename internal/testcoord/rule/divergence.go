@@ -57,7 +57,9 @@ func (s *sampler) compare() (c historyComparison) {
 	if c.together {
 		return c
 	}
-	first := c.windows[max(0, slices.IndexFunc(c.windows, func(one valueWindow) bool { return one.whole }))]
+	// Start from a peer whose window covers the whole grace period, or else from the first peer.
+	firstWhole := slices.IndexFunc(c.windows, func(one valueWindow) bool { return one.whole })
+	first := c.windows[max(0, firstWhole)]
 	rest := unlinked(first, c.windows)
 	c.together = len(rest) == 0
 	rest = slices.DeleteFunc(rest, func(one valueWindow) bool { return !one.whole })
@@ -97,7 +99,9 @@ func (c historyComparison) divergedPeers(grace time.Duration) []expect.Sample {
 	first := c.apart[0]
 	proof := []expect.Sample{first.Sample}
 	for _, other := range c.apart[1:] {
-		if followed || !first.isChanging() || !other.isChanging() || min(first.steps, other.steps) >= counterSteps {
+		oneIsConstant := !first.isChanging() || !other.isChanging()
+		bothAreCounters := min(first.steps, other.steps) >= counterSteps
+		if followed || oneIsConstant || bothAreCounters {
 			proof = append(proof, other.Sample)
 		}
 	}

@@ -54,6 +54,10 @@ type peerEvents struct {
 	last   eventValue
 }
 
+// fieldSeparator separates the fields in the value of an eventValue.
+const fieldSeparator = "\x00"
+
+// eventValue is an event with the joined values of the fields on which the peers must agree.
 type eventValue struct {
 	record.Event
 	value string
@@ -78,7 +82,8 @@ func (t *eventTally) addEvents(peer string, events []record.Event) {
 	want := t.Probes[peer].Event
 	for _, e := range events[t.read[peer]:] {
 		fit, seen := want.Fit(e.Event)
-		if t.comparability.Add(peer, fit, seen); want.Matches(e.Event) {
+		t.comparability.Add(peer, fit, seen)
+		if want.Matches(e.Event) {
 			t.add(peer, e)
 		}
 	}
@@ -113,18 +118,18 @@ func (t *eventTally) add(peer string, e record.Event) {
 		g = &eventGroup{key: key, first: e.At, of: map[string]*peerEvents{}}
 		t.byKey[key], t.groups = g, append(t.groups, g)
 	}
-	l := cmp.Or(g.of[peer], &peerEvents{})
-	g.of[peer], g.first = l, min(g.first, e.At)
+	logged := cmp.Or(g.of[peer], &peerEvents{})
+	g.of[peer], g.first = logged, min(g.first, e.At)
 	t.shared = t.shared || len(g.of) > 1
 	t.changed(g)
-	l.n++
-	if l.reached.Event == nil && t.probe.Event.Count.Holds(l.n) {
-		l.reached = e
+	logged.n++
+	if logged.reached.Event == nil && t.probe.Event.Count.Holds(logged.n) {
+		logged.reached = e
 	}
 	values := phrase.Each(t.probe.Fields, func(name string) string { return fields[name] })
-	l.last = eventValue{e, strings.Join(values, "\x00")}
-	if len(l.values) == 0 || len(l.values) == 1 && l.values[0].value != l.last.value {
-		l.values = append(l.values, l.last)
+	logged.last = eventValue{e, strings.Join(values, fieldSeparator)}
+	if len(logged.values) == 0 || len(logged.values) == 1 && logged.values[0].value != logged.last.value {
+		logged.values = append(logged.values, logged.last)
 	}
 }
 
@@ -132,8 +137,8 @@ func (t *eventTally) add(peer string, e record.Event) {
 func (t *eventTally) reached() (out []record.Event) {
 	for _, g := range t.groups {
 		for _, peer := range t.peers {
-			if l := g.of[peer]; l != nil && l.reached.Event != nil && !t.Agree {
-				out = append(out, l.reached)
+			if logged := g.of[peer]; logged != nil && logged.reached.Event != nil && !t.Agree {
+				out = append(out, logged.reached)
 			}
 		}
 	}
@@ -266,11 +271,11 @@ func (t *eventTally) whyGroupUnmet(g *eventGroup) string {
 
 func (t *eventTally) disagreement(g *eventGroup) string {
 	for _, peer := range t.peers {
-		switch first, l := g.of[t.peers[0]], g.of[peer]; {
-		case l == nil:
+		switch first, logged := g.of[t.peers[0]], g.of[peer]; {
+		case logged == nil:
 			return fmt.Sprintf("%s has not logged %s", peer, t.name(g))
-		case l.last.value != first.last.value:
-			return t.describeConflict(g, first.last, l.last)
+		case logged.last.value != first.last.value:
+			return t.describeConflict(g, first.last, logged.last)
 		}
 	}
 	return ""
@@ -295,8 +300,8 @@ func (t *eventTally) whyInconclusive() string {
 // is fulfilled and has no Probe.Per.
 func (t *eventTally) result() []string {
 	g := cmp.Or(t.byKey[""], &eventGroup{})
-	if l := g.of[t.peers[0]]; t.Agree && l != nil {
-		return strings.Split(l.last.value, "\x00")
+	if logged := g.of[t.peers[0]]; t.Agree && logged != nil {
+		return strings.Split(logged.last.value, fieldSeparator)
 	}
 	return t.trueAt(g)
 }

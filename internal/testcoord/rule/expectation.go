@@ -63,7 +63,7 @@ func (ev *Evaluator) Expect(
 	ctx, cancel := context.WithCancel(ctx)
 	defer w.asking.Wait()
 	defer cancel()
-	limited, end := context.WithTimeout(ctx, e.Limit)
+	untilDeadline, end := context.WithTimeout(ctx, e.Limit)
 	defer end()
 	probes := Probes{}
 	for i, name := range names {
@@ -82,10 +82,10 @@ func (ev *Evaluator) Expect(
 	defer ev.recordWatch(w.subject, ev.peers.Now())
 	for i, name := range names {
 		if probe, ok := probes[name]; ok {
-			w.asking.Go(func() { w.ask(ctx, limited, i, name, probe) })
+			w.asking.Go(func() { w.ask(ctx, untilDeadline, i, name, probe) })
 		}
 	}
-	v = w.decide(ctx, limited, news)
+	v = w.decide(ctx, untilDeadline, news)
 	if v.Result != record.CheckPassed {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	} else if lacking := w.failingPeers(); len(lacking) > 0 {
@@ -103,10 +103,11 @@ func (ev *Evaluator) Expect(
 }
 
 // decide waits until the expectation is decided, or its time is over.
-func (w *expectationRun) decide(ctx, limited context.Context, news <-chan record.Event) (v record.Verdict) {
+func (w *expectationRun) decide(ctx, untilDeadline context.Context, news <-chan record.Event) (v record.Verdict) {
 	for late := false; ; {
 		var wait time.Duration
-		if w.locked(func() { v, wait = w.State(late) }); v.Result != "" {
+		w.locked(func() { v, wait = w.State(late) })
+		if v.Result != "" {
 			return v
 		}
 		var settled <-chan time.Time
@@ -118,7 +119,7 @@ func (w *expectationRun) decide(ctx, limited context.Context, news <-chan record
 		case <-settled:
 		case <-news:
 			w.evaluator.backoff.reset()
-		case <-limited.Done():
+		case <-untilDeadline.Done():
 			late = true
 			if w.When != expect.Within {
 				w.asking.Wait() // an open question may be the sign of a peer that hangs
@@ -173,17 +174,17 @@ func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 	return lacking
 }
 
-// ask polls peer i until the context limited ends, at the expectation's deadline. The last question
+// ask polls peer i until the expectation's deadline, at which untilDeadline ends. The last question
 // may take until ctx ends. If the peer still owes a value then, ask retries for up to
 // questionTimeout, the time that a silent peer would get.
-func (w *expectationRun) ask(ctx, limited context.Context, i int, name string, probe expect.Probe) {
+func (w *expectationRun) ask(ctx, untilDeadline context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
-	end, _ := limited.Deadline()
+	end, _ := untilDeadline.Deadline()
 	retries := func() bool {
 		return time.Since(end) < questionTimeout && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
-	for suspended := false; limited.Err() == nil || retries(); suspended = w.pause(limited) {
+	for suspended := false; untilDeadline.Err() == nil || retries(); suspended = w.pause(untilDeadline) {
 		number := w.evaluator.samples.Add(1)
 		questionCtx, stop := context.WithTimeout(ctx, questionTimeout)
 		reply, ok := w.evaluator.peers.Query(questionCtx, name, probe.Question, "")

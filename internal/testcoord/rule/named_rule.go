@@ -89,7 +89,7 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	samples = h.samples()
 	// The violation is over only if no missing answer could be hiding it.
 	if !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
-		h.wrongSince = -1
+		h.wrongSince = notNow
 	}
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"peerlab.example/peerlab/internal/event"
 	"peerlab.example/peerlab/internal/lib/phrase"
-	"peerlab.example/peerlab/internal/lib/sleep"
 	"peerlab.example/peerlab/internal/record"
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
@@ -146,10 +145,12 @@ func (s *sampler) run(ctx context.Context, over <-chan struct{}, keepGoing func(
 	}()
 	for ; ; s.pause(ctx, over) {
 		if isClosed(over) {
-			over, s.over, s.end, s.lastRound = nil, true, s.now(), s.rounds
+			over = nil // handle it only once
+			s.over, s.end, s.lastRound = true, s.now(), s.rounds
 			s.forceAsking()
 		}
-		if s.round(ctx); ctx.Err() != nil {
+		s.round(ctx)
+		if ctx.Err() != nil {
 			return nil
 		}
 		if err := s.errIfNoneCanRun(); err != nil || !keepGoing() {
@@ -208,7 +209,8 @@ func (s *sampler) round(ctx context.Context) {
 		if p.sawViolation {
 			p.sawViolation = false
 		} else if !p.inFlight && !p.isWatching(s.now()) {
-			if s.ask(ctx, name); p.latency < samplePause {
+			s.ask(ctx, name)
+			if p.latency < samplePause {
 				awaited = append(awaited, p)
 			}
 		}
@@ -225,9 +227,11 @@ func (s *sampler) round(ctx context.Context) {
 		}
 	}
 	for _, name := range s.rule.Peers {
-		p, now := s.peers[name], s.evaluator.sampleWithoutAnswer(name)
-		if now.Presence != expect.Silent || now.Life != p.latest.Life || p.inFlight && s.now()-p.askedAt > p.answerTimeout() {
-			s.setLatest(now, s.now())
+		// The coordinator may know without an answer that the latest sample is out of date.
+		p, status := s.peers[name], s.evaluator.sampleWithoutAnswer(name)
+		restarted := status.Life != p.latest.Life
+		if !isSilent(status) || restarted || p.inFlight && s.now()-p.askedAt > p.answerTimeout() {
+			s.setLatest(status, s.now())
 		}
 		s.watch(ctx, name)
 	}
@@ -377,22 +381,5 @@ func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	}
 	for len(s.news) > 0 {
 		<-s.news
-	}
-}
-
-// burstLimiter limits how often a flood of events can start a round.
-type burstLimiter struct {
-	pause time.Duration
-	spent time.Time // advances by pause with each call; calls wait while it is in the future
-}
-
-// wait returns immediately for the first newsBurst calls of a burst, and after that once per pause.
-func (p *burstLimiter) wait(ctx context.Context) {
-	if oldest := time.Now().Add(-newsBurst * p.pause); p.spent.Before(oldest) {
-		p.spent = oldest
-	}
-	p.spent = p.spent.Add(p.pause)
-	if left := time.Until(p.spent); left > 0 {
-		_ = sleep.For(ctx, left) // the caller notices the end of ctx
 	}
 }

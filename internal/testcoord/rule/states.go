@@ -36,6 +36,7 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 	samples := s.samples()
 	present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })
 	kind := r.kindOfUnmet(samples)
+	hasOnlyMaximum := !r.Agree && r.Least == 0
 	switch lost := ev.countLostEvents(r); {
 	case err != nil:
 		return nil, record.Undecided.Verdict("%v", err)
@@ -47,7 +48,7 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 		}
 		return found, record.Verdict{Result: record.CheckPassed}
 	// Too few peers took part for the rule to be either true or false.
-	case r.Agree && len(present) < 2, !r.Agree && r.Least == 0 && !s.answered && !r.dependsOnSilent(samples):
+	case r.Agree && len(present) < 2, hasOnlyMaximum && !s.answered && !r.dependsOnSilent(samples):
 		v = record.InconclusiveVerdict("too few peers answered within " + r.Limit.String())
 	case r.Agree && !s.answered:
 		v = kind.Verdict("too few peers returned a value within %s", r.Limit)
@@ -65,6 +66,9 @@ func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string,
 	v.Details = describeAll(samples)
 	return nil, v
 }
+
+// notNow is the value of blockedSince and wrongSince while their condition is false.
+const notNow time.Duration = -1
 
 // stateInvariant checks a sampled rule that must stay true, as in "invariant RULE" and "expect …
 // always D".
@@ -105,8 +109,11 @@ type stateInvariant struct {
 
 // holdSamples samples the peers until over is closed, and then once more.
 func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
-	h := &stateInvariant{sampler: ev.newSampler(r), bounds: r.Bounds, blockedSince: -1, checker: &namedRuleChecker{probe: r.probe()}, wrongSince: -1}
-	h.deadline = ev.peers.Now() + r.Limit - 1
+	h := &stateInvariant{
+		sampler: ev.newSampler(r), bounds: r.Bounds, checker: &namedRuleChecker{probe: r.probe()},
+		blockedSince: notNow, wrongSince: notNow,
+	}
+	h.deadline = ev.peers.Now() + r.Limit - time.Nanosecond // the last instant of the period
 	if r.isInvariant() {
 		h.wake, h.tolerance, h.deadline = ev.newWake(), r.Limit, forever
 		h.bounds.Least = 0 // peers need time to start, so checkRound restores it later
@@ -171,16 +178,16 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 	samples, now, r := h.samples(), h.now(), h.rule
 	h.allAnswered = h.allAnswered || len(filter(samples, hasAnswered)) == len(samples)
 	_, met := r.met(samples)
-	applies := r.isExercised(samples)
-	if applies {
+	exercised := r.isExercised(samples)
+	if exercised {
 		h.bounds = r.Bounds
 	}
-	tested := !h.noteBlocked(samples) && (applies || met && !r.isInvariant())
+	tested := !h.noteBlocked(samples) && (exercised || met && !r.isInvariant())
 	if against := h.confirm(ctx, min(now-h.tolerance, h.deadline)); against != nil {
 		h.verdict = h.violationVerdict(against, now, r.describe(against, now))
 		return
 	}
-	if r.Agree && applies {
+	if r.Agree && exercised {
 		tested = h.checkDivergence() && tested
 	}
 	if tested {
@@ -188,7 +195,8 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 	}
 	// Peers that stay silent cannot satisfy "at least". For other rules, silence only means fewer
 	// tested rounds.
-	if h.verdict.Result == "" && h.blockedSince >= 0 && h.bounds.lacksAnswers(samples) && now > h.blockedSince+h.tolerance+questionTimeout {
+	blockedTooLong := h.blockedSince >= 0 && now > h.blockedSince+h.tolerance+questionTimeout
+	if h.verdict.Result == "" && blockedTooLong && h.bounds.lacksAnswers(samples) {
 		h.verdict = h.noAnswerVerdict()
 	}
 }
@@ -198,7 +206,7 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 func (h *stateInvariant) noteBlocked(samples []expect.Sample) bool {
 	switch {
 	case !h.bounds.dependsOnSilent(samples):
-		h.blockedSince = -1
+		h.blockedSince = notNow
 	case h.blockedSince < 0:
 		h.blockedSince = h.now()
 	default:
@@ -213,17 +221,18 @@ const followViolation = 250 * time.Millisecond
 // needsAnotherRound reports whether another round is needed.
 func (h *stateInvariant) needsAnotherRound() bool {
 	r, now := h.rule, h.now()
+	holdsSoFar := h.verdict.Result == ""
 	switch {
 	case h.verdict.Result == record.CheckViolated: // further rounds only show how long it lasts
 		stillViolated := now < h.verdict.At+followViolation && len(filter(h.samples(), isTrue)) > r.Most
 		return !r.Agree && (stillViolated || r.isInvariant() && !h.over)
 	case !h.over:
-		return h.verdict.Result == "" || r.isInvariant()
+		return holdsSoFar || r.isInvariant()
 	case !h.heardSinceOver():
 		return true
-	case h.blockedSince >= 0 && h.verdict.Result == "" && !h.silenceIsExcused() && now < h.end+questionTimeout+time.Second:
+	case h.blockedSince >= 0 && holdsSoFar && !h.silenceIsExcused() && now < h.end+questionTimeout+time.Second:
 		return true // an open question is cancelled by then, and the next one may get an answer
-	case h.verdict.Result == "" && h.awaitsValues():
+	case holdsSoFar && h.awaitsValues():
 		return true
 	}
 	// A violation that has begun gets its time to end.
@@ -291,8 +300,8 @@ func (h *stateInvariant) withoutValue() []expect.Sample {
 	othersHave := h.rule.Agree && h.testedRounds > 0 && slices.ContainsFunc(h.samples(), hasValue)
 	return filter(h.samples(), func(s expect.Sample) bool {
 		empty := hasAnswered(s) && !hasValue(s)
-		absent := s.Presence == expect.Failed || valuetext.Incomplete(s.Value)
-		return h.evaluator.isRunning(s.Peer) && s.Since <= h.deadline && (absent || empty && othersHave)
+		unusable := s.Presence == expect.Failed || valuetext.Incomplete(s.Value)
+		return h.evaluator.isRunning(s.Peer) && s.Since <= h.deadline && (unusable || empty && othersHave)
 	})
 }
 

@@ -108,8 +108,9 @@ func (c valueWindow) isChanging() bool { return len(c.valueHistory) > 1 }
 // countedPast reports whether this peer's value is a growing counter that has gone through the
 // other peer's latest value, perhaps between two samples.
 func (c valueWindow) countedPast(other valueWindow) bool {
-	n := other.valueHistory[len(other.valueHistory)-1].number
-	return c.steps > 0 && c.valueHistory[0].number <= n && n <= c.valueHistory[len(c.valueHistory)-1].number
+	oldest, newest := c.valueHistory[0].number, c.valueHistory[len(c.valueHistory)-1].number
+	otherNewest := other.valueHistory[len(other.valueHistory)-1].number
+	return c.steps > 0 && oldest <= otherNewest && otherNewest <= newest
 }
 
 // sharesValueFunc returns a test for whether another peer has had a value in common with this one.
