@@ -26,18 +26,21 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 		start += max(n, 1)
 	}
 	before, when := l.Cut(start)
-	// Everything from word n on looks like options. From end on, there are only options with a
-	// duration, which are certain.
-	n, end := p.optionsStart(when), len(when.Words)
-	for end > n && isTimeOption(when, end-2) {
-		end -= 2
+	// Everything from likelyStart on looks like options. From certainStart on, there are only
+	// options with a duration, which have two words each and cannot be text.
+	likelyStart, certainStart := p.optionsStart(when), len(when.Words)
+	for certainStart > likelyStart && isTimeOption(when, certainStart-2) {
+		certainStart -= 2
 	}
-	l.Words = slices.Concat(before.Words, when.Words[n:])
+	l.Words = slices.Concat(before.Words, when.Words[likelyStart:])
 	_, given, _ := chaosOptions.Cut(l, nil)
-	if !given.Has(optMost) && !given.Has(optKeeping) && len(bareText(when.Part(0, n).After(1)).Words) > 0 {
-		n, l.Words = end, slices.Concat(before.Words, when.Words[end:])
+	hasLimit := given.Has(optMost) || given.Has(optKeeping)
+	predicate := when.Part(0, likelyStart).After(1)
+	if !hasLimit && len(bareText(predicate).Words) > 0 { // the doubtful words belong to the text
+		l.Words = slices.Concat(before.Words, when.Words[certainStart:])
+		return l, when.Part(0, certainStart)
 	}
-	return l, when.Part(0, n)
+	return l, when.Part(0, likelyStart)
 }
 
 // ambiguityNote returns a note if the text of a predicate has words that may be meant as an option, or "".
@@ -62,11 +65,12 @@ func (p *parser) optionsStart(l words.Line) int {
 			return start
 		}
 	}
+	// The other options have two to four words.
 	for length := 2; length <= 4 && length < len(l.Words); length++ {
-		n := len(l.Words) - length
-		isValue := isComparing(l.Words[n-1])
-		if length == 2 && isTimeOption(l, n) || !isValue && p.isWholeOption(l.After(n)) {
-			return p.optionsStart(l.Part(0, n))
+		start := len(l.Words) - length
+		followsOperator := isComparing(l.Words[start-1])
+		if length == 2 && isTimeOption(l, start) || !followsOperator && p.isWholeOption(l.After(start)) {
+			return p.optionsStart(l.Part(0, start))
 		}
 	}
 	return len(l.Words)
@@ -105,7 +109,10 @@ func bareText(l words.Line) (none words.Line) {
 		return none
 	}
 	first := l.Words[op+1].Raw[0]
-	if first == '"' || first == '\'' || first == '/' && l.Is(op, "~") || strings.ContainsAny(l.Words[op].Text, "<>") {
+	inQuotes := first == '"' || first == '\''
+	inSlashes := first == '/' && l.Is(op, "~")
+	comparesNumbers := strings.ContainsAny(l.Words[op].Text, "<>")
+	if inQuotes || inSlashes || comparesNumbers {
 		return none
 	}
 	return l.After(op + 1)

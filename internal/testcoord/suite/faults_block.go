@@ -59,7 +59,8 @@ func (p *parser) timedFault(l words.Line) error {
 		return err
 	}
 	span := block.Span
-	if !span.Between && span.For.V > 0 && at.V >= span.For.V*time.Duration(p.rounds) && !p.anyBlockIs(Repeats) {
+	hasFixedEnd := !span.Between && span.For.V > 0
+	if hasFixedEnd && at.V >= span.For.V*time.Duration(p.rounds) && !p.anyBlockIs(Repeats) {
 		return words.ErrorAt(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
@@ -82,19 +83,20 @@ func (p *parser) timedFault(l words.Line) error {
 // have no length.
 func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptions, err error) {
 	verb := l.After(1).First()
-	own := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
-	rest, given, err = append(own[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
-	// instant is set for a fault without a duration. It holds example arguments for the error.
-	instant := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}[verb]
+	optionsOf := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
+	rest, given, err = append(optionsOf[verb], optAtTime, optFor).Cut(l.After(1), p.isName)
+	// Instant faults have no duration. Each has example arguments for the error.
+	exampleArgs, instant := map[string]string{"router": "alice forget", "reset": "alice <-> bob"}[verb]
 	what := verb
 	if _, action := cutDiskAction(rest); verb == "disk" && isInstant(diskKind(action)) {
-		what, instant = strconv.Quote(action.First()), "alice "+action.First()
+		what, exampleArgs, instant = strconv.Quote(action.First()), "alice "+action.First(), true
 	}
-	switch timed := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables(); {
+	hasFixedStart := l.Is(0, "lab") && given.Has(optAtTime) && !l.HasVariables()
+	switch {
 	case err != nil:
-	case instant != "" && (!timed || given.Has(optFor)):
-		err = words.ErrorAt(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, instant)
-	case instant == "" && (!timed || !given.Has(optFor)):
+	case instant && (!hasFixedStart || given.Has(optFor)):
+		err = words.ErrorAt(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, exampleArgs)
+	case !instant && (!hasFixedStart || !given.Has(optFor)):
 		err = words.ErrorAt(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):
 		err = words.ErrorAt(given[optTo].Col(0), "and move to", "\"to\" is valid only after \"and move\"")

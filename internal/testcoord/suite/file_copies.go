@@ -65,8 +65,8 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 	if !isName || !strings.ContainsAny(name, "./") {
 		return text
 	}
-	whole, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
-	paths := slices.DeleteFunc(pathsOf(whole, p.Names.Peers, p.scope.has), isAbsent)
+	absPath, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
+	paths := slices.DeleteFunc(pathsOf(absPath, p.Names.Peers, p.scope.has), isAbsent)
 	if len(paths) == 0 {
 		return text
 	}
@@ -77,16 +77,16 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 	}
 	p.report(l, p.need(l.Col(0), CanFiles, false))
 	if isExplicit(name) || isScript(l, i) {
-		p.suite.files = append(p.suite.files, File{Name: whole, Paths: paths})
-		return flag + whole
+		p.suite.files = append(p.suite.files, File{Name: absPath, Paths: paths})
+		return flag + absPath
 	}
 	// A copy normally keeps its name. If that name leads out of the peer's directory, or is taken
 	// by another file, the copy goes into a new subdirectory.
-	copies, written := p.copies(l, whole, name), name
-	leaves := slices.Contains(strings.Split(name, "/"), "..")
-	if len(copies) > 0 && (leaves || slices.ContainsFunc(copies, p.suite.clashes)) {
-		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(whole))
-		copies = p.copies(l, whole, name)
+	copies, written := p.copies(l, absPath, name), name
+	leavesPeerDir := slices.Contains(strings.Split(name, "/"), "..")
+	if len(copies) > 0 && (leavesPeerDir || slices.ContainsFunc(copies, p.suite.clashes)) {
+		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(absPath))
+		copies = p.copies(l, absPath, name)
 	}
 	for _, c := range copies {
 		p.suite.addCopy(c)
@@ -127,16 +127,17 @@ func isExplicit(name string) bool {
 	return strings.HasPrefix(name, "./") || strings.HasPrefix(name, "../")
 }
 
-// copies returns the copies to make of the absolute path whole, under a name. Both may contain
+// copies returns the copies to make of the file at absPath, under a name. Both may contain
 // $SELF and $I, and then differ between peers. A file that cannot be copied gets only a note,
 // because the word may match a file name by coincidence.
-func (p *parser) copies(l words.Line, whole, name string) (all []Copy) {
+func (p *parser) copies(l words.Line, absPath, name string) (all []Copy) {
 	peers := p.Names.Peers
-	if words.BeforeVariables(whole) == whole && !p.scope.isForBlock() {
-		peers = []string{""}
+	hasVariables := words.BeforeVariables(absPath) != absPath
+	if !hasVariables && !p.scope.isForBlock() {
+		peers = []string{""} // one Copy without a Peer serves all peers
 	}
 	for i, peer := range peers {
-		from, _ := atPeer(whole, peer, i)
+		from, _ := atPeer(absPath, peer, i)
 		as, _ := atPeer(name, peer, i)
 		if isAbsent(from) || !p.scope.has(peer) {
 			continue

@@ -55,18 +55,18 @@ func (p *parser) parseForBlock(l words.Line) (any, error) {
 	if len(p.blocks) > 0 {
 		return nil, words.ErrorAt(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
 	}
-	part, general, errs := newScope(&program.Spec{}), p.scope, len(p.errs)
+	part, general, errsBefore := newScope(&program.Spec{}), p.scope, len(p.errs)
 	part.at, part.who = sourcePos{p.file, l.No}, l.After(1)
 	earlier := p.forBlocks
 	p.forBlocks = append(p.forBlocks, part)
-	at, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
+	partIndex, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
 	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
 	// Later lines may declare more peers, so find the block's peers only at the end.
 	p.resolveForBlocks = append(p.resolveForBlocks, func() {
 		p.file, p.from = file, from
 		var err error
 		part.peers, err = p.resolvePeers(part.who)
-		general.spec.Parts[at].Peers = part.peers
+		general.spec.Parts[partIndex].Peers = part.peers
 		for i := 0; i < len(earlier) && err == nil; i++ {
 			err = p.checkOverlap(l, part, earlier[i])
 		}
@@ -76,7 +76,7 @@ func (p *parser) parseForBlock(l words.Line) (any, error) {
 	ended := p.body(p.step, 1, "")
 	p.scope = general
 	switch {
-	case p.stopped || len(p.errs) > errs:
+	case p.stopped || len(p.errs) > errsBefore:
 	case !ended:
 		p.report(l, words.ErrorAt(l.Col(0), "", "this \"for\" block has no \"end\""))
 	case !part.used:
@@ -102,7 +102,9 @@ func (p *parser) resolvePeers(l words.Line) (peers []string, err error) {
 
 // checkInForBlock returns an error for a line that a "for" block cannot have.
 func (p *parser) checkInForBlock(l words.Line) error {
-	if k := kinds[l.First()]; !p.scope.isForBlock() || l.Is(0, "end") || k != nil && k.program && !l.Words[0].Quoted {
+	k := kinds[l.First()]
+	describesProgram := k != nil && k.program && !l.Words[0].Quoted
+	if !p.scope.isForBlock() || l.Is(0, "end") || describesProgram {
 		return nil
 	}
 	allowed := slices.DeleteFunc(firstWords(), func(word string) bool { return !kinds[word].program })

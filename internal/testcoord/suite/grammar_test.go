@@ -18,7 +18,7 @@ func TestGrammarIsUpToDate(t *testing.T) {
 	grammar := strings.NewReplacer(
 		"FIRST_WORDS", strings.Join(firstWords(), "|"),
 		"LAB_VERBS", strings.Join(labVerbs(), "|"),
-		"RESERVED_WORDS", strings.Join(slices.DeleteFunc(slices.Clone(words.Reserved), beginsLine), "|"),
+		"RESERVED_WORDS", strings.Join(slices.DeleteFunc(slices.Clone(words.Reserved), isLineKeyword), "|"),
 		"INNER_WORDS", strings.Join(innerWords(), "|"),
 	).Replace(testfile.Read(t, "testdata/grammar.json"))
 	testfile.Golden(t, "../../../editor/syntaxes/lab.tmLanguage.json", grammar, *update)

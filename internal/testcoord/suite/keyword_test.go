@@ -228,7 +228,7 @@ func TestKindsOfRecordAreKeywords(t *testing.T) {
 	for _, k := range []record.StepKind{
 		record.ExpectStep, record.FaultsStep, record.LabStep, record.RetryStep, record.SometimesStep, record.WorkloadStep,
 	} {
-		if !beginsLine(string(k)) {
+		if !isLineKeyword(string(k)) {
 			t.Errorf("no line begins with %q", k)
 		}
 	}

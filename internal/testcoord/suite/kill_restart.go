@@ -47,7 +47,8 @@ func init() {
 func (p *parser) change(l words.Line) (any, error) {
 	p.step.traits |= UsesPeers
 	if n := len(l.Words); l.Is(0, "restart") && n > 3 && l.Is(n-2, "as") {
-		return p.restartAs(l.Part(1, n-2), l.After(n-1))
+		who, name := l.Part(1, n-2), l.After(n-1)
+		return p.restartAs(who, name)
 	}
 	if l.Is(0, "kill") {
 		return p.kill(l)
@@ -143,7 +144,8 @@ func (p *parser) isName(word string) bool {
 		}
 		// Any word of a "group" line or of most "lab" lines may be a peer. In other lines, only the
 		// leading words count.
-		if !l.Is(0, "group") && (!l.Is(0, "lab") || l.Is(1, "kill") || l.Is(1, "chaos")) {
+		labListsPeers := l.Is(0, "lab") && !l.Is(1, "kill") && !l.Is(1, "chaos")
+		if !l.Is(0, "group") && !labListsPeers {
 			l, _ = words.CutPeers(l)
 		}
 		return slices.Contains(strings.Fields(strings.ReplaceAll(l.Text(), ",", " ")), word)

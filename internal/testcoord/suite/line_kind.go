@@ -53,7 +53,7 @@ func firstWords() []string { return slices.Sorted(maps.Keys(kinds)) }
 
 func labVerbs() []string { return slices.Sorted(maps.Keys(labKinds)) }
 
-func isBlock(word string) bool { return beginsLine(word) && kinds[word].traits&HasBody != 0 }
+func isBlock(word string) bool { return isLineKeyword(word) && kinds[word].traits&HasBody != 0 }
 
-// beginsLine reports whether word is a keyword that can begin a line.
-func beginsLine(word string) bool { return kinds[word] != nil }
+// isLineKeyword reports whether word is a keyword that can begin a line.
+func isLineKeyword(word string) bool { return kinds[word] != nil }

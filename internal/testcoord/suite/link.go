@@ -69,9 +69,10 @@ func (p *parser) cutSettings(l words.Line) (who, settings words.Line) {
 	isAmount := func(i int) bool { return strings.IndexAny(l.After(i).First(), ".0123456789") == 0 }
 	for i, w := range l.Words {
 		isName := w.Quoted || p.declares(w.Text)
-		// The settings begin at a setting's name (unless it is a peer, with no amount after it), at
-		// an unknown word before an amount, or at a bare amount.
-		if network.IsLinkSetting(w.Text) && (!isName || isAmount(i+1)) || i > 0 && !isName && isAmount(i+1) || isAmount(i) {
+		// A word that names both a setting and a peer is the setting only if an amount follows.
+		isSetting := network.IsLinkSetting(w.Text) && (!isName || isAmount(i+1))
+		isMisspelledSetting := i > 0 && !isName && isAmount(i+1)
+		if isSetting || isMisspelledSetting || isAmount(i) {
 			return l.Cut(i)
 		}
 	}
@@ -110,16 +111,16 @@ func linkSides(who words.Line, end int) ([]words.Line, error) {
 
 // linkedPeers returns the peers of one side. "all" includes those that "lab add" starts.
 func (p *parser) linkedPeers(side words.Line) (map[string]bool, error) {
-	which, err := p.Names.Select(side)
+	selection, err := p.Names.Select(side)
 	if err != nil {
 		return nil, err
 	}
-	if which.V.Others || which.V.Any > 0 {
+	if selection.V.Others || selection.V.Any > 0 {
 		return nil, words.ErrorAt(side.Col(0), "", `"any" and "others" are not allowed in a link; use peer names, a group or "all"`)
 	}
-	p.suite.LinksAll = p.suite.LinksAll || which.V.All
+	p.suite.LinksAll = p.suite.LinksAll || selection.V.All
 	peers := map[string]bool{}
-	for _, name := range which.V.Of(p.Names.Peers) {
+	for _, name := range selection.V.Of(p.Names.Peers) {
 		peers[name] = true
 	}
 	if len(peers) == 0 && len(p.errs) == 0 {

@@ -36,7 +36,7 @@ type declaredRule struct {
 
 func (p *parser) declareRule(l words.Line) (any, error) {
 	name, last := l.Words[1].Text, len(l.Words)-1
-	jq := 2 + slices.IndexFunc(l.Words[2:], func(w command.Word) bool { return w.Raw == "jq" })
+	jqAt := 2 + slices.IndexFunc(l.Words[2:], func(w command.Word) bool { return w.Raw == "jq" })
 	_, ofApp := p.builtIn.Rules[name]
 	switch before := p.rules[name]; {
 	case !words.ValidName(name):
@@ -47,20 +47,21 @@ func (p *parser) declareRule(l words.Line) (any, error) {
 		return nil, words.ErrorAt(l.Col(1), "", "an application already defines rule %s; choose another name", name)
 	}
 	r := &declaredRule{sourcePos: sourcePos{p.file, l.No}}
-	p.rules[name] = r // also after a mistake, so that later lines find the name
+	p.rules[name] = r        // also after a mistake, so that later lines find the name
+	lacksCommand := jqAt < 4 // that is also true if there is no "jq"
 	switch {
-	case !l.Is(2, "=") || jq < 4 || jq == last:
+	case !l.Is(2, "=") || lacksCommand || jqAt == last:
 		return nil, words.ErrorAt(l.Col(0), "", "invalid rule declaration; for example: %s", ruleExample)
-	case l.Is(jq-1, "|"):
-		return nil, words.ErrorAt(l.Col(jq-1), "", "unexpected | before \"jq\"; the expression receives the answers of all peers together")
-	case jq+1 < last:
-		return nil, words.ErrorAt(l.Col(jq+1), "", "jq takes one argument and no flags; put the expression in single quotes")
+	case l.Is(jqAt-1, "|"):
+		return nil, words.ErrorAt(l.Col(jqAt-1), "", "unexpected | before \"jq\"; the expression receives the answers of all peers together")
+	case jqAt+1 < last:
+		return nil, words.ErrorAt(l.Col(jqAt+1), "", "jq takes one argument and no flags; put the expression in single quotes")
 	}
-	expression, err := p.readJQ(l.After(jq))
+	expression, err := p.readJQ(l.After(jqAt))
 	if err != nil {
 		return nil, err
 	}
-	r.command, r.jq = l.Part(3, jq), expression
+	r.command, r.jq = l.Part(3, jqAt), expression
 	p.atEnd(l, func() error { // a later line may define the command
 		_, err := p.probes().SuiteRule(name, r.command, r.jq)
 		return err
