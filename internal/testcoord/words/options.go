@@ -23,39 +23,52 @@ type Options []Option
 // GivenOptions maps each option that appears in a line to its words.
 type GivenOptions map[Option]Line
 
-// Cut separates the options of a line from its other words. isName reports whether a word names a
-// peer; such a word usually counts as a peer and not as the start of an option. isName may be nil.
+// Cut separates the options of a line from its other words, which it returns as rest. isName
+// reports whether a word names a peer; such a word usually counts as a peer and not as the start of
+// an option. isName may be nil.
 func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given GivenOptions, err error) {
 	rest, given = l, GivenOptions{}
 	rest.Words = nil
 	for len(l.Words) > 0 {
-		o, n := all.First(l)
-		word := l.First()
-		if _, err := l.Duration(0); err != nil && n > 0 {
+		o, length := all.First(l)
+		keyword := l.First()
+		if _, err := l.Duration(0); err != nil && length > 0 {
 			// Unless the match begins with a duration, its keyword may be the name of a peer. The
 			// keyword need not be the first word: in "D into start", it is the second.
-			word = o.keyword()
+			keyword = o.keyword()
 		}
-		isPeer := isName != nil && slices.Contains(all.Keywords(), word) && isName(word)
-		// If the last word of the match begins another option, then this option lacks its value. In
-		// "recovery for 1s", "for" is not the value of "recovery".
-		if last, m := all.First(l.After(n - min(n, 1))); n > 1 && last.endsInDuration(l.After(n-1), m) {
-			n = 0
+		namesPeer := isName != nil && slices.Contains(all.Keywords(), keyword) && isName(keyword)
+		if all.valueBeginsOption(l, length) {
+			length = 0
 		}
+		matched := length > 0
+		meansPeer := namesPeer && !o.winsOverPeerName(l, length)
+		ordinaryWord := !matched && len(all.startingWith(l)) == 0
 		switch {
-		// The word is a peer's name, or no option starts with it, so it belongs to the rest.
-		case isPeer && !o.winsOverPeerName(l, n), n == 0 && len(all.startingWith(l)) == 0:
-			rest.Words, n = append(rest.Words, l.Words[0]), 1
-		case n == 0:
+		case meansPeer, ordinaryWord:
+			rest.Words, l = append(rest.Words, l.Words[0]), l.After(1)
+			continue
+		case !matched:
 			return rest, nil, ErrorAt(l.Col(0), "", "invalid %q option; expected: %s", l.First(), all.startingWith(l))
 		case given.Has(o):
 			return rest, nil, ErrorAt(l.Col(0), "", "this option is already set by %q; remove one", given.Spelled(o))
-		default:
-			given[o] = l.Part(0, n)
 		}
-		l = l.After(n)
+		given[o] = l.Part(0, length)
+		l = l.After(length)
 	}
 	return rest, given, nil
+}
+
+// valueBeginsOption reports whether the last of the first length words, which match an option,
+// begins another option that ends in a duration. The first option then lacks its value: in
+// "recovery for 1s", "for" is not the value of "recovery".
+func (all Options) valueBeginsOption(l Line, length int) bool {
+	if length <= 1 {
+		return false
+	}
+	fromValue := l.After(length - 1)
+	next, nextLength := all.First(fromValue)
+	return next.endsInDuration(fromValue, nextLength)
 }
 
 // Parse is like Cut, for a line that has only options.
@@ -87,7 +100,7 @@ func (o Option) length(l Line) (n int) {
 		case part == "WHO":
 			who, _ := CutPeers(l.After(n))
 			n += len(who.Words)
-		case isValue(part), canBeKeyword(l.Words[n], n) && slices.Contains(strings.Split(part, "|"), l.Words[n].Text):
+		case isValue(part), matchesFixedWord(part, l.Words[n], n):
 			n++
 		default:
 			return 0
@@ -103,7 +116,8 @@ func (o Option) winsOverPeerName(l Line, n int) bool {
 	if strings.HasSuffix(o.Form, " D") {
 		return o.endsInDuration(l, n)
 	}
-	return n > 1 && isValue(o.Form[len(o.Form)-1:]) && n == len(l.Words)
+	endsInValue := isValue(o.Form[len(o.Form)-1:])
+	return n > 1 && endsInValue && n == len(l.Words)
 }
 
 // endsInDuration reports whether the option ends in a duration, and the first n words do too.
@@ -115,9 +129,13 @@ func (o Option) endsInDuration(l Line, n int) bool {
 	return err == nil
 }
 
-// canBeKeyword reports whether a word may match a fixed word of an option's form, at the given
-// position in the option. A word in quotes never does. A variable does, except at the start.
-func canBeKeyword(w command.Word, at int) bool { return !w.Quoted || at > 0 && w.Raw[0] == '$' }
+// matchesFixedWord reports whether w matches a fixed part of a form, such as "origin|others", at
+// the given position in the option. A word in quotes never does. A variable may, except at the
+// start.
+func matchesFixedWord(part string, w command.Word, position int) bool {
+	canBeKeyword := !w.Quoted || position > 0 && w.Raw[0] == '$'
+	return canBeKeyword && slices.Contains(strings.Split(part, "|"), w.Text)
+}
 
 // isValue reports whether a part of a form is a placeholder, such as N.
 func isValue(part string) bool { return part == strings.ToUpper(part) }
@@ -128,6 +146,7 @@ func (o Option) keyword() string { return slices.DeleteFunc(strings.Fields(o.For
 // Keywords returns the words by which the options are known.
 func (all Options) Keywords() []string { return phrase.Each(all, Option.keyword) }
 
+// startingWith returns the options whose keyword is the first word of l.
 func (all Options) startingWith(l Line) Options {
 	return slices.DeleteFunc(slices.Clone(all), func(o Option) bool { return !l.Is(0, o.keyword()) })
 }

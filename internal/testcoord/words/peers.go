@@ -50,7 +50,9 @@ func CutPeers(l Line) (who, rest Line) {
 		count++
 	}
 	// An operator such as != or a quoted text does not name peers to leave out.
-	if names, marked := strings.CutPrefix(l.After(count).First(), "!"); marked && names != "" && names[0] != '=' && !l.Words[count].Quoted {
+	names, marked := strings.CutPrefix(l.After(count).First(), "!")
+	excludesNames := marked && names != "" && names[0] != '='
+	if excludesNames && !l.Words[count].Quoted {
 		count++
 	}
 	return l.Part(0, count), l.After(count)
@@ -78,10 +80,11 @@ func beginsWithNumber(l Line) bool {
 func (p *Peers) setSize(text string, col int) error {
 	n, err := strconv.Atoi(text)
 	q, ok := quantity.Parse(text)
+	isPercentage := ok && q.Kind == quantity.Percentage && q.Value >= 0 && q.Value <= 1
 	switch {
 	case err == nil && n >= 1 && n <= MaxPeers:
 		p.Any = n
-	case err == nil && n == 0, ok && q.Kind == quantity.Percentage && q.Value >= 0 && q.Value <= 1:
+	case err == nil && n == 0, isPercentage:
 		p.Any, p.Fraction = 1, &q.Value
 	default:
 		return ErrorAt(col, "", "\"any\" needs a number from 0 to %d, or a percentage from 0%% to 100%%", MaxPeers)
