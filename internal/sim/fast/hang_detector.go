@@ -68,9 +68,11 @@ func (p *hangDetector) checkProgress() (steps uint64, why sim.Hang) {
 	p.show(time.Duration(p.now.Load()))
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
-		p.last, p.checksWithoutProgress, p.blocked, p.idle, p.why = steps, 0, false, 0, ""
+		p.last, p.checksWithoutProgress = steps, 0
+		p.blocked, p.idle, p.why = false, 0, ""
 	}
-	if p.checksWithoutProgress++; p.checksWithoutProgress%p.checksPerSample == 0 {
+	p.checksWithoutProgress++
+	if p.checksWithoutProgress%p.checksPerSample == 0 {
 		p.sample(command.AllStacks())
 	}
 	return steps, sim.Hang{Why: cmp.Or(p.why, sim.TimeStandsStill)}
@@ -86,22 +88,30 @@ const (
 // like a deadlock, it ends the run. Otherwise it explains the hang, from the second sample on.
 func (p *hangDetector) sample(stacks string) {
 	all := strings.Split(stacks, "\n\n")[1:] // the first is the caller
-	holders, who := goroutinesBlockingTime(all, *cmp.Or(p.bubble.Load(), new(string)))
+	bubble := ""                             // until the run begins
+	if id := p.bubble.Load(); id != nil {
+		bubble = *id
+	}
+	holders, who := goroutinesBlockingTime(all, bubble)
 	// The run is idle if nothing runs, and those that block the time only wait for each other or
 	// for sockets. The deterministic runtime advances the time during such waits.
 	idle := !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
 		!slices.ContainsFunc(all, isRunning.MatchString) && !slices.ContainsFunc(holders, mayContinue)
 	wasBlocked := p.blocked
 	p.blocked = idle && !slices.ContainsFunc(holders, awaitsAnswer)
-	if p.idle++; !idle {
+	if idle {
+		p.idle++
+	} else {
 		p.idle = 0
 	}
 	explain := func(what, advice string) string {
 		head := fmt.Sprintf("%s while %s %s", sim.TimeStandsStill, who, what)
 		return strings.Join(slices.Concat([]string{head}, command.StackLines(holders), []string{advice}), "\n")
 	}
+	deadlocked := p.blocked && wasBlocked
+	stuckOnSocket := p.endsSocketWaits && p.idle >= socketSamples
 	switch {
-	case p.blocked && wasBlocked, p.endsSocketWaits && p.idle >= socketSamples:
+	case deadlocked || stuckOnSocket:
 		p.onDeadlock(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
 	case p.checksWithoutProgress == p.checksPerSample: // the first sample explains nothing yet
 	case seeded.Built || slices.ContainsFunc(holders, isRunning.MatchString):

@@ -11,5 +11,6 @@ func isLocked(path string) bool {
 	defer func() { _ = unix.Close(fd) }()
 	lock := unix.Flock_t{Type: unix.F_WRLCK}
 	err = unix.FcntlFlock(uintptr(fd), unix.F_OFD_GETLK, &lock)
-	return err == nil && lock.Type != unix.F_UNLCK || unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB) != nil
+	hasRecordLock := err == nil && lock.Type != unix.F_UNLCK
+	return hasRecordLock || unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB) != nil
 }

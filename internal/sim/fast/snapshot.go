@@ -87,9 +87,15 @@ func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	for _, f := range s {
 		modes[f.path] = f.Mode()
 	}
-	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+	mustRemove := func(path string, info fs.FileInfo) bool {
 		mode, saved := modes[path]
-		if err == nil && (!saved || mode != info.Mode() || mode.Type() == fs.ModeSymlink || mode.IsRegular() && inUse(path)) {
+		if !saved || mode != info.Mode() {
+			return true
+		}
+		return mode.Type() == fs.ModeSymlink || mode.IsRegular() && inUse(path)
+	}
+	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err == nil && mustRemove(path, info) {
 			_ = os.RemoveAll(path) // Windows cannot remove an open file
 		}
 		return nil
@@ -146,7 +152,7 @@ func readChunks(path string, size int64) (map[int64][]byte, error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			return nil, err
 		}
-		if bytes.Count(buf[:n], []byte{0}) < n {
+		if zeros := bytes.Count(buf[:n], []byte{0}); zeros < n {
 			chunks[at] = bytes.Clone(buf[:n])
 		}
 	}

@@ -41,7 +41,8 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			return err
 		case <-time.After(sim.LookEvery):
 		}
-		if w.hangs.checkProgress(); w.hangs.why != "" && !told {
+		w.hangs.checkProgress()
+		if w.hangs.why != "" && !told {
 			slow(w.hangs.why)
 			told = true
 		}
