@@ -43,13 +43,16 @@ func (s Sources) debuggable(t gobuild.Target) gobuild.Target {
 		if err != nil {
 			return err
 		}
-		s[""] = filepath.Join(j.Root, "src")
+		s[""] = filepath.Join(j.Root, "src")        // paths in the standard library have no prefix
 		if strings.HasSuffix(j.Package[0], ".go") { // a program given as files has no module
-			s["."], j.Flags = j.Dir, append(j.Flags, "-gcflags=-N -l")
+			s["."] = j.Dir
+			j.Flags = append(j.Flags, "-gcflags=-N -l")
 		}
 		for _, line := range slices.Compact(slices.Sorted(strings.Lines(string(out)))) {
 			fields := strings.Split(strings.TrimSpace(line), "\t")
-			module, trimmed, dir, isMain := fields[0], fields[0]+fields[1], fields[2], fields[3] == "false"
+			module, atVersion, dir, depOnly := fields[0], fields[1], fields[2], fields[3]
+			trimmed := module + atVersion // the module's directory, as -trimpath writes it
+			isMain := depOnly == "false"
 			if dir == "" { // it is vendored
 				continue
 			}

@@ -32,9 +32,13 @@ var (
 // splitFailures splits the output of a failed build into one part for each package.
 func splitFailures(failed error) (all []buildFailure) {
 	text := failed.Error()
-	for _, at := range slices.Backward(brokenPackage.FindAllStringIndex(text, -1)) {
-		found := brokenPackage.FindStringSubmatch(text[at[0]:])
-		all, text = append(all, buildFailure{found[1] + found[2], text[at[0]:]}), text[:at[0]]
+	for _, match := range slices.Backward(brokenPackage.FindAllStringIndex(text, -1)) {
+		start := match[0]
+		part := text[start:]
+		found := brokenPackage.FindStringSubmatch(part)
+		notCompiled, withoutFiles := found[1], found[2] // one of the two names is empty
+		all = append(all, buildFailure{name: notCompiled + withoutFiles, text: part})
+		text = text[:start]
 	}
 	slices.Reverse(all)
 	return all
@@ -45,14 +49,16 @@ func splitFailures(failed error) (all []buildFailure) {
 func (p *wasmPort) explain(failed error) error {
 	failed = p.withRealNames(failed)
 	// The go command prints the failures in the order in which they happen.
-	all := slices.SortedStableFunc(slices.Values(splitFailures(failed)), func(a, b buildFailure) int { return cmp.Compare(a.name, b.name) })
+	all := splitFailures(failed)
+	slices.SortStableFunc(all, func(a, b buildFailure) int { return cmp.Compare(a.name, b.name) })
 	for _, f := range all {
 		k := cmp.Or(p.find(f.name), &listedPackage{ImportPath: f.name})
 		if k.Standard {
 			return fmt.Errorf("%w; or %s\n%w", unknownGo(p.Root), p.advice, failed)
 		}
 		if why := failureReason(k, f.text); why != "" {
-			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w", f.name, why, p.importChain(f.name), p.advice, failed)
+			return fmt.Errorf("package %s does not build for the simulation (GOOS=wasip1): %s\n%s%s\n%w",
+				f.name, why, p.importChain(f.name), p.advice, failed)
 		}
 	}
 	return failed

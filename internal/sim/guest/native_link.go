@@ -35,7 +35,8 @@ func convertToFixedAddresses(path string) error {
 	_, err = file.WriteAt([]byte{byte(elf.ET_EXEC)}, typeAt)
 	for i, p := range f.Progs { // the program headers follow the ELF header, and begin with their type
 		if p.Type == elf.PT_INTERP && len(libraries) == 0 && err == nil {
-			_, err = file.WriteAt([]byte{byte(elf.PT_NULL)}, int64(binary.Size(elf.Header64{})+i*binary.Size(elf.Prog64{})))
+			headerAt := binary.Size(elf.Header64{}) + i*binary.Size(elf.Prog64{})
+			_, err = file.WriteAt([]byte{byte(elf.PT_NULL)}, int64(headerAt))
 		}
 	}
 	return cmp.Or(err, file.Close())

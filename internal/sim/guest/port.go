@@ -168,9 +168,10 @@ func (p *wasmPort) repair(failed error, known *portCache) (again bool, err error
 // output says "undefined: pkg.Name".
 func (p *wasmPort) incompleteImports(k *listedPackage, output string) (imports []*listedPackage) {
 	for _, found := range missingNames.FindAllStringSubmatch(output, -1) {
+		packageName := found[1]
 		for _, path := range k.Imports {
-			if i := p.find(path); i != nil && i.Name == found[1] {
-				imports = append(imports, i)
+			if imported := p.find(path); imported != nil && imported.Name == packageName {
+				imports = append(imports, imported)
 			}
 		}
 	}
@@ -207,7 +208,7 @@ func (p *wasmPort) replacements(ctx context.Context) (map[string]string, error) 
 			}
 		}
 		if text == nil {
-			replace[file] = ""
+			replace[file] = "" // the go command treats the file as deleted
 			continue
 		}
 		replace[file] = ours
@@ -230,7 +231,7 @@ func (p *wasmPort) redirect(ctx context.Context, moved map[string]*module, repla
 		return "", nil
 	}
 	kind, file, root := "work", p.Work, filepath.Dir(p.Work)
-	if !filepath.IsAbs(p.Work) {
+	if inWorkspace := filepath.IsAbs(p.Work); !inWorkspace {
 		out, err := p.Run(ctx, nil, slices.Concat([]string{"list", "-m", "-f={{.Dir}}\n{{.GoMod}}"}, p.Flags)...)
 		if err != nil {
 			return "", err

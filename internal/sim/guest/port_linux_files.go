@@ -42,12 +42,13 @@ func (p *wasmPort) linuxFiles(k *listedPackage) (files []string, dependsOnArch b
 // unported returns the packages that have Linux-specific files, and are built without them. It
 // skips peerlab's own packages, and what they import.
 func (p *wasmPort) unported() (all []*listedPackage) {
-	ours := map[string]bool{}
+	importedByPeerlab := map[string]bool{}
 	for _, k := range slices.Backward(p.packages) {
+		inPeerlab := k.Module != nil && k.Module.Path == "peerlab.example/peerlab"
 		switch {
-		case ours[k.ImportPath] || k.Module != nil && k.Module.Path == "peerlab.example/peerlab":
+		case inPeerlab || importedByPeerlab[k.ImportPath]:
 			for _, path := range k.Imports {
-				ours[path] = true
+				importedByPeerlab[path] = true
 			}
 		case k.Module != nil && !p.ported[k]:
 			if files, dependsOnArch := p.linuxFiles(k); len(files) > 0 || dependsOnArch {
@@ -68,10 +69,16 @@ func (p *wasmPort) preferLinux() error {
 			return needsKernel.Match(text)
 		}
 		files, dependsOnArch := p.linuxFiles(k)
-		if k.own() && !dependsOnArch && len(p.filesFor(k, "wasip1", "plan9", "wasm")) == 0 && !slices.ContainsFunc(files, mayNeedKernel) {
-			if _, err := p.useLinuxFiles(k); err != nil {
-				return err
-			}
+		if !k.own() || dependsOnArch {
+			continue
+		}
+		// A mere fallback for "!linux" also builds for Plan 9, so it is not in this list.
+		writtenForWasip1 := p.filesFor(k, "wasip1", "plan9", "wasm")
+		if len(writtenForWasip1) > 0 || slices.ContainsFunc(files, mayNeedKernel) {
+			continue
+		}
+		if _, err := p.useLinuxFiles(k); err != nil {
+			return err
 		}
 	}
 	return nil
