@@ -54,13 +54,14 @@ type blockedCall struct {
 func (p *instance) call(trap uint64, a args) int64 {
 	h, caller := p.header, p.header.Caller
 	p.current = p.resumeCall(caller, trap)
-	if fd, buf, size := a[0], a[1], a[2]; trap == unix.SYS_WRITE && fd == 2 {
+	if fd, buf, size := a[0], a[1], a[2]; trap == unix.SYS_WRITE && fd == uint64(unix.Stderr) {
 		p.noteRace(buf, size)
 	}
 	r := p.Attempt(&p.current, a)
 	switch w := p.current.PendingSync; {
 	case p.current.Blocked:
-		h.Next, p.blocked = wire.DoAgain, append(p.blocked, blockedCall{Call: p.current, caller: caller})
+		h.Next = wire.DoAgain
+		p.blocked = append(p.blocked, blockedCall{Call: p.current, caller: caller})
 	case w != nil:
 		h.Next, h.Arg = wire.DoSyncWrite, args{uint64(w.Delay), w.FD, uint64(w.From), uint64(w.To)}
 	default:
@@ -89,7 +90,8 @@ func (p *instance) wakeCalls(count int64) int64 {
 		call := &p.blocked[i]
 		canRun := !call.woken && (!p.wholeProcessSleeps || call.caller == h.Caller)
 		if canRun && count < int64(len(h.Waits)) && p.CanRepeat(&call.Call) {
-			h.Waits[count], call.woken = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}, true
+			h.Waits[count] = wire.FileWait{Desc: call.caller, Mode: wire.EndSleep}
+			call.woken = true
 			count++
 		}
 	}
@@ -129,7 +131,8 @@ func (p *instance) sigprocmask(a args) int64 {
 // to do.
 func (p *instance) futex(a args) int64 {
 	const wait, wake, waitUntil, private, realtime = 0, 1, 9, 128, 256
-	word, op, flags, value, timeout := a[0], uint32(a[1])&^(private|realtime), a[1], uint32(a[2]), a[3]
+	word, flags, value, timeout := a[0], a[1], uint32(a[2]), a[3]
+	op := uint32(flags) &^ (private | realtime)
 	now := p.Process.Now()
 	if op == wait { // its timeout is relative
 		now -= p.Call.Began

@@ -169,7 +169,8 @@ func transferByte(trap uintptr, fd int) bool {
 // runJob gives a waiting guest a job such as wire.DoFork, lets it run, and returns the job's
 // result.
 func (c *childProcess) runJob(next uint64) int64 {
-	if c.header.Next = next; !c.Turn() {
+	c.header.Next = next
+	if !c.Turn() {
 		return -int64(unix.ESRCH)
 	}
 	c.header.Next = wire.DoReturn

@@ -20,14 +20,17 @@ func (p *instance) Goroutines() (all []sim.Goroutine) {
 	if p.wholeProcessSleeps {
 		return nil
 	}
-	if p.activate(); p.Ended() {
+	p.activate()
+	if p.Ended() {
 		return nil
 	}
 	h := p.header
 	// After OrderList, the program makes one SysGoroutine call for each goroutine, with its stack
 	// in Text and its start time in Arg[0]. Turn runs the program until its next call.
-	for h.Order, h.Next = wire.OrderList, wire.DoReturn; p.Turn() && h.Trap == wire.SysGoroutine; {
-		if function, place, found := stacks.UsersLine(unix.ByteSliceToString(h.Text[:]), p.program.mainModule()); found {
+	h.Order, h.Next = wire.OrderList, wire.DoReturn
+	for p.Turn() && h.Trap == wire.SysGoroutine {
+		stack := unix.ByteSliceToString(h.Text[:])
+		if function, place, found := stacks.UsersLine(stack, p.program.mainModule()); found {
 			all = append(all, sim.Goroutine{Function: function, Place: place, Started: time.Duration(h.Arg[0])})
 		}
 	}

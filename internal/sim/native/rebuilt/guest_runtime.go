@@ -61,7 +61,9 @@ func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.Share
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
 		c.env = append(c.env, name+"="+of.Env[name])
 	}
-	if p.InSlot && p.Debugger == nil && p.CoverDir == "" && hasAmpleMemory(of.Machine) && of.Machine.Memory <= slot.MaxMemory {
+	needsProcess := p.Debugger != nil || p.CoverDir != ""
+	memorySuitsSlot := hasAmpleMemory(of.Machine) && of.Machine.Memory <= slot.MaxMemory
+	if p.InSlot && !needsProcess && memorySuitsSlot {
 		request := slot.Request{File: c.file, Args: c.args, Env: c.env, Seat: seat, Lineage: of.Lineage(), Owner: ownerOf(of, shared)}
 		if g := slot.NewGuest(request); g != nil {
 			return slotRuntime{g, shared}

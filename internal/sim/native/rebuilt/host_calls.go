@@ -48,7 +48,8 @@ func (p *instance) sysBegin(a args) int64 {
 		return 0
 	}
 	// Fail early if the host cannot read the guest's memory.
-	p.AbortOnError("process_vm_readv", native.ErrorOf(native.Status(c.ReadMemory(trusted, make([]byte, 1)))))
+	errno := c.ReadMemory(trusted, make([]byte, 1))
+	p.AbortOnError("process_vm_readv", native.ErrorOf(native.Status(errno)))
 	p.AbortOnError("install a seccomp filter", c.installFilter(trusted))
 	if hasC {
 		p.AbortOnError("hide the real clock from C", c.disableVDSO())
@@ -94,8 +95,8 @@ func (p *instance) sysStall(a args) int64 {
 	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
 	if described {
 		var lines []string
-		for call := range strings.Lines(unix.ByteSliceToString(p.header.Text[:])) {
-			_, line, _ := strings.Cut(strings.TrimSpace(call), " at ")
+		for frame := range strings.Lines(unix.ByteSliceToString(p.header.Text[:])) {
+			_, line, _ := strings.Cut(strings.TrimSpace(frame), " at ")
 			lines = append(lines, line)
 		}
 		p.sites[stack] = machine.NewSite(lines)
@@ -130,7 +131,8 @@ func (p *instance) sendFinalOrder(order uint64) {
 	h.Order = order
 	result := native.Status(unix.EIO)
 	for range maxCalls {
-		if h.Next, h.Result = wire.DoReturn, result; !p.Turn() {
+		h.Next, h.Result = wire.DoReturn, result
+		if !p.Turn() {
 			return
 		}
 		result = native.Status(unix.EIO)
@@ -172,7 +174,8 @@ func (p *instance) noteRace(at, size uint64) {
 	const most = 1 << 20
 	var b []byte
 	_ = native.Try(func() { b = p.ReadBytes(at, size) }) // the write itself will find a wrong address
-	if (p.raceReport != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))) && len(p.raceReport) < most {
+	inReport := p.raceReport != nil || bytes.HasPrefix(b, []byte("WARNING: DATA RACE"))
+	if inReport && len(p.raceReport) < most {
 		p.raceReport = append(p.raceReport, b...)
 	}
 }

@@ -87,7 +87,8 @@ func restrictThread() error {
 func (c *childProcess) installFilter(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
 	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)
-	text := append(c.header.Text[:0], native.BytesOf(&[2]uint64{uint64(len(f)), at + unix.SizeofSockFprog})...)
+	program := [2]uint64{uint64(len(f)), at + unix.SizeofSockFprog} // struct sock_fprog; the filter follows it
+	text := append(c.header.Text[:0], native.BytesOf(&program)...)
 	for i := range f {
 		text = append(text, native.BytesOf(&f[i])...)
 	}
