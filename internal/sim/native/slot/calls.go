@@ -156,7 +156,8 @@ func (g *Guest) changeFiles(trap uint64, a args) int64 {
 	case unix.SYS_MREMAP: // package native passes it on only if no file is there
 		return native.Status(unix.EFAULT)
 	case unix.SYS_MMAP:
-		a[4], g.hasFiles = uint64(g.owner.Shared.FD), true // replace the descriptor with the host's
+		a[4] = uint64(g.owner.Shared.FD) // replace the descriptor with the host's
+		g.hasFiles = true
 	}
 	return realCall(trap, a)
 }
@@ -164,12 +165,15 @@ func (g *Guest) changeFiles(trap uint64, a args) int64 {
 // changeRuntimeMemory handles munmap, madvise and the like in the memory of Go's runtime. That must
 // stay mapped and writable, so munmap only frees the pages.
 func (g *Guest) changeRuntimeMemory(trap uint64, a args) int64 {
-	switch at, size, advice := a[0], a[1], a[2]; {
+	at, size, advice := a[0], a[1], a[2]
+	freesPages := advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE
+	choosesPageSize := advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE
+	switch {
 	case trap == unix.SYS_MPROTECT, trap == unix.SYS_MREMAP:
 		return g.requireProcess()
-	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && (advice == unix.MADV_DONTNEED || advice == unix.MADV_FREE):
+	case trap == unix.SYS_MUNMAP, trap == unix.SYS_MADVISE && freesPages:
 		return realCall(unix.SYS_MADVISE, args{at, size, unix.MADV_DONTNEED})
-	case trap == unix.SYS_MADVISE && (advice == unix.MADV_HUGEPAGE || advice == unix.MADV_NOHUGEPAGE):
+	case trap == unix.SYS_MADVISE && choosesPageSize:
 		return realCall(trap, a)
 	}
 	return 0
@@ -195,12 +199,16 @@ func (g *Guest) mapAnonymous(a args) int64 {
 
 // changeMapping handles munmap, mprotect and the like for a mapping from mapAnonymous.
 func (g *Guest) changeMapping(trap uint64, a args) int64 {
-	s, r := g.slot, addrRange{a[0], a[0] + native.WholePages(a[1]), a[2]}
-	switch {
-	case trap == unix.SYS_MREMAP:
+	at, size, protection := a[0], native.WholePages(a[1]), a[2]
+	s, r := g.slot, addrRange{at, at + size, protection}
+	switch trap {
+	case unix.SYS_MREMAP:
 		return g.requireProcess()
-	case trap == unix.SYS_MPROTECT && s.mappings.size()-s.mappings.without(r).size() < r.size():
-		return native.Status(unix.ENOMEM) // the range has a hole; Linux would still change a part
+	case unix.SYS_MPROTECT:
+		mappedBytes := s.mappings.size() - s.mappings.without(r).size()
+		if mappedBytes < r.size() {
+			return native.Status(unix.ENOMEM) // the range has a hole; Linux would still change a part
+		}
 	}
 	result := realCall(trap, a)
 	if result == 0 && trap == unix.SYS_MUNMAP {

@@ -107,7 +107,8 @@ func (g *Guest) Turn() bool {
 	s, c := g.slot, g.slot.control()
 	for g.checkMemory(); !g.ended; g.checkMemory() {
 		c.frameSize = 0
-		if enter(c); c.frameSize == 0 { // no signal has stopped it, so it has made a call
+		enter(c)
+		if c.frameSize == 0 { // no signal has stopped it, so it has made a call
 			s.begun = s.begun || s.header().Trap == wire.SysBegin
 			return true
 		}

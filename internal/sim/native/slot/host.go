@@ -39,7 +39,9 @@ func openPageMap() bool {
 	if pageMapFile, err = os.Open("/proc/self/pagemap"); err != nil {
 		return false
 	}
-	at, found := uint64(uintptr(unsafe.Pointer(&pageMapFile)))&^(pageSize-1), false
+	// The page with that variable has just been written, so the file must show it.
+	at := uint64(uintptr(unsafe.Pointer(&pageMapFile))) &^ (pageSize - 1)
+	found := false
 	err = new(slot).eachPage(addrRanges{{at: at, end: at + pageSize}}, func(uint64) { found = true })
 	return err == nil && found
 }
@@ -84,8 +86,13 @@ func wrapHandlers() {
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {
 		var a signalAction
 		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, 0, uintptr(unsafe.Pointer(&a)), 8, 0, 0)
-		if known := hostHandlers[signal]; a.handler > ignore && (known == 0 || known == a.handler) {
-			hostHandlers[signal], a.handler, a.flags = a.handler, code.onSignal, a.flags|withInfo
+		known := hostHandlers[signal]
+		hasHandler := a.handler > ignore
+		wasReplaced := known != 0 && known != a.handler // by onSignal, or by C code
+		if hasHandler && !wasReplaced {
+			hostHandlers[signal] = a.handler
+			a.handler = code.onSignal
+			a.flags |= withInfo
 			_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, uintptr(unsafe.Pointer(&a)), 0, 8, 0, 0)
 		}
 	}

@@ -108,7 +108,8 @@ func (s *slot) mapProgram(file *os.File, f *elf.File) error {
 		if err := native.ErrorOf(realCall(unix.SYS_MMAP, a)); err != nil {
 			return err
 		}
-		if r.protection = unix.PROT_READ; p.Flags&elf.PF_X != 0 {
+		r.protection = unix.PROT_READ
+		if p.Flags&elf.PF_X != 0 {
 			r.protection |= unix.PROT_EXEC
 		}
 		constant = append(constant, r)
@@ -134,8 +135,10 @@ func (s *slot) relocate(table *elf.Section) error {
 		}
 		*valueAt[uint64](s.base + r.Off) = s.base + uint64(r.Addend)
 	}
-	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1) // free the table's pages
-	realCall(unix.SYS_MADVISE, args{first, (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1), unix.MADV_DONTNEED})
+	// Free the table's pages, apart from those that it may share with other data.
+	first := (s.base + table.Addr + pageSize) &^ (pageSize - 1)
+	size := (max(table.Size, pageSize) - pageSize) &^ (pageSize - 1)
+	realCall(unix.SYS_MADVISE, args{first, size, unix.MADV_DONTNEED})
 	return nil
 }
 
@@ -144,7 +147,8 @@ func (s *slot) relocate(table *elf.Section) error {
 func (s *slot) pushArguments(arguments, env []string) error {
 	const pageSizeTag, randomTag, auxiliaryWords = 6, 25, 8
 	words := []uint64{s.entry, uint64(len(arguments))} // the switch to the program pops s.entry
-	textAt := s.base + argsOffset + 8*uint64(len(words)+len(arguments)+1+len(env)+1+auxiliaryWords)
+	pointers := len(arguments) + 1 + len(env) + 1      // each list ends with a null pointer
+	textAt := s.base + argsOffset + 8*uint64(len(words)+pointers+auxiliaryWords)
 	text := []byte("no random number") // the runtime reads 16 bytes, and then ignores them
 	for _, list := range [][]string{arguments, env} {
 		for _, entry := range list {
@@ -164,7 +168,9 @@ func (s *slot) pushArguments(arguments, env []string) error {
 	s.used = s.used.with(s.rangeOf(argsOffset, argsOffset+native.WholePages(uint64(len(all)))))
 	copy(memoryAt(s.base+argsOffset, maxArgsSize), all)
 	c := s.control()
-	c.sp, c.fs, s.header().Leave = s.base+argsOffset, s.base+stackOffset, code.leave
+	c.sp = s.base + argsOffset
+	c.fs = s.base + stackOffset
+	s.header().Leave = code.leave
 	return nil
 }
 

@@ -84,7 +84,10 @@ func (s *slot) deliver(f *signalFrame, signal int32) bool {
 	}
 	copy(memoryAt(at, c.frameSize), memoryAt(c.sp, c.frameSize))
 	valueAt[signalFrame](at).vectors += at - c.sp
-	c.sp, c.args = at-8, [3]uint64{uint64(signal), at + uint64(unsafe.Offsetof(f.info)), at + uint64(unsafe.Offsetof(f.context))}
+	infoAt := at + uint64(unsafe.Offsetof(f.info))
+	contextAt := at + uint64(unsafe.Offsetof(f.context))
+	c.args = [3]uint64{uint64(signal), infoAt, contextAt}
+	c.sp = at - 8 // the guest resumes at the address on top of its stack
 	*valueAt[uint64](c.sp) = s.actions[signal].handler
 	return true
 }

@@ -112,10 +112,12 @@ func (s *slot) release() {
 	const maxKept = 128 << 20 // includes 32 MiB that the runtime maps, but hardly touches
 	pool.Lock()
 	defer pool.Unlock()
-	if s.users--; s.users > 0 {
+	s.users--
+	if s.users > 0 {
 		return
 	}
-	if s.lineage = nil; s.used.size()+s.mappings.size() > maxKept {
+	s.lineage = nil
+	if s.used.size()+s.mappings.size() > maxKept {
 		s.unload()
 	}
 }
