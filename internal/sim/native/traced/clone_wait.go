@@ -48,15 +48,17 @@ const maxTasks = 4096
 
 func (t *thread) clone(a args) int64 {
 	flags, stack, parentID, childID, tls := a[0], a[1], a[2], a[3], a[4]
+	const forkFlags = 0
 	kind := flags &^ anyCloneFlags
 	switch {
-	case kind != 0 && kind != vforkFlags && kind != threadFlags:
+	case kind != forkFlags && kind != vforkFlags && kind != threadFlags:
 		return t.Lacks("flags other than those of a thread, fork or vfork", unix.EINVAL)
 	case len(t.threads) >= maxTasks || t.Machine.ProcessCount() >= maxTasks:
 		return t.Lacks("too many threads or processes", unix.EAGAIN)
 	}
 	real, err := t.kernel.realClone(t.real, kind&threadFlags|uint64(unix.SIGCHLD))
-	if t.abortOnRealError(err); err != nil {
+	t.abortOnRealError(err)
+	if err != nil {
 		return 0
 	}
 	var c *thread
@@ -66,7 +68,8 @@ func (t *thread) clone(a args) int64 {
 		c = t.spawn(real, kind == vforkFlags)
 	}
 	c.real, c.regs, c.mask, c.name = real, t.regs, t.mask, t.name
-	if c.regs.Rax = 0; stack != 0 {
+	c.regs.Rax = 0 // the result of clone in the child
+	if stack != 0 {
 		c.regs.Rsp = stack
 	}
 	if flags&unix.CLONE_SETTLS != 0 {
@@ -131,7 +134,8 @@ func (t *thread) exit(a args) int64 {
 	if len(t.threads) == 1 {
 		return t.exitGroup(a)
 	}
-	t.threads, t.hasTurn = slices.DeleteFunc(t.threads, func(other *thread) bool { return other == t }), false
+	t.threads = slices.DeleteFunc(t.threads, func(other *thread) bool { return other == t })
+	t.hasTurn = false
 	if t.real != tracee(t.RealPID()) {
 		t.kernel.prepareCalls(t.real, realCall{trap: unix.SYS_EXIT})
 		t.real.reap()
@@ -139,7 +143,8 @@ func (t *thread) exit(a args) int64 {
 	t.releaseRobustList()
 	if t.clearedID != 0 { // as for CLONE_CHILD_CLEARTID, on which pthread_join waits
 		store(t, t.clearedID, int32(0))
-		t.wake(t.futexAt(t.clearedID, true), 1, anyWaiter)
+		const mayBeShared = true
+		t.wake(t.futexAt(t.clearedID, mayBeShared), 1, anyWaiter)
 	}
 	return 0
 }

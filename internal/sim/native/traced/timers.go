@@ -65,7 +65,8 @@ func (tm *timer) left(now int64) int64 {
 
 // set arms the timer to expire after length nanoseconds, or disarms it if length is 0.
 func (tm *timer) set(now, length, interval int64) {
-	if tm.next, tm.interval = 0, interval; length != 0 {
+	tm.next, tm.interval = 0, interval
+	if length != 0 {
 		tm.next = now + length
 	}
 }
@@ -92,16 +93,17 @@ func (p *process) nextTimer() int64 {
 func (p *process) fireTimers() {
 	p.eachTimer(func(tm *timer) {
 		late := p.Now() - tm.next
+		var missedPeriods int64
 		switch {
 		case late < 0:
 			return
 		case tm.interval == 0:
-			tm.next, late = 0, 0
+			tm.next = 0
 		default:
-			late /= tm.interval // from here on, the number of missed periods
-			tm.next += (late + 1) * tm.interval
+			missedPeriods = late / tm.interval
+			tm.next += (missedPeriods + 1) * tm.interval
 		}
-		p.fireTimer(tm, int32(min(late, math.MaxInt32)))
+		p.fireTimer(tm, int32(min(missedPeriods, math.MaxInt32)))
 	})
 }
 
@@ -135,7 +137,11 @@ func (t *thread) startAlarm(length, interval int64) {
 func (t *thread) setAlarm(a args) int64 {
 	seconds, left := int64(uint32(a[0])), t.alarm.left(t.Now())
 	t.startAlarm(seconds*1e9, 0)
-	return max(min(left, 1), (left+5e8)/1e9) // the rounded seconds, but not 0 for an armed timer
+	if left == 0 {
+		return 0
+	}
+	roundedSeconds := (left + 5e8) / 1e9
+	return max(1, roundedSeconds) // 0 would mean that the timer was disarmed
 }
 
 func (t *thread) getitimer(a args) int64 {
@@ -202,7 +208,9 @@ func (t *thread) timerAt(id uint64) *timer {
 
 func (t *thread) timerSettime(a args) int64 {
 	id, flags, settingAt, oldAt := a[0], a[1], a[2], a[3]
-	tm, interval, length := t.timerAt(id), t.ReadDuration(settingAt), t.ReadDuration(settingAt+16)
+	const valueOffset = 16 // in struct itimerspec
+	tm := t.timerAt(id)
+	interval, length := t.ReadDuration(settingAt), t.ReadDuration(settingAt+valueOffset)
 	store(t, oldAt, tm.setting(t.Now()))
 	if isCPUClock(tm.clock) {
 		return t.Ignores("CPU time")
