@@ -37,7 +37,8 @@ func candidateAddresses(segment *elf.Prog) (addresses []uint64) {
 		for _, opcode := range []byte{cpuidOpcode, randomOpcode} { // search for the second byte, which is rarer than 0x0f
 			for i := 1; i < n; i++ {
 				skipped := bytes.IndexByte(buffer[i:n], opcode)
-				if i += skipped; skipped < 0 {
+				i += skipped
+				if skipped < 0 {
 					break
 				}
 				if buffer[i-1] == escape && needsTrap(buffer[i:n]) {

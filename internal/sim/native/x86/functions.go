@@ -45,9 +45,11 @@ func unwindFunctions(f *elf.File) (all []function) {
 	data := content(section)
 	field := func(at int) uint32 { return binary.LittleEndian.Uint32(data[at:]) }
 	for at := 0; at+16 <= len(data) && field(at) > 0; at += 4 + int(field(at)) {
-		if field(at+4) != 0 {
-			start := section.Addr + uint64(at+8+int(int32(field(at+8))))
-			all = append(all, function{start, start + uint64(field(at+12))})
+		const referenceAt, distanceAt, sizeAt = 4, 8, 12 // offsets in an entry
+		if field(at+referenceAt) != 0 {
+			distance := int(int32(field(at + distanceAt))) // from that field itself
+			start := section.Addr + uint64(at+distanceAt+distance)
+			all = append(all, function{start, start + uint64(field(at+sizeAt))})
 		}
 	}
 	return all
@@ -83,15 +85,20 @@ func goFunctions(f *elf.File) (all []function) {
 // runtime.moduledata. Since Go 1.16, that begins with pointers to the start and the end of the
 // table's header.
 func goTable(f *elf.File) (table []byte, textStart uint64) {
-	const minPCOffset, shortestHeader, longestHeader, magicEnd = 20 * 8, 64, 128, "\xff\xff\xff\x00\x00\x01\x08"
+	const (
+		minPCOffset                   = 20 * 8 // of moduledata.minpc
+		shortestHeader, longestHeader = 64, 128
+		magicEnd                      = "\xff\xff\xff\x00\x00\x01\x08" // follows the header's first byte, which depends on the version
+	)
 	data := content(cmp.Or(f.Section(".go.module"), f.Section(".noptrdata")))
 	word := func(at int) uint64 { return binary.LittleEndian.Uint64(data[at:]) }
 	for at := 0; at+minPCOffset+8 <= len(data); at += 8 {
-		if size := word(at+8) - word(at); size < shortestHeader || size > longestHeader {
+		headerAt, headerEnd := word(at), word(at+8)
+		if size := headerEnd - headerAt; size < shortestHeader || size > longestHeader {
 			continue
 		}
-		if string(read(f, word(at)+1, uint64(len(magicEnd)))) == magicEnd {
-			return read(f, word(at), math.MaxUint32), word(at + minPCOffset)
+		if string(read(f, headerAt+1, uint64(len(magicEnd)))) == magicEnd {
+			return read(f, headerAt, math.MaxUint32), word(at + minPCOffset)
 		}
 	}
 	return nil, 0
@@ -100,7 +107,8 @@ func goTable(f *elf.File) (table []byte, textStart uint64) {
 // read returns the bytes at an address. It returns fewer than size at the end of a section.
 func read(f *elf.File, address, size uint64) []byte {
 	for _, s := range f.Sections {
-		if at := address - s.Addr; at < s.Size && s.Type == elf.SHT_PROGBITS && s.Flags&elf.SHF_ALLOC != 0 && s.ReaderAt != nil {
+		isLoaded := s.Type == elf.SHT_PROGBITS && s.Flags&elf.SHF_ALLOC != 0
+		if at := address - s.Addr; at < s.Size && isLoaded && s.ReaderAt != nil {
 			data, _ := io.ReadAll(io.NewSectionReader(s, int64(at), int64(size))) // a damaged file has less
 			return data
 		}

@@ -46,7 +46,8 @@ type prefixes struct {
 func (w *codeWindow) prefixes() prefixes {
 	p := prefixes{operandSize: 4}
 	for ; p.length < MaxLength && oneByteMap[w[p.length]] == 'p'; p.length++ {
-		switch p.rex = 0; w[p.length] {
+		p.rex = 0 // REX counts only as the last prefix
+		switch w[p.length] {
 		case 0x66:
 			p.operandSize = 2
 		case 0x67:
@@ -54,12 +55,13 @@ func (w *codeWindow) prefixes() prefixes {
 		case 0xf3:
 			p.repeat = true
 		default:
-			if w[p.length]>>4 == 4 {
+			if isREX := w[p.length]>>4 == 4; isREX {
 				p.rex = w[p.length]
 			}
 		}
 	}
-	if p.rex&8 != 0 {
+	const rexW = 8
+	if p.rex&rexW != 0 {
 		p.operandSize = 8
 	}
 	return p
@@ -101,7 +103,7 @@ func (w *codeWindow) opcode(at int) (letter byte, next int) {
 // modRM returns the length of the ModRM byte at an index, with its SIB byte and displacement.
 func (w *codeWindow) modRM(at int) int {
 	mod, base, length := w[at]>>6, w[at]&7, 1
-	if mod != 3 && base == 4 {
+	if hasSIB := mod != 3 && base == 4; hasSIB {
 		base, length = w[at+1]&7, 2
 	}
 	switch {
@@ -128,7 +130,8 @@ func length(code []byte) int {
 	case 'm', 'B', 'Z', 't', 'T':
 		n += w.modRM(n)
 	}
-	if n += p.immediate(letter); n > min(len(code), MaxLength) {
+	n += p.immediate(letter)
+	if n > min(len(code), MaxLength) {
 		return 0
 	}
 	return n

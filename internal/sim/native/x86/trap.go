@@ -35,7 +35,8 @@ func Trapped(code []byte) (_ Instruction, ok bool) {
 	copy(w[:], code)
 	p := w.prefixes()
 	opcode := w[p.length:]
-	i := Instruction{Op: Random, Length: p.length + 3, Register: int(p.rex&1<<3 | opcode[2]&7), Size: p.operandSize}
+	rexB, rm := p.rex&1, opcode[2]&7 // the high bit and the low bits of the register's number
+	i := Instruction{Op: Random, Length: p.length + 3, Register: int(rexB<<3 | rm), Size: p.operandSize}
 	switch {
 	case string(opcode[:2]) == "\x0f\x31":
 		return Instruction{Op: RDTSC, Length: p.length + 2}, true
