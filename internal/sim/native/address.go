@@ -62,7 +62,8 @@ func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPor
 	default:
 		b = append(b[:2], path...)
 	}
-	p.Poke(at, b[:min(len(b), int(Load[uint32](p, sizeAt)))])
+	room := int(Load[uint32](p, sizeAt))
+	p.Poke(at, b[:min(len(b), room)])
 	return Store(p, sizeAt, uint32(len(b)))
 }
 
@@ -80,13 +81,16 @@ func (p *Process) writeAddr(at, sizeAt uint64, family uint16, addr netip.AddrPor
 func (p *Process) readUnixAddr(at, size uint64, create bool) (addr netip.AddrPort, path string) {
 	Require(size > 2 && size <= unix.SizeofSockaddrUnix, unix.EINVAL)
 	name := p.ReadBytes(at+2, size-2)
-	path, n := string(name), 1<<32|uint64(crc32.ChecksumIEEE(name))
+	path = string(name)
+	n := 1<<32 | uint64(crc32.ChecksumIEEE(name))
 	if isAbstract := name[0] == 0; !isAbstract {
-		path = unix.ByteSliceToString(name)
-		n, path = p.socketFile(p.pathOf(atFDCWD, path), create), path+"\x00"
+		file := unix.ByteSliceToString(name)
+		n = p.socketFile(p.pathOf(atFDCWD, file), create)
+		path = file + "\x00"
 	}
 	ip := netip.AddrFrom4([4]byte{127, byte(n >> 31), byte(n >> 23), byte(n >> 15)})
-	return netip.AddrPortFrom(ip, uint16(n%(1<<15))+1), path
+	port := uint16(n%(1<<15)) + 1
+	return netip.AddrPortFrom(ip, port), path
 }
 
 // socketFile returns the inode of a Unix socket's file. With create, it first makes the file.

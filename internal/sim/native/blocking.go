@@ -100,7 +100,9 @@ func (p *Process) Block(timeout int64) { p.block(timeout) }
 // flags are those of send and recv.
 func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 	c, f := p.Call, p.openFileOf(fd)
-	if f.nonblock || flags&unix.MSG_DONTWAIT != 0 || c.Interrupted && c.done > 0 {
+	nonblocking := f.nonblock || flags&unix.MSG_DONTWAIT != 0
+	interruptedMidway := c.Interrupted && c.done > 0
+	if nonblocking || interruptedMidway {
 		return
 	}
 	timeout := f.options.timeout(events)
@@ -123,7 +125,8 @@ func (p *Process) finishWrite(fd uint64, data iovecs, flags uint64, n int, errno
 		p.Call.done += uint64(n)
 	}
 	isShort := errno == 0 && p.Call.done < data.size()
-	if errno == machine.EAGAIN || isShort && !p.isRegular(fd) && p.openFileOf(fd).object == nil {
+	mustContinue := isShort && !p.isRegular(fd) && p.openFileOf(fd).object == nil
+	if errno == machine.EAGAIN || mustContinue {
 		p.await(fd, machine.Writable, flags)
 	}
 	p.Call.BrokePipe = errno == machine.EPIPE && flags&unix.MSG_NOSIGNAL == 0

@@ -50,7 +50,8 @@ func (p *Process) writeControl(at, room uint64, all []controlMessage) (size, fla
 			break
 		}
 		entry := make([]byte, min(left, unix.CmsgSpace(len(c.data))))
-		copy(entry, encode(unix.Cmsghdr{Len: uint64(min(left, unix.CmsgLen(len(c.data)))), Level: c.level, Type: c.name}))
+		length := min(left, unix.CmsgLen(len(c.data)))
+		copy(entry, encode(unix.Cmsghdr{Len: uint64(length), Level: c.level, Type: c.name}))
 		copy(entry[unix.SizeofCmsghdr:], c.data)
 		b = append(b, entry...)
 	}
@@ -70,7 +71,8 @@ func (p *Process) controlMessagesFor(s socket, packet machine.Packet) (all []con
 			all = append(all, controlMessage{socketOption{level, name}, data})
 		}
 	}
-	hops, info6 := encode(int32(packet.Hops)), unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}
+	hops := encode(int32(packet.Hops))
+	info6 := unix.Inet6Pktinfo{Addr: to.As16(), Ifindex: uint32(packet.Interface)}
 	add(unix.SOL_IPV6, unix.IPV6_RECVPKTINFO, unix.IPV6_PKTINFO, encode(info6))
 	if to.Is6() {
 		add(unix.SOL_IPV6, unix.IPV6_RECVHOPLIMIT, unix.IPV6_HOPLIMIT, hops)
@@ -88,6 +90,7 @@ func (p *Process) controlMessagesFor(s socket, packet machine.Packet) (all []con
 // messages for the other version of IP.
 func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 	isIPv6, value := packet.To.Addr().Is6(), decode[int32](c.data)
+	matchesVersion := isIPv6 == (c.level == unix.SOL_IPV6)
 	switch c.socketOption {
 	case socketOption{unix.SOL_IPV6, unix.IPV6_PKTINFO}:
 		info := decode[unix.Inet6Pktinfo](c.data)
@@ -97,11 +100,11 @@ func (p *Process) applyControl(c controlMessage, packet *machine.Packet) {
 			p.chooseSource(packet, netip.AddrFrom4(info.Spec_dst), uint32(info.Ifindex))
 		}
 	case socketOption{unix.SOL_IP, unix.IP_TOS}, socketOption{unix.SOL_IPV6, unix.IPV6_TCLASS}:
-		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
+		if value >= 0 && matchesVersion {
 			packet.Class = uint8(value)
 		}
 	case socketOption{unix.SOL_IP, unix.IP_TTL}, socketOption{unix.SOL_IPV6, unix.IPV6_HOPLIMIT}:
-		if value >= 0 && isIPv6 == (c.level == unix.SOL_IPV6) {
+		if value >= 0 && matchesVersion {
 			packet.Hops = uint8(value)
 			p.warnOfLowTTL(c.socketOption, value)
 		}

@@ -60,8 +60,12 @@ func (p *Process) appends(fd uint64) bool {
 func (p *Process) copyAll(from, to copyEnd, size uint64) int64 {
 	for {
 		n := p.copySome(from, to, size-p.Call.done, 0)
-		if p.Call.done += uint64(max(n, 0)); n <= 0 || p.Call.done == size || p.isPipe(to.fd) || p.Call.PendingSync != nil {
-			return p.transferred(machine.Errno(-min(n, 0)))
+		if n <= 0 { // the end of the input, or a negative errno
+			return p.transferred(machine.Errno(-n))
+		}
+		p.Call.done += uint64(n)
+		if p.Call.done == size || p.isPipe(to.fd) || p.Call.PendingSync != nil {
+			return p.transferred(0)
 		}
 	}
 }
@@ -85,10 +89,12 @@ func (p *Process) copySome(from, to copyEnd, size, flags uint64) int64 {
 	if n == 0 || errno != 0 {
 		return Status(errno)
 	}
-	if n, errno = p.writeOutput(to, b[:n]); errno == machine.EAGAIN {
+	n, errno = p.writeOutput(to, b[:n])
+	if errno == machine.EAGAIN {
 		p.awaitEnd(to, machine.Writable, flags)
 	}
-	if p.Call.BrokePipe = errno == machine.EPIPE; errno != 0 {
+	p.Call.BrokePipe = errno == machine.EPIPE
+	if errno != 0 {
 		return Status(errno)
 	}
 	p.takeInput(from, b[:n])

@@ -40,7 +40,8 @@ func (e *epollEntry) readyEvents(p *Process) machine.Events {
 	if e.disabled || e.file.description.Closed() {
 		return 0
 	}
-	has, wanted := e.file.events(p), machine.Events(e.event.Events)&^machine.Paired|alwaysPolled
+	has := e.file.events(p)
+	wanted := machine.Events(e.event.Events)&^machine.Paired | alwaysPolled
 	if e.event.Events&unix.EPOLLET == 0 {
 		return has & wanted
 	}
@@ -52,7 +53,9 @@ func (e *epollEntry) readyEvents(p *Process) machine.Events {
 		newEvents |= has & machine.Writable
 	}
 	e.lastEvents, e.edges = has, edges
-	e.triggered = (e.triggered || newEvents&(wanted|machine.ReadHangup) != 0) && has&wanted != 0
+	hasNewEdge := newEvents&(wanted|machine.ReadHangup) != 0
+	isReady := has&wanted != 0
+	e.triggered = isReady && (e.triggered || hasNewEdge)
 	if !e.triggered {
 		return 0
 	}
@@ -82,8 +85,10 @@ func (ep *epoll) edges() (sum machine.Edges) {
 func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
 	c := &epoll{}
 	for _, e := range ep.entries {
-		if e = new(*e); copies[e.file] != nil {
-			e.file, c.entries = copies[e.file], append(c.entries, e)
+		if file := copies[e.file]; file != nil {
+			entry := *e
+			entry.file = file
+			c.entries = append(c.entries, &entry)
 		}
 	}
 	return c
@@ -91,8 +96,11 @@ func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
 
 // containsEpoll reports whether f is ep itself, or an epoll that has it as an entry at any depth.
 func (f *openFile) containsEpoll(ep *epoll) bool {
-	own, ok := f.object.(*epoll)
-	return ok && (own == ep || slices.ContainsFunc(own.entries, func(e *epollEntry) bool { return e.file.containsEpoll(ep) }))
+	inner, ok := f.object.(*epoll)
+	if !ok {
+		return false
+	}
+	return inner == ep || slices.ContainsFunc(inner.entries, func(e *epollEntry) bool { return e.file.containsEpoll(ep) })
 }
 
 // collect returns at most limit events. Their entries move to the end, so that none starves.
@@ -107,7 +115,9 @@ func (ep *epoll) collect(p *Process, limit int) (events []unix.EpollEvent) {
 			return e.file.description.Closed() // drops the entries of closed files
 		}
 		event := e.event
-		event.Events, e.triggered, e.disabled = uint32(has), false, e.event.Events&unix.EPOLLONESHOT != 0
+		event.Events = uint32(has)
+		e.triggered = false
+		e.disabled = e.event.Events&unix.EPOLLONESHOT != 0
 		events, reported = append(events, event), append(reported, e)
 		return true
 	})
@@ -166,7 +176,8 @@ func (p *Process) epollCtl(a Args) int64 {
 
 func (p *Process) epollPwait(a Args) int64 {
 	milliseconds := int64(int32(a[3]))
-	return p.epollWithin(a, max(milliseconds*1e6, NoTimeout))
+	timeout := max(milliseconds*1e6, NoTimeout) // any negative value means no timeout
+	return p.epollWithin(a, timeout)
 }
 
 func (p *Process) epollPwait2(a Args) int64 {

@@ -101,13 +101,17 @@ func (p *Process) timerfdCreate(a Args) int64 {
 
 func (p *Process) timerfdSettime(a Args) int64 {
 	fd, flags, at, oldAt := a[0], onlyFlags(a[1], unix.TFD_TIMER_ABSTIME|unix.TFD_TIMER_CANCEL_ON_SET), a[2], a[3]
-	t, interval, value := ObjectAt[*timerFile](p, fd), p.ReadDuration(at), p.ReadDuration(at+16)
+	const valueOffset = 16 // in struct itimerspec
+	t := ObjectAt[*timerFile](p, fd)
+	interval, value := p.ReadDuration(at), p.ReadDuration(at+valueOffset)
 	if flags&unix.TFD_TIMER_CANCEL_ON_SET != 0 {
 		p.Ignores("TFD_TIMER_CANCEL_ON_SET")
 	}
 	Store(p, oldAt, t.setting(p))
-	t.absolute, t.next, t.interval = flags&unix.TFD_TIMER_ABSTIME != 0, value, interval
-	if t.settings++; value != 0 && !t.absolute {
+	t.absolute = flags&unix.TFD_TIMER_ABSTIME != 0
+	t.next, t.interval = value, interval
+	t.settings++
+	if value != 0 && !t.absolute {
 		t.next += p.Now()
 	}
 	p.WakeHolders(p.file(fd))
@@ -130,9 +134,10 @@ func (t *timerFile) left(p *Process) int64 {
 // setting returns the result of timerfd_gettime.
 func (t *timerFile) setting(p *Process) timerSetting {
 	left := t.left(p)
-	if t.next == 0 || left <= 0 && t.interval == 0 {
+	disarmed, expired := t.next == 0, left <= 0
+	if disarmed || expired && t.interval == 0 {
 		left = 0
-	} else if left <= 0 {
+	} else if expired {
 		left = t.interval + left%t.interval // the time until its next period ends
 	}
 	return timerSetting{unix.NsecToTimespec(t.interval), unix.NsecToTimespec(left)}

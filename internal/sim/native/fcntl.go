@@ -16,7 +16,8 @@ import (
 
 func (p *Process) fcntl(a Args) int64 {
 	fd, command, arg := a[0], int32(a[1]), a[2]
-	switch f := p.File(p.handle(fd)); command {
+	f := p.File(p.handle(fd)) // nil for a socket
+	switch command {
 	case unix.F_GETFD:
 		return int64(oneIf(p.closeOnExec[int32(fd)]))
 	case unix.F_SETFD:
@@ -64,7 +65,8 @@ func (p *Process) statusFlags(fd uint64, f *machine.File) (flags int64) {
 			flags |= int64(bit)
 		}
 	}
-	return flags | int64(slices.Index(accessModes, f.Flags&(machine.Read|machine.Write)))
+	accessMode := slices.Index(accessModes, f.Flags&(machine.Read|machine.Write)) // such as O_RDWR
+	return flags | int64(accessMode)
 }
 
 // setStatusFlags is F_SETFL. f is nil for a socket.
@@ -84,7 +86,14 @@ func (p *Process) setStatusFlags(fd uint64, f *machine.File, flags uint64) int64
 }
 
 // The requests of ioctl that package unix lacks, or knows only by the names for terminals.
-const fionread, siocoutq, fionbio, fionclex, fioclex, fioasync = unix.TIOCINQ, unix.TIOCOUTQ, 0x5421, 0x5450, 0x5451, 0x5452
+const (
+	fionread = unix.TIOCINQ
+	siocoutq = unix.TIOCOUTQ
+	fionbio  = 0x5421
+	fionclex = 0x5450
+	fioclex  = 0x5451
+	fioasync = 0x5452
+)
 
 func (p *Process) ioctl(a Args) int64 {
 	fd, request, arg := a[0], uint64(uint32(a[1])), a[2]

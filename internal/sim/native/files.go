@@ -14,16 +14,19 @@ import (
 // program. A handler gets the raw arguments, and returns a result or a negative errno. Require ends
 // the call with an errno unless its condition holds.
 
+// A read or a write begins at the file's current position, or at an offset in its arguments.
+const atPosition, atOffset = false, true
+
 // fileCalls has the calls for open files. read and write also take sockets.
 var fileCalls = Table{
-	unix.SYS_READ:     Supported(readWriteHandler((*Process).read, oneBuffer, false)),
-	unix.SYS_READV:    Supported(readWriteHandler((*Process).read, (*Process).readIovecs, false)),
-	unix.SYS_PREAD64:  Supported(readWriteHandler((*Process).read, oneBuffer, true)),
-	unix.SYS_PREADV:   Supported(readWriteHandler((*Process).read, (*Process).readIovecs, true)),
-	unix.SYS_WRITE:    Supported(readWriteHandler((*Process).write, oneBuffer, false)),
-	unix.SYS_WRITEV:   Supported(readWriteHandler((*Process).write, (*Process).readIovecs, false)),
-	unix.SYS_PWRITE64: Supported(readWriteHandler((*Process).write, oneBuffer, true)),
-	unix.SYS_PWRITEV:  Supported(readWriteHandler((*Process).write, (*Process).readIovecs, true)),
+	unix.SYS_READ:     Supported(readWriteHandler((*Process).read, oneBuffer, atPosition)),
+	unix.SYS_READV:    Supported(readWriteHandler((*Process).read, (*Process).readIovecs, atPosition)),
+	unix.SYS_PREAD64:  Supported(readWriteHandler((*Process).read, oneBuffer, atOffset)),
+	unix.SYS_PREADV:   Supported(readWriteHandler((*Process).read, (*Process).readIovecs, atOffset)),
+	unix.SYS_WRITE:    Supported(readWriteHandler((*Process).write, oneBuffer, atPosition)),
+	unix.SYS_WRITEV:   Supported(readWriteHandler((*Process).write, (*Process).readIovecs, atPosition)),
+	unix.SYS_PWRITE64: Supported(readWriteHandler((*Process).write, oneBuffer, atOffset)),
+	unix.SYS_PWRITEV:  Supported(readWriteHandler((*Process).write, (*Process).readIovecs, atOffset)),
 	unix.SYS_PREADV2:  Partial(readWriteFlagsHandler((*Process).read), "no flags"),
 	unix.SYS_PWRITEV2: Partial(readWriteFlagsHandler((*Process).write), "no flags"),
 
@@ -100,7 +103,8 @@ func readWriteFlagsHandler(do readOrWrite) Handler {
 		if flags != 0 {
 			return p.Lacks("flags", unix.EOPNOTSUPP)
 		}
-		return readWriteHandler(do, (*Process).readIovecs, offset != -1)(p, a)
+		hasOffset := offset != -1
+		return readWriteHandler(do, (*Process).readIovecs, hasOffset)(p, a)
 	}
 }
 
@@ -130,7 +134,8 @@ func (p *Process) write(fd uint64, from iovecs, offset *int64) int64 {
 	f := p.fileForIO(fd)
 	checkAlignment(f, from)
 	rest := from.after(p.Call.done) // skip what the call has written before it blocked
-	n, errno := p.writeFile(fd, f, rest.each(p.scratch(rest.size()), p.Peek), offset)
+	data := rest.each(p.scratch(rest.size()), p.Peek)
+	n, errno := p.writeFile(fd, f, data, offset)
 	return p.finishWrite(fd, from, 0, n, errno)
 }
 

@@ -90,19 +90,22 @@ func (in *inotify) add(e unix.InotifyEvent, name string) {
 	if len(in.queue) >= most {
 		e, name = unix.InotifyEvent{Wd: -1, Mask: unix.IN_Q_OVERFLOW}, ""
 	}
-	if name != "" {
+	if name != "" { // at least one zero byte pads the name to a multiple of the struct's size
 		e.Len = uint32(len(name)/unix.SizeofInotifyEvent+1) * unix.SizeofInotifyEvent
 	}
-	event := string(encode(e)) + name + string(make([]byte, int(e.Len)-len(name)))
+	padding := make([]byte, int(e.Len)-len(name))
+	event := string(encode(e)) + name + string(padding)
 	if len(in.queue) == 0 || in.queue[len(in.queue)-1] != event {
-		in.queue, in.arrivals = append(in.queue, event), in.arrivals+1
+		in.queue = append(in.queue, event)
+		in.arrivals++
 	}
 }
 
 // catchUp queues the events for the changes of the disk since its last call.
 func (in *inotify) catchUp(p *Process) {
 	notices, next, complete := p.Machine.Disk.Notices(in.position)
-	if in.position = next; !complete { // the log has dropped entries
+	in.position = next
+	if !complete { // the log has dropped entries
 		in.add(unix.InotifyEvent{Wd: -1, Mask: unix.IN_Q_OVERFLOW}, "")
 	}
 	for _, n := range notices {
@@ -111,14 +114,17 @@ func (in *inotify) catchUp(p *Process) {
 		if isWanted {
 			in.add(unix.InotifyEvent{Wd: w.id, Mask: uint32(n.Change), Cookie: n.Cookie}, n.Name)
 		}
-		if isWatched && n.Change == machine.DeletedItself || isWanted && w.mask&unix.IN_ONESHOT != 0 {
+		wasDeleted := isWatched && n.Change == machine.DeletedItself
+		firedOnce := isWanted && w.mask&unix.IN_ONESHOT != 0
+		if wasDeleted || firedOnce {
 			in.forget(n.Inode)
 		}
 	}
 }
 
 func (in *inotify) Events(p *Process) machine.Events {
-	if in.catchUp(p); len(in.queue) == 0 {
+	in.catchUp(p)
+	if len(in.queue) == 0 {
 		return 0
 	}
 	return machine.Readable

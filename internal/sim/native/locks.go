@@ -50,7 +50,8 @@ func (p *Process) recordLock(f *machine.File, family uint64, command int32, at u
 		return p.lock(f, want, command == unix.F_SETLKW)
 	}
 	found, pid, errno := p.FindLock(f, want)
-	if FailOn(errno); found.Type == machine.NoLock {
+	FailOn(errno)
+	if found.Type == machine.NoLock {
 		return Store(p, at, int16(found.Type))
 	}
 	l = unix.Flock_t{Type: int16(found.Type), Start: found.Start, Pid: pid}

@@ -111,7 +111,8 @@ func (p *Process) storeWindow(w writableWindow) (changed bool) {
 	m, share := p.mapping(w.share), int64(w.share)
 	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
 		var err error
-		if at, err = unix.Seek(p.Shared.FD, at, unix.SEEK_DATA); err != nil || at >= end {
+		at, err = unix.Seek(p.Shared.FD, at, unix.SEEK_DATA)
+		if err != nil || at >= end {
 			break
 		}
 		pages := p.pages[:min(windowSize, end-at)]
@@ -143,7 +144,11 @@ func (p *Process) closeWindows(at, end uint64) {
 // changes stays open, because the next record of a log probably goes there, too.
 func (p *Process) storeShare(share uint64) {
 	p.windows = slices.DeleteFunc(p.windows, func(w writableWindow) bool {
-		if w.share != share || p.storeWindow(w) && w.end-w.at <= windowSize {
+		if w.share != share {
+			return false
+		}
+		changed := p.storeWindow(w)
+		if changed && w.end-w.at <= windowSize {
 			return false
 		}
 		p.protect(w, readOnly(w.protection))

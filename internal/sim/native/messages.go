@@ -35,7 +35,8 @@ func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
 	}
 	if s.family == unix.AF_NETLINK {
 		return p.answerNetlink(s, m.data.each(p.scratch(m.data.size()), p.Peek))
-	} else if s.family == unix.AF_UNIX {
+	}
+	if s.family == unix.AF_UNIX {
 		return p.sendUnix(s, m, flags)
 	}
 	to := p.readAddr(m.to.at, m.to.size)
@@ -194,7 +195,11 @@ type messageHeader struct{ addr, addrSize, buffers, count, control, controlSize,
 func (p *Process) sendmsg(a Args) int64 {
 	fd, headerAt, flags := a[0], a[1], a[2]
 	s, h := p.socket(fd), Load[messageHeader](p, headerAt)
-	m := outgoingMessage{p.readIovecs(h.buffers, h.count), iovec{h.addr, uint64(uint32(h.addrSize))}, p.readControl(h.control, h.controlSize)}
+	m := outgoingMessage{
+		data:    p.readIovecs(h.buffers, h.count),
+		to:      iovec{h.addr, uint64(uint32(h.addrSize))},
+		control: p.readControl(h.control, h.controlSize),
+	}
 	return p.send(s, m, flags)
 }
 
@@ -212,7 +217,8 @@ func (p *Process) recvmsg(a Args) int64 {
 	if s.family == unix.AF_UNIX {
 		control, complete = p.unixControlMessages(s, got.message, h.controlSize, flags)
 	}
-	if out.controlSize, out.flags = p.writeControl(h.control, h.controlSize, control); !complete {
+	out.controlSize, out.flags = p.writeControl(h.control, h.controlSize, control)
+	if !complete {
 		out.flags |= unix.MSG_CTRUNC
 	}
 	if got.truncated {
@@ -237,7 +243,8 @@ func (p *Process) recvmmsg(a Args) int64 {
 	fd, entries, count, flags := a[0], a[1], uint32(a[2]), a[3]
 	s := p.socket(fd)
 	n := p.eachMessage(s, entries, count, flags, p.recvmsg)
-	if waitsForAll := !s.nonblock && flags&(unix.MSG_DONTWAIT|unix.MSG_WAITFORONE) == 0; waitsForAll && 0 < n && n < int64(count) {
+	waitsForAll := !s.nonblock && flags&(unix.MSG_DONTWAIT|unix.MSG_WAITFORONE) == 0
+	if waitsForAll && 0 < n && n < int64(count) {
 		p.Ignores("a wait for all messages")
 	}
 	return n
@@ -251,11 +258,14 @@ func (p *Process) eachMessage(s socket, at uint64, count uint32, flags uint64, t
 		n := transfer(Args{s.fd, at, flags})
 		if n < 0 && done == 0 {
 			return n
-		} else if n < 0 {
+		}
+		if n < 0 {
 			break
 		}
 		Store(p, at+unix.SizeofMsghdr, uint32(n))
-		at, flags, p.Call.done = at+entrySize, flags|unix.MSG_DONTWAIT, 0
+		at += entrySize
+		flags |= unix.MSG_DONTWAIT
+		p.Call.done = 0
 	}
 	return done
 }

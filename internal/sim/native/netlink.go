@@ -72,7 +72,10 @@ func (p *Process) answerNetlink(s socket, request []byte) int64 {
 	if s.netlinkPort() == 0 {
 		p.bindNetlink(s, unix.RawSockaddrNetlink{})
 	}
-	switch answer, family, isList := (netlinkAnswer{s, h}), body[0], h.Flags&unix.NLM_F_DUMP != 0; {
+	answer := netlinkAnswer{s, h}
+	family := body[0]
+	isList := h.Flags&unix.NLM_F_DUMP != 0
+	switch {
 	case isList && h.Type == unix.RTM_GETLINK:
 		answer.sendList(unix.RTM_NEWLINK, p.linkMessages())
 	case isList && h.Type == unix.RTM_GETADDR:
@@ -101,7 +104,8 @@ func (p *Process) sendLink(answer netlinkAnswer, request []byte) unix.Errno {
 // attribute returns a struct rtattr with its value and its padding.
 func attribute(kind uint16, value []byte) []byte {
 	header := unix.RtAttr{Len: uint16(unix.SizeofRtAttr + len(value)), Type: kind}
-	return slices.Concat(encode(header), value, make([]byte, -len(value)&3))
+	padding := make([]byte, -len(value)&3) // up to a multiple of 4
+	return slices.Concat(encode(header), value, padding)
 }
 
 func (p *Process) linkMessages() (all [][]byte) {

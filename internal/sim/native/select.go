@@ -43,7 +43,8 @@ func (p *Process) selectWithin(a Args, timeout int64, storeRest func(int64)) (re
 		highest = max(highest, fd)
 	}
 	// Like Linux, ignore the bits beyond the descriptor table, whose size is a multiple of 64.
-	count = min(count, highest|63+1)
+	tableSize := (highest | 63) + 1
+	count = min(count, tableSize)
 	var sets [3][]byte
 	var waits []handleWait
 	for i, at := range setsAt {

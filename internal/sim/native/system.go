@@ -99,7 +99,8 @@ func (p *Process) prlimit(a Args) int64 {
 	if wantedAt != 0 {
 		wanted := Load[unix.Rlimit](p, wantedAt)
 		Require(wanted.Cur <= wanted.Max, unix.EINVAL)
-		switch p.Limits[resource] = wanted; resource {
+		p.Limits[resource] = wanted
+		switch resource {
 		case unix.RLIMIT_CPU, unix.RLIMIT_FSIZE, unix.RLIMIT_DATA, unix.RLIMIT_AS: // not enforced, so warn
 			if wanted.Cur < old.Cur {
 				p.Ignores(limitNames.of(uint64(resource)))

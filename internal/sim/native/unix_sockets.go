@@ -110,7 +110,9 @@ func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags u
 	}
 	var fds []int32
 	for _, passed := range m.Passed {
-		if unix.CmsgLen(4*len(fds)+4) > left || Try(func() { p.needDescriptors(1) }) != 0 {
+		const fdSize = 4
+		fits := unix.CmsgLen(fdSize*(len(fds)+1)) <= left
+		if !fits || Try(func() { p.needDescriptors(1) }) != 0 { // or RLIMIT_NOFILE is reached
 			break
 		}
 		f, _ := passed.State.(*openFile)
@@ -121,7 +123,8 @@ func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags u
 		}
 		fds = append(fds, int32(p.addOpen(p.Adopt(f.description), f, openFlags)))
 	}
-	if p.Machine.Drop(m.Passed); len(fds) > 0 { // Drop releases the message's own references
+	p.Machine.Drop(m.Passed) // releases the message's own references
+	if len(fds) > 0 {
 		all = append(all, controlMessage{rights, BytesOfAll(fds)})
 	}
 	return all, len(fds) == len(m.Passed)
