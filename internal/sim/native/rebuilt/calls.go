@@ -54,7 +54,7 @@ type blockedCall struct {
 func (p *instance) call(trap uint64, a args) int64 {
 	h, caller := p.header, p.header.Caller
 	p.current = p.resumeCall(caller, trap)
-	if fd, buf, size := a[0], a[1], a[2]; trap == unix.SYS_WRITE && fd == uint64(unix.Stderr) {
+	if fd, buf, size := a[0], a[1], a[2]; trap == unix.SYS_WRITE && fd == 2 { // standard error
 		p.noteRace(buf, size)
 	}
 	r := p.Attempt(&p.current, a)
