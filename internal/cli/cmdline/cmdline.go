@@ -164,7 +164,13 @@ func IsTerminal(w any) bool {
 // Colored reports whether to use colours. color is auto, always or never; empty means auto, which
 // follows https://no-color.org.
 func Colored(color string, terminal bool) bool {
-	return color == "always" || color != "never" && terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
+	switch color {
+	case "always":
+		return true
+	case "never":
+		return false
+	}
+	return terminal && os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb"
 }
 
 // Exclusive makes cmd fail if more than one of the named flags is set.

@@ -37,7 +37,11 @@ func briefReasons(g *explore.Group) []string {
 		part := partOf(line, faultsListed)
 		seen[part]++
 		// Keep the line if it is among the last, or the first, part.shown lines of its kind.
-		if part.fromEnd && total[part]-seen[part] < part.shown || !part.fromEnd && seen[part] <= part.shown {
+		position := seen[part]
+		if part.fromEnd {
+			position = total[part] - seen[part] + 1
+		}
+		if position <= part.shown {
 			lines = append(lines, line)
 		}
 	}

@@ -60,8 +60,10 @@ func (f *exploreCommand) reproducerHeader(seed uint64, nth int) []string {
 // showFound names a new kind of failure at once, because the search may take long. Its evidence
 // follows in the summary.
 func (f *exploreCommand) showFound(g *explore.Group) {
-	why := failureReasons(g, len(g.Details))
-	f.print(append([]string{fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What)}, indent("    ", why[:min(1, len(why))])...))
+	reasons := failureReasons(g, len(g.Details))
+	firstReason := reasons[:min(1, len(reasons))]
+	headline := fmt.Sprintf("seed %d fails: %s", g.Seeds[0], g.What)
+	f.print(append([]string{headline}, indent("    ", firstReason)...))
 }
 
 // showSearched says that only the shrinking is left.
@@ -102,7 +104,8 @@ func (f *exploreCommand) showFindings(found *explore.Findings, endedEarly bool) 
 		_, _ = fmt.Fprintf(f.std.Out, "warning: %d%% of the seeds were inconclusive; %s\n",
 			100*found.Inconclusive/found.Runs, f.inconclusiveAdvice(found))
 	}
-	if f.explore.For > 0 && found.Complete && f.shard == "" && f.merge == "" && f.pods == 0 { // shards skip some seeds
+	sharded := f.shard != "" || f.merge != "" || f.pods != 0
+	if f.explore.For > 0 && found.Complete && !sharded { // shards skip some seeds
 		_, _ = fmt.Fprintf(f.std.Out, "to search the same seeds again, replace --for with --seeds %d..%d\n",
 			found.First, found.Last)
 	}

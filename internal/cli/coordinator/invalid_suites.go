@@ -56,12 +56,14 @@ func (s *session) runnableSuites(paths []string) ([]*suite.Suite, invalidSuitesE
 		return nil, nil, err
 	}
 	missing, _ := errors.AsType[invalidSuitesError](findPrograms(s.std, s.flags.runner, suites))
-	if invalid = append(invalid, missing...); len(invalid) > 0 && !s.flags.KeepGoing {
+	invalid = append(invalid, missing...)
+	if len(invalid) > 0 && !s.flags.KeepGoing {
 		return nil, invalid, nil
 	}
-	return slices.DeleteFunc(suites, func(testSuite *suite.Suite) bool {
+	lacksProgram := func(testSuite *suite.Suite) bool {
 		return slices.ContainsFunc(missing, func(w invalidSuite) bool { return w.file == testSuite.File })
-	}), invalid, nil
+	}
+	return slices.DeleteFunc(suites, lacksProgram), invalid, nil
 }
 
 // placeholderSuites returns an empty suite for each invalid one, to give it a name in reports.

@@ -92,9 +92,8 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // Otherwise they are peer names or a number of peers, and src is a generated suite in which those
 // peers join the group.
 func labSuite(args []string, profile string) (file string, src []byte, err error) {
-	if i := slices.IndexFunc(args, func(arg string) bool {
-		return slices.Contains(suite.Extensions, filepath.Ext(arg))
-	}); i >= 0 {
+	isSuiteFile := func(arg string) bool { return slices.Contains(suite.Extensions, filepath.Ext(arg)) }
+	if i := slices.IndexFunc(args, isSuiteFile); i >= 0 {
 		if len(args) > 1 {
 			return "", nil, fmt.Errorf("expected either one file or peer names: give only %s", args[i])
 		}
@@ -110,7 +109,8 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 		if n < 1 {
 			return "", nil, fmt.Errorf("a lab needs at least 1 peer, not %d", n)
 		}
-		if names = defaultPeerNames[:min(n, len(defaultPeerNames))]; n > len(defaultPeerNames) {
+		names = defaultPeerNames[:min(n, len(defaultPeerNames))]
+		if n > len(defaultPeerNames) { // number the other peers, as in p[11..50]
 			names = append(slices.Clone(names), fmt.Sprintf("p[%d..%d]", len(defaultPeerNames)+1, n))
 		}
 	}
@@ -128,7 +128,8 @@ func labSuite(args []string, profile string) (file string, src []byte, err error
 // of the run instead. file and src come from labSuite.
 func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src []byte) error {
 	f := s.flags
-	f.Suites.Prompt, f.Suites.Params, f.Suites.Read = true, f.set, func(path string) ([]byte, error) {
+	f.Suites.Prompt, f.Suites.Params = true, f.set
+	f.Suites.Read = func(path string) ([]byte, error) {
 		if src != nil && path == file {
 			return src, nil
 		}
@@ -149,9 +150,9 @@ func (s *session) lab(ctx context.Context, std cmdline.Stdio, file string, src [
 	cfg := s.promptConfig(std)
 	program := newLabProgram(f.Suites.Table)
 	defer program.close()
-	// Show the steps only if the suite is the user's file. Start peers from the latest build of
-	// this program, which can be rebuilt at the prompt.
-	cfg.Echo, cfg.Program, f.Itself = src == nil, program, program.selfCommand
+	cfg.Echo = src == nil // show the steps only if the suite is the user's file
+	// Start peers from the latest build of this program, which can be rebuilt at the prompt.
+	cfg.Program, f.Itself = program, program.selfCommand
 	p := prompt.New(cfg, job)
 	displayed := s.display.begin(s.head(job), testSuite.Name, p.Follow)
 	job.Book = displayed.book

@@ -54,10 +54,14 @@ func (r *runBatch) runAll(ctx context.Context) {
 	var running errgroup.Group
 	running.SetLimit(r.flags.parallel)
 	rounds := r.flags.rounds()
-	for round := 1; ctx.Err() == nil && (rounds == 0 || round <= rounds); round++ {
+	endless := rounds == 0
+	for round := 1; ctx.Err() == nil && (endless || round <= rounds); round++ {
 		for _, testSuite := range r.suites {
 			running.Go(func() error {
-				if _, skip := r.unstartable.Load(testSuite); !skip && ctx.Err() == nil && !r.runSuite(ctx, testSuite, round) {
+				if _, skip := r.unstartable.Load(testSuite); skip || ctx.Err() != nil {
+					return nil
+				}
+				if goOn := r.runSuite(ctx, testSuite, round); !goOn {
 					cancel()
 				}
 				return nil
@@ -111,12 +115,12 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	for _, line := range run.Reproduce {
 		_, _ = fmt.Fprintln(r.std.Out, line)
 	}
+	r.done++
 	if err != nil {
-		r.done, r.failed = r.done+1, append(r.failed, title)
+		r.failed = append(r.failed, title)
 		r.unstartable.Store(testSuite, true)
 		return !f.untilFailure
 	}
-	r.done++
 	if !run.OK() {
 		r.failed = append(r.failed, title)
 		return !f.untilFailure
@@ -176,7 +180,9 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 		err = errors.Join(err, writeEventLogs(job.Logs, run))
 	}
 	// Only a run that has finished and failed gets commands to reproduce it.
-	if interrupted := err != nil && ctx.Err() != nil; run.Over && !interrupted && (err != nil || !run.OK()) {
+	interrupted := err != nil && ctx.Err() != nil
+	finished := run.Over && !interrupted
+	if finished && (err != nil || !run.OK()) {
 		run.Reproduce = r.reproduce(job, run)
 	}
 	displayed.finish(err, run.Reproduce...)

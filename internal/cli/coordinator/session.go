@@ -205,7 +205,9 @@ func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 		free:           memory.Free, say: f.Say, started: s.display.startedFraction,
 	}
 	if rounds := f.rounds(); rounds > 0 {
-		g.concurrentRuns = min(g.concurrentRuns, min(rounds, g.concurrentRuns)*len(suites))
+		// No more runs are active at once than there are in all. Capping rounds prevents an overflow.
+		allRuns := min(rounds, f.parallel) * len(suites)
+		g.concurrentRuns = min(f.parallel, allRuns)
 	}
 	for _, testSuite := range suites {
 		g.add(testSuite, f.runner)
@@ -222,7 +224,8 @@ func (s *session) parse(paths []string) (suites []*suite.Suite, err error) {
 		}
 	}
 	s.fileStamps = map[string]string{}
-	f.Suites.Params, f.Suites.Read = f.set, func(file string) ([]byte, error) {
+	f.Suites.Params = f.set
+	f.Suites.Read = func(file string) ([]byte, error) {
 		if f.source != nil && file == files[0] {
 			return f.source, nil
 		}

@@ -128,8 +128,8 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 			return cmdline.UsageError(fmt.Errorf(text, file, suite.NeedsMachines))
 		}
 		spec.ShutdownTimeout = time.Millisecond // a study ignores the records of interrupted runs
-		g.Points, runners = append(g.Points, study.Point{Values: values, Spec: spec, Peers: testSuite.Peers, Suite: testSuite}),
-			append(runners, run)
+		g.Points = append(g.Points, study.Point{Values: values, Spec: spec, Peers: testSuite.Peers, Suite: testSuite})
+		runners = append(runners, run)
 	}
 	search := g.Search(runners)
 	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
@@ -169,7 +169,8 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 		err = errors.Join(err, sampler.addTo(s), f.write(s))
 	}
 	f.printEngine(s.Settings)
-	f.summary(s, found, err != nil && ctx.Err() == nil)
+	endedWithError := err != nil && ctx.Err() == nil
+	f.summary(s, found, endedWithError)
 	return len(s.Failures) > 0, err
 }
 

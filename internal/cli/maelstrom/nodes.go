@@ -35,7 +35,8 @@ func (n *nodeFlags) names(flags *pflag.FlagSet, say func(string, ...any)) ([]str
 	first := 1 // without --node-count, Maelstrom counts from 1
 	switch {
 	case flags.Changed("node-count"):
-		if first = 0; named {
+		first = 0
+		if named {
 			say("hint: --nodes, --node and --nodes-file have no effect with --node-count")
 		}
 	case named:

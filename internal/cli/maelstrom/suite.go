@@ -31,14 +31,14 @@ func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, er
 	if err != nil {
 		return "", err
 	}
-	line := []string{"workload", t.workload}
+	workloadWords := []string{"workload", t.workload}
 	for _, one := range workload.All() {
 		value := flags.Lookup(one.Name).Value.String()
 		if err := s.Set(one.Name, value); err != nil {
 			return "", fmt.Errorf("--%w", err)
 		}
 		if value != one.Default {
-			line = append(line, one.Name, value)
+			workloadWords = append(workloadWords, one.Name, value)
 		}
 	}
 	if t.bin == "" {
@@ -60,7 +60,10 @@ func (t *testCommand) suiteText(flags *pflag.FlagSet, args []string) (string, er
 	}
 	quoted := func(words ...string) string { return strings.Join(phrase.Each(words, command.Quote), " ") }
 	out := []string{
-		"program " + quoted(append([]string{bin}, args...)...), "peers   " + strings.Join(names, " "), "", quoted(line...) + " &",
+		"program " + quoted(append([]string{bin}, args...)...),
+		"peers   " + strings.Join(names, " "),
+		"",
+		quoted(workloadWords...) + " &",
 	}
 	out = append(out, t.chaosLines(s.Length, len(names))...)
 	return strings.Join(append(out, "wait"), "\n") + "\n", nil

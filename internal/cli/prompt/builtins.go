@@ -54,23 +54,38 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 		// "logs = …" assigns a variable. Otherwise the line calls the builtin if no peer or group
 		// has its name. If one has, the second word must name peers too, as in "logs alice", and
 		// even then a builtin with yieldsToPeer loses to a valid command.
-		_, firstErr := p.suite.Select(first)
-		_, secondErr := p.suite.Select(second)
-		ok = second != "=" && (firstErr != nil || secondErr == nil && (!cmd.yieldsToPeer || !p.suite.Accepts(line)))
+		firstIsPeer, secondIsPeer := p.namesPeers(first), p.namesPeers(second)
+		switch {
+		case second == "=":
+			ok = false
+		case !firstIsPeer:
+			ok = true
+		default:
+			ok = secondIsPeer && (!cmd.yieldsToPeer || !p.suite.Accepts(line))
+		}
 	}
 	return cmd, rest, ok && (rest == "" || cmd.takesArgs)
+}
+
+// namesPeers reports whether a word selects peers, as "alice" and "all" do.
+func (p *Prompt) namesPeers(word string) bool {
+	_, err := p.suite.Select(word)
+	return err == nil
 }
 
 // hint returns advice to print after a line that has passed, or "". The only advice is that a peer
 // must run "init" again after "lab restart" or "lab move".
 func (p *Prompt) hint(line string) string {
 	typed := strings.Fields(command.CutComment(line))
-	if len(typed) < 3 || typed[0] != "lab" || typed[1] != "restart" && typed[1] != "move" || !p.suite.NeedsInit() {
+	restarts := len(typed) >= 3 && typed[0] == "lab" && (typed[1] == "restart" || typed[1] == "move")
+	if !restarts || !p.suite.NeedsInit() {
 		return ""
 	}
-	who, _, _ := strings.Cut(strings.TrimSuffix(strings.Join(typed[2:], " "), " as new"), " to ")
+	// The peers follow the verb, up to an optional "as new" or "to …".
+	who := strings.TrimSuffix(strings.Join(typed[2:], " "), " as new")
+	who, _, _ = strings.Cut(who, " to ")
 	who = strings.ReplaceAll(who, " ", ",")
-	if _, err := p.suite.Select(who); err != nil {
+	if !p.namesPeers(who) {
 		who = "WHO" // the line names no fixed peers; it may say "any"
 	}
 	return fmt.Sprintf("hint: after a restart, run %q to rejoin", who+" init")

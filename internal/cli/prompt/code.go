@@ -17,7 +17,8 @@ import (
 func (p *Prompt) applyCodeMode(text string) string {
 	if p.codeMode != "" && text != "" && text[0] != '#' {
 		line, leave := console.InCodeMode(p.codeMode, text)
-		if text = line; leave {
+		text = line
+		if leave {
 			p.codeMode = ""
 			return ""
 		}
@@ -26,7 +27,8 @@ func (p *Prompt) applyCodeMode(text string) string {
 	// Enter code mode only if the text is a valid line that ends just where its code would begin,
 	// and if that code would take the rest of the line.
 	before, start, found := syntax.CodeAtEnd(text + " ")
-	if !found || start <= len(text) || syntax(before) != command.CodeRest || p.cfg.JSON || !p.suite.Accepts(text) {
+	awaitsCode := found && start > len(text) && syntax(before) == command.CodeRest
+	if !awaitsCode || p.cfg.JSON || !p.suite.Accepts(text) {
 		return text
 	}
 	p.codeMode = text

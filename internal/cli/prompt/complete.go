@@ -34,18 +34,19 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 	}
 	c := p.completer(ctx)
 	// After a builtin, offer only its own arguments, unless a peer has the same name.
-	if _, notPeerErr := p.suite.Select(first); hasSpace && p.builtins[first].takesArgs && notPeerErr != nil {
+	if isPeer := p.namesPeers(first); hasSpace && p.builtins[first].takesArgs && !isPeer {
 		c.forms = nil
 		for _, form := range p.builtins[first].forms {
 			c.forms = append(c.forms, suite.Form{Line: first + " " + form})
 		}
 	}
 	lineStart := strings.LastIndexByte(head, '\n') + 1
-	offers, start = c.complete(head[lineStart:])
-	if head[lineStart:lineStart+start] == "lab heal " {
+	lastLine := head[lineStart:]
+	offers, start = c.complete(lastLine)
+	if lastLine[:start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
 			rule, _ := network.ParseFault(fault) // other faults have no ID
-			if rule.ID != "" && strings.HasPrefix(rule.ID, head[lineStart+start:]) {
+			if rule.ID != "" && strings.HasPrefix(rule.ID, lastLine[start:]) {
 				offers = append(offers, app.Suggestion{Text: rule.ID, Description: fault})
 			}
 		}

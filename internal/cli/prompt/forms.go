@@ -31,8 +31,10 @@ func placeholderForms(placeholder string) (forms []string) {
 		forms = []string{"COMMAND", "metric METRIC", "event KIND"}
 	case "PREDICATE":
 		for _, w := range expect.Words {
-			for _, r := range w.Rows {
-				forms = append(forms, strings.Split(strings.Replace(r[0], "NAME[{TEST,…}]", "METRIC", 1), "`, `")...)
+			for _, row := range w.Rows {
+				// The first column of a row in the manual may list several forms.
+				syntax := strings.Replace(row[0], "NAME[{TEST,…}]", "METRIC", 1)
+				forms = append(forms, strings.Split(syntax, "`, `")...)
 			}
 		}
 	}
@@ -43,11 +45,14 @@ func placeholderForms(placeholder string) (forms []string) {
 // placeholder replaced by its placeholderForms.
 func expandForm(form string) (out []string) {
 	if at := optionalPattern().FindStringSubmatchIndex(form); at != nil {
-		return append(expandForm(form[:at[0]]+form[at[1]:]), expandForm(form[:at[3]]+form[at[4]:at[5]]+form[at[1]:])...)
+		before, after := form[:at[0]], form[at[1]:]
+		space, optional := form[at[2]:at[3]], form[at[4]:at[5]]
+		return append(expandForm(before+after), expandForm(before+space+optional+after)...)
 	}
 	for part := range strings.FieldsSeq(form) {
 		for _, choice := range placeholderForms(part) {
-			out = append(out, expandForm(strings.Replace(form, part, strings.ReplaceAll(choice, `\|`, "|"), 1))...)
+			unescaped := strings.ReplaceAll(choice, `\|`, "|") // the manual's tables escape "|"
+			out = append(out, expandForm(strings.Replace(form, part, unescaped, 1))...)
 		}
 		if out != nil {
 			return out
@@ -65,21 +70,34 @@ var literalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCo
 // COMMAND and LINKS take all remaining words.
 func (c completer) nextPart(form, typed []string) (part string, before int) {
 	for i, part := range form {
-		switch {
-		case part == "COMMAND", part == "LINKS", i == len(typed):
+		if part == "COMMAND" || part == "LINKS" || i == len(typed) {
 			return part, i
-		// The typed word does not fit in five cases: it differs from a literal; it is a keyword or
-		// a count where peers (WHO) belong; a variable is needed; a number is needed; or the line
-		// begins with a peer, and the form does not.
-		case literalPattern().MatchString(part) && !slices.Contains(strings.Split(part, "|"), typed[i]),
-			part == "WHO" && (slices.Contains(c.Keywords, typed[i]) || beginsCount(typed[i])) && !c.declares(typed[i]),
-			part == "$NAME" && typed[i][0] != '$',
-			part == "N" && !isDigit(typed[i][0]) && typed[i][0] != '$',
-			i == 0 && part != "WHO" && c.declares(typed[i]):
+		}
+		if !c.fitsPart(typed[i], part) {
+			return "", 0
+		}
+		// A line that begins with a peer matches only the forms that begin with one.
+		if i == 0 && part != "WHO" && c.declares(typed[i]) {
 			return "", 0
 		}
 	}
 	return "", 0
+}
+
+// fitsPart reports whether a typed word can stand for one part of a form.
+func (c completer) fitsPart(word, part string) bool {
+	switch {
+	case literalPattern().MatchString(part):
+		return slices.Contains(strings.Split(part, "|"), word)
+	case part == "WHO":
+		reserved := slices.Contains(c.Keywords, word) || beginsCount(word)
+		return !reserved || c.declares(word)
+	case part == "$NAME":
+		return word[0] == '$'
+	case part == "N":
+		return isDigit(word[0]) || word[0] == '$'
+	}
+	return true
 }
 
 // declares reports whether the suite has a peer or a group with this name.
@@ -103,15 +121,18 @@ func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 		}
 		// Append each option that was already typed to head, and offer only the unused ones after
 		// it.
-		for i, unused := 0, slices.Clone(f.Options); i <= len(typed); i++ {
-			used, n := f.Options.First(line.After(i))
-			if n == 0 && i < len(typed) {
+		unused := slices.Clone(f.Options)
+		for i := range len(typed) + 1 {
+			used, length := f.Options.First(line.After(i))
+			beginsOption, atEnd := length != 0, i == len(typed)
+			if !beginsOption && !atEnd {
 				continue
 			}
 			for _, o := range unused {
 				out = append(out, suite.Form{Line: head + o.Form, Meaning: strings.ReplaceAll(o.Meaning, "`", "")})
 			}
-			head, unused = head+used.Form+" ", slices.DeleteFunc(unused, func(o words.Option) bool { return o == used })
+			head += used.Form + " "
+			unused = slices.DeleteFunc(unused, func(o words.Option) bool { return o == used })
 		}
 	}
 	return out

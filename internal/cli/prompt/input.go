@@ -53,7 +53,7 @@ func (p *Prompt) readPlainInput(ctx context.Context) error {
 			_, _ = fmt.Fprint(p.cfg.Out, promptText)
 		}
 		var line string
-		var more bool
+		var more bool // false once the input has ended
 		select {
 		case line, more = <-p.cfg.Lines:
 		case <-ctx.Done():
@@ -79,7 +79,8 @@ func (p *Prompt) readPlainInput(ctx context.Context) error {
 			continue
 		}
 		quit := p.Execute(ctx, strings.Join(block, "\n"), nil).Quit
-		if block = nil; !more && p.cfg.ReadError != nil {
+		block = nil
+		if !more && p.cfg.ReadError != nil {
 			return errors.Join(context.Cause(ctx), p.cfg.ReadError())
 		}
 		if quit || !more {

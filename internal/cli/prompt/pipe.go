@@ -29,7 +29,11 @@ func (p *Prompt) cutPipe(text string) (line string, to *pipe) {
 	cmd, _, isBuiltin := p.lookupBuiltin(line)
 	// "save" and the builtins that close the prompt take no pipe. For other lines, the suite
 	// language decides.
-	if isBuiltin && (cmd.run == nil || typed[0].Raw == "save") || !isBuiltin && !p.suite.TakesPipe(line) {
+	takesPipe := cmd.run != nil && typed[0].Raw != "save"
+	if !isBuiltin {
+		takesPipe = p.suite.TakesPipe(line)
+	}
+	if !takesPipe {
 		return text, nil
 	}
 	return line, &pipe{from: line, shell: strings.TrimSpace(text[typed[i].Col:])}

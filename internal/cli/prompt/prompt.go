@@ -161,7 +161,8 @@ func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 		if !p.cfg.Stepping {
 			// At the end of piped input, wait for lines in the background. Otherwise, interrupt
 			// them.
-			p.runner.Close(p.out != nil || p.last != endOfInput)
+			pipedInputEnded := p.out == nil && p.last == endOfInput
+			p.runner.Close(!pipedInputEnded)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
@@ -223,8 +224,8 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 		return o
 	}
 	p.mu.Lock()
-	p.result, p.echo = &lineResult{Line: typed, pipe: shellPipe, hasCode: p.suite.Syntax().HasCode(text)},
-		strings.Contains(text, "\n")
+	p.result = &lineResult{Line: typed, pipe: shellPipe, hasCode: p.suite.Syntax().HasCode(text)}
+	p.echo = strings.Contains(text, "\n") // in a block, show which step each result belongs to
 	p.mu.Unlock()
 	passed, err, output := false, error(nil), ""
 	if isBuiltin {
@@ -256,7 +257,8 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 	if err != nil {
 		p.printError(err)
 	}
-	if p.result.OK = passed; p.cfg.JSON {
+	p.result.OK = passed
+	if p.cfg.JSON {
 		p.writeJSON(p.result)
 	}
 	p.result = nil
@@ -279,7 +281,8 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 			}
 		})
 		defer func() {
-			if stop(); shown {
+			stop()
+			if shown {
 				t.Block([]string{})
 			}
 		}()

@@ -55,7 +55,7 @@ func (p *Prompt) reload(ctx context.Context, who string) (string, error) {
 	}
 	// For "save", close the history of the old build: add what the peers have observed since the
 	// last line, and mark all lines, since they may not work with the new build.
-	p.addToHistory(p.tracker.expectationsSinceMark(p.runner.Record(), "")...)
+	p.addToHistory(p.tracker.expectationsSinceMark(p.runner.Record(), noNextLine)...)
 	for i := range p.history {
 		p.history[i].oldBuild = true
 	}

@@ -185,8 +185,11 @@ func (r *replayRunner) back(string) (string, error) {
 	return "", r.jump(min(r.run.Now, r.run.End))
 }
 
-func (r *replayRunner) next(text string) (string, error) { return r.seek(text, 1) }
-func (r *replayRunner) prev(text string) (string, error) { return r.seek(text, -1) }
+// The directions in which seek can go.
+const forward, backward = 1, -1
+
+func (r *replayRunner) next(text string) (string, error) { return r.seek(text, forward) }
+func (r *replayRunner) prev(text string) (string, error) { return r.seek(text, backward) }
 
 // seek goes to the nearest event in one direction. The text is like an expectation, for example
 // "message from=alice", or "disagreement", or empty for any event.
@@ -207,15 +210,18 @@ func (r *replayRunner) nearest(text string, direction int) (record.Event, error)
 	if err != nil {
 		return record.Event{}, err
 	}
-	if direction < 0 {
+	side := "after"
+	if direction == backward {
+		side = "before"
 		slices.Reverse(found)
 	}
 	for _, e := range found {
-		if t := e.At + eventRecordDelay; (t-r.jumpTarget)*time.Duration(direction) > 0 && t <= r.run.End {
+		t := e.At + eventRecordDelay
+		isInDirection := cmp.Compare(t, r.jumpTarget) == direction
+		if isInDirection && t <= r.run.End {
 			return e, nil
 		}
 	}
-	side := map[int]string{1: "after", -1: "before"}[direction]
 	return record.Event{}, fmt.Errorf("no matching event %s %s", side, Seconds(r.jumpTarget))
 }
 

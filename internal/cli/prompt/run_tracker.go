@@ -83,8 +83,10 @@ func (s *runTracker) addEvent(e record.Event) {
 	}
 	if m := e.GetMessage(); m != nil && !isTraced(e) {
 		what := fmt.Sprintf("event message from=%s text=%s", m.GetFrom(), command.Quote(m.GetText()))
-		if to := s.messages[what]; (to != nil || len(s.messages) < maxMessageExpectations) && !slices.Contains(to, at.peer) {
-			s.messages[what] = append(to, at.peer)
+		receivers := s.messages[what]
+		hasRoom := receivers != nil || len(s.messages) < maxMessageExpectations
+		if hasRoom && !slices.Contains(receivers, at.peer) {
+			s.messages[what] = append(receivers, at.peer)
 		}
 	}
 }
@@ -113,9 +115,13 @@ func (s *runTracker) mark(run *record.Run) {
 	clear(s.messages)
 }
 
+// noNextLine is passed to expectationsSinceMark if no typed line follows the expectations.
+const noNextLine = ""
+
 // expectationsSinceMark returns "expect" lines for the membership changes and messages that peers
 // have seen since mark. A saved suite needs them before its next line, because it does not pause
-// between lines as a person does.
+// between lines as a person does. If next, that line, is itself an expectation, the messages are
+// left out.
 func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines []string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -136,7 +142,8 @@ func (s *runTracker) expectationsSinceMark(run *record.Run, next string) (lines 
 		maps.Copy(same, s.messages)
 	}
 	for _, what := range slices.Sorted(maps.Keys(same)) {
-		lines = append(lines, "expect "+strings.Join(slices.Sorted(slices.Values(same[what])), ",")+" "+what)
+		peers := slices.Sorted(slices.Values(same[what]))
+		lines = append(lines, "expect "+strings.Join(peers, ",")+" "+what)
 	}
 	return lines
 }

@@ -20,17 +20,36 @@ import (
 // vary, so "save" runs the suite several times (the trials), and drops the checks that are not
 // stable.
 
-// save writes the session as a suite that checks the stable answers, and runs it.
+// saveArgs are the arguments of "save FILE [--once] [--from TEXT]".
+type saveArgs struct {
+	file, from    string // as typed, with any quotes
+	once, hasFrom bool
+}
+
+// parseSaveArgs splits the text after "save". --once may appear anywhere. All other text after
+// --from is the value of that flag.
+func parseSaveArgs(typed string) saveArgs {
+	padded := " " + typed + " " // so that a flag at either end is between spaces, too
+	beforeOnce, afterOnce, once := strings.Cut(padded, " --once ")
+	withoutOnce := beforeOnce + " " + afterOnce
+	normalized := strings.Replace(withoutOnce, " --from=", " --from ", 1)
+	file, from, hasFrom := strings.Cut(normalized, " --from ")
+	return saveArgs{file: strings.TrimSpace(file), from: strings.TrimSpace(from), once: once, hasFrom: hasFrom}
+}
+
+// save writes the session as a suite that checks the stable answers, and runs it. The new suite
+// begins with the text of the suite that started the lab, which is called its header.
 func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
-	before, after, once := strings.Cut(" "+typed+" ", " --once ")
-	typed, from, hasFrom := strings.Cut(strings.Replace(before+" "+after, " --from=", " --from ", 1), " --from ")
-	file, err := fileName(strings.TrimSpace(typed))
+	args := parseSaveArgs(typed)
+	file, err := fileName(args.file)
 	if err != nil {
 		return "", err
 	}
-	hasFile := filepath.Ext(p.suite.File) != "" // a generated suite is just called "lab"
-	overwritesOriginal := hasFile && file == p.suite.File
-	if _, err := os.Lstat(file); err == nil && !overwritesOriginal && !slices.Contains(p.saved, file) {
+	// If the user started the lab without a file, its suite is generated, and is just called "lab".
+	generated := filepath.Ext(p.suite.File) == ""
+	overwritesOriginal := !generated && file == p.suite.File
+	mayReplace := overwritesOriginal || slices.Contains(p.saved, file)
+	if _, err := os.Lstat(file); err == nil && !mayReplace {
 		return "", fmt.Errorf("%s already exists; choose another name", file)
 	}
 	d := &suiteDraft{
@@ -41,19 +60,21 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 		d.header = withSetParams(d.header, p.suite.Params)
 	}
 	// Make a generated suite strict, but leave the header of a user's file as it is.
-	if !hasFile && !p.suite.Strict {
+	if generated && !p.suite.Strict {
 		d.header = "strict\n" + d.header
 	}
-	if hasFrom {
-		if d.lines, err = linesFrom(d.lines, strings.TrimSpace(from)); err != nil {
+	if args.hasFrom {
+		if d.lines, err = linesFrom(d.lines, args.from); err != nil {
 			return "", err
 		}
 	}
-	for _, line := range p.tracker.expectationsSinceMark(p.runner.Record(), "") {
+	// End the suite by waiting for what the peers have observed since the last typed line.
+	for _, line := range p.tracker.expectationsSinceMark(p.runner.Record(), noNextLine) {
 		d.lines = append(d.lines, savedLine{typed: line, text: line})
 	}
 	d.dropUnneeded()
-	unchecked, _ := d.render(noAnswers) // the file has this until the trials are over
+	// Save a version that checks no answers first, in case the trials do not finish.
+	unchecked, _ := d.render(noAnswers)
 	if err := p.cfg.WriteFile(file, unchecked); err != nil {
 		return "", err
 	}
@@ -61,7 +82,7 @@ func (p *Prompt) save(ctx context.Context, typed string) (string, error) {
 	if p.job.Suites.Runner == "attach" {
 		return file + " is saved, but was not run, and checks no answers: a run needs peers that you start", nil
 	}
-	output, err := d.finish(ctx, once)
+	output, err := d.finish(ctx, args.once)
 	if errors.Is(err, errInterrupted) {
 		err = cmp.Or(p.cfg.WriteFile(file, unchecked),
 			fmt.Errorf("interrupted: %s is saved, but is untested and checks no answers; save it again", file))
@@ -75,11 +96,13 @@ func withSetParams(text string, params []suite.Param) string {
 	lines := strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n")
 	var included []string
 	for _, p := range params {
-		switch line := "param " + p.Name + " = " + command.Quote(p.Value); {
-		case !p.Set:
-		case p.Line > 0:
+		if !p.Set {
+			continue
+		}
+		line := "param " + p.Name + " = " + command.Quote(p.Value)
+		if p.Line > 0 {
 			lines[p.Line-1] = line
-		default:
+		} else {
 			// The parameter is declared in an included file, so set it at the top.
 			included = append(included, line)
 		}
@@ -108,7 +131,8 @@ func (d *suiteDraft) finish(ctx context.Context, once bool) (summary string, err
 	if !result.passed {
 		return output + "\n" + summary, fmt.Errorf("%s is saved, but does not pass", d.file)
 	}
-	return d.file + " is saved, and passes:\n" + output[strings.LastIndexByte(output, '\n')+1:] + "\n" + summary, nil
+	lastLine := output[strings.LastIndexByte(output, '\n')+1:]
+	return d.file + " is saved, and passes:\n" + lastLine + "\n" + summary, nil
 }
 
 // countChecks describes what the suite checks, such as "3 answers and 1 failure".
@@ -148,27 +172,34 @@ func linesFrom(lines []savedLine, text string) ([]savedLine, error) {
 		return nil, errors.New("missing text after --from; for example: save my.lab --from reload")
 	}
 	for i, l := range slices.Backward(lines) {
-		if !strings.HasPrefix(l.typed, text) && !strings.HasPrefix(l.typed, "lab "+text) {
-			continue
+		if strings.HasPrefix(l.typed, text) || strings.HasPrefix(l.typed, "lab "+text) {
+			skipped, kept := lines[:i], lines[i:]
+			return append(declarationsFor(kept, skipped), kept...), nil
 		}
-		var names []savedLine
-		for _, earlier := range lines[:i] {
-			uses := func(l savedLine) bool {
-				return strings.Contains(strings.ReplaceAll(l.text, "${", "$"), "$"+earlier.variable)
-			}
-			if earlier.declares || earlier.variable != "" && slices.ContainsFunc(lines[i:], uses) {
-				names = append(names, earlier)
-			}
-		}
-		return append(names, lines[i:]...), nil
 	}
 	return nil, fmt.Errorf("no line begins with %q; --from takes the first words of a line that has run", text)
+}
+
+// declarationsFor returns the skipped lines that the kept ones may need: those that declare a name,
+// and those that set a variable that a kept line uses.
+func declarationsFor(kept, skipped []savedLine) (declarations []savedLine) {
+	for _, earlier := range skipped {
+		usesVariable := func(l savedLine) bool {
+			text := strings.ReplaceAll(l.text, "${", "$") // ${x} means the same as $x
+			return strings.Contains(text, "$"+earlier.variable)
+		}
+		if earlier.declares || earlier.variable != "" && slices.ContainsFunc(kept, usesVariable) {
+			declarations = append(declarations, earlier)
+		}
+	}
+	return declarations
 }
 
 // dropUnneeded leaves out commands that the latest build rejects. It also drops the lines that only
 // ask a peer for help or for its status, unless a later line may check the answer.
 func (d *suiteDraft) dropUnneeded() {
-	s, texts := d.prompt.suite, phrase.Each(d.lines, func(l savedLine) string { return l.text })
+	s := d.prompt.suite
+	texts := phrase.Each(d.lines, func(l savedLine) string { return l.text })
 	for i := range d.lines {
 		l := &d.lines[i]
 		if l.command == "" || l.text == "" {
@@ -176,10 +207,12 @@ func (d *suiteDraft) dropUnneeded() {
 		}
 		call, _ := s.Vocabulary().Commands.Parse(l.command)
 		onlyInspects := call != nil && (call.Spec.Name == "help" || call.Spec.Name == "status")
+		dispensable := onlyInspects && l.variable == "" && l.kind == passedLine
+		laterLines := texts[i+1:]
 		if l.oldBuild && !s.Accepts(l.text) {
 			l.omit(fromOldBuild)
-		} else if onlyInspects && l.variable == "" && l.kind == passedLine && !suite.ReadsAnswer(texts[i+1:], l.who) {
-			l.omit("")
+		} else if dispensable && !suite.ReadsAnswer(laterLines, l.who) {
+			l.omit(withoutNote)
 		}
 	}
 }

@@ -56,6 +56,12 @@ var (
 	expectLine  = regexp.MustCompile(`^expect\s+(\S+(?:\s+!\S+)*)\s+(?:within\s+(\S+)\s+)?(.+)$`)
 )
 
+// The submatches of commandLine.
+const commandVariable, commandWho, commandWithin, commandText = 1, 2, 3, 4
+
+// The submatches of expectLine.
+const expectWho, expectTimeout, expectCondition = 1, 2, 3
+
 // addToHistory adds lines that need no check.
 func (p *Prompt) addToHistory(lines ...string) {
 	for _, line := range lines {
@@ -81,9 +87,16 @@ func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	p.history = append(p.history, lines...)
 }
 
+// declaresName reports whether a line declares a group, a rule or a peer, or is "NAME = VALUE".
 func declaresName(text string) bool {
-	w := strings.Fields(command.CutComment(text))
-	return len(w) > 2 && (w[0] == "group" || w[0] == "rule" || w[0] == "lab" && w[1] == "add" || len(w) == 3 && w[1] == "=")
+	words := strings.Fields(command.CutComment(text))
+	if len(words) < 3 {
+		return false
+	}
+	first, second := words[0], words[1]
+	addsPeer := first == "lab" && second == "add"
+	assignsValue := len(words) == 3 && second == "="
+	return first == "group" || first == "rule" || addsPeer || assignsValue
 }
 
 // linesFor returns the suite lines that reproduce the outcome of a typed line. step is its parsed
@@ -92,10 +105,10 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
 		m := commandLine.FindStringSubmatch(step.Text)
-		if m != nil && !step.Background && m[2] != "any" {
-			line.variable, line.who, line.command = m[1], m[2], m[4]
+		if m != nil && !step.Background && m[commandWho] != "any" {
+			line.variable, line.who, line.command = m[commandVariable], m[commandWho], m[commandText]
 			if !passed {
-				return p.failedCommand(line, m[3], seen)
+				return p.failedCommand(line, m[commandWithin], seen)
 			}
 			p.recordAnswers(&line, seen)
 		} else if len(seen.step.Outputs) > 0 && !strings.HasPrefix(step.Text, "!") || step.Background {
@@ -105,7 +118,9 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 		m := expectLine.FindStringSubmatch(step.Text)
 		// A condition that did not become true in time is saved as one that must never be true.
 		if !passed && m != nil && action.When == expect.Within && seen.step.Result == record.CheckViolated {
-			line.kind, line.text = failedLine, "expect "+m[1]+" never "+cmp.Or(m[2], "5s")+" "+m[3]
+			timeout := cmp.Or(m[expectTimeout], "5s")
+			line.kind = failedLine
+			line.text = "expect " + m[expectWho] + " never " + timeout + " " + m[expectCondition]
 			passed = p.suite.Accepts(line.text)
 		}
 	}
@@ -134,7 +149,8 @@ func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (
 			return []savedLine{line}
 		case o.TimedOut:
 			failed = append(failed, o.Peer)
-			limit = "for " + cmp.Or(strings.TrimSpace(strings.TrimPrefix(within, "within")), p.job.StepTimeout.String()) + " "
+			typedTimeout := strings.TrimSpace(strings.TrimPrefix(within, "within"))
+			limit = "for " + cmp.Or(typedTimeout, p.job.StepTimeout.String()) + " "
 		case o.Passed():
 			passed = append(passed, o.Peer)
 		case o.Err != "":
@@ -220,11 +236,16 @@ func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 // checks. In a table of plain words, times of day become wildcards, so that the other columns can
 // still be checked.
 func comparisonWith(answer string) (comparison, compared string) {
-	if !plainWords.MatchString(answer) || !strings.Contains(answer, "\n") || !timeOfDay.MatchString(answer) {
-		return `= "` + command.Quote(" " + answer)[2:], answer // always in quotes, which compare exactly
+	isTable := plainWords.MatchString(answer) && strings.Contains(answer, "\n")
+	if !isTable || !timeOfDay.MatchString(answer) {
+		// Quoted text is compared exactly. A leading space forces the quotes, and is then removed.
+		quoted := `"` + command.Quote(" " + answer)[len(`" `):]
+		return "= " + quoted, answer
 	}
-	pattern := regexp.QuoteMeta(timeOfDay.ReplaceAllString(answer, "@"))
-	pattern = strings.ReplaceAll(strings.Join(strings.Fields(pattern), `\s+`), "@", `\S+`)
+	const timeMark = "@" // plain words never contain it
+	pattern := regexp.QuoteMeta(timeOfDay.ReplaceAllString(answer, timeMark))
+	pattern = strings.Join(strings.Fields(pattern), `\s+`)
+	pattern = strings.ReplaceAll(pattern, timeMark, `\S+`)
 	return `~ /^` + pattern + `\z/`, timeOfDay.ReplaceAllString(answer, "")
 }
 

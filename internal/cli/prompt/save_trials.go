@@ -49,6 +49,13 @@ const (
 	slowNetwork = "lab latency 20ms as trial"
 )
 
+// These are the timeouts of "retry" lines. A repeatTrial uses the shorter one, so that the saved
+// suite has a margin.
+const (
+	trialRetryTimeout = "5s"
+	savedRetryTimeout = "10s"
+)
+
 var errInterrupted = errors.New("interrupted")
 
 // suiteDraft is a suite that is being saved.
@@ -88,13 +95,13 @@ func (d *suiteDraft) render(kind trialKind) ([]byte, map[int]lineOrigin) {
 			add(lineOrigin{line: l}, l.text)
 		case l.retry != retried:
 			add(lineOrigin{line: l}, l.withExpectations()...)
-		case kind == repeatTrial: // the shorter timeout leaves the saved suite a margin
-			add(lineOrigin{line: l}, d.retries(l, "5s")...)
+		case kind == repeatTrial:
+			add(lineOrigin{line: l}, d.retries(l, trialRetryTimeout)...)
 			if len(l.answers) > 0 {
 				add(lineOrigin{line: l, repeat: true}, l.withExpectations()...)
 			}
 		default:
-			add(lineOrigin{line: l}, d.retries(l, "10s")...)
+			add(lineOrigin{line: l}, d.retries(l, savedRetryTimeout)...)
 		}
 	}
 	return suite.Format([]byte(strings.Join(text, "\n") + "\n")), origins
@@ -224,10 +231,16 @@ func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 		l := origin.line
 		// Weaken each failed line of the history at most once. After a retried line has failed, the
 		// failures of later lines may be mere consequences, so skip those that are not retried.
-		if step.Status != record.Failed || step.File != "" || l == nil || l == previous || disturbed && l.retry != retried {
+		isHistoryLine := step.File == "" && l != nil
+		if step.Status != record.Failed || !isHistoryLine || l == previous {
 			continue
 		}
-		previous, disturbed = l, disturbed || l.retry == retried
+		if l.retry == retried {
+			disturbed = true
+		} else if disturbed {
+			continue
+		}
+		previous = l
 		changed = d.weaken(origin, kind) || changed
 	}
 	return changed
@@ -243,7 +256,7 @@ func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 		if l.text = d.prompt.withoutLastStatement(l.text); l.text == "" {
 			l.note = "" // nothing is left, so the line was only a typo
 		}
-	case l.kind == passedLine && l.retry == mayRetry && d.retries(l, "5s") != nil:
+	case l.kind == passedLine && l.retry == mayRetry && d.retries(l, trialRetryTimeout) != nil:
 		l.retry = retried
 	case kind == slowTrial: // the added latency may be to blame, so try again without it
 	// The command answers differently when repeated, so retrying it is not safe.
@@ -266,5 +279,8 @@ func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	return true
 }
 
-// omit leaves the line out of the suite. why is shown to the user, unless it is empty.
+// withoutNote makes omit leave out a line silently.
+const withoutNote = ""
+
+// omit leaves the line out of the suite. why is shown to the user, unless it is withoutNote.
 func (l *savedLine) omit(why string) { *l = savedLine{typed: l.typed, note: why} }

@@ -126,7 +126,9 @@ func (p *Prompt) printStep(s record.Step) {
 		p.print("> " + strings.Repeat("  ", s.Depth) + s.Name())
 	}
 	// While the prompt is not reading lines, passed steps are shown only if echo is set.
-	if s.Status == record.Running || s.Status == record.Skipped || !failed && !p.open && !p.echo {
+	hasResult := s.Status != record.Running && s.Status != record.Skipped
+	shown := failed || p.open || p.echo
+	if !hasResult || !shown {
 		return
 	}
 	p.flushNotices(0) // what happened before the result comes first
