@@ -114,16 +114,20 @@ func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *cha
 	}
 	const inset = 36 // between the frame and the first and last value
 	at, logarithmic := axisPositions(s.Axes[0])
-	c.xs = phrase.Each(at, func(part float64) float64 { return toTenth(frameLeft + inset + part*(frameRight-frameLeft-2*inset)) })
+	const span = frameRight - frameLeft - 2*inset
+	c.xs = phrase.Each(at, func(fraction float64) float64 { return toTenth(frameLeft + inset + fraction*span) })
 	c.Columns = xTicks(s.Axes[0], c.xs)
 	if logarithmic {
 		c.XName += " (log scale)"
 	}
 	c.addRows()
+	// Curves are a little apart, so that their intervals do not hide each other.
+	const maxGap, maxSpread = 5, 24 // between two curves, and for all of them
+	gap := min(maxGap, maxSpread/float64(len(curves)))
+	middle := float64(len(curves)-1) / 2
 	for i, line := range curves {
 		line.Colour, line.Shape = i%colours, shapes[i%len(shapes)]
-		// Curves are a little apart, so that their intervals do not hide each other.
-		c.draw(s, line, (float64(i)-float64(len(curves)-1)/2)*min(5, 24/float64(len(curves))))
+		c.draw(s, line, (float64(i)-middle)*gap)
 	}
 	c.addLegend()
 	return c
@@ -146,8 +150,8 @@ func (c *chart) addRows() {
 			case e.Margin == record.Never:
 				numbers = append(numbers, float64(e.Mean))
 			default:
-				numbers, intervalEnds = append(numbers, float64(e.Mean)),
-					append(intervalEnds, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
+				numbers = append(numbers, float64(e.Mean))
+				intervalEnds = append(intervalEnds, float64(e.Mean-e.Margin), float64(e.Mean+e.Margin))
 			}
 		}
 	}
@@ -216,32 +220,34 @@ func (p *pathBuilder) lineTo(x, y float64, known bool) {
 
 // addLegend places the keys in rows, and sets the height of the chart.
 func (c *chart) addLegend() {
+	const curveSymbol, noSymbol = 30, 0 // the width of the symbol before an entry's text
+	const entryGap = 18
 	x, y := float64(legendLeft), float64(legendTop)
-	place := func(text string, symbol float64) legendEntry {
-		width := symbol + textWidth(text)
+	place := func(text string, symbolWidth float64) legendEntry {
+		width := symbolWidth + textWidth(text)
 		if x > legendLeft && x+width > frameRight {
 			x, y = legendLeft, y+legendRow
 		}
 		k := legendEntry{x, y, text}
-		x += width + 18
+		x += width + entryGap
 		return k
 	}
 	hollow, theory := false, false
 	for _, line := range c.Curves {
-		line.Key = place(line.Key.Text, 30)
+		line.Key = place(line.Key.Text, curveSymbol)
 		hollow = hollow || slices.ContainsFunc(line.Dots, func(d chartDot) bool { return d.Hollow })
 		theory = theory || line.Theory != ""
 	}
 	if theory {
-		c.Keys = append(c.Keys, place("dashed: expected", 0))
+		c.Keys = append(c.Keys, place("dashed: expected", noSymbol))
 	}
 	if c.measure.anyCell(func(c Cell) bool { return c.Overloaded > 0 }) {
-		c.Keys = append(c.Keys, place("hollow markers: some runs were overloaded, aborted or have no value", 0))
+		c.Keys = append(c.Keys, place("hollow markers: some runs were overloaded, aborted or have no value", noSymbol))
 	} else if hollow {
-		c.Keys = append(c.Keys, place("hollow markers: some runs aborted or have no value", 0))
+		c.Keys = append(c.Keys, place("hollow markers: some runs aborted or have no value", noSymbol))
 	}
 	if c.cut {
-		c.Keys = append(c.Keys, place("bars are clipped to the plot", 0))
+		c.Keys = append(c.Keys, place("bars are clipped to the plot", noSymbol))
 	}
 	c.Height = int(y) + legendRow
 }

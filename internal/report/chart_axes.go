@@ -44,7 +44,8 @@ func axisPositions(a Axis) (at []float64, logarithmic bool) {
 	logs := phrase.Each(numbers, math.Log)
 	if numbers[0] == 0 { // 0 has no logarithm, so put it one average step before the next value
 		last := len(logs) - 1
-		logs[0] = logs[1] - max((logs[last]-logs[1])/float64(max(last-1, 1)), 1)
+		averageStep := (logs[last] - logs[1]) / float64(max(last-1, 1))
+		logs[0] = logs[1] - max(averageStep, 1)
 	}
 	if at, distance := normalized(logs); distance > 1.2*closest {
 		return at, true
@@ -86,10 +87,11 @@ type yScale struct{ low, high, step float64 }
 // 100% instead. ends are the bounds of the confidence intervals. The axis grows to cover them, but
 // by at most half of its range on each side, so that the curves stay readable.
 func newScale(unit record.Unit, numbers, ends []float64) yScale {
-	numbers = append(slices.Clone(numbers), 0)
+	anchor := 0.0
 	if unit == record.Share {
-		numbers[len(numbers)-1] = 1
+		anchor = 1
 	}
+	numbers = append(slices.Clone(numbers), anchor)
 	low, high := slices.Min(numbers), slices.Max(numbers)
 	least, most := low-(high-low)/2, high+(high-low)/2
 	if low >= 0 {
@@ -99,7 +101,8 @@ func newScale(unit record.Unit, numbers, ends []float64) yScale {
 		most = high
 	}
 	for _, end := range ends {
-		low, high = max(min(low, end), least), min(max(high, end), most)
+		low = max(min(low, end), least)
+		high = min(max(high, end), most)
 	}
 	switch {
 	case low < high: // the usual case; the others widen an empty range
@@ -110,10 +113,13 @@ func newScale(unit record.Unit, numbers, ends []float64) yScale {
 	}
 	const steps, rounding = 5, 1e-9
 	step := roundStep((high - low) / steps)
+	// Long durations get steps of whole minutes.
 	if minute := float64(time.Minute); unit == record.Nanoseconds && step > minute/2 {
 		step = minute * max(roundStep((high-low)/steps/minute), 1)
 	}
-	return yScale{math.Floor(low/step+rounding) * step, math.Ceil(high/step-rounding) * step, step}
+	// Extend the axis to whole steps, but not for a mere rounding error.
+	firstStep, lastStep := math.Floor(low/step+rounding), math.Ceil(high/step-rounding)
+	return yScale{low: firstStep * step, high: lastStep * step, step: step}
 }
 
 // ticks returns the numbers at the steps.
@@ -129,7 +135,9 @@ func (s yScale) ticks() (numbers []float64) {
 // clips reports whether the end of an interval is cut off by the axis. An axis that ends at 0, or
 // at 100% for a fraction, does not count as cutting it off.
 func (s yScale) clips(unit record.Unit, end float64) bool {
-	return end < s.low && s.low != 0 || end > s.high && unit != record.Share
+	below := end < s.low && s.low != 0
+	above := end > s.high && unit != record.Share
+	return below || above
 }
 
 // roundStep returns the smallest number that is at least n and is 1, 2 or 5 times a power of ten.

@@ -37,7 +37,7 @@ type testSuite struct {
 func newTestSuite(r *record.Run) testSuite {
 	type pair struct{ group, name string }
 	seen := map[pair]bool{}
-	return testSuite{r, cmp.Or(r.Suite, r.File), phrase.Each(testCasesOf(r, r.Results()), func(s record.Step) record.Step {
+	cases := phrase.Each(testCasesOf(r, r.Results()), func(s record.Step) record.Step {
 		name := s.Text
 		for n := 2; seen[pair{s.Section, s.Text}]; n++ {
 			s.Text = fmt.Sprintf("%s (%d)", name, n)
@@ -47,7 +47,8 @@ func newTestSuite(r *record.Run) testSuite {
 			s.Details = slices.Concat(s.Details, record.WarningLines(r.Unsupported()))
 		}
 		return s
-	})}
+	})
+	return testSuite{Run: r, Title: cmp.Or(r.Suite, r.File), Cases: cases}
 }
 
 // Number returns the number of cases with this verdict.

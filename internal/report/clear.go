@@ -27,6 +27,7 @@ const (
 	ownSearch     = `^\{\s*"format": \d+,\s*"verdict": ` // of "peerlab explore"
 	ownPage       = `^<!doctype html>(?s:.*) – peerlab</title>`
 	ownChart      = `^<svg [^>]* class="study">`
+	anyContent    = ``
 	runDirPattern = `-\d+$` // the name of the directory of one run among several
 )
 
@@ -129,7 +130,8 @@ func ClearLogs(dir string) error {
 	_, err := clearPeers(dir)
 	for _, sub := range runDirs(dir) {
 		found, subErr := clearPeers(sub)
-		if err = errors.Join(err, subErr); found {
+		err = errors.Join(err, subErr)
+		if found {
 			_ = os.Remove(sub) // unless it has other files
 		}
 	}
@@ -141,13 +143,16 @@ func clearPeers(dir string) (found bool, err error) {
 	entries, _ := os.ReadDir(dir) // there are none after an error
 	for _, e := range entries {
 		name, ok := strings.CutSuffix(e.Name(), PeerEvents)
+		// The file is ours if it is empty, or begins with an event of this peer.
 		own := `^$|^\{"atNs":.*"node":"` + regexp.QuoteMeta(strings.ToValidUTF8(name, "")) + `"`
 		if events := filepath.Join(dir, e.Name()); ok && fileStartsWith(events, own) {
-			found, err = true, errors.Join(err, removeIfMatches(filepath.Join(dir, name+".log"), ""), os.Remove(events))
+			found = true
+			log := filepath.Join(dir, name+".log")
+			err = errors.Join(err, removeIfMatches(log, anyContent), os.Remove(events))
 		}
 	}
 	if found {
-		err = errors.Join(err, removeIfMatches(filepath.Join(dir, record.OutputLog+".log"), ""))
+		err = errors.Join(err, removeIfMatches(filepath.Join(dir, record.OutputLog+".log"), anyContent))
 	}
 	return found, err
 }

@@ -108,7 +108,11 @@ func (c *eventEncoder) take() eventBlock {
 
 // follow adds an event of a run in progress. If the page is full, it only counts the event.
 func (c *eventEncoder) follow(e record.Event) {
-	if c.events >= PageEvents || c.events >= maxLiveTraffic && priorityOf(e) >= priorityTraffic {
+	limit := PageEvents
+	if priorityOf(e) >= priorityTraffic {
+		limit = maxLiveTraffic
+	}
+	if c.events >= limit {
 		c.omitted++
 		return
 	}
@@ -166,18 +170,20 @@ func (c *eventEncoder) kindColumns(e record.Event) (about, extra int) {
 	if m := cmp.Or(e.GetJoined(), e.GetSuspected(), e.GetRecovered(), e.GetLeft(), e.GetLost(), e.GetUpdated()); m != nil {
 		return c.intern(m.GetPeer()), c.intern(m.GetId())
 	}
+	const faultEnded, faultActive = 0, 1
+	const maxHop = 1000
 	switch {
 	case e.GetSent() != nil:
 		return c.messageIndex(e), 0
 	case e.GetMessage() != nil:
-		return c.messageIndex(e), int(min(e.GetMessage().GetHop(), 1000))
+		return c.messageIndex(e), int(min(e.GetMessage().GetHop(), maxHop))
 	case e.GetDropped() != nil:
 		m := e.GetDropped()
 		return c.messageIndex(e), c.linkIndex(m.GetFrom(), m.GetTo(), "dropped", cmp.Or(m.GetFault(), m.GetReason()))
 	case e.GetFault().GetActive():
-		return c.intern(e.GetFault().GetRule()), 1
+		return c.intern(e.GetFault().GetRule()), faultActive
 	case e.GetFault() != nil:
-		return c.intern(e.GetFault().GetRule()), 0
+		return c.intern(e.GetFault().GetRule()), faultEnded
 	case e.GetNetTrace() != nil:
 		return c.netTrace(e.GetNetTrace()), int(e.GetNetTrace().GetCount())
 	case e.GetShown() != nil:
@@ -232,13 +238,15 @@ func (c *eventEncoder) messageIndex(e record.Event) int {
 	i := c.rows
 	c.rows++
 	c.messages[key] = i
-	slash := strings.LastIndexByte(m.GetId(), '/') + 1
+	// Many IDs share their part up to the last slash, so that part goes into the table of texts.
+	afterSlash := strings.LastIndexByte(m.GetId(), '/') + 1
+	idPrefix, idRest := m.GetId()[:afterSlash], m.GetId()[afterSlash:]
 	limit := trafficTextBudget
 	if c.evidence.has(e) {
 		limit = textBudget
 	}
 	row := []any{
-		c.intern(m.GetId()[:slash]), shortText(m.GetId()[slash:]), c.intern(m.GetFrom()), c.internWithin(m.GetText(), limit),
+		c.intern(idPrefix), shortText(idRest), c.intern(m.GetFrom()), c.internWithin(m.GetText(), limit),
 		c.intern(m.GetApp()), c.intern(m.GetVia()), m.GetSize(),
 	}
 	for _, r := range receivers {

@@ -57,19 +57,21 @@ func faultsOf(r *record.Run, focus time.Duration) (faults []pageFault, omitted i
 	distance := func(e record.Episode) time.Duration { return max(0, e.From-focus, focus-e.To) }
 	// A fault that affects several peers takes a span for each, so fewer of those fit.
 	multiPeer := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) <= 1 })
-	kept := downsample(multiPeer, min(maxPageFaults/2, max(2, maxPageSpans/max(1, len(r.Peers)))), distance)
+	fitSpans := max(2, maxPageSpans/max(1, len(r.Peers))) // downsample needs a limit of at least 2
+	kept := downsample(multiPeer, min(maxPageFaults/2, fitSpans), distance)
 	singlePeer := slices.DeleteFunc(slices.Clone(all), func(e record.Episode) bool { return len(e.At) > 1 })
 	kept = append(kept, downsample(singlePeer, maxPageFaults, distance)...)
 	slices.SortStableFunc(kept, func(a, b record.Episode) int { return cmp.Compare(a.From, b.From) })
 	names := func(side []string) []string { return phrase.Each(side, shortText) }
-	return phrase.Each(kept, func(e record.Episode) pageFault {
+	faults = phrase.Each(kept, func(e record.Episode) pageFault {
 		return pageFault{
 			Text: shortText(e.Text), Kind: shortText(e.Kind), Sides: phrase.Each(e.Sides, names), OneWay: e.OneWay,
 			Except:    phrase.Each(e.Network.Except, func(pair [2]string) []string { return names(pair[:]) }),
 			faultSpan: spanOf("", e.From, e.To, e.Over),
 			At:        phrase.Each(e.At, func(f record.Fault) faultSpan { return spanOf(f.Peer, f.From, f.To, f.Over) }),
 		}
-	}), len(all) - len(kept)
+	})
+	return faults, len(all) - len(kept)
 }
 
 // liveFaults tracks the faults of a run in progress, for its live page.

@@ -67,8 +67,11 @@ func EntryOf(r *record.Run, name, link string) Entry {
 	if e.Peers > 0 {
 		e.Checks = e.Counts.String()
 	}
-	if n := len(r.Steps); n > 0 && r.Steps[n-1].Text == SearchStep && len(r.Steps[n-1].Details) > 0 && e.Peers == 0 {
-		e.Search = tableText(r.Steps[n-1].Details[0])
+	if e.Peers == 0 && len(r.Steps) > 0 {
+		last := r.Steps[len(r.Steps)-1]
+		if last.Text == SearchStep && len(last.Details) > 0 {
+			e.Search = tableText(last.Details[0])
+		}
 	}
 	if failures := testCasesOf(r, r.Failures()); len(failures) > 0 {
 		e.First = tableText(failures[0].Summary())
@@ -91,8 +94,10 @@ type Index struct {
 // Add adds a run, and sets its number.
 func (x *Index) Add(e Entry) {
 	e.Number = len(x.Rows) + x.Left + 1
-	if x.Rows = append(x.Rows, e); len(x.Rows) > maxIndexRows {
-		gone := max(slices.IndexFunc(x.Rows, func(o Entry) bool { return o.Status == record.Passed }), 0)
+	x.Rows = append(x.Rows, e)
+	if len(x.Rows) > maxIndexRows {
+		oldestPassed := slices.IndexFunc(x.Rows, func(o Entry) bool { return o.Status == record.Passed })
+		gone := max(oldestPassed, 0) // if none has passed, the oldest run goes
 		x.Rows = slices.Delete(x.Rows, gone, gone+1)
 		x.Left++
 	}

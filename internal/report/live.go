@@ -95,7 +95,8 @@ func (p *LivePage) Finish(run *record.Run, err error) {
 	if err != nil && run.OK() {
 		result.Problems = append(slices.Clip(run.Problems), record.Problem{Text: err.Error()})
 	}
-	p.run, p.log, p.done, p.now = &result, []eventBlock{encodeRun(&result)}, true, ""
+	p.run, p.log = &result, []eventBlock{encodeRun(&result)}
+	p.done, p.now = true, ""
 	p.states, p.events = liveStates{}, nil
 	result.Events = nil // p.log has them in less memory
 	p.enqueue("done", struct{}{})

@@ -69,7 +69,9 @@ func encodeLogs(lines map[string][]record.Event, focus time.Duration) []peerLog 
 		l := peerLog{Peer: shortText(peer), Before: from, After: len(peerLines) - to}
 		for _, e := range peerLines[from:to] {
 			level, text := lineTexts(e)
-			l.Time, l.Level, l.Text = append(l.Time, max(e.At, 0).Microseconds()), append(l.Level, level), append(l.Text, text)
+			l.Time = append(l.Time, max(e.At, 0).Microseconds())
+			l.Level = append(l.Level, level)
+			l.Text = append(l.Text, text)
 		}
 		logs = append(logs, l)
 	}
@@ -82,8 +84,10 @@ func linesAround(lines []record.Event, focus time.Duration, room int) (from, to,
 	from, _ = slices.BinarySearchFunc(lines, focus, func(e record.Event, t time.Duration) int { return cmp.Compare(e.At, t) })
 	to = from
 	for to-from < len(lines) {
+		// Grow the range by the neighbouring line that is nearer to the focus.
+		hasEarlier, hasLater := from > 0, to < len(lines)
 		next := to
-		if to == len(lines) || from > 0 && focus-lines[from-1].At <= lines[to].At-focus {
+		if !hasLater || hasEarlier && focus-lines[from-1].At <= lines[to].At-focus {
 			next = from - 1
 		}
 		grown := size + lineSize(lines[next])

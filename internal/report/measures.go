@@ -94,17 +94,21 @@ func groupsOf(r *record.Run) []measureGroup {
 	indexes, hasParts := map[string]int{}, map[string]bool{}
 	groupOf := func(name string) *measureGroup {
 		if _, ok := indexes[name]; !ok {
-			indexes[name], groups = len(groups), append(groups, measureGroup{Name: shortText(name)})
+			indexes[name] = len(groups)
+			groups = append(groups, measureGroup{Name: shortText(name)})
 		}
 		return &groups[indexes[name]]
 	}
 	graphs := graphFiles(r.Graphs)
 	series := map[string][]graphFile{}
 	for _, g := range graphs {
-		series[g.Name], hasParts[g.Name] = append(series[g.Name], g), true
+		series[g.Name] = append(series[g.Name], g)
+		hasParts[g.Name] = true
 	}
 	for _, m := range r.Measures {
-		hasParts[m.Name] = hasParts[m.Name] || m.Window > 0
+		if isSpread := m.Window > 0; isSpread {
+			hasParts[m.Name] = true
+		}
 	}
 	for _, m := range r.Measures {
 		if m.Role == record.Detail {

@@ -24,6 +24,7 @@ const (
 	maxValueRunes      = 2000      // of one field
 	maxFields          = 40        // an object with more fields is shown in one piece
 	maxChangesPerField = 4         // changes within one field
+	maxOldValueBytes   = 60        // of pageChange.Was
 )
 
 // pageSubject has the readings of one command or metric, for the scripts.
@@ -88,16 +89,18 @@ func readingOf(r record.Reading, differences []record.Difference) pageReading {
 	}
 	listed := map[string]int{} // by field
 	for _, d := range differences {
-		field := ""
+		field := "" // the top-level field that has changed, such as "log" for the path "log[3].term"
 		if len(out.Fields) > 1 {
-			field, _, _ = strings.Cut(strings.ReplaceAll(d.Field, "[", "."), ".")
+			dottedPath := strings.ReplaceAll(d.Field, "[", ".")
+			field, _, _ = strings.Cut(dottedPath, ".")
 		}
-		if listed[field]++; listed[field] > maxChangesPerField || len(listed) > 2*maxFields {
+		listed[field]++
+		if listed[field] > maxChangesPerField || len(listed) > 2*maxFields {
 			out.More++
 			continue
 		}
 		c := pageChange{Path: shortText(d.Field), Text: shortText(record.Difference{From: d.From, To: d.To}.String())}
-		if len(d.From) <= 60 {
+		if len(d.From) <= maxOldValueBytes {
 			c.Was = shortText(d.From)
 		}
 		out.Changes = append(out.Changes, c)
@@ -164,14 +167,15 @@ func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, omitt
 	for _, c := range all {
 		s, key := &subjects[c.subject], series{c.subject, c.Peer}
 		if c.kept != nil {
-			s.Readings, inGap[key] = append(s.Readings, *c.kept), false
+			s.Readings = append(s.Readings, *c.kept)
+			inGap[key] = false
 			continue
 		}
+		omitted++
 		// Mark where changes are omitted, because otherwise the old value would seem to hold.
-		if omitted++; !c.minor && !inGap[key] {
-			s.Readings, inGap[key] = append(s.Readings, pageReading{
-				Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true,
-			}), true
+		if !c.minor && !inGap[key] {
+			s.Readings = append(s.Readings, pageReading{Peer: shortText(c.Peer), At: c.At.Microseconds(), Gap: true})
+			inGap[key] = true
 		}
 	}
 	return subjects, omitted
@@ -194,13 +198,16 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{}
 	for i, t := range slices.Backward(states.Transitions) {
 		t.Differences = states.Notable(t)
-		c := &readingCandidate{Transition: t, subject: subject, minor: t.Value != "" && !t.Fresh && len(t.Differences) == 0}
+		minor := t.Value != "" && !t.Fresh && len(t.Differences) == 0
 		until := next[t.Peer]
-		if next[t.Peer] = t.At; !c.minor {
-			until, nextMajor[t.Peer] = nextMajor[t.Peer], t.At
+		next[t.Peer] = t.At
+		if !minor {
+			until = nextMajor[t.Peer]
+			nextMajor[t.Peer] = t.At
 		}
-		c.distance = max(0, t.At-focus, focus-cmp.Or(until, focus))
-		out[i] = c
+		until = cmp.Or(until, focus) // a peer's last reading stays current
+		distance := max(0, t.At-focus, focus-until)
+		out[i] = &readingCandidate{Transition: t, subject: subject, minor: minor, distance: distance}
 	}
 	return out
 }
@@ -209,20 +216,23 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 // the focus, then the changes near it, and last the readings in which only clocks and counters
 // differ.
 func selectReadings(all []*readingCandidate) {
+	const keptFirst, keptLast = 0, 1
 	class := func(c *readingCandidate) int {
 		if c.minor && c.distance > 0 {
-			return 1
+			return keptLast
 		}
-		return 0
+		return keptFirst
+	}
+	byImportance := func(a, b *readingCandidate) int {
+		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(a.distance, b.distance))
 	}
 	room := stateBudget
-	for _, c := range slices.SortedStableFunc(slices.Values(all), func(a, b *readingCandidate) int {
-		return cmp.Or(cmp.Compare(class(a), class(b)), cmp.Compare(a.distance, b.distance))
-	}) {
-		one := readingOf(c.Reading, c.Differences)
-		if room -= one.size(); room < 0 {
+	for _, c := range slices.SortedStableFunc(slices.Values(all), byImportance) {
+		reading := readingOf(c.Reading, c.Differences)
+		room -= reading.size()
+		if room < 0 {
 			return
 		}
-		c.kept = &one
+		c.kept = &reading
 	}
 }

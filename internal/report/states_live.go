@@ -49,24 +49,32 @@ type stateUpdate struct {
 func (l *liveStates) follow(r record.Reading) {
 	s := l.subject(r.Subject)
 	s.detectVolatileFields(r)
-	r.Value, l.changed = record.Readable(r.Value), true
-	old, t := s.values[r.Peer], record.Transition{Reading: r}
-	if old != "" && r.Value != "" {
+	l.changed = true
+	r.Value = record.Readable(r.Value)
+	old := s.values[r.Peer]
+	hasBothValues := old != "" && r.Value != ""
+	t := record.Transition{Reading: r}
+	if hasBothValues {
 		t.Differences = record.Differences(old, r.Value)
 	}
-	notable, room := s.states.Notable(t), stateBudget
-	minor := old != "" && r.Value != "" && !s.silent[r.Peer] && len(notable) == 0
+	notable := s.states.Notable(t)
+	minor := hasBothValues && !s.silent[r.Peer] && len(notable) == 0
+	room := stateBudget
 	if minor {
 		room /= 2
 	}
-	s.values[r.Peer], s.silent[r.Peer] = cmp.Or(r.Value, old), r.Value == ""
-	one := readingOf(r, notable)
+	s.values[r.Peer] = cmp.Or(r.Value, old)
+	s.silent[r.Peer] = r.Value == ""
+	reading := readingOf(r, notable)
 	if l.bytes < room {
-		l.bytes, s.unsent = l.bytes+one.size(), append(s.unsent, one)
+		l.bytes += reading.size()
+		s.unsent = append(s.unsent, reading)
 		return
 	}
-	if l.omitted++; !minor && !s.full[r.Peer] {
-		s.full[r.Peer], s.unsent = true, append(s.unsent, pageReading{Peer: one.Peer, At: one.At, Gap: true})
+	l.omitted++
+	if !minor && !s.full[r.Peer] {
+		s.full[r.Peer] = true
+		s.unsent = append(s.unsent, pageReading{Peer: reading.Peer, At: reading.At, Gap: true})
 	}
 }
 
@@ -87,7 +95,8 @@ func (s *liveSubject) detectVolatileFields(r record.Reading) {
 	}
 	s.sample.Readings = append(s.sample.Readings, r)
 	if n := len(s.sample.Readings); n > s.analyzedSize*5/4 {
-		s.analyzedSize, s.states.Restless = n, volatileFieldsOf(s.sample.States(s.name, math.MaxInt64))
+		s.analyzedSize = n
+		s.states.Restless = volatileFieldsOf(s.sample.States(s.name, math.MaxInt64))
 	}
 }
 

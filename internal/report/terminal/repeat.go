@@ -102,8 +102,7 @@ func (s *Screen) showRound(round string) {
 	// Keep the lines of other rounds, because a step in the background can still make those fail.
 	var others []record.Change
 	for _, c := range f.lines {
-		if lineRound := stepOf(c).Round + " "; strings.HasPrefix(round+" ", lineRound) ||
-			strings.HasPrefix(lineRound, round+" ") {
+		if lineRound := stepOf(c).Round; encloses(lineRound, round) || encloses(round, lineRound) {
 			s.show(c)
 		} else {
 			others = append(others, c)
@@ -111,3 +110,6 @@ func (s *Screen) showRound(round string) {
 	}
 	f.heads, f.lines = nil, others
 }
+
+// encloses reports whether the round inner is the round outer, or belongs to a loop inside it.
+func encloses(outer, inner string) bool { return strings.HasPrefix(inner+" ", outer+" ") }

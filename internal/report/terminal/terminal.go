@@ -92,8 +92,10 @@ func (s *Screen) show(c record.Change) {
 
 const indent = "              "
 
-// statusLabels has the text and the colour for each result of a step.
-var statusLabels = map[record.Status][2]string{
+// statusLabel is how the result of a step is shown.
+type statusLabel struct{ text, color string }
+
+var statusLabels = map[record.Status]statusLabel{
 	record.Passed: {"ok", green}, record.Failed: {"FAIL", red}, record.Skipped: {"skip", yellow},
 }
 
@@ -102,12 +104,15 @@ var statusLabels = map[record.Status][2]string{
 func (s *Screen) printStep(step record.Step, took string) {
 	label := statusLabels[step.Status]
 	nesting := strings.Repeat("  ", step.Depth)
-	s.line("%s %7s %s  %s%s", s.paint(label[1], fmt.Sprintf("%-4s", label[0])), took, stepPosition(step), nesting, s.text(step))
+	result := s.paint(label.color, fmt.Sprintf("%-4s", label.text))
+	s.line("%s %7s %s  %s%s", result, took, stepPosition(step), nesting, s.text(step))
 	if step.Err != "" {
-		s.line("%s%s%s", indent, nesting, s.paint(label[1], phrase.Clean(step.Err)))
+		s.line("%s%s%s", indent, nesting, s.paint(label.color, phrase.Clean(step.Err)))
 	}
 	for _, l := range step.Explained() {
-		if !slices.Contains(record.WarningLines(step.Warnings), l) || s.isNewWarning(l) || step.Status == record.Failed {
+		isWarning := slices.Contains(record.WarningLines(step.Warnings), l)
+		repeatedWarning := isWarning && !s.isNewWarning(l)
+		if !repeatedWarning || step.Status == record.Failed {
 			s.line("%s%s%s", indent, nesting, phrase.Clean(l))
 		}
 	}
