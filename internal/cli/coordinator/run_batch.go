@@ -144,11 +144,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	var p *prompt.Prompt
 	if r.flags.interactive.flag() != "" {
 		p = r.newJobPrompt(job)
-		followers = append(followers, func(c record.Change) {
-			if c.Event != nil { // screen prints all other changes
-				p.Follow(c)
-			}
-		})
+		followers = append(followers, onlyEvents(p.Follow)) // screen prints all other changes
 	}
 	displayed := r.display.begin(head, title, followers...)
 	job.Book = displayed.book
@@ -181,8 +177,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	}
 	// Only a run that has finished and failed gets commands to reproduce it.
 	interrupted := err != nil && ctx.Err() != nil
-	finished := run.Over && !interrupted
-	if finished && (err != nil || !run.OK()) {
+	if run.Over && !interrupted && (err != nil || !run.OK()) {
 		run.Reproduce = r.reproduce(job, run)
 	}
 	displayed.finish(err, run.Reproduce...)
@@ -190,6 +185,15 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 		return nil, err
 	}
 	return run, err
+}
+
+// onlyEvents returns a function that passes to follow only the changes that are events.
+func onlyEvents(follow func(record.Change)) func(record.Change) {
+	return func(c record.Change) {
+		if c.Event != nil {
+			follow(c)
+		}
+	}
 }
 
 // reproduce returns the lines with the commands that repeat and debug the run of a job.

@@ -205,7 +205,7 @@ func (s *session) newMemoryGuard(suites []*suite.Suite) memoryGuard {
 		free:           memory.Free, say: f.Say, started: s.display.startedFraction,
 	}
 	if rounds := f.rounds(); rounds > 0 {
-		// No more runs are active at once than there are in all. Capping rounds prevents an overflow.
+		// No more runs are active at once than there are in all.
 		allRuns := min(rounds, f.parallel) * len(suites)
 		g.concurrentRuns = min(f.parallel, allRuns)
 	}
