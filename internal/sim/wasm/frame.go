@@ -17,14 +17,16 @@ func (f *funcRewriter) rebaseFrame(base int) bool {
 	if !first.run(f.segments[0].code) {
 		return false
 	}
-	size := -first.end()
+	size := -first.end() // the stack grows downwards
+	// Between segments, the stack pointer must be at the bottom of the frame.
+	unbalanced := func(sp int) bool { return sp != returnAddress }
 	all, highest := slices.Clone(f.segments), 0
 	for s := range all {
 		r := frameRebaser{Module: f.Module, base: base, sp: returnAddress}
 		if s == 0 {
 			r.sp += size
 		}
-		if size < 0 || !r.run(all[s].code) || slices.ContainsFunc(r.exits, func(sp int) bool { return sp != returnAddress }) {
+		if size < 0 || !r.run(all[s].code) || slices.ContainsFunc(r.exits, unbalanced) {
 			return false
 		}
 		all[s].code, highest = r.out, max(highest, r.highest)
@@ -143,17 +145,21 @@ func variableOffset(code []instruction) (offset, n int) {
 }
 
 // move rewrites a change of the stack pointer by a constant, if code begins with one. It returns the
-// number of instructions that it has used.
+// number of instructions that it has used, or 0 if code begins with something else.
 func (r *frameRebaser) move(code []instruction) int {
-	if len(code) < 5 || !code[0].is(opGet, localSP) || code[1].op != opConst ||
-		!code[3].is(opTee, localSP) || !code[4].is(opGlobalSet, globalSP) {
+	const length = 5
+	if len(code) < length {
 		return 0
 	}
-	switch code[2].op {
+	get, amount, arithmetic, setLocal, setGlobal := code[0], code[1], code[2], code[3], code[4]
+	if !get.is(opGet, localSP) || amount.op != opConst || !setLocal.is(opTee, localSP) || !setGlobal.is(opGlobalSet, globalSP) {
+		return 0
+	}
+	switch arithmetic.op {
 	case opAdd:
-		r.sp += code[1].arg
+		r.sp += amount.arg
 	case opSub:
-		r.sp -= code[1].arg
+		r.sp -= amount.arg
 	default:
 		return 0
 	}
@@ -164,7 +170,7 @@ func (r *frameRebaser) move(code []instruction) int {
 	r.w.op(opGlobalSet, globalSP)
 	r.out = append(r.out, r.written(opRaw))
 	r.moved = len(r.out)
-	return 5
+	return length
 }
 
 // step rewrites an instruction. It returns the number of instructions that it has used, or 0 if the
@@ -174,28 +180,33 @@ func (r *frameRebaser) step(i instruction, next []instruction) int {
 	if takes > len(r.operands) {
 		return 0
 	}
-	used, taken, result := 1, r.operands[len(r.operands)-takes:], operand{}
+	used, result := 1, operand{}
+	taken := r.operands[len(r.operands)-takes:]
 	r.operands = r.operands[:len(r.operands)-takes]
 	switch {
 	case i.is(opGet, localSP):
 		offset, n := variableOffset(next)
 		r.writeAddress(r.sp + offset)
-		i, result, used = r.written(opRaw), operand{true, len(r.out), r.sp + offset}, used+n
+		i = r.written(opRaw)
+		result = operand{pointer: true, at: len(r.out), sp: r.sp + offset}
+		used += n
+	// This is a load or store in the frame. Its address becomes base, and its offset grows instead.
 	case i.op >= opLoad && i.op <= opLastStore && taken[0].pointer && taken[0].sp >= 0:
 		r.w.with(opGet, r.base)
 		r.out[taken[0].at] = r.written(opBase)
 		offset := i.arg + taken[0].sp
-		r.w.op(i.raw[:2]...)
+		r.w.op(i.raw[:2]...) // the opcode and the alignment
 		r.w.number(offset)
 		i, r.highest = r.written(opRaw), max(r.highest, offset)
 	case i.op == opCall || i.op == opCallIndirect:
-		if len(next) < 2 || !next[0].is(opGlobalGet, globalSP) || !next[1].is(opSet, localSP) {
+		reloadsSP := len(next) >= 2 && next[0].is(opGlobalGet, globalSP) && next[1].is(opSet, localSP)
+		if !reloadsSP {
 			return 0
 		}
 		if i.op == opCallIndirect || r.types[i.arg] == ordinary { // the callee removes its return address
 			r.sp += returnAddress
 		}
-		used += 2
+		used += 2 // drop the reload
 	case i.is(opSet, localSP), i.is(opTee, localSP), i.is(opGlobalSet, globalSP), !r.follow(i):
 		return 0
 	}

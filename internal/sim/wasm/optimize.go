@@ -13,10 +13,10 @@ type segment struct {
 	pc      int  // the lowest value of localPC that leads here
 	resumed bool // whether a goroutine may resume here
 
-	from  int // the first segment that leads here, or -1 if it is resumed
-	last  int // the last segment of the loop that begins here, or -1
-	label int // the depth of the open block that ends before this segment, or 0
-	loop  int // the depth of the loop that begins here, or 0 until it is written
+	enteredFrom int // the first segment that leads here, or fromResume
+	loopEnd     int // the last segment of the loop that begins here, or noLoop
+	blockDepth  int // the depth of the open block that ends before this segment, or notOpen
+	loopDepth   int // the depth of the loop that begins here, or notOpen until it is written
 }
 
 // funcRewriter has the state of optimize for one function.
@@ -63,8 +63,8 @@ func (m *Module) optimize(body []byte) []byte {
 		f.op(opGlobalGet, globalSP, opSet, localSP)
 	}
 	f.findLoops()
-	f.open(opBlock)
-	f.open(opBlock)
+	f.open(opBlock) // at unwindDepth
+	f.open(opBlock) // at panicDepth
 	f.writeRegion(0, len(f.segments)-1)
 	f.op(opUnreachable)
 	f.close()
@@ -88,22 +88,30 @@ func (f *funcRewriter) variable(t byte) int {
 type dispatch struct {
 	table []int // the segment for each value of localPC
 	// The depths with which a branch in the last segment reaches the loop for jumps, and the block for
-	// unwinding. A depth is -1 if the function has no such block.
+	// unwinding. A depth is noBlock if the function has no such block.
 	loop, unwind int
 }
 
+const noBlock = -1
+
 // readDispatch returns the code after the dispatch, or nil if the function begins in another way.
+// A dispatch loads the stack pointer, opens up to two outer blocks and then one for each segment,
+// and branches on localPC with a table.
 func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 	if len(code) < 2 || !code[0].is(opGlobalGet, globalSP) || !code[1].is(opSet, localSP) {
 		return d, nil
 	}
 	code = code[2:]
 	blocks := slices.IndexFunc(code, func(i instruction) bool { return !i.is(opBlock, void) && !i.is(opLoop, void) })
-	if blocks < 0 || len(code) < blocks+3 ||
-		!code[blocks].is(opGet, localPC) || code[blocks+1].op != opBrTable || code[blocks+2].op != opEnd {
+	const branchLength = 3 // instructions
+	if blocks < 0 || len(code) < blocks+branchLength {
 		return d, nil
 	}
-	r := reader{rest: code[blocks+1].raw[1:]}
+	getPC, branch, end := code[blocks], code[blocks+1], code[blocks+2]
+	if !getPC.is(opGet, localPC) || branch.op != opBrTable || end.op != opEnd {
+		return d, nil
+	}
+	r := reader{rest: branch.raw[1:]} // the table follows the opcode
 	segments := 0
 	for range r.count() + 1 {
 		s := r.number()
@@ -112,7 +120,7 @@ func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 		}
 		d.table, segments = append(d.table, s), s+1
 	}
-	d.loop, d.unwind = -1, -1
+	d.loop, d.unwind = noBlock, noBlock
 	switch outer := code[:max(0, blocks-segments)]; {
 	case segments < 2 || blocks < segments:
 		return d, nil
@@ -126,7 +134,7 @@ func readDispatch(code []instruction) (d dispatch, rest []instruction) {
 	default:
 		return d, nil
 	}
-	return d, code[blocks+3:]
+	return d, code[blocks+branchLength:]
 }
 
 // split finds the segments. It returns false if the function has an unusual form.
@@ -149,10 +157,16 @@ func (f *funcRewriter) split(code []instruction) bool {
 		s.resumed = slices.ContainsFunc(s.code, func(i instruction) bool { return i.is(opCall, f.deferReturn) })
 		if n > 0 {
 			before := f.segments[n-1].code
-			s.resumed = s.resumed || len(before) > 0 && before[len(before)-1].op == opUnwindIf
+			followsCall := len(before) > 0 && before[len(before)-1].op == opUnwindIf
+			s.resumed = s.resumed || followsCall
 		}
 	}
 	return true
+}
+
+// setsPC reports whether two consecutive instructions set localPC to a constant.
+func setsPC(value, set instruction) bool {
+	return value.op == opConst && value.arg >= 0 && set.is(opSet, localPC)
 }
 
 // cut splits code after its first segment. It replaces the branches that leave this segment with opJump,
@@ -160,15 +174,17 @@ func (f *funcRewriter) split(code []instruction) bool {
 func (d dispatch) cut(code []instruction, following int) (out, rest []instruction, ok bool) {
 	out, depth := code[:0], 0
 	for n, i := range code {
-		at := len(out)
+		beforeLast, last := len(out)-2, len(out)-1 // indexes in out
 		// For a branch that leaves the segment, outer says which block around all segments it
 		// targets.
 		switch outer := i.arg - depth - following; {
 		case i.op == opEnd && depth == 0:
 			return out, code[n+1:], true
 		// An "if" that has only a jump becomes a conditional jump.
-		case i.op == opEnd && at > 1 && out[at-2].is(opIf, void) && out[at-1].op == opJump:
-			out, i, depth = out[:at-2], instruction{op: opJumpIf, arg: out[at-1].arg}, depth-1
+		case i.op == opEnd && beforeLast >= 0 && out[beforeLast].is(opIf, void) && out[last].op == opJump:
+			i = instruction{op: opJumpIf, arg: out[last].arg}
+			out = out[:beforeLast]
+			depth--
 		case i.op == opEnd:
 			depth--
 		case i.op >= opBlock && i.op <= opIf:
@@ -179,9 +195,10 @@ func (d dispatch) cut(code []instruction, following int) (out, rest []instructio
 		case outer < 0:
 			return nil, nil, false
 		// Setting localPC to a constant and branching to the outer loop is a jump.
-		case i.op == opBr && outer == d.loop && at > 1 &&
-			out[at-2].op == opConst && out[at-2].arg >= 0 && out[at-1].is(opSet, localPC):
-			out, i = out[:at-2], instruction{op: opJump, arg: d.table[min(out[at-2].arg, len(d.table)-1)]}
+		case i.op == opBr && outer == d.loop && beforeLast >= 0 && setsPC(out[beforeLast], out[last]):
+			pc := min(out[beforeLast].arg, len(d.table)-1) // the last entry is the table's default
+			i = instruction{op: opJump, arg: d.table[pc]}
+			out = out[:beforeLast]
 		case i.op == opBrIf && outer == d.unwind:
 			i = instruction{op: opUnwindIf}
 		default:

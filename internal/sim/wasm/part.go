@@ -26,15 +26,16 @@ func (m *Module) Part(n int) (name string, module []byte, err error) {
 // the memory, and runs the code in start.
 func (m *Module) part(functions []int, start, pool []byte) []byte {
 	var types, declared, elements, code, names writer
+	completesCore := start != nil
 	count := len(functions)
 	elements.number(count)
 	names.number(count)
-	if start != nil {
+	if completesCore {
 		count++
 	}
 	declared.number(count)
 	code.number(count)
-	needed := []int{ordinary}
+	needed := []int{ordinary} // the signatures that the part uses
 	for i, n := range functions {
 		declared.op(ordinary)
 		code.sized(m.withIndirectCalls(m.optimize(m.bodies[n]), &needed))
@@ -48,7 +49,7 @@ func (m *Module) part(functions []int, start, pool []byte) []byte {
 		types.op(m.signatures[t].raw...)
 	}
 	types.op(0x60, 0, 0) // of start: no parameters, no results
-	if start != nil {
+	if completesCore {
 		declared.number(len(needed))
 		code.sized(start)
 	}
@@ -57,15 +58,15 @@ func (m *Module) part(functions []int, start, pool []byte) []byte {
 	w.section(typeSection, types)
 	w.section(importSection, partImports())
 	w.section(functionSection, declared)
-	if start != nil {
-		var last writer
-		last.number(len(functions))
-		w.section(startSection, last)
+	if completesCore {
+		var startIndex writer
+		startIndex.number(len(functions))
+		w.section(startSection, startIndex)
 	}
 	w.section(elementSection, elements)
 	w.section(codeSection, code)
-	if start != nil {
-		data := writer{1}
+	if completesCore {
+		data := writer{1} // one segment
 		data.segment(poolBegin)
 		data.sized(pool)
 		w.section(dataSection, data)

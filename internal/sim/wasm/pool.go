@@ -42,10 +42,12 @@ func returnsTo(n int, i instruction) bool {
 // function. A mistake only costs time, because each version fills the pool with its own values.
 // A constant after opExtend stays in the code: it is an offset, and optimize needs its value.
 func (m *Module) mayMove(n int, before byte, i instruction) bool {
-	constant := i.op == opConst64 && before != opExtend || i.op == opConst && m.names[n] == goabi.Start
-	isData, isEntry := i.arg < entry(0), i.arg < 1<<32 && i.arg&resumePointMask == 0
+	wideConstant := i.op == opConst64 && before != opExtend
+	constantInStart := i.op == opConst && m.names[n] == goabi.Start
+	isData := i.arg < entry(0)
+	isEntry := i.arg < 1<<32 && i.arg&resumePointMask == 0
 	lowest := min(1<<16, goabi.UnusedPerFunction*len(m.bodies)) // a small program has its first data below 64 KiB
-	return constant && i.arg >= lowest && (isData || isEntry)
+	return (wideConstant || constantInStart) && i.arg >= lowest && (isData || isEntry)
 }
 
 // funcFingerprint describes a function without its addresses, so that it can be recognized in
@@ -56,9 +58,9 @@ type funcFingerprint struct {
 	calls     []int // the functions that it calls directly
 }
 
-// fingerprint describes function n without its addresses. place maps each function to its number in
-// the core, or to -1.
-func (m *Module) fingerprint(n int, place []int) (o funcFingerprint) {
+// fingerprint describes function n without its addresses. coreIndex maps each function to its
+// number in the core, or to notInCore.
+func (m *Module) fingerprint(n int, coreIndex []int) (o funcFingerprint) {
 	r := &reader{rest: m.bodies[n]}
 	r.locals()
 	w := append(make(writer, 0, len(m.bodies[n])), r.since(m.bodies[n])...)
@@ -78,8 +80,8 @@ func (m *Module) fingerprint(n int, place []int) (o funcFingerprint) {
 			}
 			w.op(opBase)
 			w.with(i.op, slices.Index(o.addresses, i.arg))
-		case i.op == opCall && callee >= 0 && callee < len(place):
-			w.with(opRaw, place[callee]+1)
+		case i.op == opCall && callee >= 0 && callee < len(coreIndex):
+			w.with(opRaw, coreIndex[callee]+1) // notInCore becomes 0
 			o.calls = append(o.calls, callee)
 		default:
 			w.op(r.since(from)...)
@@ -103,30 +105,31 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 	zero := m.signatures[m.types[len(m.imports)+n]].params + variables
 	self := zero + 1
 	var w writer
-	read := func(i int) {
+	readSlot := func(i int) {
 		w.with(opGet, zero)
 		w.op(opLoadHalf64, 2)
 		w.number(pool + slot*i)
 	}
 	w.number(groups + 2)
 	w.op(locals...)
-	w.op(1, i32, 1, i64)
+	w.op(1, i32, 1, i64) // declares zero and self
 	if len(addresses) > 0 || slices.ContainsFunc(code, func(i instruction) bool { return returnsTo(n, i) }) {
-		read(len(addresses)) // the last slot, so wazero checks no bounds for the others
+		readSlot(len(addresses)) // the last slot, so wazero checks no bounds for the others
 		w.with(opSet, self)
 	}
 	for k, i := range code {
+		before := code[max(k-1, 0)].op
 		switch {
 		case returnsTo(n, i):
 			w.with(opGet, self)
 			w.signed(opConst64, i.arg&resumePointMask)
 			w.op(opAdd64)
-		case m.mayMove(n, code[max(k-1, 0)].op, i):
+		case m.mayMove(n, before, i):
 			at := slices.Index(addresses, i.arg)
 			if at < 0 {
 				return nil
 			}
-			read(at)
+			readSlot(at)
 			if i.op == opConst {
 				w.op(opWrap)
 			}
@@ -146,8 +149,11 @@ func (m *Module) pooled(n int, addresses []int, pool int) []byte {
 // function, through the import with the index load, and then calls it. The slot at pool has the
 // address of that function.
 func pooledStub(load, pool int) []byte {
-	const index = 1 // the variable with its place in the table
-	w := writer{1, 1, i32, opGet, localPC, opConst, 0, opLoadShort, 1}
+	const index = 1        // the variable with its place in the table
+	w := writer{1, 1, i32} // declares that variable
+	w.op(opGet, localPC)   // the argument of the final call
+	// The upper half of the function's address is its place in the table.
+	w.op(opConst, 0, opLoadShort, 1)
 	w.number(pool + goabi.PlaceBits/8)
 	w.op(opTee, index)
 	w.constant(goabi.FirstEntry)
