@@ -60,11 +60,11 @@ func (p *instance) Run() error {
 	for _, k := range slices.Sorted(maps.Keys(p.Env)) {
 		c = c.WithEnv(k, p.Env[k])
 	}
-	first := p.program.image
+	initial := p.program.image
 	if p.from != nil {
-		first = p.from.memory
+		initial = p.from.memory
 	}
-	memory, err := first.reserve()
+	memory, err := initial.reserve()
 	if err != nil {
 		p.Abort(err)
 		return err
@@ -73,7 +73,9 @@ func (p *instance) Run() error {
 	p.parts = map[int]api.Module{}
 	defer p.unload()
 	allocate := experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return limitedMemory{memory, p} })
-	ctx := p.withUsageRecording(experimental.WithMemoryAllocator(context.WithValue(p.Context(), instanceKey{}, p), allocate))
+	ctx := context.WithValue(p.Context(), instanceKey{}, p)
+	ctx = experimental.WithMemoryAllocator(ctx, allocate)
+	ctx = p.withUsageRecording(ctx)
 	code := p.program.compiled()
 	module, err := p.program.runtime.InstantiateModule(ctx, code.module, c)
 	if err != nil {
@@ -140,27 +142,33 @@ func (p *instance) pollOneoff(arg []uint64) uint64 {
 // returns false if the process was killed.
 func (p *instance) wait() bool {
 	const subSize, eventSize = 48, 32
-	const clock = 0
+	const clock, fdRead = 0, 1 // types of subscriptions
+	// These are offsets in a subscription, and in an event. Both begin with the user data.
+	const subTypeAt, subFDAt, subTimeoutAt = 8, 16, 24
+	const userDataSize, eventTypeAt = 8, 10
 	in, out, count, foundAt := p.poll[0], p.poll[1], p.poll[2], p.poll[3]
 	found := 0
 	report := func(sub []byte) {
 		e := p.bytes(out+uint64(found)*eventSize, eventSize)
 		clear(e)
-		copy(e[:8], sub[:8]) // the user data
-		e[10] = sub[8]       // the type
+		copy(e[:userDataSize], sub[:userDataSize])
+		e[eventTypeAt] = sub[subTypeAt]
 		found++
 	}
 	scan := func() {
 		subs := p.bytes(in, count*subSize)
 		for ; len(subs) > 0; subs = subs[subSize:] {
-			if subs[8] == clock {
+			var ready bool
+			if subType := subs[subTypeAt]; subType == clock {
 				if p.until < 0 {
-					p.until = p.TimerEnd(int64(binary.LittleEndian.Uint64(subs[24:])))
+					p.until = p.TimerEnd(int64(binary.LittleEndian.Uint64(subs[subTimeoutAt:])))
 				}
-				if p.Now() >= p.until {
-					report(subs)
-				}
-			} else if p.Ready(int32(binary.LittleEndian.Uint32(subs[16:])), subs[8] == 1) {
+				ready = p.Now() >= p.until
+			} else {
+				fd := int32(binary.LittleEndian.Uint32(subs[subFDAt:]))
+				ready = p.Ready(fd, subType == fdRead)
+			}
+			if ready {
 				report(subs)
 			}
 		}

@@ -34,8 +34,8 @@ func (p *instance) Stack() (stack string) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() { _ = recover() }()
 	const (
-		attempts  = 100  // the stack may change while it is read
-		frameMost = 4096 // bytes in which to look for the first return address
+		attempts = 100  // the stack may change while it is read
+		maxFrame = 4096 // bytes in which to look for the first return address
 	)
 	all, _ := module.Memory().Read(0, module.Memory().Size())
 	mem, table := memoryView(all), functionsAt(all, findFunctions(all))
@@ -44,7 +44,7 @@ func (p *instance) Stack() (stack string) {
 		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
 		end := mem.u64(g + goabi.StackEnd)
 		// The latest call of the running function has left its return address below the stack pointer.
-		for at := sp - goabi.ReturnAddress; at < min(end, sp+frameMost); at += 8 {
+		for at := sp - goabi.ReturnAddress; at < min(end, sp+maxFrame); at += 8 {
 			calls, ok := table.unwind(mem, at, end)
 			if ok && len(calls) == 0 { // the goroutine is still in its first function
 				return table.describePC(mem.u64(g + goabi.SavedPC))
@@ -85,31 +85,43 @@ func findFunctions(mem memoryView) int { return bytes.Index(mem, []byte(goabi.Ta
 func functionsAt(mem memoryView, at int) funcTable {
 	header := mem[at:]
 	part := func(i int) memoryView { return header[header.u64(goabi.TableParts+8*i):] }
-	return funcTable{header.u64(goabi.TableCount), part(0), part(1), part(2), part(3), part(4)}
+	return funcTable{
+		count: header.u64(goabi.TableCount),
+		names: part(0), units: part(1), files: part(2), values: part(3), list: part(4),
+	}
 }
 
 // find returns the runtime._func for an address, or nil.
 func (t funcTable) find(pc int) memoryView {
-	i, ok := sort.Find(t.count, func(i int) int { return pc>>goabi.PlaceBits - t.list.u32(8*i) })
+	// An entry of the list has two numbers of 4 bytes: a function, and the offset of its _func.
+	const entrySize, offsetAt = 8, 4
+	function := pc >> goabi.PlaceBits
+	i, ok := sort.Find(t.count, func(i int) int { return function - t.list.u32(entrySize*i) })
 	if !ok {
 		return nil
 	}
-	return t.list[t.list.u32(8*i+4):]
+	offset := t.list.u32(entrySize*i + offsetAt)
+	return t.list[offset:]
 }
 
 // value looks an address up in a table of its function, as runtime.pcvalue does. It returns -1 if the
 // address is not in the table.
 func (t funcTable) value(pc, field int) int {
 	offset := t.find(pc).u32(field)
+	if offset == 0 { // the function has no such table
+		return -1
+	}
+	// Each step has a change of the value, and the number of resume points that have the new value.
 	steps, value := t.values[offset:], -1
-	for end := 0; offset != 0; {
+	for end := 0; ; {
 		change := steps.number()
 		if change == 0 && end > 0 {
 			break
 		}
 		// The change is zigzag-encoded.
 		value += change>>1 ^ -(change & 1)
-		if end += steps.number(); pc&resumePointMask < end {
+		end += steps.number()
+		if pc&resumePointMask < end {
 			return value
 		}
 	}
@@ -123,7 +135,10 @@ func (t funcTable) describePC(pc int) string {
 
 // line returns the file and line of an address, such as "net/dial.go:12".
 func (t funcTable) line(pc int) string {
-	file := t.files.text(t.units.u32(4 * (t.find(pc).u32(goabi.FuncUnit) + t.value(pc, goabi.FuncFile))))
+	// A function numbers its files within its compilation unit. t.units has the offsets of their names.
+	unitStart, fileInUnit := t.find(pc).u32(goabi.FuncUnit), t.value(pc, goabi.FuncFile)
+	nameAt := t.units.u32(4 * (unitStart + fileInUnit))
+	file := t.files.text(nameAt)
 	return fmt.Sprintf("%s:%d", file, t.value(pc, goabi.FuncLine))
 }
 

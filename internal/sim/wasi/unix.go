@@ -118,13 +118,16 @@ func (p *instance) munmap(arg []uint64) uint64 {
 // refreshMappings copies the changes of files to their mappings. It fails if a file has outgrown its memory.
 func (p *instance) refreshMappings() error {
 	for _, m := range p.Mappings() {
-		if size := m.File.Stat().Size; size-m.Offset > m.Size && p.requestedSizes[m.At] > m.Size {
+		size := m.File.Stat().Size
+		outgrown := size-m.Offset > m.Size
+		if outgrown && p.requestedSizes[m.At] > m.Size {
 			return fmt.Errorf("a mapped file has grown to %d MiB, for which the simulation has no room; "+
 				"let the program map less at a time, or use --fast on Linux", size>>20)
 		}
 		m.Show(func(at int64, block string) {
 			page := p.bytes(m.At+uint64(at), uint64(min(machine.PageSize, m.Size-at)))
-			clear(page[copy(page, block):])
+			n := copy(page, block)
+			clear(page[n:])
 		})
 	}
 	return nil
@@ -133,8 +136,11 @@ func (p *instance) refreshMappings() error {
 // Flush does nothing, because a guest cannot map a file for writing.
 func (*instance) Flush() {}
 
-// rotateSignal converts the number of a signal: with 1 from wasip1 to Linux, and with -1 back. wasip1 lacks
-// the signal 16 of Linux, so the next 15 have lower numbers.
+// These are the directions of rotateSignal.
+const toLinux, toWASI = 1, -1
+
+// rotateSignal converts the number of a signal between wasip1 and Linux. wasip1 lacks the signal 16
+// of Linux, so the next 15 have lower numbers.
 func rotateSignal(s, by int32) int32 {
 	if s < 16 || s >= 32 {
 		return s
@@ -144,18 +150,18 @@ func rotateSignal(s, by int32) int32 {
 
 func (p *instance) pid([]uint64) uint64 { return uint64(p.PID()) }
 func (p *instance) nextSignal([]uint64) uint64 {
-	return uint64(rotateSignal(p.NextSignal().Number, -1))
+	return uint64(rotateSignal(p.NextSignal().Number, toWASI))
 }
 
 func (p *instance) wantSignal(arg []uint64) uint64 {
 	signal, how := int32(arg[0]), int32(arg[1])
-	p.WantSignal(rotateSignal(signal, 1), how)
+	p.WantSignal(rotateSignal(signal, toLinux), how)
 	return 0
 }
 
 // kill returns an exit code if the signal ends the sender. The guest then exits with it.
 func (p *instance) kill(arg []uint64) uint64 {
-	pid, signal := int32(arg[0]), rotateSignal(int32(arg[1]), 1)
+	pid, signal := int32(arg[0]), rotateSignal(int32(arg[1]), toLinux)
 	fatal, errno := p.SendSignal(pid, signal)
 	if fatal {
 		return uint64(machine.KilledBy(signal))
