@@ -87,7 +87,8 @@ func (s *Socket) releasePort() {
 func (s *Socket) portConflicts(owner *Socket) bool {
 	both := func(o option) bool { return s.has(o) && owner.has(o) }
 	overlap := s.covers(owner.local.Addr()) || owner.covers(s.local.Addr())
-	return overlap && !both(reusePort) && (owner.listens || !both(reuseAddress))
+	mayShare := both(reusePort) || both(reuseAddress) && !owner.listens
+	return overlap && !mayShare
 }
 
 // covers reports whether a socket gets what is sent to an address of its machine.
@@ -102,27 +103,33 @@ func (s *Socket) covers(ip netip.Addr) bool {
 	}
 }
 
-// matchScore returns how well a socket matches a packet or a new connection for its port. It is 3
-// for a socket that is connected to the sender, 2 for one that is bound to the exact destination, 1
-// for one that is bound to a wildcard, and 0 for no match.
+// These are the results of matchScore, from the worst to the best.
+const (
+	noMatch        = iota
+	wildcardMatch  // the socket is bound to a wildcard address
+	addressMatch   // it is bound to the exact destination
+	connectedMatch // it is connected to the sender
+)
+
+// matchScore returns how well a socket matches a packet or a new connection for its port.
 func (s *Socket) matchScore(from, to netip.AddrPort) int {
 	switch {
 	case !s.covers(to.Addr()) || s.protocol != UDP && !s.listens:
-		return 0
+		return noMatch
 	case s.remote == from:
-		return 3
+		return connectedMatch
 	case s.remote.IsValid():
-		return 0
+		return noMatch
 	case s.local.Addr() == to.Addr():
-		return 2
+		return addressMatch
 	}
-	return 1
+	return wildcardMatch
 }
 
 // find returns the socket of a machine that gets a packet or a new connection, or nil. If sockets
 // share a port, each sender always reaches the same one.
 func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
-	best, bestScore := make([]*Socket, 0, 4), 1
+	best, bestScore := make([]*Socket, 0, 4), wildcardMatch
 	for _, s := range m.ports[portKey{p, to.Port()}] {
 		if score := s.matchScore(from, to); score > bestScore {
 			best, bestScore = append(best[:0], s), score
@@ -133,7 +140,9 @@ func (m *Machine) find(p Protocol, from, to netip.AddrPort) *Socket {
 	if len(best) == 0 {
 		return nil
 	}
-	return best[(int(from.Port())+int(from.Addr().As16()[15]))%len(best)]
+	lastByte := from.Addr().As16()[15]
+	senderHash := int(from.Port()) + int(lastByte)
+	return best[senderHash%len(best)]
 }
 
 // route returns the source and the destination of what a socket sends to a target. source is the
@@ -146,12 +155,13 @@ func (s *Socket) route(source netip.Addr, target netip.AddrPort) (from, to netip
 	case netip.IPv6Unspecified():
 		ip = netip.IPv6Loopback()
 	}
+	remoteIPv6 := ip.Is6() && !ip.IsLoopback()
+	ipv4FromIPv6 := ip.Is4() && source.Is6() && !s.covers(ip) // the socket has only IPv6
+	isBroadcast := isGroupAddr(ip) && !ip.IsMulticast()
 	switch {
-	// There is no route for IPv6 beyond loopback, for IPv4 from a socket that has only IPv6, or for
-	// TCP to a broadcast or multicast address.
-	case ip.Is6() && !ip.IsLoopback(), ip.Is4() && source.Is6() && !s.covers(ip), isGroupAddr(ip) && s.protocol == TCP:
+	case remoteIPv6, ipv4FromIPv6, isGroupAddr(ip) && s.protocol == TCP:
 		errno = ENETUNREACH
-	case isGroupAddr(ip) && !ip.IsMulticast() && s.protocol == UDP && !s.has(mayBroadcast):
+	case isBroadcast && s.protocol == UDP && !s.has(mayBroadcast):
 		errno = EACCES
 	case source.IsLoopback() && m.reachableAt(ip) != m && !isGroupAddr(ip):
 		errno = EINVAL

@@ -25,7 +25,10 @@ func (p *Process) Pace() uint64 {
 	if p.Controls {
 		return 0
 	}
-	return max(1, rand.NewPCG(p.world.seed^uint64(p.began/randomPeriod)<<32, p.Machine.number^uint64(p.slot)<<48).Uint64())
+	// The pace depends on the seed, on roughly when the process began, and on which process it is.
+	when := p.world.seed ^ uint64(p.began/randomPeriod)<<32
+	who := p.Machine.number ^ uint64(p.slot)<<48
+	return max(1, rand.NewPCG(when, who).Uint64())
 }
 
 // CallTime returns the nanoseconds that a system call takes. Output to the terminal should take none.
@@ -52,5 +55,7 @@ func (p *Process) TimerEnd(timeout int64) int64 {
 		return end
 	}
 	phase := int64(pace >> 32)
-	return end + int64(timerSlack) - 1 - (end+phase)%int64(timerSlack)
+	intoStep := (end + phase) % int64(timerSlack)
+	stepStart := end - intoStep
+	return stepStart + int64(timerSlack) - 1
 }

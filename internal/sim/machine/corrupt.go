@@ -33,13 +33,14 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 	}
 	r := rand.New(rand.NewPCG(key, 0))
 	d := &Damage{File: path, Offset: n.synced.randomOffset(r)}
-	if r.IntN(2) == 0 {
+	if wholeSector := oneIn(r, 2); wholeSector {
 		d.Offset -= d.Offset % sectorSize
 		d.Size = int(min(sectorSize, n.synced.size-d.Offset))
 	}
-	durable, cached := make([]byte, max(1, d.Size)), make([]byte, max(1, d.Size))
+	oneBit, length := d.Size == 0, max(1, d.Size)
+	durable, cached := make([]byte, length), make([]byte, length)
 	n.synced.read(durable, d.Offset)
-	damaged := damage(r, durable, d.Size == 0)
+	damaged := damage(r, durable, oneBit)
 	n.synced.write(damaged, d.Offset)
 	if n.data.read(cached, d.Offset) == len(cached) && bytes.Equal(cached, durable) {
 		n.data.write(damaged, d.Offset)
@@ -54,12 +55,13 @@ func (m *Machine) Corrupt(key uint64, choose func(path string, written bool) boo
 func (d *Disk) fileToCorrupt(key uint64, choose func(path string, written bool) bool) (path string, file *inode) {
 	var best uint64
 	d.root.eachPath("", func(at string, n *inode) {
-		if n.synced.size == 0 || n.exemptFromFaults() || !choose(at, n.synced.blocks != n.provided) {
+		written := n.synced.blocks != n.provided
+		if n.synced.size == 0 || n.exemptFromFaults() || !choose(at, written) {
 			return
 		}
 		score := network.KeyedRandom(key, at) >> 1
 		if n.synced.blocks.countFilled() > 0 {
-			score |= 1 << 63
+			score |= 1 << 63 // outranks all files with only zeros
 		}
 		if score >= best {
 			best, path, file = score, at, n
@@ -108,7 +110,8 @@ func damage(r *rand.Rand, intact []byte, oneBit bool) []byte {
 	switch {
 	case oneBit:
 		damaged[0] = intact[0] ^ 1<<r.IntN(8)
-	case r.IntN(2) == 0 || bytes.Equal(damaged, intact):
+	// damaged still has only zeros. Use garbage half of the time, or if zeros would change nothing.
+	case oneIn(r, 2) || bytes.Equal(damaged, intact):
 		for i, b := range intact {
 			damaged[i] = b ^ byte(1+r.IntN(255))
 		}

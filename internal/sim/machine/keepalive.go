@@ -72,7 +72,8 @@ func (s *Socket) lastProbe() int64 {
 		return s.lastHeard
 	}
 	now := s.machine.world.now
-	return now - (now-s.lastHeard)%s.duration(keepIdle, time.Second)
+	sinceProbe := (now - s.lastHeard) % s.duration(keepIdle, time.Second)
+	return now - sinceProbe
 }
 
 func (s *Socket) duration(o option, unit time.Duration) int64 {
@@ -94,7 +95,8 @@ func (s *Socket) deadline() int64 {
 		return never
 	// With TCP_USER_TIMEOUT, Linux gives up at the first probe after that timeout.
 	case s.cut && timeout != 0:
-		return s.lastHeard + idle + max(1, (timeout-idle+interval-1)/interval)*interval
+		probes := max(1, (timeout-idle+interval-1)/interval) // rounded up
+		return s.lastHeard + idle + probes*interval
 	case s.cut:
 		return s.lastHeard + idle + int64(s.options[keepCount])*interval
 	// The other end no longer knows the connection, and answers the next probe with a reset.

@@ -29,14 +29,17 @@ type Lock struct {
 // heldLock is a lock that an open file stores.
 type heldLock struct {
 	Lock
-	pid int32 // its owner, or -1 unless the family is OfProcess
+	pid int32 // its owner if the family is OfProcess, or else noPID
 }
+
+// noPID is the owner of a lock that belongs to an open file, and not to a process.
+const noPID = -1
 
 func (p *Process) asOwner(l Lock) heldLock {
 	if l.Family == OfProcess {
 		return heldLock{l, p.PID()}
 	}
-	return heldLock{l, -1}
+	return heldLock{l, noPID}
 }
 
 // WholeFile returns a lock on all bytes that a file can have.
@@ -45,7 +48,9 @@ func WholeFile(family, lockType uint64) Lock { return Lock{family, lockType, 0, 
 func (l Lock) overlaps(other Lock) bool { return l.Start < other.End && other.Start < l.End }
 
 func (l Lock) conflicts(other Lock) bool {
-	return l.overlaps(other) && (l.Family == OfFlock) == (other.Family == OfFlock) && max(l.Type, other.Type) == WriteLock
+	sameCall := (l.Family == OfFlock) == (other.Family == OfFlock) // both of flock, or both of fcntl
+	exclusive := max(l.Type, other.Type) == WriteLock              // one is a WriteLock, and neither is NoLock
+	return l.overlaps(other) && sameCall && exclusive
 }
 
 // Lock sets or removes a lock. It does not wait.
@@ -61,7 +66,8 @@ func (p *Process) Lock(f *File, want Lock) Errno {
 	if other, _ := p.conflictingLock(f, want); other.Type != NoLock {
 		return EAGAIN
 	}
-	if p.unlock(f, want); want.Type != NoLock {
+	p.unlock(f, want)
+	if want.Type != NoLock {
 		f.locks = append(f.locks, p.asOwner(want))
 	}
 	return 0
@@ -120,12 +126,14 @@ func (p *Process) conflictingLock(f *File, want Lock) (found Lock, pid int32) {
 				continue
 			}
 			for _, l := range other.locks {
-				own := l.Family == want.Family && (l.pid == p.PID() || l.Family != OfProcess && other == f)
+				sameProcess := l.pid == p.PID()
+				sameOpenFile := l.Family != OfProcess && other == f
+				own := l.Family == want.Family && (sameProcess || sameOpenFile)
 				if !own && l.conflicts(want) {
 					return l.Lock, l.pid
 				}
 			}
 		}
 	}
-	return Lock{Type: NoLock}, -1
+	return Lock{Type: NoLock}, noPID
 }

@@ -63,10 +63,13 @@ func (n *inode) eachFile(do func(*inode)) {
 	}
 }
 
+// oneIn returns true with the probability 1/n.
+func oneIn(r *rand.Rand, n int) bool { return r.IntN(n) == 0 }
+
 // randomCount returns a number from 0 to n. It prefers n, because keeping everything would otherwise be
 // rare.
 func randomCount(r *rand.Rand, n int) int {
-	if r.IntN(5) == 0 {
+	if oneIn(r, 5) {
 		return n
 	}
 	return r.IntN(n + 1)
@@ -79,7 +82,7 @@ func (n *inode) tear(r *rand.Rand) {
 	// If the file was truncated since its last sync, decide whether the truncation survives.
 	switch least := n.leastSize; {
 	case least >= kept.size:
-	case r.IntN(4) == 0:
+	case oneIn(r, 4):
 		end = least // the truncation is lost, and so is everything that was written in its place
 	default:
 		kept.resize(least)
@@ -88,16 +91,17 @@ func (n *inode) tear(r *rand.Rand) {
 	if len(changed) == 0 && end <= kept.size {
 		return
 	}
-	count, holes := randomCount(r, len(changed)), r.IntN(4) == 0
+	count := randomCount(r, len(changed))
+	holes := oneIn(r, 4) // whether only about half of these sectors survive
 	for _, at := range changed[:count] {
-		if !holes || r.IntN(2) == 0 {
+		if !holes || oneIn(r, 2) {
 			b := make([]byte, min(sectorSize, end-at))
 			n.data.read(b, at)
 			kept.write(b, at)
 		}
 	}
 	// Sometimes the new size reaches the disk although some of the data does not.
-	if (holes || count == len(changed)) && r.IntN(2) == 0 {
+	if (holes || count == len(changed)) && oneIn(r, 2) {
 		kept.resize(max(kept.size, end))
 	}
 }
@@ -107,11 +111,11 @@ func (c *pageCache) dirtySectors(end int64) (offsets []int64) {
 	for extent := range c.dirty.extents(blocksOf(0, end)) {
 		c.data.blocks.eachChange(extent, c.synced.blocks, func(index int64, _ string) {
 			for at := index * blockSize; at < min(end, (index+1)*blockSize); at += sectorSize {
-				var is, was [sectorSize]byte
+				var cached, durable [sectorSize]byte
 				size := min(sectorSize, end-at)
-				c.data.read(is[:size], at)
-				c.synced.read(was[:size], at)
-				if is != was {
+				c.data.read(cached[:size], at)
+				c.synced.read(durable[:size], at)
+				if cached != durable {
 					offsets = append(offsets, at)
 				}
 			}

@@ -102,8 +102,10 @@ func (p *Process) selects(pid int32, q *Process) bool {
 		return q.PID() == pid
 	case pid == -1:
 		return q != p
+	case pid == 0:
+		return q.group == p.group
 	}
-	return q.group == cmp.Or(-pid, p.group)
+	return q.group == -pid
 }
 
 // SetGroup is setpgid.
@@ -113,8 +115,10 @@ func (p *Process) SetGroup(pid, group int32) Errno {
 		return ESRCH
 	}
 	group = cmp.Or(group, q.PID())
-	exists := slices.ContainsFunc(p.Machine.processes, func(o *Process) bool { return o.group == group && o.session == p.session })
-	if q.session != p.session || q.session == q.PID() || group != q.PID() && !exists {
+	inGroup := func(o *Process) bool { return o.group == group && o.session == p.session }
+	leadsSession := q.session == q.PID()
+	unknownGroup := group != q.PID() && !slices.ContainsFunc(p.Machine.processes, inGroup)
+	if q.session != p.session || leadsSession || unknownGroup {
 		return EPERM
 	}
 	q.group = group
@@ -155,8 +159,9 @@ func (p *Process) Wait(pid int32, options uint32) (SignalInfo, Errno) {
 		if c.parent != p || !p.selects(pid, c) {
 			continue
 		}
+		errno = EAGAIN // there is such a child
 		change := c.unwaitedStatus
-		if errno = EAGAIN; waitOptions[change.Code]&options == 0 {
+		if waitOptions[change.Code]&options == 0 {
 			continue
 		}
 		if options&WaitPeeks == 0 {
@@ -211,7 +216,9 @@ func (p *Process) leaveTree() {
 	} else if p.Exit != nil && !p.Client && !p.terminated {
 		p.Kill()
 	}
-	if first.ended && first.Running() && (first.Client || len(first.Tree()) == 0) {
+	// A first process that has ended counts as Running until the end of its tree is reported.
+	unreported := first.ended && first.Running()
+	if unreported && (first.Client || len(first.Tree()) == 0) {
 		delete(w.processes, first.ID)
 		if w.Ended != nil {
 			w.Ended(w, first)

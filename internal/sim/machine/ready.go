@@ -10,7 +10,8 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return false
 	}
 	if f := p.File(fd); f != nil && f.kind == pipe {
-		return f.pipeEvents()&(Readable.when(read)|Writable.when(!read)|Failed|Hangup) != 0
+		wanted := Readable.when(read) | Writable.when(!read) | Failed | Hangup
+		return f.pipeEvents()&wanted != 0
 	}
 	// Standard input and output may be a connection.
 	if fd < 2 {
@@ -26,20 +27,23 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return !s.connecting && (s.room() > 0 || s.ended)
 	}
 	has := len(s.waiting) > 0 || len(s.queue) > 0 || len(s.in) > 0 || len(s.messages) > 0 || s.eof
-	// The descriptors of sockets begin at firstSocket+1.
-	p.drained[fd-firstSocket-1] = !has
+	p.drained[drainedIndex(fd)] = !has
 	return has
 }
 
+// drainedIndex returns the index of a socket in Process.drained. The descriptors of sockets begin
+// at firstSocket+1.
+func drainedIndex(fd int32) int { return int(fd - firstSocket - 1) }
+
 func (p *Process) isDrained(fd int32) bool {
-	i := int(fd - firstSocket - 1)
+	i := drainedIndex(fd)
 	return i >= 0 && i < len(p.drained) && p.drained[i]
 }
 
 // changed notes that a socket may have something to read now: data, a connection, an end or an error.
 func (s *Socket) changed() {
 	for _, h := range s.holders {
-		h.process.drained[h.fd-firstSocket-1] = false
+		h.process.drained[drainedIndex(h.fd)] = false
 	}
 }
 

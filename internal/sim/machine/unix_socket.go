@@ -158,7 +158,8 @@ func (s *Socket) ReceiveLocal(b []byte, peeks bool) (n int, m Message, errno Err
 		}
 		m.Size = min(m.Size, len(b))
 	}
-	if n = copy(b, s.in[:m.Size]); peeks {
+	n = copy(b, s.in[:m.Size])
+	if peeks {
 		m.Passed = nil
 	} else {
 		s.consume(m.Size)
@@ -170,12 +171,17 @@ func (s *Socket) ReceiveLocal(b []byte, peeks bool) (n int, m Message, errno Err
 // partly read stays, but loses its descriptors.
 func (s *Socket) consume(size int) {
 	s.wakeSenders()
-	for s.in = s.in[size:]; size > s.messages[0].Size; s.messages = s.messages[1:] {
+	s.in = s.in[size:]
+	for size > s.messages[0].Size {
 		size -= s.messages[0].Size
+		s.messages = s.messages[1:]
 	}
-	if rest := &s.messages[0]; size < rest.Size {
-		rest.Size, rest.Passed = rest.Size-size, nil
-	} else if s.messages = s.messages[1:]; len(s.messages) == 0 {
+	if partial := &s.messages[0]; size < partial.Size {
+		partial.Size, partial.Passed = partial.Size-size, nil
+		return
+	}
+	s.messages = s.messages[1:]
+	if len(s.messages) == 0 {
 		s.in, s.messages = nil, nil
 	}
 }
