@@ -66,7 +66,8 @@ func (w *World) ResetRouter(own netip.Addr, move bool) {
 	for port := range r.opened {
 		r.opened[port] = -int64(r.Idle) // it has ended
 	}
-	if r.resets++; move {
+	r.resets++
+	if move {
 		r.moves++
 		clear(r.sent)
 		clear(r.hosts)
@@ -123,7 +124,8 @@ func (w *World) choosePort(r *router, private uint16, to netip.AddrPort) uint16 
 		return private
 	}
 	const first = 1024
-	random := rand.New(rand.NewPCG(w.seed, uint64(binary.BigEndian.Uint32(r.own.AsSlice()))<<32|r.choices))
+	address := uint64(binary.BigEndian.Uint32(r.own.AsSlice()))
+	random := rand.New(rand.NewPCG(w.seed, address<<32|r.choices))
 	r.choices++
 	for {
 		port := uint16(first + random.IntN(1<<16-first))
@@ -142,7 +144,9 @@ func (w *World) natOutbound(from, to netip.AddrPort) netip.AddrPort {
 	}
 	inside := flow{from.Port(), to}
 	port, known := r.ports[inside]
-	if m := r.mappings[flow{port, to}]; !known || m.private != from.Port() || !r.recent(m.used, w.now) {
+	m := r.mappings[flow{port, to}]
+	stillMapped := known && m.private == from.Port() && r.recent(m.used, w.now)
+	if !stillMapped {
 		port = w.choosePort(r, from.Port(), to)
 	}
 	outside := flow{port, to}

@@ -76,7 +76,8 @@ func (s *Socket) expire() {
 			s.used = max(s.used, end.lastProbe())
 		}
 	}
-	if s.idle = !r.recent(s.used, w.now); s.idle {
+	s.idle = !r.recent(s.used, w.now)
+	if s.idle {
 		s.updateAlarm()
 		s.other.updateAlarm()
 		return

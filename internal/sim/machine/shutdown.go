@@ -43,7 +43,8 @@ func (s *Socket) finish() {
 	if s.other == nil || s.ended {
 		return
 	}
-	if s.ended = true; s.protocol != Unix {
+	s.ended = true
+	if s.protocol != Unix {
 		s.sendLast(&s.sendsEnd)
 	} else if s.localType != LocalDatagrams {
 		s.other.eof = true
