@@ -31,25 +31,32 @@ const maxReplayMachines = 72
 
 // keep copies a world if the latest copy is old enough, or if the steps are over.
 func (r *replay) keep(l *simulatedLab, w *machine.World) {
-	n := len(r.copies)
-	if !l.over && n > 0 && w.Now() < r.copies[n-1].world.Now()+r.every {
+	count := len(r.copies)
+	hasRecentCopy := count > 0 && w.Now() < r.copies[count-1].world.Now()+r.every
+	if hasRecentCopy && !l.over {
 		return
 	}
-	// If there are too many copies, drop every second one, and double the interval.
-	if n > 1 && (n+1)*(len(l.peers)+1) > maxReplayMachines {
-		r.every *= 2
-		for i := 1; i < n; i += 2 {
-			r.copies[i].world.Close()
-		}
-		for i := range (n + 1) / 2 {
-			r.copies[i] = r.copies[2*i]
-		}
-		clear(r.copies[(n+1)/2:])
-		r.copies = r.copies[:(n+1)/2]
+	machinesPerCopy := len(l.peers) + 1 // with the coordinator's
+	if count > 1 && (count+1)*machinesPerCopy > maxReplayMachines {
+		r.thinOut()
 	}
 	c := (&runCopy{lab: l, world: w, recordOffset: r.text.Len()}).copy()
 	c.over = l.over
 	r.copies = append(r.copies, c)
+}
+
+// thinOut drops every second copy, and doubles the interval between copies.
+func (r *replay) thinOut() {
+	r.every *= 2
+	for i := 1; i < len(r.copies); i += 2 {
+		r.copies[i].world.Close()
+	}
+	kept := (len(r.copies) + 1) / 2
+	for i := range kept {
+		r.copies[i] = r.copies[2*i]
+	}
+	clear(r.copies[kept:])
+	r.copies = r.copies[:kept]
 }
 
 // close frees all machines of a replay, which may be nil.
@@ -188,7 +195,11 @@ func (m *runCopy) copy() *runCopy {
 
 // runUntil lets the machines run until a time. At the end of the steps, the coordinator waits forever.
 func (m *runCopy) runUntil(t time.Time) {
-	for until := t.Sub(m.world.Epoch); m.world.Now() < until && m.world.Run(until); {
+	until := t.Sub(m.world.Epoch)
+	for m.world.Now() < until { // Run also returns early at each pause
+		if !m.world.Run(until) {
+			return
+		}
 	}
 }
 
@@ -196,15 +207,15 @@ func (m *runCopy) runUntil(t time.Time) {
 // empty, ask gives more time to the previous line. It returns nil if the line has not ended within
 // limit, which is virtual time.
 func (m *runCopy) ask(line string, limit time.Duration) []byte {
-	c, end := m.world.Process(coordinatorID), m.world.Now()+limit
-	if c == nil {
+	coordinator, end := m.world.Process(coordinatorID), m.world.Now()+limit
+	if coordinator == nil {
 		text, _ := json.Marshal(sim.Answered{Err: "the run has ended"}) // cannot fail
 		return text
 	}
 	if line != "" {
 		m.lab.answer = ""
-		c.Machine.Disk.WriteFile(sim.QuestionFile, []byte(line))
-		c.Signal(sim.Question)
+		coordinator.Machine.Disk.WriteFile(sim.QuestionFile, []byte(line))
+		coordinator.Signal(sim.Question)
 	}
 	for m.lab.answer == "" {
 		if m.world.Now() >= end || !m.world.Run(end) {

@@ -97,7 +97,8 @@ func (l *simulatedLab) tracedPeer(ip netip.Addr) (int, bool) {
 		return 0, false
 	}
 	i := sim.Number(ip) - 1
-	return i, ip.As4()[0] == coordinatorIP.As4()[0] && i >= 0 && i < len(l.trace.peers)
+	simulated := ip.As4()[0] == coordinatorIP.As4()[0] // all machines are in 10.0.0.0/8
+	return i, simulated && i >= 0 && i < len(l.trace.peers)
 }
 
 // traceOutput records the output of a peer's program.
@@ -132,7 +133,8 @@ func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 	t.udp = t.udp || f.Packet
 	from, fromPeer := l.tracedPeer(f.From.Addr())
 	to, toPeer := l.tracedPeer(f.To.Addr())
-	if !fromPeer || !toPeer || from == to || t.members && f.Unnamed() {
+	ownTraffic := t.members && f.Unnamed() // peerlab's gossip and gRPC
+	if !fromPeer || !toPeer || from == to || ownTraffic {
 		return
 	}
 	l.endExpiredWindows(w)
@@ -144,7 +146,8 @@ func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 		t.repeats[k]++
 		return
 	}
-	t.repeats[k], t.windows = 0, append(t.windows, countingWindow{k, w.Now() + windowLength})
+	t.repeats[k] = 0
+	t.windows = append(t.windows, countingWindow{k, w.Now() + windowLength})
 	l.addFlow(w, k, w.Now(), 1)
 }
 
@@ -163,12 +166,14 @@ func (l *simulatedLab) endExpiredWindows(w *machine.World) { l.endWindows(w, w.N
 
 // endWindows records the repeats in the windows that end by a time, which may be in the future.
 func (l *simulatedLab) endWindows(w *machine.World, until time.Duration) {
-	for t := &l.trace; len(t.windows) > 0 && t.windows[0].end <= until; t.windows = t.windows[1:] {
+	t := &l.trace
+	for len(t.windows) > 0 && t.windows[0].end <= until {
 		first := t.windows[0]
 		if n := t.repeats[first.flowKey]; n > 0 {
 			l.addFlow(w, first.flowKey, min(first.end, w.Now()), n)
 		}
 		delete(t.repeats, first.flowKey)
+		t.windows = t.windows[1:]
 	}
 }
 
@@ -187,10 +192,12 @@ func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e 
 	captured := record.Event{At: at - t.runStart, Life: max(0, t.peers[peer].starts-1), Event: e}
 	if captured.IsError() {
 		kept := t.peers[peer].errors
-		t.peers[peer].errors = append(slices.Clip(kept[max(0, len(kept)+1-errorsKept):]), captured)
+		excess := max(0, len(kept)+1-errorsKept)
+		t.peers[peer].errors = append(slices.Clip(kept[excess:]), captured) // Clip forces a copy
 	}
 	if t.revealed || event.FromLine(e) {
-		if t.waiting = append(t.waiting, captured); len(t.waiting) == 1 {
+		t.waiting = append(t.waiting, captured)
+		if len(t.waiting) == 1 { // one signal is enough, because the coordinator fetches all
 			signalCoordinator(w, sim.MoreCaptured)
 		}
 	} else if excerpt.Add(captured) {
