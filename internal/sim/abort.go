@@ -70,7 +70,8 @@ func (e *AbortError) Kind(peers []string) record.FailureKind {
 		return crew.Symptom(fmt.Sprintf(words, e.hang.Machine, cmp.Or(e.hang.Program, "it")), peers)
 	default: // Why is the program's own message, and is followed by its stack
 		_, stacks, _ := strings.Cut(e.Stacks, e.Why)
-		return cmp.Or(crew.GoPanic(strings.Split(e.Why+stacks, "\n"), peers), crew.Symptom(e.Why, peers))
+		report := strings.Split(e.Why+stacks, "\n")
+		return cmp.Or(crew.GoPanic(report, peers), crew.Symptom(e.Why, peers))
 	}
 }
 
@@ -90,18 +91,19 @@ type Stderr struct {
 // Write never fails.
 func (s *Stderr) Write(b []byte) (int, error) {
 	if s.crashed {
-		s.text = append(s.text, b[:min(len(b), max(0, maxStacks-len(s.text)))]...)
+		room := max(0, maxStacks-len(s.text))
+		s.text = append(s.text, b[:min(len(b), room)]...)
 		return len(b), nil
 	}
-	known := len(s.text)
+	lineStart := bytes.LastIndexByte(s.text, '\n') + 1 // the last line may have arrived in pieces
 	s.text = append(s.text, b...)
-	end := len(s.text)
-	from := bytes.LastIndexByte(s.text[:known], '\n') + 1 // the last line may have arrived in pieces
-	if at := panicLine.FindIndex(s.text[from:]); at != nil {
-		s.crashed, end = true, from+at[0]
+	outputEnd := len(s.text) // where the ordinary output ends, and a report may begin
+	if match := panicLine.FindIndex(s.text[lineStart:]); match != nil {
+		s.crashed, outputEnd = true, lineStart+match[0]
 	}
-	if end > 2*keptBefore || s.crashed {
-		s.text = bytes.Clone(s.text[max(0, end-keptBefore):])
+	// Drop old output, but only once it has twice the size to keep, so that few writes have to copy.
+	if outputEnd > 2*keptBefore || s.crashed {
+		s.text = bytes.Clone(s.text[max(0, outputEnd-keptBefore):])
 	}
 	return len(b), nil
 }
@@ -156,7 +158,8 @@ func abortErrorOf(seed uint64, failed bool, stderr string) *AbortError {
 	// Drop the output before the race. A search over seeds prints only the beginning of Stacks, and
 	// would cut off the second stack of the race.
 	case e.Why == raceLine:
-		e.Cause, e.Why, e.Stacks = DataRace, "data race", stderr[panicLine.FindStringIndex(stderr)[0]:]
+		reportStart := panicLine.FindStringIndex(stderr)[0]
+		e.Cause, e.Why, e.Stacks = DataRace, "data race", stderr[reportStart:]
 	case strings.Contains(e.Why, "out of memory"):
 		e.Cause = OutOfMemory
 	}

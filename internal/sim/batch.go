@@ -20,10 +20,11 @@ type Batch struct {
 // Write takes complete lines. It ignores errors of Out, because a reader that goes away also ends
 // the simulation.
 func (b *Batch) Write(lines []byte) (int, error) {
-	const most = 32 << 10
+	const maxBuffered = 32 << 10
 	b.mu.Lock()
 	b.buffered = append(b.buffered, lines...)
-	due := len(b.buffered) >= most || !b.All && len(lines) > 0 && lines[0] != eventMark
+	urgent := !b.All && len(lines) > 0 && lines[0] != eventMark
+	due := urgent || len(b.buffered) >= maxBuffered
 	b.mu.Unlock()
 	if due {
 		b.Flush()

@@ -16,7 +16,8 @@ func cpuTime(pid int) (sum time.Duration) {
 	// cstime. See proc_pid_stat(5).
 	const first, last, unit = 11, 14, 10 * time.Millisecond
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	fields := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:]))
+	nameEnd := strings.LastIndexByte(string(stat), ')') + 1 // the name may have spaces
+	fields := strings.Fields(string(stat[nameEnd:]))
 	if len(fields) <= last {
 		return 0
 	}

@@ -25,8 +25,13 @@ type outputLine struct {
 }
 
 const (
-	eventMark   = 'E'
-	eventHeader = 1 + 8 + 4 + 4
+	eventMark = 'E'
+
+	// These are the offsets of the fields in the line of an event. Its protobuf begins at eventHeader.
+	timeOffset  = 1
+	lifeOffset  = timeOffset + 8
+	sizeOffset  = lifeOffset + 4
+	eventHeader = sizeOffset + 4
 )
 
 // runResult has the error of a run, and the logs of its peers.
@@ -43,9 +48,9 @@ func encodeEvent(e *record.Event) ([]byte, error) {
 		return nil, err
 	}
 	b[0] = eventMark
-	binary.BigEndian.PutUint64(b[1:], uint64(e.At))                //nolint:gosec // cutLine converts it back
-	binary.BigEndian.PutUint32(b[9:], uint32(e.Life))              //nolint:gosec // a number of restarts
-	binary.BigEndian.PutUint32(b[13:], uint32(len(b)-eventHeader)) //nolint:gosec // protobuf allows 2 GiB
+	binary.BigEndian.PutUint64(b[timeOffset:], uint64(e.At))               //nolint:gosec // cutLine converts it back
+	binary.BigEndian.PutUint32(b[lifeOffset:], uint32(e.Life))             //nolint:gosec // a number of restarts
+	binary.BigEndian.PutUint32(b[sizeOffset:], uint32(len(b)-eventHeader)) //nolint:gosec // protobuf allows 2 GiB
 	return b, nil
 }
 
@@ -61,8 +66,11 @@ func cutLine(b []byte) (l outputLine, rest []byte, err error) {
 	if len(b) < eventHeader {
 		return l, nil, errCutOff
 	}
-	at, life, size := binary.BigEndian.Uint64(b[1:]), binary.BigEndian.Uint32(b[9:]), binary.BigEndian.Uint32(b[13:])
-	if b = b[eventHeader:]; uint64(len(b)) < uint64(size) {
+	at := binary.BigEndian.Uint64(b[timeOffset:])
+	life := binary.BigEndian.Uint32(b[lifeOffset:])
+	size := binary.BigEndian.Uint32(b[sizeOffset:])
+	b = b[eventHeader:]
+	if uint64(len(b)) < uint64(size) {
 		return l, nil, errCutOff
 	}
 	e := &record.Event{At: time.Duration(at), Life: int(life), Event: &eventv1.Event{}} //nolint:gosec // see encodeEvent

@@ -72,14 +72,18 @@ func (b Baseline) PileUps(c Census) (warnings []record.Warning) {
 	for _, peer := range slices.Sorted(maps.Keys(c)) {
 		piles := byFunction(c[peer])
 		for _, function := range slices.Sorted(maps.Keys(piles)) {
-			pile, place, moments := piles[function], "", map[time.Duration]bool{}
+			pile := piles[function]
+			place, moments := "", map[time.Duration]bool{} // an example, and the times of the starts
 			for _, g := range pile {
 				place = max(place, g.Place) // the order of goroutines is not deterministic
 				moments[g.Started.Truncate(time.Millisecond)] = true
 			}
-			if len(pile) >= b[function]+pileSize+2*len(c) && len(moments) >= pileMoments && !warned[function] {
+			threshold := b[function] + pileSize + 2*len(c)
+			isLeak := len(pile) >= threshold && len(moments) >= pileMoments
+			if isLeak && !warned[function] {
 				warning := record.Tolerated.At([]string{peer}, text, function, peer, len(pile), b[function], place)
-				warnings, warned[function] = append(warnings, warning.About("goroutines in "+function)), true
+				warnings = append(warnings, warning.About("goroutines in "+function))
+				warned[function] = true
 			}
 		}
 	}
@@ -91,7 +95,7 @@ func (b Baseline) PileUps(c Census) (warnings []record.Warning) {
 func (b Baseline) LastingPileUps(now Census, after func(time.Duration) Census) []record.Warning {
 	warnings := b.PileUps(now)
 	for waited := time.Duration(0); waited < pileWait && len(warnings) > 0; {
-		pause := max(waited, time.Second)
+		pause := max(waited, time.Second) // doubles the total
 		waited += pause
 		warnings = b.PileUps(after(pause))
 	}

@@ -127,12 +127,12 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	checks, loop := maxReplayIdleChecks, r.pool.loopAfter(r.spec)
+	idleLimit, cpuLimit := maxReplayIdleChecks, r.pool.loopAfter(r.spec)
 	if r.reruns { // the request runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
-		checks, loop = maxIdleChecks*scale, loop*time.Duration(scale)
+		idleLimit, cpuLimit = maxIdleChecks*scale, cpuLimit*time.Duration(scale)
 	}
-	if r.worker.waitOrDetectHang(ticks.C, over, checks, loop) {
+	if r.worker.waitOrDetectHang(ticks.C, over, idleLimit, cpuLimit) {
 		_ = r.worker.kill()
 		<-over
 		return nil, r.worker.hangError(r.spec.Seed)
@@ -181,10 +181,10 @@ var ErrNeedsTime = errors.New("the command needs more virtual time")
 
 // Ask runs a line of a suite, such as "alice member list". limit is how far the time may go on.
 func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a Answered, err error) {
-	const most = time.Second // of virtual time between two checks of ctx
-	// Only the first request has the line. The later ones give it more time.
-	for began := r.Now; ; line = "" {
-		seen, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, most)})
+	const maxStep = time.Second // of virtual time between two checks of ctx
+	deadline := r.Now + limit
+	for {
+		seen, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, maxStep)})
 		switch {
 		case err != nil:
 			return a, err
@@ -192,9 +192,10 @@ func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a A
 			return a, context.Cause(ctx)
 		case seen.Answers[0] != nil:
 			return decodeAnswer(seen.Answers[0])
-		case r.Now >= began+limit:
+		case r.Now >= deadline:
 			return a, ErrNeedsTime
 		}
+		line = "" // a request without a line gives more time to the previous one
 	}
 }
 

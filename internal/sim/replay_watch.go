@@ -74,17 +74,20 @@ func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (tim
 	if err := other.At(0); err != nil {
 		return nil, false, err
 	}
-	const most = 20 * time.Second // of virtual time between two checks of ctx
+	const maxStep = 20 * time.Second // of virtual time between two checks of ctx
 	for other.Now < r.End {
-		seen, err := other.request(&ReplayRequest{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(min(other.Now+most, r.End))})
+		until := min(other.Now+maxStep, r.End)
+		seen, err := other.request(&ReplayRequest{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(until)})
 		if err := errors.Join(err, context.Cause(ctx)); err != nil {
 			return nil, false, err
 		}
 		for _, change := range seen.Changes {
-			t := min(change.Sub(r.Run.Start), r.End)
-			times = append(times, max(t-ScanEvery, r.Run.Ready), t)
+			after := min(change.Sub(r.Run.Start), r.End)
+			before := max(after-ScanEvery, r.Run.Ready)
+			times = append(times, before, after)
 		}
-		if times = slices.Compact(times); len(times) > limit {
+		times = slices.Compact(times)
+		if len(times) > limit {
 			return nil, false, nil
 		}
 	}

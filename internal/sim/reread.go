@@ -32,20 +32,25 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	defer replayPool.Close()
 	spec.ReadsEvents, spec.ShutdownTimeout = true, time.Millisecond
 	r, err := replayPool.Replay(ctx, &spec, record.New(record.Run{Peers: run.Peers}))
-	sameFailure := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
-	// Give up unless the replay is complete, fails in the same way, and is deterministic.
-	if err != nil || r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, sameFailure) ||
-		slices.ContainsFunc(r.Run.Warnings, func(w record.Warning) bool { return w.Topic == record.NotDeterministic }) {
+	if err != nil {
 		return nil
 	}
-	subject, asked, moments := failed.Evidence.Subject, phrase.In(failed.Evidence.Asked), r.Run.UnreadMoments(*failed)
+	sameFailure := func(s record.Step) bool { return s.Moment == failed.Moment && s.Err == failed.Err }
+	notDeterministic := func(w record.Warning) bool { return w.Topic == record.NotDeterministic }
+	// Give up unless the replay is complete, fails in the same way, and is deterministic.
+	if r.Run.Missed > 0 || !slices.ContainsFunc(r.Run.Steps, sameFailure) || slices.ContainsFunc(r.Run.Warnings, notDeterministic) {
+		return nil
+	}
+	subject, wasAsked := failed.Evidence.Subject, phrase.In(failed.Evidence.Asked)
+	moments := r.Run.UnreadMoments(*failed) // the times at which samples are missing
 	// In the replay, a background rule may already have taken all the samples.
 	if moments == nil {
 		return nil
 	}
 	// The worker reads all moments in one request, which ignores ctx, so kill it at the timeout.
 	if w := r.worker; w != nil {
-		defer context.AfterFunc(ctx, func() { _ = w.kill() })()
+		cancelKill := context.AfterFunc(ctx, func() { _ = w.kill() })
+		defer cancelKill()
 	}
 	answers, err := r.Watch(ctx, snapshotPrefix+subject, moments, time.Second)
 	if err != nil {
@@ -53,7 +58,7 @@ func (p *Pool) Reread(ctx context.Context, spec Spec, run *record.Run, failed *r
 	}
 	for i, a := range answers {
 		for _, reading := range a.Readings {
-			if reading.Subject == subject && asked(reading.Peer) {
+			if reading.Subject == subject && wasAsked(reading.Peer) {
 				reading.At = moments[i]
 				more = append(more, reading)
 			}

@@ -103,7 +103,8 @@ func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 			w.now.Store(int64(m.Now))
 		}
 		// Every message counts as progress, except for the report of a hang.
-		if w.noteHang(m.Stuck); w.hang.Why != "" {
+		w.noteHang(m.Stuck)
+		if w.hang.Why != "" {
 			continue
 		}
 		w.progress.Store(true)
@@ -117,15 +118,16 @@ func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 			return m.Ended
 		}
 	}
-	how := w.kill()
-	return &TaskResult{Failed: how != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, how))}
+	exitErr := w.kill()
+	return &TaskResult{Failed: exitErr != nil, Stderr: fmt.Sprintf("%s\n%v", w.stderr.String(), errors.Join(err, exitErr))}
 }
 
 func (w *workerProcess) noteHang(s Hang) {
 	w.hang = s
 	// Stacks, if there are any, follow the first line.
-	explained := strings.Contains(s.Why, "\n")
-	if w.stalled.Store(explained); explained && w.slow != nil {
+	hasStacks := strings.Contains(s.Why, "\n")
+	w.stalled.Store(hasStacks)
+	if hasStacks && w.slow != nil {
 		w.slow(s.Why)
 	}
 }
@@ -161,6 +163,7 @@ func (w *workerProcess) hangError(seed uint64) *AbortError {
 	const outputLines = 10
 	e := NoProgress(seed, w.hang)
 	output := strings.Split(w.stderr.String(), "\n")
-	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(output[max(0, len(output)-outputLines):], "\n"))
+	lastLines := output[max(0, len(output)-outputLines):]
+	e.Stacks = strings.TrimSpace(e.Stacks + "\n" + strings.Join(lastLines, "\n"))
 	return e
 }
