@@ -116,8 +116,11 @@ func (o Option) winsOverPeerName(l Line, n int) bool {
 	if strings.HasSuffix(o.Form, " D") {
 		return o.endsInDuration(l, n)
 	}
+	if n <= 1 { // no option matches, so Form is empty, or the option is only its keyword
+		return false
+	}
 	endsInValue := isValue(o.Form[len(o.Form)-1:])
-	return n > 1 && endsInValue && n == len(l.Words)
+	return endsInValue && n == len(l.Words)
 }
 
 // endsInDuration reports whether the option ends in a duration, and the first n words do too.
