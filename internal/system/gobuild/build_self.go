@@ -35,7 +35,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	// These are two labels for the cache: one that all versions of the binary share, and one for
 	// this version.
 	anyVersion := fmt.Sprintln(o.Program, o.Tests, o.Helper, t.OS, t.Arch, t.Tags, t.Flags)
-	vars := Source{binary: o.Binary, helper: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
+	vars := Source{binary: o.Binary, otherProgram: o.Helper != ""}.vars(os.Getenv("GOFLAGS"))
 	thisVersion, built := anyVersion+id+vars, builtAt(o.file)
 	if p := b.shortcut(ctx, thisVersion, built, t); p != nil {
 		return p, nil
@@ -53,9 +53,9 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	}
 	s.Tests = o.Tests
 	if o.Helper != "" {
-		s.Package, s.moreFiles, s.helper = o.Helper, nil, true
+		s.Package, s.moreFiles, s.otherProgram = o.Helper, nil, true
 	}
-	earlier := b.labeled(anyVersion, t.kind())
+	earlier := b.findLabeled(anyVersion, t.cacheLayout())
 	if earlier == "" || o.Helper == "" {
 		defer b.announce(ctx, s, o.Note)()
 	}
@@ -63,12 +63,12 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 	if err != nil {
 		return nil, err
 	}
-	b.label(p, anyVersion, "")
+	b.setLabel(p, anyVersion, "")
 	source, err := s.list(ctx, t) // after the build, so that an edit during the build counts
 	switch edit := source.editAfter(o.Binary, built); {
 	case err != nil: // the next run is only slower
 	case edit == "":
-		b.label(p, thisVersion, strings.Join(source.paths(), "\n"))
+		b.setLabel(p, thisVersion, strings.Join(source.paths(), "\n"))
 	case o.Unchanged:
 		p.Close()
 		return nil, fmt.Errorf("%s; rebuild the program", edit)
@@ -86,7 +86,7 @@ func (b Builder) Again(ctx context.Context, o Own, t Target) (*Built, error) {
 // a file that only the target uses. So the label is ignored if both the binary and a listed path
 // are newer than the label.
 func (b Builder) shortcut(ctx context.Context, key string, built time.Time, t Target) *Built {
-	file := b.labeled(key, t.kind())
+	file := b.findLabeled(key, t.cacheLayout())
 	if file == "" {
 		return nil
 	}

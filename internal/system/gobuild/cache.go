@@ -33,7 +33,7 @@ var (
 
 const compiledDir = "compiled" // has the machine code of a WebAssembly module, next to that module
 
-func (t Target) kind() programKind {
+func (t Target) cacheLayout() programKind {
 	if t.Arch == "wasm" {
 		return module
 	}
@@ -140,7 +140,7 @@ func (b Builder) hold(ctx context.Context, file string) (*Built, error) {
 // Put returns the cached program with a checksum. If the cache does not have it yet, Put calls read
 // for its content, and stores that.
 func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]byte, error)) (*Built, error) {
-	p, err := b.hold(ctx, filepath.Join(b.Cache, t.kind().prefix+sum, t.kind().file))
+	p, err := b.hold(ctx, filepath.Join(b.Cache, t.cacheLayout().prefix+sum, t.cacheLayout().file))
 	if err != nil || exists(p.File) {
 		return p, err
 	}
@@ -159,9 +159,9 @@ func (b Builder) Put(ctx context.Context, t Target, sum string, read func() ([]b
 	return p, nil
 }
 
-// label makes key lead to the program p, and to no other. It stores text in the label's file. If
+// setLabel makes key lead to the program p, and to no other. It stores text in the label's file. If
 // that fails, later runs are only slower.
-func (b Builder) label(p *Built, key, text string) {
+func (b Builder) setLabel(p *Built, key, text string) {
 	for _, e := range b.entries() {
 		if e.dir != p.dir() {
 			_ = os.Remove(labelFile(e.dir, key))
@@ -172,8 +172,8 @@ func (b Builder) label(p *Built, key, text string) {
 
 func labelFile(dir, key string) string { return filepath.Join(dir, "label-"+Sum([]byte(key))) }
 
-// labeled returns the file of the program with a label, or "".
-func (b Builder) labeled(key string, k programKind) string {
+// findLabeled returns the file of the program with a label, or "".
+func (b Builder) findLabeled(key string, k programKind) string {
 	for _, e := range b.entries() {
 		if file := filepath.Join(e.dir, k.file); exists(labelFile(e.dir, key)) && exists(file) {
 			return file

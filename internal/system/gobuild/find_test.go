@@ -45,7 +45,7 @@ func TestFind(t *testing.T) {
 		{"nothing", in("lib/none"), ".", Source{}, "none not found"},
 	} {
 		got, err := Find(t.Context(), tt.name, tt.near)
-		got.file, got.binary = "", nil
+		got.namedFile, got.binary = "", nil
 		if !reflect.DeepEqual(got, tt.want) || (err == nil) != (tt.wrong == "") || err != nil && !strings.Contains(err.Error(), tt.wrong) {
 			t.Errorf("%s: got %v and error %v, want %v and %q", tt.what, got, err, tt.want, tt.wrong)
 		}

@@ -56,7 +56,7 @@ func (b *Binary) Source(ctx context.Context, program string) (Source, error) {
 		return Source{}, &SourceError{err}
 	}
 	tags := slices.DeleteFunc(strings.Split(s.binary.Setting("-tags"), ","), func(tag string) bool { return tag == CompleteTag })
-	s.Tags, s.own = strings.Join(tags, ","), true
+	s.Tags, s.sameModules = strings.Join(tags, ","), true
 	return s, nil
 }
 

@@ -22,7 +22,7 @@ func (b *Binary) Rebuilder(ctx context.Context) (*Rebuilder, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.own = false // use the modules of go.mod, not those recorded in the binary
+	s.sameModules = false // use the modules of go.mod, not those recorded in the binary
 	return &Rebuilder{Source: s}, nil
 }
 
