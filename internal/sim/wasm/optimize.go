@@ -32,8 +32,8 @@ type funcRewriter struct {
 	base     int // the variable with the address of the frame, or 0
 	highest  int // the largest offset from base in a load or a store
 	panicsAt int // the variable with the return address for opPanicIf, or 0
-	// shorts maps a variable with a 64-bit pointer to the variable that has its low 32 bits.
-	shorts map[int]int
+	// vars32 maps a variable with a 64-bit pointer to the variable that has its low 32 bits.
+	vars32 map[int]int
 }
 
 // The depths of the outermost blocks, which opUnwindIf and opPanicIf leave.
@@ -44,7 +44,7 @@ func (m *Module) optimize(body []byte) []byte {
 	r := &reader{rest: body}
 	locals, groups, variables := r.locals()
 	code := m.instructions(r)
-	f := funcRewriter{Module: m, variables: 1 + variables, shorts: map[int]int{}}
+	f := funcRewriter{Module: m, variables: 1 + variables, vars32: map[int]int{}}
 	if r.failed || !f.split(code) {
 		return body
 	}

@@ -1,19 +1,30 @@
 package wasm
 
 // Go's compiler keeps pointers in variables of 64 bits, and truncates them to 32 bits for each load
-// and store. wazero takes each result for a new address, and checks its bounds. So sharePointers
-// truncates a pointer once, and reads its highest offset first. That one check covers all other
-// offsets.
+// and store. wazero treats each truncated value as a new address, and checks its bounds again.
+//
+// So sharePointers truncates a pointer once, into a variable of 32 bits. It then inserts a dummy
+// load of the farthest byte that the code accesses through this pointer. For accesses to p+0, p+8
+// and p+16, of 8 bytes each, that is p+23. After that one bounds check, wazero omits the others.
+//
+// The pass works on one segment at a time: a run of code that jumps enter only at its beginning.
 
 // pointer is an address in a variable. It lasts until the variable changes, or the code branches or calls.
 type pointer struct {
 	uses    int // the number of loads and stores at this address
 	highest int // offset of the last byte that they use
-	short   int // the variable with its 32 bits, or 0 until it is written
+	var32   int // the index of the variable that holds the truncated address, or 0 before the first use
 }
 
 // widths has the number of bytes of each operation from opLoad to opLastStore.
 var widths = [...]int{4, 8, 4, 8, 1, 1, 2, 2, 1, 1, 2, 2, 4, 4, 4, 8, 4, 8, 1, 2, 1, 2, 4}
+
+// affectsControlFlow reports whether i is a control instruction, such as a block, a branch or a
+// call. WebAssembly gives those the lowest opcodes, up to opCallIndirect. This package's own jumps
+// have the opcodes from opJump to opPanicIf.
+func (i instruction) affectsControlFlow() bool {
+	return i.op <= opCallIndirect || i.op >= opJump && i.op <= opPanicIf
+}
 
 // findPointers returns the pointer that each instruction reads, or nil if it reads none.
 func (f *funcRewriter) findPointers(code []instruction) []*pointer {
@@ -39,8 +50,7 @@ func (f *funcRewriter) findPointers(code []instruction) []*pointer {
 			taken[0].highest = max(taken[0].highest, i.arg+widths[i.op-opLoad]-1)
 		case i.op == opSet, i.op == opTee:
 			delete(current, i.arg)
-		// This is a branch, a call or a growth of the memory.
-		case i.op <= opCallIndirect, i.op == opGrow, i.op >= opJump && i.op <= opPanicIf:
+		case i.affectsControlFlow(), i.op == opGrow:
 			clear(current) // later offsets may be valid only if the code gets there
 			clear(operands)
 		}
@@ -65,26 +75,26 @@ func (f *funcRewriter) sharePointers(code []instruction) []instruction {
 			continue
 		}
 		var w writer
-		if p.short == 0 {
-			p.short = f.shortOf(code[n].arg)
+		if p.var32 == 0 {
+			p.var32 = f.var32For(code[n].arg)
 			w.op(code[n].raw...)
 			w.op(opWrap)
-			w.with(opTee, p.short)
-			w.op(opLoadByte, 0)
+			w.with(opTee, p.var32)
+			w.op(opLoadByte, 0) // the dummy load; its alignment is 0, and its offset follows
 			w.number(p.highest)
 			w.op(opDrop)
 		}
-		w.with(opGet, p.short)
-		out = append(out, instruction{op: opGet, arg: p.short, raw: w})
+		w.with(opGet, p.var32)
+		out = append(out, instruction{op: opGet, arg: p.var32, raw: w})
 		n++ // the opWrap
 	}
 	return out
 }
 
-// shortOf returns the variable that keeps the low 32 bits of the variable long.
-func (f *funcRewriter) shortOf(long int) int {
-	if f.shorts[long] == 0 {
-		f.shorts[long] = f.variable(i32)
+// var32For returns the variable that holds the low 32 bits of var64. It declares it at first use.
+func (f *funcRewriter) var32For(var64 int) int {
+	if f.vars32[var64] == 0 {
+		f.vars32[var64] = f.variable(i32)
 	}
-	return f.shorts[long]
+	return f.vars32[var64]
 }
