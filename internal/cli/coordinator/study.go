@@ -132,7 +132,7 @@ func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file st
 		runners = append(runners, run)
 	}
 	search := g.Search(runners)
-	search.Jobs, search.Share = f.explore.Jobs, f.explore.Share
+	search.Jobs, search.Shard = f.explore.Jobs, f.explore.Shard
 	f.explore = search
 	if err := f.checkOutputs(file); err != nil {
 		return cmdline.UsageError(err)
@@ -254,7 +254,7 @@ func (f *studyCommand) write(s *report.Study) error {
 // summary prints the last line, with the verdict.
 func (f *studyCommand) summary(s *report.Study, found *explore.Findings, endedWithError bool) {
 	total, failed := len(s.Trials), len(s.Failures)
-	notRun := f.explore.Share.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
+	notRun := f.explore.Shard.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
 	word, missing := verdict(failed > 0 || endedWithError, notRun > 0), ""
 	if word == "PASS" && f.shard != "" { // one shard has only some runs, so only --merge may say PASS
 		word = "SHARD"

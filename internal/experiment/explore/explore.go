@@ -32,9 +32,9 @@ type Config struct {
 	Suite *suite.Suite
 	// First and Last are the first and the last seed.
 	First, Last uint64
-	// Share selects one shard of these seeds. Run then leaves the shrinking, and the checks over
+	// Shard selects one shard of these seeds. Run then leaves the shrinking, and the checks over
 	// all runs, to Merge.
-	Share Shard
+	Shard Shard
 	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to their end,
 	// because stopping a slow run could hide a hang.
 	For time.Duration
@@ -106,7 +106,7 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 	resumed := e.found.Runs > 0
 	err := e.search(ctx)
 	switch {
-	case cfg.Share.Of > 0:
+	case cfg.Shard.Of > 0:
 		e.sort()
 		e.found.shard = e.shard()
 		e.found.Sometimes, e.found.failedInconclusive = nil, 0
@@ -196,13 +196,13 @@ func (e *explorer) nextSeed() (seed uint64, ok bool) {
 func (e *explorer) hasEnough() bool { return e.found.Failed > 0 && e.cfg.UntilFailure }
 
 // seed returns the nth seed of the search, counted from 0.
-func (e *explorer) seed(n uint64) uint64 { return e.cfg.Share.seed(e.cfg.First, n) }
+func (e *explorer) seed(n uint64) uint64 { return e.cfg.Shard.seed(e.cfg.First, n) }
 
 // lastSeedBegun returns the last seed that has begun, or else the first.
 func (e *explorer) lastSeedBegun() uint64 { return e.seed(max(e.begun, 1) - 1) }
 
 // seeds returns the number of seeds in the search.
-func (e *explorer) seeds() uint64 { return e.cfg.Share.Count(e.cfg.First, e.cfg.Last) }
+func (e *explorer) seeds() uint64 { return e.cfg.Shard.Count(e.cfg.First, e.cfg.Last) }
 
 // sort puts the findings in order, and computes the percentiles of the durations.
 func (e *explorer) sort() {
@@ -248,7 +248,7 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	// of the seed in the search decides which.
 	nth := seed - e.cfg.First
 	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
-		nth /= max(e.cfg.Share.Of, 1)
+		nth /= max(e.cfg.Shard.Of, 1)
 	}
 	run, failure, err := e.run(ctx, seed, v, sim.Abruptly(nth))
 	if ctx.Err() != nil && (failure == nil || run != nil && run.Interrupted) { // it was cut short

@@ -38,7 +38,7 @@ type Findings struct {
 	// Totals are those of all seeds. The runs of shrinking do not count.
 	Totals Totals
 
-	shard              *shardFile   // nil unless Config.Share was set
+	shard              *shardFile   // nil unless Config.Shard was set
 	injected           []chaos.Kind // the kinds of faults that chaos has injected, sorted
 	failedInconclusive int          // how many inconclusive runs failed for that reason; some invariants may be inconclusive
 }

@@ -59,7 +59,7 @@ func (g *Gathering) Task(index int) *Task {
 	}
 	t := &Task{
 		Spec: c.Spec, ChaosLines: slices.Sorted(maps.Keys(e.text.chaos)), File: c.Suite.File, Peers: c.Suite.Peers,
-		First: c.First, Last: c.Last, Share: g.shardAt(index), For: c.For, Spent: time.Since(e.began),
+		First: c.First, Last: c.Last, Shard: g.shardAt(index), For: c.For, Spent: time.Since(e.began),
 		AtLeast: g.shards[index].reached, Study: c.Study, Probe: g.probe,
 	}
 	t.Spec.Sources = slices.Concat([][]byte{e.searchedVariant().src}, c.Spec.Sources[1:])
@@ -78,7 +78,7 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 		if err := decoder.Decode(&s); err != nil {
 			return err
 		}
-		if s.Format != shardFormat || s.Share != g.shardAt(index) || !s.consistent() {
+		if s.Format != shardFormat || s.Shard != g.shardAt(index) || !s.consistent() {
 			return errors.New("the remote peerlab sent an incompatible result")
 		}
 		if err := g.add(&g.shards[index], &s); err != nil || s.Complete {

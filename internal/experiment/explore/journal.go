@@ -113,7 +113,7 @@ func (m *shardMerger) checkHead(s *shardFile) error {
 	if err := m.checkOrigin(s); err != nil {
 		return err
 	}
-	if s.Share != m.cfg.Share || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
+	if s.Shard != m.cfg.Shard || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
 		return errors.New("written with different --seeds")
 	}
 	return nil

@@ -72,14 +72,14 @@ func (m *shardMerger) take(file string, s *shardFile) error {
 	if err := m.check(s); err != nil {
 		return err
 	}
-	m.files[s.Share.Number] = file
+	m.files[s.Shard.Number] = file
 	m.add(s)
 	return nil
 }
 
 // check returns an error if a shard does not belong to the search, or is not whole.
 func (m *shardMerger) check(s *shardFile) error {
-	share, first := s.Share, m.first
+	share, first := s.Shard, m.first
 	validNumber := share.Number >= 1 && share.Number <= share.Of
 	readable := s.Format <= shardFormat // checkOrigin reports a newer format
 	if readable && (s.Format < 1 || !validNumber || !s.consistent()) {
@@ -92,8 +92,8 @@ func (m *shardMerger) check(s *shardFile) error {
 	switch {
 	case m.cfg.Study && !s.summarizes(m.cfg.Last):
 		return errors.New("not a shard result file of a study")
-	case share.Of != first.Share.Of || s.For != first.For || !sameSeeds:
-		return fmt.Errorf("--seeds, --for or shard count differs from %s", m.files[first.Share.Number])
+	case share.Of != first.Shard.Of || s.For != first.For || !sameSeeds:
+		return fmt.Errorf("--seeds, --for or shard count differs from %s", m.files[first.Shard.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
 	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.Count(s.First, s.Last): //nolint:gosec // consistent has checked it
@@ -156,7 +156,7 @@ func (m *shardMerger) checkAllShards() error {
 	if m.first == nil {
 		return errors.New("no shard results found")
 	}
-	of := m.first.Share.Of
+	of := m.first.Shard.Of
 	for n := uint64(1); n <= of; n++ {
 		if m.files[n] == "" {
 			return fmt.Errorf("only %d of %d shards have a result; the first missing shard is %d/%[2]d", len(m.files), of, n)

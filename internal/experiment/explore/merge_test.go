@@ -22,7 +22,7 @@ func writeShards(t testing.TB, cfg Config, of uint64) (files []string) {
 	t.Helper()
 	dir := t.TempDir()
 	for n := range of {
-		cfg.Share = Shard{n + 1, of}
+		cfg.Shard = Shard{n + 1, of}
 		var out bytes.Buffer
 		found, err := Run(t.Context(), cfg)
 		if err != nil || found.Never() > 0 || found.WriteShard(&out, origin) != nil {
@@ -152,7 +152,7 @@ func BenchmarkMerge(b *testing.B) {
 func TestShardsWithTimeEndPeersAsUsual(t *testing.T) {
 	t.Parallel()
 	cfg := config(t, nil)
-	cfg.First, cfg.Last, cfg.For, cfg.Share, cfg.Jobs = 1, 200, time.Hour, Shard{2, 10}, 1
+	cfg.First, cfg.Last, cfg.For, cfg.Shard, cfg.Jobs = 1, 200, time.Hour, Shard{2, 10}, 1
 	usual := 0
 	cfg.Run = func(_ context.Context, spec *sim.Spec) (*record.Run, error) {
 		if !spec.Abrupt {

@@ -26,7 +26,7 @@ func TestReleasedJournals(t *testing.T) {
 				text, head := releasedJournal(t, commit, file)
 				path := testfile.Temp(t, "journal", text)
 				cfg := config(t, gappy)
-				cfg.First, cfg.Last, cfg.Share = head.First, head.Last, head.Share
+				cfg.First, cfg.Last, cfg.Shard = head.First, head.Last, head.Shard
 				cfg.Study = want.summaries > 0
 
 				_, err := OpenJournal(path, cfg, Origin{Suite: head.Origin.Suite, Build: "other"})

@@ -47,7 +47,7 @@ const shardFormat = 1
 type shardFile struct {
 	Format int    `json:"shard_format"`
 	Origin Origin `json:"origin"`
-	Share  Shard  `json:"share"`
+	Shard  Shard  `json:"share"`
 	// First and Last are the seeds of the whole search. For is its time budget, or 0. With a
 	// budget, some of the seeds may not have run.
 	First    uint64        `json:"first_seed"`
@@ -105,7 +105,7 @@ func (s *shardFile) failed() (n int) {
 func (e *explorer) shard() *shardFile {
 	f := &e.found
 	s := &shardFile{
-		Format: shardFormat, Share: e.cfg.Share, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.lastSeedBegun(),
+		Format: shardFormat, Shard: e.cfg.Shard, First: e.cfg.First, Last: e.cfg.Last, For: e.cfg.For, Reached: e.lastSeedBegun(),
 		Complete: f.Complete, Runs: f.Runs, Void: f.failedInconclusive, Virtual: f.Virtual, Sometimes: f.Sometimes, Durations: e.durations,
 		Totals: f.Totals, Injected: f.injected, Summaries: f.Summaries, RealFiles: e.realFiles,
 	}

@@ -19,20 +19,19 @@ import (
 // all that the machine needs from the parsed suite, because that machine may not know the suite's
 // commands, and then cannot parse it.
 type Task struct {
-	// Spec has the text to search, with all its chaos. ChaosLines are the numbers of these lines.
-	Spec       sim.Spec
+	// Spec is the simulation to run with each seed. It has the text of the suite.
+	Spec sim.Spec
+	// ChaosLines are the line numbers of the "chaos" lines in that text.
 	ChaosLines []int
-	// File and Peers are those of the suite.
-	File  string
-	Peers []string
+	File       string   // the name of the suite's file
+	Peers      []string // the names of the suite's peers
 
-	// First and Last are the seeds of the whole search, and Share selects this shard's part. For is
-	// the time budget, or 0, and Spent is how much of it is used up. The shard runs up to the seed
-	// AtLeast even after that time. Study is set if the seeds only number the runs of a study.
-	First, Last, AtLeast uint64
-	Share                Shard
-	For, Spent           time.Duration
-	Study                bool
+	First, Last uint64        // the range of seeds of the whole search
+	AtLeast     uint64        // the shard runs up to this seed even after the time budget is used up
+	Shard       Shard         `json:"Share"` // selects the seeds of that range that this machine runs
+	For         time.Duration // the time budget of the search, or 0
+	Spent       time.Duration // how much of that budget is already used up
+	Study       bool          // the seeds only number the runs of a study
 	// Probe is the checksum of the sender's run of the seed First, or "" if its simulation aborted.
 	// The machine must get the same, which shows that both simulate alike.
 	Probe string
@@ -74,7 +73,7 @@ func (t *Task) Do(ctx context.Context, jobs int, run Runner, out io.Writer) erro
 // explorer returns an explorer that can search, but not shrink.
 func (t *Task) explorer(jobs int, run Runner) *explorer {
 	e := newExplorer(Config{
-		Spec: t.Spec, Suite: &suite.Suite{File: t.File, Peers: t.Peers}, First: t.First, Last: t.Last, Share: t.Share,
+		Spec: t.Spec, Suite: &suite.Suite{File: t.File, Peers: t.Peers}, First: t.First, Last: t.Last, Shard: t.Shard,
 		For: t.For, AtLeast: t.AtLeast, Study: t.Study, Jobs: jobs, Run: run,
 	})
 	for _, number := range t.ChaosLines {

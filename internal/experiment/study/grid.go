@@ -66,7 +66,7 @@ func (g *Grid) Runner(runners []explore.Runner) explore.Runner {
 	}
 }
 
-// Search returns the config of the search, without its Jobs, its Share and its callbacks.
+// Search returns the config of the search, without its Jobs, its Shard and its callbacks.
 func (g *Grid) Search(runners []explore.Runner) explore.Config {
 	return explore.Config{
 		Study: true, First: 1, Last: g.Size(), Run: g.Runner(runners),
