@@ -42,7 +42,7 @@ func wantWarnings(t *testing.T, m record.Measure, want ...string) {
 		got = append(got, fmt.Sprintf("%s: %d", what, m.LeftOut[what]))
 	}
 	if !slices.EqualFunc(got, want, strings.Contains) {
-		t.Errorf("got the gaps %q, want %q", got, want)
+		t.Errorf("got the warnings %q, want %q", got, want)
 	}
 }
 

@@ -75,7 +75,7 @@ func TestPerfectProgramMissesNothing(t *testing.T) {
 		success, latencies := drawPerfect(t, due).measures(due)
 		for _, m := range latencies {
 			if m.Missed > 0 || len(m.Warnings) > 0 || success.Count > 0 && success.Min != 1 {
-				t.Fatalf("got %s and %s, with the gaps %v", success, m, m.Warnings)
+				t.Fatalf("got %s and %s, with the warnings %v", success, m, m.Warnings)
 			}
 		}
 	})

@@ -48,9 +48,9 @@ type Change struct {
 	// Measure adds a measure, or replaces an earlier one with the same name.
 	Measure *Measure `json:",omitempty"`
 	Graph   *Graph   `json:",omitempty"`
-	// Gap is a warning that belongs to no step or invariant. People who watch the run see it as a
-	// note.
-	Gap *Warning `json:",omitempty"`
+	// Warning is a warning that belongs to no step or invariant. People who watch the run see it as
+	// a note. Stored runs use its older name.
+	Warning *Warning `json:"Gap,omitempty"`
 	// KeptUnsynced says that a killed peer may have kept data that it had not synced.
 	KeptUnsynced bool `json:",omitempty"`
 	// RealFiles has the checksums of all files of the host that simulated programs have read so
@@ -65,8 +65,8 @@ type Change struct {
 
 // Noted returns the text of the note or the warning, or "" for other changes.
 func (c Change) Noted() string {
-	if c.Gap != nil {
-		return c.Gap.Text
+	if c.Warning != nil {
+		return c.Warning.Text
 	}
 	return c.Note
 }
@@ -226,9 +226,9 @@ func (r *Run) apply(c Change) {
 		r.setMeasure(*c.Measure)
 	case c.Graph != nil:
 		r.Graphs = append(r.Graphs, *c.Graph)
-	case c.Gap != nil:
-		r.Warnings = append(r.Warnings, *c.Gap)
-		if c.Gap.Topic == NotDeterministic {
+	case c.Warning != nil:
+		r.Warnings = append(r.Warnings, *c.Warning)
+		if c.Warning.Topic == NotDeterministic {
 			r.Settings.Deterministic = false
 		}
 	case c.KeptUnsynced:

@@ -77,8 +77,8 @@ func (o Operation) Passed() bool { return o.Decided().Outcome == OutcomeOK }
 // maxResult is the maximum length of a recorded result in bytes.
 const maxResult = 64 << 10
 
-// Kept returns the operation as a record keeps it: with an outcome, and without long texts.
-func (o Operation) Kept() Operation {
+// ForRecord returns the operation as a record keeps it: with an outcome, and without long texts.
+func (o Operation) ForRecord() Operation {
 	o = o.Decided()
 	o.Err, o.NoEffect = phrase.Shorten(o.Err), o.Outcome == OutcomeFailed
 	if o.Result != nil && len(*o.Result) > maxResult {

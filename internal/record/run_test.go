@@ -11,7 +11,7 @@ import (
 func TestCountsInWords(t *testing.T) {
 	t.Parallel()
 	for want, c := range map[string]Counts{
-		"0 steps, 1 invariant, 1 failed": {Violated: 1}, "1 step, 1 running": {Running: 1}, "5 steps, 4 invariants, 3 skipped": {Passed: 2, Skipped: 3, Held: 4},
+		"0 steps, 1 invariant, 1 failed": {Violated: 1}, "1 step, 1 running": {Running: 1}, "5 steps, 4 invariants, 3 skipped": {Passed: 2, Skipped: 3, Satisfied: 4},
 		"1 step, 1 problem with peers": {Passed: 1, Problems: 1},
 	} {
 		if got := c.String(); got != want {
@@ -75,7 +75,7 @@ func TestCount(t *testing.T) {
 		Problems:   []Problem{{}},
 		Invariants: []Invariant{{OK: true}, {}, {}},
 	}
-	if got, want := r.Count(), (Counts{Passed: 2, Failed: 1, Skipped: 1, Running: 1, Problems: 1, Held: 1, Violated: 2}); got != want {
+	if got, want := r.Count(), (Counts{Passed: 2, Failed: 1, Skipped: 1, Running: 1, Problems: 1, Satisfied: 1, Violated: 2}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

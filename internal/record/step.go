@@ -136,8 +136,9 @@ func (s Step) sameExecution(o Step) bool {
 type Counts struct {
 	Passed, Failed, Skipped, Running int // steps
 	Problems                         int // such as a peer that died
-	Held, Violated                   int // invariants
-	// Inconclusive also counts invariants. The data of an index page keeps its older name.
+	// The rest count invariants. The data of an index page keeps the older names.
+	Satisfied    int `json:"Held"`
+	Violated     int
 	Inconclusive int `json:"Unjudged"`
 }
 
@@ -161,7 +162,7 @@ func (r *Run) Count() Counts {
 		case i.Result == Inconclusive:
 			c.Inconclusive++
 		default:
-			c.Held++
+			c.Satisfied++
 		}
 	}
 	return c
@@ -170,7 +171,7 @@ func (r *Run) Count() Counts {
 // String returns, for example, "9 steps, 2 invariants, 1 failed, 2 skipped".
 func (c Counts) String() string {
 	out := phrase.Counted(c.Passed+c.Failed+c.Skipped+c.Running, "step")
-	if invariants := c.Held + c.Violated + c.Inconclusive; invariants > 0 {
+	if invariants := c.Satisfied + c.Violated + c.Inconclusive; invariants > 0 {
 		out += ", " + phrase.Counted(invariants, "invariant")
 	}
 	for _, of := range []struct {

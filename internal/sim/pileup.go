@@ -109,6 +109,6 @@ func WarnOfPileUps(book *record.Book, now time.Duration, find func() []record.Wa
 		return
 	}
 	for _, warning := range find() {
-		book.Write(record.Change{Gap: &warning})
+		book.Write(record.Change{Warning: &warning})
 	}
 }

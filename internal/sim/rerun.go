@@ -34,7 +34,7 @@ func (p *Pool) rerunWithProcesses(ctx context.Context, spec Spec, receiver *Rece
 	case err == nil && crashed && receiver.book.Run().OK():
 		const text = "the simulation aborted (%s), but its repetition passed; " +
 			"unless this computer ran out of memory, that is a bug in peerlab, so please report it"
-		receiver.book.Write(record.Change{Gap: new(record.Unconfirmed.At(nil, text, firstAbort.Why).About(record.OwnFault))})
+		receiver.book.Write(record.Change{Warning: new(record.Unconfirmed.At(nil, text, firstAbort.Why).About(record.OwnFault))})
 	}
 	return logs, end, err
 }

@@ -39,7 +39,7 @@ func warnOfUnsupportedCalls(book *record.Book, lacked []LackedCall) {
 		}
 		who := peers[l.Call]
 		warning := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), l.Call, result)
-		book.Write(record.Change{Gap: new(warning.About(l.Call))})
+		book.Write(record.Change{Warning: new(warning.About(l.Call))})
 	}
 }
 
@@ -61,7 +61,7 @@ func warnOfHiddenFiles(book *record.Book, hidden []HiddenFile) {
 		}
 		who, name := peers[f.Name], phrase.Clean(f.Name)
 		warning := record.Unsupported.At(who, text, phrase.JoinFirst(who, peersShown, ", "), name)
-		book.Write(record.Change{Gap: new(warning.About(name))})
+		book.Write(record.Change{Warning: new(warning.About(name))})
 	}
 }
 

@@ -18,13 +18,15 @@ const (
 	DebugWorker = "debug-worker" // calls fast.Debug with the task in a file
 )
 
-// Task is one job for a worker. With only a Spec, the worker runs that simulation. With only Look,
-// it answers a request about the finished run that it has kept. Some workers cannot keep a run.
-// They get both fields, and run the spec again up to the requested time.
+// Task is one job for a worker: a simulation, or a replay request, which inspects a finished run at
+// some moment of its simulated time. There are three forms:
+//   - Spec alone: run that simulation.
+//   - Look alone: answer the replay request from the run that this worker has kept in memory.
+//   - Both, for workers that cannot keep a run: run Spec again up to the requested time, and answer.
 type Task struct {
 	Spec  *Spec
-	Peers []string // their names
-	Look  *ReplayRequest
+	Peers []string       // the names of the peers
+	Look  *ReplayRequest // the replay request, or nil
 }
 
 // TaskResult says how a task has ended.
@@ -33,8 +35,8 @@ type TaskResult struct {
 	Failed bool   // whether the exit code was not 0
 	Stderr string // with the reason if the run failed
 	Err    string // why the worker could not do the task; that says nothing about the suite
-	// Stalled is set if the run can never make progress again. Stderr then has the reason in its
-	// first line, and may have stacks after it.
+	// Stalled is set if the worker has given up, because the run can never make progress again.
+	// Stderr then has the reason in its first line, and may have stacks after it.
 	Stalled bool
 	// NeedsProcesses is set with Err if the run can succeed with Spec.Processes.
 	NeedsProcesses bool
@@ -44,7 +46,9 @@ type TaskResult struct {
 	Hidden []HiddenFile
 	// RealFiles has a checksum for each file of this computer that programs have read.
 	RealFiles map[string]string
-	Seen      *ReplayResult // the result of a ReplayRequest; after a run, it has only End
+	// Seen is the answer to the replay request in Task.Look. If the task was a simulation instead,
+	// only Seen.End is set: the time at which the steps of the suite ended.
+	Seen *ReplayResult
 }
 
 // readyLine is the line with which a worker begins. Messages follow it.
@@ -53,10 +57,12 @@ const readyLine = "peerlab: the worker is ready\n"
 // workerMessage is sent by a worker. For each task, it sends the record, messages about its progress, and
 // finally how the run ended.
 type workerMessage struct {
-	Output []byte
-	Stuck  Hang          // why there is no progress since the last message
-	Now    time.Duration // the simulated time, or 0
-	Ended  *TaskResult
+	Output []byte // a part of the record
+	// Stuck says why the run has made no progress since the last message, or is zero. Unlike
+	// TaskResult.Stalled, it is not final: the run may recover, and the pool decides when to give up.
+	Stuck Hang
+	Now   time.Duration // the simulated time, or 0
+	Ended *TaskResult   // set in the last message of a task
 }
 
 // NumberGobTypes makes package gob assign IDs to the types of a worker's messages now. gob numbers
@@ -107,8 +113,8 @@ func (o Output) GiveUp(why string) {
 	o.send(workerMessage{Ended: &TaskResult{Failed: true, Stalled: true, Stderr: why}})
 }
 
-// LookEvery is how often Watch looks for progress.
-const LookEvery = checkEvery / 2
+// WatchInterval is how often Watch checks for progress.
+const WatchInterval = checkEvery / 2
 
 // send ignores errors, because this process ends soon if the pool is gone.
 func (o Output) send(m workerMessage) { _ = o.messages.Encode(m) }
@@ -124,7 +130,7 @@ func (o Output) Write(b []byte) (int, error) {
 // that is normal. The pool must decide when to give up, because garbage collection stops this whole
 // process while a machine is in an endless loop.
 func (o Output) Watch(progress func() (steps uint64, why Hang)) (stop func()) {
-	done, ticks := make(chan struct{}), time.NewTicker(LookEvery)
+	done, ticks := make(chan struct{}), time.NewTicker(WatchInterval)
 	go func() {
 		defer ticks.Stop()
 		for last, _ := progress(); ; {

@@ -40,11 +40,11 @@ func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, er
 	occurred := func(e record.Event) bool { return e.GetCustom().GetKind() == want.Kind }
 	// An unknown kind is taken as one of the application's own. If no such event exists, and the
 	// name is close to a built-in kind, it is probably a typo.
-	if near := expect.NearestKind(want.Kind); want.Own && near != "" && !slices.ContainsFunc(run.Events, occurred) {
+	if near := expect.NearestKind(want.Kind); want.CustomKind && near != "" && !slices.ContainsFunc(run.Events, occurred) {
 		return nil, fmt.Errorf("no %q event was recorded; did you mean %q?", want.Kind, near)
 	}
 	// Match events regardless of how they were recorded.
-	want.Logged, want.Emitted = false, false
+	want.IgnoreTraced, want.IgnoreFromLogs = false, false
 	return func(e record.Event) bool { return want.Matches(e.Event) }, nil
 }
 

@@ -66,7 +66,7 @@ func formulas(of *suite.Suite, m *expect.Measure, f predict.Figures) []formula {
 	switch {
 	case m.Metric == "gossip_packets_sent_total":
 		return []formula{{"p50", "an idle peer sends a ping and an ack in each probe interval (SWIM)", record.Number(f.Packets)}}
-	case m.To.Own, excludedPeers(of, m) > 1: // the formulas cover all peers except the sender or the crashed peer
+	case m.To.CustomKind, excludedPeers(of, m) > 1: // the formulas cover all peers except the sender or the crashed peer
 	case m.To.Kind == "data" && strings.HasPrefix(line, "broadcast add"):
 		return []formula{
 			{"p50", "half of the peers know it, " + epidemic, record.Number(f.Half)},
@@ -91,7 +91,7 @@ func excludedPeers(of *suite.Suite, m *expect.Measure) int {
 // commandLine returns the line that an event "command line=…" asks for, or "".
 func commandLine(e expect.Event) string {
 	i := slices.IndexFunc(e.Tests, func(t expect.Test) bool { return t.Field == "line" && t.Op == "=" })
-	if e.Kind != "command" || e.Own || i < 0 {
+	if e.Kind != "command" || e.CustomKind || i < 0 {
 		return ""
 	}
 	return e.Tests[i].Want

@@ -138,7 +138,7 @@ func (m *machine) noteMissingCopies() {
 		why = "lacks --allow-all"
 	}
 	warning := record.Unapplied.At([]string{m.name}, "%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
-	m.all.job.Book.Write(record.Change{Gap: new(warning.About("copy"))})
+	m.all.job.Book.Write(record.Change{Warning: new(warning.About("copy"))})
 }
 
 // put sends one file, or makes a directory. If source is set, e is Go source, and put sends the

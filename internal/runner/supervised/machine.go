@@ -71,7 +71,7 @@ func (m *machine) Wipe() error {
 			return fmt.Errorf("%s %s", m.name, why)
 		}
 		warning := record.Unapplied.At([]string{m.name}, "%s %s", m.name, why)
-		m.all.job.Book.Write(record.Change{Gap: new(warning.About("wipe"))})
+		m.all.job.Book.Write(record.Change{Warning: new(warning.About("wipe"))})
 	}
 	return m.all.files.sendCopies(m.all.run, m)
 }

@@ -23,7 +23,7 @@ func (l *faultLimits) report(follow func(record.Change)) {
 	}
 	unapplied := func(topic, text string) {
 		const advice = "; that needs the deterministic worker (in go test, call labtest.RunSeeded)"
-		follow(record.Change{Gap: &record.Warning{Kind: record.Unapplied, Topic: topic, Text: text + advice}})
+		follow(record.Change{Warning: &record.Warning{Kind: record.Unapplied, Topic: topic, Text: text + advice}})
 	}
 	if l.skewed.Load() {
 		unapplied("clock", "a clock fault changed Peer.Clock, but not time.Now")

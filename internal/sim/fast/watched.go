@@ -39,7 +39,7 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 		select {
 		case err := <-result:
 			return err
-		case <-time.After(sim.LookEvery):
+		case <-time.After(sim.WatchInterval):
 		}
 		w.hangs.checkProgress()
 		if w.hangs.why != "" && !told {

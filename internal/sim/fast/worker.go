@@ -112,7 +112,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 	}
 	if !seeded.Built {
 		if left := runInBubble(new(testing.T), run); left != "" {
-			s.follow(record.Change{Gap: &record.Warning{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
+			s.follow(record.Change{Warning: &record.Warning{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
 		}
 		return logs, err
 	}
@@ -124,7 +124,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		const text = "this run is not deterministic: a peer has used a real socket, " +
 			"or has waited for a subprocess or a system call; " +
 			`use the sockets of app.Peer, or add the header line "needs machines"`
-		s.follow(record.Change{Gap: &record.Warning{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
+		s.follow(record.Change{Warning: &record.Warning{Kind: record.Tolerated, Topic: record.NotDeterministic, Text: text}})
 	}
 	return logs, err
 }

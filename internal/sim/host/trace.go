@@ -121,7 +121,7 @@ func (l *simulatedLab) addLines(w *machine.World, peer int, lines []*eventv1.Eve
 		l.addEvent(w, peer, w.Now(), e, &l.trace.peers[peer].log)
 	}
 	if warning := l.trace.peers[peer].lines.TruncationWarning(l.peers[peer]); warning != nil {
-		l.write(record.Change{Gap: warning})
+		l.write(record.Change{Warning: warning})
 	}
 }
 

@@ -30,7 +30,7 @@ func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply 
 	return record.Reply{
 		Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String(), Life: k.instance.n + 1,
 		Invalid: k.done.GetUsage() || k.err != nil, Watchable: k.instance.session != nil && !k.traffic && !c.runsAtCoordinator(k.peer, question),
-		Cut: k.cut, Unshown: k.unshown(), WrongCode: k.done.GetWrongCode(),
+		Cut: k.cut, Unshown: k.lostInJSON(), WrongCode: k.done.GetWrongCode(),
 	}, true
 }
 

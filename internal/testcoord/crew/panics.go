@@ -22,7 +22,7 @@ type recoveredPanic struct {
 // waiting for the command that panicked, that step handles the panic instead, because it may expect
 // a failure. The caller holds Crew.mu.
 func (c *Crew) recordPanic(i *instance, m *testcoordv1.Panic) {
-	if k := i.calls[m.GetStep()]; k != nil && !k.internal && k.err == nil {
+	if k := i.calls[m.GetStep()]; k != nil && !k.outsideSuite && k.err == nil {
 		k.panicked = true
 		return
 	}

@@ -40,7 +40,7 @@ func (c *Crew) IsAttempt(name string, step uint64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	i := c.peers[name].instance
-	return i != nil && i.calls[step] != nil && i.calls[step].attempt
+	return i != nil && i.calls[step] != nil && i.calls[step].sentByTry
 }
 
 // titledStack returns the stack below a line with the command and its error, or nil without a stack.

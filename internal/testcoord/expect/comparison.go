@@ -215,7 +215,7 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 		t.Match, err = value.Regexp()
 	} else if t.Op, err = l.Operator(example); err == nil {
 		t.Want, t.Exact = value.Text(), slices.ContainsFunc(value.Words, hasQuotes)
-		t.passesOnTypo = env.passesWithTail(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
+		t.passesOnTypo = env.passesIfNoMatch(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
 	}
 	tail := findTail(t.Op, value)
 	isMistake := tail.likelihood >= least
@@ -231,16 +231,16 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 	// A final semicolon may be real text, as in SQL. It is accepted here, because the run notices
 	// an answer that differs only by it.
 	mayBeText := t.passesOnTypo && tail.Is(0, ";") && !strings.HasSuffix(t.Want, " ;")
-	if tail.likelihood == certain || env.passesWithTail(t.Op) && !mayBeText {
+	if tail.likelihood == certain || env.passesIfNoMatch(t.Op) && !mayBeText {
 		err = words.ErrorAt(tail.Col(0), "", "%s", t.Doubt)
 	}
 	return t, err
 }
 
-// passesWithTail reports whether a check with this operator passes when the expected text matches
+// passesIfNoMatch reports whether a check with this operator passes when the expected text matches
 // nothing. That is so for "!=" in a plain line, and for the other operators in a negated line, such
 // as one with "never".
-func (env *Env) passesWithTail(op string) bool { return env.negated != (op == "!=") }
+func (env *Env) passesIfNoMatch(op string) bool { return env.negated != (op == "!=") }
 
 // ReadBound parses "OP QUANTITY" for a metric or a measure. With run-time variables, only Op is set.
 func ReadBound(l words.Line, example string) (t Comparison, err error) {

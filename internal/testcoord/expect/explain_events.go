@@ -41,7 +41,7 @@ func (e Event) explain(h *runHistory, peer string, never bool) []reason {
 // given fields.
 func withTestsOn(e Event, kind string, fields ...string) Event {
 	tests := slices.DeleteFunc(slices.Clone(e.Tests), func(t Test) bool { return !slices.Contains(fields, t.Field) })
-	return Event{Kind: kind, Tests: tests, Logged: e.Logged}
+	return Event{Kind: kind, Tests: tests, IgnoreTraced: e.IgnoreTraced}
 }
 
 // requiredValue returns the only accepted value of a field, or "" if several are accepted.

@@ -19,9 +19,9 @@ const (
 	// valueBytesPerInputByte for each byte of the answers.
 	minValueBytes          = 64 << 20
 	valueBytesPerInputByte = 16
-	// keptFactor limits the total size of all values that an expression collects in arrays. The
+	// totalSizeFactor limits the total size of all values that an expression collects in arrays. The
 	// total may be this many times the limit for one value.
-	keptFactor = 4
+	totalSizeFactor = 4
 )
 
 // The approximate bytes for an element of an array, and for a field of an object.
@@ -36,7 +36,7 @@ type jqBudget struct {
 	context.Context //nolint:containedctx // it is a context
 
 	steps          int  // the steps so far
-	extra          int  // the steps that guards have added, which do not count
+	refunded       int  // the steps that guards have added, which do not count
 	maxBytes, kept int  // the limit for one value, and the bytes collected in arrays so far
 	tooLarge       bool // whether a guard has found a value too large
 	// counted has the values that kept already includes, so that a shared one counts once. It holds
@@ -50,7 +50,7 @@ type valueAddress struct {
 	size  int
 }
 
-func (b *jqBudget) spent() bool { return b.steps-b.extra > maxJQSteps || b.tooLarge }
+func (b *jqBudget) spent() bool { return b.steps-b.refunded > maxJQSteps || b.tooLarge }
 
 func (b *jqBudget) Done() <-chan struct{} {
 	b.steps++
@@ -74,7 +74,7 @@ func (b *jqBudget) Err() error {
 
 // keep counts a value that goes into an array, and returns the bytes of all such values.
 func (b *jqBudget) keep(v any) int {
-	b.kept += wholeSize(v, keptFactor*b.maxBytes-b.kept, b.counted)
+	b.kept += wholeSize(v, totalSizeFactor*b.maxBytes-b.kept, b.counted)
 	return b.kept
 }
 

@@ -9,7 +9,18 @@ import (
 
 // gojq has no memory limit, and a single step can allocate gigabytes. So this file rewrites the
 // syntax tree of an expression, and inserts calls to guard functions wherever values can grow. A
-// guard returns its input unchanged, and cancels the jqBudget if the value is too large.
+// guard returns its input unchanged, and cancels the jqBudget if the value is too large. The
+// guards differ in what they measure:
+//
+//	_guard_size    the value itself, without the values nested in it
+//	_guard_whole   the value with all that is nested in it
+//	_guard_keep    the total of all values that were collected in arrays so far
+//	_guard_level   like _guard_size, and also the total over the levels of a recursive function
+//	_guard_enter   nothing; it resets the total of _guard_level
+//	_guard_index   the array that an assignment to this index would create
+//	_guard_repeat  the string that "text * n" would create
+//
+// A total may be totalSizeFactor times as large as a single value.
 
 // guardedDefinitions are guarded versions of *, *=, += and map. They precede each expression.
 const guardedDefinitions = `
@@ -29,7 +40,7 @@ var expanders = []string{
 
 // guarded returns an expression with guards. It changes its argument.
 func guarded(q *gojq.Query) *gojq.Query {
-	eachTarget(q, func(i *gojq.Index) {
+	eachAssignedIndex(q, func(i *gojq.Index) {
 		if i.Start != nil && !i.IsSlice {
 			i.Start = pipe(i.Start, call("_guard_index"))
 		}
@@ -127,7 +138,8 @@ func call(name string, args ...*gojq.Query) *gojq.Query {
 	return &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeFunc, Func: &gojq.Func{Name: name, Args: args}}}
 }
 
-// guards returns the functions that a guarded expression calls.
+// guards returns the functions that a guarded expression calls. Each is defined by need, which
+// returns the bytes to compare with the limit for one value.
 func (b *jqBudget) guards() []gojq.CompilerOption {
 	guard := func(name string, arity int, need func(input any, args []any) float64) gojq.CompilerOption {
 		return gojq.WithFunction(name, arity, arity, func(input any, args []any) any {
@@ -140,20 +152,21 @@ func (b *jqBudget) guards() []gojq.CompilerOption {
 	return []gojq.CompilerOption{
 		guard("_guard_size", 0, func(v any, _ []any) float64 { return float64(ownSize(v)) }),
 		guard("_guard_whole", 0, func(v any, _ []any) float64 { return float64(wholeSize(v, b.maxBytes, nil)) }),
-		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / keptFactor }),
+		guard("_guard_keep", 0, func(v any, _ []any) float64 { return float64(b.keep(v)) / totalSizeFactor }),
 		guard("_guard_enter", 1, func(_ any, name []any) float64 {
 			delete(levels, name[0])
 			return 0
 		}),
 		guard("_guard_level", 1, func(v any, name []any) float64 {
 			levels[name[0]] += ownSize(v)
-			return float64(max(ownSize(v), levels[name[0]]/keptFactor))
+			return float64(max(ownSize(v), levels[name[0]]/totalSizeFactor))
 		}),
 		guard("_guard_index", 0, func(v any, _ []any) float64 { return largestIndex(v) * elementSize }),
 		guard("_guard_repeat", 2, func(_ any, args []any) float64 {
-			// Refund the steps of the guarded multiplication. The refund is capped, because it is
-			// too high if a factor is a generator.
-			b.extra = min(b.extra+timesSteps, 4*maxJQSteps)
+			// The extra steps of _guarded_times must not count against the user's expression. If a
+			// factor is a generator, this guard runs for each of its values, and refunds more steps
+			// than were spent. Without a cap, such an expression might never reach the step limit.
+			b.refunded = min(b.refunded+timesSteps, 4*maxJQSteps)
 			return max(repeatedSize(args[0], args[1]), repeatedSize(args[1], args[0]))
 		}),
 	}

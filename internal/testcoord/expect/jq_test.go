@@ -121,7 +121,7 @@ func TestGuardsCostNoSteps(t *testing.T) {
 			if err != nil || checkResults(code.RunWithContext(b, nil)) != nil {
 				t.Fatalf("%s does not run: %v", each, err)
 			}
-			return (b.steps - b.extra) / values
+			return (b.steps - b.refunded) / values
 		}
 		if got, want := steps(guarded), steps(func(q *gojq.Query) *gojq.Query { return q }); got != want {
 			t.Errorf("%s: got %d steps for each value, want %d", each, got, want)

@@ -31,8 +31,8 @@ func eachNode[T any](tree any, visit func(*T)) {
 	walk(reflect.ValueOf(tree))
 }
 
-// eachTarget calls visit for the indexes on the left side of assignments.
-func eachTarget(q *gojq.Query, visit func(*gojq.Index)) {
+// eachAssignedIndex calls visit for the indexes on the left side of assignments.
+func eachAssignedIndex(q *gojq.Query, visit func(*gojq.Index)) {
 	assignments := []gojq.Operator{
 		gojq.OpAssign, gojq.OpModify, gojq.OpUpdateAdd, gojq.OpUpdateSub,
 		gojq.OpUpdateMul, gojq.OpUpdateDiv, gojq.OpUpdateMod, gojq.OpUpdateAlt,
@@ -62,7 +62,7 @@ func fieldsRead(q *gojq.Query) []string {
 			made = append(made, key)
 		}
 	})
-	eachTarget(q, func(i *gojq.Index) { made = append(made, fieldOf(i)) })
+	eachAssignedIndex(q, func(i *gojq.Index) { made = append(made, fieldOf(i)) })
 	eachNode(q, func(f *gojq.Func) { made = append(made, builtInFields[f.Name]...) })
 	src := q.String()
 	slices.Sort(read)

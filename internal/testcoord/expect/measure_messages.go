@@ -22,7 +22,7 @@ func (m *Measure) ofMessages() bool {
 
 // isDrop reports whether an event may tell of the loss of a measured message.
 func (m *Measure) isDrop(e *eventv1.Event) bool {
-	return m.ofMessages() && Event{Kind: "dropped", Logged: m.From.Logged}.Matches(e)
+	return m.ofMessages() && Event{Kind: "dropped", IgnoreTraced: m.From.IgnoreTraced}.Matches(e)
 }
 
 // messageMarks has the marks of a measure between messages.

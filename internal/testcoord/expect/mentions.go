@@ -25,7 +25,7 @@ func (e Event) extras() Extras {
 	return Extras{
 		LogLines:     slices.Contains([]string{"", "log_line", "net_trace"}, e.Kind),
 		Traced:       traced,
-		CountsTraced: traced && !e.Logged,
+		CountsTraced: traced && !e.IgnoreTraced,
 	}
 }
 
@@ -57,7 +57,7 @@ func (m *Mentions) add(e Event, l words.Line) {
 	if m.lines == nil {
 		m.lines, m.named, m.asked = map[runtimeTest]string{}, map[eventNameUse]bool{}, map[string]bool{}
 	}
-	if e.Own || e.Kind == "custom" && !e.Emitted {
+	if e.CustomKind || e.Kind == "custom" && !e.IgnoreFromLogs {
 		m.asked[e.ownKind()] = true
 	}
 	at := Source{l.No, l.Src}

@@ -86,14 +86,14 @@ func (r ProbeReader) Answer(l words.Line) (Probe, error) {
 func (r ProbeReader) checkArguments(l words.Line) error {
 	_, nameLength := r.Commands.Find(l.Words)
 	for i := 1; i < len(l.Words); i++ {
-		t, next := tailAt(l, i), l.After(i+1) // t has the words from i on
+		t, next := trailingWordsAt(l, i), l.After(i+1) // t has the words from i on
 		secondCommand, _ := r.Commands.Find(next.Words)
 		// Right after the command's name or a selector, an operator or "//" is a mistake. Later on
 		// it may be an argument, as in an SQL query.
 		early := i <= nameLength+1 || l.Is(i-1, "output") || l.Is(i-2, "json")
 		isTimeout := t.advice == timeFirst
 		isComment := early && t.Is(0, "//")
-		isClause := t.mayBeSyntax() && (t.Is(0, "per") || secondCommand != nil)
+		isClause := t.looksLikeSyntax() && (t.Is(0, "per") || secondCommand != nil)
 		isOperator := l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)
 		switch {
 		case t.likelihood == certain, isTimeout, isComment, isClause:
@@ -188,12 +188,12 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 	if agree && len(l.Words) > 0 {
 		tests := []command.Word{l.Words[0]}
 		for i, w := range l.Words[1:] {
-			switch t := tailAt(l, i+1); {
+			switch t := trailingWordsAt(l, i+1); {
 			case hasOperator(w):
 				tests = append(tests, w)
 			case t.Is(0, "and"):
 				return out, words.ErrorAt(w.Col, "", `unexpected "and" between field names; example: agree on event committed term value`)
-			case t.mayBeSyntax() && !isCondition(t.Line): // a field may have the name of a predicate
+			case t.looksLikeSyntax() && !isCondition(t.Line): // a field may have the name of a predicate
 				return out, t.asError()
 			default:
 				fieldWords, out.Fields = append(fieldWords, w), append(out.Fields, w.Text)
@@ -215,7 +215,7 @@ func (r ProbeReader) events(l words.Line, agree bool) (Probe, error) {
 
 // checkFields returns an error unless such events can have these fields.
 func (e Event) checkFields(named []command.Word) error {
-	fields, anyFieldAllowed := event.Kinds()[e.Kind], e.Own || e.Kind == "custom" || e.Kind == "log_line"
+	fields, anyFieldAllowed := event.Kinds()[e.Kind], e.CustomKind || e.Kind == "custom" || e.Kind == "log_line"
 	for _, w := range named {
 		if !anyFieldAllowed && !w.Open && !slices.Contains(fields, w.Text) {
 			return words.ErrorAt(w.Col, phrase.Nearest(w.Text, fields),

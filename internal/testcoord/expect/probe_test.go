@@ -82,7 +82,7 @@ func TestStructWithoutShownFields(t *testing.T) {
 		fits.Add("alice", tt.probe.Evaluate(nil, reply).Fit, "")
 		fits.Amend(&v)
 		if got := slices.ContainsFunc(v.Warnings, record.Warning.IsStrict); got != tt.fails {
-			t.Errorf("%s: got the gaps %+v, want a strict one: %t", name, v.Warnings, tt.fails)
+			t.Errorf("%s: got the warnings %+v, want a strict one: %t", name, v.Warnings, tt.fails)
 		}
 	}
 	if ProvesAgreement(&record.Peer{Ran: true, Result: reply.Result, Unshown: reply.Unshown}) {

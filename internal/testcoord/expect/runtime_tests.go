@@ -31,7 +31,7 @@ type runtimeTest struct {
 
 // ownKind returns the program's own event kind that the predicate selects, or "" for any.
 func (e Event) ownKind() string {
-	if e.Own {
+	if e.CustomKind {
 		return e.Kind
 	}
 	return requiredValue(e, "kind")
@@ -49,7 +49,7 @@ func (e Event) runtimeTests() (out []runtimeTest) {
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "log_line" && !isLineField(t.Field):
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.exampleValue()})
-		case e.Kind == "custom" || e.Own && e.Kind != "":
+		case e.Kind == "custom" || e.CustomKind && e.Kind != "":
 			out = append(out, runtimeTest{"custom", e.ownKind(), t.Field, t.exampleValue()})
 		}
 	}

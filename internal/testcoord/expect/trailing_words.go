@@ -35,8 +35,8 @@ type trailingWords struct {
 	advice string
 }
 
-// mayBeSyntax reports whether the words resemble any syntax of a suite.
-func (t trailingWords) mayBeSyntax() bool { return t.likelihood != noTail }
+// looksLikeSyntax reports whether the words resemble any syntax of a suite.
+func (t trailingWords) looksLikeSyntax() bool { return t.likelihood != noTail }
 
 // findTail returns the likeliest tail of the value after an operator.
 func findTail(op string, value words.Line) trailingWords {
@@ -82,7 +82,7 @@ func findWords(op string, value words.Line) (found trailingWords) {
 		return afterSlashes(value)
 	}
 	for i := 1; i < len(value.Words); i++ {
-		if t := tailAt(value, i); t.likelihood > found.likelihood {
+		if t := trailingWordsAt(value, i); t.likelihood > found.likelihood {
 			found = t
 		}
 	}
@@ -99,8 +99,8 @@ func afterSlashes(value words.Line) trailingWords {
 	for i, w := range value.Words[:len(value.Words)-1] {
 		isOpeningSlash := i == 0 && len(w.Raw) <= len("/i")
 		closes := closesRegexp(w.Raw) && !isOpeningSlash
-		switch t := tailAt(value, i+1); {
-		case closes && t.mayBeSyntax():
+		switch t := trailingWordsAt(value, i+1); {
+		case closes && t.looksLikeSyntax():
 			t.likelihood = certain
 			return t
 		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/':
@@ -117,9 +117,9 @@ const (
 	timeFirst    = "the duration must follow the peers; example: expect alice within 5s …, or never 5s, or always 5s"
 )
 
-// tailAt classifies the words from index i on as a possible tail. The preceding words can make it
+// trailingWordsAt classifies the words from index i on as a possible tail. The preceding words can make it
 // more likely that the text has ended.
-func tailAt(l words.Line, i int) trailingWords {
+func trailingWordsAt(l words.Line, i int) trailingWords {
 	t := trailingWords{Line: l.After(i)}
 	if t.Words[0].Quoted {
 		return t

@@ -28,7 +28,7 @@ func (f *stepRunner) background(ctx context.Context, ended func()) {
 	j := &backgroundStep{line: f.step.Line, cancel: cancel, good: make(chan bool, 1)}
 	*f.jobs = append(*f.jobs, j)
 	underWay, signalUnderWay := context.WithCancel(context.Background())
-	in.begun = signalUnderWay
+	in.signalStarted = signalUnderWay
 	in.write(record.Change{Step: &in.rec})
 	go func() { // endJobs waits for this goroutine
 		defer cancel(nil)
@@ -69,7 +69,7 @@ func (lines failedJobs) Error() string {
 func (f *stepRunner) endJobs(cut bool) (failed []string) {
 	for _, j := range *f.jobs {
 		if cut {
-			j.cancel(crew.ErrOther)
+			j.cancel(crew.ErrOtherStepFailed)
 		}
 	}
 	for _, j := range *f.jobs {

@@ -47,7 +47,7 @@ expect all within 1ms members alive = 40
 		t.Errorf("got a share of %.2f up in %s, want 0.75 in 30s", share, r.Duration)
 	}
 	if gaps := gapsOfSteps(r); len(gaps) > 0 {
-		t.Errorf("got the gaps %q, want none", gaps)
+		t.Errorf("got the warnings %q, want none", gaps)
 	}
 }
 
@@ -142,7 +142,7 @@ func TestChurnWithSlowPeers(t *testing.T) {
 	const src = "peers p[1..6]\nall init\nlab churn up 4s down 2s for 60s\n"
 	l, r, _ := runSuite(t, src, testOptions{Commands: slowInit}, nil)
 	if got := gapsOfSteps(r); !r.OK() || len(got) != 1 || !strings.HasSuffix(got[0], "down for 1s longer on average") {
-		t.Errorf("got the gaps %q, want one about restarts of 1s\n%s", got, l.out.String())
+		t.Errorf("got the warnings %q, want one about restarts of 1s\n%s", got, l.out.String())
 	}
 }
 
@@ -162,7 +162,7 @@ func TestChurnSaysWhatChangedItsSchedule(t *testing.T) {
 	} {
 		r := runSeed(t, 1, "peers p[1..6]\nall init\n"+before+"\nlab churn up 2s down 2s for 30s\n")
 		if got := gapsOfSteps(r); len(got) != 1 || !strings.Contains(got[0], want) {
-			t.Errorf("%s: got the gaps %q, want one with %q", before, got, want)
+			t.Errorf("%s: got the warnings %q, want one with %q", before, got, want)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func (f *stepRunner) send(ctx context.Context, c *suite.Command) (crew.Commands,
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, late)
 	defer cancel()
 	sent := f.coord.Send(ctx, f.names, lines)
-	f.begun() // if this step is in the background, the next one may start now
+	f.signalStarted() // if this step is in the background, the next one may start now
 	trace, err := sent.Wait(c.Mode)
 	f.trace.Add(trace)
 	return sent, err

@@ -57,7 +57,7 @@ func (c *Coordinator) checkSyncFaults() {
 		why := "the fault reached no sync of " + phrase.JoinFirst(idle, 8, ", ")
 		if len(idle) < len(l.peers) {
 			warning := record.Unapplied.At(idle, "%s: %s; %s", l.step.Text, why, fault.SyncNeeds).About(l.step.Text)
-			c.opt.Book.Write(record.Change{Gap: &warning})
+			c.opt.Book.Write(record.Change{Warning: &warning})
 			continue
 		}
 		line := record.Invariant{Name: "disk", Place: l.step.Place, Text: l.step.Text, Start: c.Now()}

@@ -36,7 +36,7 @@ func (f *stepRunner) watch(ctx context.Context, e *suite.Expect, names []string)
 		}
 		want.Want = append(want.Want, one)
 	}
-	v, unmet = f.coord.evaluator.Expect(ctx, want, names, f.begun)
+	v, unmet = f.coord.evaluator.Expect(ctx, want, names, f.signalStarted)
 	return v, unmet, nil
 }
 

@@ -45,7 +45,7 @@ func (f *stepRunner) runFault(ctx context.Context, a *suite.Fault) error {
 	if f.onLiveChange == nil {
 		f.coord.namedKinds.add(f.step, one.Rule)
 	}
-	out, err := f.coord.faults.Begin(ctx, one, f.begun)
+	out, err := f.coord.faults.Begin(ctx, one, f.signalStarted)
 	if out.Reached != nil && f.onLiveChange == nil { // a person at a prompt sees for themselves
 		f.coord.syncFaults.add(f.step, one.Peers, out.Reached)
 	}

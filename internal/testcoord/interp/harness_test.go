@@ -316,5 +316,5 @@ func (l *fakeLab) run(ctx context.Context) (*result, error) {
 	r := l.c.opt.Book.Run()
 	l.screen.Summary(r)
 	n := r.Count()
-	return &result{r, n.Passed + n.Held, n.Failed + n.Violated, n.Skipped}, err
+	return &result{r, n.Passed + n.Satisfied, n.Failed + n.Violated, n.Skipped}, err
 }

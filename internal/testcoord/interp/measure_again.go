@@ -37,7 +37,7 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 	if err != nil {
 		return err
 	}
-	f.begun()
+	f.signalStarted()
 	at := f.nested()
 	defer func() { f.trace.Add(at.trace) }()
 	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })

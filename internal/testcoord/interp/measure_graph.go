@@ -24,18 +24,19 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
 	defer c.measuring.begin(names...)()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
-	away, lives := c.peersDownByFault(c.Names()), c.runningLives()
+	downBefore, lives := c.peersDownByFault(c.Names()), c.runningLives()
 	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
 	probes, err := c.bindProbes(g.Probe, running, f.vars)
 	if err != nil {
 		return err
 	}
-	f.begun()
+	f.signalStarted() // if this step is in the background, the next one may start now
 	answers := c.evaluator.SampleAll(ctx, c.opt.StepTimeout, running, probes)
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	views, livesNow := viewReader{directory: measure.NewDirectory(c.Names(), c.Aliases), moved: c.Moved}, c.runningLives()
+	views := viewReader{directory: measure.NewDirectory(c.Names(), c.Aliases), isStaleAlias: c.Moved}
+	livesNow := c.runningLives()
 	for _, s := range answers {
 		if s.Presence == expect.Answered || livesNow[s.Peer] == lives[s.Peer] { // otherwise, it went down meanwhile
 			overlay.Views = append(overlay.Views, views.read(s))
@@ -44,14 +45,16 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	if err := views.useless(len(overlay.Views)); err != nil {
 		return err
 	}
-	overlay.Warnings = c.withValueless(views.warnings(), views.lacking, running)
+	overlay.Warnings = c.warnOfMissingValues(views.warnings(), views.lacking, running)
 	graph, measures := overlay.Analyse()
 	c.opt.Book.Write(record.Change{Graph: &graph})
 	for _, m := range measures {
 		f.trace.Detail("%s", m)
 		c.addMeasure(m)
 	}
-	if len(overlay.Views)+len(away)+len(c.peersDownByFault(c.Names())) == 0 {
+	downAfter := c.peersDownByFault(c.Names())
+	excusedByFaults := len(downBefore) > 0 || len(downAfter) > 0
+	if len(overlay.Views) == 0 && !excusedByFaults {
 		return f.applyVerdict(record.InconclusiveVerdict("no peer is running"))
 	}
 	return f.warnOrFail(overlay.Warnings)
@@ -73,8 +76,9 @@ func (c *Coordinator) runningLives() map[string]int {
 // viewReader turns answers into views, and keeps what it could not use.
 type viewReader struct {
 	directory measure.Directory
-	moved     func(peer, id string) bool
-	links     int // the entries that name a peer
+	// isStaleAlias reports whether alias is an address or an ID that the peer no longer has.
+	isStaleAlias func(peer, alias string) bool
+	links        int // the entries that name a peer
 	// The peers in silent gave no answer, those in unreadable did not return a complete list, and
 	// those in strangers listed a neighbour that is no peer of this run.
 	silent, unreadable, strangers peerProblems
@@ -112,15 +116,17 @@ func (r *viewReader) read(s expect.Sample) measure.View {
 }
 
 // find translates the entries in a peer's list of neighbours, which may be addresses or IDs, to the
-// names of peers. It drops those that it cannot identify.
+// names of peers. It drops those that it cannot identify. A stale address or ID stays as it is: it
+// no longer reaches its peer, so the graph must treat it like a peer that is down.
 func (r *viewReader) find(peer string, entries []string) []string {
 	found := phrase.Each(entries, r.directory.Find)
 	if i := slices.Index(found, ""); i >= 0 {
 		r.strangers.add(peer, fmt.Sprintf("it lists %q", phrase.Shorten(entries[i])))
 	}
 	for i, name := range found {
-		if name != "" && slices.ContainsFunc(measure.Spellings(entries[i]), func(alias string) bool { return r.moved(name, alias) }) {
-			found[i] = entries[i] // the old address counts as a peer that is down
+		isStale := func(alias string) bool { return r.isStaleAlias(name, alias) }
+		if name != "" && slices.ContainsFunc(measure.Spellings(entries[i]), isStale) {
+			found[i] = entries[i]
 		}
 	}
 	found = slices.DeleteFunc(found, func(name string) bool { return name == "" })

@@ -115,7 +115,7 @@ func TestGraphSaysWhatIsMissing(t *testing.T) {
 			_, r := mustPass(t, ring+"b become b\n"+test.lines+"\nexpect measure shape.components min = 2\n")
 			for _, m := range r.Measures {
 				if len(m.Warnings) == 0 || m.Warnings[0].Kind != test.kind || !strings.HasPrefix(m.Warnings[0].Text, test.text) {
-					t.Errorf("%s has the gaps %+v, want %s: %s", m.Name, m.Warnings, test.kind, test.text)
+					t.Errorf("%s has the warnings %+v, want %s: %s", m.Name, m.Warnings, test.kind, test.text)
 				}
 			}
 		})

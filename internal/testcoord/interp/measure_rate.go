@@ -56,7 +56,7 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 	if err != nil {
 		return record.Measure{}, err
 	}
-	f.begun()
+	f.signalStarted()
 	if err := f.forEachPeer(func(_ *stepRunner, i int) error { return counters[i].follow(ctx) }); err != nil {
 		return record.Measure{}, err
 	}
@@ -70,7 +70,7 @@ func (f *stepRunner) takeRate(ctx context.Context, r *suite.Rate) (record.Measur
 			unlisted = append(unlisted, expect.Sample{Peer: c.peer, Seen: "there is no " + c.metric.Name})
 		}
 	}
-	m.Warnings = f.coord.withValueless(m.Warnings, unlisted, f.names)
+	m.Warnings = f.coord.warnOfMissingValues(m.Warnings, unlisted, f.names)
 	return m, nil
 }
 

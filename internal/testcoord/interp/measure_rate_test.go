@@ -22,7 +22,7 @@ func wantRates(t *testing.T, m record.Measure, want map[string]float64) {
 		t.Errorf("got %+v, want %v", m.Samples, want)
 	}
 	if len(m.Warnings) > 0 || m.LeftOut["peers that were down"] != 1 {
-		t.Errorf("got %s with the gaps %+v", m, m.Warnings)
+		t.Errorf("got %s with the warnings %+v", m, m.Warnings)
 	}
 }
 

@@ -140,7 +140,7 @@ func (f *stepRunner) measureForCheck(
 		err = c.measuring.await(ctx, m.Name)
 		return c.rounds.joined(m.Name), 0, err
 	}
-	parts, lost, err := c.measureAfterReplies(ctx, cmp.Or(m.Whole, m), bound, f.begun)
+	parts, lost, err := c.measureAfterReplies(ctx, cmp.Or(m.Whole, m), bound, f.signalStarted)
 	if err == nil {
 		got = findMeasure(parts, m.Name)
 		got.Warnings, got.LeftOut = parts[0].Warnings, parts[0].LeftOut

@@ -17,7 +17,7 @@ import (
 // peer. Without any value, the step is inconclusive, unless faults have taken the peers down.
 func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue) error {
 	defer f.coord.measuring.begin(v.Name)()
-	f.begun()
+	f.signalStarted()
 	m, excused, _, err := f.takeValue(ctx, v)
 	if err != nil {
 		return err
@@ -59,7 +59,7 @@ func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m re
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
 	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
 	if m.Count > 0 { // otherwise the step is inconclusive
-		m.Warnings = f.coord.withValueless(m.Warnings, append(voidAnswers(answers, m), silent...), f.names)
+		m.Warnings = f.coord.warnOfMissingValues(m.Warnings, append(voidAnswers(answers, m), silent...), f.names)
 	}
 	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
 }

@@ -16,7 +16,7 @@ import (
 func (c *Coordinator) reportUnmatchedTests(complete bool) {
 	run := c.RecordForChecks()
 	for _, note := range c.suite.Mentions.Notes(run.Events) {
-		c.opt.Book.Write(record.Change{Gap: &record.Warning{Kind: record.Uncompared, Text: note}})
+		c.opt.Book.Write(record.Change{Warning: &record.Warning{Kind: record.Uncompared, Text: note}})
 	}
 	decides := complete && c.Missed() == 0 && len(run.Failures()) == 0
 	kind := c.suite.Program.Kind
@@ -27,7 +27,7 @@ func (c *Coordinator) reportUnmatchedTests(complete bool) {
 			c.failSpelling(s, d)
 		default:
 			warning := record.Uncompared.At(nil, "%s: %s; %s", d.Text(), d.Why, d.Help).About(d.Name)
-			c.opt.Book.Write(record.Change{Gap: &warning})
+			c.opt.Book.Write(record.Change{Warning: &warning})
 		}
 	}
 }

@@ -59,8 +59,8 @@ func TestMoveToAnAddressInUse(t *testing.T) {
 		t.Errorf("got the failures %v and the moves %q", got, moves)
 	}
 	r, moves = runMoves(t, 1, "faults for 3s\nlab move alice to bob at 1s for 1s\nend")
-	if gaps := r.Steps[0].Warnings; !r.OK() || len(gaps) != 1 || !slices.Equal(moves, []string{"alice to alice1"}) {
-		t.Errorf("got the failures %v, the gaps %v and the moves %q", r.Failures(), gaps, moves)
+	if warnings := r.Steps[0].Warnings; !r.OK() || len(warnings) != 1 || !slices.Equal(moves, []string{"alice to alice1"}) {
+		t.Errorf("got the failures %v, the warnings %v and the moves %q", r.Failures(), warnings, moves)
 	}
 }
 

@@ -82,6 +82,6 @@ func (c *Coordinator) noteOverload(ready bool) {
 		warning = o.RunWarning(since, c.Now(), marked)
 	})
 	if warning != nil {
-		c.opt.Book.Write(record.Change{Gap: warning})
+		c.opt.Book.Write(record.Change{Warning: warning})
 	}
 }

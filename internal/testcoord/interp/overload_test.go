@@ -47,7 +47,7 @@ measure heard rate heard_total for 3s
 		}
 		warned := slices.ContainsFunc(r.Warnings, func(g record.Warning) bool { return g.Kind == record.Overloaded })
 		if warned != test.run || !slices.Equal(marked, test.measures) {
-			t.Errorf("%+v: got the gaps %v, and marks at %q", test, r.Warnings, marked)
+			t.Errorf("%+v: got the warnings %v, and marks at %q", test, r.Warnings, marked)
 		}
 	}
 }

@@ -30,7 +30,7 @@ func (f *stepRunner) runParallel(ctx context.Context, body []*suite.Step) bool {
 			// Wait for the background steps of the branch, or interrupt them if it has failed.
 			good[i] = in.endJobs(!good[i] && !f.keepGoing) == nil && good[i]
 			if !good[i] && !f.keepGoing {
-				stop(crew.ErrOther)
+				stop(crew.ErrOtherStepFailed)
 			}
 			in.branch.leave()
 		})

@@ -36,7 +36,7 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, want.Limit, fmt.Errorf("timed out after %s", want.Limit))
 	defer cancel()
 	first := f.coord.Send(ctx, f.names, lines)
-	f.begun()
+	f.signalStarted()
 	answers, stacks := make([]*record.Peer, len(f.names)), make([][]string, len(f.names))
 	err = f.forEachPeer(func(at *stepRunner, i int) (err error) {
 		answers[i], stacks[i], err = at.retry(ctx, lines[i], first[i:i+1], want.Want[i])

@@ -36,10 +36,10 @@ func runVerdicts(t *testing.T, cases map[string]verdictCase) {
 
 func verdictOfRule(r *record.Run) string {
 	var parts []string
-	add := func(result record.Result, kind record.FailureKind, gaps []record.Warning) {
+	add := func(result record.Result, kind record.FailureKind, warnings []record.Warning) {
 		parts = append(parts, string(result), string(kind))
-		for _, gap := range gaps {
-			parts = append(parts, string(gap.Kind)+":"+strings.Join(gap.Peers, ","))
+		for _, warning := range warnings {
+			parts = append(parts, string(warning.Kind)+":"+strings.Join(warning.Peers, ","))
 		}
 	}
 	for _, s := range r.Steps {

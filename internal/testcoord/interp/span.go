@@ -18,7 +18,7 @@ import (
 func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits suite.Limits, source fault.Source) error {
 	// keeping evaluates the limit "keeping RULE" before each fault.
 	keeping := f.coord.evaluator.NewKeepingChecker()
-	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, keeping), Begun: f.begun}
+	span := fault.Span{Place: f.step.Place, Length: s.For.V, Limits: f.limits(limits, keeping), Begun: f.signalStarted}
 	_, span.Deliberate = f.step.Action.(*suite.Outage)
 	if s.Between {
 		span.Gate = f.coord.between.Gate
@@ -42,7 +42,7 @@ func (f *stepRunner) runFaultSource(ctx context.Context, s suite.Span, limits su
 
 // waitWithoutFaults lets the time of a span pass without faults.
 func (f *stepRunner) waitWithoutFaults(ctx context.Context, s suite.Span) error {
-	f.begun()
+	f.signalStarted()
 	if s.Between {
 		return nil
 	}

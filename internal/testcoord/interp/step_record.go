@@ -63,8 +63,8 @@ func statusOf(ctx context.Context, err error) (record.Status, error) {
 	switch {
 	case err == nil:
 		return record.Passed, nil
-	case interrupted && errors.Is(context.Cause(ctx), crew.ErrOther):
-		return record.Skipped, crew.ErrOther
+	case interrupted && errors.Is(context.Cause(ctx), crew.ErrOtherStepFailed):
+		return record.Skipped, crew.ErrOtherStepFailed
 	case interrupted:
 		return record.Failed, errors.New("interrupted")
 	case jobFailed:

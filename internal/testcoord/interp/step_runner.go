@@ -33,13 +33,13 @@ type stepRunner struct {
 	trace   crew.Trace     // the details that it shows besides its result
 	verdict record.Verdict // its verdict, if it has one
 	failure failureInfo    // what it has noted to explain a failure
-	// begun is called by a step once it is under way, for example when it has sent its commands. If
+	// signalStarted is called by a step once it is under way, for example when it has sent its commands. If
 	// the step runs in the background, the next step starts only then.
-	begun func()
+	signalStarted func()
 }
 
 func (c *Coordinator) newStepRunner(keepGoing bool) *stepRunner {
-	return &stepRunner{coord: c, vars: c.variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, begun: func() {}}
+	return &stepRunner{coord: c, vars: c.variable, jobs: &[]*backgroundStep{}, keepGoing: keepGoing, signalStarted: func() {}}
 }
 
 // nested returns a stepRunner for the steps of a block.

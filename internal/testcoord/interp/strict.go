@@ -39,11 +39,11 @@ func (f *stepRunner) warnOrFail(warnings []record.Warning) error {
 	return nil
 }
 
-// withValueless extends the warnings of a measure for the peers that gave no value. lacking has
+// warnOfMissingValues extends the warnings of a measure for the peers that gave no value. lacking has
 // their samples, and asked lists all peers of the measure. A peer that is down or hit by a fault is
 // excused. For each other one, it marks the warning that already names the peer as failing a strict
 // suite, or else adds a new warning.
-func (c *Coordinator) withValueless(warnings []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
+func (c *Coordinator) warnOfMissingValues(warnings []record.Warning, lacking []expect.Sample, asked []string) []record.Warning {
 	unexcused := c.evaluator.UnexcusedMissing(lacking, asked)
 	for i, warning := range warnings {
 		listsPeer := phrase.In(warning.Peers)

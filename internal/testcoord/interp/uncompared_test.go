@@ -33,18 +33,18 @@ func runWithRoles(t *testing.T, header, steps, alice, bob string) (checkOutcome,
 	if err != nil {
 		t.Fatal(err)
 	}
-	var gaps []record.Warning
+	var warnings []record.Warning
 	for _, step := range r.Steps {
-		gaps = append(gaps, step.Warnings...)
+		warnings = append(warnings, step.Warnings...)
 	}
 	for _, line := range r.Invariants {
-		gaps = append(gaps, line.Warnings...)
+		warnings = append(warnings, line.Warnings...)
 	}
 	out := l.out.String()
 	switch failed := r.Failures(); {
 	case len(failed) > 0:
 		return pick(failed[0].OnlyInconclusive, isInconclusive, isViolated), out
-	case slices.ContainsFunc(gaps, func(g record.Warning) bool { return g.Kind == record.Uncompared }):
+	case slices.ContainsFunc(warnings, func(g record.Warning) bool { return g.Kind == record.Uncompared }):
 		return warns, out
 	}
 	return passes, out

@@ -33,7 +33,7 @@ func TestWritesThatHangGetAWarning(t *testing.T) {
 		return nil, errBusy
 	}))
 	if len(step.Warnings) != 1 || step.Warnings[0].Kind != record.Unacknowledged {
-		t.Errorf("got the gaps %v\n%s", step.Warnings, &l.out)
+		t.Errorf("got the warnings %v\n%s", step.Warnings, &l.out)
 	}
 }
 

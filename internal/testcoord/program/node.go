@@ -36,7 +36,7 @@ func newNodes(b *baseProgram) *nodeProgram {
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
 		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
-		Note: func(warning record.Warning) { b.run.Book.Write(record.Change{Gap: &warning}) },
+		Note: func(warning record.Warning) { b.run.Book.Write(record.Change{Warning: &warning}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
 	return n

@@ -112,8 +112,8 @@ func TestRestartKillsAServerThatDoesNotEnd(t *testing.T) {
 		notes := ""
 		s := withClient("cli")
 		c, err := startServer(t.Context(), s, serverWith(time.Hour, nil), func(c record.Change) {
-			if c.Gap != nil { // other changes come from other goroutines
-				notes += c.Gap.Text
+			if c.Warning != nil { // other changes come from other goroutines
+				notes += c.Warning.Text
 			}
 		})
 		if err != nil {

@@ -81,7 +81,7 @@ func (t *eventTally) addEvents(peer string, events []record.Event) {
 	}
 	want := t.Probes[peer].Event
 	for _, e := range events[t.read[peer]:] {
-		fit, seen := want.Fit(e.Event)
+		fit, seen := want.Comparability(e.Event)
 		t.comparability.Add(peer, fit, seen)
 		if want.Matches(e.Event) {
 			t.add(peer, e)

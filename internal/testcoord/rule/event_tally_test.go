@@ -14,7 +14,7 @@ import (
 // checkLog lets two peers agree on n entries of a log, and evaluates the rule after each entry.
 func checkLog(tb testing.TB, n int) {
 	tb.Helper()
-	put := expect.Event{Kind: "put", Own: true, Count: expect.Count{Op: ">=", N: 1}}
+	put := expect.Event{Kind: "put", CustomKind: true, Count: expect.Count{Op: ">=", N: 1}}
 	probe := expect.Probe{Basis: expect.Log, Per: "i", Fields: []string{"v"}, Event: put}
 	t := newTally(&Rule{Bounds: Bounds{Agree: true, Most: math.MaxInt}, Peers: []string{"a", "b"}, Probes: Probes{"a": probe, "b": probe}})
 	events := map[string][]record.Event{}

@@ -36,7 +36,7 @@ func (p *parser) chooseKind(l words.Line) error {
 		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
 		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}
-	p.Uncheckable, p.Foreign = p.uncheckable(), !s.HasPeer()
+	p.Uncheckable, p.ThirdParty = p.uncheckable(), !s.HasPeer()
 	if s.HasPeer() {
 		table = mergeCommands(table, p.builtIn)
 	} else {

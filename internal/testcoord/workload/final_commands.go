@@ -111,7 +111,7 @@ func (r *keyReader) round(ctx context.Context) (done bool) {
 				o.Outcome, o.Err = record.OutcomeFailed, "no value"
 			}
 			if o.Passed() {
-				r.lab.Write(o.Kept())
+				r.lab.Write(o.ForRecord())
 			} else if o.hung() { // it would delay each further key
 				peers = phrase.Without(peers, []string{o.Peer})
 			}
