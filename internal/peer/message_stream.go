@@ -95,8 +95,8 @@ func newFrameConn(c net.Conn) *frameConn {
 }
 
 func (f *frameConn) write(m proto.Message) error {
-	head := append(f.out[:0], 0, 0, 0, 0) // room for the length, which is known only afterwards
-	b, err := proto.MarshalOptions{}.MarshalAppend(head, m)
+	// The four zeros are room for the length, which is known only afterwards.
+	b, err := proto.MarshalOptions{}.MarshalAppend(append(f.out[:0], 0, 0, 0, 0), m)
 	if err != nil {
 		return err
 	}

@@ -21,8 +21,8 @@ import (
 //go:embed peers.yaml
 var DefaultManifest string
 
-// secretDir is the directory in which pods find the files of their run.
-const secretDir = "/etc/peerlab"
+// runFilesDir is the directory in which pods find the files of their run.
+const runFilesDir = "/etc/peerlab"
 
 // manifestValues is the data for the manifest template. Users' manifests refer to its exported
 // fields.

@@ -145,7 +145,7 @@ func (p *pods) Close(ctx context.Context, failed bool) error {
 // values returns the data for the manifest template.
 func (p *pods) values(plan lab.Plan) *manifestValues {
 	of := p.run.Suite
-	files, args := supervised.Launch(p.run, plan, secretDir)
+	files, args := supervised.Launch(p.run, plan, runFilesDir)
 	images := map[string]string{}
 	for _, peer := range phrase.Without(of.Peers, supervised.WithoutImage(of)) {
 		images[peer] = of.Program.Of(peer).Image

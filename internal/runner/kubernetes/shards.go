@@ -50,7 +50,7 @@ func (r *Runner) RunSearch(ctx context.Context, setup *lab.Setup, s Search) (err
 		return err
 	}
 	addr := r.Reach(bound, true)
-	v.Files, v.Args = workers.Launch(addr, secretDir)
+	v.Files, v.Args = workers.Launch(addr, runFilesDir)
 	j, err := r.launch(ctx, v)
 	if err != nil {
 		return err
