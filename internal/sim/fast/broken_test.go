@@ -89,7 +89,7 @@ func TestBroken(t *testing.T) {
 			r := book.Run()
 			var broke *sim.AbortError
 			if r.Over || len(r.Steps) == 0 || !errors.As(err, &broke) {
-				t.Fatalf("got the error %v, want a BrokenError; the run is %+v, want it incomplete, with steps", err, r)
+				t.Fatalf("got the error %v, want an AbortError; the run is %+v, want it incomplete, with steps", err, r)
 			}
 			if broke.Seed != 1 || !strings.HasPrefix(broke.Why, tt.why) || !strings.Contains(broke.Stacks, tt.where) {
 				t.Errorf("got %v, want seed 1, the cause %q, and stacks with %q", err, tt.why, tt.where)

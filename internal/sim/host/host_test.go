@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"syscall"
 	"testing"
@@ -27,14 +28,26 @@ const workerMode = "worker-of-tests"
 
 func TestMain(m *testing.M) {
 	if len(os.Args) == 4 && os.Args[1] == workerMode {
-		time.AfterFunc(1500*time.Millisecond, runtime.GC) // stops the whole process during an endless loop
-		if err := Work(context.Background(), os.Stdin, os.Stdout, os.Args[2], os.Args[3]); err != nil {
+		debug.SetGCPercent(-1) // an early collection would stop the worker before it reports an endless loop
+		if err := Work(context.Background(), os.Stdin, freezingOutput{}, os.Args[2], os.Args[3]); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
 		return
 	}
 	goleak.VerifyTestMain(m)
+}
+
+// freezingOutput is the standard output of a worker. Once the worker has reported an endless loop, it
+// starts a garbage collection. That waits for the loop forever, and so stops the whole process.
+type freezingOutput struct{}
+
+func (freezingOutput) Write(b []byte) (int, error) {
+	n, err := os.Stdout.Write(b)
+	if strings.Contains(string(b), "endless loop") {
+		runtime.GC()
+	}
+	return n, err
 }
 
 // poolOf returns a pool that runs the guest in a file.
@@ -81,6 +94,6 @@ func TestEndlessGuest(t *testing.T) {
 	_, _, err := p.Run(t.Context(), spec(), record.New(record.Run{}))
 	broke, ok := errors.AsType[*sim.AbortError](err)
 	if !ok || broke.Seed != 7 || !strings.HasPrefix(broke.Why, "peerlab is in an endless loop") {
-		t.Errorf("got error %v, want a BrokenError with seed 7 that names the machine", err)
+		t.Errorf("got error %v, want an AbortError with seed 7 that names the machine", err)
 	}
 }
