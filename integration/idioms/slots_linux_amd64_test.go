@@ -71,6 +71,14 @@ func runIn(t *testing.T, form, probe string, args []string) map[string][]string 
 	return files
 }
 
+// TestGuestOutgrowsItsSlot checks that the run goes on with processes, and shows nothing of the first attempt's end.
+func TestGuestOutgrowsItsSlot(t *testing.T) {
+	_, probe := buildProbe(t)
+	much := row{name: "much", steps: "a p write data first; a p map-much"}
+	got := column{flags: []string{"--fast", "-v", "--report", t.TempDir()}}.run(t, probe, much.write(t, suite.NeedsMachines))
+	compare(t, got, `(?s)a p write data first.*a p map-much.*PASS`)
+}
+
 // TestEndlessLoopInASlot checks that the message has the stack, which only a process can show.
 func TestEndlessLoopInASlot(t *testing.T) {
 	if testing.Short() {

@@ -57,6 +57,14 @@ func (n *node) Flock() error {
 	return syscall.Flock(int(file.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
 }
 
+// MapMuch maps more of a file than a slot has addresses for.
+func (n *node) MapMuch() error {
+	file := must(os.Create(n.path("much")))
+	n.onClose(file.Close)
+	_, err := syscall.Mmap(int(file.Fd()), 0, 128<<30, syscall.PROT_READ, syscall.MAP_SHARED)
+	return err
+}
+
 func (*node) Spin() {
 	for {
 	}

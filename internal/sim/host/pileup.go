@@ -50,8 +50,7 @@ func (l *simulatedLab) pileUps(w *machine.World) []record.Warning {
 	}
 	later := w.Fork()
 	defer later.Close()
-	later.Ended, later.Wrote, later.Carried, later.Routed = nil, nil, nil, nil
-	later.Lacked, later.Missed, later.Exceeded, later.Stalled = nil, nil, nil, nil
+	later.StopReporting()
 	later.Control = func(*machine.World, int32, string, string) int32 { return 0 }
 	return l.baseline.LastingPileUps(now, func(pause time.Duration) sim.Census {
 		if later.Run(later.Now() + pause); later.Err() != nil {
