@@ -12,39 +12,39 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/suite"
 )
 
-// backgroundStep is a step that was started with "&".
+// backgroundStep is a step that was started with "&". As in a shell, it is also called a job.
 type backgroundStep struct {
 	line   int // its line number in the suite
 	cancel context.CancelCauseFunc
-	good   chan bool // receives whether the step passed
+	passed chan bool
 }
 
 // background starts the current step in a goroutine. It returns as soon as the step signals that it
 // is under way, for example when it has sent its commands. It calls ended when the step is over.
 func (f *stepRunner) background(ctx context.Context, ended func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
-	in := f.nested()
-	in.depth = f.depth
-	j := &backgroundStep{line: f.step.Line, cancel: cancel, good: make(chan bool, 1)}
+	sub := f.nested()
+	sub.depth = f.depth // it needs its own runner, but is not inside a block
+	j := &backgroundStep{line: f.step.Line, cancel: cancel, passed: make(chan bool, 1)}
 	*f.jobs = append(*f.jobs, j)
-	underWay, signalUnderWay := context.WithCancel(context.Background())
-	in.signalStarted = signalUnderWay
-	in.write(record.Change{Step: &in.rec})
+	started, signalStarted := context.WithCancel(context.Background())
+	sub.signalStarted = signalStarted
+	sub.write(record.Change{Step: &sub.rec})
 	go func() { // endJobs waits for this goroutine
 		defer cancel(nil)
-		good := in.end(ctx, in.runAction(ctx))
+		passed := sub.end(ctx, sub.runAction(ctx))
 		ended()
-		signalUnderWay() // in case the step has ended without that signal
-		j.good <- good
+		signalStarted() // in case the step has ended without that signal
+		j.passed <- passed
 	}()
-	<-underWay.Done()
+	<-started.Done()
 	if f.coord.opt.Late != nil {
 		// Late is set only in the deterministic simulation, where the coordinator's work takes no
 		// time. Two steps of the same length would end at the same moment, and Go orders such
 		// timers randomly. So let each step start a nanosecond later.
 		time.Sleep(time.Nanosecond)
 	}
-	f.lastPeers = in.lastPeers
+	f.lastPeers = sub.lastPeers // for "others" in the next step
 }
 
 // runWait runs the step "wait", which waits for all background steps.
@@ -64,16 +64,15 @@ func (lines failedJobs) Error() string {
 	return fmt.Sprintf("%s in the background failed: %s", phrase.Counted(len(lines), "step"), phrase.List(lines))
 }
 
-// endJobs waits for the background steps, and returns the lines of those that failed. If cut is set,
-// it interrupts them.
-func (f *stepRunner) endJobs(cut bool) (failed []string) {
+// endJobs waits for the background steps, and returns the lines of those that failed.
+func (f *stepRunner) endJobs(interrupt bool) (failed []string) {
 	for _, j := range *f.jobs {
-		if cut {
+		if interrupt {
 			j.cancel(crew.ErrOtherStepFailed)
 		}
 	}
 	for _, j := range *f.jobs {
-		if good := <-j.good; !good { // the job also ends when its context ends
+		if passed := <-j.passed; !passed { // the job also ends when its context ends
 			failed = append(failed, fmt.Sprint("line ", j.line))
 		}
 	}

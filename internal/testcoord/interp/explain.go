@@ -24,7 +24,7 @@ type failureInfo struct {
 	violatedAt time.Duration    // 0 if only the end of the check has shown the failure
 	evidence   *record.Evidence // may be nil
 	unmet      []expect.Unmet   // the expectations that have failed
-	final      bool             // whether to stop even if the step was inconclusive, because later steps need its result
+	blocksRun  bool             // later steps need this one's result, so even an inconclusive one ends the run
 }
 
 // checkTopic says what a line of the suite checks, which decides what its explanation shows.
@@ -38,8 +38,8 @@ func (fail failureInfo) moment(run *record.Run) time.Duration {
 	if fail.violatedAt != 0 {
 		return fail.violatedAt
 	}
-	if at := fail.evidence.Complete(); at != 0 {
-		return at
+	if provenAt := fail.evidence.Complete(); provenAt != 0 {
+		return provenAt
 	}
 	return run.Duration
 }
@@ -106,7 +106,8 @@ func (f *stepRunner) programHint(e record.Explanation) string {
 			return ""
 		}
 	}
-	// A script without its files may only give a wrong answer, and setsid hides its exit code.
+	// A script without its files may only give a wrong answer, and a wrapper such as setsid hides
+	// its exit code. So every failed peer with a copied script is a suspect.
 	hasNoScript := func(peer string) bool {
 		return !slices.ContainsFunc(f.coord.suite.Program.Of(peer).Copied, suite.IsCode)
 	}
@@ -128,13 +129,14 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	if fail.evidence != nil && fail.evidence.Loss != nil && c.Missed() == 0 {
 		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
 	}
-	if c.opt.Wire == nil || c.opt.Wire.Lenient { // "maelstrom test" points to the logs of its nodes
+	isMaelstromTest := c.opt.Wire != nil && !c.opt.Wire.Lenient
+	if !isMaelstromTest { // "maelstrom test" points to the logs of its nodes instead
 		out.Logged = record.ErrorLines(slices.DeleteFunc(c.LoggedErrors(out.Peers, 0, moment), c.isRecoveredPanic))
 	}
 	if fail.topic.awaits && fail.violatedAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
 	}
-	if fail.evidence != nil && fail.evidence.Subject != "" {
+	if fail.evidence != nil && fail.evidence.Subject != "" { // the check has polled a command or a metric
 		c.addTimeline(&out, run)
 	}
 	if len(fail.unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause
@@ -165,7 +167,7 @@ func (c *Coordinator) addTimeline(out *record.Explanation, run *record.Run) {
 	if out.Timeline != nil && c.Missed() > 0 {
 		out.Timeline = append(out.Timeline, "note    faults may be missing, because events were dropped")
 	}
-	if !out.Evidence.Described {
+	if !out.Evidence.Described { // otherwise the failure's text already shows these states
 		out.States = timeline.States
 	}
 }

@@ -29,31 +29,31 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 	if err := f.coord.measuring.await(ctx, a.Name); err != nil {
 		return err
 	}
-	before := f.coord.rounds.joined(a.Name)
-	if before.Count == 0 {
-		return f.applyVerdict(record.InconclusiveVerdict(strings.TrimSuffix(a.Name+" has no baseline: "+before.Why, ": ")))
+	baseline := f.coord.rounds.joined(a.Name) // merges the samples of all earlier runs of that step
+	if baseline.Count == 0 {
+		return f.applyVerdict(record.InconclusiveVerdict(strings.TrimSuffix(a.Name+" has no baseline: "+baseline.Why, ": ")))
 	}
-	slack, err := amountFor(a.Slack.V, before, before.Unit, a.Unit)
+	slack, err := amountFor(a.Slack.V, baseline, baseline.Unit, a.Unit)
 	if err != nil {
 		return err
 	}
 	f.signalStarted()
-	at := f.nested()
-	defer func() { f.trace.Add(at.trace) }()
-	at.names = phrase.Each(largestOfEach(before), func(s record.Sample) string { return s.Peer })
+	sub := f.nested()
+	defer func() { f.trace.Add(sub.trace) }()
+	sub.names = phrase.Each(largestOfEach(baseline), func(s record.Sample) string { return s.Peer })
 	for began := f.coord.Now(); ; {
-		now, silent, err := at.measureAgain(ctx, a.Source)
+		current, silent, err := sub.measureAgain(ctx, a.Source)
 		if err != nil {
 			return err
 		}
-		now.LeftOut.Add("peers without an earlier value", f.countNewPeers(a, before))
-		v := checkAgainstBaseline(a, before, now, silent, slack)
+		current.LeftOut.Add("peers without an earlier value", f.countNewPeers(a, baseline))
+		v := checkAgainstBaseline(a, baseline, current, silent, slack)
 		waited := f.coord.Now() - began
-		if v.Result == record.CheckPassed && before.Unit != record.PerSecond { // a restart does not hide a high rate
-			v = f.coord.accountForRestarts(v, before, now)
+		if v.Result == record.CheckPassed && baseline.Unit != record.PerSecond { // a restart does not hide a high rate
+			v = f.coord.accountForRestarts(v, baseline, current)
 		}
 		if v.Result == record.CheckPassed || waited >= a.Limit.V {
-			v.Warnings = slices.Concat(before.Warnings, now.Warnings)
+			v.Warnings = slices.Concat(baseline.Warnings, current.Warnings)
 			return f.applyVerdict(v)
 		}
 		pause, timeLeft := max(time.Second, waited/4), a.Limit.V-waited
@@ -64,16 +64,16 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 }
 
 // checkAgainstBaseline compares the new value of each peer with its limit.
-func checkAgainstBaseline(a *suite.ExpectAgain, before, now record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
-	if now.Count > 0 && now.Unit != before.Unit {
-		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, now.Format(now.Min), before.Format(before.Min))
+func checkAgainstBaseline(a *suite.ExpectAgain, baseline, current record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
+	if current.Count > 0 && current.Unit != baseline.Unit {
+		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, current.Format(current.Min), baseline.Format(baseline.Min))
 	}
-	if i := slices.IndexFunc(now.Warnings, func(w record.Warning) bool { return w.Kind == record.Uncompared }); i >= 0 {
-		return expect.Uncomparable.Verdict("%s: %s", a.Name, now.Warnings[i].Text)
+	if i := slices.IndexFunc(current.Warnings, func(w record.Warning) bool { return w.Kind == record.Uncompared }); i >= 0 {
+		return expect.Uncomparable.Verdict("%s: %s", a.Name, current.Warnings[i].Text)
 	}
-	earlier, show := byPeer(largestOfEach(before)), before.Format
+	earlier, show := byPeer(largestOfEach(baseline)), baseline.Format
 	var peers, excess []string
-	for _, s := range now.Samples {
+	for _, s := range current.Samples {
 		was := earlier[s.Peer].Value
 		if most := a.Factor.V*was + slack; measure.Compare(s.Value, most) > 0 {
 			peers = append(peers, s.Peer)
@@ -87,10 +87,10 @@ func checkAgainstBaseline(a *suite.ExpectAgain, before, now record.Measure, sile
 	case len(silent) > 0:
 		peers = phrase.Each(silent, peerOfSample)
 		v = expect.NoAnswer.Verdict("%s has no value: %s", silent[0].Peer, silent[0].Seen)
-	case now.Count == 0:
-		return record.InconclusiveVerdict(now.Why)
+	case current.Count == 0:
+		return record.InconclusiveVerdict(current.Why)
 	default:
-		return record.CheckPassed.Verdict("%s; the largest was %s", now, show(before.Max))
+		return record.CheckPassed.Verdict("%s; the largest was %s", current, show(baseline.Max))
 	}
 	v.Details, v.Evidence = []string{"wanted  " + a.Shown.V}, &record.Evidence{Peers: peers}
 	if len(excess) > 1 {
@@ -122,27 +122,27 @@ func byPeer(samples []record.Sample) map[string]record.Sample {
 
 // countNewPeers counts the peers that have no baseline although the earlier step measured "all",
 // because they were down or not added yet.
-func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, before record.Measure) int {
+func (f *stepRunner) countNewPeers(a *suite.ExpectAgain, baseline record.Measure) int {
 	which, err := a.Source.Peers.Bind(f.vars)
 	if err != nil || !which.All || which.Any > 0 {
 		return 0
 	}
 	selected := which.Of(f.coord.Present())
-	measured := phrase.Each(before.Samples, func(s record.Sample) string { return s.Peer })
+	measured := phrase.Each(baseline.Samples, func(s record.Sample) string { return s.Peer })
 	return len(phrase.Without(selected, measured))
 }
 
 // accountForRestarts adjusts a passed leak check, because a restart hides a leak. The check is
 // inconclusive unless some process has been running for at least a tenth of the time between the
 // two measurements.
-func (c *Coordinator) accountForRestarts(v record.Verdict, before, now record.Measure) record.Verdict {
+func (c *Coordinator) accountForRestarts(v record.Verdict, baseline, current record.Measure) record.Verdict {
 	var restarted []string
-	baselines := byPeer(before.Samples)
+	baselines := byPeer(baseline.Samples)
 	anyOldEnough := false
-	for _, s := range now.Samples {
+	for _, s := range current.Samples {
 		up := c.Uptime(s.Peer)
 		sinceBaseline := c.Now() - baselines[s.Peer].To
-		age := up.Total - up.Earlier
+		age := up.Total - up.Earlier // the uptime of the current process
 		anyOldEnough = anyOldEnough || 10*age >= sinceBaseline
 		if up.Starts > 1 && age < sinceBaseline {
 			restarted = append(restarted, s.Peer)

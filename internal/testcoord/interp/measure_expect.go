@@ -17,8 +17,9 @@ import (
 )
 
 // amountFor parses a number of the suite, such as "200ms", for comparison with the measure m. unit
-// is the unit that the values of m really have, and declared is the one that the parser assumed. If
-// m has no values, a mismatch is no error.
+// is the unit that the values of m really have, and declared is the one that the parser assumed.
+// They differ if only the answers of the peers reveal the unit. If m has no values, a mismatch is
+// no error.
 func amountFor(text string, m record.Measure, unit, declared record.Unit) (record.Number, error) {
 	n, err := suite.Amount(text, unit, declared)
 	if err != nil && m.Count > 0 {
@@ -33,7 +34,8 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 	// If the line sets an upper bound on a duration, the measure needs that bound to decide how
 	// long to wait for the answers that are still outstanding.
 	var bound record.Number
-	limitsDelay := a.Bound.V.Op[0] == '<' && measure.UnitOf(a.Statistic, a.Measure.Unit) == record.Nanoseconds
+	isUpperBound := a.Bound.V.Op[0] == '<'
+	limitsDelay := isUpperBound && measure.UnitOf(a.Statistic, a.Measure.Unit) == record.Nanoseconds
 	if limitsDelay {
 		bound, _ = suite.Amount(a.Bound.V.Want, record.Nanoseconds, record.Nanoseconds) // amountFor reports a mistake
 	}
@@ -45,7 +47,7 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 	// satisfy a lower bound.
 	if !limitsDelay && a.Measure.Kind == expect.DurationMeasure && m.Missed > 0 {
 		m.Samples = slices.DeleteFunc(slices.Clone(m.Samples), func(s record.Sample) bool { return s.Value == record.Never })
-		m = measure.Summed(m)
+		m = measure.Summed(m) // recompute the statistics
 	}
 	if lost > 0 {
 		return f.applyVerdict(record.LostEvents(lost))
@@ -66,10 +68,11 @@ func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 		v.Details = []string{wanted}
 		return v
 	}
-	// A peer that did not answer normally fails the check. But in a measure of the overlay graph,
-	// it only lacks its links, which makes the result worse and so is safe. The exception is an
-	// upper bound on the number of links, which missing links would help to meet.
-	limitsLinks := a.Bound.V.Op[0] != '>' && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
+	// A peer that did not answer normally fails the check. A measure of the overlay graph, whose
+	// warnings have the topic "neighbours", only lacks that peer's links. That cannot cause a false
+	// pass, unless the line sets an upper bound on the number of links.
+	isLowerBound := a.Bound.V.Op[0] == '>'
+	limitsLinks := !isLowerBound && slices.Contains([]string{".dead", ".degree", ".indegree"}, path.Ext(m.Name))
 	for _, w := range m.Warnings {
 		if w.Kind == record.Silent && (w.Topic == "peers" || limitsLinks) {
 			return expect.NoAnswer.Verdict("%s did not answer when sampled", phrase.JoinFirst(w.Peers, warningPeers, ", "))
@@ -90,7 +93,8 @@ func checkMeasure(a *suite.ExpectMeasure, m record.Measure, want record.Number) 
 func worst(m record.Measure, order int) (lines []string) {
 	const shown = 5
 	samples := slices.Clone(m.Samples)
-	slices.SortStableFunc(samples, func(a, b record.Sample) int { return cmp.Or(order, 1) * cmp.Compare(b.Value, a.Value) })
+	direction := cmp.Or(order, 1) // 1 puts the largest first, and -1 the smallest
+	slices.SortStableFunc(samples, func(a, b record.Sample) int { return direction * cmp.Compare(b.Value, a.Value) })
 	for _, s := range samples[:min(len(samples), shown)] {
 		line := fmt.Sprintf("event   %s  %s, from +%s on", cmp.Or(s.Peer, "all"), m.Format(s.Value), phrase.Duration(s.From))
 		if s.Key != "" {

@@ -22,7 +22,8 @@ const warningPeers = 10
 func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	c := f.coord
 	names := phrase.Each(measure.GraphParts, func(part measure.Part) string { return g.Name + part.Suffix })
-	defer c.measuring.begin(names...)()
+	measured := c.measuring.begin(names...) // checks of these measures wait until then
+	defer measured()
 	overlay := measure.Overlay{Name: g.Name, At: c.Now(), Seed: c.opt.Seed}
 	downBefore, lives := c.peersDownByFault(c.Names()), c.runningLives()
 	running := slices.DeleteFunc(slices.Clone(c.Names()), func(name string) bool { return lives[name] == 0 })
@@ -42,7 +43,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 			overlay.Views = append(overlay.Views, views.read(s))
 		}
 	}
-	if err := views.useless(len(overlay.Views)); err != nil {
+	if err := views.errIfUseless(len(overlay.Views)); err != nil {
 		return err
 	}
 	overlay.Warnings = c.warnOfMissingValues(views.warnings(), views.lacking, running)
@@ -62,7 +63,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 
 // runningLives maps each running peer to the number of times that it has started, so that comparing
 // two results reveals a restart. A peer that a fault has killed counts as running again only once
-// it has repeated its init command.
+// it has repeated its init command; until then, it is Away.
 func (c *Coordinator) runningLives() map[string]int {
 	lives := map[string]int{}
 	c.Inspect(c.Names(), func(p *record.Peer) {
@@ -134,8 +135,9 @@ func (r *viewReader) find(peer string, entries []string) []string {
 	return found
 }
 
-// useless returns an error if the answers of the running peers say nothing about the overlay.
-func (r *viewReader) useless(running int) error {
+// errIfUseless returns a failing verdict if the answers say nothing about the overlay. running is
+// the number of peers that were asked and stayed up.
+func (r *viewReader) errIfUseless(running int) error {
 	var examples []string
 	for _, p := range []peerProblems{r.unreadable, r.silent, r.strangers} {
 		if p.example != "" {

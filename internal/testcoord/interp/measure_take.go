@@ -39,20 +39,20 @@ type closedMeasure struct {
 func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Measurement, lost uint64) {
 	run := c.RecordForChecks()
 	run.Lives = c.UpLives(run.Duration)
-	var more []record.Event
+	var overflow []record.Event // the events that were kept beyond the limit; see retainEvents
 	if retained, ok := c.retained.Load(m.Name); ok {
-		more, lost = retained.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
+		overflow, lost = retained.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
 	}
 	if m.UsesLog() {
 		lost += run.LeftOut[crew.LeftOutLines]
 	}
-	if len(more) > 0 {
-		run.Events = slices.Concat(run.Events, more)
+	if len(overflow) > 0 {
+		run.Events = slices.Concat(run.Events, overflow)
 	}
-	// In these cases, the cache cannot be used. It takes all events of the run to align real
-	// clocks, and to pair the sending of a traced message with its arrival.
+	// The cache cannot be used with retained events, to pair the sending of a traced message with
+	// its arrival, or to align real clocks. All of these need the events of the whole run.
 	alignsClocks := c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure
-	if len(more) > 0 || m.UsesTraced() || alignsClocks {
+	if len(overflow) > 0 || m.UsesTraced() || alignsClocks {
 		return m.Compute(run, c.began, check), lost
 	}
 	return c.measureNew(m, run, check), lost
@@ -64,18 +64,19 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measure.Requests) (t measure.Measurement) {
 	stored, _ := c.closedMeasures.LoadAndDelete(m.Name) // no other check may append to its samples meanwhile
 	earlier, cached := stored.(closedMeasure)
-	usesCache := cached && earlier.events <= len(run.Events)
-	if usesCache {
+	continued := cached && earlier.events <= len(run.Events)
+	if continued {
 		rest := *run
 		rest.Events = run.Events[earlier.events:]
 		t = m.Compute(&rest, c.began, check)
-		if t.Due > 0 && run.Duration == check.Until {
+		checkJustBegan := run.Duration == check.Until
+		if t.Due > 0 && checkJustBegan {
 			c.closedMeasures.Store(m.Name, earlier)
 			return measure.Measurement{Due: t.Due}
 		}
-		t, usesCache = earlier.Continued(t)
+		t, continued = earlier.Continued(t)
 	}
-	if !usesCache {
+	if !continued {
 		t = m.Compute(run, c.began, check)
 	}
 	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Warnings) == 0 {
@@ -91,7 +92,8 @@ func (c *Coordinator) measureAfterReplies(
 ) ([]record.Measure, uint64, error) {
 	check := measure.Requests{Bound: bound, Until: c.Now()}
 	t, lost := c.measureEvents(m, check)
-	pause := cmp.Or(m.Window, 50*time.Millisecond) // a window also counts duplicates, so it cannot end early
+	// Wait for a whole window: it also counts duplicates, so it cannot end at the first reply.
+	pause := cmp.Or(m.Window, 50*time.Millisecond)
 	for ; t.Due > 0; pause *= 2 {
 		waiting()
 		if err := sleep.For(ctx, min(pause, t.Due-c.Now())); err != nil {

@@ -37,14 +37,16 @@ func (f *stepRunner) runMeasureValue(ctx context.Context, v *suite.MeasureValue)
 
 // takeValue samples the peers of the current step. excused is set if there is no answer only
 // because faults have taken peers down. silent has the running peers that gave no answer.
-func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m record.Measure, excused bool, silent []expect.Sample, err error) {
+func (f *stepRunner) takeValue(
+	ctx context.Context, v *suite.MeasureValue,
+) (m record.Measure, excused bool, silent []expect.Sample, err error) {
 	probes, err := f.coord.bindProbes(v.Probe, f.names, f.vars)
 	if err != nil {
 		return m, false, nil, err
 	}
 	away := f.coord.peersDownByFault(f.names)
 	answers := f.coord.evaluator.SampleAll(ctx, f.coord.opt.StepTimeout, phrase.Without(f.names, away), probes)
-	away = append(away, f.coord.peersDownByFault(f.names)...)
+	away = append(away, f.coord.peersDownByFault(f.names)...) // a fault may have begun meanwhile
 	var marks []measure.Mark
 	isAway := phrase.In(away)
 	for _, s := range answers {
@@ -57,11 +59,14 @@ func (f *stepRunner) takeValue(ctx context.Context, v *suite.MeasureValue) (m re
 	}
 	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
-	explainLack(&m, append(phrase.Each(marks, func(m measure.Mark) string { return m.Peer }), phrase.Each(silent, peerOfSample)...), silent)
+	answered := phrase.Each(marks, func(mark measure.Mark) string { return mark.Peer })
+	asked := append(answered, phrase.Each(silent, peerOfSample)...)
+	explainLack(&m, asked, silent)
 	if m.Count > 0 { // otherwise the step is inconclusive
 		m.Warnings = f.coord.warnOfMissingValues(m.Warnings, append(voidAnswers(answers, m), silent...), f.names)
 	}
-	return m, len(marks)+len(silent) == 0 && len(away) > 0, silent, context.Cause(ctx)
+	excused = len(asked) == 0 && len(away) > 0
+	return m, excused, silent, context.Cause(ctx)
 }
 
 // voidAnswers returns the answers that hold no real value, such as null. It leaves out a null that
@@ -70,7 +75,8 @@ func voidAnswers(answers []expect.Sample, m record.Measure) []expect.Sample {
 	measured := byPeer(m.Samples)
 	return slices.DeleteFunc(slices.Clone(answers), func(s expect.Sample) bool {
 		_, counted := measured[s.Peer]
-		return !s.Void || s.Fit == expect.Lacking && counted
+		isCountedNull := s.Fit == expect.Lacking && counted
+		return !s.Void || isCountedNull
 	})
 }
 
@@ -89,7 +95,7 @@ func explainLack(m *record.Measure, asked []string, silent []expect.Sample) {
 		if len(silent) > 0 {
 			warning.Text += "; " + why
 		}
-		warning.Kind = record.Silent // a check of the measure fails
+		warning.Kind = record.Silent // this kind makes a later "expect measure" fail
 		m.Warnings = append(m.Warnings, warning)
 	}
 }

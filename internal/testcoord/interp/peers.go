@@ -17,7 +17,7 @@ import (
 // This file decides at which peers a step runs. A line selects them by name, or with "all", "any N"
 // for N random peers, or "others" for those that the previous step did not select.
 
-// anyShown is the number of peers that a step names if "any" has chosen them.
+// anyShown limits how many of the peers that "any" has chosen are listed in the step's details.
 const anyShown = 20
 
 // peers returns the names of the peers that a selection currently means. The caller must call release when it is
@@ -34,6 +34,7 @@ func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ [
 	}
 	var all []string // only if the step names no peers, so that its cost does not grow with the suite
 	if len(which.Names) == 0 {
+		// A peer is Wanted unless the suite has stopped it.
 		all = f.coord.Select(f.candidates(which), func(s record.PeerStatus) bool { return s.Wanted })
 	}
 	if f.step.Is(suite.OfRouters) {
@@ -51,7 +52,7 @@ func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ [
 		return nil, nil, errors.New("\"others\" needs an earlier step that names peers")
 	case len(all) == 0 && len(which.Names) == 0 && !which.Others:
 		return nil, nil, errors.New("the suite has stopped all peers")
-	case len(out) == 0:
+	case len(out) == 0: // only "others" can still be empty here
 		return nil, nil, errors.New("\"others\" matches no peer")
 	case len(out) < which.Any:
 		return nil, nil, fmt.Errorf("\"any %d\" needs more peers: the suite has %s left", which.Any, phrase.Counted(len(out), "peer"))
@@ -101,13 +102,14 @@ func (f *stepRunner) chooseUp(ctx context.Context, names []string, n int) (_ []s
 		}
 	}
 	if !f.step.Is(suite.ChangesLab) { // "lab thaw any" must be able to get a frozen peer
+		// An Away peer is down only until a timed fault ends, so UseAny can wait for it.
 		keep(func(s record.PeerStatus) bool { return s.Away || s.Up && !s.Frozen })
 	}
 	if f.step.Is(suite.UsesPeers) {
 		taken, release, err := f.coord.faults.UseAny(ctx, ranked, n)
 		return phrase.Only(names, taken), release, err
 	}
-	keep(func(s record.PeerStatus) bool { return !s.Away })
+	keep(func(s record.PeerStatus) bool { return !s.Away }) // this step does not wait for them
 	return phrase.Only(names, ranked[:n]), func() {}, nil
 }
 

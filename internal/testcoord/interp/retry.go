@@ -38,10 +38,10 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	first := f.coord.Send(ctx, f.names, lines)
 	f.signalStarted()
 	answers, stacks := make([]*record.Peer, len(f.names)), make([][]string, len(f.names))
-	err = f.forEachPeer(func(at *stepRunner, i int) (err error) {
-		answers[i], stacks[i], err = at.retry(ctx, lines[i], first[i:i+1], want.Want[i])
+	err = f.forEachPeer(func(sub *stepRunner, i int) (err error) {
+		answers[i], stacks[i], err = sub.retry(ctx, lines[i], first[i:i+1], want.Want[i])
 		if err != nil && len(f.names) > 1 {
-			at.trace.Detail("%v", err)
+			sub.trace.Detail("%v", err)
 		}
 		return err
 	})
@@ -54,6 +54,7 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 	if r.Until.V == nil {
 		return err
 	}
+	// The attempts have decided the result. The Watch only supplies warnings and explanations.
 	w := expect.NewWatch(want, answers)
 	if err == nil {
 		v, _ := w.State(true)
@@ -71,10 +72,10 @@ func (f *stepRunner) runRetry(ctx context.Context, r *suite.Retry) error {
 func (f *stepRunner) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
-	var last error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
-	// slowest is the duration of the slowest attempt, and changed is when the answer last changed.
+	var lastErr error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
+	// slowest is the duration of the slowest attempt, and changedAt is when the answer last changed.
 	// The pause between attempts can grow while the answer stays the same.
-	var slowest, changed time.Duration
+	var slowest, changedAt time.Duration
 	for n := 1; ; n++ {
 		start := f.coord.Now()
 		trace, err := sent.Wait(crew.MustPass)
@@ -101,18 +102,18 @@ func (f *stepRunner) retry(
 			f.trace.Detail("%s passed after %s", got.Name, phrase.Counted(n, "attempt"))
 			return got, stack, nil
 		}
-		if ctx.Err() == nil {
-			last = err
+		if ctx.Err() == nil { // ignore an attempt that the timeout has cut off
+			lastErr = err
 		}
 		if answer == nil || !sameAnswer(answer, got) {
-			changed = start
+			changedAt = start
 		}
 		if ctx.Err() == nil || answer == nil {
 			answer = got
 		}
-		pause := sleep.Slowed(ctx, retryPause, f.step.Every, f.coord.Now()-changed)
-		if late := sleep.For(ctx, pause); late != nil {
-			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, late, phrase.Counted(n, "attempt"), last)
+		pause := sleep.Slowed(ctx, retryPause, f.step.Every, f.coord.Now()-changedAt)
+		if timeoutErr := sleep.For(ctx, pause); timeoutErr != nil {
+			return answer, stack, fmt.Errorf("%s: %w in %s: %w", got.Name, timeoutErr, phrase.Counted(n, "attempt"), lastErr)
 		}
 		sent = f.coord.Send(ctx, []string{got.Name}, []string{line})
 	}

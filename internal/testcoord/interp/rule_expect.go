@@ -43,7 +43,7 @@ func (f *stepRunner) runExpectRule(ctx context.Context, e *suite.ExpectRule) err
 	case v.Result != record.CheckPassed:
 		// Without its variable, later steps cannot run, so even an inconclusive result stops the
 		// suite.
-		v.Evidence, f.failure.final = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
+		v.Evidence, f.failure.blocksRun = cmp.Or(v.Evidence, &record.Evidence{}), e.As != ""
 	case e.As != "":
 		if err := f.coord.set(e.As, command.Variable{Text: value, Exact: r.ExactValue}); err != nil {
 			return err

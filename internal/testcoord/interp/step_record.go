@@ -51,8 +51,9 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 		s.Hint = cmp.Or(s.Hint, f.initHint(), f.programHint(s.Explanation))
 	}
 	f.write(record.Change{Step: s})
-	f.coord.evaluator.Wake()
-	return err == nil || s.OnlyInconclusive && f.onLiveChange == nil && !f.failure.final
+	f.coord.evaluator.Wake() // the step may have changed a state that an invariant samples
+	atPrompt := f.onLiveChange != nil
+	return err == nil || s.OnlyInconclusive && !atPrompt && !f.failure.blocksRun
 }
 
 // statusOf returns the status of a step that has returned err, and the error to show for it. A step counts
@@ -67,7 +68,7 @@ func statusOf(ctx context.Context, err error) (record.Status, error) {
 		return record.Skipped, crew.ErrOtherStepFailed
 	case interrupted:
 		return record.Failed, errors.New("interrupted")
-	case jobFailed:
+	case jobFailed: // "wait" has found a failed background step, which counts as the failure
 		return record.Skipped, err
 	}
 	return record.Failed, err

@@ -51,26 +51,26 @@ func (f *stepRunner) nested() *stepRunner {
 }
 
 // steps runs steps until the first failure, or all of them with keepGoing. It reports whether all
-// passed. An inconclusive step usually counts as passed, so that later steps still run.
+// passed. An inconclusive step counts as passed, with the exceptions that end describes.
 func (f *stepRunner) steps(ctx context.Context, steps []*suite.Step) bool {
-	good := true
+	allPassed := true
 	for i, s := range steps {
 		if f.coord.stepsRun.Load() > f.coord.maxRuns() {
 			return false // do not record the remaining steps
 		}
-		if skipsRemaining(ctx, good) {
+		if skipsRemaining(ctx, allPassed) {
 			f.skip(steps[i:])
 			return false
 		}
 		ok := f.runStep(ctx, s)
 		died := f.coord.ReportDeaths()
-		good = good && ok && !died
-		if !good && !f.keepGoing {
+		allPassed = allPassed && ok && !died
+		if !allPassed && !f.keepGoing {
 			f.skip(steps[i+1:])
 			return false
 		}
 	}
-	return good
+	return allPassed
 }
 
 // maxRuns returns how many steps the suite may run.
@@ -94,6 +94,7 @@ func (f *stepRunner) runStep(ctx context.Context, s *suite.Step) bool {
 		return false
 	}
 	if section, ok := s.Action.(*suite.Section); ok {
+		// The faults of "lab chaos … between steps" end at the last section.
 		if between := f.coord.between; between != nil && s == between.Last {
 			between.end(false)
 		}
@@ -102,7 +103,7 @@ func (f *stepRunner) runStep(ctx context.Context, s *suite.Step) bool {
 	}
 	// Skip the step unless all its conditions, such as [sim] or [!linux], are true.
 	for _, cond := range s.Conditions {
-		if slices.Contains(f.coord.opt.Facts, cond.Name) == cond.Not {
+		if holds := slices.Contains(f.coord.opt.Facts, cond.Name) != cond.Not; !holds {
 			f.skipStep("not " + cond.String() + " here")
 			return true
 		}
@@ -173,7 +174,7 @@ func (f *stepRunner) runAction(ctx context.Context) (err error) {
 		defer f.coord.faults.Changing(nil)()
 	}
 	err = f.run(ctx, a)
-	if err == nil && f.joinsBehindRouter() {
+	if err == nil && f.joinsBehindRouter() { // fail now, since later steps would fail obscurely
 		return errUnreachable
 	}
 	return err

@@ -17,7 +17,7 @@ import (
 // and otherwise the verdict as an error.
 func (f *stepRunner) applyVerdict(v record.Verdict) error {
 	v = f.inconclusiveIfNoEffect(f.coord.applyStrict(v))
-	f.coord.endChecks.noteQuestion(v)
+	f.coord.endChecks.noteQuestion(v) // an unanswered command is sent again at the end of the run
 	if v.Result == record.CheckPassed {
 		if v.Summary != "" {
 			f.trace.Detail("%s", v.Summary)
@@ -28,7 +28,8 @@ func (f *stepRunner) applyVerdict(v record.Verdict) error {
 	if v.Result == record.Inconclusive && f.step.Is(suite.ChangesLab|suite.SendsLoad) {
 		f.coord.noEffectStep.Store(f.step)
 	}
-	f.verdict = record.Verdict{Result: v.Result} // all that remains if the step is interrupted
+	// f.end takes the full verdict from the returned error, unless the step was interrupted.
+	f.verdict = record.Verdict{Result: v.Result}
 	f.failure.violatedAt, f.failure.evidence = v.At, v.Evidence
 	return &v
 }
@@ -42,12 +43,12 @@ func (f *stepRunner) warn(warnings []record.Warning) {
 // inconclusiveIfNoEffect turns a failure for a missing event into an inconclusive result, if an
 // earlier fault or workload had no effect. The peers may then have had no reason to log the event.
 func (f *stepRunner) inconclusiveIfNoEffect(v record.Verdict) record.Verdict {
-	idle := f.coord.noEffectStep.Load()
-	if idle == nil || v.Kind != expect.MissingEvent {
+	noEffect := f.coord.noEffectStep.Load()
+	if noEffect == nil || v.Kind != expect.MissingEvent {
 		return v
 	}
 	v.Result, v.Kind = record.Inconclusive, ""
-	v.Warnings = append(v.Warnings, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", idle.Text))
+	v.Warnings = append(v.Warnings, record.Unconfirmed.At(nil, "this may have failed only because %q had no effect", noEffect.Text))
 	return v
 }
 
@@ -69,22 +70,23 @@ func (f *stepRunner) applyFaultResult(out fault.StepResult, err error) error {
 	return err
 }
 
-// recordInvariant completes line, the record of an invariant, with its verdict, and writes it. If
+// recordInvariant completes entry, the record of an invariant, with its verdict, and writes it. If
 // mayBeInconclusive is set, an inconclusive verdict counts as OK.
-func (c *Coordinator) recordInvariant(line record.Invariant, v record.Verdict, about checkTopic, mayBeInconclusive bool) {
+func (c *Coordinator) recordInvariant(entry record.Invariant, v record.Verdict, about checkTopic, mayBeInconclusive bool) {
 	v = c.applyStrict(v)
 	c.endChecks.noteQuestion(v)
-	line.Violations = v.Violations
-	line.Basis, v.Basis = v.Basis, "" // not among the details
-	line.Set(v)
+	entry.Violations = v.Violations
+	entry.Basis = v.Basis // such as "checked 20 results"
+	v.Basis = ""          // or Set would repeat it in the details
+	entry.Set(v)
 	if len(v.Violations) == 0 {
-		line.Err = v.Summary
+		entry.Err = v.Summary
 	}
-	line.OK = v.Result == record.CheckPassed || v.Result == record.Inconclusive && mayBeInconclusive
-	if line.OK {
-		line.OnlyInconclusive = false
+	entry.OK = v.Result == record.CheckPassed || v.Result == record.Inconclusive && mayBeInconclusive
+	if entry.OK {
+		entry.OnlyInconclusive = false
 	} else {
-		line.Explanation = c.explainInvariant(v, about)
+		entry.Explanation = c.explainInvariant(v, about)
 	}
-	c.opt.Book.Write(record.Change{Invariant: &line})
+	c.opt.Book.Write(record.Change{Invariant: &entry})
 }
