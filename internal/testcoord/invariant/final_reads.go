@@ -18,11 +18,11 @@ import (
 // FinalReads returns a read command for each key with an acknowledged write. It returns none if the
 // history is checked with an application's model, which does not say how to read a key.
 func (h *History) FinalReads(run *record.Run) (reads []string) {
-	keys, rest := h.byKey(run), h.lastReadArgs(run)
+	keys, argsAfterKey := h.byKey(run), h.lastReadArgs(run)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		if write, ok := lastWrite(keys[key]); ok {
 			call, _ := h.table.Parse(write.Line) // byKey has already parsed it without error
-			args := slices.Concat(arguments(call.Args, h.write.Params[:h.keys]), rest)
+			args := slices.Concat(arguments(call.Args, h.write.Params[:h.keyParams]), argsAfterKey)
 			reads = append(reads, strings.Join(append([]string{h.read.Name}, args...), " "))
 		}
 	}
@@ -34,7 +34,7 @@ func (h *History) lastReadArgs(run *record.Run) []string {
 	for _, o := range slices.Backward(run.Operations) {
 		if call, err := h.table.Parse(o.Line); err == nil && call != nil && call.Spec == h.read {
 			optional := func(p app.Param) bool { return p.Optional }
-			return arguments(call.Args, slices.DeleteFunc(slices.Clone(h.read.Params[h.keys:]), optional))
+			return arguments(call.Args, slices.DeleteFunc(slices.Clone(h.read.Params[h.keyParams:]), optional))
 		}
 	}
 	return nil
@@ -77,17 +77,17 @@ func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	peers := usersOf(run, keys)
 	var restarted time.Duration
 	for _, e := range faults {
-		if e.Over && slices.Contains(peers, e.Down) {
+		if e.Over && slices.Contains(peers, e.Down) { // Down names the peer that the fault took down
 			restarted = max(restarted, e.To)
 		}
 	}
 	var unread []string
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		write, written := lastWrite(keys[key])
-		checks := func(o Operation) bool {
+		confirms := func(o Operation) bool {
 			return !o.Write && o.Passed() && !o.noResult && o.Start >= max(write.End, restarted)
 		}
-		if written && !slices.ContainsFunc(keys[key], checks) {
+		if written && !slices.ContainsFunc(keys[key], confirms) {
 			unread = append(unread, strings.TrimSpace(h.Reads+" "+phrase.Shorten(key)))
 		}
 	}

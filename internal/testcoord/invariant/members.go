@@ -23,10 +23,10 @@ const exitNoticeDelay = 2 * time.Second
 // partitioned peers are still running.
 func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, checked int) {
 	joined, left := map[string]time.Duration{}, map[string]time.Duration{} // by member ID
-	for _, e := range slices.Backward(h.Events) {
+	for _, e := range slices.Backward(h.Events) {                          // backwards, so that the earliest time wins
 		if m := e.GetJoined(); m != nil {
 			joined[m.GetId()] = e.At
-			if m.GetPeer() != e.GetNode() {
+			if m.GetPeer() != e.GetNode() { // another peer knows the member, and so could declare it lost
 				checked++
 			}
 		}
@@ -35,7 +35,7 @@ func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, c
 		}
 	}
 	for _, e := range h.Events {
-		m := e.GetLost()
+		m := e.GetLost() // nil for other events, whose peer "" is never running
 		life, running := h.LifeAt(m.GetPeer(), e.At)
 		if !running || life.Ended() && life.To-e.At < exitNoticeDelay {
 			continue
@@ -53,7 +53,7 @@ func noFalseDeath(h *record.History, _ time.Duration) (out []record.Violation, c
 }
 
 // viewsAgree checks that all members see the same members as alive at the end of each period
-// without changes.
+// without changes. It skips periods in which a fault may keep peers from hearing each other.
 func viewsAgree(h *record.History, within time.Duration) (out []record.Violation, checked int) {
 	faults := h.Episodes()
 	times := changes(h, faults)
@@ -122,8 +122,10 @@ func disagreement(h *record.History, t time.Duration) (found []record.Violation,
 			m, state := record.MemberOf(e.Event)
 			return m == nil || state == app.Suspect || e.At > t
 		})
-		return []record.Violation{violation(t, proof[len(proof)-1:],
-			"at %.3fs %s believes %s to be alive, but the actual members are %s", t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}, len(members)
+		lastMemberEvent := proof[len(proof)-1:]
+		return []record.Violation{violation(t, lastMemberEvent,
+			"at %.3fs %s believes %s to be alive, but the actual members are %s",
+			t.Seconds(), peer, strings.Join(views[peer], ", "), strings.Join(members, ", "))}, len(members)
 	}
 	return nil, len(members)
 }

@@ -31,20 +31,22 @@ func (i *Invariant) messages(run *record.Run, events []record.Event) (out []reco
 	leftOut := run.LeftOut[record.MessageEvents]
 	for _, e := range events {
 		m := event.MessageOf(e.Event)
-		traced := slices.Contains(guaranteedBy[i.Name], m.GetVia())
-		if traced && leftOut > 0 {
+		keep := slices.Contains(guaranteedBy[i.Name], m.GetVia())
+		if keep && leftOut > 0 {
 			whyIncomplete = fmt.Sprintf("not all messages were checked, because %d %s were not recorded", leftOut, record.MessageEvents)
-			traced = i.Name != "no-silent-loss" // an unrecorded arrival would look like a loss
+			keep = i.Name != "no-silent-loss" // an unrecorded arrival would look like a loss
 		}
-		if traced || m != nil && m.GetVia() == "" {
+		loggedByApp := m != nil && m.GetVia() == ""
+		if keep || loggedByApp {
 			out = append(out, e)
 		}
 	}
 	return out, whyIncomplete
 }
 
-// perSenderOrder checks that each receiver gets the messages of a sender in order. When a sender
-// restarts, its numbers begin again, and its message IDs get a new prefix.
+// perSenderOrder checks that each receiver gets the messages of a sender in order. A message ID has
+// the form PREFIX/NUMBER. When a sender restarts, it gets a new prefix, and its numbers begin
+// again.
 func perSenderOrder(h *record.History, _ time.Duration) (out []record.Violation, checked int) {
 	last := map[delivery]record.Event{}
 	for _, e := range h.Events {
@@ -105,7 +107,8 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 		}
 	}
 	faults := h.Episodes()
-	// ranOn reports whether a peer kept running for long enough after time t to expect delivery.
+	// ranOn reports whether a peer kept running for long enough after time t to expect delivery,
+	// and did not end during a fault that could delay its messages with other.
 	ranOn := func(peer, other string, t time.Duration) bool {
 		life, running := h.LifeAt(peer, t)
 		return running && life.To-t >= within && !faultExplainsSilence(faults, life.To, peer, other)

@@ -44,7 +44,8 @@ func checkUnique(ops []Operation) (explained, sure bool) {
 	if inOrder(ops, writes) {
 		return true, true
 	}
-	ops = withoutFirstValue(ops, writes)
+	// If even the relaxed history has no valid order, the real one certainly has none.
+	ops = withoutInitialValue(ops, writes)
 	writes, _ = uniqueWrites(ops)
 	return false, !inOrder(ops, writes)
 }
@@ -64,16 +65,16 @@ func uniqueWrites(ops []Operation) (writes map[string]Operation, ok bool) {
 	return writes, true
 }
 
-// inOrder reports whether some order explains all results, if no write repeats the register's first value.
+// inOrder reports whether some order explains all results, if no write repeats the register's initial value.
 func inOrder(ops []Operation, writes map[string]Operation) bool {
 	blocks, ok := blocksOf(ops, writes)
 	return ok && !interleave(blocks)
 }
 
-// withoutFirstValue relaxes a history. The initial value of a register is unknown, and may equal
+// withoutInitialValue relaxes a history. The initial value of a register is unknown, and may equal
 // one that is written later. So it drops the reads that may have seen the initial value, and the
 // conditions of compare-and-sets that may have seen it.
-func withoutFirstValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
+func withoutInitialValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
 	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.noResult && !o.Write })
 	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
 	replacedBy := map[string]time.Duration{} // when each value, if it was the initial one, was certainly gone
@@ -151,7 +152,8 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 		b := opBlock{firstEnd: w.end(), lastStart: w.Start}
 		switch {
 		case !written:
-			b = opBlock{firstEnd: -never, lastStart: -never + 1} // the first value; there cannot be two
+			// This is the initial value. The +1 makes two such blocks interleave, which is illegal.
+			b = opBlock{firstEnd: -never, lastStart: -never + 1}
 		case w.Old != "": // a swap belongs to the block of the value that it replaced
 			continue
 		}
@@ -168,11 +170,13 @@ func blocksOf(ops []Operation, writes map[string]Operation) (blocks []opBlock, o
 	return blocks, unplaced == 0
 }
 
-// interleave reports whether two blocks must each come before the other.
+// interleave reports whether two blocks must each come before the other. A must precede B if
+// A.firstEnd < B.lastStart.
 func interleave(blocks []opBlock) bool {
 	slices.SortFunc(blocks, func(a, b opBlock) int { return cmp.Compare(a.firstEnd, b.firstEnd) })
 	latest := []time.Duration{-never} // latest[n] is the last start in the first n blocks
 	for i, b := range blocks {
+		// blocks[:before] must precede b. Look for one among them that b must precede, too.
 		before := sort.Search(i, func(n int) bool { return blocks[n].firstEnd >= b.lastStart })
 		if latest[before] > b.firstEnd {
 			return true
