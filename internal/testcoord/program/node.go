@@ -26,16 +26,16 @@ import (
 // on any runner.
 type nodeProgram struct {
 	*baseProgram
-	wire    *maelstrom.Wire // routes the messages between nodes
-	network crew.Faults     // injects faults into the machines' network; may be nil
-	echoing sync.Mutex      // guards run.Echo
+	wire          *maelstrom.Wire // routes the messages between nodes
+	machineFaults crew.Faults     // injects faults into the machines' network; may be nil
+	echoing       sync.Mutex      // guards run.Echo
 }
 
 func newNodes(b *baseProgram) *nodeProgram {
 	n := &nodeProgram{baseProgram: b}
 	n.wire = maelstrom.New(maelstrom.Config{
 		Nodes: b.run.Peers, Seed: b.run.Seed, Links: b.run.Links, Lenient: !b.spec.Strict,
-		Carried: n.carried, Dropped: n.dropped, Arrived: n.arrived,
+		Carried: n.sent, Dropped: n.dropped, Arrived: n.arrived,
 		Note: func(warning record.Warning) { b.run.Book.Write(record.Change{Warning: &warning}) },
 	})
 	n.wire.Now = func() time.Duration { return b.run.Now() }
@@ -45,9 +45,9 @@ func newNodes(b *baseProgram) *nodeProgram {
 func (*nodeProgram) Attaches() bool          { return false }
 func (n *nodeProgram) Wire() *maelstrom.Wire { return n.wire }
 
-// Faults returns n itself as the injector of network faults. It passes them on to network.
-func (n *nodeProgram) Faults(network crew.Faults) crew.Faults {
-	n.network = network
+// Faults returns n itself as the injector of network faults. It passes them on to machineFaults.
+func (n *nodeProgram) Faults(machineFaults crew.Faults) crew.Faults {
+	n.machineFaults = machineFaults
 	return n
 }
 
@@ -116,14 +116,14 @@ func (n *nodeProgram) caller(name string) func(context.Context, maelstrom.Body) 
 // only the partitions.
 func (n *nodeProgram) Set(ctx context.Context, rules []network.Fault) error {
 	n.wire.SetRules(rules)
-	if n.network == nil || n.network.Set(ctx, rules) == nil {
+	if n.machineFaults == nil || n.machineFaults.Set(ctx, rules) == nil {
 		return nil
 	}
-	return n.network.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return r.Kind != network.Partition }))
+	return n.machineFaults.Set(ctx, slices.DeleteFunc(slices.Clone(rules), func(r network.Fault) bool { return r.Kind != network.Partition }))
 }
 
-// carried records that a node has sent a message. lost names the fault that drops it, or is "".
-func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
+// sent records that a node has sent a message. lost names the fault that drops it, or is "".
+func (n *nodeProgram) sent(m maelstrom.Message, lost string) {
 	n.print(m, lost)
 	if !n.betweenNodes(m) {
 		return
@@ -132,11 +132,11 @@ func (n *nodeProgram) carried(m maelstrom.Message, lost string) {
 	sent.Receivers = []string{m.Dest}
 	n.run.TraceMessage(m.Src, &eventv1.Event{What: &eventv1.Event_Sent{Sent: sent}})
 	if lost != "" {
-		n.emitDropped(m, lost, lost)
+		n.emitDropped(m, lost, lost) // the name of the fault is also the reason
 	}
 }
 
-// dropped records the loss of a message that carried has already recorded as sent. fault is "" if a
+// dropped records the loss of a message that sent has already recorded. fault is "" if a
 // link had no room for it.
 func (n *nodeProgram) dropped(m maelstrom.Message, fault string) {
 	reason := cmp.Or(fault, "too many messages wait for a link")

@@ -16,8 +16,8 @@ type Part struct {
 	Spec  *Spec
 }
 
-// Of returns the spec of one peer: the general lines, replaced by those of its parts in their order.
-// Variables of the environment add up, and commands and versions replace those of the same name.
+// Of returns the spec of one peer: the general lines, replaced by those of its parts in their
+// order. Env, After and Copied add up, and commands and versions replace those of the same name.
 func (s *Spec) Of(peer string) *Spec {
 	own := *s
 	own.Parts = nil
@@ -31,7 +31,7 @@ func (s *Spec) Of(peer string) *Spec {
 
 // applyPart adds the lines of a part. It changes no slice that s shares with another spec.
 func (s *Spec) applyPart(part *Spec) {
-	if len(part.Start)+len(part.ImageArgs) > 0 {
+	if len(part.Start)+len(part.ImageArgs) > 0 { // arguments for an image clear the general program
 		s.Start = part.Start
 	}
 	if part.Image != "" {
@@ -47,8 +47,8 @@ func (s *Spec) applyPart(part *Spec) {
 	s.Versions = replaceByName(s.Versions, part.Versions, func(v Version) string { return v.Name })
 }
 
-// Inherits reports whether a "for" block gives a peer its own program, while the named version
-// comes from lines outside or before that block.
+// Inherits reports whether a restart as the named version would replace the program that a "for"
+// block gives a peer, because the version comes from lines outside or before that block.
 func (s *Spec) Inherits(peer, version string) bool {
 	for _, part := range slices.Backward(s.Parts) {
 		switch {
@@ -127,8 +127,8 @@ func (s *Spec) Runs(file string) bool {
 }
 
 // TakesNewPeers reports whether a peer that the suite does not name can be added during the run.
-// That needs a general program. Maelstrom nodes never allow it, because they get the names of all
-// peers at their start.
+// That needs a general program, or peerlab's own (Own). Maelstrom nodes never allow it, because
+// they get the names of all peers at their start.
 func (s *Spec) TakesNewPeers() bool { return s.Kind == Own || s.Kind != Node && len(s.Start) > 0 }
 
 // CopyHint returns advice for peers whose program has failed, in case the cause is that it got a

@@ -43,7 +43,8 @@ func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) er
 	probes := b.specOf(name).Ready
 	for _, p := range probes {
 		limited, stop := ctx, func() {}
-		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) { // otherwise, ctx has this limit
+		// ctx already ends at the timeout of the whole start, which is b.Within.
+		if p.Within > 0 && (len(probes) > 1 || p.Within < b.Within()) {
 			limited, stop = context.WithTimeout(ctx, p.Within)
 		}
 		err := b.await(limited, name, m, p.Action)
@@ -79,14 +80,16 @@ func (b *baseProgram) await(ctx context.Context, name string, m crew.Machine, a 
 			patience *= 2
 		case err := <-results:
 			// Give up if the client cannot be started at all. Exit status 126 or 127
-			// (errNotStarted) is retried, because the server may not have created the client yet.
-			if err == nil || errors.Is(err, crew.ErrNotRun) && !errors.Is(err, errNotStarted) {
+			// (errExit126or127) is retried, because the server may not have created the client yet.
+			if err == nil || errors.Is(err, crew.ErrNotRun) && !errors.Is(err, errExit126or127) {
 				return err
 			}
 			if ctx.Err() == nil {
-				lastErr, patience = err, max(patience/2, firstProbeWait)
+				lastErr = err
+				patience = max(patience/2, firstProbeWait) // this probe did not hang, so undo its doubling
 			}
-			next.Reset(sleep.Backoff(ctx, readyEvery, time.Since(began)))
+			pause := sleep.Backoff(ctx, readyEvery, time.Since(began))
+			next.Reset(pause)
 		case <-ctx.Done():
 			return &record.Verdict{Summary: fmt.Sprintf("ready %s: %v", phrase.Shorten(a.Line.String()), lastErr)}
 		}
