@@ -52,7 +52,7 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	if err != nil {
 		return err
 	}
-	if err := m.noteSentFiles(); err != nil {
+	if err := m.snapshotUploads(); err != nil {
 		return err
 	}
 	s := first.GetStart()
@@ -144,8 +144,8 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 		return nil, forbidden("run %s", line[0])
 	}
 	dir := m.Hello.GetFolder()
-	if i := m.settings(); i != nil {
-		dir = i.workDir
+	if image := m.settings(); image != nil {
+		dir = image.workDir
 	}
 	file, err := proctree.Locate(line[0])
 	if err != nil {
@@ -156,14 +156,15 @@ func (m *machine) command(s *supervisorv1.Start) (*exec.Cmd, error) {
 	return cmd, m.makePeerDir()
 }
 
-// environment returns the variables of a process. A restricted supervisor takes only the gossip profile
-// of a service from the coordinator, and fills in its own addresses, directory and secrets.
+// environment returns the variables of a process. A restricted supervisor takes only the gossip
+// profile and the links from the coordinator, and fills in its own addresses, directory and
+// secrets.
 func (m *machine) environment(asked []string) ([]string, error) {
 	m.mu.Lock()
 	env := append(os.Environ(), m.noProxyEnv...)
 	m.mu.Unlock()
-	if i := m.settings(); i != nil {
-		env = append(env, "HOME="+i.Home)
+	if image := m.settings(); image != nil {
+		env = append(env, "HOME="+image.Home)
 	}
 	if !m.Hello.GetRestricted() {
 		return append(env, asked...), nil
@@ -238,11 +239,11 @@ func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree
 	// Only peerlab's own program has no Dir. All others are started by a keeper, a helper process
 	// that tracks their descendants. peerlab needs none, because it stays in its process group, and
 	// starts faster without one.
-	if cmd.Dir != "" {
+	if needsKeeper := cmd.Dir != ""; needsKeeper {
 		opt.Itself = m.Itself
 	}
-	if i := m.settings(); i != nil {
-		opt.User, opt.Stop = &i.User, i.stop
+	if image := m.settings(); image != nil {
+		opt.User, opt.Stop = &image.User, image.stop
 		if opt.Mode == proctree.Daemon { // a container ends with its first process
 			opt.Mode = proctree.Foreground
 		}
@@ -263,7 +264,7 @@ func (m *machine) start(cmd *exec.Cmd, s *supervisorv1.Start) (uint64, *proctree
 	m.trees[id] = tree
 	m.processes.Go(func() {
 		select {
-		case <-tree.Gone():
+		case <-tree.Gone(): // unlike Done, this includes the descendants
 		case <-m.closing:
 			tree.Close()
 		}

@@ -37,11 +37,12 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.peers, m.links, m.kernel = peers, links, r.GetKernel()
+	kernelFaults := r.GetKernel() // whether the kernel injects the network faults
+	m.peers, m.links, m.kernel = peers, links, kernelFaults
 	answer := &supervisorv1.SetPeersResponse{
 		RunsImage: r.GetImage() != nil, HasLinks: true, HasSocketErrors: true, Lacks: map[string]string{},
 	}
-	if r.GetKernel() {
+	if kernelFaults {
 		kernel.UseCUBIC()
 		m.device.Prepare(peers[m.Hello.GetName()].Addr())
 		for kind, lack := range kernel.Probe() {
@@ -82,18 +83,18 @@ func addressesOf(r *supervisorv1.SetPeersRequest) (map[string]netip.AddrPort, er
 
 // prepareContainer makes the container ready for its first program. The caller holds the lock.
 func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) {
-	names := map[string]string{}
+	addressByName := map[string]string{}
 	for hostname, peer := range r.GetHostnames() {
-		names[hostname] = r.GetPeers()[peer]
+		addressByName[hostname] = r.GetPeers()[peer]
 	}
-	maps.Copy(names, r.GetPeers())
-	hosts := slices.Collect(maps.Keys(names))
+	maps.Copy(addressByName, r.GetPeers())
+	hosts := slices.Collect(maps.Keys(addressByName))
 	for _, at := range m.peers {
 		hosts = append(hosts, at.Addr().String())
 	}
-	m.noProxyEnv = withoutProxy(hosts)
+	m.noProxyEnv = withoutProxy(hosts) // requests to peers must bypass any proxy
 	if r.GetKernel() || r.GetImage() != nil {
-		err = m.keepHosts(names)
+		err = m.keepHosts(addressByName)
 	}
 	if err == nil && r.GetImage() != nil {
 		m.image, err = newImage(r.GetImage())
@@ -106,7 +107,8 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 	return err
 }
 
-// makeDataDir gives a server the directory /data, unless its image has one. Suites for pods rely on it.
+// makeDataDir creates /data in the container, unless it exists. Suites that run servers in
+// Kubernetes pods rely on that directory.
 func makeDataDir() {
 	const dir = "/data"
 	if err := os.Mkdir(dir, defaultMode); !errors.Is(err, fs.ErrExist) {

@@ -1,6 +1,7 @@
 // Package supervisor makes a pod, a container or somebody's computer a machine of a run. A supervisor
-// calls the coordinator, and starts and signals processes for it. So it needs no open port, and its
-// address and files outlive restarts of the peer. Package runner/supervised is the other side.
+// dials the coordinator, so it needs no open port. It starts and signals the peer's processes, and
+// keeps running in between, so the machine's address and files outlive restarts of the peer.
+// Package runner/supervised is the other side.
 //
 //	err := supervisor.Run(ctx, conn, supervisor.Config{Hello: hello, State: dir, Itself: itself})
 package supervisor
@@ -29,12 +30,12 @@ import (
 
 // Config configures a supervisor.
 type Config struct {
-	// Hello describes the machine. Run adds the system, and the directory for files.
+	// Hello describes the machine. Run adds the system, and Files, the directory for uploads.
 	Hello *supervisorv1.Hello
 	// State is a directory for the supervisor's own files.
 	State string
-	// Data is the data directory of peerlab's own program, if that differs from the directory in
-	// Hello. State may be inside it.
+	// Data is the data directory of peerlab's own program, if that differs from Hello.Folder, the
+	// peer's directory. State may be inside it.
 	Data string
 	// Container is set if the machine exists only for this run, so that its network may be changed.
 	Container bool
@@ -108,10 +109,11 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 	// The stream is a tunnel for a second gRPC connection, on which the coordinator calls this
 	// process.
 	relayEnd, serverEnd := net.Pipe()
-	defer serve(c, serverEnd, serverAddr(stream.Context()))()
-	received := Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
+	stopServing := serve(c, serverEnd, serverAddr(stream.Context()))
+	defer stopServing()
+	receiveErr := Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
 	_ = stream.CloseSend() // never fails
-	if err := <-received; !errors.Is(err, io.EOF) {
+	if err := <-receiveErr; !errors.Is(err, io.EOF) {
 		return err
 	}
 	return nil
@@ -132,7 +134,7 @@ func serve(c Config, conn net.Conn, coordinator netip.AddrPort) (stop func()) {
 		m.processes.Wait()
 		m.spare.Close()
 		if m.meter != nil {
-			_ = m.meter.Close() // it only reads
+			_ = m.meter.Close() // the meter only reads, so an error loses nothing
 		}
 	}
 }

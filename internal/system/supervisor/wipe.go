@@ -21,8 +21,8 @@ import (
 // snapshots have the files of a container as its first program finds them.
 type snapshots struct {
 	image *snapshot.Snapshot
-	// sent returns the snapshot of the suite's files. Its first call takes it, because they arrive
-	// after SetPeers.
+	// sent returns the snapshot of the suite's files. Its first call takes it, because the
+	// coordinator uploads them only after SetPeers has called takeSnapshots.
 	sent func() (*snapshot.Snapshot, error)
 }
 
@@ -35,7 +35,8 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 	if err := os.MkdirAll(m.State, defaultMode); err != nil {
 		return nil, err
 	}
-	s, err := snapshot.Take(filepath.Join(m.State, "snapshot"), m.State)
+	backupPath, excluded := filepath.Join(m.State, "snapshot"), m.State
+	s, err := snapshot.Take(backupPath, excluded)
 	if err != nil {
 		return nil, fmt.Errorf("snapshot the container's files: %w", err)
 	}
@@ -44,9 +45,9 @@ func (m *machine) takeSnapshots() (*snapshots, error) {
 	})}, nil
 }
 
-// noteSentFiles takes the snapshot of the files that the coordinator has uploaded, if there are
+// snapshotUploads takes the snapshot of the files that the coordinator has uploaded, if there are
 // snapshots at all. Only the first call does so. Call it before a program can change those files.
-func (m *machine) noteSentFiles() error {
+func (m *machine) snapshotUploads() error {
 	m.mu.Lock()
 	saved := m.snapshots
 	m.mu.Unlock()
@@ -67,13 +68,14 @@ func (s *snapshots) restore() error {
 	return errors.Join(s.image.Restore(), sent.Restore())
 }
 
-// Wipe implements MachineService.
+// Wipe implements MachineService. It keeps m.State, which has the supervisor's own files. Whole in
+// the response says that the rest of the container was restored too.
 func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv1.WipeResponse, error) {
 	m.mu.Lock()
-	saved, left := m.snapshots, slices.Collect(maps.Values(m.trees))
+	saved, processTrees := m.snapshots, slices.Collect(maps.Values(m.trees))
 	m.mu.Unlock()
 	if saved != nil {
-		for _, tree := range left { // kill the processes that client commands have left running
+		for _, tree := range processTrees { // kill the processes that client commands have left running
 			tree.Close()
 		}
 	}
@@ -91,8 +93,8 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 	if saved != nil {
 		errs = append(errs, saved.restore())
 	}
-	if i := m.settings(); i != nil { // programs are looked up from this directory, which may be a new one now
-		errs = append(errs, os.Chdir(i.workDir))
+	if image := m.settings(); image != nil { // programs are looked up from this directory, which may be a new one now
+		errs = append(errs, os.Chdir(image.workDir))
 	}
 	return &supervisorv1.WipeResponse{Whole: saved != nil}, errors.Join(errs...)
 }

@@ -16,7 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// maxCopies limits the bytes that a snapshot copies. Large images have mostly programs, which nobody changes.
+// maxCopies limits the bytes that a snapshot copies. Most of a large container image is programs,
+// which nobody changes.
 const maxCopies = 256 << 20
 
 // Snapshot is the state of the files below some directories.
@@ -29,7 +30,8 @@ type Snapshot struct {
 	copies   string   // the path of the backup file, which has all saved contents in a row
 
 	// watched has the files of each mount that may belong either to the user or to the image.
-	// Restore does not touch them, and fails if they have changed.
+	// Restoring such a mount could destroy the user's data, so Restore only fails if it has
+	// changed.
 	watched map[string]map[string]*fileState
 }
 
@@ -43,15 +45,15 @@ type fileState struct {
 	copyOffset   int64  // where its content is in the backup file, or -1 if it was not saved
 }
 
-// Take records the files of this container, except for the paths in skip. copies is the path of the
-// backup file to create, which must be below one of the skipped paths.
-func Take(copies string, skip ...string) (*Snapshot, error) {
+// Take records the files of this container, except for the paths in excluded. It creates a backup
+// file at backupPath, which must be below one of those paths.
+func Take(backupPath string, excluded ...string) (*Snapshot, error) {
 	mounts, unclear, err := readMounts()
 	if err != nil {
 		return nil, err
 	}
-	s := &Snapshot{included: mounts, copies: copies}
-	for _, path := range skip {
+	s := &Snapshot{included: mounts, copies: backupPath}
+	for _, path := range excluded {
 		s.included[path] = false
 	}
 	return s, errors.Join(s.watch(unclear), s.take(maxCopies))
@@ -77,9 +79,10 @@ func (s *Snapshot) list(point string) (map[string]*fileState, error) {
 	})
 }
 
-// TakeDir records the files of one directory. The backup file copies must be outside of it.
-func TakeDir(copies, dir string) (*Snapshot, error) {
-	s := &Snapshot{included: map[string]bool{dir: true}, copies: copies}
+// TakeDir records the files of dir. It creates a backup file at backupPath, which must be outside
+// of dir.
+func TakeDir(backupPath, dir string) (*Snapshot, error) {
+	s := &Snapshot{included: map[string]bool{dir: true}, copies: backupPath}
 	return s, s.take(maxCopies)
 }
 
@@ -108,7 +111,8 @@ func (s *Snapshot) walk(visit func(path string, f *fileState) error) error {
 	return nil
 }
 
-// walkDir is like walk for one key of included. It does not enter the others.
+// walkDir visits the files below root. It skips every other path that is a key of included, whether
+// its value is true or false.
 func (s *Snapshot) walkDir(root string, visit func(path string, f *fileState) error) error {
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if _, listed := s.included[path]; listed && path != root {
