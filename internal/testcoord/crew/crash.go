@@ -26,8 +26,9 @@ var (
 	// crashTrailer matches what follows the message of a crash: a stack, a hint, or the comment of a wrapper.
 	crashTrailer = lazyRegexp(`^(\s|$|[})\]]+$|note: |stack backtrace:|Node\.js v|exit status \d|Aborted\b)`)
 	exitStatus   = lazyRegexp(`^exit status \d+`)
-	// abruptEnd matches the status after a signal, also as a shell passes it on. abort is the one signal that
-	// programs send to themselves, after a message.
+	// abruptEnd matches the status after a signal, also as a shell passes it on: 128 plus the
+	// signal, so 129 to 159. abort is the one signal that programs send to themselves, after a
+	// message.
 	abruptEnd = lazyRegexp(`^signal: |^exit status 1(29|[3-5]\d)$`)
 	abort     = lazyRegexp(`^signal: abort|^exit status 134$`)
 )
@@ -53,7 +54,7 @@ func kindOfCrash(status string, output, peers []string) record.FailureKind {
 		})
 		kind = cmp.Or(GoPanic(output, peers), lastMessage(output, peers))
 	}
-	if exit := exitStatus().FindString(cmp.Or(status, "exit status 0")); exit != "" { // its number matters
+	if exit := exitStatus().FindString(cmp.Or(status, "exit status 0")); exit != "" { // Symptom would drop the number
 		return cmp.Or(kind, slug(strings.Fields(exit)))
 	}
 	return cmp.Or(kind, Symptom(status, peers))
@@ -89,7 +90,7 @@ func GoPanic(output, peers []string) record.FailureKind {
 // similar trailer. If that line is an ordinary log entry below the level "error", it explains no
 // crash. Then only a Rust panic or a Python exception in the few lines before it counts.
 func lastMessage(output, peers []string) record.FailureKind {
-	entries := 0
+	linesSkipped := 0
 	for at, line := range slices.Backward(output) {
 		if crashTrailer().MatchString(line) {
 			continue
@@ -99,10 +100,11 @@ func lastMessage(output, peers []string) record.FailureKind {
 		}
 		level, _ := event.LevelOf(line)
 		ordinary := level != "" && level != "error"
-		if !ordinary && entries == 0 {
+		if !ordinary && linesSkipped == 0 {
 			return Symptom(line, peers)
 		}
-		if entries++; entries > reportWithin {
+		linesSkipped++
+		if linesSkipped > reportWithin {
 			break
 		}
 	}
@@ -114,12 +116,12 @@ func lastMessage(output, peers []string) record.FailureKind {
 func reportAt(output []string, at int, peers []string) record.FailureKind {
 	line := output[at]
 	const message, location = 1, 2 // the groups of rustPanic
-	if oldRust := rustPanic().FindStringSubmatch(line); oldRust != nil {
-		return withLocation(Symptom("panic "+oldRust[message], peers), oldRust[location])
+	if header := rustPanic().FindStringSubmatch(line); header != nil {
+		return withLocation(Symptom("panic "+header[message], peers), header[location])
 	}
 	for i, before := range slices.Backward(output[:at]) {
 		rust := rustPanic().FindStringSubmatch(before)
-		messageFollows := len(rust) > message && rust[message] == ""
+		messageFollows := rust != nil && rust[message] == ""
 		if messageFollows && i == at-1 {
 			return withLocation(Symptom("panic "+line, peers), rust[location])
 		}

@@ -26,7 +26,7 @@ func (c *Crew) AwaitSteady(ctx context.Context) {
 		return
 	}
 	names := c.Names()
-	errs := make([]error, len(names))
+	errs := make([]error, len(names)) // indexed by the number of the peer, minus 1
 	var waiting sync.WaitGroup
 	for n, name := range names {
 		if c.historyOf(name).deaths > 0 {
@@ -61,22 +61,25 @@ func (c *Crew) NoteVersion(names []string, version string) {
 // historyOf adds up the respawn histories of all instances of a peer; a new instance begins
 // whenever a step or a fault restarts it. The longest uptime is tracked for each version of the
 // program, so that a stable old version cannot hide the crash loop of a newer one. Exits that
-// corrupted data explains do not count.
+// corrupted data explains do not count. The result has the longest uptime of the version that died
+// last, or of any later one.
 func (c *Crew) historyOf(name string) (sum respawnHistory) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	longest := map[string]time.Duration{} // by version
 	for _, i := range c.peers[name].lives {
 		r, ok := i.process.(*respawningProcess)
-		if !ok || i.endedBy == staysDown {
+		if !ok || i.endedBy == staysDown { // its data is corrupted
 			continue
 		}
 		_, h := r.state()
 		longest[i.version] = max(longest[i.version], h.longest, h.uptime(c.Now()))
 		if h.deaths > 0 {
-			sum.longest, sum.last, sum.dead = 0, h.last, h.dead
+			sum.longest = 0
+			sum.last, sum.dead = h.last, h.dead // the status and the process of the latest exit
 		}
-		sum.deaths, sum.longest = sum.deaths+h.deaths, max(sum.longest, longest[i.version])
+		sum.deaths += h.deaths
+		sum.longest = max(sum.longest, longest[i.version])
 	}
 	return sum
 }

@@ -23,9 +23,9 @@ const killGrace = 2 * time.Second
 // endTimeout returns how long a peer may take to leave its group and end.
 func (c *Crew) endTimeout() time.Duration { return time.Duration(c.scale) * 10 * time.Second }
 
-// askToEnd records why a peer is about to exit, so that the exit is not reported as a crash. The
+// expectEnd records why a peer is about to exit, so that the exit is not reported as a crash. The
 // caller holds the lock.
-func (i *instance) askToEnd(why string) {
+func (i *instance) expectEnd(why string) {
 	if i.endedBy == "" && !isClosed(i.ended) {
 		i.endedBy = why
 		i.peer.Status = i.peer.status()
@@ -37,9 +37,9 @@ func (i *instance) askToEnd(why string) {
 func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
-	i.askToEnd(why)
+	i.expectEnd(why)
 	if i.stopAskedAt = c.Now(); i.State == record.Frozen {
-		_ = c.freeze(i, false) // if this fails, the peer is killed below
+		_ = c.setFrozen(i, false) // if this fails, the peer is killed below
 	}
 	session := i.session
 	c.mu.Unlock()
@@ -75,7 +75,7 @@ var panicStatus = lazyRegexp(`^exit status (2|134)$|^signal: abort`)
 
 // panicOf returns the kind of the panic with which a process has ended, or "".
 func (c *Crew) panicOf(i *instance) record.FailureKind {
-	if !mayHaveReported(i.exitStatus()) {
+	if !mayHaveReported(i.exitStatus()) { // it has not failed, or had no time to print a panic
 		return ""
 	}
 	return GoPanic(i.process.Tail(math.MaxInt), c.Names())
@@ -149,7 +149,7 @@ func (c *Crew) SkipGracefulShutdown(beforeKill func()) {
 // endAbruptly kills a peer at the end of a run. The record must not take that for a fault.
 func (c *Crew) endAbruptly(i *instance) {
 	c.mu.Lock()
-	i.askToEnd("end")
+	i.expectEnd("end")
 	c.mu.Unlock()
 	_ = i.process.Signal(Kill) // fails if it has just ended
 	<-i.ended
@@ -189,7 +189,7 @@ func (c *Crew) Close() {
 				}
 			})
 		case i.process == nil: // it has ended, and the crew has no process to clean up
-		case i.endedBy == "quit": // the exit status was not checked yet
+		case i.endedBy == "quit": // a command has ended it; the exit status was not checked yet
 			i.endErr = c.failedAtEnd(i)
 		default: // the stream was lost, but the process may still run
 			ending.Go(func() { endProcess(i.process, killGrace) })
@@ -213,7 +213,7 @@ func (c *Crew) Close() {
 
 // warnOfRaces records a warning if real peers have logged a data race. Only a simulation fails at the race itself.
 func (c *Crew) warnOfRaces() {
-	if s := c.opt.Book.Run().Settings; !s.Race || s.Mode != "" {
+	if s := c.opt.Book.Run().Settings; !s.Race || s.Mode != "" { // only a simulation has a mode
 		return
 	}
 	racy := slices.DeleteFunc(slices.Clone(c.instances), func(i *instance) bool {
@@ -261,8 +261,8 @@ func (c *Crew) ReportStart(err error) {
 	if ended, is := errors.AsType[endedError](err); is && ended.End == "died" {
 		return // ReportDeaths has just reported it, with the kind of the crash
 	}
-	f, isOwn := errors.AsType[*record.Verdict](err)
-	if !isOwn { // the machine has failed, and only the system's message tells such failures apart
+	f, isVerdict := errors.AsType[*record.Verdict](err)
+	if !isVerdict { // the machine has failed, so derive the kind from the text of the error
 		f = &record.Verdict{Summary: err.Error(), Kind: Symptom(err.Error(), c.Names())}
 	}
 	down := c.Select(c.Names(), func(s record.PeerStatus) bool { return s.Wanted && !s.Up })

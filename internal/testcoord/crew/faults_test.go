@@ -46,7 +46,7 @@ func TestFaultMeetsAStop(t *testing.T) {
 			time.AfterFunc(time.Second, func() {
 				c.mu.Lock()
 				defer c.mu.Unlock()
-				alice.askToEnd(endedBy)
+				alice.expectEnd(endedBy)
 				c.instanceEnded(alice)
 			})
 			rule, err := network.ParseFault("loss 10%")

@@ -17,7 +17,7 @@ func (c *Crew) Freeze(_ context.Context, names []string) error {
 	return c.eachRunning(names, func(i *instance) error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		return c.freeze(i, true)
+		return c.setFrozen(i, true)
 	})
 }
 
@@ -30,8 +30,8 @@ func (c *Crew) Thaw(ctx context.Context, names []string) error {
 	return c.faults.sendTo(ctx, c, names)
 }
 
-// thawLeadTime is how long before a thaw the queued requests are sent. They are then in the peer's
-// sockets when it resumes.
+// thawLeadTime is how long before a thaw the senders that block on Thawing are woken. Their
+// commands are then in the peer's sockets when it resumes.
 const thawLeadTime = 20 * time.Millisecond
 
 // Thawing returns nil unless the peer is frozen. The channel is closed shortly before the thaw, or
@@ -59,7 +59,9 @@ func (i *instance) announceThaw() bool {
 	return true
 }
 
-// releaseQueuedRequests lets commands reach a frozen peer from now on, so that thaw need not wait for them.
+// releaseQueuedRequests lets commands reach a frozen peer from now on: it wakes the senders that
+// block on Thawing, and leaves a closed channel for later ones. ThawAfter calls it thawLeadTime
+// early, so that thaw need not wait.
 func (c *Crew) releaseQueuedRequests(i *instance) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -82,20 +84,20 @@ func (c *Crew) thaw(i *instance) error {
 			return nil
 		}
 	}
-	return c.freeze(i, false)
+	return c.setFrozen(i, false)
 }
 
-// freeze pauses the process of a peer, or resumes it. The caller holds the lock.
-func (c *Crew) freeze(i *instance, frozen bool) error {
+// setFrozen pauses the process of a peer, or resumes it. The caller holds the lock.
+func (c *Crew) setFrozen(i *instance, frozen bool) error {
 	if i.process == nil {
 		return errors.New("the coordinator cannot freeze a peer it did not start")
 	}
-	signal, state, already := Freeze, record.Frozen, "already"
+	signal, state, complaint := Freeze, record.Frozen, "already frozen"
 	if !frozen {
-		signal, state, already = Thaw, record.Up, "not"
+		signal, state, complaint = Thaw, record.Up, "not frozen"
 	}
 	if i.State == state {
-		return fmt.Errorf("%s is %s frozen", i.peer.Name, already)
+		return fmt.Errorf("%s is %s", i.peer.Name, complaint)
 	}
 	if err := i.process.Signal(signal); err != nil {
 		return fmt.Errorf("%s: %w", i.peer.Name, err)

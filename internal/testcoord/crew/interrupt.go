@@ -27,7 +27,7 @@ func (c *Crew) InterruptStart(ctx context.Context, name string, after time.Durat
 		if err := c.awaitStart(ctx, i); err != nil {
 			return err
 		}
-		return c.rejoin(ctx, name, init, after)
+		return c.rejoin(ctx, name, init, after) // extends the timeout, so that the kill comes first
 	})
 }
 
@@ -48,7 +48,7 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 	var failure error
 	var paused atomic.Bool
 	if how.Writing { // the goroutine stays where it is until the kill
-		key := uint64(after) + uint64(c.Number(i.peer.Name)) //nolint:gosec // any key will do
+		key := uint64(after) + uint64(c.Number(i.peer.Name)) //nolint:gosec // a seed for where to stall; overflow is harmless
 		s := Stall{Key: key, Length: after + time.Second, Writing: true}
 		if end := c.stall(i, s, func(string) { paused.Store(true) }); end != nil {
 			defer end()
@@ -61,7 +61,9 @@ func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, ho
 	})
 	// There is no kill if run finishes in time, unless it succeeds and leaves a goroutine paused.
 	// There is also none if the process has already exited.
-	if closedWithin(over, after) && (failure != nil || !paused.Load()) || !c.markInterrupted(i, phase) {
+	finishedInTime := closedWithin(over, after)
+	spared := finishedInTime && (failure != nil || !paused.Load())
+	if spared || !c.markInterrupted(i, phase) {
 		<-over
 		return false, failure
 	}
@@ -78,8 +80,9 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 	if isClosed(i.ended) || isClosed(i.process.Done()) {
 		return false
 	}
-	i.Interrupted, i.endedBy = string(phase), ""
-	i.askToEnd("kill")
+	i.Interrupted = string(phase)
+	i.endedBy = "" // so that "kill" replaces "stop"
+	i.expectEnd("kill")
 	return true
 }
 
@@ -88,8 +91,9 @@ func (c *Crew) markInterrupted(i *instance, phase chaos.Phase) bool {
 // taken for that of its next process.
 const lateHelloGrace = 100 * time.Millisecond
 
-// Took returns how long the peer's latest start or stop took. A start includes init, but not the
-// wait before it. If the peer has never stopped, Took guesses one second for a stop.
+// Took returns how long the peer's latest start or stop took. A start includes the init command,
+// but not the time between becoming ready and init. If the peer has never stopped, Took guesses one
+// second for a stop.
 func (c *Crew) Took(name string, phase chaos.Phase) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -50,7 +50,7 @@ var (
 // unplugging fails.
 func (c *Crew) kill(i *instance, signal Signal, silent bool) (err error) {
 	c.mu.Lock()
-	i.askToEnd("kill")
+	i.expectEnd("kill")
 	if i.Kill = killNames[signal]; silent {
 		i.Kill, i.peer.unplugged = silentKillNames[signal], true
 	}

@@ -10,7 +10,8 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// Clocks says how the clocks of the machines relate to the coordinator's.
+// Clocks says how the clocks of the machines relate to the coordinator's. Unless they are
+// simulated, a lineClock corrects the times of log lines.
 type Clocks int
 
 // The kinds of clocks.
@@ -31,46 +32,46 @@ type lineClock struct {
 }
 
 // written returns the latest time of the run at which a line can have been written, or 0 if the
-// line has no usable timestamp. The process started at born. The line was read at now, which is
-// wall on the coordinator's clock. The result is an upper bound, so a coarse timestamp or a clock
-// that runs ahead never moves a line too early.
-func (c *lineClock) written(line *eventv1.LogLine, born, now time.Duration, wall time.Time) time.Duration {
-	stamp, step, ok := stampOf(line)
+// line has no usable timestamp. startedAt is the start of the process. readAt and readAtWall are
+// when the line was read, as a time of the run and on the coordinator's clock. The result is an
+// upper bound, so a coarse timestamp or a clock that runs ahead never moves a line too early.
+func (c *lineClock) written(line *eventv1.LogLine, startedAt, readAt time.Duration, readAtWall time.Time) time.Duration {
+	stamp, resolution, ok := stampOf(line)
 	if !ok {
 		return 0
 	}
 	// A line that seems late may instead come from a clock that lags. So the clock is trusted once
 	// a line has arrived on time, and no longer once a timestamp predates the process.
-	late := wall.Sub(stamp)
+	late := readAtWall.Sub(stamp)
 	switch {
 	case late.Abs() <= record.Skew:
 		c.trusted = true
-	case late > now-born+step: // before the process began
+	case late > readAt-startedAt+resolution: // before the process began
 		c.trusted = false
 	}
 	if !c.trusted {
 		return 0
 	}
-	// The line was written at most one step, the resolution of the timestamp, after that timestamp.
-	c.latest = max(c.latest, now-(max(late, step)-step))
+	// The line was written at most one resolution after its timestamp.
+	c.latest = max(c.latest, readAt-(max(late, resolution)-resolution))
 	return c.latest
 }
 
 // stampOf returns the timestamp of a line, and its resolution.
-func stampOf(line *eventv1.LogLine) (stamp time.Time, step time.Duration, ok bool) {
+func stampOf(line *eventv1.LogLine) (stamp time.Time, resolution time.Duration, ok bool) {
 	fields := event.LineFields(line)
 	for _, name := range event.TimeFields {
 		if text := fields[name]; text != "" {
-			if stamp, step, ok = parseStamp(text); ok {
+			if stamp, resolution, ok = parseStamp(text); ok {
 				break
 			}
 		}
 	}
-	return stamp, step, ok
+	return stamp, resolution, ok
 }
 
 // parseStamp reads a time as in RFC 3339, or a Unix time in seconds, milliseconds, microseconds or nanoseconds.
-func parseStamp(text string) (stamp time.Time, step time.Duration, ok bool) {
+func parseStamp(text string) (stamp time.Time, resolution time.Duration, ok bool) {
 	whole, fraction, _ := strings.Cut(strings.Replace(text, ",", ".", 1), ".")
 	places := len(fraction) - len(strings.TrimLeft(fraction, "0123456789"))
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} {
@@ -80,6 +81,7 @@ func parseStamp(text string) (stamp time.Time, step time.Duration, ok bool) {
 	}
 	const secondDigits, nanoDigits = 10, 19 // from 2001 to 2262
 	digits := whole + fraction
+	// Pad or cut the digits to nanoseconds.
 	nanos, err := strconv.ParseInt((digits + "000000000")[:min(len(digits)+9, nanoDigits)], 10, 64)
 	// The whole part must have 10, 13, 16 or 19 digits, and the fraction must have only digits.
 	if err != nil || len(whole) < secondDigits || len(whole) > nanoDigits || (len(whole)-secondDigits)%3 != 0 || places < len(fraction) {
@@ -90,9 +92,9 @@ func parseStamp(text string) (stamp time.Time, step time.Duration, ok bool) {
 
 // lastDigit returns the resolution of a time with this many decimal places: 1ms for 3, for example.
 func lastDigit(place int) time.Duration {
-	step := time.Second
+	resolution := time.Second
 	for range min(place, 9) {
-		step /= 10
+		resolution /= 10
 	}
-	return step
+	return resolution
 }

@@ -13,9 +13,10 @@ import (
 // This file lets expectations, rules and measurements look at the peers without changing the record
 // of the run.
 
-// Query runs a command that leaves no operation, event or output in the record. It returns when ctx
-// ends, even if the peer has not answered, and ok is then false. For long polling, pass the Result
-// of an earlier reply as unless: the peer may then delay its answer until the result differs.
+// Query runs a command that leaves no operation, event or output in the record. ok is false if the
+// peer is down, frozen or exits, or if ctx ends before the answer. For long polling, pass the
+// Result of an earlier reply as unless: the peer may then delay its answer until the result
+// differs.
 func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool) {
 	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, true)
 	select {
@@ -85,7 +86,7 @@ func (c *Crew) Uptime(name string) Uptime {
 	p := c.peers[name]
 	up := Uptime{Starts: p.Starts, Earlier: p.pastUptime, Total: p.pastUptime}
 	if i := p.instance; i != nil && isClosed(i.ended) {
-		up.Earlier -= i.To - i.From
+		up.Earlier -= i.To - i.From // pastUptime includes the latest process once it has ended
 	} else if i != nil {
 		up.Total += c.Now() - i.From
 	}

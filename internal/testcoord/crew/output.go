@@ -19,16 +19,16 @@ const maxTailBytes = 256 << 10
 
 // OutputTail keeps the end of the output of a process. Its method Tail implements Process.Tail.
 type OutputTail struct {
-	mu   sync.Mutex
-	end  []byte // guarded by mu
-	left int    // guarded by mu; the number of dropped bytes
+	mu           sync.Mutex
+	end          []byte // guarded by mu
+	droppedBytes int    // guarded by mu
 }
 
 // Clone returns a copy.
 func (t *OutputTail) Clone() *OutputTail {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return &OutputTail{end: bytes.Clone(t.end), left: t.left}
+	return &OutputTail{end: bytes.Clone(t.end), droppedBytes: t.droppedBytes}
 }
 
 // Write never fails.
@@ -41,7 +41,7 @@ func (t *OutputTail) Write(b []byte) (int, error) {
 		if _, lines, found := bytes.Cut(kept, []byte("\n")); found && len(lines) > 0 {
 			kept = lines
 		}
-		t.left += len(t.end) - len(kept)
+		t.droppedBytes += len(t.end) - len(kept)
 		t.end = bytes.Clone(kept)
 	}
 	return len(b), nil
@@ -49,17 +49,18 @@ func (t *OutputTail) Write(b []byte) (int, error) {
 
 // Log returns the kept output of a simulated peer. If output was dropped, the first line says so.
 func (t *OutputTail) Log() string {
-	kept, left := t.kept()
-	if left > 0 {
-		return fmt.Sprintf("(%d earlier bytes omitted: a simulation keeps the last %d to %d KiB of each log)\n%s", left, maxTailBytes>>11, maxTailBytes>>10, kept)
+	kept, dropped := t.kept()
+	if dropped > 0 {
+		return fmt.Sprintf("(%d earlier bytes omitted: a simulation keeps the last %d to %d KiB of each log)\n%s",
+			dropped, maxTailBytes>>11, maxTailBytes>>10, kept)
 	}
 	return kept
 }
 
-func (t *OutputTail) kept() (text string, left int) {
+func (t *OutputTail) kept() (text string, dropped int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return strings.ToValidUTF8(string(t.end), "\ufffd"), t.left
+	return strings.ToValidUTF8(string(t.end), "\ufffd"), t.droppedBytes
 }
 
 // Tail returns the last n lines.
@@ -83,9 +84,9 @@ const (
 // SIGTERM, but many servers log "SIGTERM: …".
 var goCrashHeader = regexp.MustCompile(`^(panic|fatal error|SIG(QUIT|ILL|TRAP|ABRT|BUS|FPE|SEGV|STKFLT|EMT|SYS)): `)
 
-// tail returns the output that explains the failure of a process. A program that does not contain
-// peerlab may be in any language. It gets as many lines as a Go panic, because a stack trace of
-// JavaScript, for example, has the error at its top.
+// tail returns the output that explains the failure of a process. A program that does not attach
+// does not contain peerlab, and may be in any language. It gets as many lines as a Go panic,
+// because a stack trace of JavaScript, for example, has the error at its top.
 func (c *Crew) tail(p Process) []string {
 	if c.opt.Program.Attaches() {
 		return tail(p, tailShown)

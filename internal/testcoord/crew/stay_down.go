@@ -27,7 +27,7 @@ func (c *Crew) staysDownIfCorrupted(i *instance, p Process) bool {
 	if !i.peer.corrupted || slices.ContainsFunc(i.peer.faults, causesDiskErrors) {
 		return false
 	}
-	i.askToEnd(staysDown)
+	i.expectEnd(staysDown)
 	const text = "%s stays down from %s: its data is corrupted, and it keeps exiting (%s)"
 	c.warn(record.Tolerated.At([]string{i.Peer}, text, i.Peer, record.Seconds(c.Now()), kind).About(string(kind)))
 	return true
