@@ -25,8 +25,8 @@ type Churn struct {
 
 // churnRun is the state of a Churn while its step runs. Each peer has a schedule of absences, which
 // depends only on the random numbers. A departure is the kill or stop that begins an absence. A
-// peer that returns late may also leave late, but then returns on time, so that delays do not add
-// up.
+// slow restart can delay the next departure, but that absence still ends at its scheduled time, so
+// that delays do not add up.
 type churnRun struct {
 	Churn
 	step    *faultStep
@@ -41,7 +41,7 @@ type churnRun struct {
 type absence struct {
 	peer     string
 	from, to time.Duration
-	later    *chaos.Absences
+	schedule *chaos.Absences // generates the peer's later absences
 }
 
 // absenceHeap is a heap with the earliest absence first.
@@ -66,7 +66,7 @@ func (c Churn) supply(ctx context.Context, p *faultStep) {
 	p.mustInject, p.churn = true, run
 	for _, name := range c.Targets {
 		own := rand.New(rand.NewPCG(c.Rand.Uint64(), c.Rand.Uint64()))
-		a := &absence{peer: name, later: c.Absences(own, p.Length)}
+		a := &absence{peer: name, schedule: c.Absences(own, p.Length)}
 		run.advance(a)
 		heap.Push(&run.next, a)
 	}
@@ -78,8 +78,10 @@ func (c Churn) supply(ctx context.Context, p *faultStep) {
 
 // advance draws the next absence of a peer. It skips those that are shorter than the precision of faults.
 func (c *churnRun) advance(a *absence) {
-	for a.from = a.to; a.from == a.to && a.from < c.step.Length; {
-		if a.from, a.to = a.later.Next(); a.from < c.step.Length {
+	a.from = a.to // start with an empty absence
+	for a.from == a.to && a.from < c.step.Length {
+		a.from, a.to = a.schedule.Next()
+		if a.from < c.step.Length {
 			a.from, a.to = a.from.Truncate(Tick), a.to.Truncate(Tick)
 		}
 	}
@@ -151,7 +153,7 @@ func (c *churnRun) skippedDepartures() (lines []string) {
 			lines = append(lines, phrase.Counted(n, "departure")+" did not happen, because "+why)
 		}
 	}
-	add(c.step.refused, "of "+c.step.refusal)
+	add(c.step.refused, "of "+c.step.refusal) // refusal names the limit
 	add(c.ended, "the peer was down or frozen")
 	add(c.overdue, "the peer was still busy with another fault")
 	return lines

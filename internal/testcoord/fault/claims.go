@@ -53,7 +53,8 @@ type peerClaims struct {
 	stepUsers     map[string]int  // for each peer, how many steps are using it
 	waitingFaults map[string]int  // for each peer, how many faults wait to take it down
 	heldByFault   map[string]bool // the peers that a fault keeps down or frozen
-	// awaited counts the faults that allBack waits for.
+	// awaited counts, for each peer, the faults of chaos and "faults" blocks that hold it or wait
+	// for it.
 	awaited map[string]int
 }
 
@@ -85,7 +86,7 @@ func (c *peerClaims) use(ctx context.Context, names []string) (release func(), e
 	return release, nil
 }
 
-// useAny waits until a step can use n of some peers, and takes the first of these.
+// useAny waits until a step can use n of some peers, and takes the first n usable ones.
 func (c *peerClaims) useAny(ctx context.Context, names []string, n int) (taken []string, release func(), err error) {
 	err = c.updateWhen(ctx, func() bool {
 		var found []string
@@ -162,14 +163,15 @@ func (c *peerClaims) anyAway(names []string) bool {
 	return c.heldByFault[bootstrapClaim] || slices.ContainsFunc(names, func(name string) bool { return c.heldByFault[name] })
 }
 
-// await registers a fault that will take a peer down. allBack waits for it until over is called.
-func (c *peerClaims) await(name string) (over func()) {
+// expectReturn registers a fault that will take a peer down and bring it back. The caller calls
+// over when the fault has ended.
+func (c *peerClaims) expectReturn(name string) (over func()) {
 	c.update(func() { c.awaited[name]++ })
 	return func() { c.update(func() { c.awaited[name]-- }) }
 }
 
-// allBack waits until no awaited fault holds a peer, or is about to take one. It ignores faults
-// that still wait for a step.
+// allBack waits until the faults that expectReturn has registered are over. It ignores those at a
+// peer that a step uses, because they are still waiting for that step.
 func (c *peerClaims) allBack(ctx context.Context) error {
 	return c.updateWhen(ctx, func() bool {
 		for name, n := range c.awaited {

@@ -56,23 +56,23 @@ func (p *faultStep) playSyncFault(ctx context.Context, f chaos.Fault) {
 	})
 }
 
-// applySyncFault switches a disk's failing or slow syncs from the fault was to the fault l, the new
-// top of the stack. If neither is of that kind, it does nothing. This matters for real disks, which
-// do not support these faults, but do get repairs.
-func (t *Table) applySyncFault(of faultTarget, was, l *stackedFault) error {
+// applySyncFault updates a disk when the top of its stack changes from previous to next. It does
+// nothing if neither fault has the kind of the target. This matters for real disks: they support no
+// failing or slow syncs, but the repair of a disk is pushed on all of its stacks.
+func (t *Table) applySyncFault(target faultTarget, previous, next *stackedFault) error {
 	switch {
-	case was.Kind != of.kind && l.Kind != of.kind:
+	case previous.Kind != target.kind && next.Kind != target.kind:
 		return nil
-	case of.kind == chaos.Slow:
-		return t.crew.DelaySyncs(of.peer, was.Delay, l.Delay)
+	case target.kind == chaos.Slow:
+		return t.crew.DelaySyncs(target.peer, previous.Delay, next.Delay)
 	}
-	return t.crew.FailSyncs(of.peer, l.Kind == chaos.Failing)
+	return t.crew.FailSyncs(target.peer, next.Kind == chaos.Failing)
 }
 
 // reachedBy returns the peers at which a fault has failed or delayed a sync so far.
 func (t *Table) reachedBy(l *stackedFault) []string {
 	return slices.DeleteFunc(slices.Clone(l.Peers), func(name string) bool {
-		s := t.lock(faultTarget{l.Kind, name})
+		s := t.lock(faultTarget{l.Kind, name}) // brings l.hit up to date
 		defer s.mu.Unlock()
 		_, hit := l.hit.Load(name)
 		return !hit
@@ -81,18 +81,18 @@ func (t *Table) reachedBy(l *stackedFault) []string {
 
 // creditSyncs marks all faults in a stack as effective if a sync was failed or delayed since the
 // previous call. The caller holds the stack's lock.
-func (t *Table) creditSyncs(of faultTarget, s *faultStack) {
-	if of.kind != chaos.Failing && of.kind != chaos.Slow {
+func (t *Table) creditSyncs(target faultTarget, s *faultStack) {
+	if target.kind != chaos.Failing && target.kind != chaos.Slow {
 		return
 	}
-	all := t.crew.FaultySyncs(of.peer)
+	all := t.crew.FaultySyncs(target.peer)
 	count := all.Failed
-	if of.kind == chaos.Slow {
+	if target.kind == chaos.Slow {
 		count = all.Delayed
 	}
 	if count > s.syncs {
 		for _, l := range s.layers {
-			l.hit.Store(of.peer, true)
+			l.hit.Store(target.peer, true)
 		}
 	}
 	s.syncs = count
@@ -108,7 +108,7 @@ func (t *Table) beginCorruption(f chaos.Fault) (StepResult, error) {
 	return out, err
 }
 
-// playCorruption damages data, and lists the fault only if it has found some.
+// playCorruption damages data, and records the fault only if it has found some.
 func (p *faultStep) playCorruption(f chaos.Fault) {
 	_, intact, err := p.corrupt(f, idOf(p.timed(f)))
 	p.failOnError(f, err)

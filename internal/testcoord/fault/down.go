@@ -29,7 +29,7 @@ type downTracker struct {
 type outage struct {
 	at       time.Duration
 	down, of int
-	how      string // "down", "cut off", or both
+	how      string // "down" (ended or frozen), "cut off", or "down or partitioned" for a mix
 }
 
 const never = time.Duration(math.MaxInt64)
@@ -56,7 +56,7 @@ func (d *downTracker) observe(names []string) map[string]time.Duration {
 func (d *downTracker) cutOff() map[string]time.Duration {
 	now, until := d.crew.Now(), map[string]time.Duration{}
 	for _, active := range d.crew.NetworkFaults() {
-		if !chaos.Cuts(active.Rule) { // saves the list of all peers
+		if !chaos.Cuts(active.Rule) { // avoids building the list of all peers
 			continue
 		}
 		end := never
@@ -124,7 +124,7 @@ func (d *downTracker) downOrRecovering(recovery time.Duration) []string {
 }
 
 // noteOutage records an outage if a majority of the peers is down. at is the start of the fault
-// that caused it.
+// that caused it. Only faults that no limit restricts are reported here; see faultStep.inject.
 func (d *downTracker) noteOutage(at time.Duration) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -138,7 +138,7 @@ func (d *downTracker) noteOutage(at time.Duration) {
 	case o.down:
 		o.how = "down"
 	}
-	isMajority := o.down > max(1, o.of/2)
+	isMajority := o.down > max(1, o.of/2) // a single peer is never an outage
 	worstSoFar := len(d.outages) == 0 || o.down > d.outages[len(d.outages)-1].down
 	if isMajority && worstSoFar {
 		d.outages = append(d.outages, o)

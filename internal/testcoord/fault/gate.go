@@ -9,7 +9,8 @@ import (
 	"peerlab.example/peerlab/internal/lib/sleep"
 )
 
-// Gate injects faults between the steps of a suite that was not written for faults.
+// Gate injects faults between the steps of a suite that was not written for faults. A peer is
+// "back" once it has been restarted or thawed after a fault.
 //
 // A step that only waits can overlap with new faults. Any other step is urgent: it could fail just
 // because something is late. Invariant: no fault begins while an urgent step runs, and no step
@@ -19,10 +20,10 @@ type Gate struct {
 	steps int
 	// spared are the peers whose machines get no faults.
 	spared []string
-	claims *peerClaims
-	// over ends when close is called. No fault begins after that.
-	over  context.Context
-	close context.CancelFunc
+	claims *peerClaims // knows which peers are not back yet
+	// closed ends when Close is called. No fault begins after that.
+	closed     context.Context
+	markClosed context.CancelFunc
 
 	monitor
 	// These count the running steps that are urgent, that only wait, and that forbid kills, stops
@@ -36,12 +37,12 @@ type Gate struct {
 // NewGate returns a gate for about this many steps. Random faults leave the machines of spared peers alone.
 func (t *Table) NewGate(steps int, spared []string) *Gate {
 	g := &Gate{steps: steps, spared: spared, claims: t.claims}
-	g.over, g.close = context.WithCancel(context.Background())
+	g.closed, g.markClosed = context.WithCancel(context.Background())
 	return g
 }
 
 // Close lets no more faults begin.
-func (g *Gate) Close() { g.close() }
+func (g *Gate) Close() { g.markClosed() }
 
 // stepPause is the time before each step in which faults can begin.
 const stepPause = 10 * Tick
@@ -55,15 +56,15 @@ func (g *Gate) Enter(ctx context.Context, onlyWaits, guarded bool) (leave func()
 		guard = 1
 	}
 	g.update(func() { g.guarded += guard })
-	_ = sleep.For(ctx, Tick) // so that chaos can choose its step
+	_ = sleep.For(ctx, Tick) // lets the Source call untilSomeStep, which sets countdown
 	g.update(func() {
 		if g.countdown--; g.countdown == 0 {
 			g.due()
 		}
 	})
 	_ = sleep.For(ctx, stepPause)
-	// Calm counts this step as urgent. The function returned below undoes the count instead of
-	// Calm's.
+	// Calm counts this step as urgent. Its release is dropped on purpose: leave decrements the
+	// counter.
 	g.Calm(ctx)
 	running := &g.urgent
 	if onlyWaits {
@@ -88,7 +89,7 @@ func (g *Gate) Calm(ctx context.Context) (release func()) {
 // faultContext returns a child of ctx that also ends when the gate is closed.
 func (g *Gate) faultContext(ctx context.Context) (context.Context, context.CancelFunc) {
 	ctx, stop := context.WithCancel(ctx)
-	context.AfterFunc(g.over, stop)
+	context.AfterFunc(g.closed, stop)
 	return ctx, stop
 }
 
@@ -117,10 +118,10 @@ func (g *Gate) dropUnsafe(free map[chaos.Kind][]string) {
 	}
 }
 
-// untilSomeStep returns a context that ends just before a randomly chosen later step. The source of
-// faults cuts its pause short then, so even a suite that takes no time gets several faults. done
-// blocks until that step comes, or until all running steps only wait.
-func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, done func()) {
+// untilSomeStep returns a context that ends just before a randomly chosen later step. The Source
+// cuts its pause short then, so even a suite that takes no time gets several faults. wait blocks
+// until that step comes, or until all running steps only wait.
+func (g *Gate) untilSomeStep(ctx context.Context, random *rand.Rand) (_ context.Context, wait func()) {
 	ctx, stop := context.WithCancel(ctx)
 	g.update(func() { g.countdown, g.due = 1+random.IntN(1+g.steps/3), stop })
 	return ctx, func() {

@@ -54,8 +54,8 @@ type faultStep struct {
 	fail          context.CancelCauseFunc
 	active        sync.WaitGroup // the goroutines of the faults that have not ended
 
-	// due counts the faults that were due and that the limits allowed.
-	due        int
+	// faultsDue counts the faults that were due and that the limits allowed.
+	faultsDue  int
 	waited     int         // how many faults had to wait for their peers
 	scripted   bool        // whether the source is a List, so that each skipped fault is reported
 	mustInject bool        // whether the step is inconclusive without an effective fault
@@ -127,9 +127,9 @@ func (p *faultStep) sleepUntil(ctx context.Context, at time.Duration) error {
 	return cmp.Or(ctx.Err(), sleep.For(ctx, at-p.elapsed()))
 }
 
-// injectAllowed waits until faults may begin, calls faults to get them, injects them, and schedules
-// their ends. It reports whether it has called faults.
-func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecision) []chaos.Fault) (asked bool) {
+// injectAllowed waits until faults may begin, calls pick to choose them, and passes each to
+// injectAndSchedule. It reports whether it has called pick.
+func (p *faultStep) injectAllowed(ctx context.Context, pick func(*limitDecision) []chaos.Fault) (asked bool) {
 	if p.Gate != nil {
 		done, err := p.Gate.awaitGap(ctx)
 		if err != nil {
@@ -138,7 +138,7 @@ func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecisio
 		defer done()
 	}
 	d := p.newDecision()
-	allowed := faults(d)
+	allowed := pick(d)
 	if len(allowed) == 0 {
 		p.noteRefusal(d)
 	}
@@ -148,7 +148,7 @@ func (p *faultStep) injectAllowed(ctx context.Context, faults func(*limitDecisio
 	defer release()
 	d.close()
 	for _, f := range allowed {
-		p.due++
+		p.faultsDue++
 		p.mustInject = p.mustInject || f.Kind != chaos.Sync // a sync is no fault
 		p.injectAndSchedule(f)
 	}
@@ -191,12 +191,13 @@ func (p *faultStep) noteRefusal(d *limitDecision) {
 // stopGrace is the least time for a stop. A member needs some seconds to leave while it is cut off.
 const stopGrace = 5 * time.Second
 
-// inject injects a fault, and records an outage if a majority of the peers is then down. Churn
-// records none, because its line states how many peers are down.
+// inject is the part of injectAndSchedule and takeDownAndRestore that applies a fault. If the fault
+// takes peers down, noteOutage then checks whether a majority is down. Churn skips that, because
+// its line states how many peers are down.
 func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error, err error) {
 	at := p.crew.Now()
 	switch {
-	case f.Into == chaos.Stopping:
+	case f.Into == chaos.Stopping: // a kill in the middle of a graceful shutdown
 		_, err = p.interruptTimed(ctx, f, f.Peers[0])
 	case f.Kind == chaos.Stop && p.churn == nil:
 		// Other faults can block a graceful shutdown, so kill the process if it takes too long.
@@ -205,8 +206,8 @@ func (p *faultStep) inject(ctx context.Context, f chaos.Fault) (end func() error
 	default:
 		end, err = p.begin(ctx, f, true) // true: the fault comes from Play
 	}
-	unlimited := p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0
-	if unlimited && len(chaos.Down(p.crew.Present(), f)) > 0 {
+	mayAdviseLimits := p.churn == nil && !p.Deliberate && len(p.activeLimits()) == 0
+	if mayAdviseLimits && len(chaos.Down(p.crew.Present(), f)) > 0 {
 		p.down.noteOutage(at)
 	}
 	return end, err
@@ -238,7 +239,8 @@ func (p *faultStep) injectAndSchedule(f chaos.Fault) {
 		p.failOnError(f, each(f.Peers, p.crew.SyncDisk))
 	case chaos.Stall:
 		p.recordFault(f)
-		f.Rule.ID, p.stalled = idOf(p.timed(f)), true
+		f.Rule.ID = idOf(p.timed(f)) // seeds the stall, although it is no network rule
+		p.stalled = true
 		end, _ := p.stall(f, func(_, _ string) { p.reached.Store(true) }) // other faults may have killed a peer
 		p.endAfter(f.For, end)
 	default:
@@ -273,9 +275,9 @@ func idOf(f record.TimedFault) string {
 
 // endAfter ends a fault in the background, after its length or with the step.
 func (p *faultStep) endAfter(length time.Duration, end func() error) {
-	p.played.Add(1)
+	p.activePlayed.Add(1)
 	p.active.Go(func() {
-		defer p.played.Add(-1)
+		defer p.activePlayed.Add(-1)
 		_ = sleep.For(p.stepCtx, length)
 		_ = end() // the peer may have ended
 	})
@@ -302,7 +304,8 @@ func (l List) supply(ctx context.Context, p *faultStep) {
 	}
 	for _, faults := range moments {
 		// Without a gate, a fault that was due within Length still begins if the wait ends late.
-		over := p.sleepUntil(ctx, faults[0].At) != nil && (p.Gate != nil || p.stepCtx.Err() != nil)
+		cutShort := p.sleepUntil(ctx, faults[0].At) != nil
+		over := cutShort && (p.Gate != nil || p.stepCtx.Err() != nil)
 		withinLimits := func(d *limitDecision) []chaos.Fault { return d.applyLimits(faults) }
 		if over || !p.injectAllowed(ctx, withinLimits) {
 			for _, f := range faults {

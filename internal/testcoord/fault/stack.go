@@ -71,11 +71,11 @@ func (l *stackedFault) targets() (all []faultTarget) {
 }
 
 // push puts a fault on the stack of each of its targets, and end removes it again. A fault without
-// a length replaces the whole stack.
+// a duration replaces the whole stack.
 func (t *Table) push(ctx context.Context, l *stackedFault) (end func() error, err error) {
 	targets := l.targets()
-	err = each(targets, func(of faultTarget) error {
-		return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault {
+	err = each(targets, func(target faultTarget) error {
+		return t.change(ctx, target, func(layers []*stackedFault) []*stackedFault {
 			if l.For == 0 {
 				layers = nil
 			}
@@ -83,30 +83,30 @@ func (t *Table) push(ctx context.Context, l *stackedFault) (end func() error, er
 		})
 	})
 	return func() error {
-		return each(targets, func(of faultTarget) error {
-			return t.remove(context.WithoutCancel(ctx), of, func(other *stackedFault) bool { return other == l })
+		return each(targets, func(target faultTarget) error {
+			return t.remove(context.WithoutCancel(ctx), target, func(other *stackedFault) bool { return other == l })
 		})
 	}, err
 }
 
 // remove ends the matching faults of a target.
-func (t *Table) remove(ctx context.Context, of faultTarget, match func(*stackedFault) bool) error {
-	return t.change(ctx, of, func(layers []*stackedFault) []*stackedFault { return slices.DeleteFunc(layers, match) })
+func (t *Table) remove(ctx context.Context, target faultTarget, match func(*stackedFault) bool) error {
+	return t.change(ctx, target, func(layers []*stackedFault) []*stackedFault { return slices.DeleteFunc(layers, match) })
 }
 
 // change edits a stack, and applies its new top. If that fails, the stack gains nothing.
-func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stackedFault) []*stackedFault) (err error) {
-	s := t.lock(of)
+func (t *Table) change(ctx context.Context, target faultTarget, edit func([]*stackedFault) []*stackedFault) (err error) {
+	s := t.lock(target)
 	defer s.mu.Unlock()
 	layers := edit(slices.Clone(s.layers))
 	oldTop, newTop := top(s.layers), top(layers)
 	// The bootstrap service returns an error if it is stopped twice. That is the user's mistake
 	// only if two plain steps do it. If chaos or a "faults" block is involved, skip the second
 	// stop.
-	sameState := of.kind == chaos.Bootstrap && oldTop.State == newTop.State
+	sameState := target.kind == chaos.Bootstrap && oldTop.State == newTop.State
 	redundant := sameState && (oldTop.played || newTop.played)
 	if oldTop != newTop && !redundant {
-		err = t.apply(ctx, of, oldTop, newTop)
+		err = t.apply(ctx, target, oldTop, newTop)
 	}
 	onlyRemoves := newTop == intact || slices.Contains(s.layers, newTop)
 	if err == nil || onlyRemoves {
@@ -115,31 +115,33 @@ func (t *Table) change(ctx context.Context, of faultTarget, edit func([]*stacked
 	return err
 }
 
-// apply changes the real target from the state of the fault was to that of the fault l.
-func (t *Table) apply(ctx context.Context, of faultTarget, was, l *stackedFault) error {
-	switch of.kind {
+// apply changes the real target when the top of its stack changes from previous to next.
+func (t *Table) apply(ctx context.Context, target faultTarget, previous, next *stackedFault) error {
+	switch target.kind {
 	case chaos.Failing, chaos.Slow:
-		return t.applySyncFault(of, was, l)
+		return t.applySyncFault(target, previous, next)
 	case chaos.Disk:
-		return t.crew.SetDisk(of.peer, l.State)
+		return t.crew.SetDisk(target.peer, next.State)
 	case chaos.Clock:
-		return t.crew.SetClock(of.peer, l.Skew)
+		return t.crew.SetClock(target.peer, next.Skew)
 	default:
-		return t.config.Bootstrap(ctx, l.State != chaos.Intact)
+		return t.config.Bootstrap(ctx, next.State != chaos.Intact)
 	}
 }
 
-// lock locks the stack of a target, and returns it. The caller unlocks it with s.mu.Unlock.
-func (t *Table) lock(of faultTarget) *faultStack {
+// lock locks the stack of a target, and returns it. The caller unlocks it with s.mu.Unlock. It
+// first credits the syncs since the previous lock, while the stack still has the faults that
+// affected them.
+func (t *Table) lock(target faultTarget) *faultStack {
 	t.mu.Lock()
-	s := t.stacks[of]
+	s := t.stacks[target]
 	if s == nil {
 		s = &faultStack{mu: crew.NewChanMutex()}
-		t.stacks[of] = s
+		t.stacks[target] = s
 	}
 	t.mu.Unlock()
 	s.mu.Lock()
-	t.creditSyncs(of, s)
+	t.creditSyncs(target, s)
 	return s
 }
 
@@ -153,8 +155,8 @@ func (t *Table) set(s *faultStack, layers []*stackedFault) {
 // side effect.
 func (t *Table) Forget(kind chaos.Kind, names []string) {
 	repair := &stackedFault{Fault: chaos.Fault{Kind: kind, Peers: names, State: chaos.Intact}}
-	for _, of := range repair.targets() {
-		s := t.lock(of)
+	for _, target := range repair.targets() {
+		s := t.lock(target)
 		t.set(s, nil)
 		s.mu.Unlock()
 	}
@@ -162,13 +164,13 @@ func (t *Table) Forget(kind chaos.Kind, names []string) {
 
 // restoreClock gives a restarted peer the clock skew of its previous process.
 func (t *Table) restoreClock(ctx context.Context, name string) error {
-	of := faultTarget{chaos.Clock, name}
-	s := t.lock(of)
+	target := faultTarget{chaos.Clock, name}
+	s := t.lock(target)
 	defer s.mu.Unlock()
 	if len(s.layers) == 0 || !t.crew.Runs(name) { // a corrupted peer may stay down
 		return nil
 	}
-	return t.apply(ctx, of, intact, top(s.layers))
+	return t.apply(ctx, target, intact, top(s.layers))
 }
 
 func (s *faultStack) timed() bool {
@@ -176,18 +178,18 @@ func (s *faultStack) timed() bool {
 }
 
 // hasTimedFault reports whether a target has a fault that will end by itself.
-func (t *Table) hasTimedFault(of faultTarget) bool {
+func (t *Table) hasTimedFault(target faultTarget) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.stacks[of].timed()
+	return t.stacks[target].timed()
 }
 
-// Pending reports whether a stall is active, or whether any peer, disk or clock, or the bootstrap service, has a
-// fault that will end by itself.
+// Pending reports whether a stall (a paused goroutine) is active, or whether any peer, disk or
+// clock, or the bootstrap service, has a fault that will end by itself.
 func (t *Table) Pending() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.stalls.Load()+t.ending.Load() > 0 {
+	if t.stalls.Load()+t.pendingRestores.Load() > 0 {
 		return true
 	}
 	stacks := slices.Collect(maps.Values(t.stacks))

@@ -19,8 +19,8 @@ type StepResult struct {
 	// Verdict is nil unless the step fails, because it has done less than its line says. It takes precedence
 	// over an error.
 	Verdict *record.Verdict
-	// Reached is set for a disk fault of the suite, which takes effect only when later steps cause
-	// syncs. It returns the peers at which the fault has hit a sync so far.
+	// Reached is set for a disk fault that is a step of its own. It takes effect only when later
+	// steps cause syncs. Reached returns the peers at which it has hit a sync so far.
 	Reached func() []string
 }
 
@@ -42,9 +42,10 @@ func skippedVerdict(result record.Result, reasons []string) *record.Verdict {
 // result evaluates the step after all its faults have ended. interrupted is set if the step was
 // cancelled.
 func (p *faultStep) result(err error, interrupted bool) StepResult {
-	// neverKept is not empty if a limit "keeping RULE" has rejected every fault that it was asked
-	// about.
-	out, neverKept := StepResult{Faults: p.faults}, p.neverKept(p.Limits)
+	// blockingLimit is the text of a limit "keeping RULE" that has rejected every fault that it was
+	// asked about, or "".
+	blockingLimit := p.neverKept(p.Limits)
+	out := StepResult{Faults: p.faults}
 	for _, why := range p.skipped {
 		out.Warnings = append(out.Warnings, record.Warning{Kind: record.Unapplied, Text: why})
 	}
@@ -52,14 +53,14 @@ func (p *faultStep) result(err error, interrupted bool) StepResult {
 	case len(p.overLimit) > 0 && (err == nil || interrupted):
 		out.Verdict = skippedVerdict(record.Undecided, p.overLimit)
 	case err != nil: // the error is the result
-	case len(p.late) > 0:
+	case len(p.late) > 0: // faults still waited for busy peers when the step ended
 		out.Verdict = skippedVerdict(record.Inconclusive, p.late)
-	case (p.mustInject || p.refused > 0) && !p.reached.Load():
+	case (p.mustInject || p.refused > 0) && !p.reached.Load(): // faults were expected, but none had an effect
 		out.Verdict = p.noFaultVerdict()
 	case len(p.skipped) > 0 && !p.reached.Load():
 		out.Warnings, out.Verdict = nil, skippedVerdict(record.Inconclusive, p.skipped)
-	case neverKept != "":
-		out.Verdict = inconclusive("no peer could be taken down because of %s", neverKept)
+	case blockingLimit != "":
+		out.Verdict = inconclusive("no peer could be taken down because of %s", blockingLimit)
 	case p.churn != nil:
 		p.churn.compareWithSchedule(&out)
 	case p.refused > 0:
@@ -91,7 +92,7 @@ func (p *faultStep) noFaultVerdict() *record.Verdict {
 	return inconclusive(`no fault was injected: %s were down or running commands, or the "when" trigger never fired`, peers)
 }
 
-// stallResult evaluates a stall of the suite. sites says where each peer has paused.
+// stallResult evaluates a stall that is a step of its own. sites says where each peer has paused.
 func stallResult(peers []string, sites map[string]string) (out StepResult) {
 	var idle []string
 	for _, name := range peers {

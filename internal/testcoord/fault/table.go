@@ -77,18 +77,18 @@ type Config struct {
 type Table struct {
 	crew   Crew
 	config Config
-	claims *peerClaims
+	claims *peerClaims // lets steps and faults take turns at a peer
 	down   *downTracker
 	// deciding is the lock for checking a fault against limits such as "at most 1 down". It is a
 	// channel, because the check may query peers, and waiting for a mutex would stop virtual time.
-	deciding       chan struct{}
-	timers         sync.WaitGroup  // the goroutines that wait to end faults of the suite
-	lifetime       context.Context // ends with Close
-	close          context.CancelFunc
-	played         atomic.Int64 // counts the active played faults that end or freeze no peer
-	stalls         atomic.Int64 // the active stalls
-	ending         atomic.Int64 // the peers that restore has yet to bring back
-	latestTakedown sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
+	deciding        chan struct{}
+	timers          sync.WaitGroup  // the goroutines that wait to end faults of the suite
+	lifetime        context.Context // ends with Close
+	close           context.CancelFunc
+	activePlayed    atomic.Int64 // the active played faults, except kills, stops and freezes
+	stalls          atomic.Int64 // the active stalls
+	pendingRestores atomic.Int64 // the peers that restore has yet to bring back
+	latestTakedown  sync.Map     // the *chaos.Fault with which the suite has last ended or frozen each peer
 	// zeroSizeIDs has the IDs of network faults without an effect, such as a loss of 0%. The
 	// network never gets them, but a later step may still heal them by ID.
 	zeroSizeIDs sync.Map
@@ -144,7 +144,7 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (StepRes
 	var out StepResult
 	var end func() error
 	var err error
-	if f.Into != "" {
+	if f.Into != "" { // a kill in the middle of a start or a stop
 		out, err = t.beginInterruption(ctx, f)
 	} else {
 		end, err = t.begin(ctx, f, false) // false: not a played fault
@@ -155,7 +155,7 @@ func (t *Table) Begin(ctx context.Context, f chaos.Fault, begun func()) (StepRes
 		t.EndLater(f.For, end)
 	case err == nil && !f.Kind.OfNetwork(): // the peers are down or frozen, and must come back
 		for _, name := range f.Peers {
-			t.ending.Add(1)
+			t.pendingRestores.Add(1)
 			t.EndLater(f.For, func() error { return t.restore(name, &f) })
 		}
 	}
@@ -172,15 +172,15 @@ func (t *Table) nextID(f chaos.Fault) string {
 }
 
 // restore thaws or restarts a peer at the end of a fault of the suite, unless a later step has decided otherwise.
-func (t *Table) restore(name string, after *chaos.Fault) (err error) {
-	defer t.ending.Add(-1)
+func (t *Table) restore(name string, f *chaos.Fault) (err error) {
+	defer t.pendingRestores.Add(-1)
 	// Update the record of which peers are down, both now and after the peer is back.
 	defer t.Changing(nil)()
 	switch runs := t.crew.Runs(name); {
-	case !t.latestTakedown.CompareAndDelete(name, after): // a later step has taken over the peer
-	case after.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
+	case !t.latestTakedown.CompareAndDelete(name, f): // a later step has taken over the peer
+	case f.Kind == chaos.Freeze && runs && !t.crew.Awake(name):
 		err = t.crew.ThawAfter(t.lifetime, name, 0)
-	case after.Kind != chaos.Freeze && !runs:
+	case f.Kind != chaos.Freeze && !runs:
 		defer t.claims.reserve(name)()
 		err = cmp.Or(t.crew.RestartAfterFault(t.lifetime, name, 0), t.restoreClock(t.lifetime, name))
 	}
@@ -221,7 +221,8 @@ func (t *Table) EndLater(length time.Duration, end func() error) {
 }
 
 // begin injects one of the simple kinds of faults, which always have an effect, for both Begin and
-// Play. end repairs it, and is nil if there is nothing to repair. played is set if Play calls it.
+// Play. played is set if Play calls it. end repairs the fault. It is nil if the fault needs no
+// repair, or if the caller must restart or thaw the peers.
 func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func() error, err error) {
 	switch f.Kind {
 	case chaos.Kill:
@@ -241,7 +242,7 @@ func (t *Table) begin(ctx context.Context, f chaos.Fault, played bool) (end func
 		return nil, err
 	}
 	return func() error {
-		if time.Now().Before(due) {
+		if time.Now().Before(due) { // the step was cut short, so the rule has not expired
 			_ = t.crew.HealFault(ctx, f.Rule.ID) // fails if a step has healed it
 		}
 		return nil
@@ -273,7 +274,7 @@ func (t *Table) Free() map[chaos.Kind][]string {
 	free := map[chaos.Kind][]string{}
 	for _, k := range slices.Concat(chaos.All, chaos.DiskKinds) {
 		switch {
-		case k.OfNetwork() && t.played.Load() < maxActiveFaults, k == chaos.Bootstrap && t.claims.free(bootstrapClaim):
+		case k.OfNetwork() && t.activePlayed.Load() < maxActiveFaults, k == chaos.Bootstrap && t.claims.free(bootstrapClaim):
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed

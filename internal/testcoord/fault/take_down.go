@@ -35,7 +35,7 @@ func (p *faultStep) stopBootstrap(ctx context.Context, f chaos.Fault) {
 	atOnce := p.whenPeerIdle(f, bootstrapClaim, func() {
 		end, err := p.begin(ctx, f, true)
 		p.failOnError(f, err)
-		_ = sleep.For(p.stepCtx, f.For) // start it in any case
+		_ = sleep.For(p.stepCtx, f.For) // if this is cut short, the service still restarts
 		p.failOnError(f, end())
 	})
 	if atOnce {
@@ -64,17 +64,17 @@ func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce 
 	// Let whoever waits for all peers to be back also wait for this fault. Churn is exempt, because
 	// its peers may never all be up at once.
 	if p.churn == nil {
-		stopAwaiting = p.claims.await(name)
+		stopAwaiting = p.claims.expectReturn(name)
 	}
 	p.active.Go(func() {
 		defer stopAwaiting()
 		defer countAsUp()
-		mayBegin, stop := p.stepCtx, func() {}
-		if p.Gate == nil {
-			mayBegin, stop = context.WithTimeout(p.stepCtx, max(p.Length-p.elapsed(), Tick))
+		waitCtx, stop := p.stepCtx, func() {}
+		if p.Gate == nil { // the step has a fixed length, which limits the wait
+			waitCtx, stop = context.WithTimeout(p.stepCtx, max(p.Length-p.elapsed(), Tick))
 		}
 		defer stop()
-		release, err := take(mayBegin)
+		release, err := take(waitCtx)
 		if err != nil {
 			p.skip(&p.late, f, "did not happen: a command or another fault kept "+name+" busy until the block ended")
 			return
@@ -90,7 +90,7 @@ func (p *faultStep) whenPeerIdle(f chaos.Fault, name string, do func()) (atOnce 
 		if !atOnce {
 			p.recordFault(f)
 		}
-		p.reached.Store(true)
+		p.reached.Store(true) // the step has had an effect
 		do()
 	})
 	return atOnce
@@ -146,7 +146,8 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 	return p.restoreClock(ctx, name)
 }
 
-// restart starts a peer that a fault has ended. If the fault interrupts that start, a second one follows at once.
+// restart starts a peer that a fault has ended. If the fault interrupts that start, a second one
+// follows at once. If the start finishes before the kill, interruptTimed leaves the peer running.
 func (p *faultStep) restart(ctx context.Context, f chaos.Fault, name string, extra time.Duration) error {
 	if f.Into == chaos.Starting && p.stepCtx.Err() == nil {
 		if hit, err := p.interruptTimed(ctx, f, name); err != nil || !hit {
