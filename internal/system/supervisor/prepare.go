@@ -39,12 +39,13 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 	defer m.mu.Unlock()
 	kernelFaults := r.GetKernel() // whether the kernel injects the network faults
 	m.peers, m.links, m.kernel = peers, links, kernelFaults
+	// The Has fields tell the coordinator about features that older supervisors lack.
 	answer := &supervisorv1.SetPeersResponse{
 		RunsImage: r.GetImage() != nil, HasLinks: true, HasSocketErrors: true, Lacks: map[string]string{},
 	}
 	if kernelFaults {
-		kernel.UseCUBIC()
-		m.device.Prepare(peers[m.Hello.GetName()].Addr())
+		kernel.UseCUBIC()                                 // the same TCP congestion control as in a simulation
+		m.device.Prepare(peers[m.Hello.GetName()].Addr()) // now, because it can lose packets
 		for kind, lack := range kernel.Probe() {
 			answer.Lacks[string(kind)] = lack.Error()
 		}
@@ -94,7 +95,7 @@ func (m *machine) prepareContainer(r *supervisorv1.SetPeersRequest) (err error) 
 	}
 	m.noProxyEnv = withoutProxy(hosts) // requests to peers must bypass any proxy
 	if r.GetKernel() || r.GetImage() != nil {
-		err = m.keepHosts(addressByName)
+		err = m.keepHosts(addressByName) // in /etc/hosts
 	}
 	if err == nil && r.GetImage() != nil {
 		m.image, err = newImage(r.GetImage())

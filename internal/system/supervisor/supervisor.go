@@ -96,7 +96,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 		return err
 	}
 	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
-	c.Hello.TakesCopies = !c.Hello.GetRestricted()
+	c.Hello.TakesCopies = !c.Hello.GetRestricted() // whether PutFile accepts copies for the peer
 	if c.Container {
 		c.Hello.Hostname, _ = os.Hostname() // "" after an error
 		c.Hello.OtherHosts = otherAddresses(c.Hello.GetHost())
@@ -111,6 +111,7 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 	relayEnd, serverEnd := net.Pipe()
 	stopServing := serve(c, serverEnd, serverAddr(stream.Context()))
 	defer stopServing()
+	// Relay blocks until either side has ended.
 	receiveErr := Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.ConnectRequest{Data: b}) }, stream.Recv)
 	_ = stream.CloseSend() // never fails
 	if err := <-receiveErr; !errors.Is(err, io.EOF) {

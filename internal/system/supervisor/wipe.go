@@ -83,6 +83,7 @@ func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv
 	if m.Container {
 		remove = snapshot.RemoveAll
 	}
+	// Delete the saved list of members, the peer's directory, and the contents of m.Data.
 	errs := []error{remove(m.Memory()), remove(m.Hello.GetFolder())}
 	entries, _ := os.ReadDir(m.Data) // there may be no such directory
 	for _, e := range entries {
