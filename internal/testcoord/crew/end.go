@@ -106,7 +106,8 @@ func (c *Crew) endAttached(i *instance, s *session) error {
 	}
 	endProcess(i.process, killGrace)
 	<-i.ended
-	return &record.Verdict{Summary: fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout()), Kind: didNotEnd}
+	summary := fmt.Sprintf("%s did not exit within %s, and was terminated", i.peer.Name, c.endTimeout())
+	return &record.Verdict{Summary: summary, Kind: didNotEnd}
 }
 
 // markEnded records the end of a peer that was started by hand, and that the crew therefore cannot
@@ -246,7 +247,8 @@ func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
 	case p.dropped > 0:
-		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events", p.Name, p.dropped, p.counted()))
+		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events",
+			p.Name, p.dropped, p.counted()))
 	case p.lineEvents.neededBudget.refused > 0:
 		c.warn(record.Incomplete.At(at, "the log lines of %s exceeded the event limit by %d; raise --keep-events",
 			p.Name, p.lineEvents.neededBudget.refused))

@@ -44,7 +44,9 @@ func (c *Crew) InterruptStop(name string, after time.Duration, how chaos.KillOpt
 // interrupt calls run, which performs a start or a stop, and kills the instance if run has not
 // returned after the delay. With how.Writing, it first stalls a goroutine at a file change. That
 // goroutine's work is unfinished, so the kill then happens even if run has succeeded.
-func (c *Crew) interrupt(i *instance, phase chaos.Phase, after time.Duration, how chaos.KillOptions, run func() error) (hit bool, err error) {
+func (c *Crew) interrupt(
+	i *instance, phase chaos.Phase, after time.Duration, how chaos.KillOptions, run func() error,
+) (hit bool, err error) {
 	var failure error
 	var paused atomic.Bool
 	if how.Writing { // the goroutine stays where it is until the kill

@@ -29,7 +29,8 @@ type logCapturingMachine struct {
 
 func (m logCapturingMachine) Exec(ctx context.Context, c Command) (Process, error) {
 	m.crew.mu.Lock()
-	m.instance.lines.Own = c.File == ""
+	runsPeerlab := c.File == ""
+	m.instance.lines.Own = runsPeerlab
 	m.crew.mu.Unlock()
 	c.Log = m
 	return m.Machine.Exec(ctx, c)
@@ -48,7 +49,7 @@ func (m logCapturingMachine) Write(b []byte) (int, error) {
 // addLines records the events of some log lines. A line with a field "event" yields two: the line
 // itself, followed by the event that it names. The caller holds the lock.
 func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
-	var written time.Duration // when the latest line was written; its named event shares that time
+	var written time.Duration // when the latest line was written, or 0 to use the time of reading
 	for _, e := range lines {
 		if line := e.GetLogLine(); line != nil && c.opt.Clocks != SimulatedClocks {
 			wall := time.Now()
@@ -63,20 +64,21 @@ func (c *Crew) addLines(i *instance, lines []*eventv1.Event) {
 }
 
 // capture records an event that was observed outside a peer. Until ExposeLogLines is called, the
-// excerpt x limits such events, except those that are derived from log lines. The caller holds the
-// lock.
-func (c *Crew) capture(i *instance, e *eventv1.Event, x *record.Excerpt) {
+// excerpt limits such events, including log lines. It never limits the events that a line names in
+// its field "event". The caller holds the lock.
+func (c *Crew) capture(i *instance, e *eventv1.Event, excerpt *record.Excerpt) {
 	e.Node, e.Time = i.peer.Name, cmp.Or(e.GetTime(), timestamppb.Now())
 	if c.logLinesExposed || event.FromLine(e) {
 		c.storeEvent(i, e)
-	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); x.Add(taken) {
+	} else if taken := (record.Event{At: c.Now(), Life: i.n, Event: e}); excerpt.Add(taken) {
+		// The event belongs to the start of the excerpt. The others wait for endLogs.
 		c.opt.Book.Write(record.Change{Event: &taken})
 	}
 }
 
 // ExposeLogLines turns log lines into ordinary events, which expectations see and KeepEvents
-// limits. Before that, they are only in the record. earlier has the captured events that the runner
-// has put into the record itself.
+// limits. Before that, only the record has them. earlier has the events that a simulation has
+// already put into the record itself. The crew adds them to the events of their peers.
 func (c *Crew) ExposeLogLines(earlier ...record.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -99,14 +101,15 @@ func (c *Crew) CaptureEvent(e *eventv1.Event) {
 
 // PendingLines returns the latest lines of long logs, which reach the record only at the end of the run.
 // It also returns how many lines before them were left out.
-func (c *Crew) PendingLines() (lines []record.Event, left uint64) {
+func (c *Crew) PendingLines() (lines []record.Event, omitted uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, name := range c.names {
 		latest, n := c.peers[name].log.Pending()
-		lines, left = append(lines, latest...), left+n
+		lines = append(lines, latest...)
+		omitted += n
 	}
-	return lines, left
+	return lines, omitted
 }
 
 // endLogs completes the excerpts in the record, and returns their events. The caller holds the lock.

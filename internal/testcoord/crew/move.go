@@ -32,6 +32,7 @@ func (c *Crew) claimAddress(p *peer) {
 	c.reserveAddress(p)
 }
 
+// reserveAddress makes the peer's address count as in use until its next start.
 func (c *Crew) reserveAddress(p *peer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -48,7 +49,8 @@ func (c *Crew) Move(ctx context.Context, names []string, to string) error {
 				return err
 			}
 			if !found {
-				return fmt.Errorf("%s has not released an address for %s to take over; first write: lab stop %[1]s, or lab move %[1]s", to, name)
+				return fmt.Errorf("%s has not released an address for %s to take over; first write: lab stop %[1]s, or lab move %[1]s",
+					to, name)
 			}
 		}
 		return nil
@@ -80,19 +82,20 @@ func (c *Crew) Relocate(name, to string) (found bool, err error) {
 	return false, nil
 }
 
-// inherit moves p to an address that the peer named former once had. The current holder of the
+// inherit moves p to an address that the peer formerName once had. The current holder of the
 // address, if there is one, gets a fresh address.
-func (c *Crew) inherit(p *peer, a Address, holder *peer, former string) error {
+func (c *Crew) inherit(p *peer, a Address, holder *peer, formerName string) error {
 	defer c.reserveAddress(p)
 	if holder != nil {
 		if err := c.moveToFresh(holder); err != nil {
 			return err
 		}
 	}
-	return c.moveTo(p, a, ", which "+former+" had")
+	return c.moveTo(p, a, ", which "+formerName+" had")
 }
 
-// addressHolder returns the peer that has an address, or nil. inUse is set if it runs there, or is about to.
+// addressHolder returns the peer that has an address, or nil. inUse is set if it runs there, is
+// about to, or has yet to start for the first time.
 func (c *Crew) addressHolder(a Address) (_ *peer, inUse bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -132,21 +135,22 @@ func (c *Crew) moveTo(p *peer, a Address, remark string) error {
 	}
 	// Aliases are the addresses by which others know a peer. p keeps its old ones, but any alias
 	// that points to the new place no longer belongs to the peer that had it before.
-	inherited := func(alias string) bool { return alias == place || alias == at.Gossip || network.HostOf(alias) == place }
+	pointsHere := func(alias string) bool { return alias == place || alias == at.Gossip || network.HostOf(alias) == place }
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	p.moves++ // its router moves with it
 	aliases := slices.Concat(p.aliases, oldAliases)
 	slices.Sort(aliases)
 	p.aliases = slices.Compact(aliases)
+	// Remember the place that p leaves.
 	old := []string{from.Host}
 	if at.Host == from.Host {
 		old = []string{net.JoinHostPort(from.Host, strconv.Itoa(from.Port)), from.Gossip}
 	}
-	emptyOrCurrent := func(alias string) bool { return alias == "" || inherited(alias) }
+	emptyOrCurrent := func(alias string) bool { return alias == "" || pointsHere(alias) }
 	p.formerHosts = slices.DeleteFunc(append(p.formerHosts, old...), emptyOrCurrent)
 	for _, other := range c.peers {
-		other.aliases = slices.DeleteFunc(other.aliases, inherited)
+		other.aliases = slices.DeleteFunc(other.aliases, pointsHere)
 	}
 	c.addInstantFault(p, event.Move, "to "+place+remark)
 	return nil

@@ -18,7 +18,8 @@ import (
 // Result of an earlier reply as unless: the peer may then delay its answer until the result
 // differs.
 func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool) {
-	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, true)
+	const outsideSuite = true
+	k := c.send(ctx, name, &testcoordv1.Run{Line: question, Quiet: true, Unless: unless}, outsideSuite)
 	select {
 	case <-k.ended:
 	case <-ctx.Done():
@@ -30,8 +31,10 @@ func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply 
 	}
 	return record.Reply{
 		Err: k.done.GetError(), Result: k.done.GetResultJson(), Output: k.output.String(), Life: k.instance.n + 1,
-		Invalid: k.done.GetUsage() || k.err != nil, Watchable: k.instance.session != nil && !k.traffic && !c.runsAtCoordinator(k.peer, question),
-		Cut: k.cut, Unshown: k.lostInJSON(), WrongCode: k.done.GetWrongCode(),
+		Invalid: k.done.GetUsage() || k.err != nil,
+		// Long polling needs an attached peer that answers the question itself.
+		Watchable: k.instance.session != nil && !k.traffic && !c.runsAtCoordinator(k.peer, question),
+		Cut:       k.cut, Unshown: k.lostInJSON(), WrongCode: k.done.GetWrongCode(),
 	}, true
 }
 

@@ -108,7 +108,8 @@ func tail(p Process, n int) []string {
 			return phrase.FirstLines(lines[at:], panicShown)
 		}
 	}
-	// Call Tail again instead of cutting lines: its first line may say where the process runs.
+	// Call Tail again instead of cutting lines: a supervised process may add a first line about its
+	// state.
 	return slices.Concat(phrase.Each(p.Tail(n), expandLoggedStack)...)
 }
 
