@@ -165,7 +165,8 @@ const MildChurn record.FailureKind = "mild-churn"
 // noDepartureVerdict returns the verdict on a churn that has reached no peer.
 func (c *churnRun) noDepartureVerdict() *record.Verdict {
 	if c.planned == 0 {
-		v := inconclusive(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`, c.step.Length)
+		v := inconclusive(`no peer left, because no departure was scheduled within %s; run the churn longer, or shorten "up"`,
+			c.step.Length)
 		v.Kind = MildChurn
 		return v
 	}

@@ -62,7 +62,10 @@ type peerClaims struct {
 const bootstrapClaim = "the bootstrap service"
 
 func newClaims() *peerClaims {
-	return &peerClaims{stepUsers: map[string]int{}, waitingFaults: map[string]int{}, heldByFault: map[string]bool{}, awaited: map[string]int{}}
+	return &peerClaims{
+		stepUsers: map[string]int{}, waitingFaults: map[string]int{},
+		heldByFault: map[string]bool{}, awaited: map[string]int{},
+	}
 }
 
 // use waits until a step can use some peers.

@@ -50,6 +50,8 @@ func (p *faultStep) result(err error, interrupted bool) StepResult {
 		out.Warnings = append(out.Warnings, record.Warning{Kind: record.Unapplied, Text: why})
 	}
 	switch {
+	// Undecided means that the step could not run as written. Inconclusive, below, means that it
+	// ran, but its faults did not all happen.
 	case len(p.overLimit) > 0 && (err == nil || interrupted):
 		out.Verdict = skippedVerdict(record.Undecided, p.overLimit)
 	case err != nil: // the error is the result
