@@ -32,11 +32,13 @@ const (
 	// truncated.
 	Unfit
 
-	absent  // a metric has no value, or a log line no level; a check needs at least one
+	// absent means that a metric has no value, or a log line no level. Unlike Lacking, it makes a
+	// pass inconclusive, unless some other answer or event is Compared or present.
+	absent
 	present // a log line has a level, but nothing else was compared
 )
 
-// comparabilityOf reports whether the predicate can compare the peer's current answer.
+// comparabilityOf returns how well the predicate can compare the peer's current answer.
 func comparabilityOf(p *watchedPeer) Comparability {
 	if want, ok := p.want.(interface {
 		fit(p *watchedPeer) Comparability
@@ -57,54 +59,54 @@ type ComparabilityLog struct {
 }
 
 // Add notes one answer or event. seen describes it.
-func (f *ComparabilityLog) Add(peer string, fit Comparability, seen string) {
-	if f.unfit == nil {
-		f.unfit, f.lacking = map[string]string{}, map[string]string{}
-		f.near, f.hidden = map[string]string{}, map[string]string{}
+func (c *ComparabilityLog) Add(peer string, fit Comparability, seen string) {
+	if c.unfit == nil {
+		c.unfit, c.lacking = map[string]string{}, map[string]string{}
+		c.near, c.hidden = map[string]string{}, map[string]string{}
 	}
 	switch fit {
 	case Untried:
 	case present:
-		f.present = true
+		c.present = true
 	case absent:
-		f.absent = cmp.Or(f.absent, peer+": "+seen)
+		c.absent = cmp.Or(c.absent, peer+": "+seen)
 	case Compared:
-		f.compared = true
+		c.compared = true
 	case Near:
-		f.compared, f.near[peer] = true, seen
+		c.compared, c.near[peer] = true, seen
 	case Hidden:
-		f.compared, f.hidden[peer] = true, seen
+		c.compared, c.hidden[peer] = true, seen
 	case Lacking:
-		f.lacking[peer] = seen
+		c.lacking[peer] = seen
 	case Unfit:
-		f.unfit[peer] = seen
+		c.unfit[peer] = seen
 	}
 }
 
 // Amend adds warnings to a verdict about values that could not be compared. If no value at all
-// could be compared, a pass becomes inconclusive. Programs often omit values that do not apply, so
-// missing values get a warning only if no peer had one.
-func (f *ComparabilityLog) Amend(v *record.Verdict) {
+// could be compared, Unfit and absent values make a pass inconclusive. Lacking values only get a
+// warning, and only if no peer had a value, because programs often omit those that do not apply.
+func (c *ComparabilityLog) Amend(v *record.Verdict) {
 	switch {
-	case len(f.unfit) > 0:
-		if !f.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
+	case len(c.unfit) > 0:
+		if !c.compared && (v.Result == record.CheckPassed || v.Result == record.Inconclusive) {
 			details, warnings := v.Details, v.Warnings
 			*v = record.InconclusiveVerdict("no value could be compared")
 			v.Kind, v.Details, v.Warnings = Uncomparable, details, warnings
 		}
-		v.Warnings = append(v.Warnings, warningAt("values could not be compared at", f.unfit))
-	case len(f.lacking) > 0 && !f.compared && v.Result == record.CheckPassed:
-		v.Warnings = append(v.Warnings, warningAt("there was never a value to compare at", f.lacking))
+		v.Warnings = append(v.Warnings, warningAt("values could not be compared at", c.unfit))
+	case len(c.lacking) > 0 && !c.compared && v.Result == record.CheckPassed:
+		v.Warnings = append(v.Warnings, warningAt("there was never a value to compare at", c.lacking))
 	}
-	if f.absent != "" && !f.present && !f.compared && v.Result == record.CheckPassed {
-		*v = record.InconclusiveVerdict("there was never a value to compare at " + phrase.Clean(f.absent))
+	if c.absent != "" && !c.present && !c.compared && v.Result == record.CheckPassed {
+		*v = record.InconclusiveVerdict("there was never a value to compare at " + phrase.Clean(c.absent))
 		v.Kind = Uncomparable
 	}
-	if len(f.near) > 0 && v.Result == record.CheckPassed {
-		v.Warnings = append(v.Warnings, warningAt("the text matches only partially at", f.near))
+	if len(c.near) > 0 && v.Result == record.CheckPassed {
+		v.Warnings = append(v.Warnings, warningAt("the text matches only partially at", c.near))
 	}
-	if len(f.hidden) > 0 && v.Result == record.CheckPassed {
-		warning := warningAt("unexported fields leave nothing to compare in {} at", f.hidden)
+	if len(c.hidden) > 0 && v.Result == record.CheckPassed {
+		warning := warningAt("unexported fields leave nothing to compare in {} at", c.hidden)
 		warning.Text += "; export them, return that struct alone, or select the rest with a json path"
 		v.Warnings = append(v.Warnings, warning.FailsStrict(NoValue))
 	}

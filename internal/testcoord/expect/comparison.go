@@ -38,8 +38,8 @@ type Comparison struct {
 // Compare compares quantities by their values, and everything else as text. Texts have no order.
 func (t Comparison) Compare(got string) (bool, error) {
 	if t.Op == "~" {
-		// Binary data may be spelled bytes(pink). Remove that wrapper unless the pattern asks for
-		// it, or /^b/ would match it.
+		// WithoutEscapes turns binary data that is spelled bytes(pink) into pink. Do that unless
+		// the pattern asks for the wrapper, or /^b/ would match it.
 		if !strings.Contains(t.Match.String(), "bytes") {
 			got = valuetext.WithoutEscapes(got)
 		}
@@ -88,7 +88,7 @@ func (t Comparison) byValue(got string) (order int, ok bool) {
 	// Quoted text, and IDs that only happen to parse as numbers, must be equal as text.
 	case t.Exact, isID(t.Want), strings.Contains(got, "_"), isID(got) && strings.ContainsAny(got, "eEx"):
 		return 0, false
-	case !ok: // equality is symmetric, as in 50% = 0.5
+	case !ok: // quantity.Compare may accept only the other order, as in 50% = 0.5
 		return quantity.Compare(t.Want, got)
 	}
 	return order, true
@@ -134,8 +134,8 @@ func (t Comparison) evaluate(got string, cut bool) (holds bool, fit Comparabilit
 	return holds, t.comparabilityOfText(got)
 }
 
-// comparabilityOfText returns Near if got is Want without a suspicious ending, as "leader" is for
-// "leader, really" or "/leader/". The parser cannot recognize every such ending.
+// comparabilityOfText returns Near if Want looks like got with a typo: got is "leader", and Want is
+// "leader, really" or "/leader/". The parser cannot recognize every such typo.
 func (t Comparison) comparabilityOfText(got string) Comparability {
 	end, begins := strings.CutPrefix(t.Want, got)
 	hasStrayEnd := begins && strings.IndexAny(end, " ,;#") == 0
@@ -193,7 +193,11 @@ func (t Comparison) Seen(description, got string) string {
 	if t.Doubt == "" {
 		return description
 	}
-	if gotHasTail := t.Holds(got) != (t.Op == "!="); gotHasTail {
+	gotHasTail := t.Holds(got) // got matches Want, tail included
+	if t.Op == "!=" {
+		gotHasTail = !gotHasTail
+	}
+	if gotHasTail {
 		return description
 	}
 	return description + "; " + t.Doubt
@@ -205,9 +209,9 @@ func (env *Env) ReadComparison(l words.Line, example string) (Comparison, error)
 }
 
 // readComparison parses a comparison, and looks for a tail. least is how likely a tail must be to
-// count as a mistake. A mistaken tail becomes part of the expected text, so the real text never
-// equals it. If that would make the check pass, or if the tail is certainly a mistake, the line is
-// rejected. Otherwise, a failure mentions the tail.
+// be suspect. Such a tail becomes part of the expected text, so the real text never equals it. If
+// that would make the check pass, or if the tail is certainly a mistake, the line is rejected.
+// Otherwise, a failure mentions the tail.
 func (env *Env) readComparison(l words.Line, example string, least likelihood) (t Comparison, err error) {
 	value := l.After(1)
 	if l.Is(0, "~") && len(l.Words) > 1 {
@@ -218,11 +222,11 @@ func (env *Env) readComparison(l words.Line, example string, least likelihood) (
 		t.passesOnTypo = env.passesIfNoMatch(t.Op) && !slices.ContainsFunc(value.Words, func(w command.Word) bool { return w.Quoted })
 	}
 	tail := findTail(t.Op, value)
-	isMistake := tail.likelihood >= least
+	isSuspect := tail.likelihood >= least
 	switch {
-	case !isMistake && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
+	case !isSuspect && t.isOrdering() && !value.HasVariables() && !t.canCompare(t.Want):
 		return t, words.ErrorAt(value.Col(0), "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
-	case t.Op == "" || !isMistake:
+	case t.Op == "" || !isSuspect:
 		return t, err
 	case t.isOrdering():
 		return t, tail.asError()

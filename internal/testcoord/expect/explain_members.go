@@ -13,23 +13,24 @@ import (
 // explainExtraMembers explains why a peer sees members that the suite does not expect. If the
 // peer's view is correct, so that the expectation is wrong, it returns ifCorrect.
 func (h *runHistory) explainExtraMembers(peer string, names []string, ifCorrect reason) []reason {
-	if out := h.explainView(peer, names); len(out) > 0 || len(names) == 0 {
-		return out
+	out := h.explainView(peer, names)
+	if viewIsCorrect := len(out) == 0; viewIsCorrect && len(names) > 0 {
+		return []reason{ifCorrect}
 	}
-	return []reason{ifCorrect}
+	return out
 }
 
 // explainMissingState explains why a peer does not see others in a state.
 func (h *runHistory) explainMissingState(peer string, names []string, want app.State) []reason {
 	view := h.MembersAt(peer, h.End)
 	var out []reason
-	var wrong []string
+	var unexplained []string
 	for _, name := range names {
 		switch m := view[name]; {
-		case want == app.Alive && !slices.Contains(h.members, name):
+		case want == app.Alive && !slices.Contains(h.members, name): // it really is no member
 			out = append(out, h.explainAbsence(name, h.End))
 		case want == app.Alive:
-			wrong = append(wrong, name)
+			unexplained = append(unexplained, name)
 		// There is nothing to say about the peer itself, or about a member that it has never seen.
 		case name == peer, m.State == "":
 		case m.State == app.Left:
@@ -37,21 +38,21 @@ func (h *runHistory) explainMissingState(peer string, names []string, want app.S
 		case m.State == app.Suspect && want == app.Lost:
 			out = append(out, fact("%s had suspected %s since %s, but had not declared it lost", peer, name, runTime(m.Since)))
 		default:
-			wrong = append(wrong, name)
+			unexplained = append(unexplained, name)
 		}
 	}
-	return append(out, h.explainView(peer, wrong)...)
+	return append(out, h.explainView(peer, unexplained)...)
 }
 
 // explainView explains the states in which a peer sees others. States with the same root cause become
 // one reason. Correct states need no reason.
 func (h *runHistory) explainView(peer string, names []string) []reason {
-	type group struct {
+	type sameCause struct {
 		record.Member
 		why   reason
 		names []string
 	}
-	var groups []group
+	var groups []sameCause
 	view := h.MembersAt(peer, h.End)
 	for _, name := range names {
 		m := view[name]
@@ -59,10 +60,10 @@ func (h *runHistory) explainView(peer string, names []string) []reason {
 		if m.State == app.Alive && why.text == "" {
 			continue
 		}
-		i := slices.IndexFunc(groups, func(g group) bool { return g.State == m.State && g.why.root == why.root })
+		i := slices.IndexFunc(groups, func(g sameCause) bool { return g.State == m.State && g.why.root == why.root })
 		if i < 0 {
 			i = len(groups)
-			groups = append(groups, group{Member: m, why: why})
+			groups = append(groups, sameCause{Member: m, why: why})
 		}
 		groups[i].Since = max(groups[i].Since, m.Since)
 		groups[i].names = append(groups[i].names, name)
@@ -71,7 +72,7 @@ func (h *runHistory) explainView(peer string, names []string) []reason {
 	for _, g := range groups {
 		r := withOptionalCause(describeMemberState(peer, g.names, g.Member), g.why)
 		if g.State == "" && g.why.text == "" {
-			r.root = "separate groups" // the reason is the same for all members of both groups
+			r.root = "separate groups" // a shared root cause, so only one peer's reason is shown
 		}
 		out = append(out, r)
 	}
@@ -110,5 +111,5 @@ func (h *runHistory) explainMemberState(peer, name string, m record.Member) reas
 	if m.State == app.Alive && !h.isMemberAt(name, to) {
 		return h.explainAbsence(name, to)
 	}
-	return h.explainLinkFault(linkTraffic{peer, name, gossip, from, to, "them"})
+	return h.explainLinkFault(linkTraffic{a: peer, b: name, traffic: gossip, from: from, to: to, both: "them"})
 }

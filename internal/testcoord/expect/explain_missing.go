@@ -13,10 +13,13 @@ import (
 	eventv1 "peerlab.example/peerlab/proto/peerlab/event/v1"
 )
 
-// This file explains why an expected message or data change never reached a peer.
+// This file explains why an expected message or data change never reached a peer. The field "via"
+// of a message is empty if the application reported it. Otherwise, peerlab traced it, and the field
+// says how it was sent.
 
-// explainMissingMessage explains why a peer received too few messages. wanted selects the "sent" events of the
-// expected messages. senders are the peers whose chat may send them.
+// explainMissingMessage explains why a peer received too few messages. wanted selects the "sent"
+// events of the expected messages. senders are the peers that may send them with the built-in chat
+// application.
 func (h *runHistory) explainMissingMessage(to string, senders []string, wanted func(sent *eventv1.Event) bool) []reason {
 	arrived := map[string]bool{}
 	for _, e := range h.Of[to] {
@@ -91,9 +94,8 @@ func (h *runHistory) explainUndelivered(sent record.Event, to string) reason {
 		why.text = to + " was not a recipient: " + why.text
 		return why
 	}
-	return withCause(said, cmp.Or(
-		h.explainLinkFault(linkTraffic{from, to, messages, sent.At, h.End, ""}), dropped, h.explainStoppedApp(to, m.GetApp(), sent.At),
-	))
+	linkFault := h.explainLinkFault(linkTraffic{a: from, b: to, traffic: messages, from: sent.At, to: h.End})
+	return withCause(said, cmp.Or(linkFault, dropped, h.explainStoppedApp(to, m.GetApp(), sent.At)))
 }
 
 // explainExit says why a peer is down at the time of the failure. It is empty if the peer runs.
@@ -148,28 +150,31 @@ func (h *runHistory) explainStoppedApp(peer, application string, t time.Duration
 // explainMissingData explains why a peer has not seen a change of a replicated key.
 func (h *runHistory) explainMissingData(peer string, want Event) []reason {
 	ofKey := withTestsOn(want, want.Kind, "app", "key").Matches
-	// wrote is the latest write that the suite expects, and other the latest write of any value.
-	wrote, other, key := h.lastWrite(want.Matches), h.lastWrite(ofKey), requiredValue(want, "key")
+	wantedWrite, lastOfKey := h.lastWrite(want.Matches), h.lastWrite(ofKey)
+	key := requiredValue(want, "key")
 	switch {
-	case wrote.Event != nil:
+	case wantedWrite.Event != nil: // explained below
 	case key == "":
 		return nil
-	case other.Event != nil:
-		return []reason{fact("the last change to %s did not match: %s", quoted(key), describeChange(other))}
+	case lastOfKey.Event != nil:
+		return []reason{fact("the last change to %s did not match: %s", quoted(key), describeChange(lastOfKey))}
 	default:
 		return []reason{fact("no peer changed %s", quoted(key))}
 	}
-	writer, seen := wrote.GetNode(), lastEvent(h.Of[peer], func(e record.Event) bool { return ofKey(e.Event) }).GetData()
+	writer, seen := wantedWrite.GetNode(), lastEvent(h.Of[peer], func(e record.Event) bool { return ofKey(e.Event) }).GetData()
 	// newer is the write of the value that the peer saw last. It may have overwritten the expected
 	// one.
 	newer := h.lastWrite(func(e *eventv1.Event) bool {
 		return ofKey(e) && e.GetData().GetValue() == seen.GetValue() && e.GetNode() == seen.GetBy()
 	})
-	if newer.Event != nil && newer.At > wrote.At {
-		split := h.explainLinkFault(linkTraffic{writer, newer.GetNode(), gossip, wrote.At, newer.At, "them"})
-		return []reason{withOptionalCause(fact("%s, but later %s", describeChange(wrote), describeChange(newer)), split)}
+	if newer.Event != nil && newer.At > wantedWrite.At {
+		split := h.explainLinkFault(linkTraffic{
+			a: writer, b: newer.GetNode(), traffic: gossip, from: wantedWrite.At, to: newer.At, both: "them",
+		})
+		return []reason{withOptionalCause(fact("%s, but later %s", describeChange(wantedWrite), describeChange(newer)), split)}
 	}
-	return []reason{withCause(describeChange(wrote), cmp.Or(h.explainLinkFault(linkTraffic{writer, peer, gossip, wrote.At, h.End, ""}), h.explainExit(writer)))}
+	link := linkTraffic{a: writer, b: peer, traffic: gossip, from: wantedWrite.At, to: h.End}
+	return []reason{withCause(describeChange(wantedWrite), cmp.Or(h.explainLinkFault(link), h.explainExit(writer)))}
 }
 
 // lastWrite returns the newest matching change, as recorded by the peer that made the change.

@@ -37,6 +37,7 @@ func (t Test) Holds(fields map[string]string) bool {
 		}
 		return spelled || meant
 	}
+	// A missing field is compared as "", except that no regexp matches it.
 	return (ok || t.Op != "~") && t.Comparison.Holds(got)
 }
 
@@ -48,6 +49,9 @@ type testSubject struct {
 	// fields is nil if an application chooses them.
 	fields []string
 }
+
+func (s testSubject) isEvent() bool        { return s.noun == "field" }
+func (s testSubject) hasKnownFields() bool { return s.fields != nil }
 
 var (
 	// testShape splits a test into its field, operator and value.
@@ -75,21 +79,21 @@ func beginsWithOperator(l words.Line, i int) bool {
 func joinTests(l words.Line) words.Line {
 	out := slices.Clone(l.Words[:min(1, len(l.Words))])
 	for i := 1; i < len(l.Words); i++ {
-		w, spaced := l.Words[i], false
+		w, loneOperator := l.Words[i], false
 		join := func() {
 			i++
 			w.Text, w.Raw, w.Open = w.Text+l.Words[i].Text, w.Raw+l.Words[i].Raw, w.Open || l.Words[i].Open
 		}
 		// Join the field with its operator. A lone x begins a count, as in "x >= 3".
 		if !hasOperator(w) && !l.Is(i, "x") && beginsWithOperator(l, i+1) {
-			spaced = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""
-			if !spaced || i+2 < len(l.Words) {
+			loneOperator = strings.Trim(l.Words[i+1].Raw, "=~<>!") == ""
+			if !loneOperator || i+2 < len(l.Words) { // a lone operator needs a value after it
 				join()
 			}
 		}
 		// Join the operator with its value.
 		op, value, isTest := operatorAndValue(w.Text)
-		needsValue := spaced || value == "" && Comparison{Op: op}.isOrdering()
+		needsValue := loneOperator || value == "" && Comparison{Op: op}.isOrdering()
 		if isTest && needsValue && i+1 < len(l.Words) {
 			join()
 		}
@@ -118,7 +122,7 @@ func operatorAndValue(text string) (op, value string, isTest bool) {
 // Field of the new test is set.
 func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, error) {
 	t, err := splitTest(w, s)
-	ofLogLine := s.name == "log_line" && s.noun == "field"
+	ofLogLine := s.name == "log_line" && s.isEvent()
 	meansCount := t.Field == "x" && !w.Quoted
 	if ofLogLine && !isLineField(t.Field) && !meansCount {
 		s.fields = nil // programs choose all other fields of a line
@@ -127,7 +131,7 @@ func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, er
 	if err != nil {
 		return nil, err
 	}
-	if s.fields != nil && !slices.Contains(s.fields, t.Field) {
+	if s.hasKnownFields() && !slices.Contains(s.fields, t.Field) {
 		return nil, words.ErrorAt(w.Col, phrase.Nearest(t.Field, s.fields),
 			"unknown %s %q; available: %s", s.noun, t.Field, strings.Join(s.fields, ", "))
 	}
@@ -171,7 +175,7 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	_, typedValue, _ := strings.Cut(w.Raw, t.Field+t.Op)
 	opensQuote := strings.IndexAny(strings.TrimPrefix(typedValue, "="), quotes) == 0
 	closesQuote := strings.TrimRight(w.Raw, quotes) != w.Raw
-	t.Exact = opensQuote || closesQuote
+	t.Exact = opensQuote || closesQuote // a quoted value is compared as text
 	// begins reports whether the value begins with a sign that may belong to the operator.
 	begins := func(sign string) bool {
 		return len(t.Want) > 1 && strings.HasPrefix(t.Want, sign) && typed(w, t.Field+t.Op+sign)
@@ -179,7 +183,7 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 	switch {
 	case t.Op == "!~":
 		return t, words.ErrorAt(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
-	case t.Field == "x" && s.noun == "field" && s.fields != nil:
+	case t.Field == "x" && s.isEvent() && s.hasKnownFields():
 		return t, words.ErrorAt(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
 	case t.Field == "x" && s.fields == nil && t.isOrdering() && !w.Quoted:
 		return t, words.ErrorAt(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
@@ -217,11 +221,12 @@ func (env *Env) checkPeers(t Test, w command.Word, s testSubject) (err error) {
 		return nil
 	}
 	check := env.Names.Check
-	if s.noun == "label" || env.Guests { // a label of an application can have any meaning
+	if s.noun == "label" || env.Guests {
+		// Accept unknown names: a label can have any meaning, and guests are not in the suite.
 		check = env.Names.CheckCase
 	}
 	several, _ := env.Names.Mentioned(strings.ReplaceAll(t.Want, "|", ","), w.Col)
-	if single && s.noun == "field" && len(several) > 1 && !strings.ContainsAny(w.Raw, `"'`) {
+	if single && s.isEvent() && len(several) > 1 && !strings.ContainsAny(w.Raw, `"'`) {
 		meant := anyOf(t.Field, several...)
 		if t.Op == "!=" {
 			meant = t.Field + "!=" + strings.Join(several, " "+t.Field+"!=")

@@ -62,24 +62,27 @@ var integerFields = []string{"seq", "hop", "size", "port", "count", "duration_ns
 // normalize converts the value of a test to the format of its field. It returns an error if the
 // field can never have that value.
 func (t *Test) normalize(s testSubject, col int) error {
-	if values := enumValues[s.name][t.Field]; values != nil && s.fields != nil {
+	if values := enumValues[s.name][t.Field]; values != nil && s.hasKnownFields() {
 		return t.matchEnum(values, col)
 	}
 	if t.Field == "level" && t.isOrdering() && !isNumber(t.Want) && event.LevelNamed(t.Want) != "" {
 		return t.chooseLevels(event.LevelNamed(t.Want), col)
 	}
 	// builtIn is set for a field of one of peerlab's own events, whose type is known.
-	builtIn := s.fields != nil && s.noun == "field"
+	builtIn := s.hasKnownFields() && s.isEvent()
 	integerField := builtIn && slices.Contains(integerFields, t.Field)
-	t.Exact = t.Exact || builtIn && event.IsText(s.name, t.Field)
+	t.Exact = t.Exact || builtIn && event.IsText(s.name, t.Field) // compare it as text
 	d, errDuration := time.ParseDuration(t.Want)
 	if errDuration == nil && strings.HasSuffix(t.Field, "_ns") && (integerField || t.isOrdering()) {
 		t.Want = strconv.FormatInt(int64(d), 10)
 	}
+	mayHoldNumber := integerField || t.Field == "text" || t.Field == "value"
 	switch n, errInteger := strconv.ParseUint(t.Want, 10, 64); {
 	case t.Op == "~":
-	case t.isOrdering() && builtIn && !integerField && t.Field != "text" && t.Field != "value":
+	case t.isOrdering() && builtIn && !mayHoldNumber:
 		return words.ErrorAt(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
+	// Other fields may be compared with any quantity, such as 5s. Only a quantity has an order with
+	// itself.
 	case t.isOrdering() && !isNumber(t.Want) && (integerField || !t.canCompare(t.Want)):
 		return words.ErrorAt(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.isOrdering() || !integerField: // the value needs no conversion

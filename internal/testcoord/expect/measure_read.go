@@ -18,7 +18,7 @@ const spreadUsage = "measure spread from publish to deliver per id within 5s"
 
 // The options that may follow the events of a measure.
 var (
-	// OptBy is also an option of the measures that are steps.
+	// OptBy is also an option of a StepMeasure.
 	OptBy     = words.Option{Form: "by WHO", Meaning: "keeps only the values of these peers"}
 	optAfter  = words.Option{Form: "after D", Meaning: "skips a warm-up; D can also be the title of a section"}
 	optPer    = words.Option{Form: "per FIELD", Meaning: "names the field that identifies a broadcast or lookup"}
@@ -32,6 +32,7 @@ var (
 
 // ReadDurations parses "measure NAME from EVENT to EVENT" with its options.
 func ReadDurations(env *Env, l words.Line) (*Measure, error) {
+	// These are indexes of words. Each +2 skips a keyword and the kind of event after it.
 	from := findWord(l, 2, "from")
 	to := findWord(l, from+2, "to")
 	end := findWord(l, to+2, DurationOptions.Keywords()...)
@@ -69,7 +70,8 @@ func ReadFieldValues(env *Env, name string, l words.Line) (*Measure, error) {
 	end := findWord(l, 2, valueOptions.Keywords()...)
 	event := joinTests(l.Part(0, end))
 	isField := func(w command.Word) bool { return !hasOperator(w) }
-	// If no field name is left, joinTests took it for a unit: in "hops>1 ms", the field is ms.
+	// joinTests joins a number with the unit after it, as in "took>1 ms". If that leaves no field
+	// name, the last word was the field, so undo that.
 	if end > 2 && quantity.IsUnit(l.Words[end-1].Text) && !slices.ContainsFunc(event.Words[1:], isField) {
 		event = joinTests(l.Part(0, end-1))
 		event.Words = append(event.Words, l.Words[end-1])

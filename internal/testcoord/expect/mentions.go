@@ -9,7 +9,8 @@ import (
 )
 
 // Extras says which expensive events a run must collect. They are collected only if a line needs
-// them.
+// them. A traced message is one that peerlab observes on its way, as opposed to one that the
+// application reports.
 type Extras struct {
 	// LogLines is set for the events log_line and net_trace, and Traced for traced messages.
 	LogLines, Traced bool
@@ -17,9 +18,9 @@ type Extras struct {
 	CountsTraced bool
 }
 
-// extras returns which expensive events the predicate needs. Traced messages are those that peerlab
-// observes on their way. They are collected even if the predicate does not count them, because they
-// explain a failure. An empty Kind is still in a variable, so it may need anything.
+// extras returns which expensive events the predicate needs. Traced messages are collected even if
+// it does not count them, because they explain a failure. Kind is empty if a run-time variable
+// holds it, and may then turn out to need anything.
 func (e Event) extras() Extras {
 	traced := slices.Contains([]string{"", "sent", "message", "dropped"}, e.Kind)
 	return Extras{
@@ -34,13 +35,13 @@ func (e Event) extras() Extras {
 // concurrent use, because a line with variables is parsed again when it runs. A nil Mentions stays
 // empty.
 type Mentions struct {
-	mu     sync.Mutex
-	extras Extras                 // guarded by mu
-	tests  []runtimeTest          // guarded by mu; field tests to validate after the run
-	lines  map[runtimeTest]string // guarded by mu; the first line with each test
-	names  []eventNameUse         // guarded by mu; names to check for typos after the run
-	named  map[eventNameUse]bool  // guarded by mu; names, as a set
-	asked  map[string]bool        // guarded by mu; the program's own event kinds; "" means all
+	mu      sync.Mutex
+	extras  Extras                 // guarded by mu
+	tests   []runtimeTest          // guarded by mu; field tests to validate after the run
+	lines   map[runtimeTest]string // guarded by mu; the first line with each test
+	names   []eventNameUse         // guarded by mu; names to check for typos after the run
+	nameSet map[eventNameUse]bool  // guarded by mu; names, as a set
+	asked   map[string]bool        // guarded by mu; the kinds to parse from log lines; "" means all
 }
 
 // add records that line l uses the event predicate e.
@@ -55,15 +56,16 @@ func (m *Mentions) add(e Event, l words.Line) {
 	m.extras.Traced = m.extras.Traced || more.Traced
 	m.extras.CountsTraced = m.extras.CountsTraced || more.CountsTraced
 	if m.lines == nil {
-		m.lines, m.named, m.asked = map[runtimeTest]string{}, map[eventNameUse]bool{}, map[string]bool{}
+		m.lines, m.nameSet, m.asked = map[runtimeTest]string{}, map[eventNameUse]bool{}, map[string]bool{}
 	}
-	if e.CustomKind || e.Kind == "custom" && !e.IgnoreFromLogs {
+	mayComeFromLog := e.CustomKind || e.Kind == "custom" && !e.IgnoreFromLogs
+	if mayComeFromLog {
 		m.asked[e.ownKind()] = true
 	}
 	at := Source{l.No, l.Src}
 	for _, n := range e.nameUses(at) {
-		if !m.named[n] {
-			m.names, m.named[n] = append(m.names, n), true
+		if !m.nameSet[n] {
+			m.names, m.nameSet[n] = append(m.names, n), true
 		}
 	}
 	for _, t := range e.runtimeTests() {
@@ -93,7 +95,8 @@ func (m *Mentions) Asks(kind string) bool {
 	return m.asked[kind] || m.asked[""]
 }
 
-// Mark returns a function that undoes everything that was added after the call of Mark.
+// Mark returns a function that undoes everything that was added after the call of Mark. It is for
+// the parser, and m must not be nil.
 func (m *Mentions) Mark() (forget func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -105,7 +108,7 @@ func (m *Mentions) Mark() (forget func()) {
 			delete(m.lines, t)
 		}
 		for _, n := range m.names[names:] {
-			delete(m.named, n)
+			delete(m.nameSet, n)
 		}
 		maps.DeleteFunc(m.asked, func(kind string, _ bool) bool { return !asked[kind] })
 		m.extras, m.tests, m.names = extras, m.tests[:tests], m.names[:names]

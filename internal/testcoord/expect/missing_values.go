@@ -24,11 +24,12 @@ func (t Comparison) lacksValue(got string) bool {
 	case !isVoid(got):
 		return false
 	case t.Op != "~":
-		return got != t.Want && (got != "null" || t.Want != "[]")
+		isEmptyList := got == "null" && t.Want == "[]" // Go encodes a nil slice as null
+		return got != t.Want && !isEmptyList
 	case got == "null":
 		return !strings.Contains(t.Match.String(), "null")
 	case valuetext.Incomplete(got):
-		return !strings.Contains(t.Match.String(), "not shown")
+		return !strings.Contains(t.Match.String(), "not shown") // how package valuetext marks a gap
 	}
 	return !t.Match.MatchString(got) || !spellsEmpty.MatchString(t.Match.String())
 }
@@ -41,7 +42,11 @@ var spellsEmpty = regexp.MustCompile(`(^|[^[])\^(\\s\*)?\$|\(\||\|\)`)
 func (p *watchedPeer) lacksValue() bool {
 	switch want := p.want.(type) {
 	case polledPredicate:
-		return p.answer == nil || !p.answer.hasValue || p.answer.Unlisted || p.answer.found.Void || comparabilityOf(p) == Unfit
+		if p.answer == nil || !p.answer.hasValue {
+			return true
+		}
+		// An unlisted counter reads as 0, but is no real value.
+		return p.answer.Unlisted || p.answer.found.Void || comparabilityOf(p) == Unfit
 	case Output:
 		return !p.Ran || want.lacksValue(want.text(p)) || comparabilityOf(p) == Unfit
 	case JSON:
@@ -61,7 +66,7 @@ func IsVoid(p *record.Peer, want Predicate) bool {
 // equal answers mean agreement. A void answer does not, nor does a struct whose fields are all
 // hidden.
 func ProvesAgreement(p *record.Peer) bool {
-	s := Path{}.lastSample(p, record.Reply{})
+	s := Path{}.lastSample(p, record.Reply{}) // the whole answer; the reply is unused
 	return !s.Void && s.Fit != Hidden
 }
 

@@ -56,10 +56,10 @@ func (e Event) nameUses(at Source) (out []eventNameUse) {
 	return out
 }
 
-// NearestKind returns the kind of peerlab that a name resembles, or "".
+// NearestKind returns the built-in event kind that a name resembles, or "".
 func NearestKind(name string) string { return phrase.Nearest(name, Values("KIND")) }
 
-// nearestLineField returns the field of every log line that a name resembles, or "".
+// nearestLineField returns the standard field (level or text) that a name resembles, or "".
 func nearestLineField(name string) string { return phrase.Nearest(name, lineFields) }
 
 // SuspectNames returns the names that look wrong, given the events of a whole run. onlyLines is set
@@ -73,10 +73,10 @@ func (m *Mentions) SuspectNames(events []record.Event, onlyLines bool) (doubts [
 	seen, builtIn := programEventKindsOf(events), event.Kinds()
 	for _, n := range m.names {
 		var d SuspectName
-		switch _, ours := builtIn[n.kind]; {
+		switch _, isBuiltIn := builtIn[n.kind]; {
 		case n.field != "":
 			d = checkFieldName(n.field, events)
-		case ours:
+		case isBuiltIn:
 			d = seen.checkBuiltInKind(n.kind)
 		default:
 			d = seen.checkProgramKind(n.kind, onlyLines)
@@ -135,14 +135,17 @@ func (k programEventKinds) checkProgramKind(kind string, onlyLines bool) Suspect
 	}
 	d := SuspectName{Name: kind, Why: "no peer logged an event " + kind}
 	const ifRight = "if the name is correct and the event is optional, write custom kind="
-	switch ours, own := NearestKind(kind), phrase.Nearest(kind, k.all); {
-	case own != "":
-		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", own, ifRight, kind), onlyLines || ours != ""
-	case ours != "":
-		d.Help, d.Likely = fmt.Sprintf("did you mean %q? %s%s", ours, ifRight, kind), true
+	switch nearBuiltIn, nearProgram := NearestKind(kind), phrase.Nearest(kind, k.all); {
+	case nearProgram != "":
+		d.Help = fmt.Sprintf("did you mean %q? %s%s", nearProgram, ifRight, kind)
+		d.Likely = onlyLines || nearBuiltIn != ""
+	case nearBuiltIn != "":
+		d.Help = fmt.Sprintf("did you mean %q? %s%s", nearBuiltIn, ifRight, kind)
+		d.Likely = true
 	case onlyLines && len(k.all) == 0:
 		d.Why += `, and no log line had a field "event"`
-		d.Help, d.Likely = fmt.Sprintf("to match text in a log line, write log_line text~%s; %s%[1]s", kind, ifRight), true
+		d.Help = fmt.Sprintf("to match text in a log line, write log_line text~%s; %s%[1]s", kind, ifRight)
+		d.Likely = true
 	default:
 		return SuspectName{}
 	}
@@ -156,13 +159,15 @@ func checkFieldName(field string, events []record.Event) SuspectName {
 	}
 	return SuspectName{
 		Name: field, Why: fmt.Sprintf("no log line had a field %q", field), Likely: true,
-		Help: fmt.Sprintf("did you mean %q? if the name is correct and the field is optional, write text~%s", nearestLineField(field), field),
+		Help: fmt.Sprintf("did you mean %q? if the name is correct and the field is optional, write text~%s",
+			nearestLineField(field), field),
 	}
 }
 
 func hasLineField(e record.Event, field string) bool {
 	line := e.GetLogLine()
-	last := field[strings.LastIndexByte(field, '.')+1:] // JSON has the parts of a nested name apart
+	// Check cheaply before parsing. Of a nested name such as a.b, only the parts appear in JSON.
+	last := field[strings.LastIndexByte(field, '.')+1:]
 	if line.GetFields() == nil && !strings.Contains(line.GetText(), last) {
 		return false
 	}

@@ -32,6 +32,8 @@ var (
 // AppRule returns the probe for a rule of an application. Its function gets each result as JSON.
 func AppRule(name string, rule app.Rule) Probe {
 	probe := ruleProbe(rule.Command, false)
+	// state yields the JSON that Check gets. Unlike wholeAnswer, it never takes printed text as
+	// JSON.
 	probe.state = func(r record.Reply) string {
 		if r.Result == "" && r.Output != "" {
 			return quoteJSON(record.Plain("", r.Output))
@@ -58,11 +60,12 @@ func (r ProbeReader) SuiteRule(name string, l words.Line, jq *JQ) (Probe, error)
 // null and an empty answer are real values.
 func ruleProbe(question string, takesEmpty bool) Probe {
 	probe := answerProbe(question, nil, Path{})
-	look := probe.evaluate
+	evaluateBase := probe.evaluate
 	probe.evaluate = func(p *record.Peer, r record.Reply) Sample {
-		s := look(p, r)
-		// "agree" warns about a struct with hidden fields, or an empty answer, because it compares
-		// whole answers. A function picks what it compares, so these count as values.
+		s := evaluateBase(p, r)
+		// The base probe is that of "agree on", which compares whole answers. So it marks a struct
+		// with hidden fields as Hidden, and an empty answer as Lacking. The function of a named
+		// rule picks what it compares, so these count as values here.
 		if s.Fit == Hidden || takesEmpty && s.Fit == Lacking {
 			s.Fit, s.Void = Compared, false
 		}

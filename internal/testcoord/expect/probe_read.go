@@ -26,6 +26,7 @@ type ProbeReader struct {
 // Condition parses "PREDICATE", "event … per FIELD" or "[answer] COMMAND … [json PATH] OP VALUE".
 func (r ProbeReader) Condition(l words.Line) (Probe, error) {
 	if len(l.Words) == 0 || slices.Contains(Names(), l.First()) && !l.Words[0].Quoted {
+		// If it does not parse as a predicate, it may be a command with the same name.
 		if probe, err := r.predicate(l); err == nil || !r.beginsCommand(l) {
 			return probe, err
 		}
@@ -55,10 +56,11 @@ func (r ProbeReader) predicate(l words.Line) (Probe, error) {
 
 // Value parses what follows "agree on".
 func (r ProbeReader) Value(l words.Line) (Probe, error) {
+	canCheckMembers := r.Uncheckable["members"] == ""
 	switch {
 	case len(l.Words) == 0:
 		return Probe{}, words.ErrorAt(l.Col(0), "", "missing command, metric or event; example: agree on member count")
-	case l.Is(0, "members") && len(l.Words) == 1 && r.Uncheckable["members"] == "":
+	case l.Is(0, "members") && len(l.Words) == 1 && canCheckMembers:
 		return Probe{Basis: State, Flush: flush, evaluate: aliveMembers}, nil
 	// A command takes precedence over the keywords below, and is parsed after the switch.
 	case r.beginsCommand(l):
@@ -86,20 +88,20 @@ func (r ProbeReader) Answer(l words.Line) (Probe, error) {
 func (r ProbeReader) checkArguments(l words.Line) error {
 	_, nameLength := r.Commands.Find(l.Words)
 	for i := 1; i < len(l.Words); i++ {
-		t, next := trailingWordsAt(l, i), l.After(i+1) // t has the words from i on
+		tail, next := trailingWordsAt(l, i), l.After(i+1) // tail has the words from i on
 		secondCommand, _ := r.Commands.Find(next.Words)
-		// Right after the command's name or a selector, an operator or "//" is a mistake. Later on
-		// it may be an argument, as in an SQL query.
+		// Right after the command's name, its first argument or a selector, an operator or "//" is
+		// a mistake. Later on it may be an argument, as in an SQL query.
 		early := i <= nameLength+1 || l.Is(i-1, "output") || l.Is(i-2, "json")
-		isTimeout := t.advice == timeFirst
-		isComment := early && t.Is(0, "//")
-		isClause := t.looksLikeSyntax() && (t.Is(0, "per") || secondCommand != nil)
+		isTimeout := tail.advice == timeFirst                                             // "get k within 5s"
+		isComment := early && tail.Is(0, "//")                                            // "get k // why"
+		isClause := tail.looksLikeSyntax() && (tail.Is(0, "per") || secondCommand != nil) // "get a and get b"
 		isOperator := l.Is(i, "~") || slices.Contains(words.Operators, l.Words[i].Raw)
 		switch {
-		case t.likelihood == certain, isTimeout, isComment, isClause:
-			return words.ErrorAt(t.Col(0), "", "%s", t.warningText("the command in quotes"))
+		case tail.likelihood == certain, isTimeout, isComment, isClause:
+			return words.ErrorAt(tail.Col(0), "", "%s", tail.warningText("the command in quotes"))
 		case early && isOperator && len(next.Words) == 1:
-			return words.ErrorAt(t.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
+			return words.ErrorAt(tail.Col(0), "", "\"agree on\" takes no comparison; write: expect at least 2 of all %s",
 				l.Shown().V)
 		}
 	}
@@ -118,7 +120,7 @@ func (r ProbeReader) beginsCommand(l words.Line) bool {
 func (r ProbeReader) checkSpelling(l words.Line) error {
 	spec, _ := r.Commands.Find(l.Words)
 	unknown := spec == nil && !r.beginsCommand(l) && r.Check(l) != nil
-	plural := l.Is(0, "metrics") && len(r.Commands.Metrics) > 0
+	plural := l.Is(0, "metrics") && len(r.Commands.Metrics) > 0 // a typo for the predicate "metric"
 	if plural || unknown && phrase.Nearest(l.First(), Names()) != "" {
 		return l.OneOf("a predicate", Names())
 	}

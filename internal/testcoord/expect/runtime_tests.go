@@ -12,9 +12,9 @@ import (
 	"peerlab.example/peerlab/internal/record"
 )
 
-// Programs choose their own event fields, so the parser cannot catch a typo in one. This file
-// checks such tests after the run, and warns about those that could never have matched. Otherwise,
-// a typo would make "never" pass.
+// A test is a condition on a field of an event, such as term>=3. Programs choose their own fields,
+// so the parser cannot catch a typo in one. This file checks such tests after the run, and warns
+// about those that could never have matched. Otherwise, a typo would make "never" pass.
 
 // runtimeTest is a test that can be validated only after the run, because programs choose their own
 // fields, views and log formats.
@@ -43,14 +43,14 @@ func (e Event) runtimeTests() (out []runtimeTest) {
 		switch {
 		case e.Kind == "shown" && t.Field == "view" && (t.Op == "=" || t.Op == "!="):
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.Want})
-		case e.Kind == "log_line" && t.Field == "level" && !t.Comparison.Holds(""):
+		case e.Kind == "log_line" && t.Field == "level" && !t.Comparison.Holds(""): // it needs a level
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field})
 		case e.Kind == "log_line" && t.Field == "text" && t.Op == "=":
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.Want})
 		case e.Kind == "log_line" && !isLineField(t.Field):
 			out = append(out, runtimeTest{kind: e.Kind, field: t.Field, like: t.exampleValue()})
-		case e.Kind == "custom" || e.CustomKind && e.Kind != "":
-			out = append(out, runtimeTest{"custom", e.ownKind(), t.Field, t.exampleValue()})
+		case e.Kind == "custom" || e.CustomKind && e.Kind != "": // "event custom", or the program's own kind
+			out = append(out, runtimeTest{kind: "custom", ownKind: e.ownKind(), field: t.Field, like: t.exampleValue()})
 		}
 	}
 	return out
@@ -72,7 +72,7 @@ func (t Test) exampleValue() string {
 }
 
 // Notes returns a note for each test that could not have matched any event of the run, for example
-// because no event had its field.
+// because no event had its field. Each note ends with the suite line that has the test.
 func (m *Mentions) Notes(events []record.Event) (notes []string) {
 	if m == nil {
 		return nil
@@ -104,10 +104,11 @@ func (t runtimeTest) wrongField(events []record.Event) string {
 		}
 		fields := FieldsOf(e.Event)
 		value, has := fields[t.field]
-		if has && (t.like == "" || Comparison{Op: "<", Want: t.like}.canCompare(value)) {
+		if has && t.canCompare(value) {
 			return ""
 		}
-		if maps.Copy(seenFields, fields); has {
+		maps.Copy(seenFields, fields)
+		if has {
 			uncomparable = strconv.Quote(phrase.Shorten(value))
 		}
 	}
@@ -122,6 +123,11 @@ func (t runtimeTest) wrongField(events []record.Event) string {
 		return fmt.Sprintf("no log lines were recorded, so field %q was never seen", t.field)
 	}
 	return ""
+}
+
+// canCompare reports whether a value of the field has a type that the test can compare.
+func (t runtimeTest) canCompare(value string) bool {
+	return t.like == "" || Comparison{Op: "<", Want: t.like}.canCompare(value)
 }
 
 // isAbout reports whether an event has the kind that the test applies to.

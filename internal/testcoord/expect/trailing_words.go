@@ -16,7 +16,9 @@ import (
 // is "done within 5s". This file finds such trailing words, which the author probably meant as
 // syntax. The comments call them the tail of the text.
 
-// likelihood says how likely it is that a tail was meant as syntax and not as text.
+// likelihood says how likely it is that a tail was meant as syntax and not as text. A rule, which
+// is a condition over several peers, has more keywords, so it treats likelyInRules as a mistake
+// too. readComparison decides between an error and a note.
 type likelihood int
 
 const (
@@ -40,15 +42,16 @@ func (t trailingWords) looksLikeSyntax() bool { return t.likelihood != noTail }
 
 // findTail returns the likeliest tail of the value after an operator.
 func findTail(op string, value words.Line) trailingWords {
-	found := findWords(op, value)
-	if end := semicolon(op, value); end.likelihood > found.likelihood {
+	found := wordTail(op, value)
+	if end := semicolonTail(op, value); end.likelihood > found.likelihood {
 		return end
 	}
 	return found
 }
 
-// semicolon returns a ";" at the end of a line as a tail. In a regular expression without slashes, it is text.
-func semicolon(op string, l words.Line) trailingWords {
+// semicolonTail returns a ";" at the end of a line as a tail. In a regular expression without
+// slashes, it is text.
+func semicolonTail(op string, l words.Line) trailingWords {
 	if len(l.Words) == 0 {
 		return trailingWords{}
 	}
@@ -70,8 +73,8 @@ func closesRegexp(text string) bool {
 	return strings.HasSuffix(text, "/") || strings.HasSuffix(text, "/i")
 }
 
-// findWords returns the likeliest tail that consists of whole words, unlike a final semicolon.
-func findWords(op string, value words.Line) (found trailingWords) {
+// wordTail returns the likeliest tail that consists of whole words, unlike a final semicolon.
+func wordTail(op string, value words.Line) (found trailingWords) {
 	if len(value.Words) < 2 {
 		return found
 	}
@@ -87,6 +90,7 @@ func findWords(op string, value words.Line) (found trailingWords) {
 		}
 	}
 	first, second := value.Words[0], value.Words[1]
+	// The value seems to end after its first word, as in `"done" now` or `3 and 4`.
 	firstIsComplete := isQuoted(first) || isNumber(first.Text) && value.Is(1, "and")
 	if found.likelihood < likely && !second.Quoted && firstIsComplete {
 		return trailingWords{value.After(1), likely, cmp.Or(found.advice, oneValue)}
@@ -97,13 +101,13 @@ func findWords(op string, value words.Line) (found trailingWords) {
 // afterSlashes returns the tail of /RE/. What appears between the slashes is text.
 func afterSlashes(value words.Line) trailingWords {
 	for i, w := range value.Words[:len(value.Words)-1] {
-		isOpeningSlash := i == 0 && len(w.Raw) <= len("/i")
+		isOpeningSlash := i == 0 && len(w.Raw) <= len("/i") // a first word "/" or "/i" closes nothing
 		closes := closesRegexp(w.Raw) && !isOpeningSlash
 		switch t := trailingWordsAt(value, i+1); {
 		case closes && t.looksLikeSyntax():
 			t.likelihood = certain
 			return t
-		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/':
+		case closes && len(t.Words[0].Raw) > 1 && t.Words[0].Raw[0] == '/': // a second regexp, as in /a/ /b/
 			return trailingWords{t.Line, likely, oneValue}
 		}
 	}
@@ -129,7 +133,7 @@ func trailingWordsAt(l words.Line, i int) trailingWords {
 	case strings.HasPrefix(word, "//"), word == "/*":
 		t.likelihood, t.advice = likely, "a comment begins with #"
 	case slices.Contains([]string{"and", "or", "&&", "||"}, word) && len(next.Words) > 0:
-		t.likelihood, t.advice = joins(word, next)
+		t.likelihood, t.advice = classifyConjunction(word, next)
 	case isTime(word, next.First()):
 		t.likelihood, t.advice = likely, timeFirst
 		if first := l.Words[0]; i == 1 && (isNumber(first.Text) || isQuoted(first)) {
@@ -142,18 +146,19 @@ func trailingWordsAt(l words.Line, i int) trailingWords {
 	case word == "per" && len(next.Words) == 1:
 		t.likelihood, t.advice = likelyInRules, `"per" is valid only in event rules; example: at most 1 of all event elected per term`
 	case word == "as" && len(next.Words) == 1:
-		t.likelihood, t.advice = likelyInRules, `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
+		t.likelihood = likelyInRules
+		t.advice = `"as" is valid only in "expect RULE"; example: expect 1 of all answer role = leader as leader`
 	case word == "at" && next.Is(0, "once"):
 		t.likelihood, t.advice = likelyInRules, `"at once" is valid only for chaos without "when"; example: lab chaos at once for 30s`
 	}
 	return t
 }
 
-// isQuoted reports whether a word begins with a quote, and not with a variable.
+// isQuoted reports whether a word begins with a quote. Word.Quoted is also set for a variable.
 func isQuoted(w command.Word) bool { return w.Quoted && w.Raw[0] != '$' }
 
-// joins classifies a conjunction such as "and" or "or" by the words after it, and returns advice.
-func joins(word string, next words.Line) (likelihood, string) {
+// classifyConjunction rates a word such as "and" or "or" by the words after it, and returns advice.
+func classifyConjunction(word string, next words.Line) (likelihood, string) {
 	switch {
 	case isCondition(next):
 		return certain, oneCondition

@@ -8,8 +8,8 @@ import (
 
 // This file produces the verdict of a Watch, which evaluates an expectation at several peers. The
 // predicate must either become true before a deadline ("within"), or hold throughout ("always" and
-// "never"). A peer is Away while a timed fault keeps it killed or frozen, and ignored after the
-// suite has stopped it.
+// "never"). A peer is Away while a timed fault keeps it killed or frozen, and ignored from when
+// the suite stops it until it has recovered from a later restart.
 
 // State returns the verdict, whose Result is empty while the expectation is undecided. Set late at
 // the deadline, to force a decision. If wait is not 0, the expectation will be decided after that
@@ -33,11 +33,11 @@ func (w *Watch) state(late bool) (v record.Verdict, wait time.Duration) {
 	switch {
 	case late && !w.ended():
 		return w.expire(), 0
-	case w.ended() || w.since.IsZero():
+	case w.ended() || w.trueSince.IsZero(): // unless it has ended, the result is empty
 		return w.result, 0
 	}
 	// The predicate is true everywhere, but it is an exact count that one more event could break.
-	if left := settleTime - time.Since(w.since); left > 0 {
+	if left := settleTime - time.Since(w.trueSince); left > 0 {
 		return v, left
 	}
 	return record.Verdict{Result: record.CheckPassed}, 0
@@ -69,8 +69,8 @@ func (w *Watch) expire() record.Verdict {
 	switch {
 	case w.mustHoldThroughout() && !w.evaluated:
 		return record.InconclusiveVerdict("the peers were down throughout")
-	// "within" passes here even if it was suspended to wait for fresher answers. The pauses between
-	// polls are short near the deadline, so the answers are recent.
+	// "within" passes here even if the caller has used Suspend to wait for fresher answers. The
+	// pauses between polls are short near the deadline, so the answers are recent.
 	case w.mustHoldThroughout() || w.unsatisfied == 0:
 		return record.Verdict{Result: record.CheckPassed, Basis: w.basis()}
 	}
@@ -83,20 +83,20 @@ func (w *Watch) downPeersIfOthersPass() (names []string) {
 	if w.mustHoldThroughout() || !w.OfAll {
 		return nil
 	}
-	remains := false
+	someRunning := false
 	for _, p := range w.peers {
 		// unasked is set if the peer came back too recently to have been polled.
 		unasked := p.want.verdict(p) == unknown && time.Since(p.upSince) < min(w.Limit/2, 2*settleTime)
 		switch {
 		case p.satisfied:
-			remains = remains || !p.Status.Away
+			someRunning = someRunning || !p.Status.Away
 		case p.Status.Away && !p.Status.Frozen, unasked:
 			names = append(names, p.Name)
 		default:
 			return nil
 		}
 	}
-	if !remains {
+	if !someRunning {
 		return nil
 	}
 	return names
