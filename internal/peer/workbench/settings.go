@@ -30,7 +30,10 @@ func Settings(apps []func() app.App) *config.Table {
 	components := Components(apps)
 	console := group("console", []config.Field{
 		{Key: "no-console", Kind: app.Bool, Default: "false", Summary: "run without a console until signalled"},
-		{Key: "allow-shell", Kind: app.Bool, Default: "false", Summary: "let remote consoles and coordinators run shell commands and eval here"},
+		{
+			Key: "allow-shell", Kind: app.Bool, Default: "false",
+			Summary: "let remote consoles and coordinators run shell commands and eval here",
+		},
 	})
 	fields := slices.Concat(identitySettings(), membershipSettings(), CommonFields("warn", components...), ConsoleFields(), console)
 	return config.New("peerlab peer", fields, func(get func(string) string) error {
@@ -92,6 +95,7 @@ func membershipSettings() []config.Field {
 				return t.Fields()[i].Value(), "profile " + profile
 			},
 		}
+		// The zero value shows the type: it is "0" for a number, and "0s" for a duration.
 		if _, err := strconv.Atoi(s.Value()); err == nil {
 			f.Kind = app.Int
 		}
@@ -141,7 +145,10 @@ func TimingNames() []string {
 // components.
 func CommonFields(level string, components ...string) []config.Field {
 	log := []config.Field{
-		{Key: "log-level", Kind: app.Enum, Values: daemon.LogLevels, Default: level, Live: config.Always, Summary: "lowest level to log on standard error"},
+		{
+			Key: "log-level", Kind: app.Enum, Values: daemon.LogLevels, Default: level, Live: config.Always,
+			Summary: "lowest level to log on standard error",
+		},
 		{
 			Key: "log-format", Kind: app.Enum, Values: daemon.LogFormats, Default: "auto",
 			Summary: "format of the log; auto means console on a terminal, else json",
@@ -153,7 +160,10 @@ func CommonFields(level string, components ...string) []config.Field {
 		{Key: "tls-cert", Kind: app.File, Summary: "PEM certificate of this process"},
 		{Key: "tls-key", Kind: app.File, Summary: "PEM key of tls-cert"},
 		{Key: "tls-ca", Kind: app.File, Summary: "PEM CA certificates to trust; servers then require client certificates"},
-		{Key: "tls-ca-key", Kind: app.File, Summary: "PEM key of the first certificate in tls-ca; a process with no certificate issues its own"},
+		{
+			Key: "tls-ca-key", Kind: app.File,
+			Summary: "PEM key of the first certificate in tls-ca; a process with no certificate issues its own",
+		},
 		{Key: "insecure", Kind: app.Bool, Default: "false", Summary: "allow non-loopback addresses without TLS and a token"},
 	}
 	if len(components) > 0 {
@@ -171,7 +181,10 @@ func CommonFields(level string, components ...string) []config.Field {
 // ConsoleFields returns the settings of every console.
 func ConsoleFields() []config.Field {
 	return group("console", []config.Field{
-		{Key: "output", Kind: app.Enum, Values: command.Formats(), Default: string(command.FormatTable), Live: config.Always, Summary: "format of results"},
+		{
+			Key: "output", Kind: app.Enum, Values: command.Formats(), Default: string(command.FormatTable), Live: config.Always,
+			Summary: "format of results",
+		},
 		{
 			Key: "color", Kind: app.Enum, Values: []string{"auto", "always", "never"}, Default: "auto",
 			Summary: "use colours; auto means on a terminal, unless NO_COLOR is set",
@@ -202,8 +215,8 @@ func (l *Workbench) settingCommands(v config.Values, logs *daemon.Logs) []app.Sp
 			func() string { return l.Session.Option("output") },
 			func(value string) error { return l.Session.SetOption("output", value) }),
 	)
-	membership := append([]string{"profile"}, TimingNames()...)
-	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the membership profile and timings", membership)...)
+	keys := append([]string{"profile"}, TimingNames()...)
+	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the membership profile and timings", keys)...)
 }
 
 // tuningTarget returns the settings for the profile and the timings of a peer's membership.
