@@ -16,9 +16,9 @@ import (
 
 // Silence describes a check in which peers did not answer.
 type Silence struct {
-	// Asked are the peers that the check covers, and All are all peers of the run. A correct peer
-	// may have to wait for any one peer in Asked, and for a majority of either list. Both may be
-	// empty.
+	// Asked are the peers that the check covers, and All are all peers of the run. Both may be
+	// empty. To answer, a correct peer may need any single peer in Asked, a majority of Asked, or a
+	// majority of All.
 	Asked, All []string
 	// Errors is set if an error also counts as not answering. More faults then explain it: a wrong
 	// clock, or the death or broken disk of another peer, can make commands fail, but not hang.
@@ -35,7 +35,7 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 			return e, true
 		}
 		size, e := all.largestGroup(s.All)
-		return e, size < len(s.All) && 2*size <= len(s.All)
+		return e, len(s.All) > 0 && 2*size <= len(s.All)
 	})
 	asked := phrase.In(s.Asked)
 	return func(peer string) (Episode, bool) {
@@ -53,11 +53,11 @@ func (all Faults) Explainer(s Silence) func(peer string) (Episode, bool) {
 
 // Hinders reports whether the fault halts the peer, or severely degrades one of its links.
 func (e Episode) Hinders(peer string) bool {
-	if e.Network.Kind == "" {
+	if !e.isNetworkFault() {
 		return e.haltedPeer() == peer
 	}
-	// A fault that names no groups hits all links of the peers that have it, and every other peer
-	// has a link to those.
+	// A rule that names no groups hits all links of the peers at which it is set, and every other
+	// peer has a link to those.
 	if len(e.Sides) == 0 {
 		return severe(e.Network)
 	}
@@ -68,12 +68,14 @@ func (e Episode) Hinders(peer string) bool {
 
 // Separates reports whether the fault can keep two peers from talking for seconds.
 func (e Episode) Separates(a, b string) bool {
-	if e.Network.Kind == "" {
+	if !e.isNetworkFault() {
 		return e.haltedPeer() == a || e.haltedPeer() == b
 	}
 	applied := e.Only == nil || slices.Contains(e.Only, a) || slices.Contains(e.Only, b)
 	return applied && severe(e.Network) && (e.Network.Crosses(a, b) || e.Network.Crosses(b, a))
 }
+
+func (e Episode) isNetworkFault() bool { return e.Network.Kind != "" }
 
 // severe reports whether a rule makes a link worse than those of ordinary networks.
 func severe(r network.Fault) bool {
@@ -135,7 +137,7 @@ func (all Faults) largestGroup(peers []string) (size int, cause Episode) {
 
 // OfNetwork returns the faults of the network.
 func (all Faults) OfNetwork() Faults {
-	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return e.Network.Kind == "" })
+	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool { return !e.isNetworkFault() })
 }
 
 // WithoutDeaths omits the episodes in which a peer was down because it had crashed by itself. A

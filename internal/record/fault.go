@@ -20,7 +20,8 @@ import (
 type Fault struct {
 	Peer, Rule string
 	From, To   time.Duration
-	// Over is set if the fault or its peer ended.
+	// Over is set if the fault was healed or this process exited. After a restart, the episode can
+	// continue with another Fault.
 	Over bool
 
 	fields *eventv1.Fault
@@ -41,13 +42,14 @@ func (h *History) findFaults() {
 		if f == nil {
 			continue
 		}
-		r := rule{processKey{e.GetNode(), e.Life}, f.GetRule()}
+		life := e.Life
+		r := rule{processKey{e.GetNode(), life}, f.GetRule()}
 		i, wasActive := active[r]
 		switch {
 		case f.GetActive() && !wasActive:
-			fault := Fault{Peer: r.peer, Rule: r.text, From: e.At, To: h.End, fields: f, life: r.n}
-			if lives := h.Lives[r.peer]; r.n < len(lives) {
-				fault.To, fault.Over = lives[r.n].To, lives[r.n].Ended()
+			fault := Fault{Peer: r.peer, Rule: r.text, From: e.At, To: h.End, fields: f, life: life}
+			if lives := h.Lives[r.peer]; life < len(lives) {
+				fault.To, fault.Over = lives[life].To, lives[life].Ended()
 			}
 			active[r] = len(h.faults)
 			h.faults = append(h.faults, fault)
@@ -120,8 +122,9 @@ func (h *History) Episodes() (out Faults) {
 	}
 	for i, e := range out {
 		out[i].Only = h.affectedSubset(e)
+		// Expand ranges of names, such as n1..n5.
 		for n, side := range e.Sides {
-			e.Sides[n] = network.WithoutRanges(side, h.Peers)
+			out[i].Sides[n] = network.WithoutRanges(side, h.Peers)
 		}
 	}
 	out = append(out, h.outages()...)
@@ -210,6 +213,8 @@ func (h *History) outages() (out []Episode) {
 		for i, l := range lives {
 			e := Episode{Kind: kinds[l.End], Text: l.End + " " + peer, How: l.Kill, Down: peer, From: l.To, To: h.End}
 			switch {
+			case e.Kind == "": // the life has not ended in one of these ways
+				continue
 			case e.Kind == Death:
 				e.Text = "death of " + peer
 			case l.Interrupted != "":
@@ -219,9 +224,7 @@ func (h *History) outages() (out []Episode) {
 			if e.Over {
 				e.To = lives[i+1].readyTime()
 			}
-			if e.Kind != "" {
-				out = append(out, e)
-			}
+			out = append(out, e)
 		}
 	}
 	return out

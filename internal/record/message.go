@@ -22,8 +22,8 @@ const MessageEvents = "events about messages"
 // messages a second time.
 type OwnMessages map[string]bool
 
-// Take adds the application of a "sent" or "message" event to the set, unless the event comes from
-// tracing.
+// Take adds the application of e to the set, if e is an untraced event about a message that was
+// sent or received. A dropped message does not count.
 func (o OwnMessages) Take(e *eventv1.Event) {
 	if m := event.MessageOf(e); m != nil && m.GetVia() == "" && e.GetDropped() == nil {
 		o[m.GetApp()] = true
@@ -47,19 +47,19 @@ func withoutRepeats(events []Event) []Event {
 
 // identicalPackets are the "sent" events of packets with the same sender, receiver and content.
 type identicalPackets struct {
-	// unsent has the packets that are sent after the time reached so far. inFlight has those that
-	// were sent and have not arrived. arrived is the one that arrived last.
-	unsent   []Event
-	inFlight []Event
-	arrived  Event // the latest
+	// sentLater has the packets that are sent after the time reached so far. inFlight has those
+	// that were sent and have not arrived. arrived is the one that arrived last.
+	sentLater []Event
+	inFlight  []Event
+	arrived   Event
 }
 
 // arrive returns the sent packet that matches an arrival. That is the newest packet in flight. If
 // none is in flight, the arrival is a duplicate of the previous one.
 func (p *identicalPackets) arrive(at time.Duration) *eventv1.Message {
 	const skew = time.Millisecond
-	for len(p.unsent) > 0 && p.unsent[0].At <= at+skew {
-		p.inFlight, p.unsent = append(p.inFlight, p.unsent[0]), p.unsent[1:]
+	for len(p.sentLater) > 0 && p.sentLater[0].At <= at+skew {
+		p.inFlight, p.sentLater = append(p.inFlight, p.sentLater[0]), p.sentLater[1:]
 	}
 	if n := len(p.inFlight) - 1; n >= 0 {
 		p.arrived, p.inFlight = p.inFlight[n], p.inFlight[:n]
@@ -70,7 +70,7 @@ func (p *identicalPackets) arrive(at time.Duration) *eventv1.Message {
 // pairPackets gives the events of receivers the IDs of the packets that were sent. A sender's ID is
 // CHECKSUM/NUMBER, but a receiver knows only the checksum. The events are in the order of their times.
 func pairPackets(events []Event) {
-	dropped, sent := map[string]bool{}, map[string]*identicalPackets{}
+	dropped, byChecksum := map[string]bool{}, map[string]*identicalPackets{}
 	for _, e := range events {
 		if m := e.GetDropped(); m.GetVia() == event.ViaPacket {
 			dropped[m.GetId()] = true
@@ -79,21 +79,22 @@ func pairPackets(events []Event) {
 	for _, e := range events {
 		if m := e.GetSent(); m.GetVia() == event.ViaPacket && !dropped[m.GetId()] {
 			sum, _, _ := strings.Cut(m.GetId(), "/")
-			if sent[sum] == nil {
-				sent[sum] = &identicalPackets{}
+			if byChecksum[sum] == nil {
+				byChecksum[sum] = &identicalPackets{}
 			}
-			sent[sum].unsent = append(sent[sum].unsent, e)
+			byChecksum[sum].sentLater = append(byChecksum[sum].sentLater, e)
 		}
 	}
 	for i, e := range events {
 		m := event.MessageOf(e.Event)
-		if m.GetVia() != event.ViaPacket || sent[m.GetId()] == nil {
+		// This also skips the events of senders, whose IDs are more than a checksum.
+		if m.GetVia() != event.ViaPacket || byChecksum[m.GetId()] == nil {
 			continue
 		}
-		if first := sent[m.GetId()].arrive(e.At); first != nil {
+		if sent := byChecksum[m.GetId()].arrive(e.At); sent != nil {
 			events[i].Event = proto.CloneOf(e.Event)
 			m = event.MessageOf(events[i].Event)
-			m.Id, m.Seq = first.GetId(), first.GetSeq()
+			m.Id, m.Seq = sent.GetId(), sent.GetSeq()
 		}
 	}
 }

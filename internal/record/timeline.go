@@ -19,12 +19,13 @@ import (
 
 // These limits keep the description of a failure short.
 const (
-	peersShown   = 10
-	changesShown = 16
-	leastChanges = 6 // the limit if there are many faults, or if all fields are restless
-	faultsShown  = 10
-	fieldsShown  = 4   // of one change
-	valueShown   = 300 // characters
+	peersShown           = 10
+	changesShown         = 16
+	leastChanges         = 6 // are kept even if there are many faults
+	restlessChangesShown = 6 // replaces changesShown if only restless fields have changed
+	faultsShown          = 10
+	fieldsShown          = 4   // of one change
+	valueShown           = 300 // characters
 )
 
 // Timeline shows how the peers reached the states that violated a rule.
@@ -52,9 +53,10 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	peers := states.peersToShow(r.Peers, evidence.Peers)
 	changes := states.describeChanges(peers, faults)
 	maxChanges := changesShown
-	// If only restless fields have changed, show them, since they cannot bury anything.
+	// If only restless fields have changed, show them: there are no other changes that they could
+	// crowd out.
 	if len(changes) == 0 {
-		states.Restless, maxChanges = nil, leastChanges
+		states.Restless, maxChanges = nil, restlessChangesShown
 		changes = states.describeChanges(peers, faults)
 	}
 	faults = faults.mergeSimultaneousKills()
@@ -102,7 +104,7 @@ func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 func (all Faults) mergeSimultaneousKills() (out Faults) {
 	for _, e := range all {
 		if last := len(out) - 1; last >= 0 && areSimultaneousKills(out[last], e) {
-			out[last].Text += "," + e.Down
+			out[last].Text += "," + e.Down // "kill alice" becomes "kill alice,bob"
 			continue
 		}
 		out = append(out, e)
@@ -228,7 +230,7 @@ func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
 func (all Faults) explainSilence(peer string, at time.Duration) bool {
 	const ending = 250 * time.Millisecond // a peer stops answering before its process has ended
 	return slices.ContainsFunc(all, func(e Episode) bool {
-		frozen := e.Kind == event.Freeze && e.At[0].Peer == peer
+		frozen := e.Kind == event.Freeze && e.machinePeer() == peer
 		return (e.Down == peer || frozen) && e.During(at, at+ending)
 	})
 }
