@@ -80,6 +80,8 @@ type chartDot struct {
 // charts returns the charts of a measure. With one param, the curves of one chart are statistics.
 // With more, they are the combinations of the other params, and each statistic has a chart.
 func charts(s *Study, m *StudyMeasure) (out []*chart) {
+	// In s.Points, the first param varies slowest. So each of its values has a block of points,
+	// with one point for each combination of the other params.
 	combinations := len(s.Points) / len(s.Axes[0].Values)
 	newCurve := func(name, statistic string, combination int) *chartLine {
 		c := &chartLine{Key: legendEntry{Text: cutTo(name, 70)}, statistic: statistic}
@@ -92,9 +94,9 @@ func charts(s *Study, m *StudyMeasure) (out []*chart) {
 		curves := phrase.Each(m.statistics(), func(statistic string) *chartLine { return newCurve(statistic, statistic, 0) })
 		return []*chart{newChart(s, m, m.Title(m.Name), curves)}
 	}
-	statistics := m.withTheory("mean")
-	if m.Unit == record.Nanoseconds && !m.single() { // one missed value makes the mean Never
-		statistics = m.withTheory("p50", "p95")
+	statistics := m.plusPredicted("mean")
+	if m.Unit == record.Nanoseconds && !m.hasOneValuePerRun() { // one missed value makes the mean Never
+		statistics = m.plusPredicted("p50", "p95")
 	}
 	for _, statistic := range statistics {
 		var curves []*chartLine
@@ -120,7 +122,7 @@ func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *cha
 	if logarithmic {
 		c.XName += " (log scale)"
 	}
-	c.addRows()
+	c.addYAxis()
 	// Curves are a little apart, so that their intervals do not hide each other.
 	const maxGap, maxSpread = 5, 24 // between two curves, and for all of them
 	gap := min(maxGap, maxSpread/float64(len(curves)))
@@ -133,8 +135,8 @@ func newChart(s *Study, m *StudyMeasure, title string, curves []*chartLine) *cha
 	return c
 }
 
-// addRows chooses the scale of the y axis, and adds its marks.
-func (c *chart) addRows() {
+// addYAxis chooses the scale of the y axis, and adds its marks.
+func (c *chart) addYAxis() {
 	var numbers, intervalEnds []float64
 	never := false
 	for _, line := range c.Curves {
@@ -147,7 +149,7 @@ func (c *chart) addRows() {
 			case !ok:
 			case e.Mean == record.Never:
 				never = true
-			case e.Margin == record.Never:
+			case e.Margin == record.Never: // there is no confidence interval
 				numbers = append(numbers, float64(e.Mean))
 			default:
 				numbers = append(numbers, float64(e.Mean))

@@ -44,8 +44,8 @@ type eventBlock struct {
 	Kind  []int    `json:"k"` // the index of a text
 	Node  []int    `json:"n"` // the index of a text
 	Seq   []uint64 `json:"s"`
-	About []int    `json:"a"` // depends on the kind: the index of a text, a message or a link
-	Extra []int    `json:"b"` // depends on the kind: the index of a text or a link, a count, or a flag
+	About []int    `json:"a"` // see kindColumns: the index of a text, a message or a link
+	Extra []int    `json:"b"` // see kindColumns: the index of a text or a link, a count, or a flag
 	// Fresh has the indexes of the events that are the first from a new process of their peer.
 	Fresh []int `json:"f,omitempty"`
 	// Left is the total number of events that were left out because the page was full.
@@ -71,8 +71,8 @@ type eventEncoder struct {
 	messages map[string]int
 	links    map[peerLink]int
 	evidence evidenceSet
-	// rows counts the entries of Messages in all blocks. A message has two if its "sent" event came
-	// after its other events.
+	// rows counts the entries of Messages in all blocks. It can exceed len(messages), because
+	// messageIndex adds a second entry when it learns the receivers of a known message.
 	rows    int
 	bytes   int // the total size of the texts
 	events  int
@@ -109,7 +109,7 @@ func (c *eventEncoder) take() eventBlock {
 // follow adds an event of a run in progress. If the page is full, it only counts the event.
 func (c *eventEncoder) follow(e record.Event) {
 	limit := PageEvents
-	if priorityOf(e) >= priorityTraffic {
+	if priorityOf(e) >= priorityTraffic { // a higher number is less important
 		limit = maxLiveTraffic
 	}
 	if c.events >= limit {
@@ -190,7 +190,7 @@ func (c *eventEncoder) kindColumns(e record.Event) (about, extra int) {
 		return c.intern(e.GetShown().GetText()), c.intern(e.GetShown().GetView())
 	}
 	_, line, _ := strings.Cut(event.Line(e.Event), " ")
-	// The page folds repeated commands into one row if their second text is the same.
+	// The page folds repeated commands into one row if their Extra is the same.
 	if cmd := e.GetCommand(); cmd != nil {
 		return c.intern(line), c.intern(cmd.GetLine() + " " + cmd.GetError())
 	}

@@ -18,14 +18,14 @@ import (
 // During the run, the page itself has no steps or events. Its script gets them from a stream, which
 // begins with the first step.
 type LivePage struct {
-	*changeFeed
-	site *Site
+	*changeFeed // provides mu, changed and serve
+	site        *Site
 
 	// epoch is a random prefix of the IDs of stream messages, which look like "EPOCH.7". A browser
 	// that presents another epoch has an outdated page, and is told to reload. It is guarded by mu.
 	epoch    string
 	run      *record.Run     // guarded by mu; the run's description, or its result once done is set
-	log      []eventBlock    // guarded by mu; the events when the run is done
+	log      []eventBlock    // guarded by mu; one block with the events, once the run is done
 	events   []record.Event  // guarded by mu; the events so far, for the dissemination curves
 	enc      *eventEncoder   // guarded by mu
 	faults   liveFaults      // guarded by mu
@@ -122,12 +122,13 @@ func (p *LivePage) enqueue(kind string, what any) {
 	p.changed()
 }
 
-// messagesSince returns the messages from number after+1 on. If epoch and after do not belong to
-// this page, ok is false, and the reader must reload the page.
+// messagesSince first queues the pending events, faults and states. Then it returns the messages
+// from number after+1 on. If epoch and after do not belong to this page, ok is false, and the
+// reader must reload the page.
 func (p *LivePage) messagesSince(epoch string, after int) (messages []streamMessage, ok bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.done && len(p.enc.next.Time) > 0 {
+	if hasEvents := len(p.enc.next.Time) > 0; !p.done && hasEvents {
 		p.enqueue("block", p.enc.take())
 	}
 	if update := p.faults.takeUpdate(); !p.done && update != nil {
@@ -162,15 +163,16 @@ func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up st
 		p.serveStream(w, r)
 	case "/news":
 		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(p.news())
+		_ = json.NewEncoder(w).Encode(p.disseminations())
 	default:
 		p.serveDOT(w, r, strings.TrimPrefix(path, "/"))
 	}
 }
 
-// news returns the dissemination curves so far. Pages poll for them instead of streaming them,
-// because each event can change a whole curve.
-func (p *LivePage) news() *disseminationList {
+// disseminations returns the dissemination curves so far, which show how news spreads among the
+// peers. Pages poll /news for them instead of streaming them, because each event can change a whole
+// curve.
+func (p *LivePage) disseminations() *disseminationList {
 	p.mu.Lock()
 	sofar, log := *p.run, p.log
 	sofar.Lives, sofar.Events = p.faults.book.Run().Lives, p.events

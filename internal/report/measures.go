@@ -19,7 +19,8 @@ import (
 const (
 	curveSteps    = 300 // the points of a curve that is drawn
 	tableSteps    = 100 // the points of a curve that is only listed in a table
-	histogramBins = 40
+	minBins       = 12  // of a histogram
+	maxBins       = 40
 	warningsShown = 10 // for each group
 )
 
@@ -138,14 +139,15 @@ func pageMeasureOf(m record.Measure, part string) pageMeasure {
 		p.Meaning = "delay of each delivery, within " + m.Window.String()
 		p.Curve = curveOf(m.Samples, m.Count, curveSteps)
 	} else {
-		bins := min(max(m.Count, 12), histogramBins)
+		bins := min(max(m.Count, minBins), maxBins)
 		p.Curve, p.Histogram = curveOf(m.Samples, m.Count, tableSteps), new(measure.HistogramOf(m.Samples, bins))
 	}
 	if m.Role == record.Latency {
 		p.Meaning = "within " + m.Window.String() + m.Successful()
 	} else if m.Role == record.SuccessRate {
-		p.Part, p.Meaning = "", ""
+		p.Part, p.Meaning = "", "" // its title already says what it is
 	}
+	// Remarks begin with "; ", as in "; left out: open windows (2)".
 	p.Meaning = strings.TrimPrefix(p.Meaning+phrase.Clean(m.NotOwed()), "; ")
 	return p
 }

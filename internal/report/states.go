@@ -15,7 +15,7 @@ import (
 // This file prepares the panel of the HTML report that shows each peer's state over time. The data
 // comes from rules: checks that poll a command or a metric at all peers. What is polled is the
 // subject, and one peer's result is a reading. Fields that change all the time, such as clocks and
-// counters, are called restless or volatile, and their changes are not listed. If not all readings
+// counters, are called restless, and their changes are not listed. If not all readings
 // fit, those near the focus win: the time at which the page opens.
 
 // Readings have their own size budget in a page.
@@ -44,10 +44,10 @@ func subjectOf(name string, restless []string) pageSubject {
 	return pageSubject{Name: shortText(name), Members: record.NamesMembers(name), Restless: phrase.Each(restless, shortText)}
 }
 
-// volatileFieldsOf returns the paths of clocks and counters, whose changes would bury the others.
-// It returns nil if such a field is the whole value, as in a metric, because there is nothing else
-// to show.
-func volatileFieldsOf(states record.States) []string {
+// restlessFieldsOf returns the paths of the fields to hide, which are normally states.Restless. It
+// returns nil if such a field is the whole value, as in a metric, because there is nothing else to
+// show.
+func restlessFieldsOf(states record.States) []string {
 	for _, r := range states.Latest {
 		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) {
 			return nil
@@ -152,7 +152,7 @@ func statesOf(r *record.Run, focus time.Duration) (subjects []pageSubject, omitt
 	var all []*readingCandidate
 	for i, name := range r.Subjects() {
 		states := r.States(name, math.MaxInt64)
-		states.Restless = volatileFieldsOf(states)
+		states.Restless = restlessFieldsOf(states)
 		s := subjectOf(name, states.Restless)
 		s.Watches = watchesOf(r, name)
 		subjects = append(subjects, s)
@@ -206,15 +206,15 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 			nextMajor[t.Peer] = t.At
 		}
 		until = cmp.Or(until, focus) // a peer's last reading stays current
+		// The reading is current from t.At to until. The distance is 0 if that includes the focus.
 		distance := max(0, t.At-focus, focus-until)
 		out[i] = &readingCandidate{Transition: t, subject: subject, minor: minor, distance: distance}
 	}
 	return out
 }
 
-// selectReadings keeps as many candidates as fit in stateBudget: first those that are current at
-// the focus, then the changes near it, and last the readings in which only clocks and counters
-// differ.
+// selectReadings keeps as many candidates as fit in stateBudget, starting with those nearest to the
+// focus. Minor readings come after all others, unless they are current at the focus.
 func selectReadings(all []*readingCandidate) {
 	const keptFirst, keptLast = 0, 1
 	class := func(c *readingCandidate) int {

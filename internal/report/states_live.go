@@ -10,7 +10,7 @@ import (
 
 // This file streams the state of peers to the web page of a run in progress. Checks poll a command
 // or a metric, the subject, at all peers. One peer's result is a reading. Fields that change all
-// the time, such as clocks and counters, are called restless or volatile. They are detected from a
+// the time, such as clocks and counters, are called restless. They are detected from a
 // sample of the first readings, so that real changes stand out.
 
 // liveSampleSize is the number of a subject's readings in which a live page looks for clocks and
@@ -20,9 +20,9 @@ const liveSampleSize = 2000
 // liveStates encodes the readings of a run in progress, until the page is full.
 type liveStates struct {
 	subjects []*liveSubject
-	bytes    int
+	bytes    int // the size of all readings that were queued
 	omitted  int
-	changed  bool
+	changed  bool // whether a reading came since the last takeUpdate
 }
 
 // liveSubject is the state of one subject on a live page.
@@ -48,7 +48,7 @@ type stateUpdate struct {
 // not show the old value as current.
 func (l *liveStates) follow(r record.Reading) {
 	s := l.subject(r.Subject)
-	s.detectVolatileFields(r)
+	s.detectRestlessFields(r)
 	l.changed = true
 	r.Value = record.Readable(r.Value)
 	old := s.values[r.Peer]
@@ -57,6 +57,8 @@ func (l *liveStates) follow(r record.Reading) {
 	if hasBothValues {
 		t.Differences = record.Differences(old, r.Value)
 	}
+	// Notable omits the differences in restless fields. An answer after a missing one is never
+	// minor, even if the value is the same.
 	notable := s.states.Notable(t)
 	minor := hasBothValues && !s.silent[r.Peer] && len(notable) == 0
 	room := stateBudget
@@ -87,16 +89,16 @@ func (l *liveStates) subject(name string) *liveSubject {
 	return s
 }
 
-// detectVolatileFields adds a reading to the sample, and looks for clocks and counters again
+// detectRestlessFields adds a reading to the sample, and looks for clocks and counters again
 // whenever the sample has grown by a quarter.
-func (s *liveSubject) detectVolatileFields(r record.Reading) {
+func (s *liveSubject) detectRestlessFields(r record.Reading) {
 	if len(s.sample.Readings) == liveSampleSize {
 		return
 	}
 	s.sample.Readings = append(s.sample.Readings, r)
 	if n := len(s.sample.Readings); n > s.analyzedSize*5/4 {
 		s.analyzedSize = n
-		s.states.Restless = volatileFieldsOf(s.sample.States(s.name, math.MaxInt64))
+		s.states.Restless = restlessFieldsOf(s.sample.States(s.name, math.MaxInt64))
 	}
 }
 

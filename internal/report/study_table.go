@@ -23,7 +23,7 @@ type Table struct {
 	Title string
 	Head  []string
 	Rows  [][]string
-	// Notes say what the figures lack, and where expected numbers come from.
+	// Notes has the warnings, the reasons for missing values, and the formulas of expected values.
 	Notes []string
 }
 
@@ -123,47 +123,48 @@ func (s *Study) warningNotes(warningsAt func(point int) []StudyWarning) (notes [
 	var order []StudyWarning
 	points := map[StudyWarning][]string{}
 	for i, p := range s.Points {
-		for _, g := range warningsAt(i) {
-			if points[g] == nil {
-				order = append(order, g)
+		for _, warning := range warningsAt(i) {
+			if points[warning] == nil {
+				order = append(order, warning)
 			}
-			points[g] = append(points[g], Label(s.Axes, p.Values))
+			points[warning] = append(points[warning], Label(s.Axes, p.Values))
 		}
 	}
-	for _, g := range order {
-		where := strings.Join(points[g], "; ")
-		if len(points[g]) == len(s.Points) && len(s.Points) > 1 {
+	for _, warning := range order {
+		where := strings.Join(points[warning], "; ")
+		if len(points[warning]) == len(s.Points) && len(s.Points) > 1 {
 			where = "each point"
 		}
-		what := strings.TrimPrefix(g.Text+": "+g.Example, ": ")
-		notes = append(notes, fmt.Sprintf("warning: %s: %s; seed %d: %s", where, phrase.Counted(g.Runs, "run"), g.Seed, what))
+		what := strings.TrimPrefix(warning.Text+": "+warning.Example, ": ")
+		notes = append(notes, fmt.Sprintf("warning: %s: %s; seed %d: %s", where, phrase.Counted(warning.Runs, "run"), warning.Seed, what))
 	}
 	return notes
 }
 
 func (m *StudyMeasure) anyCell(test func(Cell) bool) bool { return slices.ContainsFunc(m.Cells, test) }
 
-// single reports whether no run has more than one value, so that all statistics are equal.
-func (m *StudyMeasure) single() bool {
+// hasOneValuePerRun reports whether no run has more than one value, so that all statistics are
+// equal.
+func (m *StudyMeasure) hasOneValuePerRun() bool {
 	return !m.anyCell(func(c Cell) bool { return c.Count > c.Runs })
 }
 
-// statistics returns the statistics that people see. The files have all.
+// statistics returns the statistics that people see. Files also have the others.
 func (m *StudyMeasure) statistics() []string {
 	switch {
-	case m.single() || m.Role == record.SuccessRate:
-		return m.withTheory("mean")
+	case m.hasOneValuePerRun() || m.Role == record.SuccessRate:
+		return m.plusPredicted("mean")
 	case m.Role == record.Latency:
-		return m.withTheory("p50", "p95", "max")
+		return m.plusPredicted("p50", "p95", "max")
 	case m.Unit == record.Share: // for a fraction, the worst case is the minimum
-		return m.withTheory("mean", "min")
+		return m.plusPredicted("mean", "min")
 	}
-	return m.withTheory("mean", "p50", "p95", "max")
+	return m.plusPredicted("mean", "p50", "p95", "max")
 }
 
-// withTheory returns the given statistics and those for which there is a prediction, in their usual
-// order.
-func (m *StudyMeasure) withTheory(statistics ...string) []string {
+// plusPredicted returns the given statistics and those for which there is a prediction, in their
+// usual order.
+func (m *StudyMeasure) plusPredicted(statistics ...string) []string {
 	return slices.DeleteFunc(slices.Clone(measure.Statistics), func(name string) bool {
 		return !slices.Contains(statistics, name) && m.Theory[name] == ""
 	})
@@ -175,9 +176,9 @@ func (m *StudyMeasure) figure(c Cell, statistic string) string {
 	switch {
 	case !known:
 		return "-"
-	case e.Never > 0 && e.Never < c.Runs:
+	case e.Never > 0 && e.Never < c.Runs: // e.Never counts the runs with an infinite value
 		return "never in " + partOf(e.Never, c.Runs)
-	case e.Margin == record.Never:
+	case e.Margin == record.Never: // there is no confidence interval
 		return m.Unit.Format(e.Mean)
 	case float64(e.Margin) <= 1e-9*math.Abs(float64(e.Mean)): // only errors of rounding
 		return m.Unit.Format(e.Mean) + " ±0"

@@ -32,16 +32,17 @@ func (s *Screen) FoldRepeats() { s.folded = &foldedRepeats{warned: map[string]bo
 func (s *Screen) fold(c record.Change) bool {
 	f, step := s.folded, stepOf(c)
 	switch {
-	case c.Repeated != nil:
+	case c.Repeated != nil: // a repeat has ended
 		s.endRepeat(*c.Repeated)
 		return true
 	case c.Problem != nil && len(f.heads) > 0 && len(f.lines) > 0:
+		// Print the latest round as the context of the problem.
 		s.showRound(stepOf(f.lines[len(f.lines)-1]).Round)
 		return false
 	case step == nil || step.Status == record.Running:
 		return false
-	// Outside any repeat, only the opening line of a repeat is held back.
 	case step.Round == "":
+		// Outside any repeat, only the opening line of a repeat is held back.
 		begins := c.Block != nil && step.Kind == record.RepeatStep && step.Err == ""
 		if begins {
 			f.heads, f.lines = append(f.heads, *step), nil
@@ -51,7 +52,7 @@ func (s *Screen) fold(c record.Change) bool {
 		s.showRound(step.Round)
 		return false
 	}
-	if f.hasNewWarning(step) {
+	if f.noteWarnings(step) {
 		return false
 	}
 	if c.Block != nil {
@@ -61,9 +62,9 @@ func (s *Screen) fold(c record.Change) bool {
 	return true
 }
 
-// hasNewWarning reports whether a step has a kind of warning, or a reason for being skipped, that
-// was not yet printed for its line.
-func (f *foldedRepeats) hasNewWarning(step *record.Step) bool {
+// noteWarnings remembers the kinds of warnings of a step, and its reason for being skipped (Err).
+// It reports whether they were not yet printed for its line.
+func (f *foldedRepeats) noteWarnings(step *record.Step) bool {
 	kinds := phrase.Each(step.Warnings, func(g record.Warning) string { return string(g.Kind) + g.Topic })
 	key := fmt.Sprintln(step.File, step.Line, step.Err, kinds)
 	known := f.warned[key]
@@ -71,6 +72,7 @@ func (f *foldedRepeats) hasNewWarning(step *record.Step) bool {
 	return !known && (step.Err != "" || len(kinds) > 0)
 }
 
+// stepOf returns the opening line of a block (c.Block), or else the step of a change.
 func stepOf(c record.Change) *record.Step {
 	if c.Block != nil {
 		return c.Block
