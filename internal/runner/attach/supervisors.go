@@ -20,7 +20,7 @@ type supervisors struct {
 // Open prints the commands for the first few peers.
 func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why string)) error {
 	const shown = 10
-	s.runner.bound = p
+	s.runner.firstPlan = p
 	peers := s.job.Suite.Peers
 	text := addresses(p) + fmt.Sprintf("waiting for %s (timeout %s)\n",
 		phrase.Counted(len(peers), "supervisor"), phrase.Duration(s.runner.Timeout))
@@ -35,7 +35,7 @@ func (s *supervisors) Open(_ context.Context, p lab.Plan, _ func(name, why strin
 }
 
 func (s *supervisors) command(name string) string {
-	p := s.runner.bound
+	p := s.runner.firstPlan
 	return commandLine(slices.Concat([]string{"supervise", "--name", name, "--coordinator", p.Coordinator}, p.SecurityArgs))
 }
 

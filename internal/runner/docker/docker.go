@@ -27,8 +27,8 @@ const Name = "docker"
 
 // Runner starts each peer in a container.
 type Runner struct {
-	*supervised.Containers
-	supervisorFlag string
+	*supervised.Containers // embeds runner.Remote, which has Advertise and Bootstrap
+	supervisorFlag         string
 
 	preparing sync.Mutex // held by prepare, which sets the fields below
 	engine    *engine
@@ -44,7 +44,10 @@ func (*Runner) About() suite.Runner {
 	return suite.Runner{
 		Name: Name, Can: append(slices.Clone(supervised.Can), suite.CanReadImage),
 		MaxPeers: 1000, // a network of Docker is a Linux bridge, which has 1023 ports
-		Why:      map[suite.Ability]string{"": "because its peers run in containers", suite.CanSilence: supervised.WhyNotSilent},
+		Why: map[suite.Ability]string{
+			"":               "because its peers run in containers", // the default reason
+			suite.CanSilence: supervised.WhyNotSilent,
+		},
 	}
 }
 
@@ -122,8 +125,8 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	c := newClaim(r.claims, r.engine.now())
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
-	// If the engine's bridge is not visible here, and this process runs in one of the engine's
-	// containers, that container joins the network of the run.
+	// If the engine's bridge is not visible here (there is no gateway), and this process runs in
+	// one of the engine's containers, that container joins the network of the run.
 	if err == nil && gateway == "" && r.engine.ownContainerID != "" && addressUnspecified(j.Setup, r.Advertise) {
 		gateway, err = r.engine.joinNetwork(ctx, c)
 	}
@@ -134,8 +137,9 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 	if err != nil {
 		return err
 	}
-	remote := &runner.Remote{Advertise: advertise}
-	coordinatorAddr := remote.Reach(listen, true) // as the containers dial it
+	remote := &runner.Remote{Advertise: advertise} // not r.Remote, because each run has its own network
+	const forCoordinator = true
+	coordinatorAddr := remote.Reach(listen, forCoordinator) // as the containers dial it
 	j, err = withCertificateFor(j, network.HostOf(listen), network.HostOf(coordinatorAddr))
 	if err != nil {
 		return err
@@ -144,6 +148,7 @@ func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Imag
 		engine: r.engine, claim: c, job: j, supervisor: r.supervisor, advice: adviceFor(gateway),
 		imageOf: func(peer string) string { return r.imageOf(j.Suite, peer) },
 	}
+	// With Near, only the containers use the addresses from Reach. This process connects locally.
 	return supervised.Run(ctx, j, lab.Lab{
 		Runner: Name, Images: images, Service: r.Bootstrap, Reach: remote.Reach, Near: true,
 		Coordinator: lab.Place{Listen: listen}, Bootstrap: lab.Place{Listen: net.JoinHostPort(network.HostOf(listen), "0")},

@@ -47,9 +47,9 @@ func (j *job) follow(ctx context.Context, note func(string), ended func(name, wh
 			select {
 			case <-p.ended:
 			default:
-				if now := p.lastSeen().condition(); now.ended {
+				if current := p.lastSeen().condition(); current.ended {
 					close(p.ended)
-					ended(p.name, now.text)
+					ended(p.name, current.text)
 				}
 			}
 		}
@@ -62,11 +62,11 @@ func (j *job) follow(ctx context.Context, note func(string), ended func(name, wh
 func (j *job) newProblems() (lines []string) {
 	affected := map[string][]string{} // names of peers, by text
 	for _, p := range j.peers {
-		now := p.lastSeen().condition()
-		if now.problem != "" && now.problem != problemCompleted && now.problem != p.reported {
-			affected[now.text] = append(affected[now.text], p.name)
+		current := p.lastSeen().condition()
+		if current.problem != "" && current.problem != problemCompleted && current.problem != p.reported {
+			affected[current.text] = append(affected[current.text], p.name)
 		}
-		p.reported = now.problem
+		p.reported = current.problem
 	}
 	for _, text := range slices.Sorted(maps.Keys(affected)) {
 		lines = append(lines, phrase.JoinFirst(affected[text], 5, ", ")+": "+text)
@@ -98,8 +98,8 @@ func (j *job) livePodNames() (names []string) {
 	return names
 }
 
-// getPods returns the arguments with which kubectl lists the pods of the job.
-func (j *job) getPods() []string {
+// getPodsArgs returns the arguments with which kubectl lists the pods of the job.
+func (j *job) getPodsArgs() []string {
 	selector := "batch.kubernetes.io/controller-uid=" + j.uid
 	if j.jobPerPeer {
 		selector = runLabel + "=" + j.name
@@ -110,7 +110,7 @@ func (j *job) getPods() []string {
 // listPods reads the state of all pods.
 func (j *job) listPods(ctx context.Context) error {
 	var answer bytes.Buffer
-	if err := j.cluster.run(ctx, nil, &answer, j.getPods()...); err != nil {
+	if err := j.cluster.run(ctx, nil, &answer, j.getPodsArgs()...); err != nil {
 		return err
 	}
 	var list struct{ Items []pod }
@@ -125,10 +125,10 @@ func (j *job) listPods(ctx context.Context) error {
 // is deleted later, until another pod replaces it.
 func (j *job) update(ctx context.Context, all []pod) {
 	pods, refusal := map[int]pod{}, ""
-	for _, p := range all {
-		i, err := strconv.Atoi(cmp.Or(p.Metadata.Annotations[indexKey], p.Metadata.Labels[indexKey]))
-		if err == nil && p.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
-			pods[i] = p
+	for _, found := range all {
+		i, err := strconv.Atoi(cmp.Or(found.Metadata.Annotations[indexKey], found.Metadata.Labels[indexKey]))
+		if err == nil && found.Metadata.CreationTimestamp >= pods[i].Metadata.CreationTimestamp {
+			pods[i] = found
 		}
 	}
 	if len(pods) < len(j.peers) {
@@ -137,18 +137,19 @@ func (j *job) update(ctx context.Context, all []pod) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	for i, p := range j.peers {
-		now, exists := pods[i]
+		current, exists := pods[i]
 		switch {
 		// A newer pod has replaced it.
-		case j.replaces && exists && now.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
-			p.pod = now
+		case j.replacesFailedPods && exists && current.Metadata.CreationTimestamp > p.pod.Metadata.CreationTimestamp:
+			p.pod = current
 		case p.pod.condition().ended: // it keeps its final state
 		case exists:
-			p.pod = now
+			p.pod = current
 		case p.pod.Metadata.Name != "": // it was seen earlier, and is gone now
 			p.pod.deleted = true
 		default: // the cluster has never created it
-			p.pod.refusal, p.pod.lacksRights = refusal, j.privileged && aboutRights.MatchString(refusal)
+			p.pod.refusal = refusal
+			p.pod.lacksRights = j.privileged && aboutRights.MatchString(refusal)
 		}
 	}
 }

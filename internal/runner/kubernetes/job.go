@@ -14,13 +14,13 @@ import (
 // job is the Kubernetes Job of a run, with a pod for each peer. If each peer has its own Job, the
 // first one owns the others. It is safe for concurrent use.
 type job struct {
-	cluster    cluster
-	name, uid  string
-	privileged bool // whether the pods ask for root, or for the privileges of a third-party server
-	replaces   bool // whether the cluster replaces a pod that has failed
-	jobPerPeer bool // whether each peer has its own Job
-	peers      []*peerPod
-	mu         sync.Mutex // guards the pods of peers
+	cluster            cluster
+	name, uid          string
+	privileged         bool // whether the pods ask for root, or for the privileges of a third-party server
+	replacesFailedPods bool // whether the cluster does so
+	jobPerPeer         bool // whether each peer has its own Job
+	peers              []*peerPod
+	mu                 sync.Mutex // guards the pods of peers
 }
 
 // peerPod is the last known state of a peer's pod.
@@ -46,31 +46,32 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 		return nil, err
 	}
 	j := &job{
-		cluster:    c,
-		name:       run.Name,
-		privileged: run.Server || len(run.images) > 0,
-		replaces:   run.Search,
-		jobPerPeer: run.needsOwnJobs(manifest),
+		cluster:            c,
+		name:               run.Name,
+		privileged:         run.Server || len(run.images) > 0,
+		replacesFailedPods: run.Search,
+		jobPerPeer:         run.needsOwnJobs(manifest),
 	}
 	render := renderObjects
 	if j.jobPerPeer {
 		render = renderJobPerPeer
 	}
-	object, others, err := render(manifest, run)
+	jobObject, others, err := render(manifest, run)
 	if err != nil {
 		return nil, err
 	}
 	for _, name := range run.Peers {
 		j.peers = append(j.peers, &peerPod{job: j, name: name, ended: make(chan struct{})})
 	}
-	answer, err := c.create(ctx, object)
+	answer, err := c.create(ctx, jobObject)
 	switch {
 	case err == nil:
 		err = j.createOthers(ctx, answer, others)
 	case ctx.Err() == nil: // kubectl has failed by itself, so there is no Job to delete
 		return nil, err
 	}
-	if err != nil { // kubectl may have created the Job before ctx ended
+	// Either createOthers has failed, or ctx has ended, perhaps after kubectl created the Job.
+	if err != nil {
 		return nil, errors.Join(err, j.close(ctx))
 	}
 	return j, nil
@@ -79,7 +80,7 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 // createOthers makes the Job the owner of the other objects, and creates them. answer is what
 // kubectl printed when it created the Job: its name, namespace and UID. Even if this program is
 // killed, the Job ends at its time limit, and the cluster later deletes it with these objects. The
-// pods start when their Secret exists.
+// pods start only when their Secret exists, which is one of these objects.
 func (j *job) createOthers(ctx context.Context, answer string, others []object) error {
 	if _, err := fmt.Sscan(answer, &j.name, &j.cluster.Namespace, &j.uid); err != nil {
 		return fmt.Errorf("kubectl create: %w", err)

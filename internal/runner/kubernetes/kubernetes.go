@@ -23,12 +23,12 @@ import (
 
 // Runner starts the peers as pods of a Job.
 type Runner struct {
-	*supervised.Containers
-	cluster         cluster
-	programImage    string
-	manifestFile    string
-	bootstrapListen string
-	manifest        *template.Template // set by Check
+	*supervised.Containers // embeds runner.Remote, which has Advertise and Bootstrap
+	cluster                cluster
+	programImage           string
+	manifestFile           string
+	bootstrapListen        string
+	manifest               *template.Template // set by Check
 }
 
 // About describes the runner.
@@ -36,7 +36,7 @@ func (*Runner) About() suite.Runner {
 	return suite.Runner{
 		Name: "kubernetes", Can: supervised.Can,
 		Why: map[suite.Ability]string{
-			"":                 "because its peers run in pods",
+			"":                 "because its peers run in pods", // the default reason
 			suite.CanSilence:   supervised.WhyNotSilent,
 			suite.CanReadImage: `so add a "program" line with both, such as: program docker-entrypoint.sh postgres`,
 		},
@@ -52,7 +52,8 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 	f.StringVar(&r.cluster.Namespace, "namespace", "", "namespace of the job (default from the context)")
 	f.StringVar(&r.cluster.Kubeconfig, "kubeconfig", "", "kubeconfig `FILE` (default as for kubectl)")
 	f.StringVar(&r.cluster.Context, "context", "", "context in the kubeconfig (default the current one)")
-	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "", "`host:port` that the bootstrap service listens on (default a free port on the --listen host)")
+	f.StringVar(&r.bootstrapListen, "bootstrap-listen", "",
+		"`host:port` that the bootstrap service listens on (default a free port on the --listen host)")
 }
 
 // Check returns an error if the flags contradict each other. Without --insecure, it also creates
@@ -66,7 +67,8 @@ func (r *Runner) check(s *lab.Setup, flag string) error {
 	case r.Image == "" && r.manifestFile == "":
 		return usage(flag + " needs --image: a container image whose entry point is peerlab")
 	case r.Bootstrap != "" && !s.Secrets.Insecure:
-		return usage("--bootstrap with --runner kubernetes needs --insecure, because that service does not have the certificates of this run")
+		return usage("--bootstrap with --runner kubernetes needs --insecure, " +
+			"because that service does not have the certificates of this run")
 	case r.Bootstrap != "" && r.bootstrapListen != "":
 		return usage("--bootstrap and --bootstrap-listen cannot be combined")
 	case s.Parallel > 1 && (fixedPort(r.bootstrapListen) || fixedPort(r.Advertise)):
@@ -77,12 +79,15 @@ func (r *Runner) check(s *lab.Setup, flag string) error {
 	if err := r.Remote.Check(s); err != nil {
 		return err
 	}
-	hosts := []string{network.HostOf(s.Listen), network.HostOf(r.bootstrapListen), network.HostOf(r.Reach(s.Listen, true))}
+	const forCoordinator = true
+	coordinatorAddr := r.Reach(s.Listen, forCoordinator)
+	hosts := []string{network.HostOf(s.Listen), network.HostOf(r.bootstrapListen), network.HostOf(coordinatorAddr)}
 	if err := supervised.EnsureCredentials(s, append(hosts, runner.OwnAddress())...); err != nil {
 		return err
 	}
 	if _, err := exec.LookPath("kubectl"); err != nil {
-		return &runner.UsageError{Err: fmt.Errorf("pods need kubectl 1.29 or newer: %w; get it from https://kubernetes.io/docs/tasks/tools/", err)}
+		return &runner.UsageError{Err: fmt.Errorf("pods need kubectl 1.29 or newer: %w; "+
+			"get it from https://kubernetes.io/docs/tasks/tools/", err)}
 	}
 	if err := r.readManifest(); err != nil {
 		return &runner.UsageError{Err: fmt.Errorf("--manifest: %w", err)}
@@ -113,6 +118,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	if r.bootstrapListen == "" {
 		bootstrap = lab.Place{Listen: net.JoinHostPort(network.HostOf(j.Listen), "0")}
 	}
+	// With Near, only the pods use the addresses from Reach. This process connects locally.
 	l := lab.Lab{Runner: "kubernetes", Bootstrap: bootstrap, Service: r.Bootstrap, Reach: r.Reach, Near: true}
 	l.Images = map[string]lab.Image{}
 	for _, s := range j.Suite.Program.All() {

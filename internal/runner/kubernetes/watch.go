@@ -29,7 +29,7 @@ type watch struct {
 func (j *job) watch(ctx context.Context) *watch {
 	ctx, stop := context.WithCancel(ctx)
 	w := &watch{began: time.Now(), stop: stop, seen: map[string]pod{}}
-	cmd := j.cluster.command(ctx, append(j.getPods(), "--watch", "--output-watch-events")...)
+	cmd := j.cluster.command(ctx, append(j.getPodsArgs(), "--watch", "--output-watch-events")...)
 	events, out := io.Pipe()
 	cmd.Stdout = out
 	w.running.Go(func() {

@@ -22,7 +22,8 @@ import (
 
 // Network connects the machines of a run.
 type Network interface {
-	// Addresses returns the addresses of a peer, without its directories.
+	// Addresses returns the network addresses of a peer. The caller fills in the directories that
+	// crew.Addresses also has.
 	Addresses(name string) crew.Addresses
 	// Command changes a command so that it runs in the network of a peer.
 	Command(name string, cmd *exec.Cmd) (*exec.Cmd, error)
@@ -62,7 +63,8 @@ func NewMachines(j *lab.Job, n Network) *Machines {
 	}
 }
 
-// Open makes the directories, and builds the programs that are Go source.
+// Open makes the directories, and builds the programs that are Go source. It also sets the Rebuild
+// function of the job.
 func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 	if all.job.Verbose {
 		_, _ = fmt.Fprintf(all.job.Out, "coordinator listens on %s\n", p.Bound)
@@ -71,12 +73,13 @@ func (all *Machines) Open(ctx context.Context, p lab.Plan) (err error) {
 		return fmt.Errorf("the suite's directory: %w", err)
 	}
 	programs := all.job.Suite.Programs()
-	if all.runDir, err = newRunDir(len(programs) > 0); err != nil {
+	hasExternalPrograms := len(programs) > 0
+	if all.runDir, err = newRunDir(hasExternalPrograms); err != nil {
 		return err
 	}
 	for _, name := range all.job.Suite.Peers {
 		all.spare[name] = &proctree.Spare{}
-		err = cmp.Or(err, all.makePeerDir(name, len(programs) > 0))
+		err = cmp.Or(err, all.makePeerDir(name, hasExternalPrograms))
 	}
 	if err == nil {
 		err = all.build(ctx, programs)
@@ -134,7 +137,9 @@ func (m *machine) dir() string {
 
 func (m *machine) Addresses() crew.Addresses {
 	at := m.network.Addresses(m.name)
-	at.Dir, at.Memory, at.Logs = m.dir(), m.runDir.peerPath(m.name, "memory"), m.suiteDir
+	at.Dir = m.dir()
+	at.Memory = m.runDir.peerPath(m.name, "memory")
+	at.Logs = m.suiteDir
 	at.Local = true
 	return at
 }
@@ -154,17 +159,23 @@ func (m *machine) Exec(_ context.Context, c crew.Command) (crew.Process, error) 
 
 // command returns the OS command for c. An empty c.File means peerlab itself. Programs of the suite
 // run in the peer's directory.
-func (m *machine) command(c crew.Command) (cmd *exec.Cmd, err error) {
+func (m *machine) command(c crew.Command) (*exec.Cmd, error) {
 	if c.File == "" {
-		cmd, err = m.job.Itself(c.Args...)
-	} else if c.File, err = proctree.Locate(cmp.Or(m.built[c.File], c.File)); err == nil {
-		cmd = proctree.Command(c.File, c.Args...)
-		cmd.Dir, c.Env = m.dir(), proctree.Unbuffered(c.Env)
+		cmd, err := m.job.Itself(c.Args...)
+		if err == nil {
+			cmd.Env = append(cmd.Environ(), c.Env...)
+		}
+		return cmd, err
 	}
-	if err == nil {
-		cmd.Env = append(cmd.Environ(), c.Env...)
+	file, err := proctree.Locate(cmp.Or(m.built[c.File], c.File))
+	if err != nil {
+		return nil, err
 	}
-	return cmd, err
+	cmd := proctree.Command(file, c.Args...)
+	cmd.Dir = m.dir()
+	env := proctree.Unbuffered(c.Env)
+	cmd.Env = append(cmd.Environ(), env...)
+	return cmd, nil
 }
 
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {

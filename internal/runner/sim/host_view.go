@@ -67,8 +67,9 @@ func newHostView(of *suite.Suite) *hostView {
 	return v
 }
 
-// rootOf returns the deepest directory that contains the suite, and all files that it names by
-// relative paths.
+// rootOf returns the deepest directory that contains the suite and the files that belong with it:
+// all that it names by paths relative to itself (Near), all that are not programs, and programs in
+// its checkout.
 func rootOf(of *suite.Suite) string {
 	root := absolute(of.ProgramDir())
 	include := func(file string) {
@@ -169,6 +170,8 @@ func (v *hostView) addProgram(e *executable) string {
 
 // addToPath adds a directory to PATH.
 func (v *hostView) addToPath(dir string) {
+	// ProgramsDir is last in standardPath, so it is added here too, to precede the system
+	// directories.
 	isStandard := dir != sim.ProgramsDir && slices.Contains(strings.Split(standardPath, ":"), dir)
 	if !isStandard && !slices.Contains(v.searched, dir) {
 		v.searched = append(v.searched, dir)

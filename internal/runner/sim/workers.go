@@ -20,7 +20,8 @@ import (
 
 // Simulations run in worker processes. If the peers run on simulated machines, the workers need a
 // guest: a build of this program for those machines, as WebAssembly or as native code. This file
-// finds or builds the guests, and keeps a pool of workers for each.
+// finds or builds the guests, and keeps a pool of workers for each. engine.go describes the
+// engines. Engine.Fast covers both that --fast can choose: one process, and native machines.
 
 // workers is the pool of processes for all specs that need the same build of this program.
 type workers struct {
@@ -29,9 +30,9 @@ type workers struct {
 }
 
 // buildKey tells the builds of a Simulator apart. native means native code instead of WebAssembly.
-// instrumented is set if the peers themselves run the native guest. unmodified is set if the
-// machines also run programs that were not rebuilt for the simulation.
-type buildKey struct{ native, instrumented, unmodified bool }
+// runsPeers is set if the peers themselves run the native guest. unmodified is set if the machines
+// also run programs that were not rebuilt for the simulation.
+type buildKey struct{ native, runsPeers, unmodified bool }
 
 func keyOf(spec *sim.Spec) buildKey {
 	native := spec.Engine == sim.NativeMachines
@@ -102,7 +103,7 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 	}
 	g, err := guest.Find(ctx, guest.Config{
 		Builder: b, File: s.guest, Tests: s.inTest(), Debug: s.sources,
-		Native: key.native, Instrumented: key.instrumented, Unmodified: key.unmodified,
+		Native: key.native, Instrumented: key.runsPeers, Unmodified: key.unmodified,
 	})
 	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
 		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
@@ -136,7 +137,7 @@ func machinePool(g *guest.Guest, itself func(args ...string) (*exec.Cmd, error))
 func (s *Simulator) retainGuest(setup *lab.Setup, g *guest.Guest) {
 	s.retained = append(s.retained, g)
 	warning := ""
-	if b := gobuild.ReadBinary(g.File); b == nil {
+	if b := gobuild.ReadBinary(g.File); b == nil { // not a native executable, so it is WebAssembly
 		warning = wasm.Warning(g.File)
 	} else if b.Setting("-cover") == "true" && os.Getenv("GOCOVERDIR") == "" {
 		warning = "the peers are built with -cover, but write no coverage; set GOCOVERDIR to a directory"

@@ -26,7 +26,8 @@ var Anywhere = []suite.Ability{
 // Can lists the abilities of pods and containers, whose network a supervisor may change.
 var Can = slices.Concat(Anywhere, suite.NetworkFaults, []suite.Ability{suite.CanUpgrade, suite.CanImage, suite.CanCount, suite.CanGauge})
 
-// WhyNotSilent explains why pods and containers lack suite.CanSilence for most programs.
+// WhyNotSilent explains why pods and containers lack suite.CanSilence, which Can does not include,
+// unless the program is a third-party server.
 const WhyNotSilent = "because it controls container networking only for servers"
 
 // Containers has what the runners of pods and of containers share.
@@ -43,7 +44,7 @@ func (c *Containers) Flags(f *pflag.FlagSet) {
 
 // Find returns an error if a program is missing that does not come from the image.
 func (*Containers) Find(of *suite.Suite, path string) error {
-	if !isSent(of, path) {
+	if !isSent(of, path) { // it is not uploaded, so it comes from the image
 		return nil
 	}
 	return runner.Find(of, path)
@@ -70,7 +71,8 @@ func EnsureCredentials(s *lab.Setup, hosts ...string) (err error) {
 	return nil
 }
 
-// attachTimeout is how long a supervisor waits until the network of its container works.
+// attachTimeout is how long a supervisor tries to reach the coordinator, since the network of its
+// container may not work at once.
 const attachTimeout = time.Minute
 
 // Launch returns what each container needs to start its supervisor. files are the secrets of the

@@ -52,11 +52,11 @@ type fileContent struct {
 // newFiles lists the files to upload. Each local directory gets its own numbered directory on the
 // machines.
 func newFiles(of *suite.Suite) *fileSender {
-	all := &fileSender{contents: map[[2]string]fileContent{}}
+	sender := &fileSender{contents: map[[2]string]fileContent{}}
 	var dirs []string
 	for _, f := range of.Files() {
 		for _, local := range f.Paths {
-			listed := slices.ContainsFunc(all.list, func(o suiteFile) bool { return o.path == local })
+			listed := slices.ContainsFunc(sender.list, func(o suiteFile) bool { return o.path == local })
 			if listed || f.Program && !isSent(of, local) {
 				continue
 			}
@@ -68,20 +68,21 @@ func newFiles(of *suite.Suite) *fileSender {
 			dirNumber := slices.Index(dirs, dir) + 1
 			name := path.Join(fmt.Sprint(dirNumber), filepath.Base(whole))
 			isSource := f.Program && runner.IsSource(of, local)
-			all.list = append(all.list, suiteFile{path: local, name: name, program: f.Program, source: isSource})
+			sender.list = append(sender.list, suiteFile{path: local, name: name, program: f.Program, source: isSource})
 		}
 	}
-	return all
+	return sender
 }
 
 // send uploads all files to a machine, unless its supervisor is restricted (it lacks --allow-all).
-func (all *fileSender) send(ctx context.Context, m *machine) error {
+func (sender *fileSender) send(ctx context.Context, m *machine) error {
 	if m.hello.GetRestricted() {
 		return nil
 	}
+	const forPeer = false
 	m.paths = map[string]string{}
 	sent := map[string]bool{} // a suite can name a file in two ways
-	for _, f := range all.list {
+	for _, f := range sender.list {
 		if f.source && m.hello.GetOs() == "windows" {
 			f.name += ".exe"
 		}
@@ -92,13 +93,13 @@ func (all *fileSender) send(ctx context.Context, m *machine) error {
 		sent[f.name] = true
 		entries, err := f.entries()
 		for i := 0; i < len(entries) && err == nil; i++ {
-			err = all.put(ctx, m, entries[i], f.source, false)
+			err = sender.put(ctx, m, entries[i], f.source, forPeer)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return all.sendCopies(ctx, m)
+	return sender.sendCopies(ctx, m)
 }
 
 // entries returns the file itself and, if it is a directory, everything in it. A program gets the
@@ -115,12 +116,13 @@ func (f suiteFile) entries() ([]suite.Entry, error) {
 }
 
 // sendCopies fills the empty directory of a peer, unless its supervisor takes no copies.
-func (all *fileSender) sendCopies(ctx context.Context, m *machine) error {
+func (sender *fileSender) sendCopies(ctx context.Context, m *machine) error {
 	if !m.hello.GetTakesCopies() {
 		return nil
 	}
+	const source, forPeer = false, true
 	for _, e := range m.all.job.Suite.CopiesOf(m.name) {
-		if err := all.put(ctx, m, e, false, true); err != nil {
+		if err := sender.put(ctx, m, e, source, forPeer); err != nil {
 			return err
 		}
 	}
@@ -133,26 +135,28 @@ func (m *machine) noteMissingCopies() {
 	if len(copies) == 0 || m.hello.GetTakesCopies() {
 		return
 	}
+	// With "./", the file is uploaded like the others that command lines name.
 	why := "is an older peerlab; update it, or write ./" + copies[0].Name
 	if m.hello.GetRestricted() {
 		why = "lacks --allow-all"
 	}
-	warning := record.Unapplied.At([]string{m.name}, "%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
+	warning := record.Unapplied.At([]string{m.name},
+		"%s did not receive a copy of %s, because its supervisor %s", m.name, copies[0].Name, why)
 	m.all.job.Book.Write(record.Change{Warning: new(warning.About("copy"))})
 }
 
 // put sends one file, or makes a directory. If source is set, e is Go source, and put sends the
 // built program. If forPeer is set, e goes into the peer's own directory.
-func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
+func (sender *fileSender) put(ctx context.Context, m *machine, e suite.Entry, source, forPeer bool) (err error) {
 	const chunkSize = 1 << 20 // below gRPC's limit for a message
 	var data []byte
 	if !e.Mode.IsDir() {
-		if data, err = all.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
+		if data, err = sender.read(ctx, suiteFile{path: e.From, source: source}, m); err != nil {
 			return err
 		}
 	} else if !m.hello.GetTakesCopies() {
-		// An older supervisor would create a file instead of a directory. Skip the directory:
-		// sending the files inside creates it.
+		// A supervisor that takes no copies is an older one, and would create a file instead of a
+		// directory. Skip the directory: sending the files inside creates it.
 		return nil
 	}
 	for at := 0; at == 0 || at < len(data); at += chunkSize { // an empty file needs one request, too
@@ -171,14 +175,14 @@ func (all *fileSender) put(ctx context.Context, m *machine, e suite.Entry, sourc
 }
 
 // read returns the content of a file for a machine. Go source is built once for each system.
-func (all *fileSender) read(ctx context.Context, f suiteFile, m *machine) ([]byte, error) {
-	all.mu.Lock()
-	defer all.mu.Unlock()
+func (sender *fileSender) read(ctx context.Context, f suiteFile, m *machine) ([]byte, error) {
+	sender.mu.Lock()
+	defer sender.mu.Unlock()
 	key := [2]string{f.path}
 	if f.source {
 		key[1] = m.hello.GetOs() + "/" + m.hello.GetArch()
 	}
-	c, ok := all.contents[key]
+	c, ok := sender.contents[key]
 	switch {
 	case ok:
 	case f.source:
@@ -188,7 +192,7 @@ func (all *fileSender) read(ctx context.Context, f suiteFile, m *machine) ([]byt
 			c.err = fmt.Errorf("read %s: %w", f.path, atomicfile.Reason(c.err))
 		}
 	}
-	all.contents[key] = c
+	sender.contents[key] = c
 	return c.data, c.err
 }
 

@@ -92,9 +92,10 @@ func (m *machine) setPlug(unplugged bool) error {
 
 // Dial lets the supervisor open a TCP connection from its machine, and relays the bytes over gRPC.
 func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
-	open, end := context.WithCancel(m.all.run)
-	defer context.AfterFunc(ctx, end)() // ctx limits only the attempt
-	stream, err := m.client.Dial(open)
+	streamCtx, end := context.WithCancel(m.all.run)
+	stopWatching := context.AfterFunc(ctx, end)
+	defer stopWatching() // ctx limits only the attempt, and not the connection
+	stream, err := m.client.Dial(streamCtx)
 	if err == nil {
 		_ = stream.Send(&supervisorv1.DialRequest{Address: addr}) // Recv returns the reason of a failure
 		_, err = stream.Recv()
@@ -104,13 +105,13 @@ func (m *machine) Dial(ctx context.Context, addr string) (net.Conn, error) {
 		return nil, dialError(addr, err)
 	}
 	callerEnd, relayEnd := net.Pipe()
-	// The relay lasts until the run ends at the latest. Close does not wait for it, because package
-	// http may still dial while Close waits.
+	// The relay lasts until the run ends at the latest. Closing the machines does not wait for it,
+	// because an HTTP client that uses this method may still dial at that time.
 	go func() {
 		defer end()
 		supervisor.Relay(relayEnd, func(b []byte) error { return stream.Send(&supervisorv1.DialRequest{Data: b}) }, stream.Recv)
 	}()
-	context.AfterFunc(open, func() { _ = relayEnd.Close() })
+	context.AfterFunc(streamCtx, func() { _ = relayEnd.Close() })
 	return callerEnd, nil
 }
 

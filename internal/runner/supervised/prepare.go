@@ -79,7 +79,7 @@ func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 		text, _ := json.Marshal(links) // cannot fail
 		r.Links = string(text)
 	}
-	var shared []string // some networks give all pods the same link-local address, which reaches no other pod
+	var ambiguous []string // some networks give all pods the same link-local address, which reaches no other pod
 	for name, m := range all.byName {
 		r.Peers[name] = m.hello.GetHost()
 		if hostname := m.hello.GetHostname(); hostname != "" && hostname != name {
@@ -87,12 +87,12 @@ func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 		}
 		for _, host := range m.hello.GetOtherHosts() {
 			if _, taken := r.OtherHosts[host]; taken {
-				shared = append(shared, host)
+				ambiguous = append(ambiguous, host)
 			}
 			r.OtherHosts[host] = name
 		}
 	}
-	for _, host := range shared {
+	for _, host := range ambiguous {
 		delete(r.OtherHosts, host)
 	}
 	return r
