@@ -39,10 +39,10 @@ const (
 	Panic Cause = iota // or a fatal error of Go's runtime
 	OutOfMemory
 	DataRace
-	Exited        // with an error, but without a report
-	ExitedCleanly // with exit code 0
-	Standstill    // of virtual time in one process
-	EndlessLoop   // on a machine
+	Exited        // the exit code is not 0, but Go has not reported a panic
+	ExitedCleanly // the exit code is 0
+	Standstill    // virtual time has stopped in a run with all peers in one process
+	EndlessLoop   // a program on a simulated machine never pauses
 	Unresponsive  // the worker hangs, and has not said why
 )
 
@@ -50,8 +50,8 @@ const (
 // lack of memory, may be due to the computer that runs the simulation.
 func (e *AbortError) Crashed() bool { return e.Cause == Panic || e.Cause == DataRace }
 
-// Kind returns the kind of the failure, in a run with these peers. Programs rely on these spellings,
-// so they do not follow the messages.
+// Kind returns the kind of the failure, in a run with these peers. Users' scripts rely on these
+// spellings, so they do not follow the messages.
 func (e *AbortError) Kind(peers []string) record.FailureKind {
 	switch e.Cause {
 	case DataRace:
@@ -65,7 +65,7 @@ func (e *AbortError) Kind(peers []string) record.FailureKind {
 	case Unresponsive:
 		return "no-progress-a-program-may-be-in-an-endless-loop"
 	case EndlessLoop:
-		// The kind is derived from this text, so the text must not change.
+		// Symptom derives the kind from this text, so it must not change, although it reads badly.
 		const words = "%s is in an endless loop %s neither waits for anything nor ends"
 		return crew.Symptom(fmt.Sprintf(words, e.hang.Machine, cmp.Or(e.hang.Program, "it")), peers)
 	default: // Why is the program's own message, and is followed by its stack
@@ -147,7 +147,8 @@ func NoProgress(seed uint64, s Hang) *AbortError {
 	return e
 }
 
-// abortErrorOf returns the error for a guest that ended before its run was complete.
+// abortErrorOf returns the error for a guest that ended before its run was complete. failed is set
+// unless it exited with code 0.
 func abortErrorOf(seed uint64, failed bool, stderr string) *AbortError {
 	e := &AbortError{Seed: seed, Cause: Panic, Why: strings.TrimSpace(panicLine.FindString(stderr)), Stacks: stderr}
 	switch {

@@ -15,11 +15,11 @@ type Receiver struct {
 	add    func(record.Change)
 	result *runResult // nil until the last line
 
-	// at is how far the output of the current attempt has been read.
-	at outputPosition
-	// known is set only while a seed is run a second time. It is where the first attempt ended, and
-	// becomes zero when the second attempt reaches the same position.
-	known outputPosition
+	// position is how far the output of the current attempt has been read.
+	position outputPosition
+	// firstAttemptEnd is set only while a seed is run a second time (see Pool.run). It becomes zero
+	// when the second attempt reaches the same position. If the attempts differ, it never does.
+	firstAttemptEnd outputPosition
 }
 
 // outputPosition identifies a point in a run by its number of lines, and a checksum of their times.
@@ -43,10 +43,10 @@ func (p *outputPosition) advance(l outputLine) {
 // rewind prepares for a rerun of the same seed. The receiver skips the lines that the book has
 // already. If the rerun differs, it skips all lines, because a mix of two runs could hide a
 // failure.
-func (r *Receiver) rewind() { r.at, r.known = outputPosition{}, r.at }
+func (r *Receiver) rewind() { r.position, r.firstAttemptEnd = outputPosition{}, r.position }
 
 // behind reports whether a repeated run has not reached the end of the first one.
-func (r *Receiver) behind() bool { return r.known != outputPosition{} }
+func (r *Receiver) behind() bool { return r.firstAttemptEnd != outputPosition{} }
 
 // NewReceiver returns a Receiver for the simulation of a seed.
 func NewReceiver(seed uint64, book *record.Book) *Receiver {
@@ -60,10 +60,10 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 		if err != nil {
 			return 0, fmt.Errorf("the simulation wrote an invalid line: %w", err)
 		}
-		r.at.advance(l)
+		r.position.advance(l)
 		switch {
-		case r.at == r.known:
-			r.known = outputPosition{}
+		case r.position == r.firstAttemptEnd: // the last line that the book already has
+			r.firstAttemptEnd = outputPosition{}
 		case l.Change != nil && !r.behind():
 			r.add(*l.Change)
 		}
@@ -76,14 +76,14 @@ func (r *Receiver) Write(lines []byte) (int, error) {
 // The error is an AbortError if it ended before its run was complete.
 func (r *Receiver) Result(end *TaskResult) (logs map[string]string, err error) {
 	logs, err = r.outcome(end)
-	r.complete(end, err)
+	r.addObservations(end, err)
 	return logs, err
 }
 
-// complete adds the worker's own observations to the record of a run that has ended with err: the
-// real files that programs have read and, if the run failed, the files and system calls that they
-// needed and did not get.
-func (r *Receiver) complete(end *TaskResult, err error) {
+// addObservations adds the worker's own observations to the record of a run that has ended with
+// err: the real files that programs have read and, if the run failed, the files (Hidden) and system
+// calls (Lacked) that they needed and did not get.
+func (r *Receiver) addObservations(end *TaskResult, err error) {
 	if len(end.RealFiles) > 0 {
 		r.book.Write(record.Change{RealFiles: end.RealFiles})
 	}
@@ -93,6 +93,7 @@ func (r *Receiver) complete(end *TaskResult, err error) {
 	}
 }
 
+// outcome combines the worker's report (end) with the run's own last line (r.result).
 func (r *Receiver) outcome(end *TaskResult) (logs map[string]string, err error) {
 	switch {
 	case end.Err != "":

@@ -68,27 +68,28 @@ type Replay struct {
 // not be used for anything else. book must be new, too.
 func (p *Pool) Replay(ctx context.Context, spec *Spec, book *record.Book) (*Replay, error) {
 	r := &Replay{pool: p, spec: spec, head: *book.Run(), reruns: p.Once || spec.Unmodified != nil}
-	// Give each program its own process. Inside the worker, a crash or an endless loop could only
-	// be explained by a rerun, and a user's requests cannot be run again.
+	// Give each program its own process. Otherwise it could run inside the worker, where the pool
+	// explains a crash or an endless loop by running the seed again. That would not repeat what the
+	// user has done at a moment.
 	spec.Keep, spec.Processes = true, true
 	_, end, err := p.run(ctx, spec, book)
 	if err != nil {
 		return nil, err
 	}
 	r.Run = book.Run()
-	seen := end.Seen
+	reply := end.Seen
 	if !r.reruns {
 		if r.worker, err = p.take(ctx, spec); err != nil { // the only worker, which has kept the run
 			return nil, err
 		}
 		p.put(r.worker) // so that Close ends it
-		if seen, err = r.request(&ReplayRequest{At: []time.Time{r.Run.Start}}); err != nil {
+		if reply, err = r.request(&ReplayRequest{At: []time.Time{r.Run.Start}}); err != nil {
 			return nil, err
 		}
 	}
 	r.End = r.Run.Duration
-	if !seen.End.IsZero() {
-		r.End = seen.End.Sub(r.Run.Start)
+	if !reply.End.IsZero() {
+		r.End = reply.End.Sub(r.Run.Start)
 	}
 	return r, nil
 }
@@ -100,7 +101,7 @@ func (r *Replay) task(req *ReplayRequest) (*Task, error) {
 		return &Task{Look: req}, nil
 	}
 	if r.pool.Once {
-		r.pool.Close()
+		r.pool.Close() // ends the used worker; take then starts a new one
 	}
 	w, err := r.pool.take(context.Background(), r.spec)
 	if err != nil {
@@ -118,16 +119,16 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 	if err != nil {
 		return nil, err
 	}
-	var text bytes.Buffer
+	var output bytes.Buffer // the encoded record
 	var end *TaskResult
 	over := make(chan struct{})
 	go func() { // ends with the request or with the worker
 		defer close(over)
-		end = r.worker.run(task, &text)
+		end = r.worker.run(task, &output)
 	}()
 	ticks := time.NewTicker(r.pool.CheckEvery)
 	defer ticks.Stop()
-	idleLimit, cpuLimit := maxReplayIdleChecks, r.pool.loopAfter(r.spec)
+	idleLimit, cpuLimit := maxReplayIdleChecks, r.pool.cpuLimit(r.spec)
 	if r.reruns { // the request runs a part of the seed again
 		scale := words.Scale(len(r.Run.Peers))
 		idleLimit, cpuLimit = maxIdleChecks*scale, cpuLimit*time.Duration(scale)
@@ -140,9 +141,9 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 	if end.Failed || end.Err != "" {
 		return nil, errors.New(cmp.Or(end.Err, end.Stderr))
 	}
-	if text.Len() > 0 {
+	if output.Len() > 0 {
 		book := record.New(r.head)
-		if _, err := NewReceiver(r.spec.Seed, book).Write(text.Bytes()); err != nil {
+		if _, err := NewReceiver(r.spec.Seed, book).Write(output.Bytes()); err != nil {
 			return nil, err
 		}
 		r.here, r.Now = book.Run(), end.Seen.Now.Sub(r.Run.Start)
@@ -151,9 +152,9 @@ func (r *Replay) request(req *ReplayRequest) (*ReplayResult, error) {
 }
 
 // At opens a moment of the run, and lets the time stand still there. Moments before the first step
-// are replaced by the first step.
+// (Run.Ready) are replaced by the first step.
 func (r *Replay) At(t time.Duration) error {
-	if t > r.End+time.Millisecond {
+	if t > r.End+time.Millisecond { // users see the end only in rounded form
 		return fmt.Errorf("the run ends at %s", r.End.Round(time.Millisecond))
 	}
 	if r.reruns {
@@ -184,14 +185,14 @@ func (r *Replay) Ask(ctx context.Context, line string, limit time.Duration) (a A
 	const maxStep = time.Second // of virtual time between two checks of ctx
 	deadline := r.Now + limit
 	for {
-		seen, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, maxStep)})
+		reply, err := r.request(&ReplayRequest{Line: line, Wait: min(limit, maxStep)})
 		switch {
 		case err != nil:
 			return a, err
 		case ctx.Err() != nil:
 			return a, context.Cause(ctx)
-		case seen.Answers[0] != nil:
-			return decodeAnswer(seen.Answers[0])
+		case reply.Answers[0] != nil:
+			return decodeAnswer(reply.Answers[0])
 		case r.Now >= deadline:
 			return a, ErrNeedsTime
 		}

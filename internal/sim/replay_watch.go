@@ -7,23 +7,24 @@ import (
 	"time"
 )
 
-// Watch runs a line of a suite at each of these times of the run, each in a separate copy, so the
-// replay stays at its current moment. An answer has no steps if the line did not end within limit,
+// Watch runs a line of a suite at each of these times of the run. It uses a separate copy of the
+// run for each time, so the replay stays at its current moment. If the worker cannot copy its run,
+// Watch runs the seed again instead. An answer has no steps if the line did not end within limit,
 // which is virtual time.
 func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, limit time.Duration) ([]Answered, error) {
 	if r.reruns {
 		return r.watchByReruns(ctx, line, times, limit)
 	}
-	l := &ReplayRequest{Line: line, Wait: limit}
+	req := &ReplayRequest{Line: line, Wait: limit}
 	for _, t := range times {
-		l.At = append(l.At, r.Run.Start.Add(t))
+		req.At = append(req.At, r.Run.Start.Add(t))
 	}
-	seen, err := r.request(l)
+	reply, err := r.request(req)
 	if err != nil {
 		return nil, err
 	}
 	all := make([]Answered, len(times))
-	for i, text := range seen.Answers {
+	for i, text := range reply.Answers {
 		if all[i], err = decodeAnswer(text); err != nil && !errors.Is(err, ErrNeedsTime) {
 			return nil, err
 		}
@@ -31,7 +32,8 @@ func (r *Replay) Watch(ctx context.Context, line string, times []time.Duration, 
 	return all, nil
 }
 
-// watchByReruns is Watch with a run for each moment, because a question changes the rest of its run.
+// watchByReruns is Watch with a new run for each moment, because running the line changes the rest
+// of that run.
 func (r *Replay) watchByReruns(ctx context.Context, line string, times []time.Duration, limit time.Duration) (all []Answered, err error) {
 	other := r.forReruns()
 	defer other.pool.Close()
@@ -58,7 +60,7 @@ func (r *Replay) forReruns() *Replay {
 // ScanEvery is the virtual time between two calls of a Scan.
 const ScanEvery = time.Millisecond
 
-// Scan is a command that a fast worker calls again and again, inside a peer.
+// Scan is a command that a worker of package fast calls again and again, inside a peer.
 type Scan struct{ Peer, Command string }
 
 // Scan finds out when the result of a peer's command changes. It runs the seed once more, calls the
@@ -66,7 +68,7 @@ type Scan struct{ Peer, Command string }
 // side effects disturbs that run, so the caller should get the true results at these times from
 // Watch. ok is true only if all peers run in one process, and there are at most limit times.
 func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (times []time.Duration, ok bool, err error) {
-	if !r.pool.Once {
+	if inOneProcess := r.pool.Once; !inOneProcess {
 		return nil, false, nil
 	}
 	other := r.forReruns()
@@ -75,13 +77,13 @@ func (r *Replay) Scan(ctx context.Context, peer, command string, limit int) (tim
 		return nil, false, err
 	}
 	const maxStep = 20 * time.Second // of virtual time between two checks of ctx
-	for other.Now < r.End {
+	for other.Now < r.End {          // each request advances other.Now
 		until := min(other.Now+maxStep, r.End)
-		seen, err := other.request(&ReplayRequest{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(until)})
+		reply, err := other.request(&ReplayRequest{Scan: &Scan{peer, command}, Until: r.Run.Start.Add(until)})
 		if err := errors.Join(err, context.Cause(ctx)); err != nil {
 			return nil, false, err
 		}
-		for _, change := range seen.Changes {
+		for _, change := range reply.Changes {
 			after := min(change.Sub(r.Run.Start), r.End)
 			before := max(after-ScanEvery, r.Run.Ready)
 			times = append(times, before, after)

@@ -86,7 +86,7 @@ func TestAbortIsRepeatedWithProcesses(t *testing.T) {
 func TestUnmodifiedLoopIsCheckedOnce(t *testing.T) {
 	t.Parallel()
 	pool := NewPool(nil)
-	if got := pool.loopAfter(&Spec{Engine: NativeMachines, Unmodified: &Unmodified{}}); got != loopAfter {
+	if got := pool.cpuLimit(&Spec{Engine: NativeMachines, Unmodified: &Unmodified{}}); got != loopAfter {
 		t.Errorf("it may compute for %v", got)
 	}
 	if NoProgress(1, Hang{Why: "a loop", Machine: "alice", Program: "java"}).mayBeInSlot() {

@@ -67,7 +67,8 @@ type workerMessage struct {
 
 // NumberGobTypes makes package gob assign IDs to the types of a worker's messages now. gob numbers
 // types at their first use, with one counter for the whole process. Otherwise, the IDs of an
-// application's types would depend on when the worker first sends a message.
+// application's types, and so the bytes of its messages, would depend on when the worker first
+// sends a message. The run would not be deterministic.
 func NumberGobTypes() { _ = gob.NewEncoder(io.Discard).Encode(workerMessage{}) }
 
 // Work runs the tasks of a Pool with run, which writes the record to its Output. At the end of the
@@ -127,8 +128,8 @@ func (o Output) Write(b []byte) (int, error) {
 
 // Watch tells the pool every 500 ms whether a run makes progress, until stop is called. steps must
 // grow while the run makes progress. why says what is wrong if it does not grow, or is empty if
-// that is normal. The pool must decide when to give up, because garbage collection stops this whole
-// process while a machine is in an endless loop.
+// that is normal. The worker cannot always call GiveUp itself: while a guest is in an endless loop,
+// garbage collection stops this whole process. So the pool decides when such a run ends.
 func (o Output) Watch(progress func() (steps uint64, why Hang)) (stop func()) {
 	done, ticks := make(chan struct{}), time.NewTicker(WatchInterval)
 	go func() {

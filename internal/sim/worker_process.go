@@ -35,13 +35,14 @@ type workerProcess struct {
 	// now is the latest simulated time that the worker has reported.
 	now      atomic.Int64
 	progress atomic.Bool // whether there was progress since the last check
-	// stalled is whether the worker has reported a hang with stacks.
+	// stalled is whether hang has stacks. If the run is interrupted, the pool then kills the worker
+	// without waiting.
 	stalled atomic.Bool
 	writing atomic.Bool // whether run is writing to a record, which may be slow
 }
 
-func startWorker(begin func() (*exec.Cmd, error), env ...string) (*workerProcess, error) {
-	cmd, err := begin()
+func startWorker(newCommand func() (*exec.Cmd, error), env ...string) (*workerProcess, error) {
+	cmd, err := newCommand()
 	if err != nil {
 		return nil, err
 	}
@@ -91,7 +92,7 @@ func (w *workerProcess) addOutput(logs map[string]string) map[string]string {
 }
 
 // run sends a task to the worker, and copies the record of the run until the run has ended.
-func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
+func (w *workerProcess) run(t *Task, out io.Writer) *TaskResult {
 	w.now.Store(0)
 	err := w.tasks.Encode(t)
 	for err == nil {
@@ -109,7 +110,7 @@ func (w *workerProcess) run(t *Task, record io.Writer) *TaskResult {
 		}
 		w.progress.Store(true)
 		w.writing.Store(true)
-		_, err = record.Write(m.Output)
+		_, err = out.Write(m.Output)
 		w.writing.Store(false)
 		if m.Ended != nil {
 			if m.Ended.Stalled {
@@ -158,7 +159,8 @@ func (w *workerProcess) waitOrDetectHang(ticks <-chan time.Time, over <-chan str
 	return true
 }
 
-// hangError returns the error for a worker that was ended because it hangs.
+// hangError returns the error for a worker that was ended because it hangs. It includes the last
+// lines of standard error, which may show what the worker was doing.
 func (w *workerProcess) hangError(seed uint64) *AbortError {
 	const outputLines = 10
 	e := NoProgress(seed, w.hang)

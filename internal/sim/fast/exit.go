@@ -21,11 +21,14 @@ import (
 //  3. End its remaining goroutines.
 //  4. Restore the files as they were at the kill.
 
-// A killed peer counts as down after at most killDuration of virtual time. But its hidden shutdown
-// may need longer, so a restart waits up to stopTimeout for that. The deterministic runtime
-// (seeded.Built) instead speeds up the peer's timers, so that stopTimeout fits into a second
-// killDuration. Then an application whose Stop method is slow cannot prevent a quick restart.
-const killDuration, stopTimeout = time.Millisecond, 10 * time.Second
+// killDuration is the virtual time after which a killed peer counts as down at the latest.
+const killDuration = time.Millisecond
+
+// stopTimeout is how long a restart waits for the hidden shutdown of a killed peer. The
+// deterministic runtime (seeded.Built) speeds up the peer's timers, so that stopTimeout fits into a
+// second killDuration. Then an application whose Stop method is slow cannot prevent a quick
+// restart.
+const stopTimeout = 10 * time.Second
 
 const statusKilled = "signal: killed"
 
@@ -39,7 +42,7 @@ func (p *process) kill(status string) {
 	p.group.SkipDiskAfter(0) // syncs take no time from now on, so that the shutdown is quick
 	p.files, p.filesErr = p.saveFiles()
 	if status == statusKilled && !p.terminated.Load() && p.files.hasData() {
-		p.sim.limits.killedWithFiles.Store(true)
+		p.sim.limits.killedWithFiles.Store(true) // tell the user that unsynced data is not lost here
 	}
 	if p.unplugged.Load() {
 		p.sim.network.KillSilently(p.addrs.Host)
@@ -81,8 +84,10 @@ func (p *process) reap() {
 	}
 	p.endGoroutines()
 	if p.filesErr == nil {
-		// Without the seeded runtime, its goroutines go on, and may write to any open file.
-		p.filesErr = p.restoreFiles(p.files, func(path string) bool { return !seeded.Built || isLocked(path) })
+		// A file that is in use is replaced by a new one. Without the deterministic runtime, the
+		// old goroutines go on, and may write to any open file.
+		inUse := func(path string) bool { return !seeded.Built || isLocked(path) }
+		p.filesErr = p.restoreFiles(p.files, inUse)
 	}
 	p.files = nil
 }

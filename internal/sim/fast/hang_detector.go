@@ -48,8 +48,8 @@ type hangDetector struct {
 	// Only checkProgress uses these.
 	last                  uint64 // the measure of progress at the latest check
 	checksWithoutProgress int
-	blocked               bool   // the latest sample looked like a deadlock
-	idle                  int    // samples in a row in which goroutines only waited for each other or for sockets
+	looksDeadlocked       bool   // the latest sample looked like a deadlock
+	idleSamples           int    // samples in a row in which goroutines only waited for each other or for sockets
 	why                   string // the explanation of the current hang, or ""
 }
 
@@ -69,7 +69,7 @@ func (p *hangDetector) checkProgress() (steps uint64, why sim.Hang) {
 	steps = uint64(p.now.Load() + p.changes.Load()) //nolint:gosec // both are positive
 	if steps != p.last {
 		p.last, p.checksWithoutProgress = steps, 0
-		p.blocked, p.idle, p.why = false, 0, ""
+		p.looksDeadlocked, p.idleSamples, p.why = false, 0, ""
 	}
 	p.checksWithoutProgress++
 	if p.checksWithoutProgress%p.checksPerSample == 0 {
@@ -92,36 +92,37 @@ func (p *hangDetector) sample(stacks string) {
 	if id := p.bubble.Load(); id != nil {
 		bubble = *id
 	}
-	holders, who := goroutinesBlockingTime(all, bubble)
+	blockers, who := goroutinesBlockingTime(all, bubble)
 	// The run is idle if nothing runs, and those that block the time only wait for each other or
-	// for sockets. The deterministic runtime advances the time during such waits.
-	idle := !seeded.Built && len(holders) > 0 && !worksOutside.MatchString(stacks) &&
-		!slices.ContainsFunc(all, isRunning.MatchString) && !slices.ContainsFunc(holders, mayContinue)
-	wasBlocked := p.blocked
-	p.blocked = idle && !slices.ContainsFunc(holders, awaitsAnswer)
+	// for sockets. The deterministic runtime (seeded.Built) advances the time during such waits.
+	idle := !seeded.Built && len(blockers) > 0 && !worksOutside.MatchString(stacks) &&
+		!slices.ContainsFunc(all, isRunning.MatchString) && !slices.ContainsFunc(blockers, mayContinue)
+	lookedDeadlocked := p.looksDeadlocked
+	p.looksDeadlocked = idle && !slices.ContainsFunc(blockers, awaitsAnswer)
 	if idle {
-		p.idle++
+		p.idleSamples++
 	} else {
-		p.idle = 0
+		p.idleSamples = 0
 	}
 	explain := func(what, advice string) string {
 		head := fmt.Sprintf("%s while %s %s", sim.TimeStandsStill, who, what)
-		return strings.Join(slices.Concat([]string{head}, command.StackLines(holders), []string{advice}), "\n")
+		return strings.Join(slices.Concat([]string{head}, command.StackLines(blockers), []string{advice}), "\n")
 	}
-	deadlocked := p.blocked && wasBlocked
-	stuckOnSocket := p.endsSocketWaits && p.idle >= socketSamples
+	deadlocked := p.looksDeadlocked && lookedDeadlocked
+	stuckOnSocket := p.endsSocketWaits && p.idleSamples >= socketSamples
 	switch {
 	case deadlocked || stuckOnSocket:
 		p.onDeadlock(explain("waits for a lock, a package's channel or a real socket", blockedAdvice))
 	case p.checksWithoutProgress == p.checksPerSample: // the first sample explains nothing yet
-	case seeded.Built || slices.ContainsFunc(holders, isRunning.MatchString):
+	case seeded.Built || slices.ContainsFunc(blockers, isRunning.MatchString):
 		p.why = explain("computes", busyAdvice)
 	default:
 		p.why = explain("waits", blockedAdvice)
 	}
 }
 
-// These match the stack of a goroutine.
+// These match the stack of a goroutine. A listener waits for a new connection or for any datagram,
+// and not for an answer.
 var (
 	isRunning = regexp.MustCompile(`^goroutine \d+ \[(running|runnable|preempted|GC assist)`)
 	waitsInGo = regexp.MustCompile(`^goroutine \d+ \[(sync\.|chan |select)`)
@@ -147,7 +148,7 @@ func awaitsAnswer(stack string) bool {
 // bubble from moving. who is the name of their peer, if that is known. With the deterministic
 // runtime, the result is the one goroutine that is allowed to run. Otherwise it is those that
 // synctest does not show as durably blocked.
-func goroutinesBlockingTime(stacks []string, bubble string) (holders []string, who string) {
+func goroutinesBlockingTime(stacks []string, bubble string) (blockers []string, who string) {
 	id, peer := seeded.Holder()
 	for _, stack := range stacks {
 		first, _, _ := strings.Cut(stack, "\n")
@@ -156,8 +157,8 @@ func goroutinesBlockingTime(stacks []string, bubble string) (holders []string, w
 			holds = strings.HasPrefix(first, fmt.Sprintf("goroutine %d ", id))
 		}
 		if holds {
-			holders = append(holders, stack)
+			blockers = append(blockers, stack)
 		}
 	}
-	return holders, cmp.Or(peer, "a goroutine")
+	return blockers, cmp.Or(peer, "a goroutine")
 }

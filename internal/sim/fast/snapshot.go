@@ -27,13 +27,17 @@ type dirSnapshot []savedFile
 type savedFile struct {
 	fs.FileInfo
 	path   string
-	target string           // of a symbolic link
-	chunks map[int64][]byte // of a regular file, by offset; the rest is zeros
+	target string // of a symbolic link
+	// chunks has the data of a regular file, by offset; the rest is zeros. It is nil for special and
+	// unreadable files, which are not written back.
+	chunks map[int64][]byte
 }
 
 // saveFiles copies the peer's directory, if it has one.
 func (p *peerMachine) saveFiles() (dirSnapshot, error) {
 	dir := p.sim.dir(p.name)
+	// With the deterministic runtime, no other goroutine runs meanwhile, so there is no need to
+	// wait.
 	if _, err := os.Lstat(dir); err == nil && !seeded.Built {
 		p.sim.saving <- struct{}{} // only one goroutine may call Wait
 		defer func() { <-p.sim.saving }()
@@ -58,7 +62,7 @@ func takeSnapshot(dir string) (s dirSnapshot, err error) {
 		case err != nil:
 		case info.Mode().IsRegular():
 			f.chunks, err = readChunks(path, info.Size())
-			if runtime.GOOS == "windows" { // it cannot read what a peer has locked
+			if runtime.GOOS == "windows" { // a locked file cannot be read there, so chunks stays nil
 				err = nil
 			}
 		case info.Mode()&fs.ModeSymlink != 0:
@@ -79,9 +83,9 @@ func (s dirSnapshot) hasData() bool {
 	return slices.ContainsFunc(s, func(f savedFile) bool { return len(f.chunks) > 0 })
 }
 
-// restore undoes the changes in dir since the snapshot. A file that is in use is deleted and
-// written anew, so that the peer's old goroutines keep only the deleted file. Other files keep
-// their inodes, because a logger in a package variable may have one open.
+// restore undoes the changes in dir since the snapshot. A file that the killed peer may still use
+// (inUse) is deleted and written anew, so that its goroutines keep only the deleted file. Other
+// files keep their inodes, because a logger in a package variable may have one open.
 func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	modes := map[string]fs.FileMode{}
 	for _, f := range s {
@@ -96,7 +100,7 @@ func (s dirSnapshot) restore(dir string, inUse func(path string) bool) error {
 	}
 	_ = filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
 		if err == nil && mustRemove(path, info) {
-			_ = os.RemoveAll(path) // Windows cannot remove an open file
+			_ = os.RemoveAll(path) // ignore the error, because Windows cannot remove an open file
 		}
 		return nil
 	})

@@ -47,7 +47,7 @@ func RunWatched(ctx context.Context, spec *sim.Spec, apps []func() app.App, book
 			told = true
 		}
 	}
-	if !w.hangs.blocked { // no deadlock, so a read from a real socket has ended the run
+	if !w.hangs.looksDeadlocked { // no deadlock, so a read from a real socket has ended the run
 		stalled = errors.Join(stalled, ErrOpenConnection)
 	}
 	return errors.Join(stalled, s.removeFiles())

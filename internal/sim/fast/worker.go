@@ -44,17 +44,17 @@ type worker struct {
 }
 
 func newWorker(t *sim.Task, apps []func() app.App, showTime func(time.Duration)) *worker {
-	patience := checksPerStackSample * words.Scale(len(t.Peers))
+	checksPerSample := checksPerStackSample * words.Scale(len(t.Peers))
 	if len(t.Peers) > manyPeers {
-		patience *= 10
+		checksPerSample *= 10
 	}
-	return &worker{task: t, apps: apps, hangs: hangDetector{checksPerSample: patience, show: showTime}}
+	return &worker{task: t, apps: apps, hangs: hangDetector{checksPerSample: checksPerSample, show: showTime}}
 }
 
 // run runs the task, and writes its record to out.
 func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 	defer func() {
-		if p := recover(); p != nil { // a deadlock
+		if p := recover(); p != nil { // simulate panics in case of a deadlock
 			end = &sim.TaskResult{Failed: true, Stderr: fmt.Sprintf("fatal error: %v\n\n%s", p, command.AllStacks())}
 		}
 	}()
@@ -67,12 +67,15 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 	}
 	s := newSimulation(w.task.Spec, w.apps)
 	s.tracesAlways = true
-	// A thousand peers that join at once compute for a minute in one virtual millisecond.
+	// Each message updates the time that the hang detector sees. The heartbeat is too coarse: a
+	// thousand peers that join at once compute for a minute in one virtual millisecond.
 	s.sent = w.hangs.noteTime
 	err := sim.WriteRun(recordWriter{out, s}, func(follow func(record.Change)) (map[string]string, error) {
 		s.follow = func(c record.Change) {
 			w.hangs.changes.Add(1)
-			if w.sends(c) { // in the coordinator's group, so that the choice of output changes nothing for peers
+			if w.sends(c) {
+				// Use the coordinator's goroutines, so that the choice of output cannot affect
+				// peers.
 				s.coordinatorGroup.Do(func() { follow(c) })
 			}
 		}
@@ -111,8 +114,8 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 		logs, err = s.run(ctx)
 	}
 	if !seeded.Built {
-		if left := runInBubble(new(testing.T), run); left != "" {
-			s.follow(record.Change{Warning: &record.Warning{Kind: record.Tolerated, Topic: "goroutines", Text: left}})
+		if leakReport := runInBubble(new(testing.T), run); leakReport != "" {
+			s.follow(record.Change{Warning: &record.Warning{Kind: record.Tolerated, Topic: "goroutines", Text: leakReport}})
 		}
 		return logs, err
 	}
@@ -130,7 +133,7 @@ func (w *worker) simulate(outer context.Context, s *simulation) (logs map[string
 }
 
 // heartbeat reports the virtual time to the hang detector until ctx ends, and calls cancel after
-// outer has ended. It must poll, because outer is from outside of the bubble.
+// outer has ended. It must poll, because outer is from outside of the synctest bubble.
 func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
 	few, every := len(w.task.Peers) <= fewPeers, checkEvery
 	if few {
@@ -139,7 +142,7 @@ func (w *worker) heartbeat(ctx, outer context.Context, cancel func()) {
 	for sleep.For(ctx, every) == nil {
 		w.hangs.noteTime()
 		if few {
-			seeded.StartStacksAt(stackBytes)
+			seeded.StartStacksAt(stackBytes) // each garbage collection resets the size
 		}
 		if outer.Err() != nil {
 			cancel()

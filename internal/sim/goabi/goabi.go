@@ -2,6 +2,10 @@
 // library. Go promises none of it. The assumptions must hold for all supported versions at once,
 // because a program from one version may run in a host from another.
 //
+// A guest is a simulated program, and the host is the process that runs guests. With the flag
+// --fast, peers run as native code, and one goroutine at a time has the turn, which is the right to
+// run.
+//
 // To support a new release of Go:
 //
 //  1. Add it to Releases, and to editsOf in seeded/edits.go.
@@ -48,7 +52,8 @@ func Advice() string {
 // as those for SIMD.
 //
 // Check: preprocess and assemble in cmd/internal/obj/wasm, and cmd/compile/internal/wasm/ssa.go.
-// TestPassesApply notices if the passes miss many functions, and TestRewriting if they break one.
+// TestPassesApply notices if the passes miss many functions, and TestRewriting if a pass breaks
+// one.
 const (
 	// OrdinaryType is the index of the type of a Go function. Such a function takes LocalPC, and returns
 	// whether it unwinds.
@@ -87,14 +92,16 @@ func InRuntime(function string) bool {
 //
 // Check: asmb2 and the functions that it calls in cmd/link/internal/wasm.
 const (
-	// FirstEntry is the place of the first function in the table. Check: funcValueOffset there.
+	// FirstEntry is the place of the first function in the table. Check: funcValueOffset in
+	// cmd/link/internal/wasm.
 	FirstEntry = 0x1000
 	// FirstUnused and EndOfUnused enclose memory that only GOOS=js uses. Check: wasmMinDataAddr in
 	// cmd/link/internal/ld.
 	FirstUnused = 4096
 	EndOfUnused = 4096 + 8192
-	// UnusedPerFunction is how many bytes the linker leaves free for each function at the beginning of the
-	// memory, as if its code were there. Check: assignAddress there, and address in cmd/link/internal/ld.
+	// UnusedPerFunction is how many bytes the linker leaves free for each function at the beginning
+	// of the memory, as if its code were there. Check: assignAddress in cmd/link/internal/wasm, and
+	// address in cmd/link/internal/ld.
 	UnusedPerFunction = 16
 	// MainPath precedes the import path of the main package. Check: infoStart in
 	// cmd/go/internal/modload, and BuildInfo.String in runtime/debug.
@@ -130,8 +137,8 @@ const (
 	PollResult = ReturnAddress + 4*8
 )
 
-// The stack of an endless loop, which package wasi reads from outside. The numbers are the offsets
-// of fields.
+// The stack trace of a program in an endless loop, which package wasi reads from outside. The
+// numbers are the offsets of fields.
 //
 // Check: g and _func in runtime/runtime2.go; pcHeader, functab and step in runtime/symtab.go.
 // TestPlaceOfLoop notices changes.
@@ -151,10 +158,13 @@ const (
 
 // Relocations is the ELF section that lets package slot load a native program at another address.
 //
-// Packages that were compiled for an ordinary executable can be linked with -buildmode=pie. The linker then
-// lists each address in the data in one section, and also writes its value for the addresses of the file.
-// Only the segment with the variables is longer in memory than in the file. A program without such a section
-// runs as a process. Check: adddynrel in cmd/link/internal/amd64.
+// Packages that were compiled for an ordinary executable can be linked with -buildmode=pie. The
+// linker then lists each address in the data in one section. It also fills in each address as if
+// the program were loaded where the file says. Only the segment with the variables is longer in
+// memory than in the file. A program without such a section runs as a process. Check: adddynrel in
+// cmd/link/internal/amd64.
+//
+// Package slot also makes the following assumptions about the runtime.
 //
 // The runtime finds its goroutine through FS, which it sets once. Assembly may change all registers but SP and
 // BP. Until its first turn ends, it needs only the system calls in slot/calls.go. It maps its heap at the first
@@ -212,9 +222,10 @@ var Replaced = map[string]string{
 // Virtual time with --fast. synctest.Test accepts a new(testing.T), and panics if goroutines remain.
 // Check: testing/synctest, and testingSynctestTest in testing. The tests of package fast notice changes.
 //
-// Turns with --fast. A goroutine of a bubble blocks only in park_m, and becomes runnable through runqput.
-// seededOnPark lists the reasons for which it waits for another one. The runtime's own calls of Gosched must
-// keep the turn. Check: runtime/proc.go and synctest.go, waitReason in runtime2.go, and all calls of Gosched.
+// Turns with --fast. A goroutine of a bubble blocks only in park_m, and becomes runnable through
+// runqput. seededOnPark lists the reasons for which one goroutine waits for another. The runtime's
+// own calls of Gosched must keep the turn. Check: runtime/proc.go and synctest.go, waitReason in
+// runtime2.go, and all calls of Gosched.
 //
 // The whole program with --fast. seededClockLoop runs timers as synctestRun does. A system call passes through
 // reentersyscall and exitsyscall. Check: those functions, new uses of g.bubble, and new packages that start

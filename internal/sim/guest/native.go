@@ -61,7 +61,7 @@ func compileNative(ctx context.Context, j *gobuild.Job) error {
 	}
 	files["runtime/native_wire.go"] = []byte(strings.Replace(wire.Source, "package wire", "package runtime", 1))
 	own, _ := fs.Sub(nativeOverlay, "native")
-	files, err = stdlib.Overlay{Base: files, Files: own, Edits: slices.Concat(machineEdits, nativeEdits)}.Apply(j.Root)
+	files, err = stdlib.Overlay{Base: files, Files: own, Edits: slices.Concat(sharedEdits, nativeEdits)}.Apply(j.Root)
 	if err != nil {
 		return unknownGo(j.Root, strings.Split(err.Error(), "\n")...)
 	}

@@ -29,10 +29,13 @@ var nativeEdits = []stdlib.Edit{
 	change(proc, "\tdefaultGOMAXPROCSInit()", ""),
 	after(proc, "func wakep() {", "return;"),
 	after(proc, "func startTemplateThread() {", "return;"),
-	after(proc, "ockOSThread() {", "return;").Times(6),
+	after(proc, "ockOSThread() {", "return;").Times(6), // all functions that lock or unlock a thread
 	change("runtime/debug.go", `GOARCH == "wasm" && n > 1`, "n > 1"),
 	after("runtime/cgroup_linux.go", "func defaultGOMAXPROCS(ncpu int32) int32 {", "return 1;"),
 	after("runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "return;"),
+
+	// Calls from C back into Go are tracked. Debuggers cannot call functions, and there are no
+	// profiles.
 	after("runtime/runtime2.go", "; seeded seededG", "; callbacks int32"),
 	before("runtime/cgocall.go", "\tcb(frame)", "defer nativeLeaveCallback(nativeEnterCallback());"),
 	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeBackFromC()"),
@@ -76,6 +79,7 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/os_linux.go", "\tsigfillset(&sa.sa_mask)", "; sa.sa_mask &^= 1 << (_SIGSYS - 1)"),
 	before("runtime/time_nofake.go", "\treturn write1(fd, p, n)",
 		"if nativeHeaderAddr != 0 { return int32(nativeCallHost(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
+	// The host does not support execve. The call only serves to get its error.
 	after("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
 		"_, _, err = RawSyscall(SYS_EXECVE, 0, 0, 0); return 0, err;"),
 	change("os/exec/lp_unix.go", "not found in $PATH", cannotStart),

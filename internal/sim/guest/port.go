@@ -20,7 +20,7 @@ import (
 // golang.org/x/sys/unix. All changes are in the overlay of the go command; no source is changed.
 type wasmPort struct {
 	*toolchain
-	packages []*listedPackage        // of the program on Linux; a package follows those that it imports
+	packages []*listedPackage        // of the program on Linux; in dependency order
 	ported   map[*listedPackage]bool // the packages that use their files for Linux, or our replacements
 	files    map[string][]byte       // new files by their real paths; nil deletes a file
 }
@@ -42,6 +42,7 @@ func (t *toolchain) build(ctx context.Context) error {
 			return err
 		}
 	}
+	// Some of the user's packages are ported even though they have not failed to build.
 	if err := p.preferLinux(); err != nil {
 		return err
 	}
@@ -146,6 +147,7 @@ func forAllSystems(text []byte) []byte {
 func (p *wasmPort) repair(failed error, known *portCache) (again bool, err error) {
 	for _, f := range splitFailures(failed) {
 		k := p.find(f.name)
+		// In the user's own package, any error other than missing code is an ordinary mistake.
 		if k == nil || k.own() && !missingCode.MatchString(f.text) {
 			continue
 		}

@@ -12,12 +12,12 @@ import (
 // This file builds Go programs as WebAssembly for simulated machines. Such a build is called a
 // guest.
 
-// wasmTarget returns the build target for WebAssembly. The list of packages that need their Linux
-// files is kept in the directory cache, unless that is "". advice tells the user what to do if the
-// program cannot be built.
-func wasmTarget(cache, advice string) gobuild.Target {
+// wasmTarget returns the build target for WebAssembly. Packages that lack files for wasip1 are
+// built with their Linux ones. The list of these packages is kept in cacheDir, unless that is "".
+// advice tells the user what to do if the program cannot be built.
+func wasmTarget(cacheDir, advice string) gobuild.Target {
 	compile := func(ctx context.Context, j *gobuild.Job) error {
-		t, err := newToolchain(j, cache, advice)
+		t, err := newToolchain(j, cacheDir, advice)
 		if err == nil {
 			err = t.build(ctx)
 		}
@@ -36,11 +36,11 @@ func wasmTarget(cache, advice string) gobuild.Target {
 
 // ownTarget returns the target for a program that contains peerlab itself. With stamped, the build
 // records its commit.
-func ownTarget(cache string, stamped bool) gobuild.Target {
-	t := wasmTarget(cache, applicationsAdvice)
+func ownTarget(cacheDir string, stamped bool) gobuild.Target {
+	t := wasmTarget(cacheDir, applicationsAdvice)
 	t.Tags = "grpcnotrace" // so that the linker can leave out a fifth of the guest
 	if stamped {
-		t.Flags = append(t.Flags, "-buildvcs=auto")
+		t.Flags = append(t.Flags, "-buildvcs=auto") // overrides the earlier -buildvcs=false
 	}
 	return t
 }
