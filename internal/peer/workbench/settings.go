@@ -139,10 +139,10 @@ func TimingNames() []string {
 	return phrase.Each(new(membership.Tuning).Fields(), func(s membership.Setting) string { return s.Name })
 }
 
-// CommonFields returns the log and security settings, which every kind of daemon (role) has. level
-// is the default log level, and components are the parts of the daemon that can have log levels of
-// their own. The settings log-components and operator-token-file exist only if there are
-// components.
+// CommonFields returns the log and security settings of a command. level is the default log level,
+// and components are the parts that can have log levels of their own. Only daemons (peers and the
+// bootstrap service) have components, so only they get the settings log-components and
+// operator-token-file.
 func CommonFields(level string, components ...string) []config.Field {
 	log := []config.Field{
 		{
@@ -216,7 +216,8 @@ func (l *Workbench) settingCommands(v config.Values, logs *daemon.Logs) []app.Sp
 			func(value string) error { return l.Session.SetOption("output", value) }),
 	)
 	keys := append([]string{"profile"}, TimingNames()...)
-	return append(r.Commands(), r.CommandsFor("member", "memberlist", "the membership profile and timings", keys)...)
+	const word, oldWord = "member", "memberlist" // the first word of the commands
+	return append(r.Commands(), r.CommandsFor(word, oldWord, "the membership profile and timings", keys)...)
 }
 
 // tuningTarget returns the settings for the profile and the timings of a peer's membership.
@@ -224,13 +225,13 @@ func tuningTarget(p *peer.Peer) config.Target {
 	timings := TimingNames()
 	return config.Target{
 		Keys: append([]string{"profile"}, timings...),
-		Get: func(key, last string) string {
+		Get: func(key, configured string) string {
 			now := p.Tuning()
 			if i := slices.Index(timings, key); i >= 0 {
 				return now.Fields()[i].Value()
 			}
 			// The key is "profile". If single timings were changed, they match no profile's name.
-			return cmp.Or(now.Name(), last)
+			return cmp.Or(now.Name(), configured)
 		},
 		Apply: func(want func(string) string) error {
 			tuning, err := Tuning(want)
