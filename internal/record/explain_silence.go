@@ -150,8 +150,8 @@ func (all Faults) WithoutDeaths() Faults {
 // Active returns the faults that have not ended.
 func (all Faults) Active() Faults {
 	return slices.DeleteFunc(slices.Clone(all), func(e Episode) bool {
-		// A frozen peer never reports the end of a timed fault, so count that as over a second
-		// after it was due to end.
+		// A frozen peer never reports the end of a timed fault. So such a fault counts as ended
+		// once the history, which ends at e.To, has passed e.Due by one second.
 		return e.Over || e.Due > 0 && e.To >= e.Due+time.Second
 	})
 }

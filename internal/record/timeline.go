@@ -83,8 +83,10 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 	return out
 }
 
-// selectShown returns the changes and the faults to show together. If too many faults happened
-// since the first change, it keeps only the latest, and drops changes from before those.
+// selectShown returns the changes and the faults to show together. These are the faults since the
+// first change, or faults.Latest if that has at least as many. If there are too many faults, it
+// keeps only the latest, and drops changes from before those. Earlier corruptions are shown too,
+// because they are permanent.
 func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
@@ -205,7 +207,7 @@ func (r Reading) uncertaintyRemark() string {
 // first reading, and missing answers that a fault explains.
 func (s States) describeChanges(peers []string, faults Faults) (out []Part) {
 	// begun has the peers with an earlier reading. lacked has those that last gave no answer,
-	// without a fault to explain it.
+	// without a fault to explain it. In contrast, t.Fresh is set after any missing answer.
 	begun, lacked := map[string]bool{}, map[string]bool{}
 	for _, t := range s.Transitions {
 		if !slices.Contains(peers, t.Peer) || t.Value == "" && faults.explainSilence(t.Peer, t.At) {
