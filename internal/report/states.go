@@ -198,7 +198,7 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{}
 	for i, t := range slices.Backward(states.Transitions) {
 		t.Differences = states.Notable(t)
-		minor := t.Value != "" && !t.Fresh && len(t.Differences) == 0
+		minor := t.Value != "" && !t.Fresh && len(t.Differences) == 0 // Fresh: it had no value before
 		until := next[t.Peer]
 		next[t.Peer] = t.At
 		if !minor {
