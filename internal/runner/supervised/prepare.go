@@ -33,7 +33,7 @@ func (all *machines) prepare(ctx context.Context) error {
 		if request.GetLinks() != "" && !m.prepared.GetHasLinks() {
 			return errors.New(`its supervisor is an older peerlab, which does not support "link"; upgrade it`)
 		}
-		if err := all.checkMeter(ctx, m.name); err != nil {
+		if err := all.checkMeter(ctx, m.name); err != nil { // whether it can count traffic
 			return err
 		}
 		// The suite kills peers silently, which needs Unplug. Try it now, so that the run fails
@@ -70,7 +70,7 @@ func (all *machines) makeLinks(ctx context.Context) error {
 func (all *machines) sharedPeersRequest() *supervisorv1.SetPeersRequest {
 	r := &supervisorv1.SetPeersRequest{
 		Peers: map[string]string{}, OtherHosts: map[string]string{}, Hostnames: map[string]string{},
-		Kernel: all.kernelFaults, WillWipe: all.job.Suite.Renews,
+		Kernel: all.kernelFaults, WillWipe: all.job.Suite.Renews, // a step may restart a peer "as new"
 	}
 	if all.job.Suite.Program.UsesBootstrap() {
 		r.Bootstrap = all.bootstrap
