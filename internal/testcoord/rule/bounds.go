@@ -13,7 +13,8 @@ import (
 // This file evaluates a rule, such as "at most 1 of all answer role = leader", on one sample per
 // peer. A sample's Presence is Answered, Silent (the peer runs, but has not answered yet), Absent
 // (it is dead or frozen), or Failed (it is starting, or its command failed). Its Life tells the
-// processes of a restarted peer apart.
+// processes of a restarted peer apart. Since is when its True or Value last changed, and SeenSince
+// when its description, Seen, did.
 
 // peersShown limits the peers in a message.
 const peersShown = 10
@@ -33,8 +34,9 @@ type Bounds struct {
 // countsPeers reports whether the rule is about a condition, and not about values.
 func (r Bounds) countsPeers() bool { return !r.Agree && !r.Named }
 
-// sameState reports whether a peer is in the same state in two samples. A peer that is dead or frozen is
-// the same as one at which the condition is false. With Each, an error is the same as a wrong answer.
+// sameState reports whether a peer is in the same state in two samples. A peer that is dead or
+// frozen is the same as one at which the condition is false. With Each, True means that the peer
+// violates the rule, and it does not matter whether by an error or by a wrong answer.
 func (r Bounds) sameState(a, b expect.Sample) bool {
 	switch {
 	case a.Presence == expect.Silent || b.Presence == expect.Silent:
@@ -77,8 +79,8 @@ func (r Bounds) dependsOnSilent(samples []expect.Sample) bool {
 	return silent > 0 && (!r.countsPeers() || yes < r.Least || yes+silent > r.Most)
 }
 
-// lacksAnswers reports whether the condition is known to be true at too few peers.
-func (r Bounds) lacksAnswers(samples []expect.Sample) bool {
+// tooFewTrue reports whether the condition is known to be true at too few peers.
+func (r Bounds) tooFewTrue(samples []expect.Sample) bool {
 	return len(filter(samples, isTrue)) < r.Least
 }
 
@@ -128,7 +130,8 @@ func (r Bounds) counterexample(samples []expect.Sample, since time.Duration) []e
 	if yes := filter(steady, isTrue); len(yes) > r.Most {
 		return yes
 	}
-	if no := filter(steady, func(s expect.Sample) bool { return !s.True }); len(samples)-len(no) < r.Least {
+	no := filter(steady, func(s expect.Sample) bool { return !s.True })
+	if mayBeTrue := len(samples) - len(no); mayBeTrue < r.Least {
 		return no
 	}
 	return nil

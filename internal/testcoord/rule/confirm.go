@@ -90,28 +90,28 @@ func (s *unconfirmedViolations) warnings() []record.Warning {
 // answers, and back before the next round. So confirm asks again many times, and drops each suspect that
 // changes its answer. In a simulation, the checks take almost no time, so they confirm short violations, too.
 func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []expect.Sample {
-	start, steady, rule := h.now(), h.samples(), h.bounds
-	suspects := rule.counterexample(steady, since)
-	if suspects == nil || rule.Each { // if each peer must satisfy the rule, one answer is proof
+	start, steady, bounds := h.now(), h.samples(), h.bounds
+	suspects := bounds.counterexample(steady, since)
+	if suspects == nil || bounds.Each { // if each peer must satisfy the rule, one answer is proof
 		return suspects
 	}
 	probes := maps.Clone(h.rule.Probes)
 	for name, probe := range probes {
-		probe.Question = cmp.Or(probe.Question, probe.Flush)
+		probe.Question = cmp.Or(probe.Question, probe.Flush) // without a question, wait for pending events
 		probes[name] = probe
 	}
-	// against is what remains of the suspicion. credible is set if it deserves a warning when it is
-	// refuted.
-	against, credible := suspects, h.answersOverlap(suspects, latest(suspects).Since)
+	// A credible suspicion deserves a warning when it is dropped. It is credible if its answers
+	// overlap in time, if it survives a check, or if it ends without an answer that refutes it.
+	remaining, credible := suspects, h.answersOverlap(suspects, latest(suspects).Since)
 	checks := 0
-	for ; against != nil && h.needsMoreChecks(checks, start); checks++ {
-		asked := against
-		if rule.Agree { // keep asking cleared peers, so that their value histories have no gaps
+	for ; remaining != nil && h.needsMoreChecks(checks, start); checks++ {
+		asked := remaining
+		if bounds.Agree { // keep asking cleared peers, so that their value histories have no gaps
 			asked = filter(h.samples(), hasValue)
 		}
 		refuted := false
 		for _, got := range h.recheck(ctx, h.peersToRecheck(ctx, checks, start, asked), probes) {
-			if i := h.peers[got.Peer].index; !rule.sameState(steady[i], got) {
+			if i := h.peers[got.Peer].index; !bounds.sameState(steady[i], got) {
 				steady[i] = expect.Sample{} // the peer has changed, so it is no longer a suspect
 				refuted = refuted || hasAnswered(got)
 				h.setLatest(got, h.now())
@@ -119,18 +119,18 @@ func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []exp
 				h.updateHistory(got, h.now())
 			}
 		}
-		against = rule.counterexample(steady, since)
-		if against != nil {
+		remaining = bounds.counterexample(steady, since)
+		if remaining != nil {
 			h.suspicions.survived(checks+1, h.now()-start, func() record.Verdict {
-				return h.violationVerdict(against, start, h.rule.describe(against, start))
+				return h.violationVerdict(remaining, start, h.rule.describe(remaining, start))
 			})
 		}
-		credible = credible || !refuted || against != nil
+		credible = credible || !refuted || remaining != nil
 	}
-	if against == nil && credible {
+	if remaining == nil && credible {
 		h.suspicions.drop(checks, h.rule.describe(suspects, start), suspects)
 	}
-	return against
+	return remaining
 }
 
 // confirmNamedRule confirms a suspected violation of a named rule, which is a function over all
@@ -154,7 +154,7 @@ func (h *stateInvariant) confirmNamedRule(ctx context.Context, suspicion record.
 		if found.wrong != "" {
 			h.suspicions.survived(checks+1, h.now()-start, func() record.Verdict { return suspicion })
 		}
-		credible = credible || !found.right
+		credible = credible || !found.right // rejected again, or no result
 	}
 	for _, got := range view {
 		h.setLatest(got, h.now())
@@ -170,9 +170,10 @@ func latest(samples []expect.Sample) expect.Sample {
 	return slices.MaxFunc(samples, func(a, b expect.Sample) int { return cmp.Compare(a.Since, b.Since) })
 }
 
-// answersOverlap reports whether the answers of the suspects may have been true at once, for as long as the rule
-// tolerates. since is when the answer arrived with which the violation began. After a clean handover, the old
-// leader had last answered before the new one was asked.
+// answersOverlap reports whether the answers of the suspects may have been true at once, for as
+// long as the rule tolerates. since is the arrival time of the answer that began the violation.
+// Each suspect must have answered after that question was sent. A clean handover has no overlap:
+// the old leader last answered before the new one was asked.
 func (h *stateInvariant) answersOverlap(suspects []expect.Sample, since time.Duration) bool {
 	asked := since - h.peers[latest(suspects).Peer].latency
 	return !slices.ContainsFunc(suspects, func(s expect.Sample) bool { return h.peers[s.Peer].heardAt <= asked+h.tolerance })
@@ -236,7 +237,7 @@ func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) exp
 // or its command has only just begun to fail.
 func (s *sampler) mayAnswerNextTime(got expect.Sample) bool {
 	p := s.peers[got.Peer]
-	justBegun := hasAnswered(p.known) || s.now()-p.known.Since < missTime
+	justBegun := hasAnswered(p.lastNonSilent) || s.now()-p.lastNonSilent.Since < missTime
 	processHasAnswered := p.everAnswered && p.lastLife == got.Life
 	return isSilent(got) || got.Presence == expect.Failed && processHasAnswered && justBegun
 }

@@ -21,13 +21,14 @@ const (
 	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
 	counterSteps = 5
 
+	// movingHelp is the advice of inconclusiveVerdict if the peers were never seen to agree.
 	movingHelp = "let the values settle, or compare a counter, or events with an index: " +
 		"agree on event committed value per index"
 )
 
 // historyComparison is the result of comparing the peers' values over the grace period.
 type historyComparison struct {
-	from    time.Duration
+	from    time.Duration // the start of the windows
 	windows []valueWindow // of the peers that have a value
 	// together is set if all peers are linked, directly or through others, by values that they have
 	// had in common.
@@ -49,9 +50,9 @@ func (s *sampler) compare() (c historyComparison) {
 			heard = max(heard, s.now()-p.latency)
 			s.updateHistory(got, heard)
 		}
-		until = min(until, heard-p.latency)
+		until = min(until, heard-p.latency) // an answer may show the state when its question was sent
 	}
-	c.from = min(until-s.rule.grace(), s.deadline)
+	c.from = min(until-s.rule.grace(), s.deadline) // a window must reach into the rule's period
 	c.windows = phrase.Each(valued, func(got expect.Sample) valueWindow { return s.peers[got.Peer].history.window(got, c.from) })
 	c.together = !differ(valued)
 	if c.together {
@@ -95,12 +96,13 @@ func (c historyComparison) divergedPeers(grace time.Duration) []expect.Sample {
 	// followed is set if sampling has seen every value of every peer. All peers count, because
 	// those that copy from a fast one may each skip different values. Without that, only a constant
 	// value or two counters give proof.
-	followed := !slices.ContainsFunc(c.windows, func(one valueWindow) bool { return !one.missedNoValue(grace / 2) })
+	hasGaps := func(one valueWindow) bool { return !one.sawEveryValue(grace / 2) }
+	followed := !slices.ContainsFunc(c.windows, hasGaps)
 	first := c.apart[0]
 	proof := []expect.Sample{first.Sample}
 	for _, other := range c.apart[1:] {
 		oneIsConstant := !first.isChanging() || !other.isChanging()
-		bothAreCounters := min(first.steps, other.steps) >= counterSteps
+		bothAreCounters := min(first.increases, other.increases) >= counterSteps
 		if followed || oneIsConstant || bothAreCounters {
 			proof = append(proof, other.Sample)
 		}
@@ -130,7 +132,7 @@ func (h *stateInvariant) checkDivergence() (together bool) {
 	case c.apart != nil:
 		h.tooFast++
 		h.tooFastSince = cmp.Or(h.tooFastSince, h.now())
-		h.tooFastAt = append(h.tooFastAt, phrase.Without(peersOfWindows(c.apart), h.tooFastAt)...)
+		h.tooFastPeers = append(h.tooFastPeers, phrase.Without(peersOfWindows(c.apart), h.tooFastPeers)...)
 	case c.together:
 		h.tooFastSince = 0
 	}
@@ -142,7 +144,7 @@ func (h *stateInvariant) checkDivergence() (together bool) {
 // stuck.
 func (s *sampler) mayHang(got expect.Sample) bool {
 	p := s.peers[got.Peer]
-	return p.isWatching(s.now()) && !p.inFlight && p.heardIn < s.rounds
+	return p.isWatching(s.now()) && !p.inFlight && p.heardInRound < s.rounds
 }
 
 // tooFastWarnings returns the warning for the rounds in which the values were apart, but changed too fast to evaluate.
@@ -150,10 +152,10 @@ func (h *stateInvariant) tooFastWarnings() []record.Warning {
 	if h.tooFast == 0 {
 		return nil
 	}
-	slices.Sort(h.tooFastAt)
-	warning := record.Uncompared.At(h.tooFastAt,
+	slices.Sort(h.tooFastPeers)
+	warning := record.Uncompared.At(h.tooFastPeers,
 		"in %s, the values at %s changed too fast between samples to tell lag from divergence; lower the write rate",
-		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastAt))
+		phrase.Counted(h.tooFast, "sample"), shortList(h.tooFastPeers))
 	if h.tooFastSince > 0 && h.now()-h.tooFastSince > h.rule.grace() { // they were never seen to agree again
 		warning = warning.FailsStrict(expect.Uncomparable)
 	}

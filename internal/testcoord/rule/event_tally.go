@@ -14,10 +14,11 @@ import (
 	"peerlab.example/peerlab/internal/testcoord/expect"
 )
 
-// eventTally evaluates a rule about events, such as "at most 1 of all event elected per term", as
-// the events arrive. It groups them by the field after "per", and the rule must hold in each group.
-// Its cost is linear in the number of events, because it rechecks only the groups that have
-// changed.
+// eventTally evaluates a rule about events as they arrive. The rule either counts peers, as in "at
+// most 1 of all event elected per term", or compares them, as in "all agree on event committed
+// value per index". The tally groups events by the field after "per", and the rule must hold in
+// each group. Its cost is linear in the number of events, because it rechecks only the groups that
+// have changed.
 type eventTally struct {
 	*Rule
 	probe        expect.Probe   // the first peer's; the parts used here are the same for all
@@ -82,7 +83,7 @@ func (t *eventTally) addEvents(peer string, events []record.Event) {
 	want := t.Probes[peer].Event
 	for _, e := range events[t.read[peer]:] {
 		fit, seen := want.Comparability(e.Event)
-		t.comparability.Add(peer, fit, seen)
+		t.comparability.Add(peer, fit, seen) // for warnings about fields that cannot be compared
 		if want.Matches(e.Event) {
 			t.add(peer, e)
 		}
@@ -232,11 +233,11 @@ func (t *eventTally) describe(v eventValue) string {
 	return fmt.Sprintf("%s logged %s (at %s)", v.GetNode(), strings.Join(values, " "), record.Seconds(v.At))
 }
 
-// whyUnmet returns why the rule is not fulfilled yet, or "". Peers agree if all have logged the same latest
-// value. whyUnmet leaves out values of Probe.Per that first appeared after the given time.
+// whyUnmet returns why the rule is not fulfilled yet, or "". It removes the groups that fulfil the
+// rule from maybeUnmet, and ignores those that first appeared after until.
 func (t *eventTally) whyUnmet(until time.Duration) string {
 	switch {
-	case len(t.groups) > 0:
+	case len(t.groups) > 0: // checked below
 	case t.Agree || t.probe.Per != "":
 		return t.whyInconclusive()
 	default:
@@ -269,6 +270,8 @@ func (t *eventTally) whyGroupUnmet(g *eventGroup) string {
 	return ""
 }
 
+// disagreement returns how the latest values of the peers differ, or "". Unlike a conflict, later
+// events can repair that.
 func (t *eventTally) disagreement(g *eventGroup) string {
 	for _, peer := range t.peers {
 		switch first, logged := g.of[t.peers[0]], g.of[peer]; {

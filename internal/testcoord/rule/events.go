@@ -18,35 +18,37 @@ const SeenWithin = 100 * time.Millisecond
 // awaitEvents waits until a rule about events is decided, or ctx ends. If late events of earlier
 // steps could change the verdict, it waits SeenWithin for them.
 func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
-	t, why := newTally(r), ""
-	// fragile is set if one more event could make the rule false again.
+	t, unmet := newTally(r), ""
+	// fragile is set if one more event could make the rule false again. A count that Lasts stays
+	// true as more events arrive.
 	fragile := r.Agree || r.Most < len(r.Peers) || !t.probe.Event.Count.Lasts()
-	metAt := ev.peers.Now()
+	lastUnmet := ev.peers.Now()
 	ev.followEvents(ctx, t, nil, func() bool {
 		now := ev.peers.Now()
-		if why != "" {
-			metAt = now
+		if unmet != "" {
+			lastUnmet = now
 		}
-		why = t.whyUnmet(now)
+		unmet = t.whyUnmet(now)
 		violated := !r.Agree && t.violations() != nil // peers may come to agree on their latest events
-		return !violated && (why != "" || fragile && now-metAt < SeenWithin)
+		return !violated && (unmet != "" || fragile && now-lastUnmet < SeenWithin)
 	})
 	ev.recordEvents(t)
 	switch lost := ev.countLostEvents(r); {
 	case !r.Agree && t.violations() != nil:
 		return nil, t.violationVerdict()
-	case lost > 0 && (fragile || why != ""):
+	case lost > 0 && (fragile || unmet != ""):
 		return nil, record.LostEvents(lost)
 	case !r.Agree && r.Least == 0 && t.whyInconclusive() != "":
 		return nil, record.InconclusiveVerdict(t.whyInconclusive())
-	case why != "":
-		return nil, t.kindOfUnmet().Verdict("timed out after %s; %s", r.Limit, why)
+	case unmet != "":
+		return nil, t.kindOfUnmet().Verdict("timed out after %s; %s", r.Limit, unmet)
 	}
 	return t.result(), record.Verdict{Result: record.CheckPassed}
 }
 
-// holdEvents checks a rule about events until over is closed. If too few peers have logged the
-// event by then, the others get a grace period.
+// holdEvents checks a rule about events until over is closed. A step first waits briefly for the
+// events of earlier steps. If too few peers have logged the event at the end, the others get a
+// grace period.
 func (ev *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct{}) record.Verdict {
 	t, tooFew := newTally(r), ""
 	// A violated invariant does not stop the run, so all its events can be checked at the end.
@@ -76,12 +78,12 @@ func (ev *Evaluator) holdEvents(ctx context.Context, r *Rule, over <-chan struct
 // "per FIELD", that applies to each value that has appeared so far. It returns what is missing, or
 // "".
 func (ev *Evaluator) awaitLeast(ctx context.Context, t *eventTally, limit time.Duration) (tooFew string) {
-	until := ev.peers.Now()
+	valuesBefore := ev.peers.Now()
 	limited, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	ev.followEvents(limited, t, nil, func() bool {
 		if t.Least > 0 {
-			tooFew = t.whyUnmet(until)
+			tooFew = t.whyUnmet(valuesBefore)
 		}
 		return tooFew != "" && t.violations() == nil
 	})
@@ -119,6 +121,7 @@ func (ev *Evaluator) updateTally(t *eventTally) {
 	ev.peers.Inspect(t.Peers, func(p *record.Peer) { peers = append(peers, *p) })
 	ended := phrase.In(t.Ended)
 	for _, p := range peers {
+		// Skip a peer that the suite had stopped before the rule began, until it is started again.
 		if t.has(p.Name) || p.Status.Wanted || !ended(p.Name) {
 			t.addEvents(p.Name, p.Events)
 		}

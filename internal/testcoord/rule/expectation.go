@@ -18,8 +18,8 @@ import (
 // answer (the question), one goroutine per peer polls. A peer is silent if it runs but does not
 // answer, which is excused if an active fault explains it.
 
-// expectationRun is an expectation that is being evaluated. Unlike a sampler, it sees every event
-// of its peers.
+// expectationRun is an expectation that is being evaluated. Its embedded Watch sees every event of
+// the peers, whereas the sampler of a rule only polls them.
 type expectationRun struct {
 	*expect.Watch
 	evaluator *Evaluator
@@ -71,7 +71,7 @@ func (ev *Evaluator) Expect(
 			probes[name] = probe
 		}
 	}
-	var news <-chan record.Event
+	var news <-chan record.Event // faults and events of applications, which end a backoff
 	if e.When == expect.Within && len(probes) > 0 {
 		ev.backoff.reset()
 		events, stop := ev.peers.Listen(isNews)
@@ -89,7 +89,7 @@ func (ev *Evaluator) Expect(
 	if v.Result != record.CheckPassed {
 		locked(func() { v.Details, unmet = w.Explain(), w.Causes() })
 	} else if lacking := w.failingPeers(); len(lacking) > 0 {
-		v = noValue(lacking, lacking)
+		v = noValue(lacking, lacking) // the details show only these peers
 	}
 	locked(func() {
 		if v.Result == record.CheckPassed && e.When != expect.Within && w.hang != nil {
@@ -156,8 +156,10 @@ func (w *expectationRun) noteValueless(v *record.Verdict) {
 	}
 }
 
-// awaitsValue reports whether peer i gets more time for a value after the end of "always" or "never".
-func (w *expectationRun) awaitsValue(i int) (lacks bool) {
+// awaitsValue reports whether peer i gets more time after the end of "always" or "never". It does
+// if no fault explains its error or, in a strict suite, its lack of a value.
+func (w *expectationRun) awaitsValue(i int) bool {
+	lacks := false
 	if w.evaluator.Strict && w.When != expect.Within {
 		w.locked(func() { lacks = w.LacksValue(i) })
 	}
@@ -175,16 +177,16 @@ func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 }
 
 // ask polls peer i until the expectation's deadline, at which untilDeadline ends. The last question
-// may take until ctx ends. If the peer still owes a value then, ask retries for up to
+// may take until ctx ends. If the peer still lacks a value then, ask retries for up to
 // questionTimeout, the time that a silent peer would get.
 func (w *expectationRun) ask(ctx, untilDeadline context.Context, i int, name string, probe expect.Probe) {
 	hung := false // whether the previous question got no answer, and no fault explained that
 	var latest expect.Sample
 	end, _ := untilDeadline.Deadline()
-	retries := func() bool {
+	pauseForRetry := func() bool {
 		return time.Since(end) < questionTimeout && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
-	for suspended := false; untilDeadline.Err() == nil || retries(); suspended = w.pause(untilDeadline) {
+	for suspended := false; untilDeadline.Err() == nil || pauseForRetry(); suspended = w.pause(untilDeadline) {
 		number := w.evaluator.samples.Add(1)
 		questionCtx, stop := context.WithTimeout(ctx, questionTimeout)
 		reply, ok := w.evaluator.peers.Query(questionCtx, name, probe.Question, "")

@@ -37,9 +37,9 @@ func (ev *Evaluator) recordEvents(t *eventTally) {
 // state, it records the interval, which lasts until the time to, or until the peer's process ended
 // if that was earlier.
 func (s *sampler) endInterval(p *peerState, to time.Duration) {
-	if p.known.True && !s.rule.Agree {
-		to = min(to, s.evaluator.peers.EndOf(p.known.Peer, p.known.Life))
-		s.evaluator.recordInterval(s.rule, p.known.Peer, p.known.Since, max(p.known.Since, to), p.violates)
+	if p.lastNonSilent.True && !s.rule.Agree {
+		to = min(to, s.evaluator.peers.EndOf(p.lastNonSilent.Peer, p.lastNonSilent.Life))
+		s.evaluator.recordInterval(s.rule, p.lastNonSilent.Peer, p.lastNonSilent.Since, max(p.lastNonSilent.Since, to), p.violates)
 	}
 	p.violates = false
 }

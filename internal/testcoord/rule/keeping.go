@@ -37,24 +37,25 @@ func (ev *Evaluator) NewKeepingChecker() *KeepingChecker {
 // some of the peers: it returns the reason if not, and otherwise "". Its errors have the type
 // *CheckError.
 func (s *KeepingChecker) Survey(ctx context.Context, names []string, probes Probes) func(without []string) (string, error) {
-	samples, c := s.evaluator.SampleAll(ctx, time.Second, names, probes), &namedRuleChecker{}
+	samples := s.evaluator.SampleAll(ctx, time.Second, names, probes)
+	checker := &namedRuleChecker{}
 	if len(names) > 0 {
-		c.probe = probes[names[0]]
+		checker.probe = probes[names[0]]
 		s.note(probes, samples)
 	}
 	return func(without []string) (string, error) {
 		leftOut := phrase.In(without)
 		rest := filter(samples, func(got expect.Sample) bool { return !leftOut(got.Peer) })
-		found, silent := c.check(ctx, rest), filter(rest, isSilent)
+		found, silent := checker.check(ctx, rest), filter(rest, isSilent)
 		switch {
-		case found.right || found.wrong != "":
+		case found.right || found.wrong != "": // otherwise the rule gave no result, or failed with checker.err
 			return found.wrong, nil
 		case len(silent) > 0:
-			return silent[0].Peer + " did not answer within 1s", c.err
+			return silent[0].Peer + " did not answer within 1s", checker.err
 		case !slices.ContainsFunc(rest, hasAnswered):
-			return "no peers remain", c.err
+			return "no peers remain", checker.err
 		}
-		return expect.ErrNoResult.Error(), c.err
+		return expect.ErrNoResult.Error(), checker.err
 	}
 }
 
@@ -65,7 +66,8 @@ func (s *KeepingChecker) note(probes Probes, samples []expect.Sample) {
 	if s.comparability == nil {
 		s.comparability = &comparabilityLog{unseen: slices.Clone(probes[samples[0].Peer].Reads)}
 	}
-	s.comparability.addRound(samples, true)
+	const evaluatedTogether = true
+	s.comparability.addRound(samples, evaluatedTogether)
 	for _, got := range samples {
 		if got.IsReal() {
 			delete(s.lacking, got.Peer)
@@ -93,25 +95,30 @@ func (s *KeepingChecker) Warnings(ctx context.Context) []record.Warning {
 	return v.Warnings
 }
 
-// missingValues returns the running peers that have no value and no excuse. In a strict suite it
-// asks them again for a while, because a fault may have been the cause. In other suites the extra
-// commands could affect later checks, so it only returns the peers that never gave a value.
+// missingValues returns the running peers that have no value, and no fault to explain that. In a
+// strict suite it asks them again for a while, because an earlier fault may have been the cause. In
+// other suites the extra commands could affect later checks, so it only returns the peers that
+// never gave a value.
 func (s *KeepingChecker) missingValues(ctx context.Context) []expect.Sample {
 	ev, names := s.evaluator, slices.Sorted(maps.Keys(s.lacking))
-	owingAmong := func(samples []expect.Sample) []expect.Sample {
+	missingAmong := func(samples []expect.Sample) []expect.Sample {
 		lacking := filter(samples, func(got expect.Sample) bool { return !got.IsReal() && got.Presence != expect.Absent })
 		return ev.UnexcusedMissing(lacking, ev.peers.Present())
 	}
-	owing := owingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
-	for end := ev.peers.Now() + questionTimeout; ev.Strict; names = peersOf(owing) {
+	missing := missingAmong(phrase.Each(names, func(name string) expect.Sample { return s.best[name] }))
+	end := ev.peers.Now() + questionTimeout
+	if !ev.Strict {
+		return missing
+	}
+	for ; ; names = peersOf(missing) {
 		samples := ev.SampleAll(ctx, time.Second, names, s.lacking)
 		if ctx.Err() != nil { // keep the earlier result if the suite has timed out
 			break
 		}
-		owing = owingAmong(samples)
-		if len(owing) == 0 || ev.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
+		missing = missingAmong(samples)
+		if len(missing) == 0 || ev.peers.Now() >= end || sleep.For(ctx, samplePause) != nil {
 			break
 		}
 	}
-	return owing
+	return missing
 }

@@ -37,7 +37,7 @@ func (ev *Evaluator) unexcused(lacking []expect.Sample, peers []string) []expect
 func (s *sampler) missingValues() []expect.Sample {
 	needed := func(got expect.Sample) bool { return s.rule.Agree || got.True }
 	lacking := filter(s.valueless(), func(got expect.Sample) bool {
-		return s.evaluator.Strict || s.peers[got.Peer].heardIn > 0 // otherwise the rule passed before its first answer
+		return s.evaluator.Strict || s.peers[got.Peer].heardInRound > 0 // otherwise the rule passed before its first answer
 	})
 	return slices.Concat(filter(lacking, needed), s.evaluator.unexcused(slices.DeleteFunc(lacking, needed), s.rule.Peers))
 }

@@ -17,6 +17,7 @@ import (
 // (wrong) them. awaitSatisfied waits until it accepts them, and checkNamedRule checks that it keeps
 // doing so.
 
+// In noResultHelp, "//" is the alternative operator of jq.
 const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
 // awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
@@ -27,11 +28,12 @@ func (ev *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verd
 	err := s.await(ctx, func() bool {
 		samples := s.samples()
 		found = c.check(ctx, samples)
-		lacking = filter(samples, func(s expect.Sample) bool { return !hasAnswered(s) && s.Presence != expect.Absent })
-		return c.err == nil && (!found.right || len(lacking) > 0 || s.awaitsValues())
+		lacking = filter(samples, func(got expect.Sample) bool { return !hasAnswered(got) && got.Presence != expect.Absent })
+		keepWaiting := c.err == nil && (!found.right || len(lacking) > 0 || s.awaitsValues())
+		return keepWaiting
 	})
 	if !s.answered { // perhaps no round has ended
-		lacking = filter(s.samples(), func(s expect.Sample) bool { return s.Presence != expect.Absent })
+		lacking = filter(s.samples(), func(got expect.Sample) bool { return got.Presence != expect.Absent })
 	}
 	switch {
 	case err != nil || c.err != nil:
@@ -66,11 +68,11 @@ func (c *namedRuleChecker) inconclusiveVerdict() record.Verdict {
 // checkNamedRule looks for a violation of a named rule in the latest samples.
 func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	samples, now := h.samples(), h.now()
-	if h.noteBlocked(samples) {
+	if h.noteBlocked(samples) { // some running peer has not answered yet
 		return
 	}
 	found := h.checker.check(ctx, samples)
-	if found.wrong != "" && h.wrongSince < 0 {
+	if found.wrong != "" && h.wrongSince == notNow {
 		h.wrongSince = h.violationStart(ctx)
 	}
 	// The violation has lasted for longer than the rule tolerates. Peers answer at different
@@ -86,7 +88,7 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 	if found.right {
 		h.testedRounds++
 	}
-	samples = h.samples()
+	samples = h.samples() // a confirmation may have got newer ones
 	// The violation is over only if no missing answer could be hiding it.
 	if !h.noteBlocked(samples) && found.wrong == "" && !slices.ContainsFunc(samples, h.mayAnswerNextTime) {
 		h.wrongSince = notNow
@@ -94,9 +96,9 @@ func (h *stateInvariant) checkNamedRule(ctx context.Context) {
 }
 
 // violationStart returns the time since which the function has rejected the answers. That is
-// normally when an answer last changed. But a slow peer may delay the evaluation beyond the rule's
-// deadline, and answers that contain a timestamp always look new. So if the answers from before the
-// deadline are rejected too, it returns the deadline.
+// normally when an answer last changed. This can be after the end of the rule's period (the
+// deadline), if a peer is slow and the answers contain timestamps. If the answers from before the
+// deadline are rejected too, violationStart returns the deadline.
 func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	since := latest(h.samples()).Since
 	inTime := phrase.Each(h.rule.Peers, func(name string) expect.Sample { return h.peers[name].beforeDeadline })

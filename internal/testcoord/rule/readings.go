@@ -19,8 +19,8 @@ const (
 	readingOverhead = 100
 	// lastReadings is how many readings per peer are kept for a failure once the budget is used up.
 	lastReadings = 20
-	// longPause is longer than any normal gap between two samples. A reading records a longer gap,
-	// because the value may have changed at any time during it.
+	// longPause is longer than any normal gap between two samples. A gap above it is stored in
+	// Reading.Unread, because the value may have changed at any time during that gap.
 	longPause = maxWatchAge + time.Second
 )
 
@@ -58,21 +58,22 @@ func (r *readingLog) add(subject string, got expect.Sample, at time.Duration) {
 	if got.Number < s.number { // another rule has a newer sample
 		return
 	}
-	now := readingOf(subject, got, max(at, s.latest.At))
-	if pause := now.At - s.sampledAt; s.latest.Peer != "" && pause > longPause {
-		now.Unread = pause
+	reading := readingOf(subject, got, max(at, s.latest.At))
+	hasEarlier := s.latest.Peer != ""
+	if pause := reading.At - s.sampledAt; hasEarlier && pause > longPause {
+		reading.Unread = pause
 	}
-	s.number, s.sampledAt = got.Number, now.At
-	if now.Value == s.latest.Value && now.Lack == s.latest.Lack {
+	s.number, s.sampledAt = got.Number, reading.At
+	if reading.Value == s.latest.Value && reading.Lack == s.latest.Lack {
 		return
 	}
-	s.latest = now
-	r.used += len(now.Value) + readingOverhead
+	s.latest = reading
+	r.used += len(reading.Value) + readingOverhead
 	if r.used <= readingsBudget {
-		r.book.Write(record.Change{Reading: &now})
+		r.book.Write(record.Change{Reading: &reading})
 		return
 	}
-	s.unwritten = append(s.unwritten, now)
+	s.unwritten = append(s.unwritten, reading)
 	if len(s.unwritten) > lastReadings {
 		s.unwritten = s.unwritten[1:]
 		r.book.Write(record.Change{LeftOut: map[string]uint64{"changes of states": 1}})
@@ -83,7 +84,7 @@ func readingOf(subject string, got expect.Sample, at time.Duration) record.Readi
 	r := record.Reading{Subject: subject, Peer: got.Peer, At: at}
 	switch {
 	case got.State == "":
-		r.Lack = phrase.Clean(got.Seen)
+		r.Lack = phrase.Clean(got.Seen) // why there is no value
 	case len(got.State) > longestReading:
 		r.Lack = fmt.Sprintf("the answer exceeds %d bytes and was discarded", longestReading)
 	default:
@@ -108,6 +109,7 @@ func (r *readingLog) explain(v *record.Verdict, subject string, probes Probes, p
 	v.Evidence = cmp.Or(v.Evidence, &record.Evidence{})
 	v.Evidence.Subject, v.Evidence.Asked = subject, peers
 	probe := probes[peers[0]]
+	// The report need not repeat the latest answers if the details already show them in full.
 	v.Evidence.Described = len(v.Details) > 0 && probe.Check == nil && !probe.Partial
 }
 

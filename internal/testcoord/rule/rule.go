@@ -35,8 +35,8 @@ type Peers interface {
 	Query(ctx context.Context, name, question, unless string) (reply record.Reply, ok bool)
 	// Inspect calls look for each peer, under a lock.
 	Inspect(names []string, look func(*record.Peer))
-	// Observe notifies the observer that begin returns of all changes, until stop is called. locked
-	// runs a function under the observer's lock.
+	// Observe calls begin with the named peers. It then notifies the returned observer of all their
+	// changes, until stop is called. locked runs a function under the observer's lock.
 	Observe(names []string, begin func([]*record.Peer) record.Observer) (locked func(do func()), stop func())
 	// Listen returns a channel of new matching events. It drops events while the channel is full.
 	Listen(match func(record.Event) bool) (events <-chan record.Event, stop func())
@@ -64,14 +64,14 @@ type Rule struct {
 	Condition string
 
 	comparability comparabilityLog
-	missingValues []expect.Sample // the peers that owed a value at its end
+	missingValues []expect.Sample // the running peers without a value when the rule ended
 }
 
 // Probes has the probe of each peer. They differ only in their texts, if these use $SELF or $I.
 type Probes map[string]expect.Probe
 
-// subject returns the name under which the probes' answers are recorded. If the probes have
-// different names, it returns typed, which is the condition as the suite spells it.
+// subject returns the name of the command or metric under which the probes' answers are recorded.
+// If the probes have different names, it returns typed, the condition as the suite spells it.
 func (all Probes) subject(typed string) (subject string) {
 	for _, probe := range all {
 		if subject != "" && probe.Subject != subject {
@@ -85,7 +85,8 @@ func (all Probes) subject(typed string) (subject string) {
 // subject returns the subject of the rule's readings, or "".
 func (r *Rule) subject() string { return r.Probes.subject(r.probedCondition()) }
 
-// probedCondition returns the condition that the probes evaluate. With Each, that is the opposite of Condition.
+// probedCondition returns the condition that the probes evaluate. With Each, they look for a peer
+// that violates Condition, so they evaluate its opposite.
 func (r *Rule) probedCondition() string {
 	if r.Each {
 		return "not " + r.Condition
@@ -117,14 +118,15 @@ func (r *Rule) grace() time.Duration {
 
 // Evaluator evaluates the rules and expectations of one run. It is safe for concurrent use.
 type Evaluator struct {
-	// Strict lets checks wait until each running peer has given a real value. It may be set before the first
-	// check. In any case, verdicts have a warning for the peers that lack one.
+	// Strict lets checks wait until each running peer has given a value that is not empty, null or
+	// incomplete. It may be set before the first check. In any case, verdicts have a warning for
+	// the peers that lack one.
 	Strict bool
 
 	peers     Peers
 	book      *record.Book
 	seed      uint64
-	intervals atomic.Int64 // how many intervals the rules have found
+	intervals atomic.Int64 // counts the periods in which a condition was true at a peer
 	samples   atomic.Int64 // how many samples they have asked for
 	readings  *readingLog
 	backoff   pollBackoff

@@ -18,7 +18,8 @@ import (
 // answer until the result differs.
 func (ev *Evaluator) sample(ctx context.Context, name string, probe expect.Probe, unless string) expect.Sample {
 	number := ev.samples.Add(1)
-	reply, answered := record.Reply{}, probe.Question == ""
+	var reply record.Reply
+	answered := probe.Question == "" // such a probe needs only what the coordinator already knows
 	if !answered {
 		reply, answered = ev.peers.Query(ctx, name, probe.Question, unless)
 	}
@@ -33,12 +34,13 @@ func (ev *Evaluator) sampleOf(name string, probe expect.Probe, reply record.Repl
 		// The reply is outdated if the peer has restarted since it was sent.
 		outdated := probe.Question != "" && reply.Life != p.Starts
 		s = withoutAnswer(p)
-		if s.Presence != expect.Silent || !answered || outdated {
+		isUp := isSilent(s)
+		if !isUp || !answered || outdated {
 			return
 		}
 		s = probe.Evaluate(p, reply)
 		s.Peer, s.Life, s.Invalid, s.WrongCode = name, p.Starts, reply.Invalid, reply.WrongCode
-		if reply.Watchable {
+		if reply.Watchable { // the peer supports long polling for this command
 			s.Result = reply.Result
 		}
 	})
@@ -78,7 +80,7 @@ func (ev *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names [
 	var asking sync.WaitGroup
 	for i, name := range names {
 		out[i] = ev.sampleWithoutAnswer(name)
-		if isSilent(out[i]) {
+		if isUp := isSilent(out[i]); isUp {
 			asking.Go(func() { out[i] = ev.sample(ctx, name, probes[name], "") })
 		}
 	}

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// samplePause is the usual pause between two rounds. A relevant event starts the next round
-	// early: newsBurst times in a row at once, and after that at most once per newsPause.
+	// samplePause is the usual pause between two rounds. A relevant event (see isNews) starts the
+	// next round early: newsBurst times in a row at once, and then at most once per newsPause.
 	samplePause = 100 * time.Millisecond
 	newsPause   = 20 * time.Millisecond
 	newsBurst   = 10
@@ -56,8 +56,8 @@ type sampler struct {
 	wake     <-chan struct{} // asks for a round at once; may be nil
 	// deadline is the end of the rule's period. States that begin later are ignored.
 	deadline time.Duration
-	// over is set once the rule's period has ended. end is the time at which that was noticed, and
-	// lastRound is the last round before it.
+	// over is set once the sampler has noticed that the period has ended, which may be well after
+	// deadline. end is that time, and lastRound is the last round before it.
 	over      bool
 	end       time.Duration
 	lastRound int
@@ -75,21 +75,21 @@ type sampler struct {
 type peerState struct {
 	index          int // the peer's index in Rule.Peers
 	latest         expect.Sample
-	known          expect.Sample // the latest sample that is not Silent (running, but no answer)
+	lastNonSilent  expect.Sample // the latest sample that is not Silent (running, but no answer)
 	beforeDeadline expect.Sample // the latest sample whose state began before the deadline
 	everAnswered   bool          // whether any sample had an answer
 	hadValue       bool          // whether any sample had a value to agree on
 	ran            bool          // whether any sample was not Absent (dead or frozen)
 	lastLife       int           // the number of the peer's process that last answered
-	violates       bool          // whether the sample known is part of a violation
+	violates       bool          // whether lastNonSilent is part of a violation
 	inFlight       bool          // whether a question has no answer yet
 	askedAt        time.Duration // when the latest question was sent
 	waitingSince   time.Duration // when the first question after the latest answer was sent
 	latency        time.Duration // how long the latest answer took
-	heardAt        time.Duration // when the sample known was last confirmed
+	heardAt        time.Duration // when lastNonSilent was last confirmed
 	history        valueHistory  // only if the peers must agree
 
-	askedIn, heardIn int // the rounds of the latest question, and of the latest one with an answer
+	askedInRound, heardInRound int // the rounds of the latest question, and of the latest one with an answer
 
 	watched      expect.Sample // the peer reports when this Result changes; "" means no watch
 	noWatchUntil time.Duration // until when to start no watch
@@ -195,7 +195,7 @@ func (s *sampler) samples() []expect.Sample {
 func (s *sampler) heardSinceOver() bool {
 	return !slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
-		return p.heardIn <= s.lastRound && p.latest.Presence != expect.Absent && p.latest.Presence != expect.Silent
+		return p.heardInRound <= s.lastRound && p.latest.Presence != expect.Absent && p.latest.Presence != expect.Silent
 	})
 }
 
@@ -241,7 +241,7 @@ func (s *sampler) round(ctx context.Context) {
 
 func (s *sampler) ask(ctx context.Context, name string) {
 	p := s.peers[name]
-	p.inFlight, p.mustAsk, p.askedAt, p.askedIn = true, false, s.now(), s.rounds
+	p.inFlight, p.mustAsk, p.askedAt, p.askedInRound = true, false, s.now(), s.rounds
 	if p.latest.Presence != expect.Silent {
 		p.waitingSince = p.askedAt
 	}
@@ -257,14 +257,16 @@ func (s *sampler) ask(ctx context.Context, name string) {
 // watch tells a peer to report when its latest result changes.
 func (s *sampler) watch(ctx context.Context, name string) {
 	p, result := s.peers[name], s.peers[name].latest.Result
-	if !s.mayBackOff && p.watched.Result == "" && result != "" && s.now() >= p.noWatchUntil {
+	mustStayTrue := !s.mayBackOff
+	if mustStayTrue && p.watched.Result == "" && result != "" && s.now() >= p.noWatchUntil {
 		p.watched = p.latest
 		s.asking.Go(func() { s.changes <- s.evaluator.sample(ctx, name, s.rule.Probes[name], result) })
 	}
 }
 
-// watchEnded handles the result of a watch. The next round polls the peer, because its state may
-// have changed again.
+// watchEnded handles the result of a watch. The next round normally polls the peer, because its
+// state may have changed again. After a violation it must not, or a newer answer could replace the
+// violating sample before it is evaluated.
 func (s *sampler) watchEnded(got expect.Sample) {
 	p := s.peers[got.Peer]
 	if !s.rule.countsPeers() || got.Result != "" && s.rule.sameState(p.watched, got) {
@@ -289,8 +291,8 @@ func (s *sampler) collect() {
 
 func (s *sampler) receive(a sampleAnswer) {
 	p := s.peers[a.Peer]
-	p.inFlight, p.latency, p.heardIn = false, a.at-p.askedAt, p.askedIn
-	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a recheck has already got a newer answer
+	p.inFlight, p.latency, p.heardInRound = false, a.at-p.askedAt, p.askedInRound
+	if hasAnswered(p.latest) && a.Number < p.latest.Number { // a confirmation (see confirm.go) has already got a newer answer
 		return
 	}
 	if p.latest.Presence == expect.Silent && p.waitingSince <= s.deadline {
@@ -313,14 +315,14 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 		s.evaluator.backoff.resetIfChanged(p.latest, got)
 	}
 	got.Since = at
-	if s.rule.sameState(p.known, got) {
-		got.Since = p.known.Since
+	if s.rule.sameState(p.lastNonSilent, got) {
+		got.Since = p.lastNonSilent.Since
 	} else if got.Presence != expect.Silent {
 		s.endInterval(p, at-p.latency) // the state had ended when the peer was asked
 	}
 	got.SeenSince = at
-	if got.Seen == p.known.Seen && got.Life == p.known.Life {
-		got.SeenSince = max(got.Since, p.known.SeenSince) // Seen may show only a part of the value
+	if got.Seen == p.lastNonSilent.Seen && got.Life == p.lastNonSilent.Life {
+		got.SeenSince = max(got.Since, p.lastNonSilent.SeenSince) // Seen may show only a part of the value
 	}
 	if got.Since <= s.deadline {
 		p.beforeDeadline = got
@@ -330,7 +332,7 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	p.ran = p.ran || got.Presence != expect.Absent
 	p.latest = got
 	if got.Presence != expect.Silent {
-		p.known, p.heardAt = got, at
+		p.lastNonSilent, p.heardAt = got, at
 	}
 }
 

@@ -18,9 +18,11 @@ import (
 // awaitSamples waits until a rule is true, and holdSamples checks that it stays true.
 //
 // A peer is silent if it runs but has not answered, and absent if it is dead or frozen. Silence
-// that an active fault explains is excused.
+// that an active fault explains is excused. A peer can also answer without a usable value: its
+// command fails (Failed), or the answer is empty (Lacking) or cannot be compared (Unfit).
 
-// awaitSamples samples the peers until the rule is met or ctx ends.
+// awaitSamples samples the peers until the rule is met or ctx ends. found is the common value, or
+// the peers at which the condition is true.
 func (ev *Evaluator) awaitSamples(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	s, met := ev.newSampler(r), false
 	err := s.await(ctx, func() bool {
@@ -94,11 +96,11 @@ type stateInvariant struct {
 	hang       hangState
 
 	// These fields are only for "agree on". differed is set once the peers had no value in common.
-	// tooFast counts the rounds in which values changed too fast to compare, and tooFastAt lists
+	// tooFast counts the rounds in which values changed too fast to compare, and tooFastPeers lists
 	// the peers concerned.
-	differed  bool
-	tooFast   int
-	tooFastAt []string
+	differed     bool
+	tooFast      int
+	tooFastPeers []string
 	// tooFastSince is the time of the first such round since the peers last agreed, or 0.
 	tooFastSince time.Duration
 
@@ -161,7 +163,8 @@ func (h *stateInvariant) conclude(err error) record.Verdict {
 		return h.noAnswerVerdict()
 	case len(h.failingPeers()) > 0 && (r.Agree || h.answered):
 		return h.noValueVerdict()
-	case len(h.unexplained(h.faults(), h.failingPeers())) > 0: // if nobody has answered, any fault may be the reason
+	// Here nobody has answered, so faults of any kind are an excuse, not only those of the network.
+	case len(h.unexplained(h.faults(), h.failingPeers())) > 0:
 		return h.noValueVerdict()
 	case h.testedRounds == 0:
 		return h.inconclusiveVerdict()
@@ -196,7 +199,7 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 	// Peers that stay silent cannot satisfy "at least". For other rules, silence only means fewer
 	// tested rounds.
 	blockedTooLong := h.blockedSince >= 0 && now > h.blockedSince+h.tolerance+questionTimeout
-	if h.verdict.Result == "" && blockedTooLong && h.bounds.lacksAnswers(samples) {
+	if h.verdict.Result == "" && blockedTooLong && h.bounds.tooFewTrue(samples) {
 		h.verdict = h.noAnswerVerdict()
 	}
 }
@@ -218,7 +221,12 @@ func (h *stateInvariant) noteBlocked(samples []expect.Sample) bool {
 // followViolation is how long sampling continues after a violation, to record how long it lasts.
 const followViolation = 250 * time.Millisecond
 
-// needsAnotherRound reports whether another round is needed.
+// retryTimeout is enough time for an open question to be cancelled, and for the next one to get an
+// answer.
+const retryTimeout = questionTimeout + time.Second
+
+// needsAnotherRound reports whether to keep sampling: until the period is over, and then for as
+// long as late answers could change the verdict.
 func (h *stateInvariant) needsAnotherRound() bool {
 	r, now := h.rule, h.now()
 	holdsSoFar := h.verdict.Result == ""
@@ -230,8 +238,8 @@ func (h *stateInvariant) needsAnotherRound() bool {
 		return holdsSoFar || r.isInvariant()
 	case !h.heardSinceOver():
 		return true
-	case h.blockedSince >= 0 && holdsSoFar && !h.silenceIsExcused() && now < h.end+questionTimeout+time.Second:
-		return true // an open question is cancelled by then, and the next one may get an answer
+	case h.blockedSince >= 0 && holdsSoFar && !h.silenceIsExcused() && now < h.end+retryTimeout:
+		return true
 	case holdsSoFar && h.awaitsValues():
 		return true
 	}
@@ -245,7 +253,7 @@ func (h *stateInvariant) needsAnotherRound() bool {
 func (h *stateInvariant) awaitsValues() bool {
 	late, failing := h.now()-h.end, h.failingPeers()
 	if h.evaluator.Strict && len(h.missingValues()) > 0 || slices.ContainsFunc(failing, h.lostValue) {
-		return late < max(questionTimeout+time.Second, h.tolerance)
+		return late < max(retryTimeout, h.tolerance)
 	}
 	return len(failing) > 0 && late < questionTimeout
 }
@@ -258,7 +266,7 @@ func (h *stateInvariant) lostValue(s expect.Sample) bool {
 // silenceIsExcused reports whether the rule may pass although some peers do not answer at its end.
 // If faults explain their silence, they are ignored like frozen peers.
 func (h *stateInvariant) silenceIsExcused() bool {
-	if h.testedRounds == 0 || h.bounds.lacksAnswers(h.samples()) {
+	if h.testedRounds == 0 || h.bounds.tooFewTrue(h.samples()) {
 		return false
 	}
 	return len(h.unexplained(h.faults(), filter(h.samples(), isSilent))) == 0

@@ -42,42 +42,42 @@ func (s *sampler) updateHistory(got expect.Sample, at time.Duration) {
 }
 
 // add returns the history with one more sample.
-func (t valueHistory) add(value string, at time.Duration) valueHistory {
+func (h valueHistory) add(value string, at time.Duration) valueHistory {
 	hash := fnv.New64a()
 	_, _ = hash.Write([]byte(value)) // it never fails
-	if n := len(t) - 1; n >= 0 && t[n].hash == hash.Sum64() {
-		t[n].last = max(t[n].last, at)
-		return t
+	if n := len(h) - 1; n >= 0 && h[n].hash == hash.Sum64() {
+		h[n].last = max(h[n].last, at)
+		return h
 	}
 	number, err := strconv.ParseFloat(value, 64)
 	if err != nil {
 		number = math.NaN()
 	}
-	return append(t, valueSpan{hash: hash.Sum64(), number: number, first: at, last: at})
+	return append(h, valueSpan{hash: hash.Sum64(), number: number, first: at, last: at})
 }
 
 // since returns the values that the peer may have had since a time. A value may last until the next one is seen.
-func (t valueHistory) since(from time.Duration) valueHistory {
-	for len(t) > 1 && t[1].first < from {
-		t = t[1:]
+func (h valueHistory) since(from time.Duration) valueHistory {
+	for len(h) > 1 && h[1].first < from {
+		h = h[1:]
 	}
-	return t
+	return h
 }
 
 // growth returns how many of the latest changes in a row have made a number larger.
-func (t valueHistory) growth() (n int) {
-	for i := len(t) - 1; i > 0 && t[i].number > t[i-1].number; i-- {
+func (h valueHistory) growth() (n int) {
+	for i := len(h) - 1; i > 0 && h[i].number > h[i-1].number; i-- {
 		n++
 	}
 	return n
 }
 
-// missedNoValue reports whether the samples have probably missed no value: each value that has ended was seen for
+// sawEveryValue reports whether the samples have probably missed no value: each value that has ended was seen for
 // a while, and the next one within longestPause.
-func (t valueHistory) missedNoValue(longestPause time.Duration) bool {
-	for i := 1; i < len(t); i++ {
-		seen, unseen := t[i-1].last-t[i-1].first, t[i].first-t[i-1].last
-		if 2*seen <= unseen || unseen > longestPause {
+func (h valueHistory) sawEveryValue(longestPause time.Duration) bool {
+	for i := 1; i < len(h); i++ {
+		seen, unseen := h[i-1].last-h[i-1].first, h[i].first-h[i-1].last
+		if seenTooBriefly := 2*seen <= unseen; seenTooBriefly || unseen > longestPause {
 			return false
 		}
 	}
@@ -90,36 +90,37 @@ type valueWindow struct {
 	valueHistory
 	// whole is set if the peer already had a value at the start of the window.
 	whole bool
-	// steps is how many times in a row the value has increased, over the whole history. It is 0 if
+	// increases is how many times in a row the value has increased, over the whole history. It is 0 if
 	// the value changed in any other way within the window.
-	steps int
+	increases int
 }
 
-func (t valueHistory) window(latest expect.Sample, from time.Duration) valueWindow {
-	c := valueWindow{Sample: latest, valueHistory: t.since(from), whole: t[0].first <= from}
-	if n := t.growth(); n >= len(c.valueHistory)-1 {
-		c.steps = n
+func (h valueHistory) window(latest expect.Sample, from time.Duration) valueWindow {
+	w := valueWindow{Sample: latest, valueHistory: h.since(from), whole: h[0].first <= from}
+	changesInWindow := len(w.valueHistory) - 1
+	if n := h.growth(); n >= changesInWindow {
+		w.increases = n
 	}
-	return c
+	return w
 }
 
-func (c valueWindow) isChanging() bool { return len(c.valueHistory) > 1 }
+func (w valueWindow) isChanging() bool { return len(w.valueHistory) > 1 }
 
 // countedPast reports whether this peer's value is a growing counter that has gone through the
 // other peer's latest value, perhaps between two samples.
-func (c valueWindow) countedPast(other valueWindow) bool {
-	oldest, newest := c.valueHistory[0].number, c.valueHistory[len(c.valueHistory)-1].number
+func (w valueWindow) countedPast(other valueWindow) bool {
+	oldest, newest := w.valueHistory[0].number, w.valueHistory[len(w.valueHistory)-1].number
 	otherNewest := other.valueHistory[len(other.valueHistory)-1].number
-	return c.steps > 0 && oldest <= otherNewest && otherNewest <= newest
+	return w.increases > 0 && oldest <= otherNewest && otherNewest <= newest
 }
 
 // sharesValueFunc returns a test for whether another peer has had a value in common with this one.
-func (c valueWindow) sharesValueFunc() func(other valueWindow) bool {
+func (w valueWindow) sharesValueFunc() func(other valueWindow) bool {
 	had := map[uint64]bool{}
-	for _, s := range c.valueHistory {
+	for _, s := range w.valueHistory {
 		had[s.hash] = true
 	}
 	return func(other valueWindow) bool {
-		return c.countedPast(other) || other.countedPast(c) || slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
+		return w.countedPast(other) || other.countedPast(w) || slices.ContainsFunc(other.valueHistory, func(s valueSpan) bool { return had[s.hash] })
 	}
 }
