@@ -75,8 +75,9 @@ func eachStep(steps []*Step, times int, visit func(s *Step, times int)) {
 	}
 }
 
-// expose sets the Exposure of each step. If a step waits for an event, the steps since the command
-// that may cause this event become Guarded.
+// expose sets the Exposure of each step. An expectation that waits for an event makes the steps
+// after the command that may cause this event Guarded, up to and including itself. In "alice msg
+// hi" followed by "expect bob event message", only the second step is Guarded.
 func (b *BetweenPlan) expose(s *Suite, peers []string) {
 	b.Last = lastSection(s.Steps)
 	var group []*Step // the steps since the first command after the latest expectation
@@ -88,7 +89,7 @@ func (b *BetweenPlan) expose(s *Suite, peers []string) {
 		if over || len(step.Body) > 0 || step.Is(Heading) {
 			return
 		}
-		if faultsBegun && step.Filter == "" {
+		if faultsBegun && step.Filter == "" { // not a legacy "testfilter" line
 			step.Exposure, b.Steps = Exposed, b.Steps+times
 			group = append(group, step)
 		}
@@ -100,7 +101,8 @@ func (b *BetweenPlan) expose(s *Suite, peers []string) {
 			}
 		case *Expect:
 			afterExpect = true
-			if expect.BasisOf(a.Predicate.V) == expect.Log && a.When == expect.Within {
+			awaitsEvent := expect.BasisOf(a.Predicate.V) == expect.Log && a.When == expect.Within
+			if awaitsEvent {
 				for _, earlier := range group {
 					earlier.Exposure = Guarded
 				}
@@ -116,7 +118,7 @@ func (b *BetweenPlan) expose(s *Suite, peers []string) {
 func lastSection(steps []*Step) (last *Step) {
 	sections := 0
 	eachStep(steps, 1, func(s *Step, _ int) {
-		if !s.Is(Heading) || s.File != "" {
+		if !s.Is(Heading) || s.File != "" { // File is set for the lines of included files
 			return
 		}
 		sections++

@@ -27,20 +27,22 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 	}
 	before, when := l.Cut(start)
 	// Everything from likelyStart on looks like options. From certainStart on, there are only
-	// options with a duration, which have two words each and cannot be text.
+	// options with a duration, which have two words each and cannot be text. In "when answer x = look
+	// at alice for 5s", likelyStart is at "at", and certainStart at "for".
 	likelyStart, certainStart := p.optionsStart(when), len(when.Words)
 	for certainStart > likelyStart && isTimeOption(when, certainStart-2) {
 		certainStart -= 2
 	}
-	l.Words = slices.Concat(before.Words, when.Words[likelyStart:])
-	_, given, _ := chaosOptions.Cut(l, nil)
+	rest = l
+	rest.Words = slices.Concat(before.Words, when.Words[likelyStart:])
+	_, given, _ := chaosOptions.Cut(rest, nil)
 	hasLimit := given.Has(optMost) || given.Has(optKeeping)
 	predicate := when.Part(0, likelyStart).After(1)
 	if !hasLimit && len(bareText(predicate).Words) > 0 { // the doubtful words belong to the text
-		l.Words = slices.Concat(before.Words, when.Words[certainStart:])
-		return l, when.Part(0, certainStart)
+		rest.Words = slices.Concat(before.Words, when.Words[certainStart:])
+		return rest, when.Part(0, certainStart)
 	}
-	return l, when.Part(0, likelyStart)
+	return rest, when.Part(0, likelyStart)
 }
 
 // ambiguityNote returns a note if the text of a predicate has words that may be meant as an option, or "".
@@ -59,7 +61,8 @@ func ambiguityNote(predicate words.Line) string {
 // the line if it has none. It strips one option at a time from the end.
 func (p *parser) optionsStart(l words.Line) int {
 	// A final "process" is an option if another option precedes it, or if the predicate has no
-	// unquoted text that it could belong to.
+	// unquoted text that it could belong to. It is none directly after an operator, or if a peer has
+	// that name.
 	if n := len(l.Words) - 1; n > 2 && l.Is(n, chaos.Process) && !isComparing(l.Words[n-1]) && !p.isName(chaos.Process) {
 		if start := p.optionsStart(l.Part(0, n)); start < n || len(bareText(l.After(1)).Words) == 0 {
 			return start
@@ -76,6 +79,7 @@ func (p *parser) optionsStart(l words.Line) int {
 	return len(l.Words)
 }
 
+// isTimeOption reports whether "every D", "longest D", "for D" or "between steps" begins at word i.
 func isTimeOption(l words.Line, i int) bool {
 	_, n := words.Options{optEvery, optLongest, optFor, optBetween}.First(l.After(i))
 	return n > 0
@@ -92,7 +96,7 @@ func (p *parser) isWholeOption(l words.Line) bool {
 		_, err = l.Duration(1)
 	case optAt:
 		known := p.Names.Clone()
-		known.Closed = true
+		known.Closed = true // reject unknown peers instead of declaring them
 		_, err = known.Select(l.Part(1, n))
 	default:
 		return false

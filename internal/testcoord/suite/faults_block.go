@@ -18,6 +18,7 @@ func init() {
 		step: true, background: true, traits: HasBody | ListsFaults | ChangesLab | OnlyWaits,
 		args: 2, example: "faults for 30s", parse: (*parser).faults,
 		matchesForm: func(_ *parser, l words.Line) bool {
+			// The only option of this block that begins with "at" is "at most N down".
 			return slices.Contains(faultsOptions.Keywords(), l.After(1).First()) && (!l.Is(1, "at") || l.Is(2, "most"))
 		},
 		table: "blocks", options: faultsOptions, rows: []docRow{
@@ -64,12 +65,15 @@ func (p *parser) timedFault(l words.Line) error {
 		return words.ErrorAt(given[optAtTime].Col(1), "", "this fault starts too late: the block ends after %s", span.For.V)
 	}
 	f, err := p.blockFault(rest, given)
-	if err != nil || f.Kind == "" || given.Has(optFor) && length.V == 0 {
+	if err != nil {
 		return err
+	}
+	if f.Kind == "" || given.Has(optFor) && length.V == 0 {
+		return nil // a fault without effect, such as "loss 0%" or one "for 0s"
 	}
 	f.At, f.For = at.V, length.V
 	peers := words.Peers{}
-	if p.step.Peers != nil {
+	if p.step.Peers != nil { // blockFault sets it for a line that selects peers
 		peers = p.step.Peers.V
 	}
 	if peers.Any > 0 || peers.Others {
@@ -125,9 +129,9 @@ func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fau
 	f.AsNew, f.Moves, f.To = given.Has(optAsNew), given.Has(optAndMove) || f.Kind == chaos.Move, to.V
 	p.suite.Renews = p.suite.Renews || f.AsNew
 	if f.Kind == chaos.Move {
-		f.Kind = chaos.Stop
+		f.Kind = chaos.Stop // a move is a stop, and a restart at another address
 	} else if f.Moves {
-		err = cmp.Or(err, p.need(given[optAndMove].Col(1), CanMove, true))
+		err = cmp.Or(err, p.need(given[optAndMove].Col(1), CanMove, forStep))
 	}
 	if err != nil {
 		return f, err

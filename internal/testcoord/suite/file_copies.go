@@ -14,7 +14,8 @@ import (
 )
 
 // This file handles arguments that name a file next to the suite. "./NAME" refers to the original,
-// and a plain "NAME" gives each peer a private copy in its own directory.
+// and a plain "NAME" gives each peer a private copy in its own directory. There are two exceptions:
+// a script that the line runs stays in place, and data of the program itself is not copied.
 
 // ProgramDir returns the directory from which the main file finds programs and their files.
 func (s *Suite) ProgramDir() string { return cmp.Or(s.programDir, s.Dir) }
@@ -53,8 +54,8 @@ func (s *Suite) CopiesOf(peer string) (entries []Entry) {
 // resolveFileArg returns word i as the program will receive it. The word, or the value in
 // --flag=value, may name a file or directory next to the suite. ./NAME and ../NAME then become
 // absolute paths, and other names are copied to the peers. A name must contain a dot or a slash to
-// be copied, so that "--dir data" never picks up old data. dir is the prefix for copies if the
-// program has another working directory.
+// be copied, so that "--dir data" never picks up old data. dir is put before the name of a copy:
+// it is "$DIR/" if the program does not run in its peer's directory, and otherwise "".
 func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 	text := l.Words[i].Text
 	flag, name := "", filepath.ToSlash(text)
@@ -66,6 +67,7 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 		return text
 	}
 	absPath, _ := filepath.Abs(filepath.Join(p.currentDir(), name)) // without a working directory, nothing is found
+	// With $SELF or $I in the name, each peer has its own path.
 	paths := slices.DeleteFunc(pathsOf(absPath, p.Names.Peers, p.scope.has), isAbsent)
 	if len(paths) == 0 {
 		return text
@@ -75,14 +77,15 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 			program.Line{name})
 		return text
 	}
-	p.report(l, p.need(l.Col(0), CanFiles, false))
+	p.report(l, p.need(l.Col(0), CanFiles, forHeader))
 	if isExplicit(name) || isScript(l, i) {
 		p.suite.files = append(p.suite.files, File{Name: absPath, Paths: paths})
 		return flag + absPath
 	}
 	// A copy normally keeps its name. If that name leads out of the peer's directory, or is taken
 	// by another file, the copy goes into a new subdirectory.
-	copies, written := p.copies(l, absPath, name), name
+	typedName := name
+	copies := p.copies(l, absPath, name)
 	leavesPeerDir := slices.Contains(strings.Split(name, "/"), "..")
 	if len(copies) > 0 && (leavesPeerDir || slices.ContainsFunc(copies, p.suite.clashes)) {
 		name = fmt.Sprintf("copy%d/%s", len(p.suite.Copies), filepath.Base(absPath))
@@ -93,7 +96,7 @@ func (p *parser) resolveFileArg(l words.Line, i int, dir string) string {
 		p.suite.addModules(c)
 	}
 	if len(copies) > 0 {
-		p.scope.spec.Copied = append(p.scope.spec.Copied, written)
+		p.scope.spec.Copied = append(p.scope.spec.Copied, typedName)
 	}
 	return flag + dir + name
 }

@@ -55,31 +55,33 @@ func (p *parser) parseForBlock(l words.Line) (any, error) {
 	if len(p.blocks) > 0 {
 		return nil, words.ErrorAt(l.Col(0), "", `"for" belongs in the header, outside of all blocks`)
 	}
-	part, general, errsBefore := newScope(&program.Spec{}), p.scope, len(p.errs)
-	part.at, part.who = sourcePos{p.file, l.No}, l.After(1)
+	topLevel, errsBefore := p.scope, len(p.errs)
+	block := newScope(&program.Spec{})
+	block.at, block.who = sourcePos{p.file, l.No}, l.After(1)
 	earlier := p.forBlocks
-	p.forBlocks = append(p.forBlocks, part)
-	partIndex, file, from := len(general.spec.Parts), p.file, slices.Clone(p.from)
-	general.spec.Parts = append(general.spec.Parts, program.Part{Spec: part.spec})
+	p.forBlocks = append(p.forBlocks, block)
+	file, from := p.file, slices.Clone(p.from)
+	partIndex := len(topLevel.spec.Parts)
+	topLevel.spec.Parts = append(topLevel.spec.Parts, program.Part{Spec: block.spec})
 	// Later lines may declare more peers, so find the block's peers only at the end.
 	p.resolveForBlocks = append(p.resolveForBlocks, func() {
-		p.file, p.from = file, from
+		p.file, p.from = file, from // so that errors point to this line, even in an included file
 		var err error
-		part.peers, err = p.resolvePeers(part.who)
-		general.spec.Parts[partIndex].Peers = part.peers
+		block.peers, err = p.resolvePeers(block.who)
+		topLevel.spec.Parts[partIndex].Peers = block.peers
 		for i := 0; i < len(earlier) && err == nil; i++ {
-			err = p.checkOverlap(l, part, earlier[i])
+			err = p.checkOverlap(l, block, earlier[i])
 		}
 		p.report(l, err)
 	})
-	p.scope = part
-	ended := p.body(p.step, 1, "")
-	p.scope = general
+	p.scope = block
+	ended := p.body(p.step, 1, "") // once, and without a loop variable
+	p.scope = topLevel
 	switch {
 	case p.stopped || len(p.errs) > errsBefore:
 	case !ended:
 		p.report(l, words.ErrorAt(l.Col(0), "", "this \"for\" block has no \"end\""))
-	case !part.used:
+	case !block.used:
 		p.report(l, words.ErrorAt(l.Col(0), "", "this \"for\" block is empty"))
 	}
 	return nil, nil
@@ -132,14 +134,14 @@ func (p *parser) peersInScope() []string {
 
 // checkSelected calls check once all lines are read, with the peers that the current line has
 // selected. Peers that a later "lab add" starts are left out. It does nothing if the selection is
-// known only at run time.
+// known only at run time (variables or "others"), if a condition skips the line, or during the run.
 func (p *parser) checkSelected(l words.Line, check func(peers []string) error) {
-	who, added := p.selected, p.suite.Added
+	who, addedSoFar := p.selected, p.suite.Added
 	if who == nil || !who.Known() || who.V.Others || p.finished || p.skipped() {
 		return
 	}
 	p.atEnd(l, func() error {
-		later := phrase.Without(p.suite.Added, added)
+		later := phrase.Without(p.suite.Added, addedSoFar)
 		return check(who.V.Of(phrase.Without(p.Names.Peers, later)))
 	})
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // Change is a step that changes whether peers run: "lab stop WHO", "lab thaw WHO" or "lab restart
-// WHO [as NAME]". A kill or a freeze is normally a Fault, but becomes a Change if the verb is in a
-// run-time variable.
+// WHO [as NAME]". A kill, a freeze and a stop with "for D" are Faults instead, unless the verb is
+// in a run-time variable.
 type Change struct {
 	Verb  words.Value[string]
 	AsNew bool
@@ -55,7 +55,7 @@ func (p *parser) change(l words.Line) (any, error) {
 	}
 	if l.Is(0, "freeze") || l.Is(0, "stop") {
 		rest, length, err := p.cutFor(l.After(1))
-		if l.Is(0, "freeze") || length != nil || err != nil {
+		if hasFor := length != nil || err != nil; hasFor || l.Is(0, "freeze") {
 			f := chaos.Fault{Kind: chaos.Kind(l.First())}
 			return &Fault{words.Known(f), length}, cmp.Or(err, p.parseLabPeers(rest), p.needKind(l.Col(0), f.Kind))
 		}
@@ -116,7 +116,7 @@ func (p *parser) kill(l words.Line) (any, error) {
 		if err != nil || !after.Known() {
 			return nil, words.ErrorAt(into.Col(0), "", `expected a fixed positive duration before "into"; example: lab kill alice 20ms into start`)
 		}
-		f.Interruption = chaos.Interruption{Into: chaos.Phase(into.Words[2].Text), After: after.V}
+		f.Interruption = chaos.Interruption{Into: chaos.Phase(into.Words[2].Text), After: after.V} // D into PHASE
 	}
 	f.Writing = given.Has(optWriting)
 	if f.Writing && f.Into == "" {
@@ -126,7 +126,7 @@ func (p *parser) kill(l words.Line) (any, error) {
 	needs := map[words.Option]Ability{optTorn: CanTear, optSilent: CanSilence, optInto: CanRestart, optFor: CanRestart, optWriting: CanStall}
 	for _, o := range killOptions {
 		if given.Has(o) {
-			err = cmp.Or(err, p.need(given[o].Col(0), needs[o], true))
+			err = cmp.Or(err, p.need(given[o].Col(0), needs[o], forStep))
 		}
 	}
 	p.suite.CutsPower = p.suite.CutsPower || !f.Process

@@ -52,7 +52,7 @@ func lengthOf(given words.GivenOptions) (length *words.Value[time.Duration], err
 	if given.Has(optFor) {
 		length = new(words.Value[time.Duration])
 	}
-	return length, given.Duration(optFor, 0, length)
+	return length, given.Duration(optFor, 0, length) // does nothing without the option
 }
 
 // cutFor removes the option "for D" from a line. It returns the other words, and the duration or
@@ -76,18 +76,23 @@ var wordsBeforeDurations = map[string]string{
 // It leaves the commands and the texts of a line alone.
 func (p *parser) joinUnits(l words.Line, keyword string) words.Line {
 	before := strings.Fields(wordsBeforeDurations[keyword])
-	for i := 1; i < len(l.Words) && (keyword == "lab" || keyword == "measure" || !isComparing(l.Words[i])); i++ {
+	// An operator is followed by text to compare with, but in these two lines options may follow it.
+	stopsAtOperator := keyword != "lab" && keyword != "measure"
+	for i := 1; i < len(l.Words); i++ {
+		if stopsAtOperator && isComparing(l.Words[i]) {
+			break
+		}
 		isTime := slices.Contains(before, l.Words[i-1].Raw)
-		next, _ := p.Table.Find(l.Words[i+1:])
+		nextCommand, _ := p.Table.Find(l.Words[i+1:])
 		// Do not take the next word for a unit if it is a command or a peer, such as one named "s".
-		if (isTime && next == nil || keyword == "lab") && !p.declares(l.After(i+1).First()) {
+		if (isTime && nextCommand == nil || keyword == "lab") && !p.declares(l.After(i+1).First()) {
 			l = l.JoinUnit(i)
 		}
 		if isTime {
 			p.noteBareNumber(l.After(i))
 		}
 		if spec, _ := p.Table.Find(l.Words[i:]); spec != nil && (keyword == "" || keyword == "retry") {
-			break
+			break // the command begins here
 		}
 	}
 	return l

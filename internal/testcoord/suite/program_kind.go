@@ -33,13 +33,15 @@ func (p *parser) chooseKind(l words.Line) error {
 	table, err := command.New(s.Specs()...)
 	if err != nil {
 		own := p.scope.spec
-		own.Commands = own.Commands[:len(own.Commands)-1] // so that later lines do not report it again
+		// The command that this line has added is wrong. Drop it, or later lines would report it too.
+		own.Commands = own.Commands[:len(own.Commands)-1]
 		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}
 	p.Uncheckable, p.ThirdParty = p.uncheckable(), !s.HasPeer()
 	if s.HasPeer() {
 		table = mergeCommands(table, p.builtIn)
 	} else {
+		// Moved has the hints for commands that are not in the table.
 		table.Moved = map[string]string{"call": "only Maelstrom nodes have this command, and a \"ready\" or \"command\" line makes the program a server"}
 	}
 	p.Table, p.Commands = table, table
@@ -83,7 +85,7 @@ func withoutPeer(s *program.Spec) map[string]string {
 }
 
 // mergeCommands combines the commands that a suite defines with the built-in ones. A command of the
-// suite hides all others that begin with the same word.
+// suite hides all others that begin with the same word, or that have its name apart from spaces.
 func mergeCommands(own, others *command.Table) *command.Table {
 	specs := phrase.Each(own.Specs(), func(s *app.Spec) app.Spec { return *s })
 	hidden := func(name string) bool {
@@ -154,7 +156,7 @@ func (p *parser) finalizeProgramKind() {
 	r, _ := p.runner()
 	s := p.suite.Program
 	listens := slices.Contains(r.Can, CanServer) && s.Gets(program.VarPort)
-	mayListen := slices.Contains(r.Can, CanOwnPorts)
+	mayListen := slices.Contains(r.Can, CanOwnPorts) // on a fixed port, without $PORT
 	if s.Kind == program.Node && !p.queriesPeers && (listens || mayListen) {
 		s.Kind, p.Table = program.Server, &command.Table{} // drop "call", which only nodes have
 	}

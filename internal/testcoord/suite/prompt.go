@@ -51,11 +51,13 @@ func (s *Suite) SetCommands(versions []*command.Table) {
 	}
 	all, _ := command.New(specs...) // the first also wins an alias
 	old := p.builtIn
-	all.Metrics, all.Models, all.Rules, all.Moved = versions[0].Metrics, old.Models, old.Rules, old.Moved
+	all.Metrics = versions[0].Metrics
+	all.Models, all.Rules, all.Moved = old.Models, old.Rules, old.Moved
 	all.MemberCommands, all.MemberMetrics = old.MemberCommands, old.MemberMetrics
-	own, _ := command.New(s.Program.Specs()...) // chooseKind has checked them
-	table := mergeCommands(own, all)
-	p.builtIn, p.Table, p.Commands = all, table, table
+	fromSuite, _ := command.New(s.Program.Specs()...) // chooseKind has checked them
+	table := mergeCommands(fromSuite, all)
+	p.builtIn = all
+	p.Table, p.Commands = table, table // for steps, and for predicates
 }
 
 // Accepts reports whether a line could be typed next.
@@ -68,7 +70,7 @@ func (s *Suite) Accepts(line string) bool {
 // Select returns the peers of a list such as "alice,left" or "all".
 func (s *Suite) Select(list string) ([]string, error) {
 	names := s.parser.Names.Clone()
-	names.Closed = true
+	names.Closed = true // declare no new peers
 	peers, err := names.Mentioned(list, 1)
 	if slices.Contains(peers, "all") {
 		return names.Peers, nil
@@ -90,8 +92,9 @@ func (s *Suite) TakesPipe(line string) bool {
 	if l.Is(0, "within") {
 		l = l.After(2)
 	}
-	free, _, known := s.parser.Table.FindFreeText(l.Words)
-	return known && free == len(l.Words)
+	freeTextAt, _, known := s.parser.Table.FindFreeText(l.Words)
+	hasFreeText := freeTextAt != len(l.Words)
+	return known && !hasFreeText
 }
 
 // WithLab adds the word "lab" to a typed line that begins with one of its actions, such as "kill bob".

@@ -146,7 +146,7 @@ func (p *parser) checkHasWho(parts ruleParts) error {
 	switch l := parts.afterCount; {
 	case isAgreeOn(l) && !parts.hasCount():
 		return words.ErrorAt(l.Col(0), "all "+l.Text(), "missing peers before \"agree\"")
-	case p.lacksPeer(l):
+	case p.startsWithPredicate(l):
 		return words.ErrorAt(l.Col(0), "all "+l.Text(), "missing peers at the start of the rule")
 	}
 	return nil

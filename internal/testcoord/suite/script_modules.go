@@ -12,8 +12,8 @@ import (
 // This file finds the modules that must be copied to a peer together with a script, such as a
 // Python file and its imports. A script that is recognized on a command line runs in place. But the
 // line does not always reveal it: "node -r ./pre.js main.js" runs main.js, while "node
-// --trace-warnings ./gen.js main.js" may overwrite it. Such a file is copied to be safe, and then
-// needs its modules.
+// --trace-warnings ./gen.js main.js" runs gen.js, which may write to main.js. To protect the
+// original, such a file is copied, and the copy then needs its modules.
 
 // nodeFiles are the files that a JavaScript runtime loads without the script naming them.
 var nodeFiles = []string{"package.json", "node_modules"}
@@ -29,7 +29,8 @@ var (
 
 // modulesOf returns the nearby source files, in the script's language, whose names appear in the
 // script or in another such module. Other files may be data from an earlier run, so they are
-// included only if an import statement names them.
+// included only if an import statement names them. Each element of found is one file, or one
+// directory with its contents.
 func modulesOf(script Entry) (found [][]Entry) {
 	if !IsCode(script.From) || script.Mode.IsDir() {
 		return nil
@@ -53,8 +54,9 @@ func modulesOf(script Entry) (found [][]Entry) {
 	// Search the script for those names. Each source file that is found is searched in turn.
 	var named [][]Entry
 	imported := map[string]bool{}
-	for code := []Entry{script}; len(code) > 0; code = code[1:] {
-		text, known := string(textOf(code[0].From)), len(named)
+	for queue := []Entry{script}; len(queue) > 0; queue = queue[1:] {
+		text := string(textOf(queue[0].From))
+		firstNew := len(named)
 		for _, name := range importedBy(text) {
 			imported[name] = true
 		}
@@ -62,7 +64,7 @@ func modulesOf(script Entry) (found [][]Entry) {
 			named = appendListed(named, unnamed[word]...)
 			delete(unnamed, word)
 		}
-		code = append(code, codeIn(slices.Concat(named[known:]...))...)
+		queue = append(queue, codeIn(slices.Concat(named[firstNew:]...))...)
 	}
 	// Copy an imported file or package whole. Of anything that is merely mentioned, copy only the
 	// source files.
@@ -86,8 +88,9 @@ func importedBy(text string) (names []string) {
 	return names
 }
 
-// filesNextTo returns the files and directories next to a script. For "src/main.py", it adds those next to "src".
-// They have no mode.
+// filesNextTo returns the files and directories next to a script. For "src/main.py", it adds those
+// next to "src": it goes up for as long as the path of the copy (Name) matches that of the original
+// (From). The Mode of the entries is not set.
 func filesNextTo(script Entry) (all []Entry) {
 	for name, from := script.Name, script.From; path.Base(name) == filepath.Base(from) && name != "."; {
 		name, from = path.Dir(name), filepath.Dir(from)
@@ -99,7 +102,8 @@ func filesNextTo(script Entry) (all []Entry) {
 	return all
 }
 
-// appendListed appends the result of List for each file that can be copied. The program reports the others.
+// appendListed appends the result of List for each file that can be copied. If the script needs one
+// of the others, it reports that itself when it runs.
 func appendListed(lists [][]Entry, files ...Entry) [][]Entry {
 	for _, e := range files {
 		if isAbsent(e.From) {

@@ -27,7 +27,7 @@ func init() {
 // Workload is "workload NAME [SETTING VALUE]… [for D]".
 type Workload struct {
 	Settings words.Value[workload.Settings]
-	// Skipped is set if a condition skips the step in this run.
+	// Skipped is set if a condition such as [sim] is false in this run, which the parser knows.
 	Skipped bool
 }
 
@@ -48,7 +48,7 @@ func (p *parser) workload(l words.Line) (any, error) {
 	}
 	s, err := words.Check(l, nodeSettings)
 	if err == nil {
-		err = p.checkRepeats(l)
+		err = p.checkDuplicateSettings(l)
 	}
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (p *parser) workload(l words.Line) (any, error) {
 	if w.Skipped {
 		return w, nil
 	}
-	if s.Known() {
+	if s.Known() { // the line has no run-time variables
 		p.atEnd(l, func() error { return s.V.Check(len(p.Names.Peers)) })
 	}
 	return w, p.checkConcurrentWorkloads(workload.Job{Settings: s.V})
@@ -88,9 +88,9 @@ func settingAt(l words.Line, i int) string {
 	return l.Words[i].Text
 }
 
-// checkRepeats warns about each setting that a later one in the line overrides. For the settings
-// that say what the workload checks, that is an error.
-func (p *parser) checkRepeats(l words.Line) error {
+// checkDuplicateSettings warns about each setting that a later one in the line overrides. For
+// "availability" and "consistency-models", which say what the workload checks, that is an error.
+func (p *parser) checkDuplicateSettings(l words.Line) error {
 	latest := map[string]int{} // by setting: the index of its word
 	for i := 2; i+1 < len(l.Words); i += 2 {
 		name := settingAt(l, i)

@@ -14,9 +14,10 @@ import (
 // requests to the peers by running the commands that the line gives, and checks their results. An
 // example is: workload register read "kv get" write "kv set" for 20s.
 type CommandWorkload struct {
-	// Jobs has one job for each way in which the commands may take their key and value, the most
-	// likely first. There are several only if the parser cannot tell which is right, so that the
-	// run must try them. If the line has run-time variables, Jobs is empty until the step runs.
+	// Jobs has one job for each way in which the commands may take their key and value, such as "kv
+	// set k$KEY $VALUE" or "kv set $VALUE", the most likely first. There are several only if the
+	// parser cannot tell which is right, so that the run must try them. If the line has run-time
+	// variables, Jobs is empty until the step runs.
 	Jobs words.Value[[]workload.Job]
 	At   words.Value[words.Peers]
 	// Skipped is set if a condition skips the step in this run.
@@ -33,12 +34,13 @@ func (p *parser) commandWorkload(l words.Line) (any, error) {
 		if err := p.parseStepPeers(who.After(1)); err != nil {
 			return nil, err
 		}
+		// parseStepPeers has stored its result in the step.
 		w.At, p.step.Peers = *p.step.Peers, nil // the peers need not run when the step begins
 	}
-	p.selected = &w.At
+	p.selected = &w.At // for checkSelected
 	var err error
 	if w.Jobs, err = words.Check(l, p.jobs); err == nil {
-		err = p.checkRepeats(l)
+		err = p.checkDuplicateSettings(l)
 	}
 	if err != nil || len(w.Jobs.V) == 0 || w.Skipped {
 		return w, err
@@ -104,7 +106,7 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 			err = words.ErrorAt(l.Col(i), "", "the workload already has a command for %s", name)
 		case l.Is(i, "at"):
 			err = words.ErrorAt(l.Col(i), "", `duplicate "at"; list all peers in one, as in: at alice,bob`)
-		case i > 2 && p.Table.Lookup(joined) != nil:
+		case i > 2 && p.Table.Lookup(joined) != nil: // as in: read kv get
 			err = words.ErrorAt(l.Col(i-1), "", "a command with spaces must be quoted; write %s", command.Quote(joined))
 		case slices.Contains(requests, name) && i+1 < len(l.Words):
 			given[name] = l.Words[i+1]
@@ -126,20 +128,20 @@ func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 
 // concurrentSteps returns the earlier steps that may still run when the current step begins.
 func (p *parser) concurrentSteps() (running []*Step) {
-	// all is set inside an enclosing "parallel" block, where every step may overlap with this one.
-	var visit func(steps []*Step, all bool)
-	visit = func(steps []*Step, all bool) {
+	// inParallel is set inside an enclosing "parallel" block, where all steps may overlap this one.
+	var visit func(steps []*Step, inParallel bool)
+	visit = func(steps []*Step, inParallel bool) {
 		for _, s := range steps {
 			_, waits := s.Action.(*Wait)
 			switch {
-			case waits && !all:
+			case waits && !inParallel:
 				running = nil
-			case s.Background || all && len(s.Body) == 0:
+			case s.Background || inParallel && len(s.Body) == 0:
 				running = append(running, s)
-			case slices.Contains(p.blocks, s):
+			case slices.Contains(p.blocks, s): // a block that encloses the current step
 				visit(s.Body, s.Is(Concurrent))
-			case all || !s.Is(Concurrent): // a parallel block waits for its steps
-				visit(s.Body, all)
+			case inParallel || !s.Is(Concurrent): // a parallel block waits for its steps
+				visit(s.Body, inParallel)
 			}
 		}
 	}
@@ -156,7 +158,8 @@ func Collision(job, other workload.Job) error {
 	lines := func(j workload.Job) (all []string) {
 		for key := range min(j.KeyCount(), 100) { // the first keys are enough
 			for _, what := range requestsOf[j.Name] {
-				all = append(all, j.Commands.Line(what, key+1, 1, 1))
+				const value, old = 1, 1
+				all = append(all, j.Commands.Line(what, key+1, value, old))
 			}
 		}
 		return all
