@@ -56,8 +56,8 @@ func (f *stepRunner) runWait(ctx context.Context) error {
 	return failedJobs(failed)
 }
 
-// failedJobs is the error of "wait". It has the lines of the background steps that failed. These steps
-// count as the failures, so "wait" counts as skipped.
+// failedJobs is the error of "wait". It has the lines of the background steps that failed. These
+// steps count as the failures, so "wait" counts as skipped.
 type failedJobs []string
 
 func (lines failedJobs) Error() string {

@@ -155,7 +155,8 @@ func (c *Coordinator) LoggedErrors(peers []string, from, to time.Duration) []rec
 	return record.LoggedErrors(slices.Concat(c.Record().Events, pending), peers, from, to)
 }
 
-// isRecoveredPanic reports whether a log line is about a panic that the run reports with its stack anyway.
+// isRecoveredPanic reports whether a log line is about a panic that the run reports with its stack
+// anyway.
 func (c *Coordinator) isRecoveredPanic(e record.Event) bool {
 	return c.opt.Program.Attaches() && event.LineFields(e.GetLogLine())["panic"] != ""
 }

@@ -66,7 +66,8 @@ func (f *stepRunner) runExpectAgain(ctx context.Context, a *suite.ExpectAgain) e
 // checkAgainstBaseline compares the new value of each peer with its limit.
 func checkAgainstBaseline(a *suite.ExpectAgain, baseline, current record.Measure, silent []expect.Sample, slack record.Number) record.Verdict {
 	if current.Count > 0 && current.Unit != baseline.Unit {
-		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s", a.Name, current.Format(current.Min), baseline.Format(baseline.Min))
+		return expect.Uncomparable.Verdict("the unit of %s changed: now %s, earlier %s",
+			a.Name, current.Format(current.Min), baseline.Format(baseline.Min))
 	}
 	if i := slices.IndexFunc(current.Warnings, func(w record.Warning) bool { return w.Kind == record.Uncompared }); i >= 0 {
 		return expect.Uncomparable.Verdict("%s: %s", a.Name, current.Warnings[i].Text)
@@ -157,7 +158,8 @@ func (c *Coordinator) accountForRestarts(v record.Verdict, baseline, current rec
 	return v
 }
 
-// measureAgain repeats a step at the peers of the stepRunner, and records nothing. silent has the peers without an answer.
+// measureAgain repeats a step at the peers of the stepRunner, and records nothing. silent has the
+// peers without an answer.
 func (f *stepRunner) measureAgain(ctx context.Context, s *suite.Step) (m record.Measure, silent []expect.Sample, err error) {
 	switch a := s.Action.(type) {
 	case *suite.Rate:

@@ -149,7 +149,8 @@ func (r *viewReader) errIfUseless(running int) error {
 		return &record.Verdict{Summary: "no peer has listed its neighbours", Kind: "no-neighbours", Details: examples}
 	case r.links == 0 && len(r.strangers.peers) > 0:
 		const help = "help: the command must return peer names or $HOST:$PORT addresses"
-		return &record.Verdict{Summary: "none of the listed neighbours is a peer in this run", Kind: "unknown-neighbours", Details: append(examples, help)}
+		return &record.Verdict{Summary: "none of the listed neighbours is a peer in this run",
+			Kind: "unknown-neighbours", Details: append(examples, help)}
 	}
 	return nil
 }
@@ -162,7 +163,9 @@ func (r *viewReader) warnings() (all []record.Warning) {
 		}
 	}
 	add(record.Silent, r.silent, "the graph omits the links of %s: no answer (%s); fix the command, or raise --step-timeout")
-	add(record.Uncompared, r.unreadable, "the graph omits the links of %s: the answer is not a complete list (%s); return a list, even if it is empty")
-	add(record.Unmeasured, r.strangers, "neighbours of %s are ignored, because they do not identify exactly one peer of this run (%s); list names or $HOST:$PORT")
+	add(record.Uncompared, r.unreadable,
+		"the graph omits the links of %s: the answer is not a complete list (%s); return a list, even if it is empty")
+	add(record.Unmeasured, r.strangers,
+		"neighbours of %s are ignored, because they do not identify exactly one peer of this run (%s); list names or $HOST:$PORT")
 	return all
 }

@@ -20,8 +20,8 @@ import (
 // anyShown limits how many of the peers that "any" has chosen are listed in the step's details.
 const anyShown = 20
 
-// peers returns the names of the peers that a selection currently means. The caller must call release when it is
-// done with them.
+// peers returns the names of the peers that a selection currently means. The caller must call
+// release when it is done with them.
 func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ []string, release func(), err error) {
 	which, err := p.Bind(f.vars)
 	if err != nil {
@@ -113,8 +113,8 @@ func (f *stepRunner) chooseUp(ctx context.Context, names []string, n int) (_ []s
 	return phrase.Only(names, ranked[:n]), func() {}, nil
 }
 
-// shuffled returns the names in a random order. It depends only on the seed and the step, so it is the same in each
-// run with that seed, even if other lines are added or removed.
+// shuffled returns the names in a random order. It depends only on the seed and the step, so it is
+// the same in each run with that seed, even if other lines are added or removed.
 func (f *stepRunner) shuffled(names []string) []string {
 	order := f.random(f.step.Text, f.step.Same).Perm(len(names))
 	return phrase.Each(order, func(at int) string { return names[at] })

@@ -73,8 +73,8 @@ func (f *stepRunner) retry(
 	ctx context.Context, line string, sent crew.Commands, want expect.Predicate,
 ) (answer *record.Peer, stack []string, err error) {
 	var lastErr error = &record.Verdict{Summary: "the first attempt did not finish", Kind: crew.Timeout}
-	// slowest is the duration of the slowest attempt, and changedAt is when the answer last changed.
-	// The pause between attempts can grow while the answer stays the same.
+	// slowest is the duration of the slowest attempt, and changedAt is when the answer last
+	// changed. The pause between attempts can grow while the answer stays the same.
 	var slowest, changedAt time.Duration
 	for n := 1; ; n++ {
 		start := f.coord.Now()

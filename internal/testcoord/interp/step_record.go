@@ -56,8 +56,8 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 	return err == nil || s.OnlyInconclusive && !atPrompt && !f.failure.blocksRun
 }
 
-// statusOf returns the status of a step that has returned err, and the error to show for it. A step counts
-// as skipped if another one is to blame.
+// statusOf returns the status of a step that has returned err, and the error to show for it. A step
+// counts as skipped if another one is to blame.
 func statusOf(ctx context.Context, err error) (record.Status, error) {
 	interrupted := errors.Is(ctx.Err(), context.Canceled)
 	_, jobFailed := errors.AsType[failedJobs](err)

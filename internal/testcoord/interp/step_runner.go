@@ -33,8 +33,8 @@ type stepRunner struct {
 	trace   crew.Trace     // the details that it shows besides its result
 	verdict record.Verdict // its verdict, if it has one
 	failure failureInfo    // what it has noted to explain a failure
-	// signalStarted is called by a step once it is under way, for example when it has sent its commands. If
-	// the step runs in the background, the next step starts only then.
+	// signalStarted is called by a step once it is under way, for example when it has sent its
+	// commands. If the step runs in the background, the next step starts only then.
 	signalStarted func()
 }
 
@@ -193,8 +193,8 @@ func (f *stepRunner) pause(ctx context.Context) error {
 	return f.coord.opt.Before(ctx, f.rec)
 }
 
-// forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets its
-// own stepRunner. It returns the first error.
+// forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets
+// its own stepRunner. It returns the first error.
 func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
 	runners, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
 	var running sync.WaitGroup
