@@ -48,8 +48,8 @@ func arguments(args app.Args, params []app.Param) (words []string) {
 	return words
 }
 
-// lastWrite returns the acknowledged write that ended last. It returns false if there is none, or if its value
-// is empty, because a read then has no result.
+// lastWrite returns the acknowledged write that ended last. It returns false if there is none, or
+// if its value is empty, because a read then has no result.
 func lastWrite(ops []Operation) (last Operation, ok bool) {
 	for _, o := range ops {
 		if o.Write && o.Passed() && o.End >= last.End {
@@ -70,8 +70,8 @@ func usersOf(run *record.Run, keys map[string][]Operation) []string {
 	return slices.DeleteFunc(slices.Clone(run.Peers), func(peer string) bool { return !used[peer] })
 }
 
-// unreadWarning returns a warning if some key has had no result since its last write, or since the last restart of a
-// peer that uses the data.
+// unreadWarning returns a warning if some key has had no result since its last write, or since the
+// last restart of a peer that uses the data.
 func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	keys, faults := h.byKey(run), run.Until(run.Duration).Episodes()
 	peers := usersOf(run, keys)
@@ -94,6 +94,7 @@ func (h *History) unreadWarning(run *record.Run) (record.Warning, bool) {
 	if unread == nil {
 		return record.Warning{}, false
 	}
-	warning := record.Unconfirmed.At(peers, "no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
+	warning := record.Unconfirmed.At(peers,
+		"no read has returned a value since the last write or restart: %s", phrase.JoinFirst(unread, 3, ", "))
 	return warning.FailsStrict(record.StrictInconclusive), true
 }

@@ -15,8 +15,8 @@ import (
 // life is the time from one start of a peer to the end of that process. Each life has its own
 // member ID.
 
-// exitNoticeDelay is the longest delay before the coordinator notices that a process has ended or left. Other
-// peers may notice earlier.
+// exitNoticeDelay is the longest delay before the coordinator notices that a process has ended or
+// left. Other peers may notice earlier.
 const exitNoticeDelay = 2 * time.Second
 
 // noFalseDeath checks that only peers whose process has ended are declared lost. Frozen and

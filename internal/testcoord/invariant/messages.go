@@ -84,7 +84,8 @@ func noDuplicates(h *record.History, _ time.Duration) (out []record.Violation, c
 		checked++
 		d := delivery{e.GetNode(), e.Life, m.GetApp(), m.GetId()}
 		if first, twice := seen[d]; twice {
-			out = append(out, violation(e.At, []record.Event{first, e}, "%s received message %d from %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
+			out = append(out,
+				violation(e.At, []record.Event{first, e}, "%s received message %d from %s twice", e.GetNode(), m.GetSeq(), m.GetFrom()))
 			continue
 		}
 		seen[d] = e
@@ -124,7 +125,8 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 				checked++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newestEvents(h, to, 2)...)
-				out = append(out, violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
+				out = append(out,
+					violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}

@@ -25,7 +25,8 @@ func (o Operation) end() time.Duration {
 	return o.End
 }
 
-// observedValue returns the value that an operation finds if it takes effect. ok is false for a plain write.
+// observedValue returns the value that an operation finds if it takes effect. ok is false for a
+// plain write.
 func (o Operation) observedValue() (value string, ok bool) {
 	if o.Write {
 		return o.Old, o.Old != ""
@@ -65,7 +66,8 @@ func uniqueWrites(ops []Operation) (writes map[string]Operation, ok bool) {
 	return writes, true
 }
 
-// inOrder reports whether some order explains all results, if no write repeats the register's initial value.
+// inOrder reports whether some order explains all results, if no write repeats the register's
+// initial value.
 func inOrder(ops []Operation, writes map[string]Operation) bool {
 	blocks, ok := blocksOf(ops, writes)
 	return ok && !interleave(blocks)
@@ -104,7 +106,8 @@ func withoutInitialValue(ops []Operation, writes map[string]Operation) (rest []O
 // earliest end and their latest start.
 type opBlock struct{ firstEnd, lastStart time.Duration }
 
-// extend adds operations that come after all others of the block. It reports whether their times allow that.
+// extend adds operations that come after all others of the block. It reports whether their times
+// allow that.
 func (b *opBlock) extend(ops ...Operation) bool {
 	before := b.lastStart
 	for _, o := range ops {
