@@ -21,8 +21,9 @@ import (
 const (
 	// readyEvery is the usual pause after a failed probe.
 	readyEvery = 50 * time.Millisecond
-	// firstProbeWait is how long the first probe may take before another one starts beside it. A probe
-	// may hang because it came too early, or it may just be slow. The time doubles for each such probe.
+	// firstProbeWait is how long the first probe may take before another one starts beside it. A
+	// probe may hang because it came too early, or it may just be slow. The time doubles for each
+	// such probe.
 	firstProbeWait = 2 * time.Second
 )
 
@@ -38,7 +39,8 @@ func (s *Spec) Within() (sum time.Duration) {
 	return sum
 }
 
-// Ready waits until each "ready" line has passed. The timeout of a line begins after the line before it.
+// Ready waits until each "ready" line has passed. The timeout of a line begins after the line
+// before it.
 func (b *baseProgram) Ready(ctx context.Context, name string, m crew.Machine) error {
 	probes := b.specOf(name).Ready
 	for _, p := range probes {
