@@ -84,8 +84,8 @@ func (r Bounds) tooFewTrue(samples []expect.Sample) bool {
 	return len(filter(samples, isTrue)) < r.Least
 }
 
-// met reports whether the samples fulfil the rule, whatever the silent peers would say. result is the
-// common value, or the peers at which the condition is true.
+// met reports whether the samples fulfil the rule, whatever the silent peers would say. result is
+// the common value, or the peers at which the condition is true.
 func (r Bounds) met(samples []expect.Sample) (result []string, met bool) {
 	if r.Agree {
 		present := filter(samples, func(s expect.Sample) bool { return s.Presence != expect.Absent })

@@ -48,7 +48,8 @@ type unconfirmedViolations struct {
 	// first and peers describe the first one.
 	first string
 	peers []string
-	// longest is the verdict on the one that has survived the most checks, if it has lasted for slowCheckTime.
+	// longest is the verdict on the one that has survived the most checks, if it has lasted for
+	// slowCheckTime.
 	longest record.Verdict
 	checks  int
 }
@@ -80,15 +81,18 @@ func (s *unconfirmedViolations) warnings() []record.Warning {
 	if s.seen == 0 {
 		return nil
 	}
-	return []record.Warning{record.Unconfirmed.At(s.peers, "a violation was seen %s, but not confirmed: %s; use an event rule for an exact check",
+	return []record.Warning{record.Unconfirmed.At(s.peers,
+		"a violation was seen %s, but not confirmed: %s; use an event rule for an exact check",
 		phrase.Counted(s.seen, "time"), s.first)}
 }
 
-// confirm returns the samples that contradict the rule and have been unchanged since a time, or nil.
+// confirm returns the samples that contradict the rule and have been unchanged since a time, or
+// nil.
 //
-// A round alone proves nothing, because peers answer at different moments: a token may move between two
-// answers, and back before the next round. So confirm asks again many times, and drops each suspect that
-// changes its answer. In a simulation, the checks take almost no time, so they confirm short violations, too.
+// A round alone proves nothing, because peers answer at different moments: a token may move between
+// two answers, and back before the next round. So confirm asks again many times, and drops each
+// suspect that changes its answer. In a simulation, the checks take almost no time, so they confirm
+// short violations, too.
 func (h *stateInvariant) confirm(ctx context.Context, since time.Duration) []expect.Sample {
 	start, steady, bounds := h.now(), h.samples(), h.bounds
 	suspects := bounds.counterexample(steady, since)
@@ -203,8 +207,8 @@ func (h *stateInvariant) peersToRecheck(ctx context.Context, n int, start time.D
 	return peersOf(suspects)
 }
 
-// recheck returns new samples of some peers. It asks a peer again if it has only missed this answer.
-// Otherwise, an occasional error or delay would end every confirmation.
+// recheck returns new samples of some peers. It asks a peer again if it has only missed this
+// answer. Otherwise, an occasional error or delay would end every confirmation.
 func (s *sampler) recheck(ctx context.Context, names []string, probes Probes) (out []expect.Sample) {
 	for try := 1; len(names) > 0; try++ {
 		limit := s.answerTimeout(names)
@@ -233,8 +237,8 @@ func (s *sampler) replaceFailedFlush(ctx context.Context, got expect.Sample) exp
 	return got
 }
 
-// mayAnswerNextTime reports whether a sample lacks the answer of a peer that may have one the next time: the peer is silent,
-// or its command has only just begun to fail.
+// mayAnswerNextTime reports whether a sample lacks the answer of a peer that may have one the next
+// time: the peer is silent, or its command has only just begun to fail.
 func (s *sampler) mayAnswerNextTime(got expect.Sample) bool {
 	p := s.peers[got.Peer]
 	justBegun := hasAnswered(p.lastNonSilent) || s.now()-p.lastNonSilent.Since < missTime

@@ -18,7 +18,8 @@ import (
 // instead of being polled.
 
 const (
-	// counterSteps is how often a number must have grown to be a counter. A hash may grow by chance.
+	// counterSteps is how often a number must have grown to be a counter. A hash may grow by
+	// chance.
 	counterSteps = 5
 
 	// movingHelp is the advice of inconclusiveVerdict if the peers were never seen to agree.
@@ -70,7 +71,8 @@ func (s *sampler) compare() (c historyComparison) {
 	return c
 }
 
-// unlinked returns the peers that have no value in common with the first one, not even by way of others.
+// unlinked returns the peers that have no value in common with the first one, not even by way of
+// others.
 func unlinked(first valueWindow, all []valueWindow) []valueWindow {
 	rest := slices.Clone(all)
 	for linked := []valueWindow{first}; len(linked) > 0 && len(rest) > 0; linked = linked[1:] {
@@ -147,7 +149,8 @@ func (s *sampler) mayHang(got expect.Sample) bool {
 	return p.isWatching(s.now()) && !p.inFlight && p.heardInRound < s.rounds
 }
 
-// tooFastWarnings returns the warning for the rounds in which the values were apart, but changed too fast to evaluate.
+// tooFastWarnings returns the warning for the rounds in which the values were apart, but changed
+// too fast to evaluate.
 func (h *stateInvariant) tooFastWarnings() []record.Warning {
 	if h.tooFast == 0 {
 		return nil

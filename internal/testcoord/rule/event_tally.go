@@ -134,7 +134,8 @@ func (t *eventTally) add(peer string, e record.Event) {
 	}
 }
 
-// reached returns the events with which the predicate became true, for each peer and value of Probe.Per.
+// reached returns the events with which the predicate became true, for each peer and value of
+// Probe.Per.
 func (t *eventTally) reached() (out []record.Event) {
 	for _, g := range t.groups {
 		for _, peer := range t.peers {
@@ -191,7 +192,8 @@ func (t *eventTally) tooManyViolation(g *eventGroup, peers []string) record.Viol
 	return record.Violation{Kind: tooManyPeers, Message: text, At: proof[t.Most].At, Proof: proof[:min(len(proof), peersShown)]}
 }
 
-// conflict returns the first two events of a group in which two peers have different values, if any.
+// conflict returns the first two events of a group in which two peers have different values, if
+// any.
 func (t *eventTally) conflict(g *eventGroup) []record.Violation {
 	var all []eventValue
 	for _, peer := range t.peers {
@@ -299,8 +301,8 @@ func (t *eventTally) whyInconclusive() string {
 	return ""
 }
 
-// result returns the common value, or the peers at which the predicate is true. It is for a rule that
-// is fulfilled and has no Probe.Per.
+// result returns the common value, or the peers at which the predicate is true. It is for a rule
+// that is fulfilled and has no Probe.Per.
 func (t *eventTally) result() []string {
 	g := cmp.Or(t.byKey[""], &eventGroup{})
 	if logged := g.of[t.peers[0]]; t.Agree && logged != nil {

@@ -166,7 +166,8 @@ func (w *expectationRun) awaitsValue(i int) bool {
 	return lacks && !w.isExplained(w.names[i], w.evaluator.peers.Now()) || w.unexplainedError(i) != ""
 }
 
-// failingPeers returns the peers whose lack of an answer fails the expectation even without "strict".
+// failingPeers returns the peers whose lack of an answer fails the expectation even without
+// "strict".
 func (w *expectationRun) failingPeers() (lacking []expect.Sample) {
 	for i, name := range w.names {
 		if why := w.unexplainedError(i); why != "" {

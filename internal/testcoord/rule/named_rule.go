@@ -20,7 +20,8 @@ import (
 // In noResultHelp, "//" is the alternative operator of jq.
 const noResultHelp = `an expression must return true for correct answers; if yours only lists violations, write: (…) // true`
 
-// awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx ends.
+// awaitSatisfied samples the peers until all that run have answers which satisfy the rule, or ctx
+// ends.
 func (ev *Evaluator) awaitSatisfied(ctx context.Context, r *Rule) (v record.Verdict) {
 	s, c := ev.newSampler(r), &namedRuleChecker{probe: r.probe()}
 	var found checkResult
@@ -108,7 +109,8 @@ func (h *stateInvariant) violationStart(ctx context.Context) time.Duration {
 	return since
 }
 
-// namedRuleViolation returns the verdict for the latest samples, which the function of the rule has rejected.
+// namedRuleViolation returns the verdict for the latest samples, which the function of the rule has
+// rejected.
 func (h *stateInvariant) namedRuleViolation(found checkResult) record.Verdict {
 	at, peers := h.now(), peersOf(filter(h.samples(), hasAnswered))
 	message := fmt.Sprintf("at %s %s", record.Seconds(at), found.wrong)

@@ -105,7 +105,8 @@ func (r *Rule) addWarnings(v *record.Verdict) {
 	expect.NoteValueless(v, r.missingValues)
 }
 
-// spreadTime is how long a value may take to reach the other peers, unless an invariant has a Limit.
+// spreadTime is how long a value may take to reach the other peers, unless an invariant has a
+// Limit.
 const spreadTime = time.Second
 
 // grace returns how long the peers may take to catch up with each other.
@@ -141,7 +142,8 @@ func NewEvaluator(peers Peers, book *record.Book, seed uint64) *Evaluator {
 	return &Evaluator{peers: peers, book: book, seed: seed, readings: &readingLog{book: book, series: map[seriesID]*readingSeries{}}}
 }
 
-// Await waits until a rule is met. found is the common value, or the peers at which the condition is true.
+// Await waits until a rule is met. found is the common value, or the peers at which the condition
+// is true.
 func (ev *Evaluator) Await(ctx context.Context, r *Rule) (found []string, v record.Verdict) {
 	ctx, stop := context.WithTimeout(ctx, r.Limit)
 	defer stop()

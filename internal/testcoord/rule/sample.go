@@ -72,7 +72,8 @@ func (ev *Evaluator) isRunning(name string) (runs bool) {
 	return runs
 }
 
-// SampleAll asks peers at the same time. It does not wait for those that are dead, frozen or starting.
+// SampleAll asks peers at the same time. It does not wait for those that are dead, frozen or
+// starting.
 func (ev *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names []string, probes Probes) []expect.Sample {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -88,8 +89,8 @@ func (ev *Evaluator) SampleAll(ctx context.Context, limit time.Duration, names [
 	return out
 }
 
-// WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out peers that
-// need more than a second to answer.
+// WhereTrue asks each peer once, and returns those at which a condition is true. It leaves out
+// peers that need more than a second to answer.
 func (ev *Evaluator) WhereTrue(ctx context.Context, names []string, probes Probes) []string {
 	return peersOf(filter(ev.SampleAll(ctx, time.Second, names, probes), isTrue))
 }

@@ -190,8 +190,8 @@ func (s *sampler) samples() []expect.Sample {
 	return phrase.Each(s.rule.Peers, func(name string) expect.Sample { return s.peers[name].latest })
 }
 
-// heardSinceOver reports whether each peer has answered a question since the time was over, unless it is
-// absent or silent.
+// heardSinceOver reports whether each peer has answered a question since the time was over, unless
+// it is absent or silent.
 func (s *sampler) heardSinceOver() bool {
 	return !slices.ContainsFunc(s.rule.Peers, func(name string) bool {
 		p := s.peers[name]
@@ -336,7 +336,8 @@ func (s *sampler) setLatest(got expect.Sample, at time.Duration) {
 	}
 }
 
-// errIfNoneCanRun returns an error if no peer has ever answered, because the peers cannot run the command.
+// errIfNoneCanRun returns an error if no peer has ever answered, because the peers cannot run the
+// command.
 func (s *sampler) errIfNoneCanRun() error {
 	able := func(got expect.Sample) bool { return !got.Invalid && got.Presence != expect.Absent }
 	if s.answered || slices.ContainsFunc(s.samples(), able) {
@@ -345,7 +346,8 @@ func (s *sampler) errIfNoneCanRun() error {
 	return s.errIfAnyCannotRun()
 }
 
-// errIfAnyCannotRun returns an error if some peer has never answered, because it cannot run the command.
+// errIfAnyCannotRun returns an error if some peer has never answered, because it cannot run the
+// command.
 func (s *sampler) errIfAnyCannotRun() error {
 	for _, got := range s.samples() {
 		if (got.Invalid || got.WrongCode) && !s.peers[got.Peer].everAnswered {
@@ -355,8 +357,9 @@ func (s *sampler) errIfAnyCannotRun() error {
 	return nil
 }
 
-// pause waits for the next round. Its length varies, so that the rounds do not keep step with the timers
-// of a program. Faults, events of applications and wake end it, because states often begin with them.
+// pause waits for the next round. Its length varies, so that the rounds do not keep step with the
+// timers of a program. Faults, events of applications and wake end it, because states often begin
+// with them.
 func (s *sampler) pause(ctx context.Context, over <-chan struct{}) {
 	var extra time.Duration
 	var backoffEnded <-chan struct{}

@@ -146,7 +146,8 @@ func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struc
 	return v
 }
 
-// conclude returns the verdict after the last round. err is why the rounds have ended early, or nil.
+// conclude returns the verdict after the last round. err is why the rounds have ended early, or
+// nil.
 func (h *stateInvariant) conclude(err error) record.Verdict {
 	r := h.rule
 	if !r.countsPeers() || r.Most < len(r.Peers) {
@@ -249,7 +250,8 @@ func (h *stateInvariant) needsAnotherRound() bool {
 	return h.tolerance > 0 && now <= h.end+h.tolerance+patience && violating
 }
 
-// awaitsValues reports whether peers that lack a value after the end of the rule get more time for one.
+// awaitsValues reports whether peers that lack a value after the end of the rule get more time for
+// one.
 func (h *stateInvariant) awaitsValues() bool {
 	late, failing := h.now()-h.end, h.failingPeers()
 	if h.evaluator.Strict && len(h.missingValues()) > 0 || slices.ContainsFunc(failing, h.lostValue) {
@@ -331,7 +333,8 @@ func noValue(lacking, shown []expect.Sample) record.Verdict {
 func (h *stateInvariant) noAnswerVerdict() record.Verdict {
 	samples := h.samples()
 	silent := peersOf(filter(samples, isSilent))
-	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be checked", shortList(silent), record.Seconds(h.blockedSince))
+	v := record.Undecided.Verdict("no answer from %s since %s, so this cannot be checked",
+		shortList(silent), record.Seconds(h.blockedSince))
 	v.Kind, v.Details, v.Evidence = noAnswer, describeAll(samples), &record.Evidence{Peers: silent}
 	return v
 }
@@ -363,7 +366,8 @@ func (h *stateInvariant) inconclusiveVerdict() record.Verdict {
 	return v
 }
 
-// peersWithoutValue returns the peers that ran but never answered, or that have no value at the end.
+// peersWithoutValue returns the peers that ran but never answered, or that have no value at the
+// end.
 func (h *stateInvariant) peersWithoutValue() []string {
 	lacks := phrase.In(peersOf(h.withoutValue()))
 	return slices.DeleteFunc(slices.Clone(h.rule.Peers), func(name string) bool {

@@ -56,7 +56,8 @@ func (h valueHistory) add(value string, at time.Duration) valueHistory {
 	return append(h, valueSpan{hash: hash.Sum64(), number: number, first: at, last: at})
 }
 
-// since returns the values that the peer may have had since a time. A value may last until the next one is seen.
+// since returns the values that the peer may have had since a time. A value may last until the next
+// one is seen.
 func (h valueHistory) since(from time.Duration) valueHistory {
 	for len(h) > 1 && h[1].first < from {
 		h = h[1:]
@@ -72,8 +73,8 @@ func (h valueHistory) growth() (n int) {
 	return n
 }
 
-// sawEveryValue reports whether the samples have probably missed no value: each value that has ended was seen for
-// a while, and the next one within longestPause.
+// sawEveryValue reports whether the samples have probably missed no value: each value that has
+// ended was seen for a while, and the next one within longestPause.
 func (h valueHistory) sawEveryValue(longestPause time.Duration) bool {
 	for i := 1; i < len(h); i++ {
 		seen, unseen := h[i-1].last-h[i-1].first, h[i].first-h[i-1].last
@@ -90,8 +91,8 @@ type valueWindow struct {
 	valueHistory
 	// whole is set if the peer already had a value at the start of the window.
 	whole bool
-	// increases is how many times in a row the value has increased, over the whole history. It is 0 if
-	// the value changed in any other way within the window.
+	// increases is how many times in a row the value has increased, over the whole history. It is 0
+	// if the value changed in any other way within the window.
 	increases int
 }
 
