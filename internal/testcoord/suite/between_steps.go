@@ -46,7 +46,8 @@ func errDuplicateBetween(first *BetweenPlan) error {
 func (p *parser) between(l words.Line) error {
 	switch {
 	case len(p.blocks) > 0 || len(p.step.Conditions) > 0 || p.step.Background || p.atPrompt():
-		return words.ErrorAt(l.Col(0), "", "\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
+		return words.ErrorAt(l.Col(0), "",
+			"\"between steps\" applies to a whole suite, so it cannot be used in a block, at the prompt, or with a condition or &")
 	case p.suite.Between != nil:
 		return words.ErrorAt(l.Col(0), "", "%s", errDuplicateBetween(p.suite.Between))
 	}

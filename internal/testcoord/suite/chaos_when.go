@@ -27,8 +27,8 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 	}
 	before, when := l.Cut(start)
 	// Everything from likelyStart on looks like options. From certainStart on, there are only
-	// options with a duration, which have two words each and cannot be text. In "when answer x = look
-	// at alice for 5s", likelyStart is at "at", and certainStart at "for".
+	// options with a duration, which have two words each and cannot be text. In "when answer x =
+	// look at alice for 5s", likelyStart is at "at", and certainStart at "for".
 	likelyStart, certainStart := p.optionsStart(when), len(when.Words)
 	for certainStart > likelyStart && isTimeOption(when, certainStart-2) {
 		certainStart -= 2
@@ -45,7 +45,8 @@ func (p *parser) cutWhen(l words.Line) (rest, when words.Line) {
 	return rest, when.Part(0, likelyStart)
 }
 
-// ambiguityNote returns a note if the text of a predicate has words that may be meant as an option, or "".
+// ambiguityNote returns a note if the text of a predicate has words that may be meant as an option,
+// or "".
 func ambiguityNote(predicate words.Line) string {
 	text := bareText(predicate)
 	for i := 1; i < len(text.Words); i++ {
@@ -61,8 +62,8 @@ func ambiguityNote(predicate words.Line) string {
 // the line if it has none. It strips one option at a time from the end.
 func (p *parser) optionsStart(l words.Line) int {
 	// A final "process" is an option if another option precedes it, or if the predicate has no
-	// unquoted text that it could belong to. It is none directly after an operator, or if a peer has
-	// that name.
+	// unquoted text that it could belong to. It is none directly after an operator, or if a peer
+	// has that name.
 	if n := len(l.Words) - 1; n > 2 && l.Is(n, chaos.Process) && !isComparing(l.Words[n-1]) && !p.isName(chaos.Process) {
 		if start := p.optionsStart(l.Part(0, n)); start < n || len(bareText(l.After(1)).Words) == 0 {
 			return start

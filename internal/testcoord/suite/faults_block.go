@@ -83,8 +83,8 @@ func (p *parser) timedFault(l words.Line) error {
 	return nil
 }
 
-// cutTimes returns a line of the block without "lab", and without the options that only a block has. Some faults
-// have no length.
+// cutTimes returns a line of the block without "lab", and without the options that only a block
+// has. Some faults have no length.
 func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptions, err error) {
 	verb := l.After(1).First()
 	optionsOf := map[string]words.Options{"kill": {optAsNew, optAndMove, optTo}, "stop": {optAsNew}, "move": {optAsNew, optTo}}
@@ -99,7 +99,8 @@ func (p *parser) cutTimes(l words.Line) (rest words.Line, given words.GivenOptio
 	switch {
 	case err != nil:
 	case instant && (!hasFixedStart || given.Has(optFor)):
-		err = words.ErrorAt(l.Col(0), "", "in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, exampleArgs)
+		err = words.ErrorAt(l.Col(0), "",
+			"in this block, a %s needs a fixed start time and no duration; example: lab %s %s at 2s", what, verb, exampleArgs)
 	case !instant && (!hasFixedStart || !given.Has(optFor)):
 		err = words.ErrorAt(l.Col(0), "", "expected a fault with a fixed start time and duration; example: lab kill alice at 2s for 50ms")
 	case verb == "kill" && given.Has(optTo) && !given.Has(optAndMove):

@@ -29,12 +29,13 @@ func (p *parser) currentDir() string {
 	return filepath.Dir(p.file)
 }
 
-// Copy is a file or directory next to the suite that a line names without "./". Peers get copies of it.
+// Copy is a file or directory next to the suite that a line names without "./". Peers get copies of
+// it.
 type Copy struct {
 	// Peer is the only peer that gets it, or "" for all.
 	Peer string
-	// Entries are the file, or the directory and then all that it has. Their names are relative to the
-	// directory of a peer.
+	// Entries are the file, or the directory and then all that it has. Their names are relative to
+	// the directory of a peer.
 	Entries []Entry
 }
 

@@ -124,7 +124,8 @@ func (p *parser) firstPeerWithout(peers []string, has func(*program.Spec) bool) 
 	return ""
 }
 
-// peersInScope returns the peers that the current line is for. All peers of the suite must be known.
+// peersInScope returns the peers that the current line is for. All peers of the suite must be
+// known.
 func (p *parser) peersInScope() []string {
 	if p.scope.isForBlock() {
 		return p.scope.peers

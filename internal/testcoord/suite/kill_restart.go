@@ -30,15 +30,18 @@ var changeVerbs = []string{"freeze", "kill", "restart", "stop", "thaw"}
 
 func init() {
 	add := func(verb string, needs Ability, line, meaning string) {
-		labKinds[verb] = &lineKind{needs: needs, args: 1, example: "lab " + verb + " alice", parse: (*parser).change, table: "lab", rows: []docRow{{line, meaning}}}
+		labKinds[verb] = &lineKind{needs: needs, args: 1, example: "lab " + verb + " alice",
+			parse: (*parser).change, table: "lab", rows: []docRow{{line, meaning}}}
 	}
 	add("kill", CanKill, "lab kill WHO [OPTIONS]",
 		"kills a peer without warning: by SIGKILL, or by [power loss](faults.md#kills) in a simulation")
 	labKinds["kill"].options = killOptions
 	add("stop", "", "lab stop WHO [for D]", "shuts a peer down gracefully")
-	add("restart", CanRestart, "lab restart WHO [as new]", "stops a peer if it is running, and starts it again; `as new` erases its member list and its files")
+	add("restart", CanRestart, "lab restart WHO [as new]",
+		"stops a peer if it is running, and starts it again; `as new` erases its member list and its files")
 	restart := labKinds["restart"]
-	restart.rows = append(restart.rows, docRow{"lab restart WHO as NAME", "restarts it with [another program](servers.md#upgrades), and keeps its files"})
+	restart.rows = append(restart.rows,
+		docRow{"lab restart WHO as NAME", "restarts it with [another program](servers.md#upgrades), and keeps its files"})
 	add("freeze", CanFreeze, "lab freeze WHO [for D]", "pauses a peer's process (SIGSTOP) with all its connections open")
 	add("thaw", CanFreeze, "lab thaw WHO", "resumes it")
 }
@@ -114,16 +117,19 @@ func (p *parser) kill(l words.Line) (any, error) {
 	if into := given[optInto]; given.Has(optInto) {
 		after, err := into.Duration(0)
 		if err != nil || !after.Known() {
-			return nil, words.ErrorAt(into.Col(0), "", `expected a fixed positive duration before "into"; example: lab kill alice 20ms into start`)
+			return nil, words.ErrorAt(into.Col(0), "",
+				`expected a fixed positive duration before "into"; example: lab kill alice 20ms into start`)
 		}
 		f.Interruption = chaos.Interruption{Into: chaos.Phase(into.Words[2].Text), After: after.V} // D into PHASE
 	}
 	f.Writing = given.Has(optWriting)
 	if f.Writing && f.Into == "" {
-		return nil, words.ErrorAt(given[optWriting].Col(0), "", `"writing" needs "into start" or "into stop"; example: lab kill alice 20ms into start writing`)
+		return nil, words.ErrorAt(given[optWriting].Col(0), "",
+			`"writing" needs "into start" or "into stop"; example: lab kill alice 20ms into start writing`)
 	}
 	length, err := lengthOf(given)
-	needs := map[words.Option]Ability{optTorn: CanTear, optSilent: CanSilence, optInto: CanRestart, optFor: CanRestart, optWriting: CanStall}
+	needs := map[words.Option]Ability{optTorn: CanTear, optSilent: CanSilence,
+		optInto: CanRestart, optFor: CanRestart, optWriting: CanStall}
 	for _, o := range killOptions {
 		if given.Has(o) {
 			err = cmp.Or(err, p.need(given[o].Col(0), needs[o], forStep))

@@ -33,7 +33,8 @@ func (p *parser) chooseKind(l words.Line) error {
 	table, err := command.New(s.Specs()...)
 	if err != nil {
 		own := p.scope.spec
-		// The command that this line has added is wrong. Drop it, or later lines would report it too.
+		// The command that this line has added is wrong. Drop it, or later lines would report it
+		// too.
 		own.Commands = own.Commands[:len(own.Commands)-1]
 		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}
@@ -142,7 +143,8 @@ func (p *parser) checkSameKind(col int) error {
 	return nil
 }
 
-// isAlwaysService reports whether the first program of a peer and all its versions get $COORDINATOR.
+// isAlwaysService reports whether the first program of a peer and all its versions get
+// $COORDINATOR.
 func isAlwaysService(s *program.Spec) bool {
 	const v = program.VarCoordinator
 	lacks := func(version program.Version) bool { return !version.Start.Has(v) }

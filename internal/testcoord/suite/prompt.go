@@ -97,8 +97,8 @@ func (s *Suite) TakesPipe(line string) bool {
 	return known && !hasFreeText
 }
 
-// WithLab adds the word "lab" to a typed line that begins with one of its actions, such as "kill bob".
-// A peer, a group or a variable with the name of the action wins.
+// WithLab adds the word "lab" to a typed line that begins with one of its actions, such as "kill
+// bob". A peer, a group or a variable with the name of the action wins.
 func (s *Suite) WithLab(line string) string {
 	typed := strings.Fields(line)
 	if len(typed) == 0 || labKinds[typed[0]] == nil {

@@ -19,11 +19,12 @@ import (
 var nodeFiles = []string{"package.json", "node_modules"}
 
 var (
-	// moduleName matches a word of a script that may name a module. It takes a line "#!/usr/bin/env …" as one
-	// word, because a directory "env" may have thousands of files.
+	// moduleName matches a word of a script that may name a module. It takes a line "#!/usr/bin/env
+	// …" as one word, because a directory "env" may have thousands of files.
 	moduleName = regexp.MustCompile(`^#!.*|[\pL\d_-]+`)
 	fileName   = regexp.MustCompile(`[\pL\d_.-]+`)
-	// importStatement matches a statement that loads a module, such as "import app" or "require('./conf.json')".
+	// importStatement matches a statement that loads a module, such as "import app" or
+	// "require('./conf.json')".
 	importStatement = regexp.MustCompile(`(?m)^[ \t]*(import|from \S+ import|source|\.) [^;#\n]*|\brequire\w*[ (]+["'][^"'\n]*`)
 )
 
@@ -79,7 +80,8 @@ func modulesOf(script Entry) (found [][]Entry) {
 	return found
 }
 
-// importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in the directory "app".
+// importedBy returns the words in the imports of a script. "app.db" may be a file, or a module in
+// the directory "app".
 func importedBy(text string) (names []string) {
 	for _, name := range fileName.FindAllString(strings.Join(importStatement.FindAllString(text, -1), " "), -1) {
 		stem, _, _ := strings.Cut(name, ".")

@@ -95,7 +95,8 @@ func cutAt(l words.Line) (rest, at words.Line) {
 	return l, at
 }
 
-// jobs parses the line of a workload without "at WHO". If it has variables, it only looks for mistakes.
+// jobs parses the line of a workload without "at WHO". If it has variables, it only looks for
+// mistakes.
 func (p *parser) jobs(l words.Line) ([]workload.Job, error) {
 	s, err := workload.New(l.Words[1].Text)
 	requests, given := requestsOf[s.Name], map[string]command.Word{}
