@@ -30,13 +30,15 @@ const (
 	refreshEvery = 250 * time.Millisecond
 	// resizeDebounce is how long to wait for more resizes. tmux reports them up to 250 ms late.
 	resizeDebounce = 300 * time.Millisecond
+	// waitForRoom makes screen.Line wait if its queue is full, instead of dropping the line.
+	waitForRoom = true
 )
 
 // read lets the user edit one line. It returns io.EOF if the user wants to quit.
 func (f *promptLoop) read(ctx context.Context) (string, error) {
-	f.screen.flush() // first show the output of the last command
-	f.editor = editor{Buffer: prompt.NewBuffer(), cut: f.editor.cut}
-	f.popup, f.recall, f.search, f.first = popup{}, historyCursor{}, nil, 0
+	f.screen.flush()                                                 // first show the output of the last command
+	f.editor = editor{Buffer: prompt.NewBuffer(), cut: f.editor.cut} // Ctrl-Y still pastes what was cut earlier
+	f.popup, f.recall, f.search, f.firstRow = popup{}, historyCursor{}, nil, 0
 	err := f.enterEditMode(ctx)
 	for err == nil && ctx.Err() == nil {
 		// Draw only when no more input is waiting, so that a paste is not drawn key by key.
@@ -52,9 +54,9 @@ func (f *promptLoop) read(ctx context.Context) (string, error) {
 			return "", io.EOF
 		case key != "":
 			f.nextDraw = time.Now()
-			if done, end := f.press(key); done {
+			if done, quitErr := f.press(key); done {
 				f.accept()
-				return f.editor.Text(), end
+				return f.editor.Text(), quitErr
 			}
 		default:
 			err = f.signal(ctx)
@@ -76,12 +78,14 @@ func (f *promptLoop) signal(ctx context.Context) error {
 			f.nextDraw = time.Now()
 		case syscall.SIGWINCH:
 			// Hold back output until the prompt has been drawn for the new size.
-			f.screen.pause(false)
+			const cursorMoved = false
+			f.screen.holdLines(cursorMoved)
 			f.nextDraw = time.Now().Add(resizeDebounce)
-		// While this process was stopped, the shell may have changed the terminal's settings and
-		// moved the cursor. The argument of pause says that the cursor has moved.
 		case syscall.SIGCONT:
-			f.screen.pause(true)
+			// While this process was stopped, the shell may have changed the terminal's settings
+			// and moved the cursor.
+			const cursorMoved = true
+			f.screen.holdLines(cursorMoved)
 			return f.enterEditMode(ctx)
 		}
 	default:
@@ -93,7 +97,7 @@ func (f *promptLoop) signal(ctx context.Context) error {
 // editing.
 func (f *promptLoop) enterEditMode(ctx context.Context) error {
 	if !f.tty.foreground() {
-		f.screen.forget()
+		f.screen.forget() // the shell has the screen now, so the old prompt must not be erased
 	}
 	for !f.tty.foreground() {
 		if sleep.For(ctx, refreshEvery) != nil {
@@ -119,7 +123,7 @@ func (f *promptLoop) press(key string) (done bool, err error) {
 	if isText(key) {
 		e.insert(key)
 		if strings.Contains(key, "\n") {
-			f.screen.Line("Several lines were pasted. Enter runs or sends them, and Ctrl-C discards them.", true)
+			f.screen.Line("Several lines were pasted. Enter runs or sends them, and Ctrl-C discards them.", waitForRoom)
 		}
 		f.popup.open = true
 		return false, nil
@@ -127,13 +131,13 @@ func (f *promptLoop) press(key string) (done bool, err error) {
 	if name == prompt.ControlD && e.Text() == "" {
 		return true, io.EOF
 	}
-	e.typing = false
+	e.typing = false // further text begins a new undo step
 	switch name {
 	case prompt.Enter:
 		if !f.Unfinished(e.Text()) {
 			return true, nil
 		}
-		e.set(e.Text(), "")
+		e.set(e.Text(), "") // moves the cursor to the end
 		e.insert("\n")
 	case prompt.ControlC:
 		f.clear()
@@ -169,7 +173,7 @@ func (f *promptLoop) handleSearchKey(key string) bool {
 
 // handlePopupKey handles keys that choose from the popup, and reports whether it handled this key.
 func (f *promptLoop) handlePopupKey(key prompt.Key) bool {
-	chosen := f.popup.selected > 0
+	chosen := f.popup.selected > 0 // offers count from 1
 	switch {
 	case key == prompt.Tab && !f.popup.open:
 		f.popup.open = true
@@ -196,10 +200,10 @@ func (f *promptLoop) clear() {
 	f.search = nil
 	if f.editor.Text() == "" {
 		quit := "quit"
-		if f.Talking() {
+		if f.Talking() { // in a chat conversation
 			quit = "/quit" // a plain quit would be sent as a message
 		}
-		f.screen.Line("to leave, type "+quit+" or press Ctrl-D", true)
+		f.screen.Line("to leave, type "+quit+" or press Ctrl-D", waitForRoom)
 		return
 	}
 	f.accept()
@@ -232,8 +236,8 @@ func (f *promptLoop) draw() {
 		l.rows[0] = paint(color, lead) + l.rows[0][len(lead):]
 	}
 	var shown []string
-	shown, f.first = scroll(l.rows, l.y, max(rows-1, 1), f.first)
-	y := l.y - f.first
+	shown, f.firstRow = scroll(l.rows, l.y, max(rows-1, 1), f.firstRow)
+	y := l.y - f.firstRow
 	if f.popup.open && f.search == nil {
 		f.fetchOffers()
 		word := runewidth.StringWidth(before[f.popup.start:])

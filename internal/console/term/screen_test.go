@@ -109,7 +109,7 @@ func TestLinesDuringResize(t *testing.T) {
 	s := newScreen(term, func() (int, int) { return 8, cols })
 	defer s.close()
 	s.show([]string{"> text"}, 6, 0, 20)
-	s.pause(false)
+	s.holdLines(false)
 	s.Line("held", false)
 	s.flush()
 	term.expect(t, "> text")
@@ -173,7 +173,7 @@ func TestRewrappedPrompt(t *testing.T) {
 	cols := 20
 	s := newScreen(io.Discard, func() (int, int) { return 8, cols })
 	defer s.close()
-	s.wraps = true
+	s.reflows = true
 	s.show([]string{"\x1b[0;94;49m> 漢字漢字漢\x1b[0m", "> two", "a third row"}, 11, 2, 20)
 	for _, tt := range []struct{ cols, want int }{{20, 2}, {11, 4}, {5, 6}, {20, 2}} {
 		s.mu.Lock()

@@ -34,8 +34,9 @@ func Available() bool {
 	return tty.Close() == nil
 }
 
-// InBackground reports whether file is a terminal that belongs to another job, and Run is not
-// available. Run would wait until this process is in the foreground, but a plain read cannot.
+// InBackground reports whether file is a terminal that belongs to another job, so that a plain read
+// from it would not work. It returns false if Run is available, because Run waits until this
+// process is in the foreground.
 func InBackground(file *os.File) bool {
 	t := &tty{File: file, fd: int(file.Fd())}
 	return !Available() && xterm.IsTerminal(t.fd) && !t.foreground()
@@ -51,7 +52,7 @@ func KeepRunning() { signal.Ignore(syscall.SIGTSTP, syscall.SIGTTIN, syscall.SIG
 // cancels the running command. Run calls KeepRunning.
 //
 // The session needs a History, and its standard output must be the terminal. Without color, the
-// selected offer is shown in reverse video.
+// selected completion is shown in reverse video.
 func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (err error) {
 	KeepRunning()
 	tty, err := openTTY()
@@ -62,12 +63,14 @@ func Run(ctx context.Context, s *console.Session, prompt Prompt, color bool) (er
 	if stop, err := tty.restoreOnCrash(); err == nil { // the prompt also works without sh and stty
 		defer stop()
 	}
-	f := &promptLoop{Session: s, prompt: prompt, color: color, talk: console.NewHistory(""), tty: tty, signals: make(chan os.Signal, 8)}
+	f := &promptLoop{
+		Session: s, prompt: prompt, color: color, talk: console.NewHistory(""), tty: tty, signals: make(chan os.Signal, 8),
+	}
 	signal.Notify(f.signals, os.Interrupt, syscall.SIGWINCH, syscall.SIGCONT)
 	defer signal.Stop(f.signals)
 	defer func() { _ = tty.restore() }() // fails only if the terminal is gone
 	f.screen = newScreen(os.Stdout, tty.size)
-	f.screen.lend, f.screen.wraps = tty.lend, wrapsAgain()
+	f.screen.lend, f.screen.reflows = tty.lend, wrapsAgain()
 	s.Output.Attach(f.screen)
 	defer func() {
 		s.Output.Attach(nil)
@@ -91,7 +94,7 @@ type promptLoop struct {
 	popup    popup
 	recall   historyCursor
 	search   *historySearch // nil unless the user searches the history
-	first    int            // the first visible row, if the line is longer than the window
+	firstRow int            // the first visible row, if the line is longer than the window
 	nextDraw time.Time      // when to draw again
 }
 
@@ -111,8 +114,10 @@ func (f *promptLoop) loop(ctx context.Context) error {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case errors.Is(err, io.EOF):
-			// In a conversation, /quit only ends the conversation.
-			if f.Execute(ctx, "/quit", f.Output.Command()).Quit {
+			// The slash makes this a command in a chat conversation too, where it ends only the
+			// conversation.
+			out := f.Output.Command()
+			if f.Execute(ctx, "/quit", out).Quit {
 				return nil
 			}
 			continue
@@ -128,11 +133,14 @@ func (f *promptLoop) loop(ctx context.Context) error {
 // run expands a reference to the history, such as !!, adds the line to the history, and runs it.
 // Ctrl-C cancels the command.
 func (f *promptLoop) run(ctx context.Context, text string) (quit bool, err error) {
-	if err := f.tty.run(); err != nil {
+	if err := f.tty.enterCommandMode(); err != nil {
 		return false, err
 	}
+	// A session with a Language reads that instead of console commands, and gets each line as
+	// typed.
+	readsCommands := f.Language == nil
 	line := text
-	if !f.Talking() && f.Language == nil {
+	if !f.Talking() && readsCommands {
 		if line, err = f.History.Expand(text); err != nil {
 			f.Output.Println("error: " + err.Error())
 			return false, nil
@@ -143,7 +151,7 @@ func (f *promptLoop) run(ctx context.Context, text string) (quit bool, err error
 		fmt.Fprintln(out, line)
 	}
 	blank := strings.TrimSpace(line) == ""
-	if blank && f.Language == nil {
+	if blank && readsCommands {
 		return false, nil
 	}
 	if !blank && !strings.HasPrefix(text, " ") {
@@ -183,7 +191,7 @@ func (f *promptLoop) cancelOnInterrupt(cancel context.CancelFunc) (stop func()) 
 				case s == os.Interrupt:
 					cancel()
 				case s == syscall.SIGCONT: // the shell may have changed the terminal's settings
-					_ = f.tty.run() // fails only if the terminal is gone
+					_ = f.tty.enterCommandMode() // fails only if the terminal is gone
 				}
 			case <-done:
 				return

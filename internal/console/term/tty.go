@@ -102,8 +102,8 @@ func (t *tty) edit() error {
 	return nil
 }
 
-// run switches to the modes for a running command.
-func (t *tty) run() error {
+// enterCommandMode switches to the modes for a running command.
+func (t *tty) enterCommandMode() error {
 	_, _ = t.WriteString(pasteOff)
 	return t.set(t.commandModes())
 }
