@@ -24,7 +24,10 @@ var levels = map[string]string{
 const (
 	levelName = `(TRC|TRACE|DBG|DEBUG?|INFO?|WRN|WARN|WARNING|ERR|ERROR?|SEVERE|` +
 		`FTL|FATAL?|PNC|PANIC|CRIT|CRITICAL|ALERT|EMERG|EXCEPTION|DPANIC)`
-	// lineHead matches the time, the thread and the logger at the start of a line.
+	// lineHead matches the time, the thread and the logger at the start of a line. In the order of
+	// its alternatives, it accepts any mix of: digits and punctuation as in "2025-01-02T15:04:05Z",
+	// "[main]", "- app -", a logger after milliseconds as in ",123 app.db ", "UTC", "<nil>", "4PM"
+	// and "Jan 2".
 	lineHead = `^(?:[-\d/:.,+TZ \t\[\]|]|\[[^\]]*\]|- \S+ -|,\d{3} [a-z_][\w.]* |UTC|<nil>|\d[AP]M|[A-Z][a-z]{2} +\d)*?`
 )
 
@@ -34,12 +37,13 @@ var (
 	// levelPatterns match the name of the level in the usual formats of other programs.
 	levelPatterns = sync.OnceValue(func() []*regexp.Regexp {
 		return []*regexp.Regexp{
-			regexp.MustCompile(lineHead + levelName + `\b`),
-			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + ` *[\]\t]`),
-			regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)"?[=:] ?"?([A-Za-z]+)`), // a later field may have that name, too
-			regexp.MustCompile(`^\{.*?"(?:level|levelname|severity)": ?"(\w+)`),
-			regexp.MustCompile(`^([IWEF])\d{4} \d\d:`), // glog
-			regexp.MustCompile(`(?i)^(warning|error|fatal|panic)(?: error)?: `),
+			regexp.MustCompile(lineHead + levelName + `\b`),                      // 15:04:05 INFO started
+			regexp.MustCompile(lineHead + `(?i)[\[\t]` + levelName + ` *[\]\t]`), // 15:04:05 [info] started
+			// The field must come within 60 characters, because a later one may mean another level.
+			regexp.MustCompile(`^.{0,60}?\b(?:level|lvl)"?[=:] ?"?([A-Za-z]+)`), // level=info
+			regexp.MustCompile(`^\{.*?"(?:level|levelname|severity)": ?"(\w+)`), // {"severity": "INFO"}
+			regexp.MustCompile(`^([IWEF])\d{4} \d\d:`),                          // I0102 15:04:05 (glog)
+			regexp.MustCompile(`(?i)^(warning|error|fatal|panic)(?: error)?: `), // fatal error: out of memory
 		}
 	})
 )
@@ -50,7 +54,8 @@ var levelFields = []string{"level", "lvl", "levelname", "severity", "log.level",
 // LevelNamed returns the level that a logger means by a word, or "".
 func LevelNamed(word string) string { return levels[strings.ToLower(word)] }
 
-// LevelsMentioned returns the levels that the words of a text name. Single letters and numbers do not count.
+// LevelsMentioned returns the levels that the words of a text name. Single letters and numbers do
+// not count.
 func LevelsMentioned(text string) (found []string) {
 	for word := range strings.FieldsFuncSeq(text, func(r rune) bool { return !unicode.IsLetter(r) }) {
 		if level := LevelNamed(word); level != "" && len(word) > 1 {
@@ -69,9 +74,9 @@ func LevelOf(line string) (level, text string) {
 			return level, line[len(timeAndLevel):]
 		}
 	}
-	const hasLevel = true             // makes scanLine accept pairs in a line that looks like prose
+	const acceptProse = true          // pairs count even in a line that looks like a sentence
 	if strings.HasPrefix(line, "{") { // the patterns would also find a level in a nested object or a message
-		if level := LevelIn(scanLine(line, hasLevel)); level != "" {
+		if level := LevelIn(scanLine(line, acceptProse)); level != "" {
 			return level, line
 		}
 	}
@@ -80,7 +85,7 @@ func LevelOf(line string) (level, text string) {
 			return LevelNamed(m[1]), line
 		}
 	}
-	return LevelIn(scanLine(line, hasLevel)), line
+	return LevelIn(scanLine(line, acceptProse)), line
 }
 
 // LevelIn returns the level among the fields of a structured line, or "". A numeric level, such as

@@ -34,7 +34,11 @@ type lineScanner struct {
 // A pair may also be part of a sentence, as in "retrying with n=3". Two signs show that pairs are
 // real fields: there are several, or they end the line. Usually one sign is enough. Both are needed
 // if the line looks like prose: it has no log level, and a plain word comes right before the first
-// pair.
+// pair. Without a level, for example:
+//
+//	"retrying with n=3"        no fields: prose with only one sign
+//	"retrying with n=3 max=5"  n and max: both signs
+//	"12:00:00 n=3"             n: one sign, and no prose
 func scanLine(line string, hasLevel bool) map[string]string {
 	if !strings.ContainsAny(line, "={") {
 		return nil
@@ -43,12 +47,12 @@ func scanLine(line string, hasLevel bool) map[string]string {
 	var (
 		afterWord  bool // the last token was a plain word, and there are no fields yet
 		endsInPair bool // the last token was a pair
-		inSentence bool // a plain word comes right before the first pair
+		inSentence bool // a plain word came right before a first pair, even one that was dropped
 		triedJSON  bool // only the first JSON object of the line is tried
 	)
 	for first := true; s.more(); first = false {
 		if s.pair() {
-			if afterWord && len(s.fields) == 1 {
+			if isFirstPair := len(s.fields) == 1; afterWord && isFirstPair {
 				inSentence = true
 			}
 			afterWord, endsInPair = false, true
@@ -82,7 +86,8 @@ func scanLine(line string, hasLevel bool) map[string]string {
 	return nil
 }
 
-// isPlain reports whether a word may be part of a sentence, unlike "12:00:00", "INFO", "[main]" or "node:".
+// isPlain reports whether a word may be part of a sentence, unlike "12:00:00", "INFO", "[main]" or
+// "node:".
 func isPlain(word string) bool {
 	last, _ := utf8.DecodeLastRuneInString(word)
 	return unicode.IsLower(last)
@@ -96,19 +101,20 @@ func (s *lineScanner) more() bool {
 	return s.rest != ""
 }
 
-// next skips blanks, and reports whether the character sign comes next.
-func (s *lineScanner) next(sign byte) bool { return s.more() && s.rest[0] == sign }
+// next skips blanks, and reports whether char comes next.
+func (s *lineScanner) next(char byte) bool { return s.more() && s.rest[0] == char }
 
-// skip consumes the character sign if it comes next, and reports whether it did.
-func (s *lineScanner) skip(sign byte) bool {
-	found := s.next(sign)
+// skip consumes char if it comes next, and reports whether it did.
+func (s *lineScanner) skip(char byte) bool {
+	found := s.next(char)
 	if found {
 		s.rest = s.rest[1:]
 	}
 	return found
 }
 
-// pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the first key.
+// pair reads key=value if that follows. A prefix such as "INFO:root:" or "[main]" may stick to the
+// first key.
 func (s *lineScanner) pair() bool {
 	end := strings.IndexAny(s.rest, `= "{`)
 	if end < 0 || s.rest[end] != '=' {
@@ -129,10 +135,11 @@ func (s *lineScanner) pair() bool {
 	return true
 }
 
-// afterLast returns what follows the last sign in text, or all of text if it has none.
-func afterLast(text string, sign byte) string { return text[strings.LastIndexByte(text, sign)+1:] }
+// afterLast returns what follows the last char in text, or all of text if it has none.
+func afterLast(text string, char byte) string { return text[strings.LastIndexByte(text, char)+1:] }
 
-// pythonText matches a text as Python's repr writes it.
+// pythonText matches a text as Python's repr writes it. It stops at a further =', which begins the
+// value of another pair, so that an unclosed quote does not swallow that pair.
 var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 
 // pairValue reads the value of a key=value pair, which usually ends at a space. Some loggers write
@@ -148,8 +155,7 @@ func (s *lineScanner) pairValue() (value string) {
 	}
 	word, after, _ := strings.Cut(s.rest, " ")
 	if n := enclosedLength(s.rest); n > len(word) && word[0] != '"' {
-		// Unclosed brackets extend to the end of any text, so they would include an added space.
-		closed := enclosedLength(s.rest[:n]+" ") == n
+		closed := isClosed(s.rest[:n])
 		halfOpen := strings.Count(word, ")") > strings.Count(word, "(")
 		if !closed || halfOpen {
 			s.rest = after
@@ -243,7 +249,12 @@ func enclosedLength(text string) int {
 	return len(text)
 }
 
-// unquote returns the text in quotes, with the escapes of JSON or Go. It leaves other escapes as they are.
+// isClosed reports whether the brackets with which a text begins close at its end. Unclosed ones
+// extend to the end of any text, so they would include an added space.
+func isClosed(text string) bool { return enclosedLength(text+" ") == len(text) }
+
+// unquote returns the text in quotes, with the escapes of JSON or Go. It leaves other escapes as
+// they are.
 func unquote(quoted string) string {
 	text := strings.TrimSuffix(quoted[1:], `"`)
 	if !strings.Contains(text, `\`) || json.Unmarshal([]byte(quoted), &text) == nil {
