@@ -19,7 +19,8 @@ import (
 
 func (e *explorer) powerCuts() bool { return e.cfg.Suite.Can(suite.CanCutPower) }
 
-// classOf returns the harshest class among some faults.
+// classOf returns the harshest class among some faults. A plain kill is a power loss if the runner
+// can cut the power, and otherwise a process kill.
 func (e *explorer) classOf(faults []record.TimedFault) chaos.Class {
 	class := chaos.NoFault
 	for _, f := range faults {
@@ -43,14 +44,19 @@ func (e *explorer) weakened(faults []record.TimedFault, to chaos.Class) (weaker 
 // classify weakens the shrunk faults as far as the failure remains, and sets s.Needs to the class
 // of the result. Each successful call of s.fails stores its faults in s.Faults.
 func (s *shrinker) classify(ctx context.Context) {
+	// Try stops instead of kills, and then no disk faults. ProcessKill is tried below.
 	for _, to := range []chaos.Class{chaos.GracefulStop, chaos.PowerLoss} {
 		if s.classOf(s.Faults) > to && s.fails(ctx, s.weakened(s.Faults, to)) {
 			dropFaults(ctx, s.Faults, s.fails)
 		}
 	}
 	class := s.classOf(s.Faults)
+	// A silent kill takes down the whole machine, so it stays a power loss.
 	silent := slices.ContainsFunc(s.Faults, func(f record.TimedFault) bool { return f.Fault.Silent })
-	if class > chaos.NoFault && s.failsWithoutPowerCuts(ctx) && class == chaos.PowerLoss && !silent {
+	// This call matters for other classes too: it drops a needless line about power cuts from the
+	// suite.
+	killsSuffice := class > chaos.NoFault && s.failsWithoutPowerCuts(ctx)
+	if killsSuffice && class == chaos.PowerLoss && !silent {
 		class = chaos.ProcessKill
 	}
 	if ctx.Err() == nil {
@@ -61,7 +67,7 @@ func (s *shrinker) classify(ctx context.Context) {
 // splitByClass looks for failures of a shrunk group that need other classes of faults, and shrinks
 // one seed of each. The group then shows the mildest, and has the others in Harsher.
 func (e *explorer) splitByClass(ctx context.Context, g *Group) {
-	if g.Shrunk == nil || g.Shrunk.Needs == 0 {
+	if g.Shrunk == nil || g.Shrunk.Needs == 0 { // 0 is "not classified", and differs from NoFault
 		return
 	}
 	found, passed := []*Group{new(*g)}, map[string]bool{}
@@ -94,8 +100,8 @@ func (e *explorer) findClass(ctx context.Context, known []*Group, class chaos.Cl
 		if e.classOf(run.Faults) != class || !s.needsClass(ctx, run.Faults, class) {
 			continue
 		}
-		s.Needs = class // in case the time ends before classify
-		s.failsEarly(ctx, run)
+		s.Needs = class        // in case the time ends before classify
+		s.failsEarly(ctx, run) // on success, s keeps the shorter schedule
 		s.reduce(ctx)
 		if isKnown(s.Needs) {
 			return nil
@@ -128,7 +134,8 @@ func (e *explorer) withoutKnownCauses(faults []record.TimedFault, known []*Group
 	return faults
 }
 
-// withoutSimilar removes the faults of the same kind as cause from its peers. Kills and stops count as one kind.
+// withoutSimilar removes the faults of the same kind as cause from its peers. Kills and stops count
+// as one kind.
 func withoutSimilar(faults []record.TimedFault, cause chaos.Fault) (rest []record.TimedFault) {
 	ends := func(k chaos.Kind) bool { return k == chaos.Kill || k == chaos.Stop }
 	for _, timed := range faults {

@@ -35,8 +35,8 @@ type Config struct {
 	// Shard selects one shard of these seeds. Run then leaves the shrinking, and the checks over
 	// all runs, to Merge.
 	Shard Shard
-	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to their end,
-	// because stopping a slow run could hide a hang.
+	// For is the time after which no further seed begins, or 0. Seeds that have begun always run to
+	// their end, because stopping a slow run could hide a hang.
 	For time.Duration
 	// AtLeast is the seed up to which the search goes on, even if that time is over.
 	AtLeast uint64
@@ -48,12 +48,13 @@ type Config struct {
 	// Such runs are not deterministic, so shrinking tries each variant several times.
 	Real bool
 	// Study is set for a study, which runs a suite with many combinations of params. The seeds then
-	// only number its runs, and Run knows their specs. The findings have Summaries, and no failure
-	// is shrunk or repeated.
+	// only number its runs, and the field Run knows their specs. The findings have Summaries, and
+	// no failure is shrunk or repeated.
 	Study bool
 	// Ran, which may be nil, receives each run of a study on this machine. Its calls may overlap.
 	Ran func(Summary, *record.Run)
-	// Journal, which may be nil, gets each run as it ends. The runs that it already has are not made again.
+	// Journal, which may be nil, gets each run as it ends. The runs that it already has are not
+	// made again.
 	Journal *Journal
 	// UntilFailure ends the search at the first failure.
 	UntilFailure bool
@@ -66,8 +67,9 @@ type Config struct {
 	// Reread may be nil. It is given a failed step of each shrunk failure, and returns further
 	// readings of the peers' states during the faults, for the report.
 	Reread func(context.Context, sim.Spec, *record.Run, *record.Step) []record.Reading
-	// Status receives the progress after each run, Found each new group of failures, and Searched the
-	// findings before they are shrunk. They are called one at a time, and Searched only if there is work left.
+	// Status receives the progress after each run, Found each new group of failures, and Searched
+	// the findings before they are shrunk. They are called one at a time, and Searched only if
+	// there is work left.
 	Status   func(text string)
 	Found    func(*Group)
 	Searched func(*Findings)
@@ -98,7 +100,7 @@ var errFound = errors.New("a run failed")
 // Run explores. When ctx ends, it returns the findings so far, and the cause as an error. Any other
 // error means that a run could not start.
 func Run(ctx context.Context, cfg Config) (*Findings, error) {
-	e := newShardMerger(cfg, Origin{})
+	e := newShardMerger(cfg, Origin{}) // an explorer that can also merge the runs of a journal
 	if j := cfg.Journal; j != nil {
 		e.cfg.First = j.first
 		e.add(j.earlier)
@@ -109,9 +111,10 @@ func Run(ctx context.Context, cfg Config) (*Findings, error) {
 	case cfg.Shard.Of > 0:
 		e.sort()
 		e.found.shard = e.shard()
+		// These two can fail a search only over all of its seeds, so Merge evaluates them.
 		e.found.Sometimes, e.found.failedInconclusive = nil, 0
 	case resumed:
-		e.end(ctx, err == nil)
+		e.finishMerged(ctx, err == nil)
 	default:
 		e.finish(ctx, err == nil) // after an error, further runs would not start either
 	}
@@ -131,19 +134,19 @@ func (e *explorer) finish(ctx context.Context, shrink bool) {
 	if e.cfg.Study {
 		return
 	}
-	e.checkNamedKinds()
+	e.checkNamedKinds() // reports kinds of faults that the suite names, but no run injected
 	limit := e.cfg.Shrink
 	if !shrink {
 		limit = 0
 	}
 	e.shrinkAll(ctx, limit)
 	if e.cfg.Real {
-		e.confirmAll(ctx)
+		e.confirmAll(ctx) // counts how often each shrunk suite fails
 		return
 	}
-	e.repeatAll(ctx)
+	e.repeatAll(ctx) // reruns each failure with real processes
 	if e.cfg.Reread != nil && limit > 0 {
-		e.rereadAll(ctx)
+		e.rereadAll(ctx) // see Config.Reread
 	}
 }
 
@@ -165,7 +168,7 @@ func (e *explorer) search(ctx context.Context) error {
 	err := runs.Wait()
 	ran := uint64(e.found.Runs) //nolint:gosec // not negative
 	endedEarly := err != nil || ctx.Err() != nil || e.hasEnough()
-	e.found.Complete = ran == e.seeds() || !endedEarly
+	e.found.Complete = ran == e.seeds() || !endedEarly // using up the time budget is not early
 	if !e.found.Complete {
 		e.found.Sometimes = nil
 	}
@@ -247,7 +250,7 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	// Most runs end by killing their peers, which is quicker than shutting them down. The position
 	// of the seed in the search decides which.
 	nth := seed - e.cfg.First
-	if e.cfg.For > 0 { // each shard may have its own first seed, so it counts only its own runs
+	if e.cfg.For > 0 { // shards with a time budget may each draw a random first seed, so count only this one's runs
 		nth /= max(e.cfg.Shard.Of, 1)
 	}
 	run, failure, err := e.run(ctx, seed, v, sim.Abruptly(nth))
@@ -263,7 +266,7 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 	o := seedResult{seed: seed, run: run, failure: failure, totals: totalsOf(run, seed, e.cfg.Suite.File)}
 	if e.cfg.Study {
 		o.summaries = []Summary{summaryOf(seed, run, failure, o.totals.Warnings)}
-		if o.summaries[0].Mild != "" {
+		if o.summaries[0].Mild != "" { // its churn took no peer down, which is a valid baseline
 			o.failure = nil
 		}
 		if e.cfg.Ran != nil {
@@ -285,7 +288,7 @@ func (e *explorer) runSeed(ctx context.Context, seed uint64) error {
 type seedResult struct {
 	seed      uint64
 	run       *record.Run // may be nil if the simulation aborted
-	failure   *Group      // nil if the run has passed
+	failure   *Group      // a group of this run alone; nil if the run has passed
 	totals    Totals
 	summaries []Summary // one for a study
 }
@@ -303,7 +306,7 @@ func (e *explorer) count(o seedResult) {
 	case failure == nil:
 		e.measure(run)
 	case failure.Result == record.Inconclusive:
-		if run.OK() {
+		if run.OK() { // an inconclusive invariant need not fail its run
 			e.measure(run)
 		} else {
 			e.found.failedInconclusive++
@@ -368,7 +371,8 @@ func (e *explorer) runSpec(ctx context.Context, spec sim.Spec, v suiteVariant) (
 	return run, nil, err // a run that has ended with an error has not passed
 }
 
-// restoreLines gives the steps and invariants of a run the numbers of their lines in the original suite.
+// restoreLines gives the steps and invariants of a run the numbers of their lines in the original
+// suite.
 func (v suiteVariant) restoreLines(run *record.Run) {
 	for i := range run.Steps {
 		if s := &run.Steps[i]; s.File == "" {
@@ -382,10 +386,11 @@ func (v suiteVariant) restoreLines(run *record.Run) {
 	}
 }
 
-// addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock is held.
+// addFailure adds the failure of a run to its group, and keeps its faults for shrinking. The lock
+// is held.
 func (e *explorer) addFailure(groups *[]*Group, seed uint64, f *Group, run *record.Run) {
 	g := addToGroup(groups, seed, f)
-	if g == f {
+	if isNew := g == f; isNew {
 		e.cfg.Found(g)
 	}
 	if run != nil {

@@ -15,8 +15,8 @@ import (
 
 // Findings are the results of an exploration.
 type Findings struct {
-	// First and Last are the first and the last seed that have begun. Complete is set unless a failure, an error
-	// or an interruption has ended the search early.
+	// First and Last are the first and the last seed that have begun. Complete is set unless a
+	// failure, an error or an interruption has ended the search early.
 	First, Last uint64
 	Complete    bool
 	// Runs is the number of seeds that ran, and Failed the number of those that failed.
@@ -24,14 +24,15 @@ type Findings struct {
 	// Groups are the failures, the most frequent first.
 	Groups []*Group
 	// Inconclusive and Undecided count the runs without a violation in which a check had that
-	// result. WithoutVerdict groups these runs by that check.
+	// result. An inconclusive check was never exercised. An undecided one gave up, could not run,
+	// or lacked events. WithoutVerdict groups these runs by that check.
 	Inconclusive, Undecided int
 	WithoutVerdict          []*Group
 	// Sometimes has the lines "sometimes …" of the suite. It is empty if the search ended early.
 	Sometimes []*Sometimes
 	// Durations are the measured values and the waiting times of all runs that passed.
 	Durations []Duration
-	// Summaries has the runs of a study, in the order of their seeds.
+	// Summaries has the runs of a study (see Config.Study), in the order of their seeds.
 	Summaries []Summary
 	// Virtual is the total virtual time of all simulations.
 	Virtual time.Duration
@@ -40,7 +41,7 @@ type Findings struct {
 
 	shard              *shardFile   // nil unless Config.Shard was set
 	injected           []chaos.Kind // the kinds of faults that chaos has injected, sorted
-	failedInconclusive int          // how many inconclusive runs failed for that reason; some invariants may be inconclusive
+	failedInconclusive int          // those of the Inconclusive runs that failed; see InconclusiveFailedRun
 }
 
 // OK reports whether the exploration has passed. Some runs may be inconclusive, but not all. An
@@ -52,7 +53,9 @@ func (f *Findings) OK() bool {
 // Failures returns the groups that keep the exploration from passing.
 func (f *Findings) Failures() []*Group {
 	allInconclusive := f.failedInconclusive > 0 && f.failedInconclusive == f.Runs
-	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool { return g.Result == record.Inconclusive && !allInconclusive })
+	return slices.DeleteFunc(slices.Concat(f.Groups, f.WithoutVerdict), func(g *Group) bool {
+		return g.Result == record.Inconclusive && !allInconclusive
+	})
 }
 
 // OftenInconclusive reports whether at least a fifth of the runs were inconclusive, but not all. If
@@ -61,9 +64,9 @@ func (f *Findings) OftenInconclusive() bool {
 	return f.Inconclusive < f.Runs && 5*f.Inconclusive >= f.Runs
 }
 
-// InconclusiveFailedRun reports whether some run failed because a check was inconclusive. A named
-// invariant never fails a run in that way. It waits for a quiet period or a certain event, so
-// advising the user to change the faults would not help.
+// InconclusiveFailedRun reports whether some run failed because a check was inconclusive. An
+// inconclusive step does that, but a named invariant does not: it waits for a quiet period or a
+// certain event, which other faults would not bring about.
 func (f *Findings) InconclusiveFailedRun() bool { return f.failedInconclusive > 0 }
 
 // Never returns how many lines "sometimes …" were true in no run.
@@ -88,7 +91,9 @@ type Sometimes struct {
 func (f *Findings) count(r *record.Run) {
 	counted := map[*Sometimes]bool{} // a line may run several times
 	for _, s := range r.Steps {
-		if s.Kind != record.SometimesStep || s.Status == record.Skipped && s.Err != "" { // a condition skips it in every run
+		// A step that its condition skips has the reason in Err. It is skipped in every run.
+		skippedByCondition := s.Status == record.Skipped && s.Err != ""
+		if s.Kind != record.SometimesStep || skippedByCondition {
 			continue
 		}
 		line := f.sometimes(record.Place{File: cmp.Or(s.File, r.File), Line: s.Line}, s.Text)
@@ -136,7 +141,8 @@ type Group struct {
 	key          string        // tells failures apart, also in variants of the suite
 	at           time.Duration // when the first run failed
 	runs         []failedRun   // those with which shrinking may begin, the best first
-	// transient is set if the machine may be the cause, so that a resumed search runs the seed again.
+	// transient is set if the machine may be the cause, so that a resumed search runs the seed
+	// again.
 	transient bool
 }
 
@@ -145,15 +151,16 @@ type Sample struct {
 	// Why and Details explain its failure.
 	Why     string
 	Details []string
-	// Run has the numbers of the lines in the original suite. If the simulation aborted, it is not
-	// over. After Merge, it may be nil.
+	// Run has the numbers of the lines in the original suite. If the simulation aborted, the record
+	// has no end. After Merge, Run may be nil.
 	Run *record.Run
 
 	spec    *sim.Spec    // of Run, if it is from this process and complete
 	variant suiteVariant // of that spec
 }
 
-// SampleSeed returns the seed of the Sample. If Shrunk.Repeats is set, that is a run of Shrunk.File.
+// SampleSeed returns the seed of the Sample. If the shrunk suite has reproduced the failure, the
+// Sample is a run of that suite.
 func (g *Group) SampleSeed() uint64 {
 	if g.Shrunk != nil && g.Shrunk.Repeats {
 		return g.Shrunk.Seed
@@ -161,26 +168,27 @@ func (g *Group) SampleSeed() uint64 {
 	return g.Seeds[0]
 }
 
-// addToGroup adds the failure of a seed to its group, and returns that group. If there is none, f becomes it.
-func addToGroup(groups *[]*Group, seed uint64, f *Group) *Group {
-	f.Seeds, f.smallestSeed = []uint64{seed}, seed
-	return joinGroup(groups, f)
+// addToGroup adds the failure of a seed to its group, and returns that group. If there is none,
+// failure becomes it.
+func addToGroup(groups *[]*Group, seed uint64, failure *Group) *Group {
+	failure.Seeds, failure.smallestSeed = []uint64{seed}, seed
+	return joinGroup(groups, failure)
 }
 
-// joinGroup merges f into the group with the same key, and returns that group. If there is none, it
-// appends f.
-func joinGroup(groups *[]*Group, f *Group) *Group {
-	i := slices.IndexFunc(*groups, func(g *Group) bool { return g.key == f.key })
+// joinGroup merges other into the group with the same key, and returns that group. If there is
+// none, it appends other.
+func joinGroup(groups *[]*Group, other *Group) *Group {
+	i := slices.IndexFunc(*groups, func(g *Group) bool { return g.key == other.key })
 	if i < 0 {
-		*groups = append(*groups, f)
-		return f
+		*groups = append(*groups, other)
+		return other
 	}
 	g := (*groups)[i]
-	if f.smallestSeed < g.smallestSeed {
-		g.takeSample(f)
-		g.smallestSeed = f.smallestSeed
+	if other.smallestSeed < g.smallestSeed {
+		g.takeSample(other)
+		g.smallestSeed = other.smallestSeed
 	}
-	g.Seeds = append(g.Seeds, f.Seeds...)
+	g.Seeds = append(g.Seeds, other.Seeds...)
 	return g
 }
 
@@ -196,7 +204,9 @@ func (g *Group) takeSample(from *Group) {
 // inconclusive or undecided check counts only if nothing was violated. file is the main file of the
 // suite.
 func firstFailure(r *record.Run, file string) *Group {
-	inconclusive := slices.DeleteFunc(r.Results(), func(s record.Step) bool { return s.Result != record.Inconclusive || !s.Outside() })
+	inconclusive := slices.DeleteFunc(r.Results(), func(s record.Step) bool {
+		return s.Result != record.Inconclusive || !s.Outside() // keeps only inconclusive invariants
+	})
 	all := append(r.Failures(), inconclusive...) // some invariants do not fail the run if they are Inconclusive
 	for _, result := range []record.Result{record.CheckViolated, record.Undecided, record.Inconclusive} {
 		for _, s := range all {
@@ -213,7 +223,8 @@ func firstFailure(r *record.Run, file string) *Group {
 // all crashes.
 func crashBehind(r *record.Run, failure record.Step) record.Step {
 	const noticedWithin = time.Second
-	if failure.Outside() || failure.Result != "" {
+	isStep, isCheck := !failure.Outside(), failure.Result != ""
+	if !isStep || isCheck {
 		return failure
 	}
 	for _, p := range r.Problems {
@@ -225,7 +236,8 @@ func crashBehind(r *record.Run, failure record.Step) record.Step {
 	return failure
 }
 
-// resultOf returns the result of a failure. A failure without a verdict, such as a command, is CheckViolated.
+// resultOf returns the result of a failure. A failure without a verdict, such as a command, is
+// CheckViolated.
 func resultOf(s record.Step) record.Result {
 	if s.Result == record.Inconclusive || s.Result == record.Undecided {
 		return s.Result

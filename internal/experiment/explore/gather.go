@@ -29,7 +29,7 @@ type Gathering struct {
 	e       *explorer         // guarded by mu; its findings only count the runs, for the progress
 	started bool              // guarded by mu; whether a shard has begun
 	shards  []shardProgress   // guarded by mu
-	known   map[string]uint64 // guarded by mu; by key, a seed of each failure that Config.Found has received
+	known   map[string]uint64 // guarded by mu; one seed of each failure reported so far, by its key
 }
 
 // shardProgress is what all attempts at one shard have reported.
@@ -40,7 +40,8 @@ type shardProgress struct {
 	reached uint64
 }
 
-// Gather splits a search into shards. It runs the first seed, which each machine must repeat exactly.
+// Gather splits a search into shards. It runs the first seed, which each machine must repeat
+// exactly.
 func Gather(ctx context.Context, cfg Config, shards int) (*Gathering, error) {
 	g := &Gathering{e: newExplorer(cfg), shards: make([]shardProgress, shards), known: map[string]uint64{}}
 	var err error
@@ -62,6 +63,7 @@ func (g *Gathering) Task(index int) *Task {
 		First: c.First, Last: c.Last, Shard: g.shardAt(index), For: c.For, Spent: time.Since(e.began),
 		AtLeast: g.shards[index].reached, Study: c.Study, Probe: g.probe,
 	}
+	// The first source is the suite's main file. Send it with the line that Config.Chaos adds.
 	t.Spec.Sources = slices.Concat([][]byte{e.searchedVariant().src}, c.Spec.Sources[1:])
 	return t
 }
@@ -70,8 +72,8 @@ func (g *Gathering) shardAt(index int) Shard {
 	return Shard{Number: uint64(index) + 1, Of: uint64(len(g.shards))} //nolint:gosec // not negative
 }
 
-// Follow reads what Task.Do writes. It returns nil when the shard is complete. After an error of the reader,
-// the shard can be repeated. Pass any other error to Finish.
+// Follow reads what Task.Do writes. It returns nil when the shard is complete. After an error of
+// the reader, the shard can be repeated. Pass any other error to Finish.
 func (g *Gathering) Follow(index int, results io.Reader) error {
 	for decoder := json.NewDecoder(results); ; {
 		var s shardFile
@@ -87,7 +89,8 @@ func (g *Gathering) Follow(index int, results io.Reader) error {
 	}
 }
 
-// add notes a result of a shard. While a repeated shard catches up, the result of the lost attempt stays.
+// add notes a result of a shard. While a repeated shard catches up, the result of the lost attempt
+// stays.
 func (g *Gathering) add(to *shardProgress, s *shardFile) error {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -99,7 +102,7 @@ func (g *Gathering) add(to *shardProgress, s *shardFile) error {
 		to.best = *s
 	}
 	for _, group := range s.Groups {
-		if group.Result != record.Inconclusive && g.known[group.Key] == 0 {
+		if group.Result != record.Inconclusive && g.known[group.Key] == 0 { // not reported yet
 			g.known[group.Key] = group.Seeds[0]
 			cfg.Found(group.group())
 		}
@@ -125,23 +128,24 @@ func (g *Gathering) complete() (n int) {
 // says why the shards have ended early, or is nil. Call it after all calls of Follow have returned.
 func (g *Gathering) Finish(ctx context.Context, ended error) (*Findings, error) {
 	m := newShardMerger(g.e.cfg, Origin{})
-	m.found.First, m.found.Last = m.cfg.First, m.cfg.First
+	m.found.First, m.found.Last = m.cfg.First, m.cfg.First // Last grows as shards are added
 	m.found.Complete = ended == nil || g.complete() == len(g.shards)
 	for i := range g.shards {
 		s := &g.shards[i].best
 		if !m.found.Complete {
-			m.add(s)
-		} else if err := m.take(fmt.Sprint("shard ", i+1), s); err != nil {
+			m.add(s) // a partial result would not pass addChecked
+		} else if err := m.addChecked(fmt.Sprint("shard ", i+1), s); err != nil {
 			return nil, fmt.Errorf("shard %d: %w", i+1, err)
 		}
 	}
 	if !m.found.Complete {
-		m.found.Sometimes = nil
+		m.found.Sometimes = nil // a line "sometimes …" may be true in a seed that did not run
 	}
 	if errors.Is(ended, errFound) {
 		ended = nil
 	}
-	m.end(ctx, ended == nil)
+	shrink := ended == nil
+	m.finishMerged(ctx, shrink)
 	return &m.found, errors.Join(ended, context.Cause(ctx), g.checkKnown(&m.found))
 }
 
@@ -155,7 +159,8 @@ func (g *Gathering) checkKnown(found *Findings) error {
 		case g.e.cfg.Study:
 			return errors.New("a run failed, but its machine was lost and the failure did not recur; run the study again")
 		default:
-			return fmt.Errorf("seed %d failed, but its machine was lost and the failure did not recur; retry with --seeds %[1]d..%[1]d", g.known[key])
+			const text = "seed %d failed, but its machine was lost and the failure did not recur; retry with --seeds %[1]d..%[1]d"
+			return fmt.Errorf(text, g.known[key])
 		}
 	}
 	return nil

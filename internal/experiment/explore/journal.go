@@ -28,8 +28,8 @@ type Journal struct {
 	err     error // of the first write that has failed, which may have left half a line
 }
 
-// NewJournal returns an empty journal. Only when the first run has finished does it call clearResults, and replace
-// an earlier journal. So a search that cannot start destroys nothing.
+// NewJournal returns an empty journal. Only when the first run has finished does it call
+// clearResults, and replace an earlier journal. So a search that cannot start destroys nothing.
 func NewJournal(path string, cfg Config, from Origin, clearResults func() error) *Journal {
 	head := newExplorer(cfg).shard()
 	head.Origin = from
@@ -39,7 +39,8 @@ func NewJournal(path string, cfg Config, from Origin, clearResults func() error)
 		if err := cmp.Or(err, clearResults()); err != nil {
 			return err
 		}
-		if err := atomicfile.Write(path, 0o600, true, append(line, '\n')); err != nil {
+		const syncToDisk = true
+		if err := atomicfile.Write(path, 0o600, syncToDisk, append(line, '\n')); err != nil {
 			return err
 		}
 		j.file, err = os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)
@@ -103,7 +104,8 @@ func (j *Journal) read(m *shardMerger) (size int64, err error) {
 	}
 }
 
-// isRun reports whether s is a valid line for a single run of this search.
+// isRun reports whether s is a valid line for a single run of this search. In a study, the line
+// must have the summary of that run.
 func (j *Journal) isRun(s *shardFile, cfg Config) bool {
 	return s.Runs == 1 && s.consistent() && s.Reached >= j.first && s.Reached <= cfg.Last && (!cfg.Study || s.summarizes(cfg.Last))
 }
@@ -113,13 +115,15 @@ func (m *shardMerger) checkHead(s *shardFile) error {
 	if err := m.checkOrigin(s); err != nil {
 		return err
 	}
-	if s.Shard != m.cfg.Shard || s.Last != m.cfg.Last || s.First != m.cfg.First && !s.drewSeeds() {
+	sameFirst := s.First == m.cfg.First || s.drewSeeds() // a random first seed differs each time
+	if s.Shard != m.cfg.Shard || s.Last != m.cfg.Last || !sameFirst {
 		return errors.New("written with different --seeds")
 	}
 	return nil
 }
 
-// Earlier returns the number of runs that the journal had when it was opened, and for a study their summaries.
+// Earlier returns the number of runs that the journal had when it was opened, and for a study their
+// summaries.
 func (j *Journal) Earlier() (runs int, summaries []Summary) {
 	return j.earlier.Runs, j.earlier.Summaries
 }
@@ -142,8 +146,11 @@ func (e *explorer) save(o seedResult) error {
 		return nil
 	}
 	if o.failure != nil { // a resumed search must repeat a run that a full disk has failed
-		if err := checkTempSpace(); err != nil || o.failure.ranOutOfSpace() {
+		if err := checkTempSpace(); err != nil {
 			return resumable(err)
+		}
+		if o.failure.ranOutOfSpace() {
+			return nil // there is space again, so the search goes on
 		}
 	}
 	// Count the run in an empty explorer, to get a result with this run alone.
@@ -152,6 +159,8 @@ func (e *explorer) save(o seedResult) error {
 	alone.count(o)
 	line := alone.shard()
 	line.Reached = o.seed
+	// Omit the checksums that earlier lines have. Real files are those that simulated programs have
+	// read from this computer.
 	maps.DeleteFunc(line.RealFiles, func(file, sum string) bool { return e.realFiles[file] == sum })
 	if j.err == nil {
 		j.err = errors.Join(json.NewEncoder(j.file).Encode(line), j.file.Sync())

@@ -28,11 +28,12 @@ func Merge(ctx context.Context, cfg Config, want Origin, files []string) (*Findi
 		return nil, err
 	}
 	m.found.Complete = true
-	m.end(ctx, true)
+	m.finishMerged(ctx, true)
 	return &m.found, context.Cause(ctx)
 }
 
-// shardMerger combines the results of shards, or the lines of a journal, into one set of findings.
+// shardMerger combines the results of shards, or the lines of a Journal (the saved runs of an
+// interrupted search), into one set of findings. For studies, see Config.Study.
 type shardMerger struct {
 	*explorer
 	want  Origin
@@ -44,8 +45,8 @@ func newShardMerger(cfg Config, want Origin) *shardMerger {
 	return &shardMerger{explorer: newExplorer(cfg), want: want, files: map[uint64]string{}}
 }
 
-// end completes the findings after the last shard.
-func (m *shardMerger) end(ctx context.Context, shrink bool) {
+// finishMerged is like finish, but also reruns the failures whose records stayed with their shards.
+func (m *shardMerger) finishMerged(ctx context.Context, shrink bool) {
 	m.finish(ctx, shrink)
 	for _, g := range m.found.Failures() {
 		m.addRun(ctx, g)
@@ -61,11 +62,11 @@ func (m *shardMerger) read(file string) error {
 	if err := json.Unmarshal(data, s); err != nil {
 		return fmt.Errorf("incomplete shard result file (%w); run that shard again", err)
 	}
-	return m.take(file, s)
+	return m.addChecked(file, s)
 }
 
-// take adds a whole shard, which comes from a file with this name.
-func (m *shardMerger) take(file string, s *shardFile) error {
+// addChecked validates and adds a whole shard, which comes from a file with this name.
+func (m *shardMerger) addChecked(file string, s *shardFile) error {
 	if m.first == nil {
 		m.first, m.found.First = s, s.First
 	}
@@ -96,7 +97,7 @@ func (m *shardMerger) check(s *shardFile) error {
 		return fmt.Errorf("--seeds, --for or shard count differs from %s", m.files[first.Shard.Number])
 	case m.files[share.Number] != "":
 		return fmt.Errorf("shard %d/%d is also in %s; keep only one of them", share.Number, share.Of, m.files[share.Number])
-	case !s.Complete || s.For == 0 && uint64(s.Runs) != share.Count(s.First, s.Last): //nolint:gosec // consistent has checked it
+	case !s.Complete || s.lacksSeeds():
 		return fmt.Errorf("shard %d/%d stopped early; run it again", share.Number, share.Of)
 	}
 	return nil
@@ -130,6 +131,11 @@ func (m *shardMerger) checkRealFiles(s *shardFile) error {
 		return fmt.Errorf(text, phrase.Clean(phrase.JoinFirst(changed, shown, ", ")))
 	}
 	return nil
+}
+
+// lacksSeeds reports whether a shard has not run all of its seeds, although it had no time budget.
+func (s *shardFile) lacksSeeds() bool {
+	return s.For == 0 && uint64(s.Runs) != s.Shard.Count(s.First, s.Last) //nolint:gosec // consistent has checked it
 }
 
 // drewSeeds reports whether the search has chosen its first seed at random.
@@ -168,10 +174,11 @@ func (m *shardMerger) checkAllShards() error {
 	return nil
 }
 
+// add adds the counts, failures, injected kinds of faults and durations of s, without checking it.
 func (m *shardMerger) add(s *shardFile) {
 	f := &m.found
 	f.Runs += s.Runs
-	f.failedInconclusive += s.Void
+	f.failedInconclusive += s.Void // the inconclusive runs that failed; addGroup counts all of them
 	f.Virtual += s.Virtual
 	f.Totals.add(s.Totals)
 	f.addInjected(s.Injected)
@@ -208,7 +215,8 @@ func (m *shardMerger) addGroup(s shardGroup) {
 }
 
 // addRun runs the smallest seed of a failure again, to get a full record for the report. Result
-// files hold no records, so a failure has one only if shrinking has made it.
+// files hold no records, so a failure has one only if shrinking has made it. If the failure recurs,
+// that run becomes the group's Sample, and repeat checks it with real processes.
 func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return

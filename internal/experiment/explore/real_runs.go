@@ -20,18 +20,22 @@ const (
 	confirmations = 5 // runs that measure how often the result fails
 )
 
+// gracefulEnd is the argument abrupt of explorer.run with which the peers shut down gracefully.
+const gracefulEnd = false
+
 // attempt runs a candidate: once in a simulation, and realTries times with real peers. It returns a
 // run that reproduces the failure being shrunk if there is one, and otherwise any run.
 func (s *shrinker) attempt(ctx context.Context, v suiteVariant) (run *record.Run, failure *Group) {
 	if !s.cfg.Real {
-		run, failure, _ = s.run(ctx, s.Seed, v, false)
+		run, failure, _ = s.run(ctx, s.Seed, v, gracefulEnd) // a run that cannot start reproduces nothing
 		return run, failure
 	}
 	trying, stop := context.WithCancel(ctx)
 	defer stop()
 	s.runConcurrently(trying, realTries, s.Seed, v, func(r *record.Run, f *Group) {
-		if run, failure = r, f; s.group.reproducedBy(r, f) {
-			stop()
+		run, failure = r, f
+		if s.group.reproducedBy(r, f) {
+			stop() // ends these calls, so no later run replaces this one
 		}
 	})
 	if run == nil { // no try could start, so the candidate may still fail
@@ -46,13 +50,13 @@ func (g *Group) reproducedBy(run *record.Run, failure *Group) bool {
 	return failure != nil && failure.key == g.key && !beyondLimits(run)
 }
 
-// runConcurrently runs a variant several times. It calls ended for one run at a time, until ctx ends. It leaves out
-// the runs that could not start.
+// runConcurrently runs a variant several times. It calls ended for one run at a time, until ctx
+// ends. It leaves out the runs that could not start.
 func (e *explorer) runConcurrently(ctx context.Context, times int, seed uint64, v suiteVariant, ended func(*record.Run, *Group)) {
 	var all sync.WaitGroup
 	for range times {
 		all.Go(func() {
-			run, failure, _ := e.run(ctx, seed, v, false)
+			run, failure, _ := e.run(ctx, seed, v, gracefulEnd)
 			e.mu.Lock()
 			defer e.mu.Unlock()
 			if run != nil && ctx.Err() == nil {
@@ -69,7 +73,7 @@ func (e *explorer) confirmAll(ctx context.Context) {
 	var all sync.WaitGroup
 	for _, g := range slices.Concat(e.found.Groups, e.found.WithoutVerdict) {
 		s := g.Shrunk
-		if s == nil || !s.Repeats || len(s.Faults) == 0 {
+		if s == nil || !s.Repeats || len(s.Faults) == 0 { // shrinking has not reproduced it with faults
 			continue
 		}
 		all.Go(func() {
@@ -85,17 +89,17 @@ func (e *explorer) confirmAll(ctx context.Context) {
 	all.Wait()
 }
 
-// lastReliable returns the last candidate of the shrinking. If that fails only rarely, it returns
-// the latest earlier candidate that fails clearly more often. A failure that was rare from the
-// start has no such candidate.
+// lastReliable returns the last candidate of the shrinking. If that passes more than once, it
+// returns the latest earlier candidate that fails clearly more often. A failure that was rare from
+// the start has no such candidate.
 func (e *explorer) lastReliable(ctx context.Context, g *Group) confirmation {
-	steps := g.Shrunk.steps
-	last := e.confirm(ctx, g, steps[len(steps)-1])
+	candidates := g.Shrunk.steps // from the most faults to the fewest
+	last := e.confirm(ctx, g, candidates[len(candidates)-1])
 	if last.failed >= confirmations-1 {
 		return last
 	}
-	for _, step := range slices.Backward(steps[:len(steps)-1]) {
-		if earlier := e.confirm(ctx, g, step); earlier.clearlyAbove(last) {
+	for _, c := range slices.Backward(candidates[:len(candidates)-1]) {
+		if earlier := e.confirm(ctx, g, c); earlier.clearlyAbove(last) {
 			return earlier
 		}
 	}
@@ -109,7 +113,8 @@ type confirmation struct {
 	sample        *Group // one of these failures, or nil
 }
 
-// clearlyAbove reports whether c fails more often than an unreliable candidate, and hardly by chance.
+// clearlyAbove reports whether c fails in all runs, or in at least three more than other. A smaller
+// difference could be chance.
 func (c confirmation) clearlyAbove(other confirmation) bool {
 	return c.failed == confirmations || c.failed-other.failed > confirmations/2
 }
@@ -120,8 +125,8 @@ func (e *explorer) confirm(ctx context.Context, g *Group, of candidate) confirma
 		if c.tried++; g.reproducedBy(run, failure) {
 			c.failed, c.sample = c.failed+1, failure
 		}
-		faults := phrase.Counted(len(c.faults), "fault")
-		e.cfg.Status(fmt.Sprintf("seed %d: the suite with %s failed in %d of %d runs", g.Shrunk.Origin, faults, c.failed, c.tried))
+		searchSeed, faults := g.Shrunk.Origin, phrase.Counted(len(c.faults), "fault")
+		e.cfg.Status(fmt.Sprintf("seed %d: the suite with %s failed in %d of %d runs", searchSeed, faults, c.failed, c.tried))
 	})
 	return c
 }

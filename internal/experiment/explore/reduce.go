@@ -40,6 +40,7 @@ func removeMildest(ctx context.Context, faults []record.TimedFault, fails failur
 	for i := range order {
 		order[i] = i
 	}
+	// Put the mildest last, because remove begins at the end.
 	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(severity(faults[b]), severity(faults[a])) })
 	only := func(some []int) (kept []record.TimedFault) {
 		for _, i := range slices.Sorted(slices.Values(some)) {
@@ -96,12 +97,13 @@ func remove[T any](ctx context.Context, items []T, fails func(context.Context, [
 const maxSimplifiedFaults = 10
 
 // mergeNeighbors replaces two consecutive faults with one that spans both, as long as the suite
-// still fails. No fault grows beyond longest, because the program may not have to survive that.
+// still fails. No fault grows beyond longest, because a longer one might exceed what the suite
+// promises to tolerate.
 func mergeNeighbors(ctx context.Context, faults []record.TimedFault, longest time.Duration, fails failureTest) []record.TimedFault {
 	for i := 0; i+1 < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		a, b := faults[i], faults[i+1]
 		length := max(a.For, b.At+b.For-a.At)
-		if a.Line != b.Line || length > longest {
+		if sameChaosLine := a.Line == b.Line; !sameChaosLine || length > longest {
 			continue
 		}
 		for _, f := range []record.TimedFault{a, b} {
@@ -117,7 +119,8 @@ func mergeNeighbors(ctx context.Context, faults []record.TimedFault, longest tim
 	return faults
 }
 
-// dropPeers removes peers from kills, stops, moves and freezes, while the suite still fails.
+// dropPeers removes peers from kills, stops and freezes, while the suite still fails. A move to
+// another address is an option of a kill or stop.
 func dropPeers(ctx context.Context, faults []record.TimedFault, fails failureTest) []record.TimedFault {
 	for i := 0; i < len(faults) && len(faults) <= maxSimplifiedFaults; i++ {
 		f := faults[i].Fault
@@ -146,16 +149,17 @@ func replaced(faults []record.TimedFault, i int, f chaos.Fault) []record.TimedFa
 
 // simplifications each remove one option from a fault, if it has that option.
 var simplifications = []func(*chaos.Fault){
+	// The kill no longer interrupts a start or a stop of the peer.
 	func(f *chaos.Fault) { f.Interruption, f.Writing = chaos.Interruption{}, false },
 	func(f *chaos.Fault) {
-		if f.Into == chaos.Stopping { // a plain stop may do, if the kill came after its end
+		if f.Into == chaos.Stopping { // the stop alone may do, if it had finished before the kill
 			*f = chaos.Fault{Kind: chaos.Stop, Peers: f.Peers}
 		}
 	},
-	func(f *chaos.Fault) { f.Silent = false },
-	func(f *chaos.Fault) { f.Torn = false },
-	func(f *chaos.Fault) { f.Moves, f.To = false, "" },
-	func(f *chaos.Fault) { f.To = "" },
+	func(f *chaos.Fault) { f.Silent = false },          // connections no longer stay half open
+	func(f *chaos.Fault) { f.Torn = false },            // the disk keeps no random part of the unsynced writes
+	func(f *chaos.Fault) { f.Moves, f.To = false, "" }, // the peer returns at its old address
+	func(f *chaos.Fault) { f.To = "" },                 // it moves to a fresh address, not to another peer's
 }
 
 // dropKillOptions applies the simplifications with which the suite still fails.

@@ -20,7 +20,8 @@ type Shard struct {
 // seed returns the nth seed of the shard from first on, counted from 0.
 func (s Shard) seed(first, n uint64) uint64 {
 	of := max(s.Of, 1)
-	return first + (s.Number+of-first%of)%of + n*of
+	offset := (s.Number + of - first%of) % of // from first to the next seed that is congruent to Number
+	return first + offset + n*of
 }
 
 // Count returns the number of its seeds from first to last.
@@ -47,15 +48,18 @@ const shardFormat = 1
 type shardFile struct {
 	Format int    `json:"shard_format"`
 	Origin Origin `json:"origin"`
-	Shard  Shard  `json:"share"`
+	Shard  Shard  `json:"share"` // not a typo: stored files use this name
 	// First and Last are the seeds of the whole search. For is its time budget, or 0. With a
 	// budget, some of the seeds may not have run.
 	First    uint64        `json:"first_seed"`
 	Last     uint64        `json:"last_seed"`
 	For      time.Duration `json:"for_ns"`
 	Reached  uint64        `json:"reached_seed"` // the last seed that the shard has begun
-	Complete bool          `json:"complete"`
+	Complete bool          `json:"complete"`     // the shard did not end early
 
+	// These fields store those of Findings. Void is its failedInconclusive, Durations has the
+	// values from which percentiles are computed, and Injected the kinds of faults that chaos has
+	// injected.
 	Runs      int             `json:"runs"`
 	Void      int             `json:"void"` // the runs that failed only by being inconclusive
 	Virtual   time.Duration   `json:"virtual_ns"`
@@ -66,11 +70,11 @@ type shardFile struct {
 	Injected  []chaos.Kind    `json:"injected,omitempty"`
 	Summaries []Summary       `json:"summaries,omitempty"`
 	// RealFiles has the checksums of the real files that simulated programs have read, by path. A
-	// line of a journal has only those that are new.
+	// line of a Journal, which has this format too, omits those of earlier lines.
 	RealFiles map[string]string `json:"real_files,omitempty"`
 }
 
-// shardGroup is a Group in a shardFile.
+// shardGroup is a Group in a shardFile. See Group and Sample for its fields.
 type shardGroup struct {
 	record.Place
 	Key     string             `json:"key"`
@@ -81,7 +85,7 @@ type shardGroup struct {
 	Why     string             `json:"why"`
 	Details []string           `json:"details"`
 	Seeds   []uint64           `json:"seeds"`
-	Runs    []failedRun        `json:"runs"`
+	Runs    []failedRun        `json:"runs"` // the few with which shrinking may begin
 }
 
 func (s *shardGroup) group() *Group {
@@ -101,7 +105,8 @@ func (s *shardFile) failed() (n int) {
 	return n
 }
 
-// shard returns the findings so far. During the search, the lock is held.
+// shard returns the findings so far in their stored form. During the search, the caller must hold
+// e.mu.
 func (e *explorer) shard() *shardFile {
 	f := &e.found
 	s := &shardFile{

@@ -20,7 +20,8 @@ import (
 
 // Shrunk is the result of shrinking a failure.
 type Shrunk struct {
-	// Seed is the seed with which Faults show the failure. It may be outside the range of the search.
+	// Seed is the seed with which Faults show the failure. It may be outside the range of the
+	// search.
 	Seed uint64
 	// Origin is the seed with which shrinking began, and From the number of its random faults.
 	Origin uint64
@@ -62,8 +63,8 @@ const seedsTried, seedsKept = 3, 8
 type failedRun struct {
 	Seed   uint64             `json:"seed"`
 	Faults record.TypedFaults `json:"faults"`
-	Failed time.Duration      `json:"failed_ns"`            // the time of the failure, or 0 if it is unknown
-	LookAt time.Duration      `json:"look_at_ns,omitempty"` // the moment at which to inspect the run
+	Failed time.Duration      `json:"failed_ns"`            // when the failed step ended, or 0 if that is unknown
+	LookAt time.Duration      `json:"look_at_ns,omitempty"` // record.Run.FailureTime, which can be much earlier
 }
 
 // keep remembers a run if it is among those with the fewest faults.
@@ -75,7 +76,8 @@ func (g *Group) keep(run failedRun) {
 	g.runs = g.runs[:min(len(g.runs), seedsKept)]
 }
 
-// FailedAt returns the FailureTime of a seed's run in the search, or 0 if that is unknown.
+// FailedAt returns the time at which to pause a replay of a seed to see its failure, or 0 if that
+// is unknown.
 func (g *Group) FailedAt(seed uint64) time.Duration {
 	if i := slices.IndexFunc(g.runs, func(r failedRun) bool { return r.Seed == seed }); i >= 0 {
 		return g.runs[i].LookAt
@@ -101,7 +103,7 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 		return len(g.runs) == 0 || len(g.runs[0].Faults) == 0
 	})
 	if len(groups) > 0 && ctx.Err() == nil {
-		e.cfg.Searched(&e.found)
+		e.cfg.Searched(&e.found) // hands out the findings before the slow shrinking
 	}
 	for _, phase := range []func(context.Context, *Group){e.shrink, e.splitByClass} {
 		var work errgroup.Group
@@ -116,8 +118,8 @@ func (e *explorer) shrinkAll(ctx context.Context, limit time.Duration) {
 	}
 }
 
-// shrink replaces the random faults of a group's failure with as few plain lines as possible. It begins with
-// the seed that has the fewest.
+// shrink replaces the random faults of a group's failure with as few plain lines as possible. It
+// begins with the seed that has the fewest.
 func (e *explorer) shrink(ctx context.Context, g *Group) {
 	for _, run := range g.runs[:min(len(g.runs), seedsTried)] {
 		s := e.newShrinker(g, run, nil)
@@ -132,8 +134,8 @@ func (e *explorer) shrink(ctx context.Context, g *Group) {
 	g.Shrunk.Unfinished = g.Shrunk.Unfinished || ctx.Err() != nil
 }
 
-// newShrinker returns a shrinker for one run of a group. earlier has the shrunk failures that the
-// group already has.
+// newShrinker returns a shrinker for one run of a group. earlier has the results of shrinking this
+// group for other classes of faults.
 func (e *explorer) newShrinker(g *Group, run failedRun, earlier []*Group) *shrinker {
 	s := &shrinker{explorer: e, group: g, passed: map[string]bool{}}
 	s.Shrunk = Shrunk{Seed: run.Seed, Origin: run.Seed, From: len(run.Faults), Faults: run.Faults}
@@ -149,8 +151,8 @@ func (e *explorer) newShrinker(g *Group, run failedRun, earlier []*Group) *shrin
 
 // reduce shrinks s.Faults, which must have reproduced the failure.
 func (s *shrinker) reduce(ctx context.Context) {
-	dropFaults(ctx, s.Faults, s.fails)
-	if s.cfg.Real { // shorter or milder faults would only make the failure rarer
+	dropFaults(ctx, s.Faults, s.fails) // s.fails stores each smaller list that still fails
+	if s.cfg.Real {                    // shorter or milder faults would only make the failure rarer
 		dropPeers(ctx, s.Faults, s.fails)
 	} else {
 		s.tryOtherSeeds(ctx)
@@ -170,7 +172,7 @@ type shrinker struct {
 	runs  int           // how many candidates it has tried
 	// passed has the texts that did not show the failure, so that none runs twice.
 	passed map[string]bool
-	// omitPowerCutHeader leaves out the line that asks for power cuts.
+	// omitPowerCutHeader leaves out the suite's header line that makes kills cut the power.
 	omitPowerCutHeader bool
 }
 
@@ -179,7 +181,8 @@ func (s *shrinker) variant(seed uint64, faults []record.TimedFault) suiteVariant
 	return s.text.withScriptedFaults(head, faults, s.limit)
 }
 
-// failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are short.
+// failsEarly tries the faults up to the time of the failure. If that is enough, all later runs are
+// short.
 func (s *shrinker) failsEarly(ctx context.Context, run failedRun) bool {
 	s.limit = run.Failed.Truncate(time.Second) + time.Second
 	var early []record.TimedFault
@@ -199,7 +202,8 @@ func (s *shrinker) failsEarly(ctx context.Context, run failedRun) bool {
 }
 
 // tryOtherSeeds keeps only the last few faults, and looks for another seed that fails with them.
-// The earlier faults often just shift the timing, and another seed may have that timing without them.
+// The earlier faults often just shift the timing, and another seed may have that timing without
+// them.
 func (s *shrinker) tryOtherSeeds(ctx context.Context) {
 	const (
 		tries    = 24
@@ -208,7 +212,8 @@ func (s *shrinker) tryOtherSeeds(ctx context.Context) {
 	)
 	for try := 1; try <= tries && len(s.Faults) > 2; try++ {
 		kept := 1 + try%min(mostKept, len(s.Faults)-1)
-		// An early beginning makes the run short, and a different one meets other phases of the program's timers.
+		// An early beginning makes the run short, and a different one meets other phases of the
+		// program's timers.
 		begin := time.Second + time.Duration(try)*130*time.Millisecond
 		last, movedBy := moveEarlier(s.Faults[len(s.Faults)-kept:], begin)
 		restore := s.save()
@@ -247,29 +252,33 @@ func moveEarlier(faults []record.TimedFault, begin time.Duration) (moved []recor
 	return moved, by
 }
 
-// fails reports whether the suite still fails in the same way with some faults.
+// fails reports whether the suite still fails in the same way with some faults. If so, it keeps
+// them in s.Faults and s.File, and their run as the group's Sample, which reports show. This side
+// effect is how shrinking makes progress.
 func (s *shrinker) fails(ctx context.Context, faults []record.TimedFault) bool {
-	const repairs = 2
-	return s.failsWithinLimits(ctx, faults, repairs)
+	const retries = 2
+	return s.failsWithinLimits(ctx, faults, retries)
 }
 
 // failsWithinLimits implements fails. A run does not count if a limit of the suite has rejected one
 // of its faults. That is common with the limit "keeping RULE", which depends on states that differ
-// slightly from run to run. It then retries without the rejected faults, at most repairs times.
-func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedFault, repairs int) bool {
+// slightly from run to run. It then retries without the rejected faults, at most retries times.
+func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedFault, retries int) bool {
 	v := s.variant(s.Seed, faults)
 	if ctx.Err() != nil || s.passed[string(v.src)] {
 		return false
 	}
-	run, f := s.attempt(ctx, v)
+	run, failure := s.attempt(ctx, v)
 	s.mu.Lock()
 	s.runs++
 	s.cfg.Status(fmt.Sprintf("seed %d: shrinking, run %d; faults left: %d", s.Origin, s.runs, len(s.Faults)))
 	s.mu.Unlock()
-	same := ctx.Err() == nil && f != nil && f.key == s.group.key
+	same := ctx.Err() == nil && failure != nil && failure.key == s.group.key
 	if beyondLimits(run) {
-		promising := same || run.Count().Skipped > 0 // the step that matters may not have run
-		return promising && repairs > 0 && s.failsWithinLimits(ctx, s.text.randomFaults(run, v), repairs-1)
+		// A retry is worthwhile if the failure recurred, or if the run skipped steps that might
+		// show it.
+		promising := same || run.Count().Skipped > 0
+		return promising && retries > 0 && s.failsWithinLimits(ctx, s.text.randomFaults(run, v), retries-1)
 	}
 	if !same {
 		s.passed[string(v.src)] = true
@@ -277,7 +286,7 @@ func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedF
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.group.takeSample(f)
+	s.group.takeSample(failure)
 	if s.cfg.Real && !bytes.Equal(v.src, s.File) {
 		s.steps = append(s.steps, candidate{v, faults})
 	}
@@ -285,7 +294,8 @@ func (s *shrinker) failsWithinLimits(ctx context.Context, faults []record.TimedF
 	return true
 }
 
-// beyondLimits reports whether a block "faults" has left out a fault that would have broken a limit.
+// beyondLimits reports whether a block "faults" has left out a fault that would have broken a
+// limit.
 func beyondLimits(r *record.Run) bool {
 	return r != nil && slices.ContainsFunc(r.Steps, func(s record.Step) bool {
 		return s.Kind == record.FaultsStep && s.Result == record.Undecided

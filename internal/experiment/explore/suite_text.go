@@ -28,15 +28,16 @@ type chaosLine struct {
 	background bool
 }
 
-// block returns the "faults" block that replaces the line, with the same limits. If limit is not 0,
-// a block in the foreground lasts at most that long.
-func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []string {
-	span := l.span.Spelled
+// block returns the "faults" block that replaces the line, with the same limits. If maxLength is
+// not 0, a block in the foreground lasts at most that long. For example, "lab chaos for 30s"
+// becomes "faults for 30s", a line for each fault, and "end".
+func (l *chaosLine) block(faults []record.TimedFault, maxLength time.Duration) []string {
+	span := l.span.Spelled // as the suite has it: "for 30s" or "between steps"
 	switch {
-	case l.background && !l.span.Between:
+	case l.background && !l.span.Between: // "between steps" takes no "&"
 		span += " &"
-	case limit > 0 && limit < l.span.For.V:
-		span = fmt.Sprint("for ", limit)
+	case maxLength > 0 && maxLength < l.span.For.V:
+		span = fmt.Sprint("for ", maxLength)
 	}
 	if l.limits != "" {
 		span = l.limits + " " + span
@@ -52,16 +53,19 @@ func (l *chaosLine) block(faults []record.TimedFault, limit time.Duration) []str
 // beforeLab matches the indentation and the conditions of a line.
 var beforeLab = regexp.MustCompile(`^\s*(\[[^\]]*\]\s*)*`)
 
-// newText returns the text of a suite. added is a line "lab chaos … between steps" for its end, or "".
+// newText returns the text of a suite. added is Config.Chaos: a line "lab chaos … between steps"
+// that the user wants appended, or "".
 func newText(s *suite.Suite, src []byte, added string) *suiteText {
 	whole := strings.TrimSuffix(strings.TrimPrefix(string(src), "\ufeff"), "\n")
 	t := &suiteText{lines: strings.Split(whole, "\n"), chaos: map[int]*chaosLine{}}
-	if s.PathsLine > 0 { // Config.Head has the line for the directory of the new suite
+	// The "paths" line says where relative paths begin. A variant is saved elsewhere, and gets its
+	// own from Config.Head.
+	if s.PathsLine > 0 {
 		t.lines[s.PathsLine-1] = ""
 	}
 	t.keepSettings(s)
 	for _, step := range s.Chaos {
-		if step.File != "" {
+		if step.File != "" { // it is in an included file, which is not rewritten
 			continue
 		}
 		l := &chaosLine{before: beforeLab.FindString(t.lines[step.Line-1]), background: step.Background}
@@ -97,7 +101,8 @@ func (t *suiteText) keepSettings(s *suite.Suite) {
 	}
 }
 
-// randomFaults returns the faults that the lines "lab chaos" of the text have caused in a run of a variant.
+// randomFaults returns the faults that the lines "lab chaos" of the text have caused in a run of a
+// variant. It omits those of included files, which have a File.
 func (t *suiteText) randomFaults(r *record.Run, v suiteVariant) (faults []record.TimedFault) {
 	for _, f := range r.TimedFaults {
 		if f.Line = v.origin(f.Line); f.File == "" && t.chaos[f.Line] != nil {
@@ -140,15 +145,15 @@ func (t *suiteText) withChaosLines() (v suiteVariant) {
 }
 
 // withScriptedFaults returns the text with the lines head in front, and with each chaos line
-// replaced by a "faults" block that lists that line's faults. If limit is not 0, it caps the length
-// of the blocks.
-func (t *suiteText) withScriptedFaults(head []string, faults []record.TimedFault, limit time.Duration) (v suiteVariant) {
+// replaced by a "faults" block that lists that line's faults. If maxLength is not 0, it caps the
+// length of the blocks.
+func (t *suiteText) withScriptedFaults(head []string, faults []record.TimedFault, maxLength time.Duration) (v suiteVariant) {
 	v.add(0, head...)
 	v.add(0, t.params...)
 	for i, line := range t.lines {
 		if l := t.chaos[i+1]; l != nil {
 			own := slices.DeleteFunc(slices.Clone(faults), func(f record.TimedFault) bool { return f.Line != i+1 })
-			v.add(i+1, l.block(own, limit)...)
+			v.add(i+1, l.block(own, maxLength)...)
 		} else {
 			v.add(i+1, line)
 		}

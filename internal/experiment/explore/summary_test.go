@@ -78,7 +78,7 @@ func TestReleasedShardsKeepTheirDurations(t *testing.T) {
 			t.Fatal(err)
 		}
 		m := newShardMerger(measuring(t), s.Origin)
-		err = m.take("old", &s)
+		err = m.addChecked("old", &s)
 		m.sort()
 		if all := m.found.Durations; err != nil || len(all) == 0 || all[len(all)-1].Unit != record.Nanoseconds {
 			t.Errorf("%s: got error %v and the durations %v", commit, err, all)
