@@ -13,10 +13,11 @@ import (
 
 // This file turns the runs of a study into its report. A point is one combination of param values,
 // a trial is one run at a point, and a cell has the statistics of one measure over the trials of
-// one point.
+// one point. Runs are numbered through all points. The field Seed of a summary holds that number,
+// and Grid.Locate turns it into the point and the real seed. The report calls warnings Gaps.
 
-// Results returns the study for the runs that have ended, which are in the order of their numbers. Failed runs
-// count like the others, because a suite often fails just where its figures are bad.
+// Results returns the study for the runs that have ended, which are in the order of their numbers.
+// Failed runs count like the others, because a suite often fails just where its figures are bad.
 func (g *Grid) Results(runs []explore.Summary) *report.Study {
 	first := g.Points[0].Suite
 	s := &report.Study{
@@ -25,8 +26,9 @@ func (g *Grid) Results(runs []explore.Summary) *report.Study {
 	}
 	byPoint := make([][]explore.Summary, len(g.Points))
 	// A run is "mild" if its churn took no peer down. That is a valid baseline, unless all runs
-	// are.
-	allMild := uint64(len(runs)) == g.Size() && !slices.ContainsFunc(runs, func(r explore.Summary) bool { return r.Mild == "" })
+	// are: then each fails with the message in its field Mild.
+	notMild := func(r explore.Summary) bool { return r.Mild == "" }
+	allMild := uint64(len(runs)) == g.Size() && !slices.ContainsFunc(runs, notMild)
 	for _, run := range runs {
 		if allMild {
 			run.Failure = run.Mild
@@ -40,7 +42,7 @@ func (g *Grid) Results(runs []explore.Summary) *report.Study {
 	for point, runs := range byPoint {
 		g.addPoint(s, point, runs)
 	}
-	g.addTheory(s)
+	g.addTheory(s) // the expected values, if the x axis is the number of peers
 	g.addSeries(s)
 	return s
 }
@@ -54,7 +56,8 @@ func (g *Grid) profile() string {
 	return first
 }
 
-// measures returns all measures of the suite, and then the expectations that had to wait in some run.
+// measures returns all measures of the suite, and then the waits: the times until its expectations
+// became true. A wait is listed only if it was long enough in some run.
 func (g *Grid) measures(runs []explore.Summary) []report.StudyMeasure {
 	all := []report.StudyMeasure{}
 	add := func(m record.Measure) {
@@ -92,7 +95,7 @@ func (g *Grid) addPoint(s *report.Study, point int, runs []explore.Summary) {
 		if t.Failure != "" {
 			p.Failed++
 		}
-		if t.BrokeOff {
+		if t.BrokeOff { // its failure made it skip steps
 			p.BrokeOff++
 		}
 	}
@@ -119,6 +122,7 @@ func (g *Grid) trial(run explore.Summary) report.Trial {
 			}
 		}
 	}
+	// An overload of the whole run distorts the waits too, so copy its warning to each of them.
 	for _, warning := range run.Warnings {
 		if warning.Kind != record.Overloaded || warning.Measure != "" {
 			continue
@@ -141,7 +145,8 @@ func (p Point) parentMeasure(name string) string {
 	return name
 }
 
-// warningsOf returns the warnings of the measure with a name. With "", it returns those of no measure.
+// warningsOf returns the warnings of the measure with a name. With "", it returns those of no
+// measure.
 func (g *Grid) warningsOf(name string, all []explore.WarningSum) (out []report.StudyWarning) {
 	for _, sum := range all {
 		if sum.Measure != name {
