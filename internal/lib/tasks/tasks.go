@@ -1,5 +1,5 @@
-// Package tasks owns the goroutines that run an application's timers and handlers. A Group travels in
-// a context, so that app.Every finds the application that it belongs to.
+// Package tasks owns the goroutines that run an application's timers and handlers. A Group travels
+// in a context, so that app.Every finds the application that it belongs to.
 package tasks
 
 import (
@@ -18,9 +18,9 @@ type Group struct {
 	cancel context.CancelFunc
 
 	// A child group belongs to an application that runs inside this group's application. Its
-	// context derives from children, and not from ctx, so that Stop can decide whether to cancel
+	// context derives from childParent, and not from ctx, so that Stop can decide whether to cancel
 	// it.
-	children       context.Context
+	childParent    context.Context
 	cancelChildren context.CancelFunc
 
 	mu      sync.Mutex
@@ -43,10 +43,10 @@ type owner struct {
 func New(ctx context.Context) *Group {
 	g, parent := &Group{Guard: func(_ string, f func()) bool { f(); return true }}, context.Background()
 	if o, ok := ctx.Value(groupKey{}).(owner); ok {
-		g.Guard, parent = o.group.Guard, o.group.children
+		g.Guard, parent = o.group.Guard, o.group.childParent
 	}
 	g.ctx, g.cancel = context.WithCancel(parent)
-	g.children, g.cancelChildren = context.WithCancel(context.Background())
+	g.childParent, g.cancelChildren = context.WithCancel(context.Background())
 	g.ctx = g.Attach(g.ctx)
 	return g
 }
@@ -64,14 +64,17 @@ func (g *Group) Attach(ctx context.Context) context.Context {
 // in which new work should run.
 //
 // The context that was passed to Attach may be only a startup timeout, which must not end the work.
-// So if ctx has that same cancellation, Of removes it. If the caller has since derived a context
-// with its own cancellation or deadline, that applies.
+// So if ctx has that same cancellation, Of removes it, and the work must watch the group's Context
+// to learn when to end. If the caller has since derived a context with its own cancellation or
+// deadline, that applies.
 func Of(ctx context.Context) (*Group, context.Context) {
 	o, ok := ctx.Value(groupKey{}).(owner)
-	switch {
-	case !ok:
+	if !ok {
 		return New(ctx), ctx
-	case o.done == ctx.Done() && o.done != o.group.ctx.Done():
+	}
+	endsWithAttached := o.done == ctx.Done()
+	endsWithGroup := o.done == o.group.ctx.Done() // this cancellation must stay
+	if endsWithAttached && !endsWithGroup {
 		return o.group, context.WithoutCancel(ctx)
 	}
 	return o.group, ctx
@@ -104,10 +107,10 @@ func (g *Group) finish() {
 // Cancel ends the context of g.
 func (g *Group) Cancel() { g.cancel() }
 
-// Stop cancels g, and waits for its goroutines until ctx is done. If some are still running, it
-// also cancels the child groups, because the goroutines may be waiting for them. Otherwise a child
-// lives until its own Stop, so that an application that is stopping can still use the application
-// inside it.
+// Stop cancels g. If goroutines are running at that moment, it cancels the child groups, for which
+// they may be waiting, and then waits for the goroutines until ctx is done. If none is running, a
+// child lives until its own Stop, so that an application that is stopping can still use the
+// application inside it.
 func (g *Group) Stop(ctx context.Context) error {
 	g.cancel()
 	g.mu.Lock()
