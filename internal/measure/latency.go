@@ -10,16 +10,17 @@ import (
 
 // This file measures the time from "start" events to "end" events, such as from a request to its
 // reply, if the suite says where or how soon each start must end. A Mark is one such event, and its
-// Text is its ID. An end that is overdue gives a sample with the value Never, an infinite delay.
+// Text is its ID. An end that is overdue gives a sample with the value Never, an infinite delay. If
+// the event is a message, Mark.Remote is its other peer, at which it must then end.
 
 // Latency describes one such measurement.
 type Latency struct {
-	Scope
+	Scope // the peers whose values count, the warm-up, and the messages known to be lost
 	// Within is the time in which each start must get its end. If it is 0, a missing end does not
 	// count as Never.
 	Within time.Duration
-	// Due says where each start must end: at its own peer (AtOrigin), or at all others (AtOthers).
-	// It is "" if an end at any peer is enough.
+	// Due is a place, not a time. It says where each start must end: at its own peer (AtOrigin), or
+	// at all others (AtOthers). It is "" if an end at any peer is enough.
 	Due Due
 	// SameID is set if each end is known to have the ID of its start. Otherwise, Take guesses that
 	// from the events.
@@ -45,11 +46,13 @@ func (l Latency) Take(run *record.Run, starts, ends []Mark) Measurement {
 		}
 	}
 	m := l.measureOf(q.samples)
-	m.LeftOut.Add(withoutEnd, max(0, q.notOverdue-len(l.Lost)))
+	// Lost messages have no end either, but measureOf has added a sample for each.
+	m.LeftOut.Add(withoutEnd, max(0, q.uncountedMisses-len(l.Lost)))
 	if m.Count == 0 {
-		m.Why = cmp.Or(l.whyNoStart("", starts, starts), l.whyNoEnd(group(ends, peerOf)))
+		m.Why = cmp.Or(l.whyNoStartEvent(starts), l.whyNoEnd(group(ends, peerOf)))
 	}
-	closed := l.Due == AtOrigin && l.SameID && q.notOverdue == 0
+	// Later events can be measured separately if each start has its result, at its own peer.
+	closed := l.Due == AtOrigin && l.SameID && q.uncountedMisses == 0
 	return Measurement{Parts: []record.Measure{m}, Due: q.waitUntil, Closed: closed}
 }
 
@@ -58,8 +61,8 @@ func (l Latency) queueOf(m Mark) peerKey {
 	switch {
 	case l.SameID:
 		return peerKeyOf(m)
-	case l.Due == AtOrigin: // a reply comes from the peer that was asked
-		return peerKey{m.Peer, m.Remote}
+	case l.Due == AtOrigin: // a reply comes from the peer that was asked, so its name serves as the key
+		return peerKey{peer: m.Peer, key: m.Remote}
 	}
 	return peerKey{peer: m.Peer}
 }
@@ -71,14 +74,15 @@ type endQueues struct {
 	// still wait.
 	now, waitUntil time.Duration
 	// lives says when each peer was up. chosen has the peers whose values count.
-	lives        livesByPeer
-	chosen       map[string]bool
-	starts, ends map[peerKey][]Mark // ends has only those that are still unused
-	samples      []record.Sample
-	notOverdue   int // the number of missing ends that are excused, or not due yet
+	lives           livesByPeer
+	chosen          map[string]bool
+	starts, ends    map[peerKey][]Mark // ends has only those that are still unused
+	samples         []record.Sample
+	uncountedMisses int // the number of missing ends that are excused, or not due yet
 }
 
-// matchStart adds the samples of a start. It returns the time of its last end, or its deadline if one is missing.
+// matchStart adds the samples of a start. It returns the time of its last end, or its deadline if
+// one is missing.
 func (q *endQueues) matchStart(start Mark) (last time.Duration) {
 	// eachOwes is set if each of the peers must have an end. Otherwise one end is enough.
 	eachOwes := q.Due != "" || start.Remote != ""
@@ -130,7 +134,7 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 	if peer == start.Peer {
 		skew = 0
 	} else if q.SameID {
-		skew = maxLineSkew
+		skew = maxLineSkew // the ID rules out a mix-up, so allow for the inexact times of log lines
 	}
 	ends := since(q.ends[queue], start.At-skew)
 	if len(ends) == 0 || q.Within > 0 && ends[0].At > start.At+q.Within {
@@ -140,8 +144,8 @@ func (q *endQueues) takeEnd(start Mark, peer string) (end Mark, ok bool) {
 	// If the peer has restarted since the start, and the new process has a start of its own, the
 	// end belongs to that.
 	if end.restartedSince(start) {
-		candidates := ofProcess(since(q.starts[queue], start.At), end)
-		if candidates[0].Life > start.Life {
+		candidates := dropStaleStarts(since(q.starts[queue], start.At), end)
+		if candidates[0].Life > start.Life { // the queue has start itself, so there is a candidate
 			return end, false
 		}
 	}
@@ -160,11 +164,11 @@ func (q *endQueues) miss(start Mark, peers ...string) (deadline time.Duration) {
 	// The start belongs to the warm-up, and does not count.
 	case start.At < q.Since:
 	case q.Within == 0 || up < 0:
-		q.notOverdue++
+		q.uncountedMisses++
 	case deadline <= q.now:
 		q.samples = append(q.samples, neverEnded(start, peers[up], deadline))
 	default:
-		q.notOverdue++
+		q.uncountedMisses++
 		if start.At <= q.Until {
 			q.waitUntil = deadline
 		}

@@ -12,18 +12,20 @@ import (
 // This file finds out, from the events of a run, how fast information spread: when each peer
 // learned that a member had joined, left or was lost, or received a broadcast message.
 
-// News is something that spread among the peers: a change of a member, or a message for several peers.
+// News is something that spread among the peers: a change of a member, or a message for several
+// peers.
 type News struct {
 	// Kind names the events by which peers learned it: "joined", "left", "lost" or "message".
 	Kind string
 	// Peer is the member or the sender. Text is the text of a message.
 	Peer, Text string
-	// Cause is when the process of a lost member ended, or when a message was sent. It is nil if unknown.
+	// Cause is when the process of a lost member ended, or when a message was sent. It is nil if
+	// unknown.
 	Cause *time.Duration
 	// Knew has a sample for each peer that learned it, in the order of time. Its value is the time
 	// since the first peer did.
 	Knew []record.Sample
-	// Due is the number of peers that could have learned it.
+	// Due is the size of its audience: the number of peers that could have learned it.
 	Due int
 }
 
@@ -46,14 +48,16 @@ func NewsOf(r *record.Run, events []record.Event) []News {
 	all = append(all, messageNews(events)...)
 	for _, n := range all {
 		for i, s := range n.Knew {
+			// So far, a sample has only To, when its peer learned the news. Add the start and
+			// value.
 			n.Knew[i] = record.DurationSample(s.Peer, n.Knew[0].To, s.To)
 		}
 	}
 	return all
 }
 
-// WithoutMembership reports whether the peers of a run had the profile none. Each of them then logs only
-// that it has joined or left itself.
+// WithoutMembership reports whether the peers of a run had the profile none. Each of them then logs
+// only that it has joined or left itself.
 func WithoutMembership(r *record.Run) bool { return r.Gossip.Profile == "none" }
 
 // pendingNews is news whose events are still being read.
@@ -62,6 +66,9 @@ type pendingNews struct {
 	informed map[string]bool
 	dropped  int
 }
+
+// wasSent reports whether the "sent" event of a message has been read.
+func (news *pendingNews) wasSent() bool { return news.Cause != nil }
 
 func (news *pendingNews) addReceiver(e record.Event) {
 	if news.informed == nil {
@@ -138,7 +145,7 @@ func messageNews(events []record.Event) (out []News) {
 			key.from, key.text = m.GetFrom(), m.GetText()
 		}
 		news := latest[key]
-		sentAgain := news != nil && news.Cause != nil && e.GetSent() != nil
+		sentAgain := news != nil && news.wasSent() && e.GetSent() != nil
 		if news == nil || sentAgain {
 			news = &pendingNews{News: News{Kind: "message", Peer: m.GetFrom(), Text: m.GetText()}}
 			latest[key] = news
@@ -152,14 +159,13 @@ func messageNews(events []record.Event) (out []News) {
 		// The remaining events are "sent". This one has a single receiver.
 		case len(m.GetReceivers()) == 0 && m.GetTo() != "":
 			news.Cause, news.Due = new(e.At), 1
-		default:
+		default: // a broadcast; Due is 0 if its receivers are not listed
 			news.Cause, news.Due = new(e.At), len(m.GetReceivers())
 		}
 	}
 	for _, news := range all {
-		wasSent := news.Cause != nil
 		forSeveralPeers := news.Due != 1 && len(news.Knew)+news.dropped >= 2
-		if wasSent && forSeveralPeers {
+		if news.wasSent() && forSeveralPeers {
 			news.Due = max(news.Due, len(news.Knew))
 			out = append(out, news.News)
 		}

@@ -29,7 +29,8 @@ func Joined(rounds ...record.Measure) (all record.Measure) {
 	return Summed(all)
 }
 
-// extend adds a later round to a measure. It appends to m.Samples, and leaves the summary outdated.
+// extend returns m joined with a later round. It appends to m.Samples. The fields that it does not
+// join come from the later round, so the summary is outdated.
 func extend(m, later record.Measure) record.Measure {
 	if len(m.Samples) > 0 && later.Unit != m.Unit {
 		if len(later.Samples) > 0 {
@@ -38,24 +39,28 @@ func extend(m, later record.Measure) record.Measure {
 		}
 		later.Unit, later.Samples = m.Unit, nil
 	}
-	later.Samples = append(m.Samples, later.Samples...)
-	if cmp.Or(m.Why, later.Why) != "" && len(later.Samples) > 0 {
-		later.Why = ""
-		later.LeftOut.Add("rounds without a value", 1)
+	joined := later
+	m.Samples = append(m.Samples, later.Samples...)
+	joined.Samples = m.Samples
+	// Why says why a round has no value. Once there are values, such a round is only counted.
+	if cmp.Or(m.Why, later.Why) != "" && len(joined.Samples) > 0 {
+		joined.Why = ""
+		joined.LeftOut.Add("rounds without a value", 1)
 	}
-	later.LeftOut = m.LeftOut.Plus(later.LeftOut)
-	later.Warnings = joinWarnings(m.Warnings, later.Warnings)
-	return later
+	joined.LeftOut = m.LeftOut.Plus(joined.LeftOut)
+	joined.Warnings = joinWarnings(m.Warnings, later.Warnings)
+	return joined
 }
 
-// Continued appends the measurement of later events to t, which must be Closed: none of its events
-// still waits for a result. ok is false if the two cannot be combined, so that all events must be
-// measured again together.
+// Continued appends the measurement of later events to t. The caller ensures that t is Closed (none
+// of its events still waits for a result), and Continued checks that later is. ok is false if the
+// two cannot be combined, so that all events must be measured again together.
 func (t Measurement) Continued(later Measurement) (_ Measurement, ok bool) {
+	// Only the first part has warnings. Those of later would describe only some of the events.
 	if first := later.Parts[0]; !later.Closed || len(first.Warnings) > 0 || first.Count > 0 && first.Unit != t.Parts[0].Unit {
 		return t, false
 	}
-	for i, m := range t.Parts {
+	for i, m := range t.Parts { // the joined parts replace those of later
 		m.Samples, m.LeftOut = append(m.Samples, later.Parts[i].Samples...), m.LeftOut.Plus(later.Parts[i].LeftOut)
 		later.Parts[i] = Summed(m)
 	}
@@ -73,17 +78,17 @@ func joinWarnings(earlier, later []record.Warning) []record.Warning {
 		switch alike := len(slices.DeleteFunc(slices.Clone(earlier), differs)); {
 		case alike < kept:
 			all = append(all, warning)
-		case alike == kept:
+		case alike == kept: // this notice counts as alike too, so later rounds do not add it again
 			all = append(all, warning.Kind.At(nil, "later rounds have similar warnings; see their steps").About(warning.Topic))
 		}
 	}
 	return all
 }
 
-// Quantile returns the smallest of some sorted values that a part of them does not exceed. For example,
+// Quantile returns the q-quantile of sorted values, by the nearest-rank method. For example, q =
 // 0.95 returns the 95th percentile. There must be at least one value.
-func Quantile(sorted []record.Number, part float64) record.Number {
-	return sorted[rank(part, len(sorted))-1]
+func Quantile(sorted []record.Number, q float64) record.Number {
+	return sorted[rank(q, len(sorted))-1]
 }
 
 // rank returns the position of a quantile among n values, from 1.
@@ -124,7 +129,8 @@ func summarize(samples []record.Sample) (out record.Summary) {
 	return out
 }
 
-// Compare is like cmp.Compare, but ignores errors of rounding. For example, 99.9% equals 999 of 1,000.
+// Compare is like cmp.Compare, but ignores errors of rounding. For example, 99.9% equals 999 of
+// 1,000.
 func Compare(a, b record.Number) int {
 	const rounding = 1e-12
 	if math.Abs(float64(a-b)) < rounding*math.Abs(float64(a)) {

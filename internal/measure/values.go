@@ -21,18 +21,18 @@ func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 	if strings.HasSuffix(field, "_ns") {
 		unit = record.Nanoseconds
 	}
-	keyed := withText(marks)
-	m := Values(s, unit, keyed)
+	withField := withText(marks)
+	m := Values(s, unit, withField)
 	switch {
 	case m.Count > 0:
-		lacks := warningList(m.Warnings)
-		lacks.noteFieldless(s, s.From, field, marks, keyed)
-		m.Warnings = lacks
-		if s.Chosen {
+		warnings := warningList(m.Warnings)
+		warnings.noteFieldless(s, s.From, field, marks, withField) // warns of events without the field
+		m.Warnings = warnings
+		if s.Chosen { // warn of peers that the suite names, but that have no value
 			m.Warnings = append(m.Warnings, Lacking(s.Peers, m.Samples)...)
 		}
-	case m.Why == "":
-		m.Why = cmp.Or(s.whyNoStart(field, marks, keyed), noSuch(s.From)+" at these peers")
+	case m.Why == "": // whyNoStart explains missing events or fields, of starts or not
+		m.Why = cmp.Or(s.whyNoStart(field, marks, withField), noSuch(s.From)+" at these peers")
 	}
 	return m
 }
@@ -44,7 +44,7 @@ func FieldValues(s Scope, field string, marks []Mark) record.Measure {
 func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 	chosen := setOf(s.Peers)
 	m := record.Measure{Name: s.Name, Unit: unit}
-	var unfit []Mark
+	var rejected []Mark
 	hasLists := slices.ContainsFunc(marks, func(m Mark) bool { return strings.HasPrefix(m.Text, "[") })
 	for _, mark := range since(marks, s.Since) {
 		if !chosen[mark.Peer] {
@@ -53,25 +53,29 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 		if hasLists && (mark.Text == "" || mark.Text == "null") { // a nil slice of Go
 			mark.Text = "[]"
 		}
-		value, of := parseValue(mark.Text, unit)
-		if len(m.Samples) == 0 && of != "" {
-			m.Unit = of
+		value, valueUnit := parseValue(mark.Text, unit)
+		if len(m.Samples) == 0 && valueUnit != "" {
+			m.Unit = valueUnit
 		}
-		if of == m.Unit {
+		if valueUnit == m.Unit {
 			m.Samples = append(m.Samples, record.Sample{Peer: mark.Peer, From: mark.At, To: mark.At, Value: value})
 		} else {
-			unfit = append(unfit, mark)
+			rejected = append(rejected, mark)
 		}
 	}
-	if len(unfit) > 0 {
-		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; select a number, or other peers"
-		first := unfit[0]
-		warning := record.Uncompared.At([]string{first.Peer}, text, len(unfit), len(unfit)+len(m.Samples), record.Quoted(first.Text), first.Peer)
-		if m.Warnings = []record.Warning{warning}; len(m.Samples) == 0 {
-			m.Warnings, m.Why = nil, "no value is a number; "+first.Peer+" has "+record.Quoted(first.Text)
+	if len(rejected) > 0 {
+		const text = "omitted %d of %d values that are non-numeric or in a different unit, such as %s at %s; " +
+			"select a number, or other peers"
+		first := rejected[0]
+		example, total := record.Quoted(first.Text), len(rejected)+len(m.Samples)
+		if len(m.Samples) == 0 {
+			m.Why = "no value is a number; " + first.Peer + " has " + example
+		} else {
+			warning := record.Uncompared.At([]string{first.Peer}, text, len(rejected), total, example, first.Peer)
+			m.Warnings = []record.Warning{warning}
 		}
 	}
-	return Summed(m)
+	return Summed(m) // computes the statistics
 }
 
 // largest limits values, so that their sum stays finite.
@@ -82,7 +86,8 @@ func parseValue(text string, plain record.Unit) (record.Number, record.Unit) {
 	text = strings.TrimSpace(text)
 	if q, ok := quantity.Parse(text); ok && math.Abs(q.Value) <= largest {
 		units := [...]record.Unit{
-			quantity.Number: plain, quantity.Time: record.Nanoseconds, quantity.Percentage: record.Share, quantity.Bandwidth: record.PerSecond,
+			quantity.Number: plain, quantity.Time: record.Nanoseconds,
+			quantity.Percentage: record.Share, quantity.Bandwidth: record.PerSecond,
 		}
 		return record.Number(q.Value), units[q.Kind]
 	}
