@@ -17,7 +17,8 @@ import (
 // This file is the key-value store that all members of a group replicate. Each write gets a stamp
 // from a hybrid logical clock, and is gossiped. A "full sync", in which two members exchange their
 // whole state, repairs what gossip missed. A deletion is kept as a tombstone, so that an older
-// value cannot come back.
+// value cannot come back. Clock.observe advances the clock past a stamp, or returns false if the
+// stamp is implausibly far ahead.
 
 const (
 	// maxTombstones is how many deletions a full sync carries.
@@ -47,7 +48,7 @@ type dataStore struct {
 	mu            sync.Mutex
 	data          map[dataKey]app.Entry // guarded by mu; values and the newest tombstones
 	oldTombstones *lru.Cache            // the stamps of older deletions, by dataKey
-	evictions     rejectionLog          // counts the deletions that oldTombstones has evicted
+	evictions     rejectionLog          // logs evictions from oldTombstones, with a rate limit
 	total         dataUsage             // guarded by mu
 	writers       map[string]dataUsage  // guarded by mu; by the ID of the member that wrote the values
 	hash          uint64                // guarded by mu; the sum of the hashes of all values
@@ -67,7 +68,9 @@ func (u dataUsage) add(k dataKey, e app.Entry, sign int) dataUsage {
 
 func newStore(clock *Clock, self string) *dataStore {
 	stamps, _ := lru.New(maxOldTombstones) // fails only for sizes below 1
-	return &dataStore{clock: clock, self: self, data: make(map[dataKey]app.Entry), oldTombstones: stamps, writers: make(map[string]dataUsage)}
+	return &dataStore{
+		clock: clock, self: self, data: make(map[dataKey]app.Entry), oldTombstones: stamps, writers: make(map[string]dataUsage),
+	}
 }
 
 func checkKey(k dataKey) error {
@@ -126,7 +129,10 @@ func (s *dataStore) checkQuota(k dataKey, e app.Entry, slack int) error {
 		}
 	}
 	newTotal, newOwn := total.add(k, e, signAdd), own.add(k, e, signAdd)
-	quarters := 1 + slack
+	quarters := 2 // the writer's share of the plain limits
+	if slack == dataSlack {
+		quarters = 3
+	}
 	share := dataUsage{keys: quarters * app.MaxEntries / 4, bytes: quarters * app.MaxData / 4}
 	switch {
 	case newTotal.keys > slack*app.MaxEntries:
@@ -158,6 +164,7 @@ func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	old, ok := s.data[k]
+	// If the key was deleted long ago, that deletion stands in for the stored entry.
 	if stamp, wasDeleted := s.oldTombstones.Get(k); wasDeleted && !ok {
 		old, ok = app.Entry{Key: k.key, Deleted: true, Stamp: stamp.(app.Stamp)}, true
 		if !e.Deleted && !newer(e, old) {
@@ -167,7 +174,7 @@ func (s *dataStore) merge(k dataKey, e app.Entry, relay bool) (bool, error) {
 	}
 	if ok && !newer(e, old) {
 		// Keep the stored entry, unless its stamp is so far in the future that observe rejects it.
-		// Then it came from a wrong clock, and loses to any other.
+		// Then it came from a wrong clock, and loses to any entry with another stamp.
 		if e.Stamp == old.Stamp || s.clock.observe(old.Stamp) {
 			return false, nil
 		}
@@ -219,7 +226,8 @@ func (s *dataStore) drop(k dataKey) {
 
 // count adds an entry to the totals, or subtracts it if sign is signSubtract. The lock is held.
 func (s *dataStore) count(k dataKey, e app.Entry, sign int) {
-	s.hash += uint64(sign) * hash("%q %q %q %d %d %q", k.app, k.key, e.Value, e.Stamp.Wall, e.Stamp.Logical, e.Stamp.Node) //nolint:gosec // overflows on purpose
+	entryHash := hash("%q %q %q %d %d %q", k.app, k.key, e.Value, e.Stamp.Wall, e.Stamp.Logical, e.Stamp.Node)
+	s.hash += uint64(sign) * entryHash //nolint:gosec // overflows on purpose
 	s.total = s.total.add(k, e, sign)
 	own := s.writers[e.Stamp.Node].add(k, e, sign)
 	s.writers[e.Stamp.Node] = own
@@ -242,7 +250,7 @@ func (s *dataStore) retireOldestTombstone() {
 	}
 	s.drop(oldest)
 	if s.oldTombstones.Add(oldest, stamp) {
-		s.evictions.add("").Msg("evicted the oldest tombstone; a member that missed the deletion may resurrect the key")
+		s.evictions.add(onlyKind).Msg("evicted the oldest tombstone; a member that missed the deletion may resurrect the key")
 	}
 }
 

@@ -13,7 +13,8 @@ import (
 
 // This file connects the replicated key-value store to the network. Each write is gossiped as one
 // entry. In addition, two members now and then exchange all their entries in a "full sync"
-// (memberlist's push/pull).
+// (memberlist's push/pull). Outgoing gossip waits in n.outbox, and callbacks such as OnData wait in
+// n.queue.
 
 // maxSyncRelays is how many new entries of a full sync the peer gossips. After a partition, only a
 // few members sync with the other side, and the others learn the entries from gossip. Further
@@ -28,7 +29,8 @@ func (n *Peer) Set(application, key string, value []byte) error {
 
 // Delete removes a key of an application, at all members.
 func (n *Peer) Delete(application, key string) error {
-	// Check here, because deleting a missing key sends no gossip, and so would not fail.
+	// Check here that the peer is running, because deleting a missing key sends no gossip, and so
+	// would not fail.
 	if _, err := n.active(); err != nil {
 		return fmt.Errorf("delete %s: %w", key, err)
 	}
@@ -74,15 +76,16 @@ func (n *Peer) sendEntry(k dataKey, e app.Entry) error {
 	return nil
 }
 
-// encodeSyncState returns this peer's part of a full sync, with at most maxLeaves leave messages.
+// encodeSyncState returns this peer's part of a full sync, with at most maxLeaves leave messages,
+// which the protocol calls goodbyes.
 func (n *Peer) encodeSyncState(maxLeaves int) []byte {
 	// Marshal cannot fail, because all texts are valid UTF-8.
 	b, _ := proto.Marshal(&membershipv1.Sync{Entries: n.store.all(), Goodbyes: n.leaves.latest(maxLeaves)})
 	return b
 }
 
-// receivedState merges the entries in a full sync from another member. The leave messages in it
-// were already handled when the stream was read.
+// receivedState merges the entries in a full sync from another member. receivedSyncLeaves has
+// already handled the leave messages in it.
 func (n *Peer) receivedState(b []byte) {
 	var all membershipv1.Sync
 	if err := proto.Unmarshal(b, &all); err != nil {
@@ -114,7 +117,13 @@ func (n *Peer) merge(p *membershipv1.Entry, relay bool) bool {
 	return isNew
 }
 
-func (n *Peer) logRejected(what string, err error) { n.refused.add("").Err(err).Msg("refused " + what) }
+// onlyKind is the kind for a rejectionLog whose messages all share one rate limit.
+const onlyKind = ""
+
+// logRejected logs invalid input from another member, unless it has done so recently.
+func (n *Peer) logRejected(what string, err error) {
+	n.refused.add(onlyKind).Err(err).Msg("refused " + what)
+}
 
 // all returns all entries and deletions, for a full sync.
 func (s *dataStore) all() (entries []*membershipv1.Entry) {
@@ -144,7 +153,7 @@ func decodeEntry(p *membershipv1.Entry) (dataKey, app.Entry, error) {
 	if e.Stamp.Wall <= 0 {
 		errs = append(errs, errors.New("invalid timestamp"))
 	}
-	if len(e.Value) > app.MaxValue || e.Deleted && len(e.Value) > 0 {
+	if len(e.Value) > app.MaxValue || e.Deleted && len(e.Value) > 0 { // a deletion may have no value at all
 		errs = append(errs, fmt.Errorf("value of %d bytes: %w", len(e.Value), ErrTooLarge))
 	}
 	return k, e, errors.Join(errs...)

@@ -24,11 +24,11 @@ type delegate struct{ *Peer }
 // NotifyJoin adds a member to the view, delivers broadcasts that arrived before it was known, and
 // checks whether another member has the same name.
 func (d delegate) NotifyJoin(n *memberlist.Node) {
-	d.listed.Add(1)
-	m := d.announced(n)
+	d.listed.Add(1) // counts the members that memberlist has
+	m := d.queueAnnouncement(n)
 	d.queue.put(func() {
 		d.deliverParked(m)
-		if d.leaves.touch(m.ID) { // the leave message came after NotifyAlive
+		if d.leaves.hasLeft(m.ID) { // the leave message came after NotifyAlive
 			d.markLeft(m.ID)
 			return
 		}
@@ -36,23 +36,23 @@ func (d delegate) NotifyJoin(n *memberlist.Node) {
 	})
 }
 
-func (d delegate) NotifyUpdate(n *memberlist.Node) { d.announced(n) }
+func (d delegate) NotifyUpdate(n *memberlist.Node) { d.queueAnnouncement(n) }
 
-// announced queues an update of the view with a node's announcement, and returns it as a member.
-func (d delegate) announced(n *memberlist.Node) app.Member {
+// queueAnnouncement queues an update of the view with a node's announcement, and returns it as a
+// member.
+func (d delegate) queueAnnouncement(n *memberlist.Node) app.Member {
 	m, _ := decodeMeta(n) // NotifyAlive has checked it
 	name, meta := n.Name, string(n.Meta)
-	d.updateView(func() { d.view.announced(name, m, meta) })
+	d.updateView(func() { d.view.applyAnnouncement(name, m, meta) })
 	return m
 }
 
 // NotifyLeave is called when a peer has left or is lost.
 func (d delegate) NotifyLeave(n *memberlist.Node) {
 	d.listed.Add(-1)
-	// Old alive messages about this node may be news again, so stop dropping them as duplicates.
-	d.transport.guard.passedOn.Purge()
+	d.transport.guard.forgetDuplicates() // old alive messages about this node may be news again
 	name := n.Name
-	d.updateView(func() { d.view.dropped(name) })
+	d.updateView(func() { d.view.applyDrop(name) })
 }
 
 // versions are the protocol versions that all members announce. The first three are the lowest, the
@@ -66,7 +66,7 @@ var versions = [6]uint8{memberlist.ProtocolVersionMin, memberlist.ProtocolVersio
 const maxMembers = 5000
 
 // NotifyAlive rejects invalid announcements, other protocol versions and members that have left.
-// memberlist would reject every full sync that has a node with other versions.
+// If a node with other versions got in, memberlist would reject every full sync that has it.
 func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	// memberlist holds its node lock here, so this is the safe place to change its configuration.
 	d.retune()
@@ -74,7 +74,7 @@ func (d delegate) NotifyAlive(n *memberlist.Node) error {
 	if v := [6]uint8{n.PMin, n.PMax, n.PCur, n.DMin, n.DMax, n.DCur}; v != versions {
 		err = fmt.Errorf("incompatible protocol versions %v; the group uses %v", v, versions)
 	}
-	if err == nil && d.leaves.touch(m.ID) {
+	if err == nil && d.leaves.hasLeft(m.ID) {
 		d.queue.put(func() { d.announcedAfterLeave(m) })
 		return errLeft
 	}
@@ -116,7 +116,7 @@ func (d delegate) NotifyPingComplete(n *memberlist.Node, rtt time.Duration, payl
 			clock := d.cfg.Clock
 			theirOffset := theirs.GetTime() - clock.steady()
 			allOffsets := d.view.recordClockOffset(name, theirOffset)
-			clock.others.Store(allOffsets)
+			clock.others.Store(allOffsets) // the clock derives the group's time from these
 		}
 		d.queue.put(func() { d.compareDigests(addr, &theirs) })
 	}
@@ -138,6 +138,7 @@ func (d delegate) NotifyMsg(b []byte) {
 
 func (d delegate) GetBroadcasts(overhead, limit int) [][]byte { return d.outbox.take(overhead, limit) }
 
+// LocalState returns this peer's part of a full sync. At a join, it has more leave messages.
 func (d delegate) LocalState(join bool) []byte {
 	if join {
 		return d.encodeSyncState(leavesAtJoin)

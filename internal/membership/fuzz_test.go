@@ -30,11 +30,11 @@ func FuzzGuard(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		g := testGuard()
 		for m := range messages(bytes.Clone(b)) {
-			if !g.admits(m) {
+			if !g.admit(m) {
 				continue
 			}
 			refused := g.refused.total.Load()
-			if once := bytes.Clone(m); !g.admits(m) || !bytes.Equal(once, m) || g.refused.total.Load() > refused {
+			if once := bytes.Clone(m); !g.admit(m) || !bytes.Equal(once, m) || g.refused.total.Load() > refused {
 				t.Errorf("a second pass refused or changed %q: got %q", once, m)
 			}
 		}

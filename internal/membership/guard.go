@@ -63,10 +63,13 @@ func (g *guard) observeOutgoing(packet []byte) {
 	}
 }
 
-// admits reports whether to pass a received message to memberlist. It rewrites a dead message into
-// a suspect message, which the member can refute. The dead message passes only if this peer has
-// suspected the member for a while.
-func (g *guard) admits(m []byte) bool {
+// forgetDuplicates lets alive messages pass again that memberlist has already seen.
+func (g *guard) forgetDuplicates() { g.passedOn.Purge() }
+
+// admit reports whether to pass a received message to memberlist, and tells the view about alive
+// messages. It rewrites a dead message in place into a suspect message, which the member can
+// refute. The dead message passes only if this peer has suspected the member for a while.
+func (g *guard) admit(m []byte) bool {
 	if len(m) == 0 {
 		return false
 	}
@@ -83,7 +86,7 @@ func (g *guard) admits(m []byte) bool {
 		return false
 	}
 	if m[0] == msgAlive && g.seenRumours.Contains(key) {
-		return true
+		return true // already checked, but memberlist has not accepted it yet
 	}
 	r, err := decodeRumour(m)
 	if err == nil {
@@ -118,13 +121,17 @@ func (g *guard) suspectedLongEnough(node string) bool {
 // refutationMargin is how far the clocks of other members may be behind. checkIncarnation limits
 // incarnation numbers by the clock. When this peer refutes a rumour about itself, it answers with a
 // higher number, which must still be within the limit of the others. So for rumours about itself,
-// its limit is lower by this margin.
+// its limit is lower by this margin than the one for alive messages.
 const refutationMargin = 30 * time.Second
 
 // checkIncarnation rejects incarnation numbers that no honest member has reached. They start at 1
 // and grow far less than once a second, so the limit is the Unix time in seconds. If an attacker
 // raises a member's number to the limit, the member can soon refute with a higher one, because the
-// limit grows. Alive messages have a higher limit, because the clock of their sender may be ahead.
+// limit grows. There are three limits:
+//
+//   - Suspect and dead messages about others: now.
+//   - Alive messages about others: maxAhead (5 minutes) later, as their sender's clock may be ahead.
+//   - Rumours about this peer: refutationMargin less than that.
 func (g *guard) checkIncarnation(r rumour) error {
 	limit := time.Now()
 	switch {

@@ -14,21 +14,21 @@ func TestRepeatedAnnouncements(t *testing.T) {
 	inLab(t, "lan", func(t *testing.T, l *lab) {
 		alice, news := l.start("alice"), pack(msgAlive, ghost(1))
 		g := alice.transport.guard
-		g.admits(news)
-		if !g.admits(news) {
+		g.admit(news)
+		if !g.admit(news) {
 			t.Error("the guard drops an announcement that memberlist may have missed")
 		}
 		l.liar().tell(news, alice)
 		l.eventually(time.Second, func() error { return alice.sees(app.Alive, "alice", "ghost") })
 		g.observeOutgoing(news)
-		if g.admits(news) {
+		if g.admit(news) {
 			t.Error("the guard admits an announcement that memberlist has passed on")
 		}
-		if !g.admits(pack(msgAlive, ghost(2))) {
+		if !g.admit(pack(msgAlive, ghost(2))) {
 			t.Error("the guard drops a later announcement")
 		}
 		l.eventually(time.Minute, func() error { return alice.sees(app.Lost, "ghost") })
-		if !g.admits(news) {
+		if !g.admit(news) {
 			t.Error("the guard drops the announcement of a lost member")
 		}
 	})

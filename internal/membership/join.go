@@ -34,8 +34,8 @@ const (
 
 // Join joins the members at the gossip addresses, and returns how many answered. It fails if none
 // did. It returns ErrNameTaken if a live member has this peer's name. In that case, close the peer.
-// The other members have not reported that it joined. After Join, the view contains what the seeds
-// knew.
+// The other members have then not told their applications that it joined. After Join, the view
+// contains what the seeds knew.
 //
 // From the first Join on, the peer keeps looking for seeds and lost members.
 func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
@@ -45,17 +45,17 @@ func (n *Peer) Join(ctx context.Context, addrs []string) (int, error) {
 	n.joining.Store(true)
 	defer n.joining.Store(false)
 	// From now on, a background loop keeps trying to reach seeds and lost members.
-	n.healing.Store(true)
+	n.inGroup.Store(true)
 	addrs = slices.Compact(slices.Sorted(slices.Values(addrs)))
 	addrs = slices.DeleteFunc(addrs, func(a string) bool { return a == n.addr })
 	reached, errs := n.contact(ctx, addrs)
 	const joining = true
-	if err := n.claimName(ctx, n.Self(), joining); err != nil {
-		n.healing.Store(false)
+	if err := n.probeRivals(ctx, n.Self(), joining); err != nil {
+		n.inGroup.Store(false)
 		return len(reached), err
 	}
 	if len(reached) > 0 {
-		n.spawn(func() { n.syncDuringMassJoin(reached) })
+		n.spawn(func() { n.syncDuringMassJoin(reached) }) // syncs only if others have just started too
 		return len(reached), nil
 	}
 	return 0, errors.Join(errs...)
@@ -95,7 +95,7 @@ func (n *Peer) contactOne(ctx context.Context, addr string) error {
 	if err := n.pushPull(addr); err != nil {
 		return err
 	}
-	n.barrier(ctx)
+	n.awaitQueue(ctx)
 	if n.listed.Load() <= 1 {
 		return fmt.Errorf("join %s: %w", addr, errNoMember)
 	}
@@ -159,13 +159,13 @@ func joinFailureReason(err error, addr string) string {
 	}, text)
 }
 
-// claimName returns ErrNameTaken if another live member has a better right to the name of m. Older
-// members have that right and, if joining is set, so do all that have been in the group for a
-// while. claimName pings each such rival, and marks those that do not answer as lost.
-func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error {
+// probeRivals returns ErrNameTaken if another live member has a better right to the name of m.
+// Older members have that right and, if joining is set, so do all that have been in the group for a
+// while. probeRivals pings each such rival, and marks those that do not answer as lost.
+func (n *Peer) probeRivals(ctx context.Context, m app.Member, joining bool) error {
 	asked := make(map[string]bool)
 	for {
-		n.barrier(ctx)
+		n.awaitQueue(ctx)
 		rivals := n.view.nameRivals(m, joining)
 		i := slices.IndexFunc(rivals, func(e app.Member) bool { return !asked[e.ID] })
 		if i < 0 || len(asked) == maxNameRivals {
@@ -179,22 +179,23 @@ func (n *Peer) claimName(ctx context.Context, m app.Member, joining bool) error 
 		if ctx.Err() != nil || n.ctx.Err() != nil {
 			return nil // memberlist will find out whether the rival is alive
 		}
-		n.log.Debug().Str("peer", rival.Name).Str("addr", rival.Addr).Msg("an older member with this name is unresponsive; declaring it dead")
+		n.log.Debug().Str("peer", rival.Name).Str("addr", rival.Addr).
+			Msg("an older member with this name is unresponsive; declaring it dead")
 		n.updateView(func() { n.view.markCrashed(rival.ID, m.ID) })
 	}
 }
 
 // checkName handles a new member whose name is in use. If the older member does not answer, it has
 // crashed and restarted as the new member. memberlist alone would count the older member as alive
-// for a while. If the older member answers, the younger member has to leave. The peer asks the
-// older member itself, because others could lie.
+// for a while. If the older member answers, the younger member has to leave. This peer pings the
+// older member directly, because reports of others could be lies.
 func (n *Peer) checkName(m app.Member) {
 	mine := m.Name == n.cfg.Name
 	if mine {
-		m = n.Self()
+		m = n.Self() // the question is then whether this peer may keep the name
 	}
 	// Join checks this peer's own name itself, and outside a group the name does not matter.
-	if mine && (n.joining.Load() || !n.healing.Load()) {
+	if mine && (n.joining.Load() || !n.inGroup.Load()) {
 		return
 	}
 	const joining = false // only older members are rivals
@@ -208,7 +209,7 @@ func (n *Peer) checkName(m app.Member) {
 	}
 	n.spawn(func() {
 		defer func() { <-n.nameChecks }()
-		if err := n.claimName(n.ctx, m, joining); err != nil && mine {
+		if err := n.probeRivals(n.ctx, m, joining); err != nil && mine {
 			n.nameTakenOnce.Do(func() {
 				n.log.Error().Err(err).Msg("name conflict; this peer should rejoin under another name")
 				if n.cfg.OnNameTaken != nil {

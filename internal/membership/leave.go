@@ -15,6 +15,9 @@ import (
 	membershipv1 "peerlab.example/peerlab/proto/peerlab/membership/v1"
 )
 
+// This file has what a peer tells the group about itself (its announcement and its leave message),
+// and the ways to stop it.
+
 const (
 	// minLeaveTimeout is the shortest timeout for memberlist's own leave message.
 	minLeaveTimeout = 500 * time.Millisecond
@@ -83,9 +86,10 @@ func (n *Peer) Leave(ctx context.Context) error {
 	if err != nil {
 		return nil
 	}
-	n.healing.Store(false)
-	alone := n.listed.Load() <= 1
-	// There are two leave messages. peerlab's proves its sender; memberlist's own follows below.
+	n.inGroup.Store(false)        // stops the search for seeds and lost members
+	alone := n.listed.Load() <= 1 // memberlist has no other member
+	// There are two leave messages. peerlab's proves its sender, by revealing the secret from which
+	// the ID was hashed. memberlist's own follows below.
 	n.broadcastLeave(ml)
 	n.left.Store(true)
 	if n.TransportDown() {
@@ -136,7 +140,7 @@ func (n *Peer) leaveTimeout(ctx context.Context) time.Duration {
 // Close stops the peer at once. Without Leave, the others count it as lost. It may be called again.
 func (n *Peer) Close() error {
 	n.mu.Lock()
-	n.stop() // spawn starts nothing more
+	n.stop() // under mu, so that Peer.spawn cannot start a goroutine after the Wait below
 	n.mu.Unlock()
 	n.lifecycleMu.Lock() // waits for Leave: memberlist panics if it leaves after the shutdown
 	defer n.lifecycleMu.Unlock()

@@ -34,7 +34,8 @@ const (
 	leavesAtJoin = 1024
 	// leavesInSync is how many leave messages a periodic full sync carries.
 	leavesInSync = 64
-	// maxSecret is longer than the random bytes and both addresses.
+	// maxSecret exceeds any honest secret, which has random bytes and the gRPC and gossip
+	// addresses.
 	maxSecret = 384
 )
 
@@ -52,31 +53,31 @@ func newLeaveCache() leaveCache {
 
 // add remembers a leave message, and reports whether it is new. It fails if the secret does not
 // prove the ID.
-func (g leaveCache) add(l *membershipv1.Leave) (bool, error) {
+func (cache leaveCache) add(l *membershipv1.Leave) (bool, error) {
 	id, secret := l.GetId(), l.GetSecret()
-	if known, ok := g.byID.Peek(id); ok && bytes.Equal(known.([]byte), secret) {
+	if known, ok := cache.byID.Peek(id); ok && bytes.Equal(known.([]byte), secret) {
 		return false, nil
 	}
 	if len(secret) > maxSecret || idOf(secret) != id {
 		return false, fmt.Errorf("leave message was not sent by member %.64q", id)
 	}
-	known, _ := g.byID.ContainsOrAdd(id, secret)
+	known, _ := cache.byID.ContainsOrAdd(id, secret)
 	return !known, nil
 }
 
-// touch reports whether the member has left. If so, its leave message becomes the latest, so that
+// hasLeft reports whether the member has left. If so, its leave message becomes the latest, so that
 // the next full syncs carry it to the members that still gossip about this member.
-func (g leaveCache) touch(id string) bool {
-	_, ok := g.byID.Get(id)
+func (cache leaveCache) hasLeft(id string) bool {
+	_, ok := cache.byID.Get(id)
 	return ok
 }
 
 // latest returns at most limit leave messages. The latest comes first, because early versions read
 // only the first 64.
-func (g leaveCache) latest(limit int) (out []*membershipv1.Leave) {
-	ids := g.byID.Keys()
+func (cache leaveCache) latest(limit int) (out []*membershipv1.Leave) {
+	ids := cache.byID.Keys()
 	for _, id := range slices.Backward(ids[max(0, len(ids)-limit):]) {
-		if secret, ok := g.byID.Peek(id); ok {
+		if secret, ok := cache.byID.Peek(id); ok {
 			out = append(out, &membershipv1.Leave{Id: id.(string), Secret: secret.([]byte)})
 		}
 	}
@@ -103,7 +104,7 @@ func (n *Peer) receivedSyncLeaves(state []byte) {
 	if proto.Unmarshal(state, &all) != nil {
 		return // receivedState reports it
 	}
-	list := all.GetGoodbyes()
+	list := all.GetGoodbyes() // the protocol's name for leave messages
 	for _, l := range slices.Backward(list[:min(leavesAtJoin, len(list))]) {
 		isNew, err := n.leaves.add(l)
 		if err != nil {
@@ -113,6 +114,7 @@ func (n *Peer) receivedSyncLeaves(state []byte) {
 			continue
 		}
 		n.queue.put(func() {
+			// Leave half of the outbox for other gossip.
 			if n.markLeft(l.GetId()) && n.outbox.size() < maxQueuedBroadcasts/2 {
 				// If send fails, the next full sync still carries the leave message.
 				_ = n.send(&membershipv1.Gossip{What: &membershipv1.Gossip_Leave{Leave: l}})
@@ -142,11 +144,12 @@ func (n *Peer) unlist(node string) {
 	if !e.listed {
 		return
 	}
-	// The view may lack the member's last incarnation. This one is higher than any honest one, and
-	// still passes guard.checkIncarnation at other members.
+	// The view may lack the member's last incarnation. Honest ones are small counters, and
+	// guard.checkIncarnation caps them at the Unix time. So a recent Unix time is higher than any
+	// honest one, and still passes that check at other members.
 	high := uint32(time.Now().Add(-2 * maxAhead).Unix()) //nolint:gosec // fits until 2106
 	var body []byte
-	dead := rumour{Node: node, From: node, Incarnation: max(high, e.alive, e.suspect)}
+	dead := rumour{Node: node, From: node, Incarnation: max(high, e.aliveIncarnation, e.suspectIncarnation)}
 	_ = codec.NewEncoderBytes(&body, &msgpack).Encode(&dead) // it cannot fail
 	t := n.transport
 	select {
@@ -165,9 +168,10 @@ func (n *Peer) announcedAfterLeave(m app.Member) {
 	}
 	node := nodeName(m.Name, m.ID)
 	n.emit(n.view.update(func() {
-		n.view.announced(node, m, "")
+		const noMetadata = ""
+		n.view.applyAnnouncement(node, m, noMetadata)
 		n.view.markLeft(m.ID)
-		n.view.dropped(node)
+		n.view.applyDrop(node)
 	}))
 	m.State = app.Left
 	n.deliverParked(m)

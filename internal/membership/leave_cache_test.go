@@ -141,7 +141,7 @@ func TestBroadcastOfAShortLife(t *testing.T) {
 			b, _ := job.encode(g)
 			delegate{alice.Peer}.NotifyMsg(b)
 		}
-		alice.barrier(t.Context())
+		alice.awaitQueue(t.Context())
 		job.join(alice)
 		l.eventually(0, func() error { return alice.reported("job", "joined left") })
 		alice.mu.Lock()

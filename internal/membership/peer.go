@@ -47,7 +47,7 @@ type Peer struct {
 	// parked has broadcasts whose senders are not known yet. Only run's goroutine uses it.
 	parked []parkedBroadcast
 
-	healing       atomic.Bool   // from the first Join until Leave; the peer keeps looking for members
+	inGroup       atomic.Bool   // from the first Join until Leave; the peer keeps looking for members
 	joining       atomic.Bool   // during Join, which itself checks that the name is free
 	nameChecks    chan struct{} // has an item for each name that is being checked
 	nameTakenOnce sync.Once     // calls OnNameTaken
@@ -173,7 +173,7 @@ func (n *Peer) start(create func(*memberlist.Config) (*memberlist.Memberlist, er
 	// would get a full sync without members, and its Join would fail.
 	n.transport.wg.Go(n.transport.accept)
 	n.spawn(n.heal)
-	n.barrier(n.ctx)
+	n.awaitQueue(n.ctx)
 	return nil
 }
 
@@ -238,8 +238,8 @@ func (n *Peer) emit(events []app.MemberEvent) {
 	}
 }
 
-// barrier waits until all earlier jobs are done, or ctx or the peer ends.
-func (n *Peer) barrier(ctx context.Context) {
+// awaitQueue waits until all earlier jobs are done, or ctx or the peer ends.
+func (n *Peer) awaitQueue(ctx context.Context) {
 	done := make(chan struct{})
 	n.queue.put(func() { close(done) })
 	select {

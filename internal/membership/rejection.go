@@ -38,11 +38,11 @@ type rejection struct {
 func (r *rejection) Error() string { return r.reason }
 
 var (
-	notGossip  = &rejection{reason: "it does not use peerlab's gossip protocol"}
-	otherGroup = &rejection{reason: "it belongs to another group"}
-	otherToken = &rejection{reason: "it uses another token"}
-	oneToken   = &rejection{reason: "only one of the two peers has a token"}
-	otherClock = &rejection{reason: fmt.Sprintf("its clock differs by more than %s", maxAhead)}
+	errNotGossip       = &rejection{reason: "it does not use peerlab's gossip protocol"}
+	errOtherGroup      = &rejection{reason: "it belongs to another group"}
+	errOtherToken      = &rejection{reason: "it uses another token"}
+	errOnlyOneHasToken = &rejection{reason: "only one of the two peers has a token"}
+	errOtherClock      = &rejection{reason: fmt.Sprintf("its clock differs by more than %s", maxAhead)}
 
 	otherVersion = &rejection{
 		reason: "it runs another version of peerlab; this group needs " + thisVersion(),
@@ -65,17 +65,17 @@ func headerMismatch(b []byte) *rejection {
 	version, _, labelled := strings.Cut(label, "/")
 	switch {
 	case err != nil || !labelled || !strings.HasPrefix(version, "peerlab"):
-		return notGossip
+		return errNotGossip
 	case version != fmt.Sprintf("peerlab%d", protocol):
 		return otherVersion
 	}
-	return otherGroup
+	return errOtherGroup
 }
 
 // send tells the other end of a stream why it is rejected. memberlist has a message for that
 // (errMsg in its net.go, v0.7.0), so peers of all versions understand it.
 func (r *rejection) send(c net.Conn) {
-	if r == notGossip {
+	if r == errNotGossip {
 		return
 	}
 	var body []byte
@@ -92,7 +92,7 @@ func readRejection(first byte, c io.Reader) error {
 	var e remoteError
 	const longest = 1 << 10 // bytes; anyone may answer
 	if first != msgError || codec.NewDecoder(io.LimitReader(c, longest), &msgpack).Decode(&e) != nil {
-		return notGossip
+		return errNotGossip
 	}
 	return errors.New(e.Error)
 }

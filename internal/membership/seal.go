@@ -37,9 +37,9 @@ import (
 const (
 	plain, sealed = 0, 1
 
-	gcmNonce, gcmTag = 12, 16 // bytes
-	timeSize         = 4      // bytes
-	packetOverhead   = gcmNonce + timeSize + idInName + gcmTag
+	nonceSize, tagSize = 12, 16 // bytes
+	timeSize           = 4      // bytes
+	packetOverhead     = nonceSize + timeSize + idInName + tagSize
 
 	// packetSize is memberlist's default. Such packets fit into an Ethernet frame.
 	packetSize = 1400
@@ -109,7 +109,7 @@ func (s *sealer) open(b, additionalData []byte) ([]byte, cipher.AEAD, error) {
 			return text, key, nil
 		}
 	}
-	return nil, nil, otherToken
+	return nil, nil, errOtherToken
 }
 
 // encodedNow returns the time of the machine in Unix seconds, as 4 bytes. The simulated clock skew
@@ -122,7 +122,7 @@ func encodedNow() []byte {
 func checkTime(b []byte) error {
 	sentAt := time.Unix(int64(binary.BigEndian.Uint32(b)), 0)
 	if time.Until(sentAt).Abs() > maxAhead {
-		return otherClock
+		return errOtherClock
 	}
 	return nil
 }
@@ -146,9 +146,9 @@ func (s *sealer) openPacket(b []byte) ([]byte, error) {
 	case !ok:
 		return nil, headerMismatch(b)
 	case len(b) == 0:
-		return nil, notGossip
+		return nil, errNotGossip
 	case b[0] != s.mode():
-		return nil, oneToken
+		return nil, errOnlyOneHasToken
 	case b[0] == plain:
 		return slices.Clone(b[1:]), nil // the caller uses its buffer again
 	}
@@ -157,7 +157,7 @@ func (s *sealer) openPacket(b []byte) ([]byte, error) {
 	case err != nil:
 		return nil, err
 	case len(text) < timeSize+idInName:
-		return nil, notGossip
+		return nil, errNotGossip
 	case string(text[timeSize:timeSize+idInName]) != s.id:
 		return nil, errEarlierPeer
 	}

@@ -59,13 +59,13 @@ func TestRecordedPackets(t *testing.T) {
 			t.Errorf("a packet for another peer: got %v, want errEarlierPeer", err)
 		}
 		b[len(b)-1]++
-		if _, err := bob.openPacket(b); !errors.Is(err, otherToken) {
-			t.Errorf("a changed packet: got %v, want otherToken", err)
+		if _, err := bob.openPacket(b); !errors.Is(err, errOtherToken) {
+			t.Errorf("a changed packet: got %v, want errOtherToken", err)
 		}
 		b[len(b)-1]--
 		<-time.After(maxAhead + 2*time.Second)
-		if _, err := bob.openPacket(b); !errors.Is(err, otherClock) {
-			t.Errorf("an old packet: got %v, want otherClock", err)
+		if _, err := bob.openPacket(b); !errors.Is(err, errOtherClock) {
+			t.Errorf("an old packet: got %v, want errOtherClock", err)
 		}
 		// The hello of a stream has the same limit. So a peer with a wrong clock learns the reason
 		// when it joins.
@@ -73,8 +73,8 @@ func TestRecordedPackets(t *testing.T) {
 		<-time.After(maxAhead + 2*time.Second)
 		here, there := net.Pipe()
 		go func() { _, _ = here.Write(hello[0]) }()
-		if _, err := bob.accept(there); !errors.Is(err, otherClock) {
-			t.Errorf("the hello of an old stream: got %v, want otherClock", err)
+		if _, err := bob.accept(there); !errors.Is(err, errOtherClock) {
+			t.Errorf("the hello of an old stream: got %v, want errOtherClock", err)
 		}
 	})
 }
@@ -168,8 +168,8 @@ func TestUnfinishedStreams(t *testing.T) {
 		n, _ := here.Write(append(append(slices.Clone(s.header), sealed), make([]byte, 1<<20)...))
 		read <- n
 	}()
-	if _, err := s.accept(there); !errors.Is(err, otherToken) {
-		t.Errorf("got %v, want otherToken", err)
+	if _, err := s.accept(there); !errors.Is(err, errOtherToken) {
+		t.Errorf("got %v, want errOtherToken", err)
 	}
 	_ = there.Close()
 	if n := <-read; n > 100 {

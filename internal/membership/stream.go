@@ -19,6 +19,9 @@ import (
 //
 // The AES-GCM additional data of each part begin with a letter, so that no part can be replayed as
 // another. The hello, the answer, and the two messages each have their own letter.
+//
+// The keys are derived from the token, the group's shared secret. Seal takes a nil nonce, because
+// these ciphers pick a random one and put it before the ciphertext.
 
 const (
 	// maxStreamMessage is the size of the largest message on a stream: a full sync with 5,000
@@ -54,8 +57,8 @@ func (s *sealer) dial(c net.Conn) (*stream, error) {
 	if _, err := io.ReadFull(c, answer); err != nil {
 		return nil, err
 	}
-	if _, err := key.Open(nil, nil, answer, s.additionalData(letterAnswer, hello[:gcmNonce])); err != nil {
-		return nil, otherToken
+	if _, err := key.Open(nil, nil, answer, s.additionalData(letterAnswer, hello[:nonceSize])); err != nil {
+		return nil, errOtherToken
 	}
 	return s.stream(c, key, letterDialer, letterReceiver, hello, answer), nil
 }
@@ -69,7 +72,7 @@ func (s *sealer) accept(c net.Conn) (*stream, error) {
 		_, err := c.Write([]byte{plain})
 		return &stream{Conn: c}, err
 	}
-	hello := make([]byte, gcmNonce+timeSize+gcmTag)
+	hello := make([]byte, nonceSize+timeSize+tagSize)
 	if _, err := io.ReadFull(c, hello); err != nil {
 		return nil, err
 	}
@@ -80,7 +83,7 @@ func (s *sealer) accept(c net.Conn) (*stream, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := key.Seal([]byte{sealed}, nil, nil, s.additionalData(letterAnswer, hello[:gcmNonce]))
+	answer := key.Seal([]byte{sealed}, nil, nil, s.additionalData(letterAnswer, hello[:nonceSize]))
 	if _, err := c.Write(answer); err != nil {
 		return nil, err
 	}
@@ -96,7 +99,7 @@ func (s *sealer) readHeader(c net.Conn) error {
 		return err
 	}
 	if header[0] != msgLabel {
-		return notGossip
+		return errNotGossip
 	}
 	labelEnd := labelStart + int(header[1])
 	header = header[:labelEnd+modeSize]
@@ -107,7 +110,7 @@ func (s *sealer) readHeader(c net.Conn) error {
 	case !bytes.Equal(header[:labelEnd], s.header):
 		return headerMismatch(header[:labelEnd])
 	case header[labelEnd] != s.mode():
-		return oneToken
+		return errOnlyOneHasToken
 	}
 	return nil
 }
@@ -117,8 +120,8 @@ func (s *sealer) readHeader(c net.Conn) error {
 func (s *sealer) stream(c net.Conn, key cipher.AEAD, out, in byte, hello, answer []byte) *stream {
 	return &stream{
 		Conn: c, key: key, outbound: out == letterDialer,
-		out: s.additionalData(out, hello[:gcmNonce], answer[:gcmNonce]),
-		in:  s.additionalData(in, hello[:gcmNonce], answer[:gcmNonce]),
+		out: s.additionalData(out, hello[:nonceSize], answer[:nonceSize]),
+		in:  s.additionalData(in, hello[:nonceSize], answer[:nonceSize]),
 	}
 }
 
@@ -145,8 +148,8 @@ func (s *stream) Write(b []byte) (int, error) {
 	return len(b), err
 }
 
-// Read returns the message of the other end, once it is complete and checked. memberlist alone
-// would allocate memory for as many members as the message claims to have.
+// Read returns the message of the other end, once it is complete and checked. Without the check,
+// memberlist would allocate memory for as many members as the message claims to have.
 func (s *stream) Read(b []byte) (int, error) {
 	if s.message == nil {
 		m, err := s.receive()
@@ -184,8 +187,8 @@ func (s *stream) receive() ([]byte, error) {
 }
 
 // Close closes the stream. memberlist answers a full sync before it adds the members in it, so the
-// answer does not prove that the other end knows us. The close does, in all versions: the accepting
-// end closes only after it has added the members, and a joining peer waits for that.
+// answer does not prove that the other end knows us. The close does, in all versions of peerlab:
+// the accepting end closes only after it has added the members, and a joining peer waits for that.
 func (s *stream) Close() error {
 	g := s.t.guard
 	g.budget.release(s)
@@ -193,7 +196,7 @@ func (s *stream) Close() error {
 	case s.message == nil: // no message has arrived, so there is nothing to wait for
 	case !s.outbound:
 		ctx, cancel := context.WithTimeout(g.ctx, answerTimeout)
-		g.barrier(ctx) // now the view has the members, too
+		g.awaitQueue(ctx) // now the view has the members, too
 		cancel()
 	case g.joining.Load():
 		_ = s.SetReadDeadline(time.Now().Add(answerTimeout))

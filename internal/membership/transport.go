@@ -90,7 +90,7 @@ func (t *transport) readPackets() {
 			continue
 		}
 		for m := range messages(packet) {
-			if !t.guard.admits(m) {
+			if !t.guard.admit(m) {
 				continue
 			}
 			select {

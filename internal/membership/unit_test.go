@@ -288,7 +288,7 @@ func TestRetuneDuringSuspicion(t *testing.T) {
 			t.Fatal(err)
 		}
 		v := newView(app.Member{ID: "1", Name: "alice"}, func() Tuning { return tuning })
-		v.announced("bob~2", app.Member{ID: "2", Name: "bob"}, "")
+		v.applyAnnouncement("bob~2", app.Member{ID: "2", Name: "bob"}, "")
 		v.applyRumour(rumour{kind: msgSuspect, Node: "bob~2", Incarnation: 1})
 		tuning.SuspicionMult, tuning.SuspicionMaxMult = 1, 1
 		<-time.After(20 * time.Second)
@@ -331,7 +331,7 @@ func TestDigest(t *testing.T) {
 	t.Parallel()
 	a, b := newStory(t).view, newStory(t).view
 	announce := func(v *view, node, meta string) {
-		v.announced(node, app.Member{Name: node}, meta)
+		v.applyAnnouncement(node, app.Member{Name: node}, meta)
 	}
 	same := func(what string, want bool) {
 		t.Helper()
@@ -356,7 +356,7 @@ func TestDigest(t *testing.T) {
 	same("suspected at one node", false)
 	b.applyRumour(suspicion)
 	same("suspected at both nodes", true)
-	a.dropped("x")
+	a.applyDrop("x")
 	same("gone at one node, suspected at the other", true)
 	b.applyRumour(rumour{kind: msgAlive, Node: "x", Incarnation: 2})
 	same("refuted at one node", false)

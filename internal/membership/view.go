@@ -21,16 +21,17 @@ import (
 // name against any newcomer, whatever the clocks say.
 const establishedAfter = 10 * time.Second
 
-// entry is what this peer knows of one incarnation of a member.
+// entry is what this peer knows of one instance of a member.
 type entry struct {
-	app.Member               // Apps is replaced as a whole, never changed in place
-	meta           string    // the announcement, as decodeMeta has accepted it
-	hash           uint64    // hash of the announcement
-	listed         bool      // memberlist lists it as alive or suspect
-	alive, suspect uint32    // SWIM incarnations of the newest alive and suspect rumours
-	since          time.Time // when State last changed
-	suspectUntil   time.Time // by then, memberlist has ended the latest suspicion
-	clockOffset    *int64    // how far its clock is ahead of Clock.steady; nil if unknown
+	app.Member        // Apps is replaced as a whole, never changed in place
+	meta       string // the announcement, as decodeMeta has accepted it
+	hash       uint64 // hash of the announcement
+	listed     bool   // memberlist lists it as alive or suspect
+	// These are the SWIM incarnation numbers of the newest alive and suspect rumours.
+	aliveIncarnation, suspectIncarnation uint32
+	since                                time.Time // when State last changed
+	suspectUntil                         time.Time // by then, memberlist has ended the latest suspicion
+	clockOffset                          *int64    // how far its clock is ahead of Clock.steady; nil if unknown
 }
 
 // compareAge orders members oldest first, and those of equal age by ID.

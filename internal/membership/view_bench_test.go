@@ -23,7 +23,7 @@ func BenchmarkKey(b *testing.B) {
 			Apps: []string{"chat"}, State: app.Alive, JoinedAt: time.Unix(int64(i*7919%1000), 0),
 		}
 		node = nodeName(m.Name, m.ID)
-		v.announced(node, m, "")
+		v.applyAnnouncement(node, m, "")
 	}
 	table, err := command.New(app.Spec{
 		Name: "member info", Summary: "tell about a member", Example: "member info alice",
@@ -42,8 +42,8 @@ func BenchmarkKey(b *testing.B) {
 			},
 			"joined": func() {
 				v.update(func() {
-					v.dropped(node)
-					v.announced(node, app.Member{ID: "1", Name: "peer-1000", State: app.Alive}, "")
+					v.applyDrop(node)
+					v.applyAnnouncement(node, app.Member{ID: "1", Name: "peer-1000", State: app.Alive}, "")
 				})
 			},
 		} {

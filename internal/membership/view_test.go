@@ -88,12 +88,12 @@ func (s *story) change(v *view, w []string, m app.Member, node string) {
 	}
 	switch w[0] {
 	case "joins":
-		v.announced(node, m, "")
+		v.applyAnnouncement(node, m, "")
 	case "announces":
 		m.RPCAddr = "10.0.0.9:9"
-		v.announced(node, m, m.RPCAddr)
+		v.applyAnnouncement(node, m, m.RPCAddr)
 	case "drops":
-		v.dropped(node)
+		v.applyDrop(node)
 	case "answers":
 		v.probeAcked(node, time.Millisecond)
 	case "suspect":

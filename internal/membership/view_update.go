@@ -11,15 +11,16 @@ import (
 // reports of hashicorp/memberlist to it, and collect events for applications. Call them only in a
 // function passed to update. An entry is "listed" while memberlist counts it as alive or suspect.
 //
-// A restarted member is another incarnation with the same name. Each name belongs to one
-// incarnation at a time, its owner: users see only that one. When it has left or is lost, another
-// live incarnation gets the name.
+// A restarted member is another instance with the same name and a new ID. Both together form its
+// "node", by which memberlist knows it. Each name belongs to one instance at a time, its owner:
+// users see only that one. When it has left or is lost, another live instance gets the name.
 
 // update changes the view and returns the events to report.
 func (v *view) update(change func()) []app.MemberEvent {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.list, v.events = nil, nil
+	v.list = nil // the cached list of members may become outdated
+	v.events = nil
 	change()
 	return v.events
 }
@@ -33,7 +34,7 @@ var changes = map[app.State]app.Change{
 	app.Alive: app.Recovered, app.Suspect: app.Suspected, app.Left: app.HasLeft, app.Lost: app.WasLost,
 }
 
-// setState changes the state of an incarnation. If no live incarnation then owns the name, the
+// setState changes the state of an instance. If no live instance then owns the name, the
 // newest one that is alive takes it over, and is reported as joined.
 func (v *view) setState(e *entry, s app.State) {
 	e.State, e.since = s, time.Now()
@@ -55,7 +56,7 @@ func (v *view) setState(e *entry, s app.State) {
 	v.report(app.Joined, next)
 }
 
-// newestAlive returns the most recently started incarnation that is alive, or nil.
+// newestAlive returns the most recently started instance that is alive, or nil.
 func (v *view) newestAlive(name string) (newest *entry) {
 	for _, e := range v.names[name] {
 		if e.State == app.Alive && (newest == nil || compareAge(&newest.Member, &e.Member) < 0) {
@@ -65,9 +66,9 @@ func (v *view) newestAlive(name string) (newest *entry) {
 	return newest
 }
 
-// announced handles a peer that joined or changed its announcement. The address cannot change,
-// because the ID depends on it.
-func (v *view) announced(node string, m app.Member, meta string) {
+// applyAnnouncement handles a peer that joined or changed its announcement. The address cannot
+// change, because the ID depends on it.
+func (v *view) applyAnnouncement(node string, m app.Member, meta string) {
 	v.changed = time.Now()
 	e := v.entries[node]
 	if e == nil {
@@ -87,9 +88,9 @@ func (v *view) announced(node string, m app.Member, meta string) {
 	}
 }
 
-// dropped handles a node that memberlist no longer considers alive. A node that sent no leave
+// applyDrop handles a node that memberlist no longer considers alive. A node that sent no leave
 // message is lost.
-func (v *view) dropped(node string) {
+func (v *view) applyDrop(node string) {
 	v.changed = time.Now()
 	e := v.entries[node]
 	if e == nil {
@@ -128,13 +129,13 @@ func (v *view) applyRumour(r rumour) {
 	}
 	switch {
 	case r.kind == msgAlive:
-		e.alive = max(e.alive, r.Incarnation)
-		if e.State != app.Alive && r.Incarnation > e.suspect {
+		e.aliveIncarnation = max(e.aliveIncarnation, r.Incarnation)
+		if e.State != app.Alive && r.Incarnation > e.suspectIncarnation {
 			v.setState(e, app.Alive)
 		}
 	// A suspect message counts unless a newer alive message has already refuted it.
-	case r.Incarnation >= e.alive:
-		e.suspect = max(e.suspect, r.Incarnation)
+	case r.Incarnation >= e.aliveIncarnation:
+		e.suspectIncarnation = max(e.suspectIncarnation, r.Incarnation)
 		if e.State == app.Alive {
 			e.suspectUntil = time.Now().Add(v.maxSuspicion())
 			v.setState(e, app.Suspect)
@@ -149,7 +150,7 @@ func (v *view) markLeft(id string) {
 	}
 }
 
-// markCrashed marks an older incarnation as lost, because it does not answer. by is the ID of the
+// markCrashed marks an older instance as lost, because it does not answer. by is the ID of the
 // newer one.
 func (v *view) markCrashed(id, by string) {
 	e, newer := v.find(id), v.find(by)
@@ -160,7 +161,7 @@ func (v *view) markCrashed(id, by string) {
 	if !replaced {
 		return
 	}
-	e.suspect = max(e.suspect, e.alive) // only a rumour with a higher incarnation refutes the loss
+	e.suspectIncarnation = max(e.suspectIncarnation, e.aliveIncarnation) // only a rumour with a higher incarnation refutes the loss
 	v.setState(e, app.Lost)
 }
 
@@ -184,7 +185,7 @@ func (v *view) tick() {
 			v.setState(e, app.Alive)
 		case gone && (age > keep || crowded):
 			v.remove(node, e)
-			delete(v.owners, e.Name)
+			delete(v.owners, e.Name) // e is the owner, because other instances are removed when unlisted
 		}
 	}
 }
