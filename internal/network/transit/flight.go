@@ -166,7 +166,7 @@ func (m *Model) scheduleArrival(p *transmission) {
 	}
 	m.schedule(p, p.arrivalTime())
 	for _, overtaken := range m.held[p.pair()] {
-		m.cancel(overtaken)
+		m.unschedule(overtaken)
 		overtaken.held = false
 		behindP := max(overtaken.arrivalTime(), p.at)
 		m.schedule(overtaken, min(overtaken.at, behindP)) // never later than it was scheduled

@@ -9,12 +9,13 @@ import (
 // use. Times count from any fixed moment.
 //
 // Data passes the bandwidth queues of its sender, then its flight, where it is delayed or lost, and
-// then the queue of its receiver. A cut is a fault that drops everything, such as a partition.
+// then the queue of its receiver. A cut is a fault that drops everything, such as a partition. A
+// Load is the caller's handle for a packet or a stream, from which the model gets its paths.
 type Model struct {
 	seed     uint64
 	now      time.Duration
 	count    uint64          // how often schedule was called
-	agenda   eventHeap       // what is in flight, what each queue is sending, and the timers
+	agenda   agendaHeap      // what is in flight, what each queue is sending, and the timers
 	events   []Event         // what has happened, and Next has not returned yet
 	freeList []*transmission // packets that have arrived, for Send to use again
 
@@ -28,6 +29,9 @@ type Model struct {
 	stalled    map[Stream]hostPair // the streams that wait for a timer, or for the end of a cut
 	lastStream Stream
 }
+
+// The arguments of Load.Path.
+const forwardPath, returnPath = false, true
 
 // hostPair is one direction between two hosts.
 type hostPair struct{ from, to string }
@@ -77,8 +81,8 @@ type transmission struct {
 	order uint64        // breaks ties in Model.agenda
 	index int           // its place in Model.agenda
 
-	// passed tells how far it has come on its path, whose stages have increasing ranks. It is the
-	// rank of the last queue that it has entered, or flightRank.
+	// passed is the rank of the last stage of its path that it has entered. By rising rank, the
+	// stages are the uplink, the queues of bandwidth faults, the flight, and the downlink.
 	passed  int
 	counted bool // whether its sender's Traffic includes it already
 	inQueue
@@ -96,12 +100,12 @@ const (
 
 func (p *transmission) pair() hostPair { return hostPair{p.path.From, p.path.To} }
 
-// Send sends a packet with size bytes of data. It returns the ID of the fault that drops it at once, or "".
-// Next reports that loss, too.
+// Send sends a packet with size bytes of data. It returns the ID of the fault that drops it at
+// once, or "". Next reports that loss, too.
 func (m *Model) Send(now time.Duration, l Load, size int) (lostBy string) {
 	m.now = max(m.now, now)
 	p := m.newTransmission()
-	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(false), size, 1
+	p.kind, p.load, p.path, p.size, p.packets = isPacket, l, l.Path(forwardPath), size, 1
 	earlier := len(m.events)
 	m.forward(p)
 	if len(m.events) > earlier && m.events[earlier].What == Lost {
@@ -134,7 +138,7 @@ func (m *Model) Due() (at time.Duration, ok bool) {
 func (m *Model) Next(now time.Duration) (event Event, ok bool) {
 	for len(m.events) == 0 && len(m.agenda) > 0 && m.agenda[0].at <= now {
 		p := m.agenda[0]
-		m.cancel(p)
+		m.unschedule(p)
 		m.now = max(m.now, p.at)
 		switch {
 		case p.kind == isTimer:
@@ -162,6 +166,7 @@ func (m *Model) report(event Event) { m.events = append(m.events, event) }
 // forward moves a transmission to the next stage of its path: a queue, its flight, or its receiver.
 func (m *Model) forward(p *transmission) {
 	next, waits := p.nextQueue()
+	// Data counts as sent once it is past the uplink's queue.
 	if !p.counted && (!waits || next.Kind != Uplink) {
 		m.countSent(p)
 	}
@@ -194,7 +199,7 @@ func (m *Model) arrive(p *transmission) {
 func (m *Model) lose(p *transmission, by Fault) {
 	p.hit(by.ID, p.kind == isPacket)
 	s := m.streams[p.stream]
-	if p.kind == isPacket || p.kind == isSegment && s != nil && by.Lost >= 1 {
+	if p.kind == isPacket || p.kind == isSegment && s != nil && by.Lost >= 1 { // a loss with probability 1 is a cut
 		m.report(Event{Load: p.load, What: Lost, Fault: by.ID})
 	}
 	if s != nil {
@@ -218,28 +223,28 @@ func (m *Model) schedule(p *transmission, at time.Duration) {
 	heap.Push(&m.agenda, p)
 }
 
-func (m *Model) cancel(p *transmission) { heap.Remove(&m.agenda, p.index) }
+func (m *Model) unschedule(p *transmission) { heap.Remove(&m.agenda, p.index) }
 
-// eventHeap is a heap of scheduled transmissions, with the earliest on top.
-type eventHeap []*transmission
+// agendaHeap is a heap of scheduled transmissions, with the earliest on top.
+type agendaHeap []*transmission
 
-func (a eventHeap) Len() int { return len(a) }
+func (a agendaHeap) Len() int { return len(a) }
 
-func (a eventHeap) Less(i, j int) bool {
+func (a agendaHeap) Less(i, j int) bool {
 	return a[i].at < a[j].at || a[i].at == a[j].at && a[i].order < a[j].order
 }
 
-func (a eventHeap) Swap(i, j int) {
+func (a agendaHeap) Swap(i, j int) {
 	a[i], a[j] = a[j], a[i]
 	a[i].index, a[j].index = i, j
 }
 
-func (a *eventHeap) Push(x any) {
+func (a *agendaHeap) Push(x any) {
 	p, _ := x.(*transmission)
 	p.index, *a = len(*a), append(*a, p)
 }
 
-func (a *eventHeap) Pop() any {
+func (a *agendaHeap) Pop() any {
 	last := len(*a) - 1
 	p := (*a)[last]
 	(*a)[last], *a = nil, (*a)[:last]

@@ -218,7 +218,7 @@ func (m *Model) leaveQueue(p *transmission) {
 func (m *Model) EmptyUplink(host string) {
 	key := queueKey{hostPair{from: host}, Queue{Kind: Uplink}.rank()}
 	if q := m.queues[key]; q != nil {
-		m.cancel(q.serving)
+		m.unschedule(q.serving)
 		delete(m.queues, key)
 	}
 }

@@ -7,6 +7,10 @@ import (
 	"time"
 )
 
+// This file updates data in transit when faults change. Model.agenda is the heap of all that is
+// scheduled. Data passes the queues of its path by rising rank, and transmission.passed is the last
+// rank that it has reached.
+
 // Review applies a change of the paths to the data in transit. A new bandwidth limit applies to the
 // data that still waits. When a fault ends, the delays that it has added end too, and the streams
 // that it has stalled resume.
@@ -61,7 +65,7 @@ func (m *Model) review(now time.Duration, changed func(hostPair) bool) {
 func (m *Model) reviewFlights(flights []*transmission) {
 	for _, p := range flights {
 		if s := m.streams[p.stream]; s != nil {
-			s.lastArrival = 0
+			s.lastArrival = 0 // inOrder rebuilds it below, from the new arrival times
 		}
 	}
 	for _, p := range flights {
@@ -73,8 +77,10 @@ func (m *Model) reviewFlights(flights []*transmission) {
 		case p.kind != isPacket:
 			p.endDelays()
 			p.at = m.inOrder(p)
-		case path.Releases && p.endDelays(): // a packet whose delaying fault was healed
-			// A "held" packet waits to be overtaken, because of a fault that reorders.
+		case !path.Releases: // on this path, packets keep the delays of healed faults
+		case p.endDelays(): // it has removed such a delay
+			// A fault that reorders adds a "held" delay: the packet waits to be overtaken, for at
+			// most HeldBack. Once it is overtaken, p.held is false, but the delay remains.
 			if !slices.ContainsFunc(p.delays, func(d faultDelay) bool { return d.held }) {
 				m.unhold(p)
 				p.at = max(p.arrivalTime(), m.now)
@@ -101,7 +107,8 @@ func (p *transmission) endDelays() bool {
 	return ended
 }
 
-// reviewQueue gives the transmissions in a queue its new bandwidth. It returns those that must take other queues.
+// reviewQueue gives the transmissions in a queue its new bandwidth. It returns those that must take
+// other queues.
 func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 	first, rate := q.serving, q.serving.limit.BytesPerSecond
 	stays := func(p *transmission) bool {
@@ -113,10 +120,10 @@ func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 		return false
 	}
 	if !stays(first) {
-		m.cancel(first)
+		m.unschedule(first)
 		q.serving = nil
 	} else if first.limit.BytesPerSecond != rate {
-		m.cancel(first)
+		m.unschedule(first)
 		left := (first.at - m.now).Seconds() * float64(rate)
 		m.schedule(first, m.now+seconds(left/float64(first.limit.BytesPerSecond)))
 	}
@@ -130,11 +137,12 @@ func (m *Model) reviewQueue(q *queue) (evicted []*transmission) {
 // starts again just after the uplink, and passes all the new ones.
 func (p *transmission) reviewLimit() (stays bool) {
 	before := p.path
-	p.path = p.load.Path(false)
+	p.path = p.load.Path(forwardPath)
 	// The hosts must not change, because they are keys of the queue.
 	p.path.From, p.path.To = before.From, before.To
 	sameRank := func(a, b Queue) bool { return a.rank() == b.rank() }
-	if p.limit.Kind == Limit && !slices.EqualFunc(before.Queues, p.path.Queues, sameRank) {
+	inFaultQueue := p.limit.Kind == Limit // p.limit describes the queue in which p waits
+	if inFaultQueue && !slices.EqualFunc(before.Queues, p.path.Queues, sameRank) {
 		p.passed = Queue{Kind: Uplink}.rank()
 		return false
 	}

@@ -10,8 +10,8 @@ import (
 // control, and tcp_timer.go the retransmission timer.
 //
 // The model sees both ends at once, so it needs far less than a TCP stack. An acknowledgement names
-// the segment that has caused it. The sender then knows the fate of all earlier ones, as with SACK and
-// RACK (RFC 8985). A timer runs only if no acknowledgement can come, so none expires too early.
+// the segment that has caused it. The sender then knows the fate of all earlier ones, as with SACK
+// and RACK (RFC 8985). A timer runs only if no acknowledgement can come, so none expires too early.
 
 const (
 	// MSS is how many bytes of a stream fit into one packet over Ethernet.
@@ -32,7 +32,7 @@ type Stream int
 // 0. As in TCP, the FIN counts as one more byte.
 type stream struct {
 	id   Stream
-	load Load
+	load Load // the caller's handle for the stream, which provides its paths
 
 	written, next int           // how many bytes were written, and the first that was never sent
 	ends          bool          // whether a FIN follows the written bytes
@@ -134,15 +134,16 @@ func (m *Model) Streams() (all []Load) {
 	return all
 }
 
-// sendSegments sends segments while the window has room. With force, it sends the first one in any case.
+// sendSegments sends segments while the window has room. With force, it sends the first one in any
+// case.
 func (m *Model) sendSegments(s *stream, force bool) {
 	if !s.hasMore() {
 		return
 	}
-	path := s.load.Path(false)
+	path := s.load.Path(forwardPath)
 	if len(s.sent) == 0 {
 		s.decayAfterIdle(m.now-s.since, s.timeout())
-		s.since = m.now
+		s.since = m.now // the retransmission timer counts from here
 	}
 	maxSize := segmentSize(&path)
 	for s.hasMore() {
@@ -180,9 +181,10 @@ func (s *stream) nextSpan(n int) byteRange {
 	return byteRange{s.next, s.next + max(1, min(n, s.written-s.next))}
 }
 
-// segmentSize returns how many bytes travel together. As with Linux's segmentation offload, they take
-// about a millisecond of the slowest queue.
+// segmentSize returns how many bytes travel together. As with Linux's segmentation offload, they
+// take about a millisecond of the slowest queue.
 func segmentSize(p *Path) int {
+	// Lost is a probability. If packets can be lost, each must travel alone.
 	if p.Base.Lost > 0 || slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Lost > 0 }) {
 		return MSS
 	}
@@ -198,9 +200,9 @@ func (m *Model) transmit(s *stream, span byteRange, path Path) {
 	sent := segment{span, s.count, m.now}
 	s.sent = append(s.sent, sent)
 	s.unackedBytes += span.to - span.from
-	s.used = s.unackedBytes
+	s.used = s.unackedBytes // tells congestion control how much of its window is in use
 	s.inTransit++
-	delete(m.stalled, s.id)
+	delete(m.stalled, s.id) // an acknowledgement can come again
 	size := min(span.to, s.written) - span.from
 	packets, _ := SegmentBytes(size)
 	m.forward(&transmission{kind: isSegment, load: s.load, path: path, stream: s.id, segment: sent, size: size, packets: packets})
@@ -240,8 +242,9 @@ func (m *Model) receive(s *stream, p *transmission) {
 		m.armRetransmitTimer(s)
 		return
 	}
-	ack := &transmission{kind: isAck, load: s.load, path: s.load.Path(true), stream: s.id, segment: p.segment}
-	ack.packets, ack.waited = (p.packets+1)/2, p.waited // Linux answers each second packet of a burst
+	ack := &transmission{kind: isAck, load: s.load, path: s.load.Path(returnPath), stream: s.id, segment: p.segment}
+	ack.packets = (p.packets + 1) / 2 // Linux answers each second packet of a burst
+	ack.waited = p.waited             // the segment's time in queues, for congestion control
 	m.forward(ack)
 }
 
@@ -302,7 +305,8 @@ func (s *stream) firstUnacked() int {
 	return s.arrived
 }
 
-// resumeSending sends what the window allows, and reports Drained if new bytes have left.
+// resumeSending sends what the window allows, or with force at least one segment. If it has sent
+// bytes for the first time, it reports Drained, even if more still wait.
 func (m *Model) resumeSending(s *stream, force bool) {
 	before := s.next
 	m.sendSegments(s, force)

@@ -20,6 +20,9 @@ const (
 	probeSlack = 2 * time.Millisecond // TCP_TIMEOUT_MIN_US
 )
 
+// atLeastOne makes resumeSending send a segment even if the window is full.
+const atLeastOne = true
+
 // retransmitState is the state of a stream's retransmission timer.
 type retransmitState struct {
 	opening bool          // whether the stream is only a SYN or a SYN-ACK
@@ -47,17 +50,22 @@ func backOff(timeout time.Duration, n int) time.Duration {
 
 // timeout returns the retransmission timeout (RTO), which doubles with each try.
 func (r *retransmitState) timeout() time.Duration {
-	first := r.rtt + max(MinTimeout, r.rtt)
+	first := r.rtt + max(MinTimeout, r.rtt) // approximates SRTT + 4*RTTVAR
 	if r.opening {
 		return SYNTimeout(r.tries)
 	}
 	return backOff(first, r.tries)
 }
 
-// sendsTailProbe reports whether the next timer only sends a tail loss probe (RFC 8985), which is sooner.
+// sendsTailProbe reports whether the next timer only sends a tail loss probe (RFC 8985), which is
+// sooner.
 func (s *stream) sendsTailProbe() bool {
 	return len(s.sent) > 1 && s.tries == 0 && s.probed < s.sent[0].number && !s.inRecovery(s.firstUnacked())
 }
+
+// requeueUnacked stops waiting for acknowledgements, and queues all that the receiver lacks for
+// retransmission.
+func (s *stream) requeueUnacked() { s.resolveSent(s.count) }
 
 func (s *stream) receiverMissesData() bool {
 	return slices.ContainsFunc(s.sent, func(sent segment) bool { return !s.has(sent.byteRange) })
@@ -71,14 +79,15 @@ func (s *stream) lossLasts(there, back *Path) bool {
 
 // armRetransmitTimer starts the timer of a stream if nothing of it is in transit, so that no
 // acknowledgement can come. During a partition, it sets no timer, because a retransmission would be
-// lost too. Review resumes the stream when the partition ends.
+// lost too, and Model.Review resumes the stream afterwards. If only the return path is cut, a
+// retransmission still arrives, so the timer runs while the receiver lacks data.
 func (m *Model) armRetransmitTimer(s *stream) {
 	if s.inTransit > 0 || len(s.sent) == 0 {
 		delete(m.stalled, s.id)
 		return
 	}
 	m.stopTimer(s)
-	there, back := s.load.Path(false), s.load.Path(true)
+	there, back := s.load.Path(forwardPath), s.load.Path(returnPath)
 	m.stalled[s.id] = hostPair{there.From, there.To}
 	if !s.lossLasts(&there, &back) {
 		s.lostBy = Fault{}
@@ -99,7 +108,7 @@ func (m *Model) armRetransmitTimer(s *stream) {
 
 func (m *Model) stopTimer(s *stream) {
 	if s.timer != nil {
-		m.cancel(s.timer)
+		m.unschedule(s.timer)
 		s.timer = nil
 	}
 }
@@ -114,28 +123,28 @@ func (m *Model) timeOut(s *stream) {
 	}
 	last := s.sent[len(s.sent)-1].byteRange
 	if s.sendsTailProbe() {
-		s.probed = s.count + 1
+		s.probed = s.count + 1 // the number of the segment that is sent below
 	} else {
 		if s.tries == 0 && !s.inRecovery(s.firstUnacked()) {
 			s.shrink(s.next)
 		}
-		s.size = 1 // the congestion window, in segments
-		s.reno = 0 // CUBIC's curve begins anew
-		s.recovery = s.next
+		s.size = 1          // the congestion window, in segments
+		s.reno = 0          // CUBIC's estimate of Reno's window; 0 restarts its curve
+		s.recovery = s.next // recovery lasts until all bytes sent so far are acknowledged
 		s.tries++
-		s.resolveSent(s.count)
+		s.requeueUnacked()
 	}
 	s.since = m.now
 	if !s.hasMore() { // with nothing else to send, repeat the last segment
 		s.toRetransmit = append(s.toRetransmit, last)
 	}
-	m.resumeSending(s, true)
+	m.resumeSending(s, atLeastOne)
 }
 
 // reviewStream lets a stalled stream go on at once if the fault that has stopped it is over. Linux
 // would wait for its timer, for up to as long again as the fault has lasted.
 func (m *Model) reviewStream(s *stream) {
-	there, back := s.load.Path(false), s.load.Path(true)
+	there, back := s.load.Path(forwardPath), s.load.Path(returnPath)
 	if s.lossLasts(&there, &back) {
 		if s.timer == nil { // a cut may have ended
 			m.armRetransmitTimer(s)
@@ -143,7 +152,7 @@ func (m *Model) reviewStream(s *stream) {
 		return
 	}
 	m.stopTimer(s)
-	s.resolveSent(s.count)
+	s.requeueUnacked()
 	s.size, s.tries = max(s.size, initialWindow), 0
-	m.resumeSending(s, true)
+	m.resumeSending(s, atLeastOne)
 }
