@@ -11,19 +11,21 @@ import (
 )
 
 // Memory is a network in memory, for tests and for the simulation. Each host has its own address
-// and is a Network. Nothing takes time unless SetConditions or SetLinks says so. All waiting is on channels and
-// conditions, so Memory runs in virtual time (testing/synctest).
+// and is a Network. Nothing takes time unless SetConditions or SetLinks says so. All waiting is on
+// channels and conditions, so Memory runs in virtual time (testing/synctest).
 type Memory struct {
-	carrier *Carrier
+	carrier *Carrier // delays and drops the data of all hosts
 	// conditions returns the base latency and loss between two IP addresses.
 	conditions func(from, to string) transit.Conditions
-	// names returns the name of the peer at an IP address, under which links has its link.
+	// names returns the name of the peer at a host's first address. links has the fixed latencies
+	// and bandwidths, by these names.
 	names     func(ip string) string
 	links     Links
-	unplugged map[string]bool // guarded by the lock of carrier; the hosts that KillSilently has killed
+	unplugged map[string]bool // guarded by the lock of carrier; the addresses that KillSilently has silenced
 	// A host is identified by its first IP address, even after Move. firstAddrOf maps an address to
 	// the host that has last moved there, and currentAddrOf maps a host to its current address. The
-	// lock of carrier guards both.
+	// lock of carrier guards both. The other maps, and the methods in this file, take an address as
+	// processes use it, and do not translate it.
 	firstAddrOf, currentAddrOf map[string]string
 
 	mu    sync.Mutex             // may be taken with the lock of carrier held
@@ -36,8 +38,9 @@ type Memory struct {
 
 // NewMemory returns a network without hosts.
 func NewMemory() *Memory {
-	carrier := NewCarrier(0, new(sync.Mutex))
-	carrier.pipes = map[string][]*pipe{}
+	const seed = 0 // until SetConditions
+	carrier := NewCarrier(seed, new(sync.Mutex))
+	carrier.pipes = map[string][]*pipe{} // makes it track the connections of each host
 	return &Memory{
 		carrier: carrier, unplugged: map[string]bool{}, firstAddrOf: map[string]string{}, currentAddrOf: map[string]string{},
 		conditions: func(_, _ string) transit.Conditions { return transit.Conditions{} }, names: func(string) string { return "" },
@@ -64,6 +67,7 @@ func (m *Memory) setUnplugged(ip string, off bool) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	if m.unplugged[ip] != off {
+		// Make the change, and apply it to the host's data in flight.
 		m.carrier.reviewHost(m.firstAddr(ip), func() { m.unplugged[ip] = off })
 	}
 }
@@ -93,8 +97,9 @@ func (m *Memory) Kill(ip string) {
 	}
 }
 
-// KillSilently is like Kill, but the host also stops answering until Host is called again. The other ends of
-// its connections learn nothing until they write to the new host, or until their keep-alive gives up.
+// KillSilently is like Kill, but the host also stops answering until Host is called again. The
+// other ends of its connections learn nothing until they write to the new host, or until their
+// keep-alive gives up.
 func (m *Memory) KillSilently(ip string) {
 	m.setUnplugged(ip, true)
 	m.forgetClosed(m.host(ip))

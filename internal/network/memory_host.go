@@ -120,7 +120,8 @@ func (h *memoryHost) Dial(ctx context.Context, ch Channel, addr string) (net.Con
 	return h.dialWith(ctx, faultRoute{ch: ch, addr: addr})
 }
 
-// dialWith opens a connection that has the faults of a route.
+// dialWith opens a connection to the address in to, on which the faults in to apply. It adds the
+// timeout and the form of errors to dial.
 func (h *memoryHost) dialWith(ctx context.Context, to faultRoute) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
@@ -141,8 +142,10 @@ func dialError(ctx context.Context, network, addr string, err error) error {
 	return &net.OpError{Op: "dial", Net: network, Addr: memoryAddr(addr), Err: err}
 }
 
+// dial waits for the TCP handshake, which latency and faults can delay, and then calls connect. It
+// retries while the listener's backlog is full.
 func (h *memoryHost) dial(ctx context.Context, to memoryRoute) (*memoryConn, error) {
-	if _, _, err := net.SplitHostPort(to.faults.addr); err != nil {
+	if _, _, err := net.SplitHostPort(to.dest.addr); err != nil {
 		return nil, err
 	}
 	if err := cmp.Or(h.awaitThaw(ctx.Done()), ctx.Err()); err != nil {
@@ -169,7 +172,7 @@ var errBacklogFull = errors.New("too many connections wait")
 
 // connect opens a connection to the listener at the end of a route.
 func (h *memoryHost) connect(to memoryRoute) (*memoryConn, error) {
-	m, addr := h.memory, memoryAddr(to.faults.addr)
+	m, addr := h.memory, memoryAddr(to.dest.addr)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	l := m.listeners[addr]

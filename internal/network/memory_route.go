@@ -30,12 +30,13 @@ func (m *Memory) Traffic(ip string) Traffic {
 type memoryRoute struct {
 	memory   *Memory
 	from, to string
-	// faults selects the faults of the peer that sends the packet, or dials the connection.
-	faults faultRoute
+	// dest has the destination's address and channel, and the faults of the peer that sends the
+	// packet or dials the connection.
+	dest faultRoute
 }
 
-func (h *memoryHost) route(to faultRoute) memoryRoute {
-	return memoryRoute{h.memory, h.ip, HostOf(to.addr), to}
+func (h *memoryHost) route(dest faultRoute) memoryRoute {
+	return memoryRoute{memory: h.memory, from: h.ip, to: HostOf(dest.addr), dest: dest}
 }
 
 // Path implements transit.Load. It returns the latencies, faults and queues of the route or, with
@@ -48,18 +49,18 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	// The path is silent, and drops everything, if one end was killed silently, or if the receiver
 	// has moved away from its address. Traffic within one host passes no link.
 	silent := m.unplugged[from] || m.unplugged[to] || m.vacant(to)
-	sameAddr := from == to
-	from, to = m.firstAddr(from), m.firstAddr(to) // a host's first address identifies it
+	fromHost, toHost := m.firstAddr(from), m.firstAddr(to) // a host's first address identifies it
 	links := m.links
-	if from == to {
+	if fromHost == toHost {
 		links = Links{}
 	}
-	l, active := r.faults.activeFaults(back)
-	p := r.faults.pathWith(l, active, func(faults []*Fault) transit.Path {
-		return links.path(m.conditions(from, to), faults, m.names(from), m.names(to))
+	link, active := r.dest.activeFaults(back)
+	p := r.dest.pathWith(link, active, func(faults []*Fault) transit.Path { // active, without counters
+		return links.path(m.conditions(fromHost, toHost), faults, m.names(fromHost), m.names(toHost))
 	})
-	p.From, p.To = from, to
-	if sameAddr && len(active) == 0 {
+	p.From, p.To = fromHost, toHost
+	// A Local path is like loopback. A host's path to its own former address is not.
+	if from == to && len(active) == 0 {
 		p.Local = true
 	}
 	if !p.Local && silent {
@@ -68,9 +69,10 @@ func (r memoryRoute) Path(back bool) transit.Path {
 	return p
 }
 
-// abortSlowed ends the connections that a peer has dialled and that its faults affect. It is called
-// when the peer's Faults are closed. The other ends lose what has not arrived.
-func (m *Memory) abortSlowed(f *Faults) {
+// abortAffected ends the connections that a peer has dialled and that its faults affect. It is
+// called when the peer's Faults are closed. The other ends lose what has not arrived. A host that
+// was killed silently is exempt, because the other ends must learn nothing.
+func (m *Memory) abortAffected(f *Faults) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
 	for _, p := range m.carrier.pipesOf(m.firstAddr(f.host.ip)) {
@@ -79,7 +81,7 @@ func (m *Memory) abortSlowed(f *Faults) {
 		if !dials {
 			route, _ = p.reverse.Load.(memoryRoute)
 		}
-		if route.faults.faults == f && route.faults.connNeedsCarrier() && !m.unplugged[route.from] {
+		if route.dest.faults == f && route.dest.connNeedsCarrier() && !m.unplugged[route.from] {
 			p.reverse.abandon()
 			p.abandon()
 		}

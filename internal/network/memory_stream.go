@@ -11,13 +11,16 @@ const (
 	// backlog is how many connections wait to be accepted. It is the usual limit of a listening
 	// socket.
 	backlog = 128
-	// window is how many bytes of one direction can be unsent or unread before a writer waits, as with
-	// a small TCP socket. It must not be 0: both ends of a gRPC connection write first, and would
-	// wait for each other.
+	// window is how many bytes of one direction can be unsent or unread before a writer waits, as
+	// with a small TCP socket. It must not be 0: both ends of a gRPC connection write first, and
+	// would wait for each other.
 	window = 256 << 10
 	// The interval and the number of the keep-alive probes that Go sets on a TCP connection.
 	keepAliveEvery, keepAliveProbes = 15 * time.Second, 9
 )
+
+// noCancel is a channel that is never closed, for a wait that cannot be cancelled.
+var noCancel <-chan struct{}
 
 type memoryListener struct {
 	host    *memoryHost
@@ -30,7 +33,7 @@ func (l *memoryListener) Accept() (net.Conn, error) {
 	if !ok {
 		return nil, net.ErrClosed
 	}
-	return c, l.host.awaitThaw(nil)
+	return c, l.host.awaitThaw(noCancel)
 }
 
 func (l *memoryListener) Addr() net.Addr { return l.addr }
@@ -61,7 +64,7 @@ type memoryConn struct {
 
 // newConns returns both ends of a new connection. local is the address of the client.
 func newConns(from, to *memoryHost, local memoryAddr, route memoryRoute) (client, server *memoryConn) {
-	remote := memoryAddr(route.faults.addr)
+	remote := memoryAddr(route.dest.addr)
 	there, back := from.memory.carrier.newPipes(route, window)
 	return &memoryConn{pipePair{back, there}, from, local, remote}, &memoryConn{pipePair{there, back}, to, remote, local}
 }
@@ -69,13 +72,13 @@ func newConns(from, to *memoryHost, local memoryAddr, route memoryRoute) (client
 func (c *memoryConn) Read(b []byte) (int, error) {
 	n, err := c.in.read(b)
 	if err == nil {
-		err = c.host.awaitThaw(nil)
+		err = c.host.awaitThaw(noCancel)
 	}
 	return n, err
 }
 
 func (c *memoryConn) Write(b []byte) (int, error) {
-	if err := c.host.awaitThaw(nil); err != nil {
+	if err := c.host.awaitThaw(noCancel); err != nil {
 		return 0, err
 	}
 	return c.out.write(b)
@@ -99,14 +102,14 @@ func (c *memoryConn) closeWith(tell func()) error {
 	m.mu.Unlock()
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
-	if c.in.reader.err != nil {
+	if c.in.reader.err != nil { // already closed or broken
 		return net.ErrClosed
 	}
 	c.in.stopReading()
 	// Once the FIN has reached the other end, its writes fail with EPIPE.
-	c.out.atEnd = func() { c.in.drop(nil, opError("write", c.local, syscall.EPIPE)) }
+	c.out.onEndArrival = func() { c.in.failWrites(opError("write", c.local, syscall.EPIPE)) }
 	if c.out.ended {
-		c.out.atEnd()
+		c.out.onEndArrival()
 	}
 	if c.unplugged() {
 		c.dropSilently()
@@ -120,15 +123,15 @@ func (c *memoryConn) closeWith(tell func()) error {
 // not read yet.
 func (c *memoryConn) reset() error {
 	return c.closeWith(func() {
-		c.out.drop(nil, net.ErrClosed)
+		c.out.failWrites(net.ErrClosed)
 		c.sendReset()
 	})
 }
 
-// unplugged reports whether the host was killed silently, and the other end does not know yet. The
-// lock is held.
+// unplugged reports whether the host was killed silently, and the other end does not know yet. A
+// connection within the host is never unplugged. The lock is held.
 func (c *memoryConn) unplugged() bool {
-	return c.host.memory.unplugged[c.host.ip] && !c.out.ended && !c.out.Path(false).Local
+	return c.host.memory.unplugged[c.host.ip] && !c.out.ended && !c.out.Path(toRemote).Local
 }
 
 // dropSilently discards the bytes in flight, and sends neither FIN nor RST. The other end gets a
@@ -136,10 +139,13 @@ func (c *memoryConn) unplugged() bool {
 func (c *memoryConn) dropSilently() {
 	p := c.out
 	p.carrier.model.Close(p.stream)
-	p.stream, p.data, p.endErr, p.closedBy = 0, p.data[:p.arrived], nil, nil
+	p.stream = 0
+	p.data = p.data[:p.arrived]
+	p.endErr = nil   // any FIN is discarded, so sendReset must work again
+	p.closedBy = nil // Memory.forgetClosed has nothing left to do
 	p.writer.err = net.ErrClosed
 	p.signal()
-	c.in.atData = c.sendReset
+	c.in.onData = c.sendReset
 	c.awaitProbe(keepAliveProbes)
 }
 
@@ -164,11 +170,16 @@ func (c *memoryConn) awaitProbe(left int) {
 		case left > 0:
 			c.awaitProbe(left - 1)
 		default:
-			c.out.drop(opError("read", c.local, syscall.ETIMEDOUT), nil)
-			c.in.drop(nil, opError("write", c.local, syscall.ETIMEDOUT))
+			c.out.failReads(opError("read", c.local, syscall.ETIMEDOUT))
+			c.in.failWrites(opError("write", c.local, syscall.ETIMEDOUT))
 		}
 	})
 }
+
+// failReads and failWrites discard the unread data, and make one side of the pipe return err. The
+// lock is held.
+func (p *pipe) failReads(err error)  { p.drop(err, nil) }
+func (p *pipe) failWrites(err error) { p.drop(nil, err) }
 
 func opError(op string, addr memoryAddr, err error) error {
 	return &net.OpError{Op: op, Net: "memory", Addr: addr, Err: err}

@@ -161,7 +161,7 @@ func (p *memoryPacket) HandleEvent(event transit.Event) {
 	}
 	p.memory.mu.Lock()
 	defer p.memory.mu.Unlock()
-	if dest := p.memory.packets[memoryAddr(p.faults.addr)]; dest != nil {
+	if dest := p.memory.packets[memoryAddr(p.dest.addr)]; dest != nil {
 		dest.Put(p.packet.from, p.packet.data)
 	}
 }

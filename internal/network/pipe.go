@@ -30,8 +30,8 @@ type pipe struct {
 	reader, writer waiterState
 	closedBy       *memoryConn // in a Memory, the connection that wrote to this pipe, once it is closed
 
-	// atEnd is called when the end arrives, and atData when bytes do. Both may be nil.
-	atEnd, atData func()
+	// onEndArrival is called when the end arrives, and onData when bytes do. Both may be nil.
+	onEndArrival, onData func()
 }
 
 // newPipes returns both directions of a connection.
@@ -84,13 +84,13 @@ func (p *pipe) HandleEvent(event transit.Event) {
 		if p.reader.err != nil { // nobody reads any more, so discard the bytes
 			p.consume(p.arrived)
 		}
-		if p.atData != nil {
-			p.atData()
+		if p.onData != nil {
+			p.onData()
 		}
 	case event.What == transit.Ended:
 		p.ended = true
-		if p.atEnd != nil {
-			p.atEnd()
+		if p.onEndArrival != nil {
+			p.onEndArrival()
 		}
 	}
 	p.signal()

@@ -14,10 +14,11 @@ import (
 )
 
 // This file implements the fault "reset", as in "reset alice <-> bob". It ends one open TCP
-// connection between the named peers. Unlike other faults, it happens once and does not last.
+// connection between the named peers. Unlike other faults, it happens once and does not last. It
+// works on real sockets (faultConn), and in Memory, the in-memory network (memoryConn).
 
-// ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseFault. The result
-// only selects connections; see Fault.ResetOne. Errors are *ParseError.
+// ParseReset reads "reset LINKS [except A B]... [on CHANNEL]", with the words of ParseFault. The
+// result only selects connections; see Fault.ResetOne. Errors are *ParseError.
 func ParseReset(text string) (Fault, error) { return parseFault(text, []string{string(Reset)}) }
 
 // checkReset rejects the parts of a fault that have no meaning for a reset.
@@ -82,13 +83,13 @@ func KeyedRandom(key uint64, name string) uint64 {
 	return binary.BigEndian.Uint64(sum[:])
 }
 
-// Connections returns the open connections that this peer has dialled, the oldest first. After a reset, both
-// ends get ECONNRESET.
+// Connections returns the open connections that this peer has dialled, the oldest first. After a
+// reset, both ends get ECONNRESET.
 func (f *Faults) Connections() (open []Connection) {
 	resolve := f.names.Load().resolve
 	if f.host != nil {
-		// Accepted connections are listed too, but without a name, because their remote port
-		// identifies no peer.
+		// In a Memory, accepted connections are listed too, but without a name, because their
+		// remote port identifies no peer.
 		return f.host.memory.connections(f.host.ip, resolve)
 	}
 	since := map[*faultConn]time.Time{}
@@ -109,6 +110,7 @@ func (c *faultConn) reset() error {
 		_ = tcp.SetLinger(0) // makes Close send a reset; fails if it is closed already
 	}
 	_ = c.Conn.Close()
+	// Each pipe has two sides, this connection's user and the socket, and both get the error.
 	c.in.abort(c.resetError("read"), c.resetError("read"))
 	c.out.abort(c.resetError("write"), c.resetError("write"))
 	return nil
@@ -125,7 +127,7 @@ func (m *Memory) Connections(ip string) []Connection {
 	return m.connections(ip, func(addr string) string {
 		m.carrier.mu.Lock()
 		defer m.carrier.mu.Unlock()
-		return m.names(m.firstAddr(HostOf(addr)))
+		return m.names(m.firstAddr(HostOf(addr))) // a host that has moved is named by its original address
 	})
 }
 
@@ -133,16 +135,19 @@ func (m *Memory) Connections(ip string) []Connection {
 // address.
 func (m *Memory) connections(ip string, name func(addr string) string) (open []Connection) {
 	for _, c := range m.established(ip) {
+		// The route is the Load of the pipe from the dialler. The other pipe has its return path.
 		route, dials := c.out.Load.(memoryRoute)
 		if !dials {
 			route, _ = c.in.Load.(memoryRoute)
 		}
-		open = append(open, Connection{Other: name(string(c.remote)), Channel: route.faults.ch, Reset: c.resetBoth})
+		open = append(open, Connection{Other: name(string(c.remote)), Channel: route.dest.ch, Reset: c.resetBoth})
 	}
 	return open
 }
 
-// established returns the connections of a host that neither end has closed, in the order of their addresses.
+// established returns the connections of a host that neither end has closed, in the order of their
+// addresses. Ports are assigned in rising order, so dialled ones come oldest first until the ports
+// wrap around.
 func (m *Memory) established(ip string) (conns []*memoryConn) {
 	m.carrier.mu.Lock()
 	defer m.carrier.mu.Unlock()
@@ -164,7 +169,7 @@ func (m *Memory) established(ip string) (conns []*memoryConn) {
 
 // resetBoth ends the connection at both ends at once. They lose what they have not read.
 func (c *memoryConn) resetBoth() error {
-	c.in.mu.Lock()
+	c.in.mu.Lock() // both pipes share this lock
 	defer c.in.mu.Unlock()
 	for p, writer := range map[*pipe]memoryAddr{c.out: c.local, c.in: c.remote} {
 		p.endErr, p.ended = opError("read", writer, syscall.ECONNRESET), true
