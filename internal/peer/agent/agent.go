@@ -60,7 +60,7 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	for _, set := range options {
 		set(a)
 	}
-	a.work, a.stop = context.WithCancelCause(ctx)
+	a.runCtx, a.stop = context.WithCancelCause(ctx)
 	defer a.stop(nil)
 	a.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Hello{Hello: hello}})
 	if err := a.awaitAdmission(ctx); err != nil {
@@ -72,15 +72,15 @@ func Attach(ctx context.Context, client testcoordv1.CoordinatorServiceClient, he
 	// Report panics to the coordinator, but not after ctx has ended: in a simulation with --fast, a
 	// killed peer runs on for a moment, and its panics do not count.
 	exec.Panics.Forward(func(p command.Panic) bool { return streamCtx.Err() == nil && a.sendPanic(p) })
-	var sending sync.WaitGroup
-	sending.Go(a.sendEvents)
-	// When the work is over, give the last messages drainTimeout to arrive, and then end the
-	// stream.
-	context.AfterFunc(a.work, func() { time.AfterFunc(drainTimeout, giveUp) })
+	var eventSender sync.WaitGroup
+	eventSender.Go(a.sendEvents)
+	// When the run is over for this peer, give the last messages drainTimeout to arrive, and then
+	// end the stream.
+	context.AfterFunc(a.runCtx, func() { time.AfterFunc(drainTimeout, giveUp) })
 	a.receive()
 	giveUp()
-	sending.Wait()
-	switch err := context.Cause(a.work); {
+	eventSender.Wait()
+	switch err := context.Cause(a.runCtx); {
 	case errors.Is(err, command.ErrQuit):
 		return true, nil
 	case errors.Is(err, errEnded):
@@ -97,7 +97,7 @@ type agent struct {
 	stream testcoordv1.CoordinatorService_AttachClient
 	exec   *command.Executor
 	log    *event.Log
-	work   context.Context // ends when the run is over for this peer
+	runCtx context.Context // ends when the run is over for this peer
 	stop   context.CancelCauseFunc
 
 	attached  func()                             // may be nil
@@ -105,6 +105,7 @@ type agent struct {
 	count     func() (network.Traffic, []string) // counts the peer's traffic; may be nil
 	waitLines func() []string                    // describes where goroutines wait
 
+	// When the coordinator cancels a command, the agent sends it the stacks of waiting goroutines.
 	// onlyIfStuck reports whether a step's stacks are wanted only if it ignores its cancellation.
 	// It may be nil.
 	onlyIfStuck func(step uint64) bool
@@ -139,6 +140,7 @@ func (a *agent) awaitAdmission(ctx context.Context) error {
 	return cmp.Or(context.Cause(ctx), fmt.Errorf("attach to the coordinator: %w", err))
 }
 
+// receive handles the coordinator's messages until the stream ends.
 func (a *agent) receive() {
 	for {
 		m, err := a.stream.Recv()
@@ -165,13 +167,14 @@ func (a *agent) receive() {
 	}
 }
 
+// run starts a command in a new goroutine, which reports its outcome.
 func (a *agent) run(r *testcoordv1.Run) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.stopping {
 		return
 	}
-	ctx, cancel := context.WithCancel(a.work)
+	ctx, cancel := context.WithCancel(a.runCtx)
 	step, ended := r.GetStep(), make(chan struct{})
 	a.cancels[step] = a.canceller(r, cancel, ended)
 	a.running.Go(func() {
@@ -181,7 +184,7 @@ func (a *agent) run(r *testcoordv1.Run) {
 		a.mu.Lock()
 		delete(a.cancels, step)
 		a.mu.Unlock()
-		if a.work.Err() != nil && o.Err != nil {
+		if a.runCtx.Err() != nil && o.Err != nil {
 			return // the peer is ending, so this is not a failure of the command
 		}
 		a.reportCommandPanic(r, &o)
@@ -194,10 +197,13 @@ func (a *agent) run(r *testcoordv1.Run) {
 	})
 }
 
-// maxResult limits the result of a command. A message above gRPC's limit of 4 MiB would end the stream.
+// maxResult limits the result of a command. A message above gRPC's limit of 4 MiB would end the
+// stream.
 const maxResult = 4<<20 - 2*maxChunk
 
 // doneOf returns the message for an outcome. Its texts are valid UTF-8 and small enough for gRPC.
+// Besides the result, it tells the coordinator what the printed JSON hides (Unshown), and what kind
+// of error occurred.
 func doneOf(o command.Outcome) *testcoordv1.Done {
 	if len(o.JSON) > maxResult {
 		o.JSON, o.Err = "", fmt.Errorf("its result has %d bytes, and a suite takes at most %d", len(o.JSON), maxResult)
@@ -207,7 +213,7 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 		HidesFields: o.Unshown.Fields, HidesStruct: o.Unshown.Struct,
 		Usage: o.Usage(), WrongCode: o.WrongCode(), NoEffect: command.NoEffect(o.Err),
 	}
-	if len(o.JSON)+len(o.Unshown.Exact) <= maxResult { // a longer result fits no variable anyway
+	if len(o.JSON)+len(o.Unshown.Exact) <= maxResult { // more is too long for a suite's variable anyway
 		done.ExactJson = strings.ToValidUTF8(o.Unshown.Exact, "?")
 	}
 	if o.Err != nil {
@@ -223,21 +229,22 @@ func doneOf(o command.Outcome) *testcoordv1.Done {
 func (a *agent) execute(ctx context.Context, r *testcoordv1.Run) command.Outcome {
 	env := &app.Env{Out: output{a, r.GetStep()}, Remote: true}
 	switch {
-	case r.GetLinks() != "":
+	case r.GetLinks() != "": // no command, but the run's latencies and bandwidths
 		return a.takeLinks(r.GetLinks())
-	case r.GetLine() == TrafficQuestion && a.count != nil:
+	case r.GetLine() == TrafficQuestion && a.count != nil: // no command, but a query of the counters
 		return a.traffic()
 	case !r.GetQuiet():
 		return a.exec.Execute(ctx, r.GetLine(), env)
 	// The remaining commands are quiet: they only inspect the peer, so their result is not printed
-	// and they are not logged. With Unless, a command is repeated until its result differs from it.
+	// and they are not logged. If Unless is set, the command is repeated until its result differs
+	// from that text.
 	case r.GetUnless() != "":
 		return a.watch(ctx, r)
 	}
 	return a.exec.ExecuteAs(ctx, r.GetLine(), env, command.Rendering{Quiet: true})
 }
 
-// sendEvents sends new events until the work and all commands have ended.
+// sendEvents sends new events until the run and all commands have ended.
 func (a *agent) sendEvents() {
 	r := a.log.Read(0)
 	send := func(m *testcoordv1.Events) {
@@ -245,6 +252,8 @@ func (a *agent) sendEvents() {
 	}
 	for ended := false; ; {
 		b := r.Take(maxBatch)
+		// Missed counts old events that the log has dropped, and is sent with the next event.
+		// LeftOut counts traces that had no room, and no event may follow them.
 		if len(b.Events) > 0 || b.LeftOut > 0 {
 			send(&testcoordv1.Events{Missed: b.Missed, LeftOut: b.LeftOut, Events: b.Events})
 			continue
@@ -254,7 +263,7 @@ func (a *agent) sendEvents() {
 		}
 		select {
 		case <-b.More:
-		case <-a.work.Done():
+		case <-a.runCtx.Done():
 			a.mu.Lock()
 			a.stopping, ended = true, true
 			a.mu.Unlock()
@@ -268,7 +277,8 @@ func (a *agent) sendEvents() {
 	_ = a.stream.CloseSend()
 }
 
-// send sends a message. It returns false if the stream has ended. The receiving goroutine reports why.
+// send sends a message. It returns false if the stream has ended. The receiving goroutine reports
+// why.
 func (a *agent) send(m *testcoordv1.AttachRequest) bool {
 	a.sending <- struct{}{}
 	defer func() { <-a.sending }()
@@ -290,7 +300,8 @@ func (o output) Write(b []byte) (int, error) {
 		for n < len(text) && !utf8.RuneStart(text[n]) {
 			n--
 		}
-		o.agent.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Output{Output: &testcoordv1.Output{Step: o.step, Text: text[:n]}}})
+		chunk := &testcoordv1.Output{Step: o.step, Text: text[:n]}
+		o.agent.send(&testcoordv1.AttachRequest{What: &testcoordv1.AttachRequest_Output{Output: chunk}})
 		text = text[n:]
 	}
 	return len(b), nil
