@@ -116,7 +116,7 @@ func (p *Peer) knownAsOld(s *sharedSocket, addr string, text []byte) bool {
 		}
 		r = &receiverVersion{}
 		s.receivers[addr] = r
-		p.group.Go(func() { p.probeReceiver(s, addr, r) })
+		p.goroutines.Go(func() { p.probeReceiver(s, addr, r) })
 	}
 	if !r.answered && len(r.copies) < maxPacketCopies {
 		r.copies = append(r.copies, text)

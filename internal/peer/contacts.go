@@ -40,7 +40,8 @@ func newContacts(name, addr string, joinedAt time.Time, addrBook *addressBook) *
 	return &contacts{addrBook: addrBook, seed: maphash.MakeSeed(), self: self, members: []app.Member{self}}
 }
 
-// parseID returns the name and the address in an ID. IDs come from other peers, so they may be any text.
+// parseID returns the name and the address in an ID. IDs come from other peers, so they may be any
+// text.
 func parseID(id string) (name, addr string, ok bool) {
 	at := strings.LastIndexByte(id, '@') // names may contain an @
 	if at < 0 {
@@ -63,6 +64,7 @@ func (c *contacts) Members() []app.Member {
 	return c.members
 }
 
+// Number counts the members that match.
 func (c *contacts) Number(match func(app.Member) bool) (n int) {
 	for _, m := range c.Members() {
 		if match(m) {
@@ -118,7 +120,8 @@ func (c *contacts) SetMeta(_ context.Context, apps []string) error {
 
 func (*contacts) Close() error { return nil }
 
-// replace sets the contacts, sorted oldest first. A roster replaces them when it arrives.
+// replace sets the contacts, sorted oldest first. They come from DNS or from the previous start,
+// and last until setFromRoster gets a roster.
 func (c *contacts) replace(others []app.Member) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -127,9 +130,10 @@ func (c *contacts) replace(others []app.Member) {
 	c.members = slices.CompactFunc(c.members, func(a, b app.Member) bool { return a.ID == b.ID })
 }
 
-// setFromRoster makes the peers of a roster the members, in the order in which they arrived. So
-// only one peer finds itself first, even if many start at once, or their clocks differ. A peer
-// outside the roster comes last.
+// setFromRoster makes the peers of a roster the members, in the order in which they arrived. Only
+// one peer finds itself first, even if many start at once, or their clocks differ. So the first
+// member can take a special role, such as founding a ring. If the roster lacks this peer, it comes
+// last.
 func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -139,7 +143,8 @@ func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 		switch {
 		case idOf(e) == c.self.ID:
 			c.members, listed = append(c.members, c.self), true
-		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name: // skip our own old entry
+			// Take only peers without membership, and skip our own old entry.
+		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name:
 			c.members = append(c.members, app.Member{
 				ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: startedAt(e), Apps: c.self.Apps,
 			})

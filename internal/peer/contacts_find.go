@@ -70,14 +70,15 @@ func (p *Peer) recallContacts(c *contacts) (members []app.Member) {
 	p.saveMu.Lock()
 	defer p.saveMu.Unlock()
 	for _, id := range p.saved.Contacts {
-		if m, valid := c.Member(id); valid {
+		if m, valid := c.Member(id); valid { // parses the ID, so c need not know it
 			members = append(members, m)
 		}
 	}
 	return members
 }
 
-// rememberContacts saves the current contacts, and then earlier ones. The caller holds saveMu.
+// rememberContacts saves one list of at most maxContacts IDs, with the current contacts before
+// those that were saved earlier. The caller holds saveMu.
 func (p *Peer) rememberContacts() {
 	others := slices.DeleteFunc(slices.Clone(p.Members()), func(m app.Member) bool { return m.Self })
 	ids := phrase.Each(others, func(m app.Member) string { return m.ID })
@@ -88,8 +89,8 @@ func (p *Peer) rememberContacts() {
 }
 
 // resolveDNSContacts asks the peers that DNS lists for their identities, and makes them the
-// contacts. All peers ask the same few addresses, so they agree on the oldest. Once DNS has
-// answered, the remembered contacts are dropped.
+// contacts. All peers ask the same few addresses, so their lists of members, which are sorted by
+// age, begin with the same peer. Once DNS has answered, the remembered contacts are dropped.
 func (p *Peer) resolveDNSContacts(ctx context.Context) {
 	c, noMembership := p.directory().(*contacts)
 	listed := p.dns.latest()
@@ -126,7 +127,7 @@ func (p *Peer) notifyNewContacts() {
 	for _, h := range p.apps {
 		run := h.currentRun.Load()
 		observer, observes := h.app.(app.Observer)
-		if !observes || run.contacts.Load() == nil {
+		if !observes || run.contacts.Load() == nil { // nil until its Start has returned, and with membership
 			continue
 		}
 		known := *run.contacts.Swap(&current)

@@ -64,8 +64,8 @@ func (p *Peer) updateFromDNS(ctx context.Context, quick bool) {
 	}
 }
 
-// refreshDNS runs before membership calls missing addresses, because DNS may have dropped them
-// since the last lookup. It ignores a slow or partial answer.
+// refreshDNS runs before membership dials the addresses of seeds and lost members, because DNS may
+// have stopped listing them since the last lookup. It ignores a slow or partial answer.
 func (p *Peer) refreshDNS(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, lookupShortTimeout)
 	defer cancel()
@@ -75,7 +75,8 @@ func (p *Peer) refreshDNS(ctx context.Context) {
 }
 
 // pollDNS repeats the lookup until the peer closes, because members may get new addresses.
-// Membership tries the addresses that it does not know.
+// It only stores them in p.dns. Membership gets them from there as seeds, and dials the unknown
+// ones.
 func (p *Peer) pollDNS() {
 	var due time.Time // the next lookup; a peer that is alone does not wait for it
 	warned := make(map[string]time.Time)
@@ -89,7 +90,7 @@ func (p *Peer) pollDNS() {
 		if !p.snapshot().joined {
 			continue
 		}
-		if alone := p.count(isAlive) <= 1; !alone && time.Now().Before(due) {
+		if alone := p.count(isAlive) <= 1; !alone && time.Now().Before(due) { // unlike Alive, this omits suspects
 			continue
 		}
 		due = time.Now().Add(lookupInterval)
@@ -103,6 +104,8 @@ func (p *Peer) pollDNS() {
 		case !p.hasMembership() && p.Alive() <= 1 && len(a.others(p.RPCAddr())) > 0:
 			warn(nil, "no peer of this group responds at the DNS addresses; with --profile none, use the --listen port")
 		}
+		// Before a lone peer counts as the first of its group, it tries to join the listed
+		// addresses.
 		if err := p.checkIfFirst(p.ctx); err != nil {
 			warn(err, "this peer is alone: cannot join a peer found in DNS")
 		}

@@ -17,8 +17,9 @@ import (
 
 // This file is the receiving side of Send and Post. It passes the numbered messages of another
 // member to an application, in order and at most once, and acknowledges them. The numbers are valid
-// within an epoch: a secret number that identifies one process of the sender, and that the sender
-// has confirmed. An application receives one message at a time, under the lock host.turn.
+// within an epoch: a secret number that identifies one process of the sender. A connection begins
+// with a claim, which has both IDs and the epoch. The receiver calls the named sender back, to have
+// it confirmed. An application receives one message at a time, under the lock host.turn.
 //
 // A busy receiver reads nothing, so a sender's connection may time out again and again. The sender
 // then connects anew, and repeats all unacknowledged messages. Three rules guarantee progress:
@@ -93,7 +94,7 @@ const maxSenders = 256
 // mayForget reports whether the state of a sender can be dropped, because the sender will never
 // resend a message that the application has already received. The caller holds mu.
 func (h *host) mayForget(id string, sender *senderState) bool {
-	if !h.peer.hasMembership() { // senders never repeat a message
+	if !h.peer.hasMembership() { // in this mode, senders do not resend after a broken connection
 		return len(h.senders) > maxSenders && sender.inbox != nil && sender.inbox.connected.Err() != nil
 	}
 	_, known := h.peer.directory().Member(id)
@@ -112,11 +113,12 @@ type inbox struct {
 	senderLive context.Context    // ends when the sender is gone; its inboxes share it
 	giveUp     context.CancelFunc // ends senderLive
 
-	next  *appv1.DeliverResponse // the acknowledgement that is being collected
-	since time.Time              // when collecting began; zero to send next before the next message
+	pendingAck *appv1.DeliverResponse // the acknowledgement that is being collected
+	since      time.Time              // when collecting began; zero to send it before the next message
 }
 
-// openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call hangUp.
+// openInbox replaces the inbox of a sender that has confirmed its claim. The caller must call
+// hangUp.
 func (h *host) openInbox(ctx context.Context, stream receiveStream, claim *appv1.ConfirmRequest) (*inbox, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -124,7 +126,7 @@ func (h *host) openInbox(ctx context.Context, stream receiveStream, claim *appv1
 	if sender == nil || sender.epoch != claim.GetEpoch() {
 		return nil, errNewEpoch
 	}
-	in := &inbox{host: h, stream: stream, claim: claim, sender: sender, next: &appv1.DeliverResponse{}}
+	in := &inbox{host: h, stream: stream, claim: claim, sender: sender, pendingAck: &appv1.DeliverResponse{}}
 	in.connected, in.hangUp = context.WithCancel(ctx)
 	if old := sender.inbox; old != nil {
 		old.hangUp()
@@ -144,7 +146,7 @@ func (in *inbox) receiveAll(req *appv1.DeliverRequest) error {
 		if err == nil && len(req.GetMessages()) > 0 {
 			err = in.accept(from, req.GetMessages())
 		}
-		if err != nil || req.GetNow() {
+		if err != nil || req.GetNow() { // the sender wants an acknowledgement at once
 			err = cmp.Or(err, in.respond())
 		}
 		if err != nil {
@@ -177,9 +179,9 @@ func (in *inbox) accept(from app.Member, batch []*appv1.Message) error {
 			return err
 		}
 		if slices.Contains(in.sender.failed, m.GetSeq()) {
-			in.next.Failed = append(in.next.Failed, m.GetSeq())
+			in.pendingAck.Failed = append(in.pendingAck.Failed, m.GetSeq())
 		}
-		in.next.Received = m.GetSeq()
+		in.pendingAck.Received = m.GetSeq()
 	}
 	return nil
 }
@@ -191,7 +193,7 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 		return errHungUp
 	}
 	// If nothing is collected yet, respond sends nothing, and only the timer restarts.
-	if in.next.GetReceived() == 0 || time.Since(in.since) >= respondAfter {
+	if in.pendingAck.GetReceived() == 0 || time.Since(in.since) >= respondAfter {
 		if err := in.respond(); err != nil {
 			return err
 		}
@@ -214,10 +216,10 @@ func (in *inbox) pass(from app.Member, m *appv1.Message) error {
 
 // respond sends the next response, unless it is empty.
 func (in *inbox) respond() error {
-	if in.next.GetReceived() == 0 {
+	if in.pendingAck.GetReceived() == 0 {
 		return nil
 	}
-	answer := in.next
-	in.next = &appv1.DeliverResponse{}
+	answer := in.pendingAck
+	in.pendingAck = &appv1.DeliverResponse{}
 	return in.stream.Send(answer)
 }

@@ -22,12 +22,15 @@ import (
 // This file carries the messages of Send and Post to another member, and the acknowledgements back.
 //
 // They normally travel on a "plain" connection: TCP or TLS without gRPC, which begins with a hello
-// that names the application. Then come frames: a length in four bytes and a DeliverRequest, or in
-// the other direction a DeliverResponse. An empty frame says that no more messages come. The
-// receiver then closes the connection after its last response.
+// that names the application. The hello also has a claim of who is sending. Its type is
+// ConfirmRequest, because the receiver passes it on to ask that member to confirm it. Then come
+// frames: a length in four bytes and a DeliverRequest, or in the other direction a DeliverResponse.
+// An empty frame says that no more messages come. The receiver then closes the connection after its
+// last response.
 //
 // The gRPC method Deliver does the same for members that do not know such connections, and for labs
-// with TLS and without a CA. It needs twice the CPU time.
+// with TLS and without a CA, which both ends of a plain connection need to verify each other. It
+// needs twice the CPU time.
 
 // sendStream is the sender's end of a message stream, over a plain connection or gRPC.
 type sendStream interface {
@@ -68,12 +71,15 @@ func (h *host) openSendStream(ctx context.Context, to app.Member) (sendStream, e
 	if err != nil {
 		return nil, status.Error(codes.Unavailable, err.Error())
 	}
+	// With membership, wait for a connection: if the member is dead, it is reported as lost, which
+	// ends ctx. Without membership, nothing would report that.
 	stream, err := appv1.NewAppServiceClient(conn).Deliver(ctx, grpc.WaitForReady(h.peer.hasMembership()))
 	if err != nil {
 		return nil, err
 	}
 	claim := h.peer.claimFor(to)
-	_ = stream.Send(&appv1.DeliverRequest{App: h.app.Name(), From: claim.GetFrom(), To: claim.GetTo(), Epoch: claim.GetEpoch()}) // Recv returns the error
+	first := &appv1.DeliverRequest{App: h.app.Name(), From: claim.GetFrom(), To: claim.GetTo(), Epoch: claim.GetEpoch()}
+	_ = stream.Send(first) // Recv returns the error
 	return stream, nil
 }
 
@@ -140,7 +146,9 @@ func reusableBuffer(b []byte) []byte {
 type frameSender struct{ *frameConn }
 
 func (s frameSender) Send(r *appv1.DeliverRequest) error { return s.write(r) }
-func (s frameSender) CloseSend() error                   { return s.write(&appv1.DeliverRequest{}) }
+
+// CloseSend writes the empty frame, which is how an empty request is encoded.
+func (s frameSender) CloseSend() error { return s.write(&appv1.DeliverRequest{}) }
 
 func (s frameSender) Recv() (*appv1.DeliverResponse, error) {
 	r := &appv1.DeliverResponse{}
@@ -171,8 +179,8 @@ func (h *host) serveMessages(ctx context.Context, c net.Conn, claim *appv1.Confi
 	in, err := h.openInbox(ctx, stream, claim)
 	if err == nil {
 		defer in.hangUp()
-		defer context.AfterFunc(in.connected, func() { _ = c.Close() })()
-		err = in.receiveAll(&appv1.DeliverRequest{})
+		defer context.AfterFunc(in.connected, func() { _ = c.Close() })() // hangUp ends that context
+		err = in.receiveAll(&appv1.DeliverRequest{})                      // unlike with gRPC, no request has been read yet
 	}
 	if s := status.Convert(err); s.Code() != codes.OK {
 		_ = stream.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone

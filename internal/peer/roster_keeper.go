@@ -51,7 +51,7 @@ func (p *Peer) startKeeper(self *bootstrapv1.Peer) {
 	ctx, cancel := context.WithCancel(p.ctx)
 	k := &rosterKeeper{peer: p, self: self, wake: make(chan struct{}, 1), refresh: make(chan struct{}, 1), stop: cancel, done: make(chan struct{})}
 	p.keeper = k
-	p.group.Go(func() {
+	p.goroutines.Go(func() {
 		defer close(k.done)
 		k.run(ctx)
 	})

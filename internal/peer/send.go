@@ -33,7 +33,9 @@ func (h *host) post(to app.Member, msg *queuedMessage) (_ *outbox, err error) {
 	if size > app.MaxSend {
 		return nil, fmt.Errorf("the message has %d bytes; the limit is %d", size, app.MaxSend)
 	}
-	// self and epoch are needed only to give the message an ID in a trace.
+	// self and epoch are needed only to give the message an ID in a trace. Without membership, a
+	// peer's ID stays the same after a restart, so the epoch, a number that is new in each process,
+	// tells the starts apart.
 	var self app.Member
 	var epoch uint64
 	if h.tracing() {
@@ -66,7 +68,7 @@ func (h *host) post(to app.Member, msg *queuedMessage) (_ *outbox, err error) {
 
 // outbox returns the outbox for a member, and starts one if there is none. The caller holds mu.
 func (h *host) outbox(to app.Member) (*outbox, error) {
-	if h.open == nil {
+	if h.open == nil { // the application is stopped
 		return nil, app.ErrNotStarted
 	}
 	o := h.outboxes[to.ID]
@@ -76,7 +78,7 @@ func (h *host) outbox(to app.Member) (*outbox, error) {
 			return nil, err
 		}
 		o = &outbox{host: h, to: to.ID, wake: make(chan struct{}, 1)}
-		o.connErr = fmt.Errorf("%w: %s does not respond", errNotYet, m.RPCAddr)
+		o.connErr = fmt.Errorf("%w: %s does not respond", errNotYet, m.RPCAddr) // until the first connection succeeds
 		o.ctx, o.giveUp = context.WithCancelCause(context.Background())
 		o.handshakeDone, o.endHandshake = context.WithCancel(context.Background())
 		h.outboxes[to.ID] = o
@@ -116,8 +118,8 @@ func (h *host) Send(ctx context.Context, to app.Member, payload []byte) error {
 // explainTimeout says why the member may not have answered yet.
 func (o *outbox) explainTimeout() string {
 	m, _ := o.peer.directory().Member(o.to)
-	o.mu.Lock()
-	defer o.mu.Unlock()
+	o.host.mu.Lock()
+	defer o.host.mu.Unlock()
 	switch {
 	case m.State == app.Suspect:
 		return "no answer: the member is suspect, so it may be frozen, overloaded or cut off"
@@ -151,7 +153,7 @@ func (h *host) flush(ctx context.Context) {
 func (h *host) memberGone(m app.Member) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.senders[m.ID].closeInbox()
+	h.senders[m.ID].closeInbox() // does nothing if there is no entry
 	if o := h.outboxes[m.ID]; o != nil {
 		delete(h.outboxes, m.ID)
 		o.giveUp(fmt.Errorf("%w: %s", app.ErrGone, m.State))

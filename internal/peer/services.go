@@ -18,8 +18,8 @@ import (
 
 // This file lets applications listen for connections from other members. An application listens on
 // a service, which is a name and not a port. All such connections arrive at the peer's gRPC port,
-// and their first byte tells them apart from gRPC. A host runs one application, and tracks what it
-// has opened, to close it when the application stops.
+// and their first byte tells them apart from gRPC. The type host runs one application, and tracks
+// what it has opened, to close it when the application stops.
 
 // endpoint identifies a listener or packet socket of an application. In host.open, all connections
 // have the zero endpoint.
@@ -33,7 +33,7 @@ type endpoint struct {
 func (h *host) addOpen(c io.Closer, e endpoint) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.open == nil {
+	if h.open == nil { // the application is stopped
 		return app.ErrNotStarted
 	}
 	if e != (endpoint{}) && slices.Contains(slices.Collect(maps.Values(h.open)), e) {
@@ -141,7 +141,7 @@ func (h *host) Listen(service string) (net.Listener, error) {
 	l.onClose = func() { h.removeOpen(l) }
 	err := checkWord("service", service)
 	if err == nil {
-		_, err = h.peer.memberTLS()
+		_, err = h.peer.memberTLS() // fail now if a missing CA would prevent every connection
 	}
 	if err == nil {
 		err = h.addOpen(l, endpoint{service: service})
@@ -167,14 +167,14 @@ func (e sharedPortNetwork) Listen(ctx context.Context, addr string) (net.Listene
 	}
 	l := newListener(all.Addr())
 	l.onClose = func() { _ = all.Close() }
-	e.peer.group.Go(func() {
+	e.peer.goroutines.Go(func() {
 		for l.ctx.Err() == nil {
 			c, err := all.Accept()
 			if err != nil { // such as too many open files
 				_ = sleep.For(l.ctx, 10*time.Millisecond)
 				continue
 			}
-			e.peer.group.Go(func() { e.peer.routeConn(l, c) })
+			e.peer.goroutines.Go(func() { e.peer.routeConn(l, c) })
 		}
 	})
 	return l, nil
