@@ -32,7 +32,8 @@ func (c *client) doNext() {
 	c.do(o)
 }
 
-// doWrite is like doNext, but skips the operations that store nothing. Some clients have no others.
+// doWrite is like doNext, but skips the operations that store nothing. Some clients only read, so
+// it gives up after a number of tries, and then sends nothing.
 func (c *client) doWrite() {
 	const tries = 30
 	for range tries {
@@ -75,10 +76,10 @@ func (r *nodeRun) try(node, what, field string, request fields) *operation {
 
 // renew replaces the client by a new one, because an answer to the old one may still come.
 func (c *client) renew() {
-	c.nodeRun.mu.Lock()
+	c.mu.Lock()
 	c.process = c.processes
 	c.processes++
-	c.nodeRun.mu.Unlock()
+	c.mu.Unlock()
 	c.conn.Close()
 	c.conn, c.offsets = c.wire.Client(), offsets{}
 }
@@ -89,7 +90,7 @@ const clientTimeout = 5 * time.Second
 // call sends the request of an operation to the client's node, and decides its outcome.
 func (c *client) call(o *operation) {
 	limit := clientTimeout
-	if c.Name == "lin-kv" {
+	if c.Settings.Name == "lin-kv" {
 		limit = max(time.Second, 10*c.Latency)
 	}
 	ctx, stop := context.WithTimeout(context.Background(), limit)
@@ -111,11 +112,12 @@ func (c *client) call(o *operation) {
 	}
 }
 
-// decode reads the field of the answer, and reports whether it has the right form. As in Maelstrom,
-// null can be an empty list, but no number or object.
+// decode unmarshals the answer's field o.field into o.value, and reports whether it has the right
+// form. As in Maelstrom, null is valid only for raw JSON and for a list of numbers. For other
+// types, a lenient wire accepts it with a warning.
 func (c *client) decode(o *operation) bool {
 	switch o.value.(type) {
-	case *json.RawMessage, *[]int:
+	case *json.RawMessage, *[]int: // null is valid
 	default:
 		if string(o.answer[o.field]) == "null" {
 			return c.wire.Tolerates(c.node, fmt.Errorf("the field %q of %s_ok is null", o.field, o.Type))
@@ -124,7 +126,7 @@ func (c *client) decode(o *operation) bool {
 	return json.Unmarshal(o.answer[o.field], o.value) == nil
 }
 
-// timedOut reports whether an error is Maelstrom's error 0, which a missing answer causes.
+// timedOut reports whether an error has the code 0, which in Maelstrom's protocol means a timeout.
 func timedOut(err error) bool {
 	refused, ok := errors.AsType[*maelstrom.Error](err)
 	return ok && refused.Code == 0

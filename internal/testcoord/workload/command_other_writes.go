@@ -17,7 +17,7 @@ import (
 // otherWrites returns the commands of the run that may write to a key during the workload, although they
 // are not its own. They ran beside it, or ran before it and have an unknown outcome.
 func (w *commandRegister) otherWrites() (others []record.Operation) {
-	own := map[string]bool{}
+	own := map[string]bool{} // by the text of the command
 	for _, o := range w.ops {
 		own[o.Line] = true
 	}
@@ -27,7 +27,11 @@ func (w *commandRegister) otherWrites() (others []record.Operation) {
 	cas, _, _ := strings.Cut(cmp.Or(w.Commands["cas"], write), "$")
 	for _, o := range w.lab.Record().Operations {
 		writes := strings.HasPrefix(o.Line, write) || strings.HasPrefix(o.Line, cas)
-		if writes && !own[o.Line] && o.Outcome != record.OutcomeFailed && len(w.ops) > 0 && (!o.Passed() || o.End >= w.ops[0].Start) {
+		if !writes || own[o.Line] || o.Outcome == record.OutcomeFailed || len(w.ops) == 0 {
+			continue
+		}
+		outcomeUnknown := !o.Passed()
+		if outcomeUnknown || o.End >= w.ops[0].Start {
 			others = append(others, o)
 		}
 	}
@@ -47,6 +51,9 @@ func (w *commandRegister) mayWrite(key int, others []record.Operation) []record.
 	})
 }
 
+// initialValue stands for whatever a key held before the workload.
+const initialValue = "the value from before"
+
 // registerOf converts the operations on one key for the linearizability checker. It adds the writes
 // of other steps with an unknown outcome.
 func registerOf(ops []*operation, others []record.Operation) (history []invariant.Operation) {
@@ -55,23 +62,25 @@ func registerOf(ops []*operation, others []record.Operation) (history []invarian
 	otherValue := map[string]string{}
 	for _, o := range ops {
 		a := invariant.Operation{Operation: o.Operation, Write: !o.isRead(), Value: strconv.Itoa(o.number("value"))}
-		switch n, isRead := answerValue[int](o); {
+		switch n, hasResult := answerValue[int](o); {
 		case o.casRejected():
 			continue
 		case o.Type == "cas":
 			a.Old = strconv.Itoa(o.number("from"))
-		case isRead && n != 0:
+		case hasResult && n != 0: // a read returned one of the workload's own values
 			a.Value = strconv.Itoa(n)
-		case isRead: // it returned none of the workload's own values
+		case hasResult: // it returned none of the workload's own values
 			if _, known := otherValue[o.result()]; !known {
 				otherValue[o.result()] = writtenBy(others, o.result())
 			}
-			a.Value = cmp.Or(otherValue[o.result()], "the value from before")
+			a.Value = cmp.Or(otherValue[o.result()], initialValue)
 		}
 		history = append(history, a)
 	}
 	for _, o := range others {
-		o.Start, o.End, o.Outcome = o.Start-record.Skew, 0, record.OutcomeUnknown // it may be for another key
+		o.Start -= record.Skew // the clock of its peer may differ that much
+		// It may be for another key, so it counts as a write that never returned.
+		o.End, o.Outcome = 0, record.OutcomeUnknown
 		history = append(history, invariant.Operation{Operation: o, Write: true, Value: lastWord(o.Line)})
 	}
 	return history

@@ -14,7 +14,8 @@ import (
 // Register sends some writes to keys that it writes only once, and reads these keys at the end. The
 // value of such a key equals its number.
 
-func readOnce(peer string, key int) *operation {
+// writeOnceRead returns a read of a write-once key.
+func writeOnceRead(peer string, key int) *operation {
 	o := readKey(key)
 	o.Peer, o.writeOnce = peer, true
 	return o
@@ -37,15 +38,15 @@ func (w *commandRegister) onceWrites() map[int]*operation {
 	return writes
 }
 
-// readOnceKeys reads each write-once key at some peer. It sends the first unread key to all peers,
+// readWriteOnceKeys reads each write-once key at some peer. It sends the first unread key to all peers,
 // to find those that answer, and spreads the other keys over them. If no peer answers within the
 // recovery time, it returns the last reads.
-func (w *commandRegister) readOnceKeys(ctx context.Context) []*operation {
+func (w *commandRegister) readWriteOnceKeys(ctx context.Context) []*operation {
 	keys := slices.Sorted(maps.Keys(w.onceWrites()))
 	return w.probe(ctx, func() []*operation {
 		for len(keys) > 0 {
 			first := w.readAt(ctx, w.Peers, slices.Repeat(keys[:1], len(w.Peers)))
-			if unanswered(first) != nil {
+			if nobodyAnswered(first) {
 				return first
 			}
 			keys = w.readUntilFailure(ctx, withoutFailed(w.Peers, first), keys[1:])
@@ -59,7 +60,8 @@ func (w *commandRegister) readOnceKeys(ctx context.Context) []*operation {
 func (w *commandRegister) readUntilFailure(ctx context.Context, peers []string, keys []int) []int {
 	for len(keys) > 0 && len(peers) > 0 {
 		// Use only these peers' share of the reading clients, which are half of all clients.
-		readers := max(1, w.clients(len(w.Peers))*len(peers)/(2*len(w.Peers)))
+		allClients := w.clients(len(w.Peers))
+		readers := max(1, allClients*len(peers)/(2*len(w.Peers)))
 		reads := w.readAt(ctx, peers, keys[:min(len(keys), readers)])
 		keys, peers = keys[len(reads):], withoutFailed(peers, reads)
 		for _, o := range slices.DeleteFunc(reads, (*operation).answered) {
@@ -73,7 +75,7 @@ func (w *commandRegister) readUntilFailure(ctx context.Context, peers []string, 
 func (w *commandRegister) readAt(ctx context.Context, peers []string, keys []int) []*operation {
 	reads := make([]*operation, len(keys))
 	for i, key := range keys {
-		reads[i] = readOnce(peers[i%len(peers)], key)
+		reads[i] = writeOnceRead(peers[i%len(peers)], key)
 		reads[i].final = true
 	}
 	w.doAll(ctx, reads)
@@ -96,7 +98,9 @@ func (w *commandRegister) checkOnceKeys() (int, *record.Violation) {
 		case !o.final || !ok:
 		case value == key:
 			intact[key] = true
-		default: // CheckOrder never gives up on two operations
+		default:
+			// CheckOrder describes the mismatch as a violation. It returns an error only if it gives
+			// up, which it never does on two operations.
 			if wrong, _ := invariant.CheckOrder(registerOf([]*operation{writes[key], o}, nil)); wrong != nil {
 				return 0, wrong
 			}

@@ -23,7 +23,8 @@ type counter struct {
 	uncertainAdds []int // the additions of earlier workloads with an unknown outcome
 }
 
-// IsCounter reports whether the workload uses the only counter of the nodes.
+// IsCounter reports whether this is a counter workload. The nodes have one counter, which all such
+// workloads of a run share.
 func (s *Settings) IsCounter() bool { return strings.HasSuffix(s.Name, "-counter") }
 
 // begin determines the possible start values of the counter after earlier workloads. The nodes may
@@ -66,6 +67,8 @@ func subsetSums(numbers []int) func(sum int) bool {
 	least, sums := 0, big.NewInt(1) // bit i is set if least+i is a sum
 	for _, n := range numbers {
 		least += min(n, 0)
+		// A negative n has lowered least by |n|. The old bits then stand for the sums with n, and
+		// the shifted bits for those without it. For a positive n, it is the other way round.
 		shifted := new(big.Int).Lsh(sums, uint(max(n, -n)))
 		sums.Or(sums, shifted)
 	}
@@ -76,12 +79,14 @@ func (w *counter) next(*client) *operation {
 	if w.random.IntN(2) == 0 {
 		return newRequestFor[int]("value", "read", nil)
 	}
-	return newRequest("add", fields{"delta": w.lowest + w.random.IntN(5-w.lowest)})
+	const highest = 4
+	return newRequest("add", fields{"delta": w.lowest + w.random.IntN(highest+1-w.lowest)})
 }
 
 func (w *counter) final(_ context.Context, c *client) { c.do(newRequestFor[int]("value", "read", nil)) }
 
-// expected returns the sum of all certain additions, and a function that reports whether a final count is right.
+// expected returns a function that reports whether a final count is right for any start value. sum
+// is only for messages: it is the start value that begin found last, plus all certain additions.
 func (w *counter) expected() (sum int, right func(count int) bool) {
 	added, uncertain := 0, slices.Clone(w.uncertainAdds)
 	for _, o := range w.ops {
@@ -98,7 +103,7 @@ func (w *counter) expected() (sum int, right func(count int) bool) {
 // converged reports whether all successful reads of the latest final round have a possible value.
 func (w *counter) converged() bool {
 	_, right := w.expected()
-	return !slices.ContainsFunc(w.ops[len(w.beforeFinalRound):], func(o *operation) bool {
+	return !slices.ContainsFunc(w.finalRound(), func(o *operation) bool {
 		count, ok := answerValue[int](o)
 		return ok && !right(count)
 	})
@@ -109,7 +114,7 @@ func (w *counter) check() record.Verdict {
 	most := 0
 	var wrong []*operation
 	var details, read []string
-	for _, o := range w.ops[len(w.beforeFinalRound):] {
+	for _, o := range w.finalRound() {
 		count, ok := answerValue[int](o)
 		if !ok {
 			continue

@@ -49,20 +49,24 @@ func blocking(faults record.Faults) record.Faults {
 }
 
 // excusingFault returns the text of an active fault that may explain why no peer answers, or "". It
-// is lenient: a strict suite also applies the narrower test of mustAnswer.
+// gives the peers the benefit of the doubt. A strict suite also asks mustAnswer, which accepts
+// fewer faults as an excuse.
 func (h *history) excusingFault() string {
 	run, active := h.lab.Record(), h.faults().Active()
 	// If no write has succeeded since a fault began, the peers may depend on whatever it has hit.
 	if stored := h.acknowledged(); len(stored) > 0 {
-		const spreading = time.Second // a fault does not begin at all peers at once
+		const margin = time.Second // a fault does not begin at all peers at once
 		for _, f := range active {
-			since := f.From+spreading > stored[len(stored)-1].Start
-			if since && slices.ContainsFunc(run.Peers, f.Hinders) {
+			noWriteSinceFault := f.From+margin > stored[len(stored)-1].Start
+			if noWriteSinceFault && slices.ContainsFunc(run.Peers, f.Hinders) {
 				return f.Text
 			}
 		}
 	}
-	text, explain := "", active.Explainer(record.Silence{Asked: h.Peers, All: run.Peers, Errors: true})
+	// Otherwise, each peer needs a fault that explains why it hangs or returns errors. The fault of
+	// the last peer stands for all.
+	text := ""
+	explain := active.Explainer(record.Silence{Asked: h.Peers, All: run.Peers, Errors: true})
 	for _, peer := range h.Peers {
 		f, ok := explain(peer)
 		if !ok {
@@ -80,15 +84,16 @@ func (h *history) hinderedSince(t time.Duration) bool {
 	})
 }
 
-// lostDespite returns those of the missing values of a set that count as lost, because no active
-// fault separates the peers that lack them from those that may have them. If it leaves a value out,
-// holder is the text of the fault that may block it. reads are the successful final reads.
-func (h *history) lostDespite(missing []trackedValue, reads []*operation) (lost []trackedValue, holder string) {
+// unexcusedLosses returns those of the missing values of a set that count as lost, because no
+// active fault separates the peers that lack them from those that may have them. If it leaves a
+// value out, blockingFault is the text of the fault that may block it. reads are the successful
+// final reads.
+func (h *history) unexcusedLosses(missing []trackedValue, reads []*operation) (lost []trackedValue, blockingFault string) {
 	blocks := blocking(h.faults().Active())
 	for _, v := range missing {
 		var lack []string
 		for _, o := range reads {
-			if h.values.lastWith(o.Peer, v) != o {
+			if !h.values.readHas(o, v) {
 				lack = append(lack, o.Peer)
 			}
 		}
@@ -98,17 +103,17 @@ func (h *history) lostDespite(missing []trackedValue, reads []*operation) (lost 
 			sources = phrase.Without([]string{v.add.Peer}, lack)
 		}
 		if i := slices.IndexFunc(blocks, func(f fault) bool { return separates(f, sources, lack) }); i >= 0 {
-			holder = blocks[i].Text
+			blockingFault = blocks[i].Text
 		} else {
 			lost = append(lost, v)
 		}
 	}
-	return lost, holder
+	return lost, blockingFault
 }
 
 // blockedByFaultVerdict returns the verdict for missing values that a fault may hold back.
-func blockedByFaultVerdict(missing, all int, holder string) record.Verdict {
-	return inconclusive(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, holder)
+func blockedByFaultVerdict(missing, all int, blockingFault string) record.Verdict {
+	return inconclusive(nil, "%d of %d values are missing, but %q may be blocking them; heal this fault first", missing, all, blockingFault)
 }
 
 // separates reports whether a fault keeps one of some peers from talking to one of the others.

@@ -29,8 +29,8 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 	var all sync.WaitGroup
 	for i, peer := range peers {
 		all.Go(func() {
-			o, wrong := h.lab.Try(ctx, peer, line)
-			round[i] = &operation{Operation: o, returnedAt: h.lab.Now(), unknownCommand: wrong}
+			o, unknownCommand := h.lab.Try(ctx, peer, line)
+			round[i] = &operation{Operation: o, returnedAt: h.lab.Now(), unknownCommand: unknownCommand}
 		})
 	}
 	all.Wait()
@@ -40,7 +40,7 @@ func (h *history) askAll(ctx context.Context, peers []string, line string) []*op
 // AskAgain is called after an inconclusive check. It distinguishes a dead system from one that
 // faults kept from answering. It repeats the check's command at the peers until one answers. The
 // verdict is CheckViolated if none does within the default recovery time, and no fault explains
-// that. Otherwise, it has no result.
+// that. Otherwise, it is the zero Verdict.
 func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.Verdict {
 	h := defaultHistory(lab, peers)
 	ctx, cancel := context.WithTimeout(ctx, 2*h.Recovery) // a fault may be due to end only much later
@@ -48,7 +48,7 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 	silent := h.probe(ctx, func() []*operation {
 		round := h.askAll(ctx, peers, line)
 		for _, o := range round {
-			if saysMissing(o.Err, "") {
+			if saysMissing(o.Err, "") { // an error such as "not found" is an answer, too
 				o.Outcome = record.OutcomeOK
 			}
 		}
@@ -66,20 +66,20 @@ func AskAgain(ctx context.Context, lab Lab, peers []string, line string) record.
 // lost last write shows. It repeats each read until it returns a value, or until the default
 // recovery time is over. It records the successful reads, and returns a warning for the peers that
 // should have answered but did not.
-func ReadKeys(ctx context.Context, lab Lab, peers []string, of *invariant.History) []record.Warning {
+func ReadKeys(ctx context.Context, lab Lab, peers []string, checked *invariant.History) []record.Warning {
 	h := defaultHistory(lab, peers)
-	if of.AnyServes {
+	if checked.AnyServes { // one answering peer is enough
 		h.Serving = "any"
 	}
 	waiting, cancel := context.WithTimeout(ctx, 2*h.Recovery) // a fault may be due to end only much later
 	defer cancel()
-	r := &keyReader{history: h, lines: of.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
+	r := &keyReader{history: h, lines: checked.FinalReads(lab.Record()), last: map[string]map[string]*operation{}}
 	if !r.round(ctx) {
 		h.retryAfterFaults(waiting, lab.Now(), func() bool { return r.round(ctx) })
 	}
 	for _, line := range r.lines {
-		if asked := r.asked(line); len(h.missingAnswers(asked)) > 0 {
-			h.demandAnswers(asked, strconv.Quote(line))
+		if asked := r.asked(line); len(h.unexcusedSilences(asked)) > 0 {
+			h.warnOfSilentPeers(asked, strconv.Quote(line))
 			break
 		}
 	}
@@ -115,12 +115,14 @@ func (r *keyReader) round(ctx context.Context) (done bool) {
 			} else if o.hung() { // it would delay each further key
 				peers = phrase.Without(peers, []string{o.Peer})
 			}
+			// A peer without the command owes no answer. A read that the end of ctx may have cut
+			// short does not replace an earlier one.
 			if !o.unknownCommand && (last[o.Peer] == nil || ctx.Err() == nil) {
 				last[o.Peer] = o
 			}
 		}
 		asked := r.asked(line)
-		done = done && unanswered(asked) == nil && len(r.missingAnswers(asked)) == 0
+		done = done && !nobodyAnswered(asked) && len(r.unexcusedSilences(asked)) == 0
 	}
 	return done
 }

@@ -64,6 +64,8 @@ func (e *entries) UnmarshalJSON(b []byte) error {
 	return nil
 }
 
+// next returns a send or a poll, about equally often. Rarely, or more often if the client has no
+// keys to poll, it asks for the committed offsets of up to four keys, and polls these from then on.
 func (w *kafka) next(c *client) *operation {
 	key := w.keys.pick(w.random)
 	switch dice := w.random.IntN(64); {
@@ -87,8 +89,9 @@ func (w *kafka) perform(c *client, o *operation) {
 		o.request["offsets"] = maps.Clone(c.offsets)
 	}
 	c.call(o)
-	// The client switches to the keys that it has asked about. It reads new ones from their
-	// committed offsets, and keeps its position in the others.
+	// Only the answer to listOffsets has this type. The client switches to the keys that it has
+	// asked about. It reads new ones from their committed offsets, and keeps its position in the
+	// others.
 	if committed, ok := answerValue[offsets](o); ok {
 		old := c.offsets
 		c.offsets = offsets{}
@@ -131,7 +134,8 @@ func (w *kafka) final(ctx context.Context, c *client) {
 		return n
 	}
 	for end := time.Now().Add(10 * time.Second); time.Now().Before(end) && ctx.Err() == nil; {
-		before, position := left(), c.offsets
+		before := left()
+		position := c.offsets // the same map, which the poll updates
 		c.do(newRequestFor[entries]("msgs", "poll", nil))
 		c.offsets = position // keep the position even if a timeout has renewed the client
 		switch left() {
@@ -160,12 +164,15 @@ func (w *kafka) converged() bool {
 func (w *kafka) noteBehind() {
 	const text = "the final polls did not get all messages from %s; raise the \"recovery\" setting"
 	complete := slices.Collect(maps.Keys(w.complete))
-	unread, behind := phrase.Without(w.Peers, complete), w.mustShowFinalWrite(complete)
+	unread := phrase.Without(w.Peers, complete)
+	behind := w.mustShowFinalWrite(complete) // those of unread that have no excuse
+	// A node is not to blame for lag if it was reported as silent, or if no client polled it.
+	allPolled := w.strictWarnings == nil && len(w.clients) >= len(w.Peers)
 	switch {
 	case len(unread) == 0:
 	case w.maelstromMode:
 		w.addWarning(record.Unconfirmed, unread, text, strings.Join(unread, " "))
-	case len(behind) > 0 && w.strictWarnings == nil && len(w.clients) >= len(w.Peers): // else they were silent, or not polled
+	case len(behind) > 0 && allPolled:
 		w.warnStrict(replicaBehind, record.Unconfirmed.At(behind, text, strings.Join(behind, " ")))
 	default:
 		w.noteUnread(unread)
@@ -229,7 +236,8 @@ func (w *kafka) check() record.Verdict {
 			sent[sentBy(o)] = o
 		}
 	}
-	w.checkOrder(found, w.checkMessages(found, sent))
+	logs := w.checkMessages(found, sent)
+	w.checkOrder(found, logs)
 	w.checkFinalPolls(found)
 	w.checkCommits(found)
 	if len(found) == 0 {
@@ -257,7 +265,7 @@ func (w *kafka) checkFinalPolls(found mistakes) {
 	if len(w.complete) > 0 || len(found[lost])+len(found[unseen]) == 0 {
 		return
 	}
-	for _, o := range w.ops[len(w.beforeFinalRound):] {
+	for _, o := range w.finalRound() {
 		if o.Passed() {
 			continue
 		}
@@ -316,7 +324,8 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			if s := sent[e.message]; s == nil {
 				w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
-				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s", o.Peer, e.msg, e.key, formatTime(o.Start))
+				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s",
+					o.Peer, e.msg, e.key, formatTime(o.Start))
 			}
 		}
 	}
@@ -326,10 +335,11 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 				continue
 			}
 			kind := "lost messages"
-			if e.offset > highestPolled[e.key] {
+			if e.offset > highestPolled[e.key] { // no poll got this far, so none skipped it
 				kind = "unseen messages"
 			}
-			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it", o.Peer, e.msg, e.key, e.offset, formatTime(o.End))
+			found.add(o, kind, "%s assigned message %s of key %s offset %d at %s, but no poll returned it",
+				o.Peer, e.msg, e.key, e.offset, formatTime(o.End))
 		}
 	}
 	return logs
@@ -348,7 +358,8 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 	last := map[position]int{}
 	ops := slices.SortedFunc(slices.Values(w.ops), func(a, b *operation) int { return cmp.Compare(a.endSeq, b.endSeq) })
 	for _, o := range ops {
-		if keys, ok := o.request["keys"].([]string); ok && o.Outcome != record.OutcomeFailed { // it polls other keys from now on
+		// Only listOffsets has the field "keys". The client polls just these keys from now on.
+		if keys, ok := o.request["keys"].([]string); ok && o.Outcome != record.OutcomeFailed {
 			maps.DeleteFunc(last, func(p position, _ int) bool {
 				return p.process == o.process && p.what == "poll" && !slices.Contains(keys, p.key)
 			})
@@ -364,9 +375,11 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 			case skipped < 0 && o.Type == "send":
 				found.add(o, "nonmonotonic sends", "%s assigned a message of key %s offset %d after offset %d", o.Peer, e.key, e.offset, old)
 			case skipped < 0:
-				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s", o.Peer, e.offset, e.key, formatTime(o.Start))
+				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s",
+					o.Peer, e.offset, e.key, formatTime(o.Start))
 			case skipped > 0 && o.Type == "poll":
-				found.add(o, "polls that skip messages", "%s skipped %d before offset %d of key %s at %s", o.Peer, skipped, e.offset, e.key, formatTime(o.Start))
+				found.add(o, "polls that skip messages", "%s skipped %d before offset %d of key %s at %s",
+					o.Peer, skipped, e.offset, e.key, formatTime(o.Start))
 			}
 		}
 	}

@@ -29,22 +29,23 @@ type keyGroup struct {
 }
 
 func (w *register) next(c *client) *operation {
-	const processes = 20
-	size := 2 * len(w.wire.Nodes)
-	g := w.groups[c.thread/size]
-	if g == nil || len(g.used) >= processes && !g.used[c.process] {
+	const maxProcessesPerKey = 20
+	groupSize := 2 * len(w.wire.Nodes)
+	g := w.groups[c.thread/groupSize]
+	if g == nil || len(g.used) >= maxProcessesPerKey && !g.used[c.process] {
 		g = &keyGroup{w.firstKey + w.keys, map[int]bool{}}
-		w.groups[c.thread/size] = g
+		w.groups[c.thread/groupSize] = g
 		w.keys++
 	}
 	g.used[c.process] = true
-	switch a, b := w.random.IntN(5), w.random.IntN(5); {
-	case c.thread%size < size/2:
+	value, newValue := w.random.IntN(5), w.random.IntN(5)
+	switch {
+	case c.thread%groupSize < groupSize/2:
 		return newRequestFor[json.RawMessage]("value", "read", fields{"key": g.key})
 	case w.random.IntN(3) == 0:
-		return newRequest("write", fields{"key": g.key, "value": a})
+		return newRequest("write", fields{"key": g.key, "value": value})
 	default:
-		return newRequest("cas", fields{"key": g.key, "from": a, "to": b})
+		return newRequest("cas", fields{"key": g.key, "from": value, "to": newValue})
 	}
 }
 
@@ -76,7 +77,7 @@ func (o *operation) asRegister() invariant.Operation {
 		out.Name += " from " + out.Old + " to " + out.Value
 	case ok && string(value) != "null":
 		out.Value = maelstrom.Text(value)
-	case ok || o.missedKey():
+	case ok || o.missedKey(): // perform leaves a missed key as a failure if it must match Maelstrom
 		out.Value, out.Outcome = absent, record.OutcomeOK
 	}
 	return out
@@ -114,7 +115,7 @@ func (w *register) check() record.Verdict {
 			found := notLinearizable(help, fmt.Sprintf("key %d is not linearizable", key), wrong)
 			found.Details = found.Details[max(0, len(found.Details)-shown):]
 			return found
-		case len(all) > len(history):
+		case len(all) > len(history): // some reads were ignored, so check with them too, but only warn
 			if gone, _ := invariant.CheckOrder(all); gone != nil {
 				w.wire.WarnOnce("a write was lost, which Maelstrom does not detect: key %d, %s", key, gone.Message)
 			}
@@ -123,6 +124,7 @@ func (w *register) check() record.Verdict {
 	if givenUp > 0 {
 		return record.Undecided.Verdict("the linearizability check gave up on %d of %d keys; use a lower rate", givenUp, w.keys)
 	}
+	// If most reads overlap most writes, almost any history is linearizable.
 	w.noteWeakEvidence(invariant.Overlap(histories...))
 	return record.CheckPassed.Verdict("%s, all linearizable", phrase.Counted(w.keys, "key"))
 }

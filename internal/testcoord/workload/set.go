@@ -56,7 +56,7 @@ func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 // finalReads returns the latest read of each node that has answered the latest round of final reads.
 func (w *set) finalReads() (reads []*operation) {
 	for _, id := range w.Peers {
-		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.ops[len(w.beforeFinalRound):], o) {
+		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.finalRound(), o) {
 			reads = append(reads, o)
 		}
 	}
@@ -75,22 +75,24 @@ func (w *set) converged() bool { return len(w.values.missingIn(w.finalReads()...
 
 func (w *set) check() record.Verdict {
 	final := w.finalReads()
-	if wrong := w.askAgain(final); wrong != nil {
+	if wrong := w.resendTopology(final); wrong != nil {
 		return *wrong
 	}
-	values, late, missing := w.values.all, w.latencies(), w.overdue()
-	lost, holder := w.lostDespite(missing, final)
-	w.countValues(values, lost, late)
+	values := w.values.all
+	latencies := w.latencies()
+	missing := w.overdue()
+	lost, blockingFault := w.unexcusedLosses(missing, final)
+	w.countValues(values, lost, latencies)
 	switch {
 	case len(lost) > 0:
-		s := w.traceLostValue(lost[0], w.Peers)
+		trace := w.traceLostValue(lost[0], w.Peers)
 		if !w.maelstromMode {
-			s.behind = w.laggingPeers(lost, final)
+			trace.behind = w.laggingPeers(lost, final)
 		}
-		return s.verdict(w.advise(s), lost, len(values))
+		return trace.verdict(w.advise(trace), lost, len(values))
 	case len(missing) > 0:
-		return blockedByFaultVerdict(len(missing), len(values), holder)
-	case len(late) == 0:
+		return blockedByFaultVerdict(len(missing), len(values), blockingFault)
+	case len(latencies) == 0:
 		return inconclusive(nil, "no value was read")
 	case len(final) == 0:
 		return inconclusive(nil, "no final read succeeded")
@@ -99,7 +101,7 @@ func (w *set) check() record.Verdict {
 	if len(unread) > 0 {
 		w.noteUnread(unread)
 	}
-	w.spreadLatencies, w.partial = slices.Sorted(slices.Values(late)), len(unread) > 0
+	w.spreadLatencies, w.partial = slices.Sorted(slices.Values(latencies)), len(unread) > 0
 	if w.partial {
 		return record.CheckPassed.Verdict("%d values", len(values))
 	}
@@ -107,16 +109,16 @@ func (w *set) check() record.Verdict {
 }
 
 // latencies returns how long each stable value took until no read lacked it.
-func (w *set) latencies() (late []time.Duration) {
+func (w *set) latencies() (latencies []time.Duration) {
 	for _, v := range w.values.all {
 		switch {
 		case v.present != nil && v.absent == nil:
-			late = append(late, 0)
+			latencies = append(latencies, 0)
 		case v.present != nil && v.absent.startSeq < v.present.startSeq:
-			late = append(late, max(0, v.absent.Start-v.known.End))
+			latencies = append(latencies, max(0, v.absent.Start-v.known.End))
 		}
 	}
-	return late
+	return latencies
 }
 
 func (r *nodeRun) noteUnread(nodes []string) {
@@ -156,33 +158,34 @@ func (r *nodeRun) noteLargeValues() {
 
 // advise adds the messages that carried a lost value to its trace, and returns advice on what to
 // change.
-func (w *set) advise(s *lostValueTrace) (help string) {
-	help = s.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
-	repeated := true
-	for _, hop := range w.wire.Way(s.number) {
-		s.evidence.Messages = append(s.evidence.Messages, strconv.Itoa(hop.ID))
-		missed := slices.Contains(s.lack, hop.Dest)
+func (w *set) advise(trace *lostValueTrace) (help string) {
+	help = trace.add.Peer + " never sent the value to another node. Send each new value to your neighbours"
+	noDropToBlame := true // so far, no message to a node that lacks the value was dropped
+	// Way returns the dropped messages that carried the value, and the last one that did.
+	for _, hop := range w.wire.Way(trace.number) {
+		trace.evidence.Messages = append(trace.evidence.Messages, strconv.Itoa(hop.ID))
+		missed := slices.Contains(trace.lack, hop.Dest)
 		switch {
 		case hop.Lost != "":
-			s.addLine(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
+			trace.addLine(hop.At, "%s → %s was dropped by %s", hop.Src, hop.Dest, hop.Lost)
 			if missed {
-				repeated = false
+				noDropToBlame = false
 				help = hop.Src + " did not retry. Resend a value until the neighbour acknowledges it"
 			}
 			continue
 		case missed:
 			help = hop.Dest + " received the value, but did not store it, or was too slow to read it"
-		case repeated:
+		case noDropToBlame:
 			help = hop.Dest + " did not forward the value. Send each new value to your neighbours"
 		}
-		s.addLine(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
+		trace.addLine(hop.At, "%s → %s was the last message carrying the value", hop.Src, hop.Dest)
 	}
-	if s.forgot != "" {
-		help = s.forgot + " removed the value. Merge new values into the node's set instead of replacing it"
+	if trace.forgot != "" {
+		help = trace.forgot + " removed the value. Merge new values into the node's set instead of replacing it"
 	}
-	for _, id := range s.lack {
-		if again := w.wire.Started(id); again > s.known.End {
-			s.addLine(again, "%s was restarted", id)
+	for _, id := range trace.lack {
+		if again := w.wire.Started(id); again > trace.known.End {
+			trace.addLine(again, "%s was restarted", id)
 			return id + " lost its in-memory state. After a restart, ask the neighbours for all values, or keep them in a file"
 		}
 	}

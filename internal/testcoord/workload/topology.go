@@ -46,9 +46,9 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 	return nil
 }
 
-// askAgain repeats the topology for nodes that did not answer it, but answered a final read. It
+// resendTopology repeats the topology for nodes that did not answer it, but answered a final read. It
 // returns a verdict if one of them still does not accept it.
-func (w *set) askAgain(final []*operation) *record.Verdict {
+func (w *set) resendTopology(final []*operation) *record.Verdict {
 	if w.wire.Lenient {
 		return nil
 	}
@@ -67,8 +67,12 @@ func (w *set) askAgain(final []*operation) *record.Verdict {
 		// The node may have been killed or paused since its final read. Blame it only if it still
 		// answers a read, and has not restarted.
 		ctx, stop := context.WithTimeout(context.Background(), clientTimeout)
-		_, down := conn.Call(ctx, id, w.read().request)
-		if stop(); down == nil && started == w.wire.Started(id) && started <= read.Start {
+		_, readErr := conn.Call(ctx, id, w.read().request)
+		stop()
+		if readErr != nil {
+			continue
+		}
+		if notRestarted := started == w.wire.Started(id) && started <= read.Start; notRestarted {
 			return wrongTopology(id, err)
 		}
 	}
@@ -85,9 +89,10 @@ func (w *set) sendTopology(ctx context.Context, conn *maelstrom.Client, node str
 	return o.checkFields()
 }
 
+// wrongTopology returns the verdict for a missing or malformed answer. noAnswer covers both.
 func wrongTopology(node string, err error) *record.Verdict {
-	found := failedVerdict(noAnswer, `reply to "topology" with only the fields "type": "topology_ok" and "in_reply_to"`, nil,
-		"%s did not accept its topology: %v", node, err)
+	const help = `reply to "topology" with only the fields "type": "topology_ok" and "in_reply_to"`
+	found := failedVerdict(noAnswer, help, nil, "%s did not accept its topology: %v", node, err)
 	return &found
 }
 
@@ -97,7 +102,7 @@ var topologies = []string{"grid", "line", "total", "tree", "tree2", "tree3", "tr
 // topology returns the neighbours of each node.
 func topology(name string, ids []string) map[string][]string {
 	side := int(math.Ceil(math.Sqrt(float64(len(ids)))))
-	branches, _ := strconv.Atoi(strings.TrimPrefix(name, "tree")) // 0 for tree
+	branches, _ := strconv.Atoi(strings.TrimPrefix(name, "tree")) // 0 for "tree", which is binary
 	linked := func(a, b int) bool {                               // a < b
 		switch {
 		case name == "total":

@@ -22,6 +22,11 @@ type transactions struct {
 	keys  keyPicker
 }
 
+// txnType is the type of a request, and txnField the field of its answer that has the steps.
+const txnType, txnField = "txn", "txn"
+
+func (w *transactions) isRegister() bool { return w.write == "w" }
+
 func (w *transactions) next(*client) *operation {
 	steps := make([]txn.Step, 1+w.random.IntN(w.MaxTxn))
 	for i := range steps {
@@ -31,7 +36,7 @@ func (w *transactions) next(*client) *operation {
 			steps[i].F, steps[i].Value = w.write, w.keys.write(key)
 		}
 	}
-	return newRequestFor[json.RawMessage]("txn", "txn", fields{"txn": steps})
+	return newRequestFor[json.RawMessage](txnField, txnType, fields{"txn": steps})
 }
 
 // perform sends a transaction, and checks that the steps in the answer match those of the request.
@@ -40,15 +45,17 @@ func (w *transactions) perform(c *client, o *operation) {
 	if !o.Passed() {
 		return
 	}
-	steps, err := txn.ParseSteps(o.answer["txn"], w.write == "append")
+	steps, err := txn.ParseSteps(o.answer[txnField], w.write == "append")
 	if err == nil {
 		err = txn.Match(o.request["txn"].([]txn.Step), steps)
 	}
 	if err != nil {
+		// reject fills in the node and err. It makes the outcome unknown, so check ignores o.value.
 		c.reject(o, err, "%s: invalid transaction reply: %v")
 	}
 	for i, s := range steps {
-		if !w.matchesMaelstrom() && w.write == "w" && slices.Equal(s.Read, []int{0}) { // no write has this value
+		// Unless the verdict must equal Maelstrom's, take 0 to mean that the key has no value.
+		if !w.matchesMaelstrom() && w.isRegister() && slices.Equal(s.Read, []int{0}) { // no write has this value
 			w.wire.WarnOnce("%s reads 0 from a key without a value; return null", c.node)
 			steps[i].Read = nil
 		}
@@ -63,13 +70,13 @@ func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	if len(w.ops) == 0 {
 		return nil
 	}
-	key := strconv.Itoa(w.firstKey + w.maxKeys() - 1)
+	key := strconv.Itoa(w.firstKey + w.maxKeys() - 1) // the load never gets to the end of its range
 	send := func(node string, s txn.Step) *operation {
-		return w.try(node, "txn", "txn", fields{"txn": []txn.Step{s}})
+		return w.try(node, txnType, txnField, fields{"txn": []txn.Step{s}})
 	}
 	shows := func(node string) bool {
 		o := send(node, txn.Step{F: "r", Key: key})
-		steps, err := txn.ParseSteps(o.answer["txn"], w.write == "append")
+		steps, err := txn.ParseSteps(o.answer[txnField], w.write == "append")
 		return o.Passed() && err == nil && len(steps) == 1 && slices.Contains(steps[0].Read, 1)
 	}
 	takes := func(node string) bool { return send(node, txn.Step{F: w.write, Key: key, Value: 1}).Passed() }
@@ -141,7 +148,7 @@ func (w *transactions) check() record.Verdict {
 // forbids reports whether an anomaly fails the run. If the verdict must match Maelstrom's, the
 // anomalies that Maelstrom overlooks only get a warning.
 func (w *transactions) forbids(f txn.Finding) bool {
-	if f.Kind == "garbage-read" && w.write == "w" && w.matchesMaelstrom() {
+	if f.Kind == "garbage-read" && w.isRegister() && w.matchesMaelstrom() {
 		w.wire.WarnOnce("%s. Maelstrom does not detect this; return null for a key without a value", f.Text)
 		return false
 	}

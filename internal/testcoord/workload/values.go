@@ -15,7 +15,8 @@ type trackedValue struct {
 	// known is the first operation that confirmed the value: its acknowledged add, or a read that
 	// returned it. All later reads should have the value. It is nil if nothing has confirmed it.
 	known *operation
-	// present and absent are the reads with and without the value that started last.
+	// present is the latest read that had the value, and absent the latest that lacked it. Reads
+	// are ordered by their starts.
 	present, absent *operation
 }
 
@@ -53,24 +54,25 @@ func (v *valueTracker) begin(o *operation) {
 	}
 }
 
-// end records the end of an operation. To save memory, it drops the list of a read. Unless whole is
-// set, it also replaces a long result with its difference from the previous read.
-func (v *valueTracker) end(o *operation, whole bool) {
+// end records the end of an operation. To save memory, it drops the reply to a read and the list
+// that was decoded from it. It also replaces a long o.Result, the text for the record, with its
+// difference from the previous read, unless another checker needs whole reads.
+func (v *valueTracker) end(o *operation, wholeReads bool) {
 	const long = 500 // bytes
 	if !o.Passed() {
 		return
 	}
 	list, isRead := answerValue[[]int](o)
 	if !isRead {
-		if one := &v.all[v.indexes[o.number(v.field)]]; one.known == nil {
-			one.known = o
+		if tracked := &v.all[v.indexes[o.number(v.field)]]; tracked.known == nil {
+			tracked.known = o
 		}
 		return
 	}
 	r := v.readers[o.Peer]
 	v.see(r, o, list)
 	slices.Sort(list)
-	if !whole && o.Result != nil && len(*o.Result) > long {
+	if !wholeReads && o.Result != nil && len(*o.Result) > long {
 		o.Result, o.Difference = nil, difference(r.previous, list)
 	}
 	r.previous, o.value, o.answer = list, nil, nil
@@ -89,14 +91,14 @@ func (v *valueTracker) see(r *peerReads, read *operation, list []int) {
 	r.latest = later(r.latest, read)
 	r.with = append(r.with, make([]*operation, len(v.all)-len(r.with))...)
 	for i := range v.all {
-		one := &v.all[i]
+		tracked := &v.all[i]
 		if !has[i] {
-			one.absent = later(one.absent, read)
+			tracked.absent = later(tracked.absent, read)
 			continue
 		}
-		one.present, r.with[i] = later(one.present, read), later(r.with[i], read)
-		if one.known == nil {
-			one.known = read
+		tracked.present, r.with[i] = later(tracked.present, read), later(r.with[i], read)
+		if tracked.known == nil {
+			tracked.known = read
 		}
 	}
 }
@@ -109,21 +111,27 @@ func later(old, o *operation) *operation {
 	return o
 }
 
-// lastWith returns the latest read of a peer that had a value, or nil.
-func (v *valueTracker) lastWith(peer string, one trackedValue) *operation {
-	if with := v.readers[peer].with; one.index < len(with) {
-		return with[one.index]
+// lastReadWith returns the latest read of a peer that had a value, or nil.
+func (v *valueTracker) lastReadWith(peer string, tracked trackedValue) *operation {
+	if with := v.readers[peer].with; tracked.index < len(with) {
+		return with[tracked.index]
 	}
 	return nil
 }
 
-// missingIn returns the known values that one of the reads lacks. Each read must be the latest of its peer.
+// readHas reports whether a read, which must be the latest of its peer, returned a value.
+func (v *valueTracker) readHas(read *operation, tracked trackedValue) bool {
+	return v.lastReadWith(read.Peer, tracked) == read
+}
+
+// missingIn returns copies of the known values that one of the reads lacks. In each copy, absent is
+// that read. Each read must be the latest of its peer.
 func (v *valueTracker) missingIn(reads ...*operation) (missing []trackedValue) {
-	for _, one := range v.all {
-		lacks := func(o *operation) bool { return o.Passed() && one.known != nil && v.lastWith(o.Peer, one) != o }
+	for _, tracked := range v.all {
+		lacks := func(o *operation) bool { return o.Passed() && tracked.known != nil && !v.readHas(o, tracked) }
 		if i := slices.IndexFunc(reads, lacks); i >= 0 {
-			one.absent = reads[i]
-			missing = append(missing, one)
+			tracked.absent = reads[i]
+			missing = append(missing, tracked)
 		}
 	}
 	return missing
