@@ -37,10 +37,10 @@ func (l *simulatedLab) countBeforeFaults(w *machine.World) {
 	}
 }
 
-// pileUps returns a warning for each leak. Goroutines may only be waiting for a timeout, so the
-// peers get extra time before they count as leaked. That happens in a copy of the world without
+// leakWarnings returns a warning for each leak. Goroutines may only be waiting for a timeout, so
+// the peers get extra time before they count as leaked. That happens in a copy of the world without
 // callbacks, so that the run and its record do not change.
-func (l *simulatedLab) pileUps(w *machine.World) []record.Warning {
+func (l *simulatedLab) leakWarnings(w *machine.World) []record.Warning {
 	if l.baseline == nil {
 		return nil
 	}

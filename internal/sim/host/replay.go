@@ -73,7 +73,7 @@ func (r *replay) close() {
 
 // handleReplayRequest handles a task with a sim.ReplayRequest.
 func (h *Host) handleReplayRequest(ctx context.Context, task *sim.Task, out io.Writer) *sim.TaskResult {
-	if task.Spec != nil {
+	if task.Spec != nil { // the run has unmodified programs, so no copies were kept
 		return h.rerun(ctx, task, out)
 	}
 	// All worlds of a replay share their progress counter, so any of them can be watched.
@@ -113,19 +113,21 @@ func (h *Host) rerun(ctx context.Context, task *sim.Task, out io.Writer) *sim.Ta
 		}
 	}
 	h.continueWithSuite(moment.world, l, task.Spec)
-	l.record = &moment.text
+	l.record = &moment.text // again, because begin may have redirected it
 	return h.kept.handleRequest(&sim.ReplayRequest{Until: task.Look.At[0]}, out)
 }
 
-// handleRequest handles a sim.ReplayRequest, and writes the record up to the open moment.
+// handleRequest handles a sim.ReplayRequest, and writes the record up to the open moment. A request
+// with both At and Line runs that line of a suite at each of those times, and writes no record. Any
+// other request has up to three steps: At opens a new moment, Until runs the open moment forward,
+// and Wait lets it run Line.
 func (r *replay) handleRequest(req *sim.ReplayRequest, out io.Writer) *sim.TaskResult {
 	result := &sim.ReplayResult{}
 	if n := len(r.copies); n > 0 && r.copies[n-1].over {
 		last := r.copies[n-1].world
 		result.End = last.Epoch.Add(last.Now())
 	}
-	// Run the line at several moments. One copy walks through the run, and the line runs in a
-	// throwaway copy of it at each moment.
+	// One copy walks through the run, and the line runs in a throwaway copy of it at each time.
 	if len(req.At) > 0 && req.Line != "" {
 		walk := r.copies[0].copy()
 		defer walk.world.Close()
@@ -173,8 +175,8 @@ func (r *replay) at(t time.Time) *runCopy {
 	return m
 }
 
-// runCopy is a copy of all machines at some moment of a run. It can continue, and a change there
-// does not affect the original run.
+// runCopy is a moment of a run: a copy of its world (all machines) and of the host's state. It can
+// continue, and a change there does not affect the original run.
 type runCopy struct {
 	lab          *simulatedLab
 	world        *machine.World
@@ -186,6 +188,7 @@ type runCopy struct {
 // copy returns an independent copy of a moment.
 func (m *runCopy) copy() *runCopy {
 	n, l := &runCopy{recordOffset: m.recordOffset}, *m.lab
+	// The copy writes to buffers of its own, and saves no further copies for the replay.
 	l.stderr, l.early, l.kept, l.record = sim.Stderr{}, bytes.Buffer{}, nil, &n.text
 	l.trace, l.processTable = m.lab.trace.clone(), m.lab.processTable.clone()
 	n.lab, n.world = &l, l.fork(m.world)

@@ -21,11 +21,12 @@ import (
 // trace has what the host captures of the peers: their output, and what became of their packets and
 // connections. The host normally writes these events straight to the record of the run. So they
 // cost the simulated coordinator no work, and do not change the run. The coordinator gets only the
-// events that a program announces in its log, until it asks for all with sim.Reveal.
+// events that a program announces in special log lines (event.FromLine), until it asks for all with
+// sim.Reveal.
 type trace struct {
-	runStart time.Duration // the time of the world at which the run began
-	members  bool          // whether the peers have gossip and gRPC of peerlab
-	peers    []peerTrace   // by the index of the peer; nil outside of the run
+	runStart     time.Duration // the time of the world at which the run began
+	ownProtocols bool          // whether the peers use peerlab's gossip and gRPC
+	peers        []peerTrace   // by the index of the peer; nil outside of the run
 
 	udp bool // whether any machine has sent a packet
 
@@ -85,9 +86,9 @@ func (t *trace) clone() trace {
 // beginTrace starts the trace. text is the JSON of a sim.TraceArgs.
 func (l *simulatedLab) beginTrace(w *machine.World, text string) {
 	var t sim.TraceArgs
-	_ = json.Unmarshal([]byte(text), &t) // comes from package inside
+	_ = json.Unmarshal([]byte(text), &t) // valid, because the coordinator has encoded it
 	l.trace = trace{
-		runStart: w.Now() - t.Now, members: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flowKey]uint32{},
+		runStart: w.Now() - t.Now, ownProtocols: t.Members, peers: make([]peerTrace, len(l.peers)), repeats: map[flowKey]uint32{},
 	}
 }
 
@@ -133,7 +134,7 @@ func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 	t.udp = t.udp || f.Packet
 	from, fromPeer := l.tracedPeer(f.From.Addr())
 	to, toPeer := l.tracedPeer(f.To.Addr())
-	ownTraffic := t.members && f.Unnamed() // peerlab's gossip and gRPC
+	ownTraffic := t.ownProtocols && f.Unnamed() // its ports look like those of gossip or gRPC
 	if !fromPeer || !toPeer || from == to || ownTraffic {
 		return
 	}
@@ -153,7 +154,7 @@ func (l *simulatedLab) traceDelivery(w *machine.World, f machine.Delivery) {
 
 // traceRouted notes a packet at a router, and records it if it was dropped.
 func (l *simulatedLab) traceRouted(w *machine.World, r machine.Routed) {
-	r.From, r.To = l.name(r.Sender), l.name(r.Receiver)
+	r.From, r.To = l.name(r.Sender), l.name(r.Receiver) // fields of the embedded r.Packet
 	l.trace.drops.Add(w.Now()-l.trace.runStart, r.Packet)
 	if from, ok := l.tracedPeer(r.Sender); ok && r.Why != "" {
 		l.endExpiredWindows(w)
@@ -207,7 +208,8 @@ func (l *simulatedLab) addEvent(w *machine.World, peer int, at time.Duration, e 
 
 func (l *simulatedLab) write(c record.Change) { sim.WriteChange(l.record, c) }
 
-// endExcerpts completes the trace in the record, and returns its events.
+// endExcerpts ends each peer's excerpts, which limit how many of its events are recorded. It writes
+// what they have held back, and returns the events that they have kept.
 func (l *simulatedLab) endExcerpts() (events []record.Event) {
 	for i := range l.trace.peers {
 		p := &l.trace.peers[i]
@@ -217,7 +219,8 @@ func (l *simulatedLab) endExcerpts() (events []record.Event) {
 	return events
 }
 
-// sendPendingEvents hands the queued events to the coordinator.
+// sendPendingEvents hands the queued events to the coordinator. The coordinator is a simulated
+// process, so it gets answers as files on its disk.
 func (l *simulatedLab) sendPendingEvents(w *machine.World) {
 	writeAnswer(w, sim.CapturedFile, l.trace.waiting)
 	l.trace.waiting = nil
