@@ -38,6 +38,8 @@ func (s *Socket) updateAlarm() {
 	if s.other == nil || s.protocol == Unix || s.connecting || s.closed || s.dead {
 		return
 	}
+	// The other end's router silently drops what it has no mapping for, which is a cut. This end's
+	// own router answers with a reset instead; deadline handles that.
 	if cut := s.cutByFault() || s.other.unmapped(); cut != s.cut {
 		s.cut, s.unacked, s.lastHeard = cut, 0, s.lastProbe()
 		if cut && w.transit.Busy(s.sending) {
@@ -65,8 +67,8 @@ func (s *Socket) awaitAck() {
 	}
 }
 
-// lastProbe returns when a healthy connection has last heard from its other end. With keep-alive,
-// it assumes that a probe was answered after each idle period.
+// lastProbe returns when a healthy connection has last received data or the answer to a probe. With
+// keep-alive, it assumes that a probe was answered after each idle period.
 func (s *Socket) lastProbe() int64 {
 	if !s.has(keepAlive) {
 		return s.lastHeard
@@ -111,9 +113,9 @@ func (s *Socket) onAlarm() {
 	s.alarm = nil
 	switch {
 	case s.unmapped() && s.has(keepAlive):
-		s.passOut() // the router rejects a probe
+		s.passNATOut() // the router rejects a probe
 	case !s.cut: // the other end has timed out earlier, and rejects a probe
-		s.other.abort()
+		s.other.abort() // sends the reset to this end
 	case s.deadline() > s.machine.world.now: // data has arrived meanwhile
 		s.updateAlarm()
 	default:

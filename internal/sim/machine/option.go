@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// option is an index in optionRules. Only the options that have an effect have a name.
+// option is an index in optionRules. Only the options that have an effect have a constant below.
 type option int
 
 const (
@@ -44,23 +44,23 @@ const (
 // optionRules has all options that programs can set. Libraries rely on an option if setting it
 // succeeds. So an option whose effect a program could see is listed only if it is implemented.
 var optionRules = [...]optionRule{
-	reuseAddress:  {level: levelSocket, name: 2},
-	reusePort:     {level: levelSocket, name: 15},
-	mayBroadcast:  {level: levelSocket, name: 6},
-	onlyIPv6:      {level: levelIPv6, name: 26},
-	closeResets:   {level: levelSocket, name: 13},
-	multicastHops: {levelIP, 33, 1, 0, 255},
-	multicastLoop: {level: levelIP, name: 34, initial: 1},
-	keepAlive:     {level: levelSocket, name: 9},
-	keepIdle:      {levelTCP, 4, 7200, 1, math.MaxInt16},
-	keepInterval:  {levelTCP, 5, 75, 1, math.MaxInt16},
-	keepCount:     {levelTCP, 6, 9, 1, math.MaxInt8},
-	userTimeout:   {levelTCP, 18, 0, 0, math.MaxInt32},
-	cork:          {level: levelTCP, name: 3},
-	typeOfService: {levelIP, 1, 0, 0, 255},
-	timeToLive:    {levelIP, 2, defaultHops, 1, 255},
-	trafficClass:  {levelIPv6, 67, 0, -1, 255},
-	hopLimit:      {levelIPv6, 16, defaultHops, -1, 255},
+	reuseAddress:  {level: levelSocket, name: 2},          // SO_REUSEADDR
+	reusePort:     {level: levelSocket, name: 15},         // SO_REUSEPORT
+	mayBroadcast:  {level: levelSocket, name: 6},          // SO_BROADCAST
+	onlyIPv6:      {level: levelIPv6, name: 26},           // IPV6_V6ONLY
+	closeResets:   {level: levelSocket, name: 13},         // SO_LINGER
+	multicastHops: {levelIP, 33, 1, 0, 255},               // IP_MULTICAST_TTL
+	multicastLoop: {level: levelIP, name: 34, initial: 1}, // IP_MULTICAST_LOOP
+	keepAlive:     {level: levelSocket, name: 9},          // SO_KEEPALIVE
+	keepIdle:      {levelTCP, 4, 7200, 1, math.MaxInt16},  // TCP_KEEPIDLE
+	keepInterval:  {levelTCP, 5, 75, 1, math.MaxInt16},    // TCP_KEEPINTVL
+	keepCount:     {levelTCP, 6, 9, 1, math.MaxInt8},      // TCP_KEEPCNT
+	userTimeout:   {levelTCP, 18, 0, 0, math.MaxInt32},    // TCP_USER_TIMEOUT
+	cork:          {level: levelTCP, name: 3},             // TCP_CORK
+	typeOfService: {levelIP, 1, 0, 0, 255},                // IP_TOS
+	timeToLive:    {levelIP, 2, defaultHops, 1, 255},      // IP_TTL
+	trafficClass:  {levelIPv6, 67, 0, -1, 255},            // IPV6_TCLASS
+	hopLimit:      {levelIPv6, 16, defaultHops, -1, 255},  // IPV6_UNICAST_HOPS
 
 	// These only tune a real network, and have no effect here.
 	{levelSocket, sendBuffer, bufferSize, 0, math.MaxInt32},
@@ -99,15 +99,14 @@ func (s *Socket) SetOption(level, name, value int32) Errno {
 		value = int32(min(uint32(value), 1))
 	case value < r.least || value > r.most:
 		return EINVAL
-	// Only SO_SNDBUF and SO_RCVBUF have this initial value.
-	case r.initial == bufferSize:
+	case level == levelSocket && (name == sendBuffer || name == receiveBuffer):
 		value = 2 * min(value, math.MaxInt32/2) // as Linux reports it
 	}
 	s.options[i] = value
 	if option(i) == cork && value == 0 {
 		s.push()
 	}
-	s.updateAlarm()
+	s.updateAlarm() // the option may change when the connection times out
 	return 0
 }
 

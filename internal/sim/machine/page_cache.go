@@ -9,16 +9,17 @@ import "cmp"
 type pageCache struct {
 	data   fileContent
 	synced fileContent
-	// lost marks the bytes that a failed sync has dropped, and that later syncs must not write.
-	// Each is stored as the XOR of its cached and its durable value, so all other bytes are 0.
+	// lost marks the bytes that a failed sync has dropped, and that later syncs must not write. It
+	// has cached XOR durable for such a byte, and 0 for all others. See loseDirty and toWrite.
 	lost fileContent
 
 	// These describe the changes since the latest sync.
-	dirty      *blockTree // has a block for each index that was written, reserved or freed
+	dirty      *blockTree // the set of blocks written, reserved or freed; their data is a dummy
 	leastSize  int64      // the smallest size that the file has had
 	chosenSize int64      // the size that ftruncate or fallocate has set, or 0
-	// A write to a mapping cannot fail. mappedFault is the mildest disk fault that would have
-	// refused such a write, so that a sync can fail instead. It is 0 without such writes.
+	// A write to a mapping cannot fail. mappedFault is the mildest disk fault (faults are ordered
+	// by severity) that would have refused such a write, so that a sync can fail instead. It is 0
+	// without such writes.
 	mappedFault Fault
 }
 
@@ -27,12 +28,13 @@ func (c *pageCache) markDirty(r blockRange) { c.dirty = c.dirty.replace(r, allZe
 // writeBack makes the dirty blocks of a range durable, and the size up to the end of that range. As in
 // the journal of ext4, a size that a program has set becomes durable, too.
 func (c *pageCache) writeBack(r blockRange) {
-	if c.leastSize < c.synced.size {
+	if c.leastSize < c.synced.size { // a truncation has discarded the rest
 		c.synced.resize(c.leastSize)
 	}
 	for extent := range c.dirty.extents(r) {
 		c.synced.blocks = c.synced.blocks.replace(extent, c.toWrite(extent))
 	}
+	// The durable size grows to what the program has set, or to the end of the synced data.
 	c.synced.size = max(c.synced.size, c.chosenSize, min(c.data.size, r.end*blockSize))
 	c.synced.reserved = c.data.reserved
 	c.leastSize, c.chosenSize = c.data.size, 0
@@ -94,6 +96,8 @@ func (n *inode) syncError() Errno {
 	if n.mappedFault == Full && n.disk.used.blocks > n.disk.blocks {
 		return ENOSPC
 	}
+	// The argument is the mildest fault that counts. Without mapped writes, only a broken disk
+	// does.
 	return n.faultErrno(cmp.Or(n.mappedFault, Broken))
 }
 

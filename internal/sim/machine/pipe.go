@@ -8,8 +8,8 @@ import (
 
 // The bytes that a pipe holds at first, and at most, as on Linux.
 const (
-	pipeSize     = 64 << 10
-	PipeSizeMost = 1 << 20
+	defaultPipeSize = 64 << 10
+	PipeSizeMost    = 1 << 20
 )
 
 // pipeAtom is PIPE_BUF. A write of no more bytes is never split, so the lines of several writers do not mix.
@@ -17,11 +17,11 @@ const pipeAtom = 4096
 
 // pipeState is the part of an inode that only a pipe uses.
 type pipeState struct {
-	piped            []byte // what it holds; copies of a world share it, so its bytes never change
+	piped            []byte // what it holds; copies of a world share it, so never overwrite its bytes
 	size             int    // 0 unless a program has set it
 	readers, writers int    // the descriptors of its ends in all processes
 	pairings         int    // how often an end was opened while the other one was open
-	edges            Edges
+	edges            Edges  // counters for edge-triggered epoll
 }
 
 // Pipe opens a pipe, and returns its ends for reading and for writing.
@@ -57,7 +57,8 @@ func (f *File) countEnd(by int) {
 
 // pipeEvents returns all events of an end of a pipe.
 func (f *File) pipeEvents() (has Events) {
-	// A named pipe reports no hangup or error until its other end has been open at least once.
+	// A named pipe reports no hangup or error until its other end has been open at least once. A
+	// blocking open waits for that, too, as the event Paired.
 	paired := f.pairings > f.earlierPairings
 	if f.Flags&Read != 0 {
 		has = Readable.when(len(f.piped) > 0) | Hangup.when(f.writers == 0 && paired)
@@ -69,9 +70,10 @@ func (f *File) pipeEvents() (has Events) {
 }
 
 // PipeSize returns how many bytes a pipe can hold.
-func (f *File) PipeSize() int { return cmp.Or(f.size, pipeSize) }
+func (f *File) PipeSize() int { return cmp.Or(f.size, defaultPipeSize) }
 
-// SetPipeSize rounds a size of up to PipeSizeMost up to a power of 2, and sets it.
+// SetPipeSize rounds a size up to a power of 2, and sets it. The caller must check that it is at
+// most PipeSizeMost.
 func (p *Process) SetPipeSize(f *File, size uint32) Errno {
 	rounded := 1 << bits.Len32(max(size, pipeAtom)-1)
 	if rounded < len(f.piped) {
@@ -105,7 +107,8 @@ func (p *Process) writePipe(f *File, b []byte) (int, Errno) {
 		return 0, EPIPE
 	}
 	if n < len(b) {
-		if f.edges.Refusals++; n == 0 || len(b) <= pipeAtom {
+		f.edges.Refusals++
+		if n == 0 || len(b) <= pipeAtom {
 			return 0, EAGAIN
 		}
 	}

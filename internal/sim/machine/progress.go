@@ -16,7 +16,7 @@ import (
 // worlds runs at a time.
 type progressMonitor struct {
 	resumes atomic.Uint64
-	seen    atomic.Uint64                  // resumes at the latest call of Progress
+	seen    atomic.Uint64                  // the value of resumes at the latest call of Progress
 	running atomic.Pointer[runningProcess] // nil if no process runs
 }
 
@@ -24,7 +24,7 @@ type progressMonitor struct {
 type runningProcess struct {
 	name      string // of its machine
 	instance  Instance
-	allowance MemoryLimits
+	allowance MemoryLimits // for World.CheckMemory, which also runs in another goroutine
 	// calls is the latest sample of its stack. Only Progress uses it.
 	calls []string
 }
@@ -53,7 +53,7 @@ type Stackless interface {
 
 // Loop describes a program that may be in an endless loop.
 type Loop struct {
-	// Why has the stack of the loop after its first line, if that can be read.
+	// Why is the message. Its later lines show the stack of the loop, if that can be read.
 	Why string
 	// Program is set only for a Stackless instance.
 	Machine, Program string
@@ -63,10 +63,11 @@ type Loop struct {
 // while a process runs, its program is in an endless loop. Such a loop stops the virtual time, and
 // only the end of the worker interrupts it.
 //
-// loop is zero if no process runs.
+// loop describes the running process, in case the caller decides that it hangs. It is zero if no
+// process runs.
 func (w *World) Progress() (steps uint64, loop Loop) {
 	steps = w.progress.resumes.Load()
-	still := w.progress.seen.Swap(steps) == steps
+	noProgress := w.progress.seen.Swap(steps) == steps
 	r := w.progress.running.Load()
 	if r == nil {
 		return steps, loop
@@ -74,11 +75,11 @@ func (w *World) Progress() (steps uint64, loop Loop) {
 	const text = "%s is in an endless loop: %s neither waits for anything nor ends"
 	if s, is := r.instance.(Stackless); is {
 		const hint = "\nIf the loop waits for another thread, let it call sched_yield, sleep or read the clock."
-		name := s.Computing()
-		return steps, Loop{fmt.Sprintf(text+hint, r.name, name), r.name, name}
+		program := s.Computing()
+		return steps, Loop{Why: fmt.Sprintf(text+hint, r.name, program), Machine: r.name, Program: program}
 	}
 	why := fmt.Sprintf(text, r.name, "it")
-	if still {
+	if noProgress {
 		r.sampleStack()
 	}
 	if r.calls != nil {

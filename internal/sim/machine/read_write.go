@@ -15,11 +15,12 @@ func (p *Process) Write(f *File, b []byte, offset *int64) (int, Errno) {
 	return f.transfer(Write, len(b), offset, func(at int64) (int, Errno) { return p.write(f, b, at) })
 }
 
-// DirectAlignment is the multiple of which offsets, lengths and addresses must be, with the flag Direct.
+// DirectAlignment is the alignment that the flag Direct requires of offsets, lengths and addresses.
 const DirectAlignment = sectorSize
 
 // transfer has what Read and Write share. It checks the call, chooses the position, calls do with
-// it, and advances the file's offset unless the call has an offset of its own.
+// it, and advances the file's offset unless the call has an offset of its own. access is the flag
+// Read or Write.
 func (f *File) transfer(access Flags, length int, offset *int64, do func(at int64) (int, Errno)) (int, Errno) {
 	at := f.at
 	switch {
@@ -35,7 +36,8 @@ func (f *File) transfer(access Flags, length int, offset *int64, do func(at int6
 		at = *offset
 	}
 	misaligned := (at|int64(length))%DirectAlignment != 0
-	if f.Flags&Direct != 0 && misaligned && length > 0 && (access == Write || at < f.data.size) {
+	readsAtEnd := access != Write && at >= f.data.size // transfers nothing, so it needs no alignment
+	if f.Flags&Direct != 0 && misaligned && length > 0 && !readsAtEnd {
 		return 0, EINVAL
 	}
 	n, errno := do(at)
@@ -59,7 +61,7 @@ func (p *Process) read(f *File, b []byte, at int64) (int, Errno) {
 		p.Random(b)
 		return len(b), 0
 	}
-	if f.generated {
+	if f.generated { // in /proc or /sys
 		return p.readGenerated(f, b, at)
 	}
 	if f.RealPath() != "" {
@@ -69,7 +71,7 @@ func (p *Process) read(f *File, b []byte, at int64) (int, Errno) {
 	if n > 0 {
 		p.Notify(f, Accessed)
 	}
-	return n, f.faultErrno(Broken)
+	return n, f.faultErrno(Broken) // only a broken disk fails reads
 }
 
 func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
@@ -84,7 +86,7 @@ func (p *Process) write(f *File, b []byte, at int64) (int, Errno) {
 		return len(b), 0
 	case f.kind == pipe:
 		return p.writePipe(f, b)
-	case !f.stored():
+	case !f.stored(): // a device such as /dev/null
 		return len(b), 0
 	case len(b) == 0:
 		return 0, 0 // and the file does not grow to this offset
@@ -99,7 +101,7 @@ func (p *Process) writeFile(f *File, b []byte, at int64) (int, Errno) {
 	if errno != 0 {
 		return 0, errno
 	}
-	length := p.writable(f.inode, at, int64(len(b)))
+	length := p.writable(f.inode, at, int64(len(b))) // how many bytes fit on the disk
 	if length == 0 {
 		return 0, ENOSPC
 	}

@@ -48,23 +48,23 @@ type privateBinding struct {
 	used    int64 // the time of the latest packet
 }
 
-// AddRouter puts the machine at an address behind a router. Traffic with the address spared
-// bypasses it.
-func (w *World) AddRouter(own, spared netip.Addr, r nat.Router) {
+// AddRouter puts the machine at an address behind a router. Traffic with bypassAddr is not
+// translated.
+func (w *World) AddRouter(own, bypassAddr netip.Addr, r nat.Router) {
 	w.routers[nat.PublicAddr(own, 0)] = &router{
-		Router: r, own: own, bypassAddr: spared, ports: map[flow]uint16{}, mappings: map[flow]privateBinding{},
+		Router: r, own: own, bypassAddr: bypassAddr, ports: map[flow]uint16{}, mappings: map[flow]privateBinding{},
 		opened: map[uint16]int64{}, sent: map[flow]bool{}, hosts: map[netip.Addr]bool{},
 	}
 }
 
-// ResetRouter makes the router of the machine with this first address forget its mappings. With move, it gets
-// a new address.
+// ResetRouter makes a machine's router forget its mappings. own is the machine's first address, the
+// one from before any Move. With move, the router also gets a new public address.
 func (w *World) ResetRouter(own netip.Addr, move bool) {
 	r := w.router(w.Address(own))
 	clear(r.ports)
 	clear(r.mappings)
 	for port := range r.opened {
-		r.opened[port] = -int64(r.Idle) // it has ended
+		r.opened[port] = -int64(r.Idle) // expired, but kept so that admit can give the reason nat.Ended
 	}
 	r.resets++
 	if move {
@@ -73,7 +73,7 @@ func (w *World) ResetRouter(own netip.Addr, move bool) {
 		clear(r.hosts)
 		clear(r.opened)
 	}
-	w.updateAllAlarms()
+	w.updateAllAlarms() // TCP connections have lost their mappings, and may time out
 }
 
 func (r *router) clone() *router {
@@ -95,6 +95,7 @@ func (w *World) router(ip netip.Addr) *router {
 	if len(w.routers) == 0 || !ip.Is4() {
 		return nil
 	}
+	// The private address and all public ones of a router give the same key.
 	if r := w.routers[nat.PublicAddr(ip, 0)]; r != nil && (ip == r.own || nat.PublicAddrs.Contains(ip)) {
 		return r
 	}

@@ -34,11 +34,11 @@ func (s *Socket) source() netip.AddrPort {
 	return s.local
 }
 
-// translate makes a mapping for a new connection that leaves through a router.
-func (s *Socket) translate() {
+// mapNAT makes a mapping for a new connection that leaves through a router.
+func (s *Socket) mapNAT() {
 	w := s.machine.world
 	r := w.routerBetween(s.local.Addr(), s.remote.Addr())
-	if r == nil || s.other != nil {
+	if r == nil || s.other != nil { // no router, or the SYN has already arrived
 		return
 	}
 	if !s.public.IsValid() || s.unmapped() {
@@ -53,24 +53,25 @@ func (s *Socket) unmapped() bool {
 	return r != nil && (s.idle || s.resets != r.resets)
 }
 
-// established reports a new connection through a router, and starts the idle timer of its mapping.
-func (s *Socket) established() {
+// onEstablished logs a new connection through a router, and starts the idle timer of its mapping.
+func (s *Socket) onEstablished() {
 	if r := s.router(); r != nil && s.other != nil && !s.unmapped() {
 		w := s.machine.world
 		w.reportRouted(r, s.remote, s.public, TCP, "")
 		s.used = w.now
-		s.expire()
+		s.checkNATIdle()
 	}
 }
 
-// expire ends the mapping if it is idle. Otherwise, it schedules the next check.
-func (s *Socket) expire() {
+// checkNATIdle ends the mapping if it is idle. Otherwise, it schedules the next check.
+func (s *Socket) checkNATIdle() {
 	w, r := s.machine.world, s.router()
 	if s.unmapped() || s.dead || s.closed && (s.other.closed || s.other.dead) {
 		return
 	}
 	// Keep-alive probes also refresh the mapping. They are not really sent, so calculate when each
-	// end would have sent its latest one.
+	// end would have sent its latest one. An end that is closed or reset sends none, and those of
+	// the other end do not arrive while the path is cut.
 	for _, end := range []*Socket{s, s.other} {
 		if !end.closed && !end.dead && (end == s || !end.cut) {
 			s.used = max(s.used, end.lastProbe())
@@ -85,9 +86,9 @@ func (s *Socket) expire() {
 	w.schedule(s.used+int64(r.Idle), event{kind: natExpiry, socket: s})
 }
 
-// passOut reports whether a segment of this end gets past its router. If not, the router answers
+// passNATOut reports whether a segment of this end gets past its router. If not, the router answers
 // with a reset.
-func (s *Socket) passOut() bool {
+func (s *Socket) passNATOut() bool {
 	w := s.machine.world
 	if !s.unmapped() {
 		s.used = w.now
@@ -98,14 +99,14 @@ func (s *Socket) passOut() bool {
 	return false
 }
 
-// passIn reports whether a segment for this end gets past its router.
-func (s *Socket) passIn() bool {
+// passNATIn reports whether a segment for this end gets past its router.
+func (s *Socket) passNATIn() bool {
 	if !s.unmapped() {
 		s.used = s.machine.world.now
 		return true
 	}
 	r, why := s.router(), nat.Ended
-	if s.public != r.public(s.public.Port()) {
+	if s.public != r.public(s.public.Port()) { // the router has got a new public address
 		why = nat.Moved
 	}
 	s.machine.world.reportRouted(r, s.remote, s.public, TCP, why)

@@ -27,7 +27,11 @@ type FaultySyncs struct{ Failed, Delayed int }
 // sync standard output, which is not on the disk.
 func (n *inode) exemptFromFaults() bool {
 	d := n.disk
-	return n.kind == terminal || n.InMemory() || d.Spared != "" && n.within(d.find(d.root, d.Spared, true).node)
+	if n.kind == terminal || n.InMemory() {
+		return true
+	}
+	const followLinks = true
+	return d.Spared != "" && n.within(d.find(d.root, d.Spared, followLinks).node)
 }
 
 // SyncDelay returns the time for which an engine must let its caller wait before it syncs a file. The data is
@@ -79,24 +83,25 @@ func (m *Machine) noteLoss(n *inode) {
 }
 
 // loseDirty keeps the dirty data in some blocks from ever being written, and reports whether there was any.
-func (c *pageCache) loseDirty(r blockRange) (lost bool) {
-	durable := c.synced
+func (c *pageCache) loseDirty(r blockRange) (anyLost bool) {
+	durable := c.synced             // a copy, which resize can change
 	if c.leastSize < durable.size { // a truncation is not lost, because it belongs to the journal
 		durable.resize(c.leastSize)
 	}
 	// Record each lost byte as the XOR of its cached and its durable value. toWrite applies that
 	// XOR again, and so writes the old value.
 	for extent := range c.dirty.extents(r) {
+		// Visit the blocks that this sync would have changed.
 		c.toWrite(extent).eachChange(extent, durable.blocks, func(index int64, _ string) {
 			difference := xor(c.data.blocks.get(index), durable.blocks.get(index))
 			c.lost.write([]byte(difference), index*blockSize)
-			lost = true
+			anyLost = true
 		})
 	}
-	return lost
+	return anyLost
 }
 
-// forgetLoss lets syncs write the bytes from one offset to before another again, because they have changed.
+// forgetLoss lets syncs write the bytes in [from, to) again, because they have changed.
 func (c *pageCache) forgetLoss(from, to int64) {
 	if c.lost.blocks != nil {
 		c.lost.punchHole(from, to)

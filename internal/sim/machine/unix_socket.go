@@ -6,7 +6,8 @@ import (
 )
 
 // This file simulates Unix sockets, which the names here call local. They do not use the network.
-// As on Linux, a connection or a message has arrived when its call returns.
+// As on Linux, a connection or a message has arrived when its call returns. They reuse the table of
+// ports: the engine, which runs the program, maps each socket path to an IP address and a port.
 
 // LocalType is the type of a Unix socket, with its number on Linux.
 type LocalType uint8
@@ -29,7 +30,7 @@ type localState struct {
 type Message struct {
 	Size   int
 	PID    int32  // of the sender
-	Sender string // the engine's name of its socket
+	Sender string // the name of the sending socket, as the engine gives it
 	Passed []Passed
 }
 
@@ -57,7 +58,7 @@ func (p *Process) SocketPair(t LocalType) (int32, int32) {
 	return p.open(a), p.open(b)
 }
 
-// attach makes s send to another socket.
+// attach makes s send to another socket. The remote address is only a placeholder.
 func (s *Socket) attach(other *Socket) {
 	s.other, s.remote = other, netip.AddrPortFrom(loopback4, 0)
 }
@@ -106,7 +107,7 @@ func (s *Socket) SendLocal(to *Socket, b []byte, m Message) (int, Errno) {
 	switch isStream := s.localType == LocalStream; {
 	case to == nil:
 		return 0, ENOTCONN
-	case s.ended || s.dead:
+	case s.ended || s.dead: // shut down for writing, or reset
 		return 0, EPIPE
 	case to.closed:
 		return 0, ECONNREFUSED
@@ -115,7 +116,7 @@ func (s *Socket) SendLocal(to *Socket, b []byte, m Message) (int, Errno) {
 	case !isStream && len(b) > bufferSize:
 		return 0, EMSGSIZE
 	case to.localRoom() <= 0:
-		s.edges.Refusals++
+		s.edges.Refusals++ // the sender must wait for room; see Edges
 		return 0, EAGAIN
 	case isStream && len(b) > to.localRoom():
 		s.edges.Refusals++
