@@ -26,7 +26,8 @@ import (
 // childProcess runs a guest, a Go program that was built for the simulation, as a real child
 // process. The simulator and the guest take turns, so only one of them runs. They exchange system
 // calls and results through a header in shared memory, and each ends its turn by writing one byte
-// to a pipe.
+// to a pipe. The guest's byte is a NUL. Whatever it prints before Go's runtime starts arrives in
+// the same pipe.
 type childProcess struct {
 	native.Child
 	execArgs
@@ -35,7 +36,7 @@ type childProcess struct {
 	in     [2]int             // the ends of the pipe to the guest
 	out    [2]int             // the ends of the pipe from the guest
 
-	confined atomic.Bool // it has the seccomp filter, and the handlers of its signals
+	confined atomic.Bool // it has its signal handlers and guestFilter; see installFilter
 	debugger *Debugger   // nil without a debugger, and for a copy
 }
 
@@ -57,11 +58,11 @@ func (c *childProcess) open() error {
 // guestFiles returns the files that the guest gets, by its descriptors.
 func (c *childProcess) guestFiles() []uintptr {
 	out := uintptr(c.out[1])
-	return []uintptr{out, out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}
+	return []uintptr{0: out, 1: out, wire.OutFD: out, wire.InFD: uintptr(c.in[0]), wire.SharedFD: uintptr(c.shared.FD)}
 }
 
 // starterThread returns a channel to the OS thread that starts all guests. They inherit its seccomp
-// filter, and Linux kills them when it exits, which happens only with this process.
+// filter (loaderFilter), and Linux kills them when it exits, which happens only with this process.
 var starterThread = sync.OnceValues(func() (chan<- func(), error) {
 	slot.Prepare() // it would fail once this thread has its own filter
 	jobs, restricted := make(chan func()), make(chan error)
@@ -108,7 +109,9 @@ func (c *childProcess) start() (printed []byte, err error) {
 	return printed[:len(printed)-1], nil
 }
 
-func (c *childProcess) Header() *wire.Header    { return c.header }
+func (c *childProcess) Header() *wire.Header { return c.header }
+
+// Activate implements guestRuntime. A child process never loses its memory or its mapped files.
 func (c *childProcess) Activate() (bool, error) { return false, nil }
 
 func (c *childProcess) fork(_ *machine.Process, shared *native.SharedFile) (guestRuntime, error) {

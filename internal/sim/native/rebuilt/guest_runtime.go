@@ -21,8 +21,8 @@ import (
 type guestRuntime interface {
 	native.Guest
 	Header() *wire.Header
-	// Activate brings the guest's memory back after others have run. With lostFiles, the caller
-	// must map the guest's files again.
+	// Activate brings the guest's memory back after others have run, because the copies of a guest
+	// share one slot. With lostFiles, the caller must map the guest's files again.
 	Activate() (lostFiles bool, err error)
 	// Turn runs the guest until its next system call. It returns false if the guest has ended.
 	Turn() bool
@@ -32,7 +32,7 @@ type guestRuntime interface {
 	Reap() unix.WaitStatus
 	Close()
 
-	// open makes the header and the shared file.
+	// open makes the header, and the real file that backs the guest's mappings of simulated files.
 	open() error
 	// start runs the program until its first turn ends. It returns what the program has printed before that.
 	start() (printed []byte, err error)
@@ -46,7 +46,8 @@ type execArgs struct {
 	args, env []string
 }
 
-// A guest with enough memory collects its garbage later than Go would, and starts with larger stacks.
+// A guest with enough memory collects its garbage later than Go would, and starts with larger
+// stacks. instance.start passes these sizes to it.
 const heapMinimum, stackSize = 32 << 20, 16 << 10
 
 // hasAmpleMemory reports whether a few more megabytes do not matter on a machine. A slot requires
@@ -57,7 +58,9 @@ func hasAmpleMemory(m *machine.Machine) bool { return m.Memory == 0 || m.Memory 
 // of that slot.
 func (p *Program) newRuntime(of *machine.Process, seat int, shared *native.SharedFile) guestRuntime {
 	c := execArgs{file: p.File, args: append([]string{of.Machine.Name}, of.Args...)}
-	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions} // also without -race, so that the run is the same
+	// GORACE is set even without -race, so that both builds have the same environment and the same
+	// run. It comes first, and so overrides the process's own GORACE below.
+	c.env = []string{"GORACE=" + of.Env["GORACE"] + " " + raceOptions}
 	for _, name := range slices.Sorted(maps.Keys(of.Env)) {
 		c.env = append(c.env, name+"="+of.Env[name])
 	}

@@ -25,7 +25,7 @@ var hostCalls = native.Table{
 	wire.SysBegin:        supported((*instance).sysBegin),
 	wire.SysWait:         supported((*instance).sysWait),
 	wire.SysSleep:        supported((*instance).sysSleep),
-	wire.SysFlushWaits:   native.Supported(native.Always(0)),
+	wire.SysFlushWaits:   native.Supported(native.Always(0)), // Run takes the new waits at each call
 	wire.SysStall:        supported((*instance).sysStall),
 	wire.SysSyncDelay:    supported((*instance).sysSyncDelay),
 	wire.SysSyncWrite:    supported((*instance).sysSyncWrite),
@@ -72,17 +72,20 @@ func (p *instance) sysSyncDelay(a args) int64 {
 	return p.DiskDelay(trap, args{0: first, 2: third})
 }
 
+// sysSyncWrite completes a write with O_SYNC, by syncing the written range.
 func (p *instance) sysSyncWrite(a args) int64 {
 	fd, from, to := a[1], int64(a[2]), int64(a[3]) // a[0] is the delay, for which the guest has slept
 	return p.FinishSync(native.SyncWrite{FD: fd, From: from, To: to})
 }
 
+// sysSignalAction records what the guest does with a signal.
 func (p *instance) sysSignalAction(a args) int64 {
 	signal, how := int32(a[0]), int32(a[1])
 	p.WantSignal(signal, how)
 	return 0
 }
 
+// sysAddress stores the current IPv4 address of the machine.
 func (p *instance) sysAddress(a args) int64 {
 	at := a[0]
 	return native.Store(p.Process, at, p.Machine.Address().As4())
@@ -90,7 +93,7 @@ func (p *instance) sysAddress(a args) int64 {
 
 // sysStall returns the nanoseconds for which a fault pauses a goroutine at its current place. stack
 // is a hash of that place. If the hash is new, it returns -1, and the guest repeats the call with
-// the stack trace in wire.Header.Text.
+// the stack trace in wire.Header.Text. For visits and call, see machine.Process.Visit.
 func (p *instance) sysStall(a args) int64 {
 	goroutine, visits, call, stack, described := a[0], a[1], a[2], a[3], a[4] != 0
 	if described {
@@ -107,6 +110,8 @@ func (p *instance) sysStall(a args) int64 {
 	return -1
 }
 
+// sysDroppedBy stores, as JSON, the fault that dropped the latest packet from a port. room is the
+// size of the guest's buffer. It returns the full length.
 func (p *instance) sysDroppedBy(a args) int64 {
 	port, to, room := uint16(a[0]), a[1], int(a[2])
 	text := p.DroppedBy(port, room)
@@ -114,6 +119,8 @@ func (p *instance) sysDroppedBy(a args) int64 {
 	return int64(len(text))
 }
 
+// sysControl passes a request of the coordinator to World.Control. It returns the answer as
+// unsigned, so that a negative one is not taken for an errno.
 func (p *instance) sysControl(a args) int64 {
 	op, nameAt, nameSize, textAt, textSize := int32(a[0]), a[1], a[2], a[3], a[4]
 	name := string(p.ReadBytes(nameAt, nameSize))

@@ -30,7 +30,7 @@ func inProgram(then ...seccomp.Filter) seccomp.Filter {
 func loaderFilter() seccomp.Filter {
 	const changes = unix.O_ACCMODE | unix.O_CREAT | unix.O_TRUNC
 	return slices.Concat(
-		inProgram(seccomp.OnCalls(seccomp.Allow, unix.SYS_OPEN)), // a forked copy opens its pipes
+		inProgram(seccomp.OnCalls(seccomp.Allow, unix.SYS_OPEN)), // see childProcess.copyOf, whose fork reopens its pipes
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(1), changes, []uint32{0}, seccomp.Allow), unix.SYS_OPEN),
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(2), changes, []uint32{0}, seccomp.Allow), unix.SYS_OPENAT),
 		seccomp.OnCalls(seccomp.Refuse, unix.SYS_OPEN, unix.SYS_OPENAT, unix.SYS_OPENAT2, unix.SYS_CREAT, unix.SYS_TRUNCATE,
@@ -51,12 +51,14 @@ func loaderFilter() seccomp.Filter {
 func guestFilter(trusted uint32, filesAt uint64) seccomp.Filter {
 	const alignment = 32 // the trusted function makes its call within its first 32 bytes
 	const kinds = unix.MAP_ANONYMOUS | unix.MAP_SHARED
+	// These test the first argument, an address, against both ranges that can hold mapped files.
 	inMappedFile := slices.Concat(
 		seccomp.IfWithin(filesAt, slot.FilesSize, seccomp.Trap), seccomp.IfWithin(wire.HeaderAt, native.RegionsSize, seccomp.Trap))
 	return seccomp.Only64Bit(
 		inProgram(
 			seccomp.IfBits(seccomp.PC, ^uint32(alignment-1), []uint32{trusted}, seccomp.Allow),
-			seccomp.OnCalls(seccomp.Allow, unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX)), // C must not block SIGSYS
+			// Only the executable may make these calls for real. A C library could block SIGSYS.
+			seccomp.OnCalls(seccomp.Allow, unix.SYS_RT_SIGPROCMASK, unix.SYS_NANOSLEEP, unix.SYS_FUTEX)),
 		seccomp.OnCalls(seccomp.IfBits(seccomp.Arg(3), kinds, []uint32{unix.MAP_ANONYMOUS}, seccomp.Allow), unix.SYS_MMAP),
 		seccomp.OnCalls(slices.Concat(inMappedFile, seccomp.Allow), unix.SYS_MUNMAP, unix.SYS_MPROTECT, unix.SYS_MREMAP, unix.SYS_MADVISE),
 		// The simulator must learn of a handler for SIGSEGV, because it uses page faults to detect
@@ -88,6 +90,7 @@ func (c *childProcess) installFilter(trusted uint64) error {
 	const at = wire.HeaderAt + uint64(unsafe.Offsetof(c.header.Text))
 	f := append(c.debugFilter(), guestFilter(uint32(trusted), c.header.FilesAt)...)
 	program := [2]uint64{uint64(len(f)), at + unix.SizeofSockFprog} // struct sock_fprog; the filter follows it
+	// The appends write into the shared header in place.
 	text := append(c.header.Text[:0], native.BytesOf(&program)...)
 	for i := range f {
 		text = append(text, native.BytesOf(&f[i])...)
