@@ -13,17 +13,17 @@ import (
 // mainly for memory and signals. This file emulates these for a guest in a slot. It must answer
 // exactly those that guestFilter in package rebuilt allows, or the two would have different runs.
 //
-// After the program itself, a slot has three areas: the memory of Go's runtime from runtimeOffset,
-// the program's own anonymous mappings from mappingsOffset, and mapped files from filesOffset. For
-// what a slot cannot emulate, requireProcess ends the guest, and the run must be repeated with
-// processes.
+// After the program itself, a slot has three areas: the memory of Go's runtime from runtimeOffset
+// (with its heap from heapOffset), the program's own anonymous mappings from mappingsOffset, and
+// mapped files from filesOffset. For what a slot cannot emulate, requireProcess ends the guest, and
+// the run must be repeated with processes.
 
 // kernelState is what a kernel would know about the guest. Its slices never change in place, so an
 // assignment copies it.
 type kernelState struct {
-	// used has the program's variables, and the memory that the runtime has asked for. All other
-	// memory below mappingsOffset is zero or constant. Otherwise a restore would miss it, and the
-	// runtime would find old data in new memory.
+	// used has the program's variables, and the memory that the runtime has asked for. Invariant:
+	// all other memory below mappingsOffset is zero or constant. Snapshots (snapshot.go) skip it,
+	// so the runtime would otherwise find old data in new memory.
 	used addrRanges
 	next uint64 // the first address after runtimeOffset that was never handed out
 	// mappings equals the real mappings from mappingsOffset to filesOffset. Otherwise a snapshot would miss one.
@@ -31,7 +31,7 @@ type kernelState struct {
 
 	actions     [32]signalAction
 	signalStack addrRange
-	begun       bool // its runtime has started; from then on, a process would be filtered
+	begun       bool // its runtime has started; a process would now have its seccomp filter
 }
 
 // emulateSyscall handles a SYSCALL instruction of the guest. handled is false if the call is for
@@ -54,7 +54,7 @@ func (g *Guest) emulateSyscall(trap uint64, a args) (result int64, handled bool)
 		}
 		return g.RealSyscall(trap, a), true
 	case unix.SYS_RT_SIGACTION:
-		if signal := a[0]; s.begun && signal == uint64(unix.SIGSEGV) {
+		if signal := a[0]; s.begun && signal == uint64(unix.SIGSEGV) { // the simulator uses SIGSEGV for mapped files
 			return 0, false
 		}
 		return g.sigaction(a), true
@@ -123,10 +123,11 @@ func (g *Guest) sigaction(a args) int64 {
 }
 
 // RealSyscall implements native.Guest, for the calls that manage memory and for rt_sigaction.
+// Despite its name, it emulates most of them; realCall reaches the kernel.
 func (g *Guest) RealSyscall(trap uint64, a args) int64 {
 	s, at, size, mmapFlags := g.slot, a[0], native.WholePages(a[1]), a[3]
 	switch {
-	case g.ended || s.filesOwner != g: // an inactive guest maps its files again later
+	case g.ended || s.filesOwner != g: // another copy has the slot; g maps its files again later
 		return native.Status(unix.ESRCH)
 	case trap == unix.SYS_RT_SIGACTION:
 		return g.sigaction(a)
@@ -192,7 +193,7 @@ func (g *Guest) mapAnonymous(a args) int64 {
 	}
 	r := realCall(unix.SYS_MMAP, args{at, a[1], protection, flags, a[4], a[5]})
 	if r >= 0 {
-		s.mappings = s.mappings.with(addrRange{at, at + size, protection})
+		s.mappings = s.mappings.with(addrRange{at: at, end: at + size, protection: protection})
 	}
 	return r
 }
@@ -200,7 +201,7 @@ func (g *Guest) mapAnonymous(a args) int64 {
 // changeMapping handles munmap, mprotect and the like for a mapping from mapAnonymous.
 func (g *Guest) changeMapping(trap uint64, a args) int64 {
 	at, size, protection := a[0], native.WholePages(a[1]), a[2]
-	s, r := g.slot, addrRange{at, at + size, protection}
+	s, r := g.slot, addrRange{at: at, end: at + size, protection: protection}
 	switch trap {
 	case unix.SYS_MREMAP:
 		return g.requireProcess()

@@ -17,17 +17,18 @@ import (
 // Guest is a simulated Go program that runs in a slot, a range of addresses inside this process
 // (the host). The two take turns on one thread. Guest implements native.Guest.
 //
-// When the simulation is copied, the copies of a guest share its slot. Only one has its memory
-// there, and Activate swaps them.
+// When the simulation is copied, the copies of a guest share its slot. They also share the memory
+// there until one of them runs. From then on, Activate swaps their memory in and out. See slot.go
+// for the layout of a slot.
 type Guest struct {
 	slot  *slot
 	owner Owner
 	saved *snapshot // its memory while that is not in the slot, or else nil
 
-	hasFiles bool // whether it has ever mapped a file
-	ended    bool
-	status   unix.WaitStatus
-	resident int64 // the bytes of memory that checkMemory has last counted
+	hasFiles      bool // whether it has ever mapped a file
+	ended         bool
+	status        unix.WaitStatus
+	residentBytes int64 // the memory that checkMemory has last counted
 
 	// Other goroutines only leave requests here, which Turn serves. Otherwise they could read the
 	// memory of a guest while a copy replaces it.
@@ -106,8 +107,8 @@ func (g *Guest) Header() *wire.Header { return g.slot.header() }
 func (g *Guest) Turn() bool {
 	s, c := g.slot, g.slot.control()
 	for g.checkMemory(); !g.ended; g.checkMemory() {
-		c.frameSize = 0
-		enter(c)
+		c.frameSize = 0       // a signal sets it to the size of its frame
+		enter(c)              // runs the guest until it stops
 		if c.frameSize == 0 { // no signal has stopped it, so it has made a call
 			s.begun = s.begun || s.header().Trap == wire.SysBegin
 			return true
@@ -127,7 +128,7 @@ func (g *Guest) handleSignal(f *signalFrame) {
 		return
 	}
 	if f.info.signal == int32(unix.SIGSYS) {
-		result, handled := native.Status(unix.ENOSYS), true // as seccomp.Only64Bit answers
+		result, handled := native.Status(unix.ENOSYS), true // for a 32-bit call, as in seccomp.Only64Bit
 		if f.info.arch == unix.AUDIT_ARCH_X86_64 {
 			result, handled = g.emulateSyscall(f.ax, args{f.di, f.si, f.dx, f.r10, f.r8, f.r9})
 		}
@@ -201,15 +202,15 @@ func (g *Guest) checkMemory() {
 	s, allowed := g.slot, g.allowed.Swap(nil)
 	var files unix.Stat_t
 	_ = unix.Fstat(g.owner.Shared.FD, &files) // after an error, the figure is only too low
-	g.resident = max(0, files.Blocks*512-allowed.Mapped)
-	_ = s.eachPage(slices.Concat(s.used, s.mappings), func(uint64) { g.resident += pageSize })
-	if g.resident > allowed.Memory {
+	g.residentBytes = max(0, files.Blocks*512-allowed.Mapped)
+	_ = s.eachPage(slices.Concat(s.used, s.mappings), func(uint64) { g.residentBytes += pageSize })
+	if g.residentBytes > allowed.Memory {
 		g.Reap()
 	}
 }
 
 // Resident implements native.Guest.
-func (g *Guest) Resident() int64 { return g.resident }
+func (g *Guest) Resident() int64 { return g.residentBytes }
 
 // ReadMemory implements native.Guest.
 func (g *Guest) ReadMemory(at uint64, b []byte) unix.Errno {

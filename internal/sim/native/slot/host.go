@@ -22,7 +22,8 @@ import (
 // thread installs a seccomp filter of its own, because Linux then refuses a filter for all threads.
 var Prepare = sync.OnceValue(func() bool { return canSetFS() && openPageMap() && installSeccompFilter() })
 
-// canSetFS reports whether the processor and the kernel allow the instruction WRFSBASE.
+// canSetFS reports whether the processor and the kernel allow the instruction WRFSBASE. It sets the
+// register FS, which points to thread-local storage, and so must change at each switch to a guest.
 func canSetFS() bool {
 	const capabilities, fsgsbase = 26, 2 // AT_HWCAP2 and HWCAP2_FSGSBASE
 	vector, _ := unix.Auxv()
@@ -49,17 +50,19 @@ func openPageMap() bool {
 // installSeccompFilter turns the instruction SYSCALL in any slot into SIGSYS, on all threads.
 func installSeccompFilter() bool {
 	// The filter compares the caller's address with each block of 2^40 bytes that has slots.
-	const stepBits = 40
-	var steps []uint32
-	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << stepBits {
-		steps = append(steps, uint32(at>>32))
+	const blockBits = 40
+	const blockMask = ^uint32(1<<(blockBits-32) - 1) // for the upper half of an address
+	const vsyscallUpper = ^uint32(0)                 // the upper half of the vsyscall page's address
+	var blocks []uint32
+	for at := uint64(firstAt); at < firstAt+slotCount*slotSize; at += 1 << blockBits {
+		blocks = append(blocks, uint32(at>>32))
 	}
 	f := slices.Concat(
-		seccomp.IfBits(seccomp.PC.Upper(), ^uint32(1<<(stepBits-32)-1), steps, seccomp.Trap),
+		seccomp.IfBits(seccomp.PC.Upper(), blockMask, blocks, seccomp.Trap),
 		// Calls through the legacy vsyscall page would read the real clock. Without a tracer, Trace
 		// makes them fail with ENOSYS. Children inherit this filter, and Trap would override their
 		// tracer.
-		seccomp.If(seccomp.PC.Upper(), ^uint32(0), seccomp.Trace),
+		seccomp.If(seccomp.PC.Upper(), vsyscallUpper, seccomp.Trace),
 		seccomp.Allow)
 	program := unix.SockFprog{Len: uint16(len(f)), Filter: &f[0]}
 
@@ -83,17 +86,18 @@ var hostHandlers [65]uint64
 // does not wrap a handler that C code installs later, because that may call onSignal itself.
 func wrapHandlers() {
 	const ignore, withInfo = 1, 4 // SIG_IGN and SA_SIGINFO
+	const sigsetSize = 8
 	for signal := uintptr(1); signal < uintptr(len(hostHandlers)); signal++ {
 		var a signalAction
-		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, 0, uintptr(unsafe.Pointer(&a)), 8, 0, 0)
+		_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, 0, uintptr(unsafe.Pointer(&a)), sigsetSize, 0, 0)
 		known := hostHandlers[signal]
-		hasHandler := a.handler > ignore
+		hasHandler := a.handler > ignore                // neither SIG_DFL nor SIG_IGN
 		wasReplaced := known != 0 && known != a.handler // by onSignal, or by C code
 		if hasHandler && !wasReplaced {
 			hostHandlers[signal] = a.handler
-			a.handler = code.onSignal
+			a.handler = code.onSignal // the variable code has the addresses of the assembly functions
 			a.flags |= withInfo
-			_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, uintptr(unsafe.Pointer(&a)), 0, 8, 0, 0)
+			_, _, _ = unix.RawSyscall6(unix.SYS_RT_SIGACTION, signal, uintptr(unsafe.Pointer(&a)), 0, sigsetSize, 0, 0)
 		}
 	}
 }

@@ -18,8 +18,10 @@ import (
 
 // A slot is a range of addresses in which a simulated Go program runs inside this process. This
 // file does the work of execve for it: it maps the ELF file, relocates it to the slot's base, and
-// writes the arguments to the stack.
+// writes the arguments to the stack. slot.go has the layout of a slot.
 
+// errDoesNotFit is returned for any reason why a program cannot run in a slot. The program then
+// runs as a child process.
 var errDoesNotFit = errors.New("the program does not fit into a slot")
 
 // hasProgram reports whether the program in a file is loaded.
@@ -87,7 +89,7 @@ func (s *slot) unload() {
 // mapProgram maps code and constants from the file, so that all slots share their pages. It copies
 // the variables instead, because a snapshot assumes that a page which was never touched is zero.
 func (s *slot) mapProgram(file *os.File, f *elf.File) error {
-	var constant addrRanges
+	var readOnly addrRanges
 	for _, p := range f.Progs {
 		if p.Type != elf.PT_LOAD {
 			continue
@@ -112,13 +114,13 @@ func (s *slot) mapProgram(file *os.File, f *elf.File) error {
 		if p.Flags&elf.PF_X != 0 {
 			r.protection |= unix.PROT_EXEC
 		}
-		constant = append(constant, r)
+		readOnly = append(readOnly, r)
 	}
 	if err := s.relocate(f.Section(goabi.Relocations)); err != nil {
 		return err
 	}
-	for _, r := range constant {
-		s.constants = addrRange{at: constant[0].at, end: r.end}
+	for _, r := range readOnly {
+		s.constants = addrRange{at: readOnly[0].at, end: r.end} // grows to cover them all
 		if err := native.ErrorOf(realCall(unix.SYS_MPROTECT, args{r.at, r.size(), r.protection})); err != nil {
 			return err
 		}
@@ -169,8 +171,8 @@ func (s *slot) pushArguments(arguments, env []string) error {
 	copy(memoryAt(s.base+argsOffset, maxArgsSize), all)
 	c := s.control()
 	c.sp = s.base + argsOffset
-	c.fs = s.base + stackOffset
-	s.header().Leave = code.leave
+	c.fs = s.base + stackOffset   // thread-local storage, until the runtime sets its own
+	s.header().Leave = code.leave // the assembly function with which the guest ends a turn
 	return nil
 }
 

@@ -16,8 +16,13 @@ import (
 	"peerlab.example/peerlab/internal/sim/native/wire"
 )
 
-// faults has a bit for each signal that an instruction can raise.
+// faults has a bit for each signal that an instruction can raise. These are all signals of a slot,
+// except the one that requests a stack trace.
 const faults = wire.SlotSignals &^ (1 << wire.StackSignal)
+
+// frameAlignment is the alignment that Linux requires of the vector registers in a frame. So a copy
+// keeps the address of the original, control.frameFrom, modulo this value.
+const frameAlignment = 64
 
 // signalFrame is struct rt_sigframe, which Linux pushes for a signal handler. The vector registers follow it.
 type signalFrame struct {
@@ -60,9 +65,9 @@ func (f *signalFrame) isFault() bool { return f.info.code > 0 && uint64(faults)>
 // frame.
 func (s *slot) caughtFrame() *signalFrame {
 	c := s.control()
-	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%64
+	c.sp = s.base + uint64(unsafe.Offsetof(c.frame)) + c.frameFrom%frameAlignment
 	f := valueAt[signalFrame](c.sp)
-	f.returnTo = code.resume
+	f.returnTo = code.resume // the address of an assembly function
 	f.vectors += c.sp - c.frameFrom
 	return f
 }
@@ -73,12 +78,13 @@ func (s *slot) deliver(f *signalFrame, signal int32) bool {
 	const redZone = 128
 	c, top := s.control(), s.signalStack.end
 	if s.signalStack.contains(f.sp, 0) { // the guest is already in a handler
-		if signal != int32(unix.SIGSYS) { // Go's handler blocks all others
+		if signal != int32(unix.SIGSYS) { // Go's handler may make system calls, and blocks all other signals
 			return false
 		}
 		top = f.sp - redZone
 	}
-	at := (top-c.frameSize-64)&^63 + c.frameFrom%64 // keep the alignment of the vector registers
+	aligned := (top - c.frameSize - frameAlignment) &^ (frameAlignment - 1)
+	at := aligned + c.frameFrom%frameAlignment // keep the alignment of the vector registers
 	if !s.signalStack.contains(at-8, c.frameSize) || s.actions[signal].handler == 0 {
 		return false
 	}

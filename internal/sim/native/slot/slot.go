@@ -27,8 +27,8 @@ const (
 	slotCount = 128
 )
 
-// These are the offsets of the parts of a slot. Each part ends where the next begins, and the control
-// block is at offset 0.
+// These are the offsets of the parts of a slot. Each part ends where the next begins, and the
+// control block, with the guest's saved registers, is at offset 0.
 const (
 	headerOffset   = 64 << 10 // the wire.Header
 	stackOffset    = 1 << 20  // the stack of the thread, which grows down from argsOffset
@@ -39,7 +39,8 @@ const (
 	mappingsOffset = 32 << 30 // the program's own anonymous mappings; all before them is always mapped
 	filesOffset    = 64 << 30
 
-	// FilesSize is the number of addresses for mapped files. Only a process can map more.
+	// FilesSize is the number of addresses for mapped files. Only a guest in its own OS process can
+	// map more.
 	FilesSize = slotSize - filesOffset
 	// MaxMemory is the highest limit of memory for which the heap has room.
 	MaxMemory = (mappingsOffset - heapOffset) / 2
@@ -50,18 +51,20 @@ const pageSize = machine.PageSize
 type args = native.Args
 
 // Addresses returns where the guest with a seat has its heap and its mapped files. They are the
-// same whether it runs in a slot or as a process.
+// same whether it runs in a slot or in its own OS process.
 func Addresses(seat int) (heapAt, filesAt uint64) {
 	return baseOf(seat) + heapOffset, baseOf(seat) + filesOffset
 }
 
+// baseOf returns the first address for a seat. Seats from slotCount on get no slot, but run in
+// their own OS processes, where they can reuse the addresses.
 func baseOf(seat int) uint64 { return firstAt + uint64(seat%slotCount)*slotSize }
 
 // slot is a range of addresses in this process, and the state of the guest that is active there.
 type slot struct {
-	// pool guards these two. While users > 0, only goroutines of that lineage touch the other
-	// fields, and only one at a time. Otherwise worlds in parallel tests would run in each other's
-	// memory.
+	// pool guards these two fields. While users > 0, only goroutines of that lineage touch the
+	// other fields, and only one at a time. Without that rule, simulations in parallel tests would
+	// run in each other's memory.
 	lineage any
 	users   int // the guests that are not closed
 
@@ -74,7 +77,7 @@ type slot struct {
 	kernelState
 	// residents has the guests whose memory is in the slot now: one guest, and the copies of it
 	// that were made since it last ran. All other guests have Guest.saved. Before one of them runs,
-	// the others are saved. Otherwise a checkpoint would change with its original.
+	// the others are saved. Otherwise a copy would change with its original.
 	residents []*Guest
 	// filesOwner is the guest whose files are mapped in the slot, or nil. Another guest must map
 	// its own. Otherwise a copy would write to its original's disk.
@@ -89,8 +92,8 @@ var pool struct {
 }
 
 // acquireSlot returns the slot with the index seat, and counts the caller as a user. It returns nil
-// if there are not that many slots, or if an unrelated world, one with another lineage, is using
-// the slot.
+// if there are not that many slots, or if an unrelated simulation, one with another lineage, is
+// using the slot.
 func acquireSlot(seat int, lineage any) *slot {
 	pool.Lock()
 	defer pool.Unlock()
@@ -99,7 +102,7 @@ func acquireSlot(seat int, lineage any) *slot {
 	}
 	s := &pool.slots[seat]
 	if seat == 0 || s.base == 0 { // once for each simulation, and for each new slot
-		wrapHandlers()
+		wrapHandlers() // os/signal may have installed further signal handlers
 	}
 	s.base, s.lineage = baseOf(seat), lineage
 	s.users++

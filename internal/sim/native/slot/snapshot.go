@@ -12,7 +12,8 @@ import (
 
 // A simulated program (a guest) runs in a slot, a fixed range of addresses inside this process.
 // When the simulation is copied, the copies of the guest need the same addresses. So only one has
-// its memory in the slot, and this file swaps the others out to snapshots, and back.
+// its memory in the slot, and this file swaps the others out to snapshots, and back. slot.go has
+// the layout of a slot.
 
 type page = [pageSize]byte
 
@@ -25,16 +26,17 @@ type snapshot struct {
 
 // eachPage calls f for each page in the ranges that is in memory or in swap. All others are zero.
 func (s *slot) eachPage(all addrRanges, f func(at uint64)) error {
-	const exists, batch = 3 << 62, 8192
+	const entrySize, presentOrSwapped = 8, 3 << 62 // see proc_pid_pagemap(5)
+	const batch = 8192
 	s.pageMap = slices.Grow(s.pageMap[:0], batch)
 	for _, r := range all {
 		for at := r.at; at < r.end; {
 			entries := s.pageMap[:min(batch, (r.end-at)/pageSize)]
-			if _, err := pageMapFile.ReadAt(native.BytesOfAll(entries), int64(at/pageSize*8)); err != nil {
+			if _, err := pageMapFile.ReadAt(native.BytesOfAll(entries), int64(at/pageSize*entrySize)); err != nil {
 				return err
 			}
 			for _, entry := range entries {
-				if entry&exists != 0 {
+				if entry&presentOrSwapped != 0 {
 					f(at)
 				}
 				at += pageSize
@@ -86,7 +88,7 @@ func (s *slot) restore(saved *snapshot) error {
 	if len(s.mappings) > 0 {
 		unmap(s.rangeOf(mappingsOffset, filesOffset))
 	}
-	s.kernelState = saved.kernelState
+	s.kernelState = saved.kernelState // replaces s.mappings and s.used
 	for _, r := range s.mappings {
 		if err := native.ErrorOf(realCall(unix.SYS_MMAP, args{r.at, r.size(), readWrite, anonymous | unix.MAP_FIXED})); err != nil {
 			return err
@@ -98,8 +100,8 @@ func (s *slot) restore(saved *snapshot) error {
 	return s.protect(0)
 }
 
-// saveOthers is called before the memory in the slot changes. Several copies may still share that
-// memory. It gives them one common snapshot, apart from the guest that is about to run (except).
+// saveOthers is called before the guest except runs, and changes the memory in the slot. Copies of
+// a guest may still share that memory (slot.residents). All but except get one common snapshot.
 func (s *slot) saveOthers(except *Guest) error {
 	var saved *snapshot
 	for _, g := range s.residents {
