@@ -28,7 +28,7 @@ var processCalls = native.Table{
 	unix.SYS_WAITID:     supported((*thread).waitid),
 
 	unix.SYS_GETTID:          supported(func(t *thread, _ args) int64 { return int64(t.id) }),
-	unix.SYS_SET_TID_ADDRESS: supported(func(t *thread, a args) int64 { t.clearedID = a[0]; return int64(t.id) }),
+	unix.SYS_SET_TID_ADDRESS: supported(func(t *thread, a args) int64 { t.clearTIDAt = a[0]; return int64(t.id) }),
 	unix.SYS_SCHED_YIELD:     supported(func(t *thread, _ args) int64 { t.hasTurn = false; return 0 }),
 
 	unix.SYS_CLONE3: native.Optional(unix.ENOSYS),
@@ -47,7 +47,7 @@ const (
 const maxTasks = 4096
 
 func (t *thread) clone(a args) int64 {
-	flags, stack, parentID, childID, tls := a[0], a[1], a[2], a[3], a[4]
+	flags, stack, parentIDAt, childIDAt, tls := a[0], a[1], a[2], a[3], a[4]
 	const forkFlags = 0
 	kind := flags &^ anyCloneFlags
 	switch {
@@ -56,6 +56,8 @@ func (t *thread) clone(a args) int64 {
 	case len(t.threads) >= maxTasks || t.Machine.ProcessCount() >= maxTasks:
 		return t.Lacks("too many threads or processes", unix.EAGAIN)
 	}
+	// A real vfork child shares the memory, but lacks CLONE_VFORK: the simulation makes the parent
+	// wait, and its real thread must stay available to the host.
 	real, err := t.kernel.realClone(t.real, kind&threadFlags|uint64(unix.SIGCHLD))
 	t.abortOnRealError(err)
 	if err != nil {
@@ -76,13 +78,13 @@ func (t *thread) clone(a args) int64 {
 		c.regs.Fs_base = tls
 	}
 	if flags&unix.CLONE_CHILD_CLEARTID != 0 {
-		c.clearedID = childID
+		c.clearTIDAt = childIDAt
 	}
 	if flags&unix.CLONE_CHILD_SETTID != 0 {
-		store(c, childID, c.id)
+		store(c, childIDAt, c.id)
 	}
 	if flags&unix.CLONE_PARENT_SETTID != 0 {
-		store(t, parentID, c.id)
+		store(t, parentIDAt, c.id)
 	}
 	t.hasTurn = false
 	return int64(c.id)
@@ -92,14 +94,14 @@ func (t *thread) clone(a args) int64 {
 // After vfork, the caller sleeps until the child executes a program or exits.
 func (t *thread) spawn(real tracee, isVfork bool) *thread {
 	var c *process
-	t.Flush()
+	t.Flush() // the child must see what was written to mapped files
 	t.Spawn(func(of *machine.Process) machine.Instance {
 		c = newProcess(t.program, of)
 		c.Process = t.NewChild(of, c)
 		return c
 	})
 	c.SetRealPID(int(real))
-	c.Inherit(t.Private())
+	c.Inherit(t.Private()) // these bytes count only against the parent's limit
 	c.programImage, c.actions, c.attached = t.programImage, t.actions, slices.Clone(t.attached)
 	for _, a := range c.attached {
 		a.segment.attachments++
@@ -141,10 +143,10 @@ func (t *thread) exit(a args) int64 {
 		t.real.reap()
 	}
 	t.releaseRobustList()
-	if t.clearedID != 0 { // as for CLONE_CHILD_CLEARTID, on which pthread_join waits
-		store(t, t.clearedID, int32(0))
+	if t.clearTIDAt != 0 { // as for CLONE_CHILD_CLEARTID, on which pthread_join waits
+		store(t, t.clearTIDAt, int32(0))
 		const mayBeShared = true
-		t.wake(t.futexAt(t.clearedID, mayBeShared), 1, anyWaiter)
+		t.wake(t.futexAt(t.clearTIDAt, mayBeShared), 1, anyWaiter)
 	}
 	return 0
 }
@@ -156,6 +158,7 @@ func (t *thread) waitFor(pid int32, options uint32) machine.SignalInfo {
 	if errno != machine.EAGAIN {
 		native.FailOn(errno)
 	} else if options&unix.WNOHANG == 0 {
+		// await does not return. The whole call runs again when the wait is over.
 		t.await(native.NoTimeout, native.Restartable, func() bool {
 			_, errno := t.Wait(pid, options|machine.WaitPeeks)
 			return errno != machine.EAGAIN
