@@ -33,9 +33,10 @@ func (f *frame) assignment(s *ast.AssignStmt) {
 	}
 	targets := f.targets(s.Lhs, s.Tok)
 	var values []value
-	if len(s.Rhs) == 1 && len(targets) > 1 {
+	if len(s.Rhs) == 1 && len(targets) > 1 { // one expression with several values, as in a, b = f()
 		values = f.values(s.Rhs[0], len(targets))
 	} else {
+		// Surplus values get the type of the last target, and are reported below.
 		values = f.list(s.Rhs, func(i int) reflect.Type { return targets[min(i, len(targets)-1)].targetType })
 	}
 	if len(values) != len(targets) {
@@ -64,9 +65,9 @@ func (f *frame) update(x ast.Expr, op token.Token, y ast.Expr) {
 	t := f.target(x)
 	operand, old := f.expression(y, t.targetType), t.variable
 	if t.inMap.IsValid() {
-		// Wait now until the map may be written. If store waited, other code could change the
-		// element between this read and that write.
-		f.awaitPrinting(x)
+		// Maps must not be written while another goroutine prints a value. Wait for that now: if
+		// store waited, other code could change the element between this read and that write.
+		f.awaitMapWritable(x)
 		old, _ = mapElement(t.inMap, t.key)
 	}
 	f.store([]assignTarget{t}, []value{f.operate(x, op, old, operand, nil)})
@@ -92,7 +93,8 @@ func (f *frame) target(e ast.Expr) assignTarget {
 	if index, ok := ast.Unparen(e).(*ast.IndexExpr); ok {
 		x := f.concrete(index.X)
 		if x.Kind() == reflect.Map {
-			return assignTarget{at: e, targetType: x.Type().Elem(), inMap: snapshot(x), key: f.evalAs(index.Index, x.Type().Key())}
+			sameMap := snapshot(x) // copies only the reference, in case the variable is reassigned
+			return assignTarget{at: e, targetType: x.Type().Elem(), inMap: sameMap, key: f.evalAs(index.Index, x.Type().Key())}
 		}
 		v = f.element(x, index)
 	} else {
@@ -119,7 +121,7 @@ func (f *frame) store(targets []assignTarget, values []value) {
 		case t.targetType == nil:
 			f.define(nameOf(t.at), values[i])
 		case t.inMap.IsValid():
-			f.awaitPrinting(t.at)
+			f.awaitMapWritable(t.at)
 			t.inMap.SetMapIndex(t.key, values[i])
 		default:
 			t.variable.Set(values[i])

@@ -156,7 +156,7 @@ func (f *frame) deleteKey(e *ast.CallExpr) {
 	m := f.concrete(e.Args[0])
 	f.checkUsage(e, m.Kind() == reflect.Map, needs)
 	key := f.evalAs(e.Args[1], m.Type().Key())
-	f.awaitPrinting(e)
+	f.awaitMapWritable(e)
 	m.SetMapIndex(key, value{}) // the zero Value deletes the key
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 // This file interprets function literals. Interpreted code can call one directly, or pass it to
-// compiled code as a callback, as in db.View(func(tx) { … }). A "line" is one execution of code
-// that the user has typed; interrupting it or failing it cancels its context.
+// compiled code as a callback, as in db.View(func(tx) { … }). A "line" (type execution) is one run
+// of code that the user has typed; interrupting it or failing it cancels its context.
 
 // closure is a function literal with its scope. The literal may omit its types. They are then taken
 // from the function type to which it is assigned.
@@ -107,7 +107,10 @@ func (f *frame) callClosure(e *ast.CallExpr, c *closure) []value {
 func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	f := c.definedIn.newBlock()
 	f.line, f.signature = l, t
-	f.calls, l.depth = f.calls+1, l.depth+1
+	// All frames share calls, which counts the running literals of all goroutines. depth counts
+	// only those of this line.
+	f.calls++
+	l.depth++
 	defer func() { f.calls, l.depth = f.calls-1, l.depth-1 }()
 	if f.calls > maxCalls || l.depth > maxDepth {
 		panic(f.runtimeErrorf(c.literal, "too many calls are running; is the recursion endless?"))
@@ -119,6 +122,8 @@ func (c *closure) run(l *execution, t reflect.Type, args []value) []value {
 	hasNamedResults := false
 	for i, p := range parametersOf(c.literal.Type.Results) {
 		if p.name != "_" {
+			// f.define would make a copy. Bind the result itself, so that a bare return sees
+			// assignments to it.
 			f.locals = &local{name: p.name, variable: results[i], previous: f.locals}
 			hasNamedResults = true
 		}
@@ -172,7 +177,7 @@ func (f *frame) returnValues(s *ast.ReturnStmt) []value {
 	}
 	values := f.operands(operands, slices.Collect(t.Outs()))
 	if returnsError(t) && len(values) == t.NumOut()-1 {
-		values = append(values, value{})
+		values = append(values, value{}) // the omitted error is nil
 	}
 	if len(values) != t.NumOut() {
 		panic(f.errorf(s, "wrong number of results: have %d, want %d", len(values), t.NumOut()))
@@ -183,8 +188,8 @@ func (f *frame) returnValues(s *ast.ReturnStmt) []value {
 	return values
 }
 
-// callbackDepth is what a callback adds to execution.depth. It counts as several calls, because
-// each callback calls goroutineID, which is slow on a deep stack.
+// callbackDepth is what a callback adds to execution.depth. Each callback calls goroutineID, which
+// is slow on a deep stack. So it counts as several calls, and fewer callbacks can nest.
 const callbackDepth = 9
 
 // callback wraps a closure in a Go function of type t, for libraries to call. That function never
@@ -203,14 +208,14 @@ func (f *frame) callback(c *closure, t reflect.Type) value {
 			l, end = in.beginLine(nil)
 			l.passedBy = passedBy
 			if passedBy.userWaiting() {
-				// Setting ctxUsed keeps the context of passedBy alive when that line ends normally.
-				// So only its interruption or failure aborts the callback.
+				// A line that ends normally cancels its context only if nothing has used it. Mark
+				// it as used, so that only an interruption or a failure aborts the callback.
 				passedBy.ctxUsed = true
 				detach := context.AfterFunc(passedBy.ctx, func() { l.abort(context.Cause(passedBy.ctx)) })
 				defer detach()
 			}
 			defer end()
-			defer in.reportFailure(l)
+			defer in.reportFailure(l) // runs before end, while l.ctx still tells whether l has failed
 		}
 		l.depth += callbackDepth
 		defer func() { l.depth -= callbackDepth }()

@@ -84,7 +84,7 @@ type typesByName = map[string]reflect.Type
 // completer infers types up to the cursor. An unknown type is any.
 type completer struct {
 	frame  *frame
-	scope  typesByName
+	scope  typesByName       // the variables; a global may have a name with a dot, such as pkg.Name
 	offers map[string]string // the descriptions, by name
 }
 
@@ -139,7 +139,7 @@ func (c *completer) infer(n ast.Node, hint reflect.Type) []reflect.Type {
 		return partsOf(container)[:1] // the type of its elements
 	case *ast.UnaryExpr:
 		if n.Op == token.ARROW {
-			return partsOf(c.typeOf(n.X))
+			return partsOf(c.typeOf(n.X)) // a channel's only part is its element type
 		}
 		return c.visit(n.X, hint) // a pointer has the members of its variable
 	case *ast.FuncLit:
@@ -174,7 +174,7 @@ func (c *completer) selector(e *ast.SelectorExpr) reflect.Type {
 	if t := c.scope[nameOf(e)]; t != nil {
 		return t
 	}
-	if v, ok := c.frame.standard[nameOf(e)]; ok && members[e.Sel.Name] == nil {
+	if v, ok := c.frame.standard[nameOf(e)]; ok && members[e.Sel.Name] == nil { // such as time.Second
 		return typeOf(v)
 	}
 	return members[e.Sel.Name]
@@ -266,7 +266,7 @@ func (c *completer) composite(e *ast.CompositeLit, hint reflect.Type) reflect.Ty
 	for _, element := range e.Elts {
 		inner := anyType
 		if parts := partsOf(t); len(parts) > 0 {
-			inner = parts[0]
+			inner = parts[0] // the element type
 		}
 		switch pair, keyed := element.(*ast.KeyValueExpr); {
 		case pointee(t).Kind() == reflect.Struct && keyed:
@@ -283,6 +283,7 @@ func (c *completer) composite(e *ast.CompositeLit, hint reflect.Type) reflect.Ty
 func (c *completer) assignment(s *ast.AssignStmt) {
 	var types []reflect.Type
 	for i, e := range s.Rhs {
+		// Only the last expression may have several values, so drop any others.
 		types = append(types[:i], c.visit(e, c.typeOf(s.Lhs[i]))...)
 	}
 	if s.Tok == token.DEFINE {

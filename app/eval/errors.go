@@ -85,27 +85,29 @@ func (f *frame) locatePanic(at ast.Node) {
 	case nil:
 	case failure:
 		panic(p)
-	case *calledPanic:
-		// If no user waits for the code (for a callback, that is the code which passed it), no
-		// command can return the panic, so tell the peer. A panic after the application has stopped
-		// is not reported: Close does not wait for such calls, and may have caused it.
-		if !cmp.Or(f.line.passedBy, f.line).userWaiting() && f.appCtx.Err() == nil {
+	case *calledPanic: // from the application or a library
+		// If no user waits for the line, no command can return the panic, so tell the peer. A panic
+		// after the application has stopped is not reported: Close does not wait for such calls,
+		// and may have caused it.
+		origin := cmp.Or(f.line.passedBy, f.line) // for a callback, the line that passed it
+		if !origin.userWaiting() && f.appCtx.Err() == nil {
 			f.reportPanic(p.value)
 		}
 		err := f.errorAt(at, "panic: %v", p.value)
 		err.called = p
 		panic(failure{err})
-	default:
+	default: // from package reflect
 		panic(f.runtimeErrorf(at, "panic: %v", p))
 	}
 }
 
-// reportPanic gives the peer a panic that no command can return, as if it had happened in Receive.
-// The caller is a deferred function, so the stack still has the calls that have panicked.
+// reportPanic gives the peer a panic that no command can return, like a panic in an application's
+// Receive method. Guard recovers and reports it. The caller is a deferred function, so the stack
+// still has the calls that have panicked.
 func (in *interpreter) reportPanic(value any) {
 	group, _ := tasks.Of(in.appCtx)
 	in.unlocked(func() {
-		defer func() { _ = recover() }() // the Guard of a fake peer does not recover
+		defer func() { _ = recover() }() // in unit tests, the peer is a fake whose Guard does not recover
 		group.Guard("a call of eval", func() { panic(value) })
 	})
 }

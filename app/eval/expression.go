@@ -12,6 +12,9 @@ import (
 
 // This file evaluates expressions. A value is a reflect.Value, which may also wrap a constant or a
 // function literal. An error is reported by a panic that ends the typed line.
+//
+// A value that was read from a variable is an alias of it. snapshot makes a shallow copy, which
+// later assignments do not change, and which cannot be assigned to.
 
 // anyCount is a count for frame.values. It asks for all values of an expression, except a last
 // error or the "ok" of a map index or a receive.
@@ -70,7 +73,7 @@ func (f *frame) concrete(e ast.Expr) value {
 
 // expression evaluates to one value. hint is the type that it will need, or nil.
 func (f *frame) expression(e ast.Expr, hint reflect.Type) value {
-	if v, found := f.find(e); found {
+	if v, found := f.find(e); found { // a variable or a constant
 		return v
 	}
 	switch e := e.(type) {
@@ -115,7 +118,7 @@ func (f *frame) dereference(e ast.Expr, pointer value) value {
 }
 
 func (f *frame) selector(e *ast.SelectorExpr) value {
-	if _, found := f.find(e.X); !found && nameOf(e) != "" {
+	if _, found := f.find(e.X); !found && nameOf(e) != "" { // an unknown pkg.Name
 		panic(f.undefined(e))
 	}
 	x, name := f.concrete(e.X), e.Sel.Name
@@ -153,7 +156,8 @@ func mapElement(m, key value) (value, bool) {
 	return reflect.Zero(m.Type().Elem()), false
 }
 
-// sequence returns x as a string, a slice or an array.
+// sequence returns x as a string, a slice or an array. An array is not copied, so that its elements
+// can be assigned to.
 func (f *frame) sequence(e ast.Expr, x value) value {
 	switch {
 	case x.Kind() == reflect.Array:
@@ -183,7 +187,7 @@ func (f *frame) index(e ast.Expr, limit int) int {
 func (f *frame) slice(e *ast.SliceExpr) value {
 	x := f.sequence(e.X, f.concrete(e.X))
 	if x.Kind() == reflect.Array && !x.CanAddr() {
-		x = variableOf(x)
+		x = variableOf(x) // only an array with an address can be sliced
 	}
 	low, high, capacity := 0, x.Len(), x.Len()
 	if x.Kind() == reflect.Slice {

@@ -19,7 +19,7 @@ func isShift(op token.Token) bool      { return op == token.SHL || op == token.S
 func (f *frame) unary(e *ast.UnaryExpr, hint reflect.Type) value {
 	switch e.Op {
 	case token.ARROW:
-		return f.values(e, 1)[0]
+		return f.values(e, 1)[0] // values implements the receive
 	case token.NOT:
 		return valueOf(!f.condition(e.X))
 	case token.AND:
@@ -119,10 +119,11 @@ func (f *frame) equal(at ast.Node, x, y value) bool {
 	return x.Equal(y)
 }
 
-// sameType converts one operand to the type of the other. A string constant can also stand for a named
-// number, such as a duration.
+// sameType gives both operands the same type. It converts y to the type of x if x is typed and y
+// fits, or else x to the type of y. If neither works, the operands are mismatched.
 func (f *frame) sameType(at ast.Node, x, y value) (value, value) {
-	// adapts reports whether v can take the type of other.
+	// adapts reports whether v can take the type of other. Any untyped constant may try to become a
+	// named number, because a string such as "2s" can stand for a duration.
 	adapts := func(v, other value) bool {
 		t := typeOf(other)
 		named := isNumber(t) && t.PkgPath() != ""
@@ -159,6 +160,7 @@ func (f *frame) toCount(at ast.Node, v value) int {
 }
 
 func (f *frame) shift(at ast.Node, op token.Token, x, y value, hint reflect.Type) value {
+	// A larger count gives the same result, but could make a constant use up the memory.
 	n := uint(min(f.toCount(at, y), maxConstantBits+1))
 	c, xConstant := as[constValue](x)
 	if _, yConstant := as[constValue](y); xConstant && yConstant && isInteger(c.typ) {
@@ -195,7 +197,7 @@ func calculate(op token.Token, x, y value) value {
 	case x.CanFloat():
 		result = numberResult(op, x.Float(), y.Float())
 	default:
-		result = orderedResult(op, x.String(), y.String())
+		result = compareOrAdd(op, x.String(), y.String())
 	}
 	if isComparison(op) {
 		return valueOf(result)
@@ -228,10 +230,10 @@ func numberResult[T int64 | uint64 | float64](op token.Token, x, y T) any {
 	case token.QUO:
 		return x / y
 	}
-	return orderedResult(op, x, y)
+	return compareOrAdd(op, x, y)
 }
 
-func orderedResult[T cmp.Ordered](op token.Token, x, y T) any {
+func compareOrAdd[T cmp.Ordered](op token.Token, x, y T) any {
 	switch op {
 	case token.LSS:
 		return x < y

@@ -13,17 +13,18 @@ import (
 )
 
 // This file prints for interpreted code. Output goes to the command that runs the code, or to the
-// peer's console if that command has ended.
+// peer's console if that command has ended. A "line" (type execution) is one run of typed code.
 //
 // Formatting a value calls its methods, so it happens without the interpreter's lock mu. Other
 // interpreted code could then write to a map that is being read. To prevent that, the counter
 // printing says how many goroutines are formatting, and writes to maps wait until it is 0.
 
+// print implements the builtin print. It writes the values on one row, separated by spaces.
 func (f *frame) print(call ast.Node, values []value) {
-	f.withPlainValues(call, values, func(values []any) error {
+	f.withPlainValues(call, values, func(plain []any) error {
 		options := valuetext.Options{Shared: true, Unexported: true, KeyText: valuetext.ExactText}
-		words := make([]string, len(values))
-		for i, v := range values {
+		words := make([]string, len(plain))
+		for i, v := range plain {
 			converted, err := valuetext.Convert([]value{valueOf(v)}, options)
 			if err != nil {
 				return err
@@ -35,9 +36,9 @@ func (f *frame) print(call ast.Node, values []value) {
 	})
 }
 
-// printText writes to the command that waits for the running code l, or else to the peer's console.
-// Output of a callback belongs to the code that passed it. l may be nil. The caller does not hold
-// mu.
+// printText writes to the command that waits for the line l, or else to the peer's console. The
+// output of a callback belongs to the line that passed it to a library. l may be nil. The caller
+// does not hold mu.
 func (in *interpreter) printText(l *execution, text string) {
 	if text == "" {
 		return
@@ -71,13 +72,14 @@ func (in *interpreter) finishOutput(l *execution) {
 	}
 }
 
-// withPlainValues converts operands to ordinary Go values, and passes them to do, which prints
-// them. do runs without mu, because it calls their methods.
+// withPlainValues converts operands, which may be constants or function literals, to ordinary Go
+// values, and passes them to do, which prints them. do runs without mu, because it calls their
+// methods.
 func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) error) {
 	defer f.locatePanic(at)
 	plain := make([]any, len(values))
 	for i, v := range values {
-		if c, ok := as[*closure](v); ok {
+		if c, ok := as[*closure](v); ok { // a function literal prints as its source text
 			v = valueOf(c.definedIn.text(c.literal))
 		}
 		plain[i] = f.convert(at, v, anyType).Interface()
@@ -91,8 +93,9 @@ func (f *frame) withPlainValues(at ast.Node, values []value, do func([]any) erro
 	}
 }
 
-// beginPrinting keeps interpreted code from writing to maps until end. The caller does not hold mu.
-func (in *interpreter) beginPrinting() (end func()) {
+// blockMapWrites keeps interpreted code from writing to maps until end. The caller does not hold
+// mu.
+func (in *interpreter) blockMapWrites() (end func()) {
 	add := func(n int) {
 		in.mu.Lock()
 		defer in.mu.Unlock()
@@ -102,10 +105,10 @@ func (in *interpreter) beginPrinting() (end func()) {
 	return func() { add(-1) }
 }
 
-// awaitPrinting waits until no goroutine is printing, because a write to a map that is being read
-// would crash the process. It times out, because a String method or an iterator may be waiting for
-// this very code.
-func (f *frame) awaitPrinting(at ast.Node) {
+// awaitMapWritable waits until no goroutine is printing, because a write to a map that is being
+// read would crash the process. It times out, because a String method or an iterator may be waiting
+// for this very code.
+func (f *frame) awaitMapWritable(at ast.Node) {
 	for deadline := time.Now().Add(5 * time.Second); f.printing > 0; {
 		if time.Now().After(deadline) {
 			panic(f.runtimeErrorf(at, "cannot write to a map while a value is being printed"))

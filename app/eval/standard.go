@@ -47,15 +47,16 @@ func (f *frame) isMember(e ast.Expr) bool {
 		return false
 	}
 	x, found := f.find(selector.X)
-	if dynamic(x).IsValid() {
-		x = dynamic(x)
+	if inInterface := dynamic(x); inInterface.IsValid() {
+		x = inInterface
 	}
 	return found && membersOf(typeOf(x))[selector.Sel.Name] != nil
 }
 
 // guardedStandard returns the generated values, with replacements for two kinds of functions. Some
 // could crash the process: by allocating too much, or by reading a map that other code writes.
-// Others write to standard output, which may carry a protocol.
+// Others write to standard output, which may carry a protocol. Their replacements print to the
+// command that runs in the calling goroutine.
 func (in *interpreter) guardedStandard() map[string]value {
 	sprint := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprint(a...) }
 	sprintln := func(a ...any) string { defer in.beginFormat(a)(); return fmt.Sprintln(a...) }
@@ -75,9 +76,9 @@ func (in *interpreter) guardedStandard() map[string]value {
 			defer in.beginFormat(a)()
 			return fmt.Errorf(format, a...)
 		},
-		"json.Marshal": func(v any) ([]byte, error) { defer in.beginPrinting()(); return json.Marshal(v) },
+		"json.Marshal": func(v any) ([]byte, error) { defer in.blockMapWrites()(); return json.Marshal(v) },
 		"json.MarshalIndent": func(v any, prefix, indent string) ([]byte, error) {
-			defer in.beginPrinting()()
+			defer in.blockMapWrites()()
 			return json.MarshalIndent(v, prefix, indent)
 		},
 		"bytes.Repeat":   func(b []byte, n int) []byte { checkRepeat(len(b), n); return bytes.Repeat(b, n) },
@@ -98,7 +99,7 @@ func checkRepeat(size, count int) {
 // maps until end is called. It panics if an argument contains itself, because fmt would overflow
 // the stack.
 func (in *interpreter) beginFormat(args []any) (end func()) {
-	end = in.beginPrinting()
+	end = in.blockMapWrites()
 	for _, arg := range args {
 		if nestsTooDeeply(valueOf(arg), 0) {
 			end()
@@ -121,20 +122,23 @@ func nestsTooDeeply(v value, depth int) bool {
 			return false
 		}
 	}
-	found := false
-	visit := func(part value) bool {
-		found = nestsTooDeeply(part, depth+1)
-		return !found
-	}
 	kind := v.Kind()
 	hasElements := kind == reflect.Map || kind == reflect.Slice || kind == reflect.Array
 	switch {
 	case kind == reflect.Interface, kind == reflect.Pointer && depth == 0:
-		visit(v.Elem())
+		return nestsTooDeeply(v.Elem(), depth+1)
 	case kind == reflect.Struct:
-		v.Fields()(func(_ reflect.StructField, field value) bool { return visit(field) })
+		for _, field := range v.Fields() {
+			if nestsTooDeeply(field, depth+1) {
+				return true
+			}
+		}
 	case hasElements && !isNumber(v.Type().Elem()):
-		v.Seq2()(func(_, element value) bool { return visit(element) })
+		for _, element := range v.Seq2() {
+			if nestsTooDeeply(element, depth+1) {
+				return true
+			}
+		}
 	}
-	return found
+	return false
 }
