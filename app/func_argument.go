@@ -35,13 +35,13 @@ func newArgument(p *Param, t reflect.Type, variadic bool) (*funcArgument, error)
 	switch base := valuetext.WithoutPointers(t); {
 	case base.Kind() == reflect.Struct && base.ConvertibleTo(reflect.TypeFor[Member]()):
 		a.kind, a.example = MemberName, "alice"
-	// A bool type has no example if it has its own method for parsing text.
+	// A bool type that parses its own text stays a Word. Only such a type has no example.
 	case base.Kind() == reflect.Bool && example != "":
 		a.kind = Bool
 	}
-	p.Exact = valuetext.FormFor(t)
-	// With TEXT... in the usage text, the rest of the line is one value, so single words cannot be
-	// checked.
+	p.Exact = valuetext.FormFor(t) // how variables are spelled for it, such as bytes(hex:ff01)
+	// The caller has set Repeated if the command's usage text ends in a word such as TEXT... The
+	// rest of the line is then one value, so single words cannot be checked.
 	if p.Repeated && !variadic {
 		p.Kind = Text
 		return a, nil
@@ -105,7 +105,9 @@ func setMember(v reflect.Value, word string, env *Env) error {
 		return errors.New("the environment of the command has no members")
 	}
 	members := env.Members()
-	if name, _, isAddress := strings.Cut(word, "@"); isAddress { // without membership, any address may be a peer
+	if name, _, isAddress := strings.Cut(word, "@"); isAddress {
+		// Without membership, any name@host:port may be a peer. The search below goes backward, so
+		// this entry is only the fallback.
 		members = slices.Concat([]Member{{ID: word, Name: name}}, members)
 	}
 	for _, m := range slices.Backward(members) {

@@ -17,8 +17,9 @@ import (
 // New returns the constructor of an application, for peerlab.Main and package labtest.
 //
 // start is called each time the application starts at a peer. Its context is cancelled when the
-// application stops. Commands that [Func] or [Methods] has made can take the value that it returns.
-// They may run concurrently. While the application is stopped, all commands return [ErrNotStarted].
+// application stops. Commands that [Func] or [Methods] has made can take the value that start
+// returns. They may run concurrently. While the application is stopped, all commands return
+// [ErrNotStarted].
 //
 // Stopping cancels the contexts, waits for running commands and the functions of [Every] and [Remote],
 // and calls the value's method Close, if it has one. Close must stop the value's own goroutines.
@@ -26,7 +27,7 @@ import (
 // T may implement [Receiver], [Observer], [Watcher], [Meter], [Ruler], [Modeler], [Registrar] and
 // [MessageLogger]. Metrics, Rules, Model and Register are called on a zero value before the start, so
 // T must then be a concrete type. Register is called again on each value that starts.
-// The counters of each value must start at 0: the peer adds those of the earlier values.
+// Counters (metrics named *_total) must begin at 0 in each start: the peer adds the earlier counts.
 func New[T any](name string, start func(ctx context.Context, peer Peer) (T, error), commands ...Spec) func() App {
 	valueType := reflect.TypeFor[T]()
 	startValue := func(ctx context.Context, peer Peer) (reflect.Value, error) {
@@ -37,7 +38,8 @@ func New[T any](name string, start func(ctx context.Context, peer Peer) (T, erro
 	funcs := map[string]bool{}
 	for i, c := range commands {
 		funcs[c.Name] = c.fn != nil
-		// Spec.Err reports a command that needs the application's value, unless a T can be that value.
+		// A Func or an interpreter may need the application's value. Spec.Err reports that as an
+		// error while fn is set. So clear fn if a T can be that value; Run still works.
 		funcNeedsValue := c.fn != nil && c.fn.err == nil && c.fn.receiver != nil
 		fitsFunc := funcNeedsValue && valueType.AssignableTo(c.fn.receiver)
 		fitsInterpreter := c.opener != nil && valueType.AssignableTo(c.opener.needs)
@@ -62,22 +64,22 @@ type managed struct {
 
 	mu      sync.Mutex
 	current *instance // guarded by mu; nil while the application is stopped
-	// metered is the instance whose metrics are reported. Unlike current, it stays set during Stop,
-	// until its last counters have moved to counted. It is guarded by mu.
-	metered *instance
-	counted []Sample // guarded by mu; the counters of the values that have stopped
+	// measured is the instance whose metrics are reported. Unlike current, it stays set during
+	// Stop, until its last counters have moved to pastCounters. It is guarded by mu.
+	measured     *instance
+	pastCounters []Sample // guarded by mu; the counters of the values that have stopped
 }
 
 // instance is an application from one Start to its Stop.
 type instance struct {
 	value    reflect.Value
-	services services
+	services services // the value's gRPC services
 	tasks    *tasks.Group
 	// calls counts the running commands, for which Stop waits.
 	calls sync.WaitGroup
 	peer  Peer
 
-	interpreters map[string]Interpreter // by command
+	interpreters map[string]Interpreter // for commands that run code, such as eval; by command
 	// ranCode is set once a user has run code in one of the interpreters.
 	ranCode atomic.Bool
 }
@@ -151,7 +153,7 @@ func (m *managed) swap(next *instance) (previous *instance) {
 	defer m.mu.Unlock()
 	previous, m.current = m.current, next
 	if next != nil {
-		m.metered = next
+		m.measured = next
 	}
 	return previous
 }

@@ -19,7 +19,8 @@ import (
 
 // withOptionalInterfaces makes m a Receiver or a MessageLogger only if its value is one. The peer
 // behaves differently when an App has these two interfaces, so managed cannot always implement
-// them, as it does the others.
+// them, as it does the others. MessageLogger is only a marker whose method is never called, so the
+// embedded value stays nil.
 func withOptionalInterfaces(m *managed) App {
 	receives := m.valueType.Implements(reflect.TypeFor[Receiver]())
 	logs := m.valueType.Implements(reflect.TypeFor[MessageLogger]())
@@ -82,9 +83,9 @@ func (m *managed) Changed(e Entry) {
 // running value. So a counter may appear several times. The peer adds them up.
 func (m *managed) Measure() []Sample {
 	m.mu.Lock()
-	metered, counted := m.metered, m.counted
+	measured, pastCounters := m.measured, m.pastCounters
 	m.mu.Unlock()
-	return slices.Concat(counted, metered.measure())
+	return slices.Concat(pastCounters, measured.measure())
 }
 
 // keepCounters saves the final counters of a value that stops. The next value counts from 0 again,
@@ -92,10 +93,10 @@ func (m *managed) Measure() []Sample {
 func (m *managed) keepCounters(last []Sample) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.metered = nil
+	m.measured = nil
 	for _, sample := range last {
-		if strings.HasSuffix(sample.Name, "_total") {
-			m.counted = append(m.counted, sample)
+		if strings.HasSuffix(sample.Name, "_total") { // by convention, a counter
+			m.pastCounters = append(m.pastCounters, sample)
 		}
 	}
 }
@@ -139,7 +140,8 @@ func (m *managed) Model() map[string]Model {
 	return models
 }
 
-// withFuncResults converts the results of a model like those of a Func, so that equal values compare equal.
+// withFuncResults wraps the model of a command that [Func] has made. It converts the model's
+// results as Func converts the command's, so that equal values compare equal.
 func withFuncResults(model Model) Model {
 	return func(state any, args Args) (next, result any) {
 		next, result = model(state, args)

@@ -29,15 +29,16 @@ var (
 
 // Peer is what a peer offers its applications. All methods may be called from any goroutine.
 //
-// With the profile none, the peer has no membership, and no failure detector:
+// Normally, peers track each other by gossip. With the gossip profile "none", a peer has no
+// membership and no failure detector, and these rules apply instead:
 //
 //   - A member's ID is its address, name@ip:port. An application that has learned an ID, for example
-//     from a message, reaches that peer with Member{ID: id}, or with the ID in place of the name. The
-//     addresses of sockets and connections have the ID, too.
-//   - Members returns a few contacts, in the order in which they came. Each seems to be alive and to
-//     run this peer's applications.
-//   - An Observer gets Joined for each new contact, and no other change. That peer may belong to another
-//     part of a partitioned overlay, so contact it.
+//     from a message, reaches that peer with Member{ID: id}, or by passing the ID to Connect. The
+//     addresses of Listen, Connect and ListenPacket contain the ID, too.
+//   - Members returns a few contacts: peers from the roster of the bootstrap service, in the order
+//     in which they came. Each seems to be alive and to run this peer's applications.
+//   - An Observer gets Joined for each new contact, and no other change. The application should
+//     talk to each new contact, which may belong to another part of a partitioned overlay.
 //   - Messages do not wait for a member that cannot be reached. They fail with ErrGone when their
 //     connection fails.
 //   - A connection of Dial is open only while it is in use.
@@ -46,7 +47,8 @@ type Peer interface {
 	// Self returns this member.
 	Self() Member
 	// Members returns all members that this peer knows, including itself, oldest first. With the
-	// profile none, they are in the order of the roster. Peers may disagree about their states.
+	// profile "none", they are in the order of the bootstrap service's roster. Peers may disagree
+	// about their states.
 	Members() []Member
 	// Dial returns a connection to the gRPC server of a member. All applications share the
 	// connection. It connects in the background, and the peer closes it when the member is gone.
@@ -89,7 +91,7 @@ type Peer interface {
 	// Clock returns the peer's clock. Its stamps are larger than all stamps seen from other peers.
 	Clock() Clock
 	// Emit adds an event to the peer's log, which fills in seq, node, time, and the application of a
-	// custom event. The function Emit is shorter.
+	// custom event. For custom events, the package's function [Emit] is more convenient.
 	Emit(*eventv1.Event)
 	// Show prints a line for the user, above a live prompt, and logs it as an event "shown".
 	// Control characters are removed. view is the kind of line, such as "messages".
