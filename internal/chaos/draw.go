@@ -21,8 +21,8 @@ import (
 const maxNamedPeers = 50
 
 // Draw returns the faults that begin at the time at: usually one, and none if no fault is possible.
-// If aim is not empty, they hit that peer. free lists the peers that each kind can hit. If allowed
-// rejects the faults, Draw tries fewer or other peers.
+// If aim is not empty, they hit that peer; with Settings.Aimed, they also hit no other. free lists
+// the peers that each kind can hit. If allowed rejects the faults, Draw tries fewer or other peers.
 func (g *Generator) Draw(at time.Duration, aim string, free map[Kind][]string, allowed func(...Fault) bool) []Fault {
 	defer func() { g.drawn++ }()
 	g.planRest(at)
@@ -70,7 +70,7 @@ func (g *Generator) nextPlanned(at time.Duration, free []string) (faults []Fault
 // choose returns faults of a random kind, and all peers that this kind can hit.
 func (g *Generator) choose(at time.Duration, aim string, free map[Kind][]string) (faults []Fault, peers []string) {
 	possible := func(k Kind, names []string) []string {
-		first := k.Parts()[0]
+		first := k.Parts()[0] // an Outage begins with a Partition, and an Interrupt is a Kill
 		if k.NeedsTwoPeers() && len(g.Peers) < 2 || k == Outage && !g.fitsOutage(at) {
 			return nil
 		}
@@ -129,8 +129,9 @@ func (g *Generator) smallerAllowed(f Fault, peers []string, allowed func(...Faul
 
 // clipLength shortens a fault so that it ends before the chaos does, and before a rest that is due.
 func (g *Generator) clipLength(at, length time.Duration) time.Duration {
-	if from, _ := g.rest(); at >= g.restDue {
-		length = min(length, from-at)
+	// A rest that is due begins only when the active faults have ended.
+	if restBegins, _ := g.rest(); at >= g.restDue {
+		length = min(length, restBegins-at)
 	}
 	if g.Length > 0 {
 		length = min(length, g.Length-at)
@@ -226,9 +227,10 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 	case Latency:
 		r.Delay, everywhere = g.pickLength(Latency), latencyEverywhereChance
 		switch {
-		case g.isRapid(): // a rapid seed has the two forms below in the background instead
-		case !g.Real && g.lowYieldChance(lateMessagesChance): // some messages come long after their timeouts, and the others overtake them
-			// Peers of older releases do not know this form, and a real run may have such peers.
+		case g.isRapid(): // renewDelays gives it late and racing messages instead
+		case !g.Real && g.lowYieldChance(lateMessagesChance):
+			// Some messages come long after their timeouts, and the others overtake them. Real runs
+			// are excluded, because they may have peers of older releases, which lack this form.
 			f.For = g.clipLength(f.At, g.logUniform(min(time.Second, g.longest()), g.longest()))
 			r.Delay = rounded(f.For/2 + g.upTo(f.For/2))
 			r.Percent = pick(g, 10.0, 20, 40)
@@ -255,9 +257,10 @@ func (g *Generator) networkFaults(f Fault, peers []string) (out []Fault) {
 		}
 	case Bandwidth:
 		r.BytesPerSecond = 5000 * (1 + g.random.Int64N(12))
-	default:
+	default: // a partition
 		if len(peers) > 3 && len(peers) <= maxNamedPeers && !g.Aimed && g.chance(majorityRingChance) {
-			for _, r.Groups = range majorityRing(peers) {
+			for _, groups := range majorityRing(peers) {
+				r.Groups = groups
 				f.Rule = r
 				out = append(out, f)
 			}

@@ -50,7 +50,7 @@ type Generator struct {
 	Settings
 	rapidStyle
 	random *rand.Rand
-	kinds  []Kind // those of the settings, and those that are composed of them
+	kinds  []Kind // those of the settings, and those of Composed whose parts they include
 	// These three stay the same during a run, and differ between seeds.
 	weights   map[Kind]float64
 	slow      bool          // whether the faults are few and long, follow no events, and need no rests
@@ -66,7 +66,7 @@ type Generator struct {
 	lastMoved string                  // the peer that has last left an address
 	lastActor string                  // the peer that has last done something rare, such as winning an election
 
-	planned []plannedKill // the earliest first
+	planned []plannedKill // kills that belong to earlier faults, the earliest first
 }
 
 // New returns a generator.
@@ -78,7 +78,7 @@ func New(random *rand.Rand, s Settings) *Generator {
 	if !g.slow && g.mayBeRapid() && g.chance(rapidFraction) {
 		g.becomeRapid()
 	}
-	g.Worked(0)
+	g.Worked(0) // sets when the first rest is due
 	return g
 }
 
@@ -120,21 +120,7 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 		return g.logUniform(g.scale/100, g.scale)
 	}
 	first := g.scale == 0
-	g.burst = 1 + g.random.IntN(8)
-	g.drawn = 0
-	g.scale = g.longest()
-	if g.Real {
-		g.burst = 1 + g.burst/3
-	}
-	quiet := 2 * time.Second
-	switch {
-	case g.slow:
-		g.scale = g.logUniform(g.scale/8, g.scale)
-		quiet = g.scale / 4
-	case g.Longest == 0:
-		smallest := max(250*time.Millisecond, g.Every)
-		g.scale = g.logUniform(min(smallest, g.scale), g.scale)
-	}
+	quiet := g.beginBurst()
 	if first && g.AtOnce {
 		return 0
 	}
@@ -143,9 +129,30 @@ func (g *Generator) gap(now time.Duration) time.Duration {
 		pause = min(pause, g.Length/4)
 	}
 	if g.Every > 0 {
-		return pause/10 + g.upTo(pause*8/10)
+		return pause/10 + g.upTo(pause*8/10) // 10% to 90% of pause, so the mean is Every
 	}
 	return max(0, g.faultsEndAt-now) + g.upTo(pause)
+}
+
+// beginBurst picks the size and the time scale of the next burst. It returns the upper bound for
+// the quiet period before it.
+func (g *Generator) beginBurst() (quiet time.Duration) {
+	g.burst = 1 + g.random.IntN(8)
+	g.drawn = 0
+	g.scale = g.longest()
+	if g.Real { // restarts take time, so at most 3 faults instead of 8
+		g.burst = 1 + g.burst/3
+	}
+	quiet = 2 * time.Second
+	switch {
+	case g.slow:
+		g.scale = g.logUniform(g.scale/8, g.scale)
+		quiet = g.scale / 4
+	case g.Longest == 0:
+		smallest := max(250*time.Millisecond, g.Every)
+		g.scale = g.logUniform(min(smallest, g.scale), g.scale)
+	}
+	return quiet
 }
 
 // Event is something that a program has done.
@@ -171,6 +178,7 @@ func (g *Generator) Follows(now time.Duration, e Event) (aim string, ok bool) {
 		rare := !known || now-last > g.rareAfter
 		return g.rapidFollows(now, e, rare)
 	}
+	// This threshold is random, so the rarer an event is, the more often it passes.
 	tooFrequent := known && now-last <= g.upTo(g.rareAfter)
 	if tooFrequent || g.chance(ignoreEventChance) {
 		return "", false

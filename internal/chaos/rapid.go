@@ -9,9 +9,9 @@ import (
 )
 
 // Most protocol bugs need several role changes, such as elections, with client work in between.
-// Bursts of long faults leave little time for either. So some seeds are rapid: their faults are
-// short, rarely overlap, and mostly isolate one peer. The other seeds keep the bursts, which find
-// the bugs that need long outages.
+// By default, faults come in bursts, and long ones leave little time for either. So some seeds are
+// rapid: their faults are short, rarely overlap, and mostly isolate one peer. The other seeds keep
+// the bursts, which find the bugs that need long outages.
 
 // rapidStyle has the choices of a rapid seed. It is zero in other seeds.
 type rapidStyle struct {
@@ -24,32 +24,34 @@ type rapidStyle struct {
 	delays      []network.Fault
 	delaysUntil time.Duration
 	// These are the probabilities of the two kinds of restart in planRestart.
-	witnessRestart, healedRestart float64
+	witnessKillChance, healedKillChance float64
 }
 
 func (g *Generator) isRapid() bool { return g.maxIsolation > 0 }
 
-// mayBeRapid reports whether the suite leaves the rhythm of the faults to chaos.
+// mayBeRapid reports whether the settings allow a rapid seed. The run must have room for many
+// faults and a known length, and the suite must ask neither for aimed faults nor for outages.
 func (g *Generator) mayBeRapid() bool {
 	return !g.fewFaults() && !g.Aimed && g.Length > 0 && !slices.Contains(g.Named, Outage)
 }
 
 // becomeRapid picks one of two styles for a rapid seed. In the first, partitions last long enough
 // for a failover, and restarts are rare, because they would wipe the stale state that a partition
-// leaves. In the second, partitions are shorter, and alternate with restarts.
+// leaves. In the second, partitions are shorter, and alternate with restarts. Each style also sets
+// how long an event must be absent to count as rare (rareAfter).
 func (g *Generator) becomeRapid() {
 	span := max(g.Length/2, DefaultLongest)
 	if g.chance(rapidFailoverChance) {
 		g.maxIsolation, g.rareAfter = g.logUniform(span/7, span*2/5), span/3
 		g.weights[Partition], g.weights[Kill] = failoverPartitionWeight, minorWeight
-		g.healedRestart = pick(g, 0, healedRestartChance)
+		g.healedKillChance = pick(g, 0, healedRestartChance)
 	} else {
 		g.maxIsolation, g.rareAfter = g.logUniform(span/15, span/5), g.upTo(span/15)
 		g.weights[Partition], g.weights[Kill] = restartPartitionWeight, restartKillWeight
-		g.witnessRestart = witnessRestartChance
+		g.witnessKillChance = witnessRestartChance
 	}
 	g.maxIsolation = min(g.maxIsolation, cmp.Or(g.Longest, g.maxIsolation))
-	g.scale = g.maxIsolation
+	g.scale = g.maxIsolation       // bounds the lengths of faults
 	if g.chance(rapidRaceChance) { // messages race
 		g.addDelay(g.logUniform(10*time.Millisecond, 100*time.Millisecond), 0)
 	}
@@ -95,9 +97,9 @@ func (g *Generator) planRestart(f Fault, followsEvent bool, peers []string) {
 		return
 	}
 	switch {
-	case followsEvent && g.chance(g.witnessRestart):
+	case followsEvent && g.chance(g.witnessKillChance):
 		g.planned = []plannedKill{{at: f.At, peers: peers[1:2]}}
-	case f.Kind == Partition && f.At < g.restDue && g.chance(g.healedRestart):
+	case f.Kind == Partition && f.At < g.restDue && g.chance(g.healedKillChance):
 		healedAt := f.At + f.For
 		catchUp := g.logUniform(g.maxIsolation/10, g.maxIsolation/2)
 		g.planned = []plannedKill{{at: healedAt + catchUp, peers: g.pickVictims(peers)}}
@@ -127,7 +129,8 @@ func (g *Generator) rapidFollows(now time.Duration, e Event, rare bool) (aim str
 	if e.Own && rare && g.chance(rapidTriggerChance) {
 		return e.Peer, true
 	}
-	// If a fault is overdue, it was waiting for a rest that progress has since cancelled.
+	// Any event also releases an overdue fault. That fault was postponed for a rest, which the
+	// system's progress has since made unnecessary.
 	return "", now > g.nextFaultAt
 }
 

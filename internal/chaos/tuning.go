@@ -5,7 +5,8 @@ package chaos
 //
 // Each seed picks a style. A "slow" seed has a few long faults, a "rapid" seed has many short ones,
 // and the others have bursts of faults. A fault is "triggered" if it follows an event of the
-// program, such as an election. "Low yield" marks a variant that seldom reveals a bug.
+// program, such as an election. "Low yield" marks a variant that seldom reveals a bug. An event is
+// "rare" if it has not happened for a while. The "aim" of a fault is the peer that it must hit.
 
 // kindWeights says how often each kind is picked, relative to the others.
 var kindWeights = map[Kind]float64{
@@ -28,7 +29,7 @@ const (
 
 	// The style of a seed. As in swarm testing, each seed nearly turns off a random part of the
 	// kinds, which the last three constants control.
-	slowFraction        = 0.5       // the seed has few, long faults, if faults may last slowFrom
+	slowFraction        = 0.5       // the seed has few, long faults, if the longest may last at least slowFrom
 	rapidFraction       = 0.55      // a seed that is not slow is rapid; see rapid.go
 	swarmKeepChance     = 0.5       // the seed keeps the full weight of an ordinary kind
 	swarmOffFactor      = 1.0 / 20  // otherwise, that weight gets this factor
@@ -51,8 +52,8 @@ const (
 	lateEverywhereChance    = 0.5  // late messages occur on all links
 	racingEverywhereChance  = 0.8  // racing messages occur on all links
 	lossEverywhereChance    = 0.5  // loss, duplication or reordering affects all links
-	majorityRingChance      = 0.1  // a partition of four or more peers is a majority ring
-	pulledCableChance       = 0.6  // "unreachable" gives only one peer errors
+	majorityRingChance      = 0.1  // a partition of four or more peers gives each a different majority
+	pulledCableChance       = 0.6  // with "unreachable", only the isolated peer gets errors
 	singleLinkChance        = 0.5  // (low yield) the fault affects the link between two peers
 	groupSideChance         = 0.5  // otherwise, it separates a group from the rest
 	oneWayChance            = 0.45 // (low yield) it affects only one direction
@@ -71,17 +72,17 @@ const (
 	stallWithoutKillChance = 0.2     // no kill follows a stall
 	killAfterStallChance   = 0.5     // that kill comes just after the stall, instead of near its end
 	diskWithoutKillChance  = 0.4     // no kill follows a failing, slow or corrupt disk
-	partialRestartChance   = 0.5     // an outage restarts a random part of each side, instead of all of it
+	partialRestartChance   = 0.5     // an outage restarts only some peers on each side of its partition
 
 	// Moves.
 	moveByKillChance    = 2.0 / 3 // the peer is killed instead of stopped
 	moveWithHeirChance  = 0.4     // a second peer takes over its address at the same moment
 	moveToEarlierChance = 0.4     // otherwise, it takes over an address of the peer that moved last
 
-	// Rapid seeds have one of two styles, failover or restart; see becomeRapid.
+	// Rapid seeds have a second choice of style, failover or restart; see becomeRapid.
 	rapidFailoverChance     = 0.5  // the seed has the failover style
 	failoverPartitionWeight = 16   // the weight of Partition in the failover style
-	healedRestartChance     = 0.5  // in half of those seeds: a kill follows a healed partition
+	healedRestartChance     = 0.5  // a kill follows a healed partition; half of the failover seeds use 0
 	restartPartitionWeight  = 10   // the weight of Partition in the restart style
 	restartKillWeight       = 8    // the weight of Kill in the restart style
 	witnessRestartChance    = 0.6  // in that style: a triggered fault comes with the kill of a second peer
