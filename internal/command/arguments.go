@@ -25,7 +25,7 @@ type argument struct {
 // nextArgument describes what can follow the arguments that a line has so far.
 type nextArgument struct {
 	param  *app.Param // describes the next value; nil if only flags are possible
-	before []string   // the values of the earlier parameters
+	before []string   // the values of the earlier parameters, one for each
 	// wordsSoFar has the words that param has got so far, if it takes several.
 	wordsSoFar []Word
 	flags      bool // whether a flag is possible
@@ -113,16 +113,18 @@ func findFlag(spec *app.Spec, text string) *app.Flag {
 }
 
 // isRest reports whether a parameter takes the rest of the line, as several words of text or as one
-// value.
+// value (see takesLine).
 func isRest(p app.Param) bool { return p.Repeated && p.Kind == app.Text || takesLine(p) }
 
-// takesLine reports whether a parameter takes the rest of the line as one value.
+// takesLine reports whether a parameter takes the rest of the line as one value: another command
+// (Line), text for a shell (Raw), or Go code (Code).
 func takesLine(p app.Param) bool {
 	return p.Kind == app.Line || p.Kind == app.Raw || p.Kind == app.Code
 }
 
 // FreeText returns the kind of the argument that takes the rest of the line as text: app.Text,
-// app.Raw or app.Code. It returns "" if the command has none.
+// app.Raw or app.Code. It returns "" if the command has none. An app.Line is no free text, because
+// it is parsed as a command.
 func FreeText(s *app.Spec) app.Kind {
 	for _, p := range s.Params {
 		if p.Kind == app.Raw || p.Kind == app.Code || p.Kind == app.Text && p.Repeated {
@@ -144,7 +146,7 @@ func (t *Table) FindFreeText(words []Word) (from int, text app.Kind, known bool)
 	for _, a := range args {
 		switch {
 		case a.param == nil:
-		case a.param.Kind == app.Line:
+		case a.param.Kind == app.Line: // a nested command, which may have free text itself
 			inner, text, _ := t.FindFreeText(a.words)
 			return from + inner, text, true
 		case isRest(*a.param):

@@ -54,7 +54,8 @@ func (t *Table) CodeFollows(words []Word) bool {
 		return false
 	}
 	_, next := assignArguments(spec, words[nameWords:])
-	return t.CodeFollows(next.wordsSoFar)
+	innerCommand := next.wordsSoFar
+	return t.CodeFollows(innerCommand)
 }
 
 // Syntax returns the Syntax for lines of the form "COMMAND" or "NAME = COMMAND", which stores the
@@ -102,14 +103,14 @@ func (s Syntax) CodeAtEnd(line string) (before []Word, start int, found bool) {
 	return nil, 0, false
 }
 
-// goText matches a string, a rune or a comment of Go, even if it is not closed.
-var goText = sync.OnceValue(func() *regexp.Regexp {
+// literalOrComment matches a string, a rune or a comment of Go, even if it is not closed.
+var literalOrComment = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:"(?:\\.|[^"\n])*"?|'(?:\\.|[^'\n])*'?|//.*|(?s:/\*.*?(?:\*/|$))|` + "`[^`]*`?)")
 })
 
-// outsideText yields the offset of each byte outside strings, runes and comments, and how many
+// outsideLiterals yields the offset of each byte outside strings, runes and comments, and how many
 // brackets are open after it.
-func outsideText(code string) iter.Seq2[int, int] {
+func outsideLiterals(code string) iter.Seq2[int, int] {
 	return func(yield func(at, depth int) bool) {
 		for at, depth := 0, 0; at < len(code); at++ {
 			switch code[at] {
@@ -118,7 +119,7 @@ func outsideText(code string) iter.Seq2[int, int] {
 			case ')', ']', '}':
 				depth--
 			case '"', '\'', '`', '/':
-				if text := goText().FindString(code[at:]); text != "" {
+				if text := literalOrComment().FindString(code[at:]); text != "" {
 					at += len(text) - 1
 					continue
 				}
@@ -135,7 +136,7 @@ func outsideText(code string) iter.Seq2[int, int] {
 func EndsInComparison(code string) (compares, alone bool) {
 	code = strings.TrimRight(code, "; ")
 	var outer []byte // the code outside brackets and strings
-	for at, depth := range outsideText(code) {
+	for at, depth := range outsideLiterals(code) {
 		if depth == 0 {
 			outer = append(outer, code[at])
 		}
@@ -154,12 +155,13 @@ func EndsInComparison(code string) (compares, alone bool) {
 	return compares, start == 0
 }
 
-// code reads the Go code after the name of a command, as one word. It stops early at text that
-// cannot be Go: a # comment, a trailing &, or a ; followed by the same command.
+// code reads the Go code after the name of a command, as one word. It stops at a # comment or a
+// trailing &. Outside brackets, it also stops at a blank if the extent is CodeWord, and at the next
+// command. That begins after a newline, or after a ; and the same name. Any other ; is Go's own.
 func (l *lexer) code(extent CodeExtent, name string) Word {
 	code := l.line[l.pos:]
 	inBrackets := false
-	for at, depth := range outsideText(code) {
+	for at, depth := range outsideLiterals(code) {
 		c, after := code[at], code[at+1:]
 		blank := c == ' ' || c == '\t'
 		separator := c == '\n' || c == ';' && strings.HasPrefix(strings.TrimLeft(after, " "), name+" ")
@@ -196,7 +198,7 @@ func endsStep(rest string) bool {
 func ExpandCode(w Word, literal Lookup) (string, error) {
 	indent := strings.Repeat(" ", w.Col-1) // so that an error has its column in the whole line
 	l := lexer{line: indent + w.Raw, pos: len(indent), lookup: literal}
-	for at := range outsideText(l.line) {
+	for at := range outsideLiterals(l.line) {
 		if l.line[at] != '$' {
 			continue
 		}

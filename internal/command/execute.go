@@ -51,7 +51,8 @@ type Outcome struct {
 	JSON string
 	// Unshown has details of the result that JSON loses, such as the exact bytes behind a text.
 	Unshown Unshown
-	// Cut is set if the result is only the start of a longer text.
+	// Cut is set if the command returned a CutText. Shortening the display to MaxOutput does not
+	// set it.
 	Cut bool
 	// Quit is set when the command asked to quit. Err is then nil, unless the command also failed.
 	Quit bool
@@ -102,7 +103,7 @@ type Rendering struct {
 type Executor struct {
 	// Table and Live must be set before the first line runs.
 	Table *Table
-	Live  Live
+	Live  Live // supplies completions that change at run time, such as files
 	// AllowCode lets all remote callers run commands that take code. See also WithTrust.
 	AllowCode bool
 	// Done, if not nil, is called after each line, except empty and quiet ones.
@@ -183,12 +184,13 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 	inner.Out = out
 	report := func(p *PanicError) { x.Panics.reportCommand(ctx, call.Spec.Name, p) }
 	done := runAsync(func() (rendered, error) {
-		out, err := runAndRender(ctx, call, &inner, r)
+		result, err := runAndRender(ctx, call, &inner, r)
+		// runAsync never sees a panic in interpreted code, which comes back as an error.
 		if p := panicIn(err); p != nil {
 			report(p)
 			return rendered{}, p
 		}
-		return out, err
+		return result, err
 	}, report)
 	var v asyncResult[rendered]
 	select {
@@ -211,7 +213,8 @@ func (x *Executor) run(ctx context.Context, call *Call, env *app.Env, r Renderin
 		return Outcome{Quit: true}
 	case v.err != nil:
 		return Outcome{Err: v.err, Quit: errors.Is(v.err, ErrQuit)}
-	case r.To == nil:
+	}
+	if r.To == nil {
 		r.To = env.Out
 	}
 	if _, err := io.WriteString(r.To, v.value.text); err != nil {
@@ -228,6 +231,8 @@ type rendered struct {
 }
 
 func runAndRender(ctx context.Context, call *Call, env *app.Env, r Rendering) (rendered, error) {
+	// A command made by app.Func converts its Go result for display. Through the context, converted
+	// learns what that loses, such as exact bytes and unexported fields.
 	var converted resultRecorder
 	result, err := call.Spec.Run(converted.listen(ctx), env, call.Args)
 	if err != nil {

@@ -8,12 +8,16 @@ import (
 	"unicode/utf8"
 )
 
+// This file splits a line into words. Some commands, such as eval, take Go code, which has its own
+// quoting rules. A Syntax (see code.go) tells the lexer where such code begins.
+
 // Word is one word of a line.
 type Word struct {
 	// Text is the word without its quotes, and with variables replaced.
 	Text string
 	// Exact is the word with the unambiguous form of each variable, such as bytes(hex:ff01) where
-	// Text has ff01. It is empty if that makes no difference.
+	// Text has ff01. It is empty if that makes no difference. The lexer does not set Exact, Open
+	// and Bound; the code that substitutes variables does.
 	Exact string
 	// Raw is the word as typed.
 	Raw string
@@ -123,8 +127,10 @@ func (l *lexer) split() (words []Word, err error) {
 		}
 		afterPlainWord := len(words) > first && !words[len(words)-1].Code
 		if l.syntax != nil && afterPlainWord {
+			// "eval --help" asks for help, and is not code.
 			if extent := l.syntax(words[first:]); extent != NoCode && strings.TrimSpace(l.line[l.pos:]) != "--help" {
-				words = append(words, l.code(extent, words[len(words)-1].Raw))
+				commandName := words[len(words)-1].Raw
+				words = append(words, l.code(extent, commandName))
 				continue
 			}
 		}
