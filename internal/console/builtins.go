@@ -33,7 +33,7 @@ type Builtins struct {
 // runs.
 func (b *Builtins) Bind(table *command.Table) {
 	b.table = table
-	table.Moved = movedToSuites()
+	table.Moved = suiteWordAdvice()
 	if table.Lookup("msg") != nil {
 		table.Moved["send"] = "use msg TEXT to send to everyone, or tell NAME TEXT"
 	}
@@ -71,7 +71,7 @@ func (b *Builtins) helpCommands() []app.Spec {
 				if name == "groups" {
 					return b.groupTable(), nil
 				}
-				return b.helpText(strings.TrimPrefix(name, "groups ")) // "help groups chat", as in the prototype
+				return b.helpText(strings.TrimPrefix(name, "groups ")) // early versions had "help groups chat"
 			},
 		},
 		{
@@ -180,9 +180,9 @@ func scriptCommands() []app.Spec {
 	}
 }
 
-// movedToSuites returns advice by word, for users who type something at a prompt that works only in
-// a suite (a test file): a keyword, or one of the test commands of peerlab's prototype.
-func movedToSuites() map[string]string {
+// suiteWordAdvice returns advice by word, for users who type something at a prompt that works only
+// in a suite (a test file): a keyword, or a test command of an early version of peerlab.
+func suiteWordAdvice() map[string]string {
 	suite := fmt.Sprintf("%q", Executable()+" coordinator run SUITE")
 	expect := "expectations belong in suites; run one with " + suite + ", or look here with member list and status"
 	moved := map[string]string{

@@ -55,9 +55,9 @@ func (s *Session) executeCode(ctx context.Context, to, text string, out io.Write
 	return o
 }
 
-// ownCodeMode switches code mode off before a script runs. restore returns the prompt to its
+// suspendCodeMode switches code mode off before a script runs. restore returns the prompt to its
 // earlier mode, whatever mode the script has entered.
-func (s *Session) ownCodeMode() (restore func()) {
+func (s *Session) suspendCodeMode() (restore func()) {
 	before, inMode := s.talkingTo(), s.CodeMode() != ""
 	if inMode {
 		s.talk.Store("")

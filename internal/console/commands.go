@@ -13,8 +13,9 @@ import (
 
 // This file splits the text that a user has typed into commands, and runs them. Two modes change
 // how text is read. In a conversation, each line is sent as a chat message. In code mode, each line
-// is Go code. In both, a line that begins with / is a command. If Session.Language is set, that
-// handles all text instead.
+// is Go code. A mode is stored as the name of the command that gets each line, such as eval. In
+// both, a line that begins with / is a command. If Session.Language is set, that handles all text
+// instead.
 
 // Unfinished reports whether a command continues in the next line: a quote is open, or the text
 // ends with a \.
@@ -22,8 +23,8 @@ func (s *Session) Unfinished(text string) bool {
 	if s.Language != nil {
 		return s.Language.Unfinished(text)
 	}
-	if to := s.CodeMode(); to != "" {
-		line, _ := InCodeMode(to, text)
+	if codeCommand := s.CodeMode(); codeCommand != "" {
+		line, _ := InCodeMode(codeCommand, text)
 		return s.syntax().Unfinished(line)
 	}
 	return !s.isMessage(text) && !isComment(text) && s.syntax().Unfinished(text)
@@ -82,14 +83,15 @@ type commandSpan struct {
 	at   int
 }
 
-// split splits a text into commands at each ; and line end outside quotes. Unless always is set,
-// there are two exceptions. A ; in the text of a message separates only at the end of the line or
-// before another command, so "msg see you ;)" is one message. And text for a shell is never split.
-func (s *Session) split(line string, always bool) []commandSpan {
+// split splits a text into commands at each ; and line end outside quotes. Unless everySemicolon is
+// set, there are two exceptions. A ; in the text of a message separates only at the end of the line
+// or before another command, so "msg see you ;)" is one message. And text for a shell and Go code
+// are kept whole.
+func (s *Session) split(line string, everySemicolon bool) []commandSpan {
 	var out []commandSpan
 	at := 0
 	for _, text := range s.syntax().SplitCommands(line) {
-		if n := len(out); n > 0 && line[at-1] == ';' && !always && !s.separates(out[n-1].text, text) {
+		if n := len(out); n > 0 && line[at-1] == ';' && !everySemicolon && !s.separates(out[n-1].text, text) {
 			out[n-1].text += ";" + text
 		} else {
 			out = append(out, commandSpan{text, at})
@@ -106,8 +108,8 @@ func (s *Session) separates(before, after string) bool {
 	switch p := s.partsOf(before); {
 	case p.textKind == app.Raw, len(p.redirect) > 0 && p.redirect[0].Raw == "|":
 		return false // the text is for a shell
-	// The lexer keeps code whole, unless its command is behind an alias. Then the ; belongs to the
-	// code, except before another command that takes code.
+	// Code is split here only if the lexer missed it, because its command is an alias. With e for
+	// eval, "e a := 1; a" is one command, but "e 1; e 2" is two.
 	case p.textKind == app.Code:
 		return s.partsOf(after).textKind == app.Code
 	case p.textKind == app.Text:

@@ -21,8 +21,10 @@ func (s *Session) Complete(ctx context.Context, line string, cursor int) (offers
 	if s.Language != nil {
 		return s.Language.Complete(ctx, line, cursor)
 	}
-	if to := s.CodeMode(); to != "" {
-		head, _ := InCodeMode(to, line[:cursor])
+	if codeCommand := s.CodeMode(); codeCommand != "" {
+		// Complete the code as if it followed its command, such as eval. That changes only the
+		// start of the line, so count the offset back from the cursor.
+		head, _ := InCodeMode(codeCommand, line[:cursor])
 		offers, start = s.complete(ctx, head, len(head))
 		return offers, max(0, cursor-len(head)+start)
 	}
@@ -44,8 +46,8 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 	if from := s.innerCommand(head, start, words); from > 0 {
 		offers, start = s.complete(ctx, line[from:], cursor-from)
 		start += from
-		// After the text of a message, a ; separates only if a command follows. Drop the offers
-		// that would become a part of that text.
+		// After the text of a message, a ; separates only if a command follows, as in "msg hi;
+		// member list". Drop the offers that would become a part of that text.
 		if head[from-1] == ';' {
 			commands := len(s.split(head, false))
 			joinsText := func(o app.Suggestion) bool { return len(s.split(head[:start]+o.Text, false)) < commands }
@@ -64,14 +66,14 @@ func (s *Session) complete(ctx context.Context, line string, cursor int) (offers
 		for i := range offers {
 			offers[i].Text = command.Quote(offers[i].Text)
 		}
-		return withPrefix("", offers), start
+		return filterAndSort("", offers), start
 	}
 	own := s.offerNames(words, head[start:])
 	offers, at := s.Engine.Complete(ctx, line, cursor)
 	if len(own) == 0 {
 		return offers, at
 	}
-	if at != start {
+	if at != start { // the two lists replace different text, so they cannot be merged
 		return own, start
 	}
 	return command.Distinct(append(own, offers...)), start
@@ -86,22 +88,22 @@ func (s *Session) offerNames(words []command.Word, last string) []app.Suggestion
 	if dollar >= 0 && !strings.ContainsAny(last, `'"`) && phrase.Clean(last) == last {
 		throughDollar, name := last[:dollar+1], last[dollar+1:]
 		if strings.HasPrefix(name, "{") {
-			return withPrefix(last, withValues(throughDollar+"{", s.vars, "}"))
+			return filterAndSort(last, withValues(throughDollar+"{", s.vars, "}"))
 		}
-		return withPrefix(last, withValues(throughDollar, s.vars, ""))
+		return filterAndSort(last, withValues(throughDollar, s.vars, ""))
 	}
 	switch before := command.Join(words); {
 	case before == "", before == "unalias":
-		return withPrefix(last, withValues("", s.aliases, ""))
+		return filterAndSort(last, withValues("", s.aliases, ""))
 	case before == "unset":
-		return withPrefix(last, withValues("", s.vars, ""))
+		return filterAndSort(last, withValues("", s.vars, ""))
 	case strings.HasPrefix(before, "events on") && strings.Contains(last, ","):
 		at := strings.LastIndexByte(last, ',') + 1
 		kinds := event.Kinds()
 		for kind := range strings.SplitSeq(strings.TrimPrefix(last[:at], "kind="), ",") {
 			delete(kinds, kind)
 		}
-		return withPrefix(last, suggestWithDetails(last[:at], kinds))
+		return filterAndSort(last, suggestWithDetails(last[:at], kinds))
 	}
 	return nil
 }
@@ -115,8 +117,8 @@ func withValues[V any](before string, names map[string]V, after string) []app.Su
 	return out
 }
 
-// withPrefix returns the offers that begin with text, sorted.
-func withPrefix(text string, offers []app.Suggestion) []app.Suggestion {
+// filterAndSort returns the offers that begin with text, sorted.
+func filterAndSort(text string, offers []app.Suggestion) []app.Suggestion {
 	offers = slices.DeleteFunc(offers, func(o app.Suggestion) bool { return !strings.HasPrefix(o.Text, text) })
 	slices.SortFunc(offers, func(a, b app.Suggestion) int { return strings.Compare(a.Text, b.Text) })
 	return offers

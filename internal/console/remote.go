@@ -62,11 +62,12 @@ func NewRemote(ctx context.Context, client consolev1.ConsoleServiceClient) (*Rem
 
 // specOf builds an approximate spec from the peer's description of a command. The peer checks the
 // arguments. The console needs only to know where free text begins, in which | and > are not
-// special, and which form of a variable's value each parameter takes (Exact).
+// special, and how to spell a variable for each parameter (see app.Param.Exact).
 func specOf(c *consolev1.Command) app.Spec {
 	s := app.Spec{
 		Name: c.GetName(), Aliases: c.GetAliases(), Summary: c.GetSummary(), Example: c.GetExample(),
-		Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, errNoSession }, // the peer runs it
+		// Run is only a placeholder, because the peer runs the command.
+		Run: func(context.Context, *app.Env, app.Args) (any, error) { return nil, errNoSession },
 	}
 	rest := app.Param{Name: "text", Optional: true}
 	// The synopsis is "NAME ARG [OPTIONAL] REST…". Take the required parameters from it.
@@ -88,6 +89,7 @@ func specOf(c *consolev1.Command) app.Spec {
 		}
 		s.Params = append(s.Params, rest)
 	case consolev1.Rest_REST_WORDS, consolev1.Rest_REST_UNSPECIFIED:
+		// Add placeholders for the remaining parameters, only to carry their Exact.
 		for i := len(s.Params); i < len(c.GetExact()); i++ {
 			isLast := i == len(c.GetExact())-1
 			word := app.Param{Name: fmt.Sprint("word", i), Kind: app.Word, Optional: true, Repeated: isLast}
@@ -136,8 +138,8 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 		}
 		switch part := m.GetPart().(type) {
 		case *consolev1.ExecResponse_End:
-			// The command wants all further typed lines to go to the command "to", as in a chat.
-			// Accept only a command of the peer, because a hostile peer could name a local one.
+			// A command such as chat can name a command that gets all further typed lines. Accept
+			// only one of the peer, because a hostile peer could name a local one.
 			to := part.End.GetTalk()
 			startsTalk := to != "" && env.Talk != nil
 			if startsTalk && r.table.Lookup(to) != nil && !r.runsLocally(to) {
@@ -159,7 +161,8 @@ func (r *Remote) ExecuteAs(ctx context.Context, line string, env *app.Env, as co
 	}
 }
 
-// maxReceived limits the bytes received for one command. A correct peer sends at most half as much.
+// maxReceived limits the bytes received for one command. It leaves a wide margin: a correct peer
+// sends at most maxRemoteOutput each of results and of notes.
 const maxReceived = 4 * maxRemoteOutput
 
 var errTooMuchOutput = errors.New("the peer sent too much output")

@@ -74,7 +74,8 @@ func (p *scriptRunner) run(ctx context.Context, r io.Reader) (quit bool, err err
 	defer close(done)
 	// The script begins outside the mode in which lines are Go code, and the prompt gets its mode
 	// back afterwards.
-	defer p.session.ownCodeMode()()
+	restoreMode := p.session.suspendCodeMode()
+	defer restoreMode()
 	lines := readLines(r, done)
 	for n := 1; ; n++ {
 		select {
@@ -133,8 +134,8 @@ func (p *scriptRunner) line(ctx context.Context, n int, line string) (quit bool,
 }
 
 func (p *scriptRunner) execute(ctx context.Context, text string) command.Outcome {
-	if to := p.session.CodeMode(); to != "" {
-		return p.session.executeCode(ctx, to, text, p.out)
+	if codeCommand := p.session.CodeMode(); codeCommand != "" {
+		return p.session.executeCode(ctx, codeCommand, text, p.out)
 	}
 	return p.session.executeOne(ctx, text, p.out)
 }
@@ -242,17 +243,18 @@ func readLines(r io.Reader, done <-chan struct{}) <-chan scannedLine {
 // splitLines is like bufio.ScanLines, but also accepts input whose lines end with a bare CR. Once
 // it has seen an LF, a CR alone no longer ends a line.
 func splitLines() bufio.SplitFunc {
-	afterCR, hasLF := false, false
+	afterCR, seenLF := false, false
 	return func(data []byte, atEOF bool) (advance int, line []byte, err error) {
 		skip := 0
 		if afterCR && bytes.HasPrefix(data, []byte("\n")) { // the rest of a CRLF
-			skip, hasLF = 1, true
+			skip, seenLF = 1, true
 		}
-		if i := bytes.IndexAny(data, "\r\n"); !hasLF && i >= 0 {
-			afterCR, hasLF = data[i] == '\r', data[i] == '\n'
+		if i := bytes.IndexAny(data, "\r\n"); !seenLF && i >= 0 {
+			afterCR = data[i] == '\r' // an LF may still follow
+			seenLF = data[i] == '\n'
 			return i + 1, data[:i], nil
 		}
-		afterCR = afterCR && len(data) == 0
+		afterCR = afterCR && len(data) == 0 // keep it only until the next byte arrives
 		advance, line, err = bufio.ScanLines(data[skip:], atEOF)
 		return skip + advance, line, err
 	}

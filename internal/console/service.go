@@ -25,6 +25,8 @@ const (
 	maxRemoteLine = 64 << 10
 	// maxRemoteOutput is how many bytes of output a command may send; the rest is dropped.
 	maxRemoteOutput = 1 << 20
+	// maxResultJSON limits both JSON forms of a result together, to stay below gRPC's limit.
+	maxResultJSON = 3 * maxRemoteOutput
 	// maxWidth is the widest terminal that results are formatted for.
 	maxWidth = 10_000
 )
@@ -34,7 +36,7 @@ const (
 type Service struct {
 	consolev1.UnimplementedConsoleServiceServer
 	exec  *command.Executor
-	live  command.Live
+	live  command.Live          // the sources of completions
 	table func() *command.Table // the commands that are offered
 }
 
@@ -85,19 +87,20 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 	result := command.NewBounded(sendText(func(text string) error {
 		return send(&consolev1.ExecResponse{Part: &consolev1.ExecResponse_Output{Output: text}})
 	}), maxRemoteOutput)
-	// notes takes the command's progress. It is sent apart from the result if a program reads that,
-	// or if the client asks for it.
+	// notes takes the command's progress. It is sent apart from the result if that is
+	// machine-readable, or if the client asks for it.
 	notes := result
-	if format != command.FormatTable || req.GetNotesApart() {
+	machineReadable := format != command.FormatTable
+	if machineReadable || req.GetNotesApart() {
 		notes = command.NewBounded(sendText(func(text string) error {
 			return send(&consolev1.ExecResponse{Part: &consolev1.ExecResponse_Note{Note: text}})
 		}), maxRemoteOutput)
 	}
-	env := &app.Env{Out: notes, Remote: true}
+	env := &app.Env{Out: notes, Remote: true} // Remote makes the executor reject local commands
 	// A command such as chat may ask that the client send it all further typed lines. Its name goes
 	// back in the last message.
 	var talk atomic.Value
-	if req.GetPrompt() {
+	if req.GetPrompt() { // the client can switch to such a mode
 		env.Talk = func(command string) { talk.Store(command) }
 	}
 	o := s.exec.ExecuteAs(ctx, req.GetLine(), env, command.Rendering{
@@ -114,7 +117,8 @@ func (s *Service) Exec(req *consolev1.ExecRequest, stream consolev1.ConsoleServi
 // endOf returns the last message of Exec, with the command's result or error.
 func endOf(o command.Outcome) *consolev1.ExecEnd {
 	end := &consolev1.ExecEnd{ResultJson: strings.ToValidUTF8(o.JSON, "\ufffd"), Usage: o.Usage(), Quit: o.Quit}
-	if len(o.JSON)+len(o.Unshown.Exact) <= 3*maxRemoteOutput { // below gRPC's limit
+	// The exact form spells ambiguous values in full, as in bytes(hex:ff01). It is optional.
+	if len(o.JSON)+len(o.Unshown.Exact) <= maxResultJSON {
 		end.ExactJson = strings.ToValidUTF8(o.Unshown.Exact, "\ufffd")
 	}
 	switch {

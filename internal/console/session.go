@@ -72,7 +72,7 @@ type Session struct {
 	History *History
 
 	feed eventFeed // started by "events on"
-	// shown follows the lines that a remote peer shows to its own user.
+	// shown receives what the applications of a remote peer print with Peer.Show.
 	shown eventFeed
 	// talk holds the name of the command that gets each typed line, as in a chat, or "".
 	talk atomic.Value
@@ -116,8 +116,8 @@ func (s *Session) executeOne(ctx context.Context, line string, out io.Writer) co
 	return o
 }
 
-// printNote prints a message of the console itself. It writes to standard error if a program reads
-// the results, and otherwise to out.
+// printNote prints a message of the console itself. It goes where progress goes, but always to
+// standard error if standard output is not a terminal.
 func (s *Session) printNote(out io.Writer, text string) {
 	w := s.notes(out)
 	if !s.Output.outTerminal {
@@ -126,8 +126,8 @@ func (s *Session) printNote(out io.Writer, text string) {
 	fmt.Fprintln(w, text)
 }
 
-// notes returns the writer for the progress of commands. It is out if people read the results, and
-// otherwise standard error.
+// notes returns the writer for the progress of commands. It is out if results are tables, and
+// standard error if they have a format for programs, such as JSON.
 func (s *Session) notes(out io.Writer) io.Writer {
 	if s.Format() == command.FormatTable {
 		return out
@@ -137,7 +137,7 @@ func (s *Session) notes(out io.Writer) io.Writer {
 
 // prompt returns the live prompt, or nil if out captures the output, for example for watch.
 func (s *Session) prompt(out io.Writer) Terminal {
-	if _, ok := out.(*linewriter.Writer); ok && s.Interactive {
+	if _, isScreen := out.(*linewriter.Writer); isScreen && s.Interactive {
 		return s.Output.Terminal()
 	}
 	return nil
@@ -151,16 +151,17 @@ type commandFrame struct {
 	redirected bool              // whether the results go somewhere else than to the screen
 	out        io.Writer         // takes progress and texts for people
 	results    io.Writer         // takes the results of nested commands; the same as out if people read them
-	as         command.Rendering // how to write the result of the command itself
+	rendering  command.Rendering // how to write the result of the command itself
 }
 
 // execute runs a command in this frame.
 func (f *commandFrame) execute(ctx context.Context, line string) command.Outcome {
 	env := &app.Env{Out: f.out}
+	// Talk starts a conversation or code mode. Scripts may start only the latter.
 	if f.session.Interactive || f.session.takesCode(strings.TrimSpace(line)) {
 		env.Talk = f.talk
 	}
-	return f.session.Engine.ExecuteAs(context.WithValue(ctx, frameKey{}, f), line, env, f.as)
+	return f.session.Engine.ExecuteAs(context.WithValue(ctx, frameKey{}, f), line, env, f.rendering)
 }
 
 type frameKey struct{}
@@ -184,19 +185,19 @@ func (s *Session) run(ctx context.Context, st *statement, out io.Writer) command
 	notes := s.notes(out)
 	defer flush(notes)
 	var result, progress resultBuffer
-	f := &commandFrame{session: s, out: notes, results: out, as: command.Rendering{Format: s.Format(), To: &result}}
+	f := &commandFrame{session: s, out: notes, results: out, rendering: command.Rendering{Format: s.Format(), To: &result}}
 	if outer := frameOf(ctx); outer != nil { // a line of a script
 		f.scripts, f.redirected = outer.scripts+1, outer.redirected
 		if f.redirected {
-			f.as.Format = outer.as.Format
+			f.rendering.Format = outer.rendering.Format
 		}
 	}
-	f.as.Format = st.target.format(f.as.Format)
+	f.rendering.Format = st.target.format(f.rendering.Format)
 	if st.target.kind != toScreen {
 		f.redirected, f.out, f.results = true, &progress, &result
 	}
 	if !f.redirected {
-		f.as.Width = terminalWidth(s.Output.out)
+		f.rendering.Width = terminalWidth(s.Output.out)
 	}
 	o := f.execute(ctx, st.line)
 	if usage, ok := errors.AsType[*command.UsageError](o.Err); ok {

@@ -50,7 +50,7 @@ func (s *Session) parseAliased(line string) (*statement, error) {
 	}
 	st, err := s.parse(aliased)
 	if aliased != line && st != nil {
-		st.columns = []columnMapping{{}} // column 0 stands for the whole line
+		st.columns = []columnMapping{{}} // maps all columns to 0: after an alias, errors have none
 	}
 	return st, err
 }
@@ -116,6 +116,7 @@ func (s *Session) splitStatement(words []command.Word) statementParts {
 		if slices.Contains([]string{"|", ">", ">>"}, p.words[i].Raw) {
 			p.words, p.redirect = p.words[:i], p.words[i:]
 			p.textStart, p.textKind = i, "" // the command ends before any free text
+			break
 		}
 	}
 	return p
@@ -152,32 +153,33 @@ func (s *Session) expand(st *statement, line string, p statementParts) error {
 	first, last := p.words[0], p.words[len(p.words)-1]
 	end := last.Col - 1 + len(last.Raw)
 	st.line = strings.Repeat(" ", first.Col-1) + line[first.Col-1:end] // blanks preserve the columns
-	// raw is the offset where shell text or code begins.
-	raw := end
+	// verbatimFrom is the offset where shell text or code begins.
+	verbatimFrom := end
 	if p.textKind == app.Raw || p.textKind == app.Code {
-		raw = p.words[p.textStart].Col - 1
+		verbatimFrom = p.words[p.textStart].Col - 1
 	}
-	rest := line[raw:end]
+	rest := line[verbatimFrom:end]
 	if last.Code && p.textKind == app.Code {
 		code, err := command.ExpandCode(last, s.lookup(command.Variable.Literal))
 		if err != nil {
 			return err
 		}
-		st.line, rest = st.line[:raw]+code, code
+		st.line, rest = st.line[:verbatimFrom]+code, code
 	}
-	if !strings.Contains(st.line[:raw], "$") {
+	if !strings.Contains(st.line[:verbatimFrom], "$") {
 		return nil
 	}
-	words, err := s.splitVars(st.line[:raw])
+	words, err := s.splitVars(st.line[:verbatimFrom])
 	if err != nil {
 		return err
 	}
 	st.line = ""
+	// Rebuild the line. Parameters that ask for it get the unambiguous form of a variable.
 	for _, w := range s.Engine.Commands().WithExactArguments(words) {
 		st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: w.Col})
 		st.line += command.Join([]command.Word{w}) + " "
 	}
-	st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: raw + 1})
+	st.columns = append(st.columns, columnMapping{now: len(st.line) + 1, typed: verbatimFrom + 1})
 	st.line = strings.TrimSpace(st.line + rest)
 	// Data must not run as code. So reject a line that has become a command with code only through
 	// its variables.
@@ -193,8 +195,8 @@ func (s *Session) splitVars(line string) ([]command.Word, error) {
 	words, err := command.SplitVars(line, s.lookup(command.Variable.String))
 	exact, _ := command.SplitVars(line, s.lookup(command.Variable.ExactText))
 	for i, w := range words[:min(len(words), len(exact))] {
-		isVariable := command.IsName(strings.Trim(w.Raw, `"${}`))
-		words[i].SetExact(exact[i].Text, isVariable)
+		onlyName := command.IsName(strings.Trim(w.Raw, `"${}`)) // $x, "${x}", or a plain word
+		words[i].SetExact(exact[i].Text, onlyName)
 	}
 	return words, err
 }

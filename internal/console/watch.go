@@ -38,7 +38,7 @@ func wrapperCommands() []app.Spec {
 				o := f.execute(ctx, args.String("command"))
 				to := f.out
 				if !f.redirected {
-					to = f.as.To // so that the time appears below the result
+					to = f.rendering.To // the result is buffered there, so f.out would show the time above it
 				}
 				f.session.printNote(to, "took "+phrase.Duration(time.Since(start)))
 				return nil, nestedResult(o.Quit, o.Err)
@@ -67,7 +67,7 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	if every < shortestWatch {
 		return nil, fmt.Errorf("watch: --every %v is too short; the minimum is %v", every, shortestWatch)
 	}
-	screen := f.session.prompt(f.results) // nil if results are appended
+	screen := f.session.prompt(f.results) // the terminal to redraw; if nil, results follow each other
 	if screen != nil {
 		// When the watch ends, leave the last result on the screen.
 		defer screen.Block(nil)
@@ -75,7 +75,7 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	tick := time.NewTicker(every)
 	defer tick.Stop()
 	for n := 1; ; n++ {
-		forPeople := screen != nil || f.as.Format == command.FormatTable
+		forPeople := screen != nil || f.rendering.Format == command.FormatTable
 		shown, err := f.collect(ctx, args.String("command"), forPeople)
 		if err != nil || ctx.Err() != nil {
 			return nil, err
@@ -85,7 +85,7 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 			block := strings.TrimSuffix(cleanLines(head+shown, noWrap), "\n")
 			screen.Block(strings.Split(block, "\n"))
 		} else {
-			if f.as.Format == command.FormatTable {
+			if f.rendering.Format == command.FormatTable {
 				shown = head + shown
 				if n > 1 {
 					shown = "\n" + shown
@@ -104,14 +104,14 @@ func runWatch(ctx context.Context, f *commandFrame, args app.Args) (any, error) 
 	}
 }
 
-// collect runs a command once for watch, and returns its result as text. If all is set, the text
-// also has its progress and its error. collect itself fails only if the line is invalid or the
+// collect runs a command once for watch, and returns its result as text. If forPeople is set, the
+// text also has its progress and its error. collect itself fails only if the line is invalid or the
 // command asks to quit, because each further run would do the same.
-func (f *commandFrame) collect(ctx context.Context, line string, all bool) (string, error) {
+func (f *commandFrame) collect(ctx context.Context, line string, forPeople bool) (string, error) {
 	var text resultBuffer
 	inner := *f
-	inner.results, inner.as.To = &text, &text
-	if all {
+	inner.results, inner.rendering.To = &text, &text
+	if forPeople {
 		inner.out = &text
 	}
 	o := inner.execute(ctx, line)
