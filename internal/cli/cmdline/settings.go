@@ -68,7 +68,8 @@ func (c *Common) AddSettings(cmd *cobra.Command, table *config.Table) {
 	cmd.Flags().SortFlags = false
 	for _, f := range table.Fields() {
 		flag := cmd.Flags().VarPF(&settingFlag{text: cmp.Or(f.DefaultDoc, f.Default), kind: f.Kind}, f.Key, "", f.Usage())
-		flag.Hidden, flag.Annotations = f.Inherit != nil, Heading(f.Group)
+		flag.Hidden = f.Inherit != nil // its default comes from another setting
+		flag.Annotations = Heading(f.Group)
 		if f.Kind == app.Bool {
 			flag.NoOptDefVal = "true"
 		}
@@ -89,7 +90,8 @@ func (c *Common) FromEnvironment(cmd *cobra.Command) error {
 }
 
 func commonTable(cmd *cobra.Command) *config.Table {
-	return config.New("peerlab "+cmd.Name(), workbench.CommonFields("warn"), nil)
+	const defaultLogLevel = "warn"
+	return config.New("peerlab "+cmd.Name(), workbench.CommonFields(defaultLogLevel), nil)
 }
 
 // read sets c from the configuration file, the environment and the flags.
@@ -103,7 +105,7 @@ func (c *Common) read(flags *pflag.FlagSet, table *config.Table) error {
 		CertFile: v.Get("tls-cert"), KeyFile: v.Get("tls-key"), CAFile: v.Get("tls-ca"), CAKeyFile: v.Get("tls-ca-key"),
 		TokenFile: v.Get("token-file"), Insecure: v.Bool("insecure"),
 	}
-	if len(c.components) > 0 {
+	if hasOperatorToken := len(c.components) > 0; hasOperatorToken {
 		c.Secrets.OperatorTokenFile = v.Get("operator-token-file")
 	}
 	return nil
@@ -128,9 +130,9 @@ func resolve(flags *pflag.FlagSet, table *config.Table) (config.Values, error) {
 	given := map[string]string{}
 	flags.Visit(func(f *pflag.Flag) { given[f.Name] = f.Value.String() })
 	fromFlags, flagErr := table.FromFlags("--", given)
-	timings, tuneErr := Tuned(flags)
-	tuned, timingErr := table.FromFlags("--tune ", timings)
-	if err := errors.Join(fileErr, environmentErr, flagErr, tuneErr, timingErr); err != nil {
+	timings, timingsErr := Tuned(flags)
+	tuned, tunedErr := table.FromFlags("--tune ", timings)
+	if err := errors.Join(fileErr, environmentErr, flagErr, timingsErr, tunedErr); err != nil {
 		return config.Values{}, err
 	}
 	return table.Resolve(file, environment, fromFlags, tuned)
