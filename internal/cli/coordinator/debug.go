@@ -38,16 +38,20 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			f.parallel, f.seedSet = 1, cmd.Flags().Changed("seed")
-			if err := cmp.Or(f.checkPlan(), debugger.Check(), checkLoopback(debugger.Listen)); err != nil {
+			if err := cmp.Or(f.checkRunFlags(), debugger.Check(), checkLoopback(debugger.Listen)); err != nil {
 				return cmdline.UsageError(err)
 			}
-			f.Suites.Params, f.Itself, f.Say = f.set, cmdline.SelfCommand, cmdline.NoticePrinter(std.Err)
+			f.Suites.Params = f.set        // the values of --set
+			f.Itself = cmdline.SelfCommand // starts this program again
+			f.Say = cmdline.NoticePrinter(std.Err)
 			testSuite, err := parseOne(std, apps, debugger, args[0], &f.Suites)
 			if err != nil {
 				return err
 			}
 			defer debugger.Close()
-			return debugJob(cmd.Context(), debugger, &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, 1)})
+			const firstRound = 1
+			job := &lab.Job{Setup: &f.Setup, Suite: testSuite, Seed: f.seedOf(testSuite, firstRound)}
+			return debugJob(cmd.Context(), debugger, job)
 		},
 	}
 	flags := cmd.Flags()
@@ -56,7 +60,7 @@ func newDebug(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.StringVar(&debugger.Listen, "listen", "",
 		"serve Delve's API at this loopback `host:port`, instead of opening its prompt")
 	f.set = addSet(flags)
-	f.addNear(flags)
+	f.addNearFlag(flags)
 	debugger.LatencyFlag(flags)
 	f.addLimits(flags)
 	return cmd

@@ -15,7 +15,8 @@ import (
 // commands that reproduce it. An explore.Group holds all seeds that failed in the same way. Its
 // Shrunk field is the result of shrinking, which removes as many of the random faults as it can.
 // The remaining faults are written to a new suite, the reproducer. Shrunk.Repeats says that a run
-// of the reproducer has failed in the same way.
+// of the reproducer has failed in the same way. Shrunk.From is the number of faults before
+// shrinking, and Shrunk.Origin the seed with which it began.
 
 // showFailure writes the reproducer of a failure, and prints the failure under a title.
 func (f *exploreCommand) showFailure(title string, failure *searchFailure) error {
@@ -99,21 +100,25 @@ func (f *exploreCommand) nextSteps(failure *searchFailure) (lines []string, err 
 // file is the suite of the search, or the shrunk one.
 func (f *exploreCommand) reproduceHints(g *explore.Group, seed uint64, file string) []string {
 	testSuite := *f.explore.Suite
-	switch _, deterministic := f.ReproduceFlags(); {
+	isOriginal := file == testSuite.File
+	_, deterministic := f.ReproduceFlags()
+	switch {
 	// The faults come from --faults, a flag that "peerlab run" does not have.
-	case f.explore.Chaos != "" && file == testSuite.File:
+	case f.explore.Chaos != "" && isOriginal:
 		return append([]string{fmt.Sprintf("to repeat this run, explore only with --seeds %d..%[1]d", seed)},
 			buildFlagsHint(f, &testSuite)...)
-	case f.reproduceCommand != nil && file == testSuite.File:
+	case f.reproduceCommand != nil && isOriginal:
 		return append([]string{"to repeat this run: " + f.reproduceCommand(seed)}, buildFlagsHint(f, &testSuite)...)
 	case !deterministic || f.explore.Real:
 		return []string{"to repeat the random choices: " + f.runLine(seed, file)}
 	}
-	at := g.FailedAt(seed)
-	if file != testSuite.File {
-		testSuite.File, testSuite.Sources = file, slices.Concat([][]byte{g.Shrunk.File}, testSuite.Sources[1:])
+	if !isOriginal { // replace the main file, which is the first source, and keep the included ones
+		reproducerText := g.Shrunk.File
+		testSuite.File = file
+		testSuite.Sources = slices.Concat([][]byte{reproducerText}, testSuite.Sources[1:])
 	}
-	if g.Run != nil {
+	at := g.FailedAt(seed)
+	if g.Run != nil { // prefer the run whose evidence was shown to the run in the search
 		at = g.Run.FailureTime()
 	}
 	return reproduceLines(f, f.runnerSetup(), &testSuite, seed, at, g.Run)
@@ -141,10 +146,11 @@ func (f *exploreCommand) faultLines(s *explore.Shrunk) []string {
 	lines := []string{fmt.Sprintf("with %s instead of %d:", phrase.Counted(len(s.Faults), "fault"), s.From)}
 	lines = append(lines, indent("  ", phrase.FirstLines(phrase.Each(s.Faults, record.TimedFault.String), faultsShown))...)
 	_, deterministic := f.ReproduceFlags()
+	singleConfirmedFault := s.From <= 1 && s.Repeats // it needs no remark
 	switch {
 	case s.Unfinished:
 		return append(lines, "shrinking has not finished; for more time, "+f.longerShrinkHint(s))
-	case !deterministic && len(s.Faults) == s.From && (s.From > 1 || !s.Repeats):
+	case !deterministic && len(s.Faults) == s.From && !singleConfirmedFault:
 		return append(lines, "no fault could be removed, because these runs are not deterministic")
 	case !deterministic && len(s.Faults) > 1:
 		return append(lines, "these runs are not deterministic, so fewer faults may be enough")

@@ -71,7 +71,7 @@ type Search struct{ flags exploreCommand }
 func (e *Search) AddFlags(flags *pflag.FlagSet) { e.flags.addFlags(flags) }
 
 // Check returns an error if a flag of cmd is wrong.
-func (e *Search) Check(cmd *cobra.Command) error { return e.flags.check(cmd) }
+func (e *Search) Check(cmd *cobra.Command) error { return e.flags.checkFlags(cmd) }
 
 // IgnoreOut clears the flag --out. Call it for a suite without random faults, for which that flag
 // would be an error.

@@ -23,7 +23,7 @@ type interactiveMode struct {
 	keep, step, lab bool
 	json            bool // whether --output json is set
 
-	promptOpen atomic.Bool   // whether a prompt is open, which handles Ctrl-C itself
+	promptOpen atomic.Bool   // whether a prompt with the line editor is open, which handles Ctrl-C
 	keptPeers  atomic.Bool   // whether --keep has opened a prompt after a failure
 	cancelRuns func()        // ends all runs
 	lines      <-chan string // standard input; nil until a prompt without a line editor opens
@@ -43,6 +43,8 @@ func (m *interactiveMode) flag() string {
 	}
 	return ""
 }
+
+func (m *interactiveMode) wantsPrompt() bool { return m.flag() != "" }
 
 // usesLineEditor reports whether a person types at a terminal, so that the prompt can use the line
 // editor.
@@ -70,13 +72,13 @@ func (m *interactiveMode) endOnInterrupt(ctx context.Context) (stop func()) {
 
 // promptConfig returns the settings for a prompt on these streams.
 func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
-	h := &s.flags.interactive
-	if !h.usesLineEditor() && h.lines == nil && !h.keep {
-		h.lines, h.readError = prompt.ReadLines(std.In)
+	m := &s.flags.interactive
+	if !m.usesLineEditor() && m.lines == nil && !m.keep {
+		m.lines, m.readError = prompt.ReadLines(std.In)
 	}
 	return prompt.Config{
-		Out: std.Out, Err: std.Err, Editor: h.usesLineEditor(), Color: cmdline.Colored("auto", true),
-		Lines: h.lines, ReadError: h.readError, Typed: cmdline.IsTerminal(std.In), JSON: h.json, Stepping: h.step,
+		Out: std.Out, Err: std.Err, Editor: m.usesLineEditor(), Color: cmdline.Colored("auto", true),
+		Lines: m.lines, ReadError: m.readError, Typed: cmdline.IsTerminal(std.In), JSON: m.json, Stepping: m.step,
 		ConsoleFlags: program.SecurityArgs(s.flags.Secrets), WriteFile: cmdline.ReplaceFile,
 		Offers: s.askCompletions,
 	}
@@ -85,29 +87,30 @@ func (s *session) promptConfig(std cmdline.Stdio) prompt.Config {
 // newJobPrompt returns the prompt for --keep and --step, and sets the hooks of the job that open
 // it.
 func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
-	h, cfg := &s.flags.interactive, s.promptConfig(s.std)
+	m, cfg := &s.flags.interactive, s.promptConfig(s.std)
 	p := prompt.New(cfg, job)
 	// takeTerminal hides the status line while the prompt is open. end shows it again.
 	takeTerminal := func() (end func()) {
-		h.promptOpen.Store(cfg.Editor)
+		m.promptOpen.Store(cfg.Editor)
 		resume := s.display.pause()
 		return func() {
 			resume()
-			h.promptOpen.Store(false)
+			m.promptOpen.Store(false)
 		}
 	}
-	if h.keep {
-		job.Keep = func(ctx context.Context) bool {
+	if m.keep {
+		// Keep runs after the steps. If it returns true, an interruption counts as a normal end.
+		job.Keep = func(ctx context.Context) (kept bool) {
 			if job.Book.Run().OK() {
 				return false
 			}
-			h.keptPeers.Store(true)
+			m.keptPeers.Store(true)
 			defer takeTerminal()()
 			p.OpenAfterFailure(ctx)
 			return true
 		}
 	}
-	if h.step {
+	if m.step {
 		choice := prompt.Next
 		job.Before = func(ctx context.Context, next record.Step) (err error) {
 			if choice == prompt.Continue {
@@ -115,7 +118,7 @@ func (s *session) newJobPrompt(job *lab.Job) *prompt.Prompt {
 			}
 			defer takeTerminal()()
 			if choice, err = p.Step(ctx, next); choice == prompt.Quit {
-				h.cancelRuns()
+				m.cancelRuns()
 				return context.Cause(ctx)
 			}
 			return err

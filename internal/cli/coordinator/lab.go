@@ -73,7 +73,7 @@ func NewLab(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 	flags.SortFlags = false
 	flags.StringVar(&profile, "profile", "", "membership timings, such as lan, or none for an overlay (default fast)")
 	f.set = addSet(flags)
-	f.addNear(flags)
+	f.addNearFlag(flags)
 	f.addSeed(flags)
 	flags.Func("output", "`FORMAT` of the results: text (default), or json with one object per line", func(format string) error {
 		f.interactive.json = format == "json"

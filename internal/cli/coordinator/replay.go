@@ -35,7 +35,7 @@ import (
 // replayFlags holds --at and --sums, which select a time in a simulated run.
 type replayFlags struct {
 	at   time.Duration
-	sums string
+	sums string // the checksums of the program and the suite, and optionally +HOSTFILES
 }
 
 // addReplayFlags adds --at and --sums, and the flags that are needed to reproduce the run.
@@ -156,10 +156,10 @@ func (s *session) openReplay(ctx context.Context, job *lab.Job) error {
 		job.Say("this run is not deterministic, so each jump in time may show a different execution")
 	}
 	p := prompt.New(s.promptConfig(s.std), job)
-	link := func(at time.Duration) string {
+	commandAt := func(at time.Duration) string {
 		return replayCommand(f.runner, job.Setup, testSuite, job.Seed, at, run.Run)
 	}
-	if err := p.AttachReplay(run, cmp.Or(f.replay.at, run.End), link); err != nil {
+	if err := p.AttachReplay(run, cmp.Or(f.replay.at, run.End), commandAt); err != nil {
 		return cmdline.UsageError(fmt.Errorf("--at: %w", err))
 	}
 	err = p.OpenReplay(ctx)

@@ -49,7 +49,7 @@ func (f *searchSession) journalFile() string {
 		return strings.TrimSuffix(f.shardFile(f.explore.Suite.File), ".json") + ".journal"
 	case f.dir == "":
 		return ""
-	case f.grid != nil:
+	case f.isStudy():
 		return filepath.Join(f.dir, "study.journal")
 	}
 	return filepath.Join(f.dir, "search.journal")
@@ -80,7 +80,7 @@ func (f *searchSession) clearResults() (err error) {
 	case f.shard != "":
 		err = os.Remove(f.shardFile(f.explore.Suite.File))
 	case f.dir == "":
-	case f.grid != nil:
+	case f.isStudy():
 		err = report.ClearStudy(f.dir)
 	default:
 		err = report.Clear(f.dir)
@@ -110,7 +110,7 @@ func (f *searchSession) savedFailures() map[uint64]*record.Run {
 func (f *searchSession) realBuildChecksum() (string, error) {
 	executable, err := os.Executable()
 	paths := append(namedFiles(f.explore.Suite), executable)
-	if f.grid != nil {
+	if f.isStudy() {
 		for _, p := range f.grid.Points {
 			paths = append(paths, namedFiles(p.Suite)...)
 		}

@@ -47,7 +47,7 @@ type runBatch struct {
 // runAll runs each suite in each round, and waits for all runs.
 func (r *runBatch) runAll(ctx context.Context) {
 	if r.display.site != nil {
-		r.display.site.Expect(r.many)
+		r.display.site.Expect(r.many) // with many runs, the web UI starts at their index
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -88,7 +88,7 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	if f.logs != "" {
 		job.Logs = filepath.Join(f.logs, r.runDir(testSuite, round))
 	}
-	if f.store != nil {
+	if f.store != nil { // "maelstrom test" has its own directory for each run
 		job.Logs = f.store.Begin(testSuite.Name, testSuite.Peers, time.Now())
 	}
 	run, err := r.run(ctx, std, job, title)
@@ -128,7 +128,8 @@ func (r *runBatch) runSuite(ctx context.Context, testSuite *suite.Suite, round i
 	return true
 }
 
-// run runs a job, and shows it. The run is nil if nothing was started.
+// run runs a job, and shows it. The run is nil if its record was never finished, as when nothing
+// could start.
 func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, title string) (*record.Run, error) {
 	if job.Logs != "" {
 		if err := os.MkdirAll(job.Logs, 0o700); err != nil {
@@ -142,7 +143,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	}
 	followers := []func(record.Change){screen.Follow}
 	var p *prompt.Prompt
-	if r.flags.interactive.flag() != "" {
+	if r.flags.interactive.wantsPrompt() {
 		p = r.newJobPrompt(job)
 		followers = append(followers, onlyEvents(p.Follow)) // screen prints all other changes
 	}
@@ -154,6 +155,7 @@ func (r *runBatch) run(ctx context.Context, std cmdline.Stdio, job *lab.Job, tit
 	} else if !r.flags.interactive.step {
 		screen.FoldRepeats()
 	}
+	// The runner calls Join before the run begins. Waiting says what the current step waits for.
 	job.Join = func(c *interp.Coordinator, bootstrap string) {
 		waiting := c.Waiting
 		displayed.waiting.Store(&waiting)
@@ -200,6 +202,7 @@ func onlyEvents(follow func(record.Change)) func(record.Change) {
 func (r *runBatch) reproduce(job *lab.Job, run *record.Run) []string {
 	lines := reproduceLines(r.flags.runner, job.Setup, job.Suite, job.Seed, run.FailureTime(), run)
 	if again := r.flags.reproduceCommand; again != nil {
+		// The first line has the plain command that repeats the run. Replace it.
 		lines[0] = "to repeat the random choices: " + again(job.Seed)
 	}
 	return lines

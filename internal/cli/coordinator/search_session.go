@@ -24,6 +24,7 @@ import (
 // called a search: "explore" varies the seed, and "study" also varies parameters of the suite. The
 // runs are simulated or use real peers. They can be split into shards for several machines.
 type searchSession struct {
+	// simSession has the simulator with its settings (setup), and the output of the command.
 	simSession
 	// real runs the seeds if --runner selects real peers. Otherwise simSession does.
 	real    realRuns
@@ -37,15 +38,17 @@ type searchSession struct {
 	pods         int
 	dir          string // the value of --report
 	resume       bool
-	// resumed, if not nil, receives the runs that had finished before --resume.
-	resumed func([]explore.Summary)
+	// onResume, if not nil, receives the runs that had finished before --resume.
+	onResume func([]explore.Summary)
 }
+
+func (f *searchSession) isStudy() bool { return f.grid != nil }
 
 // addRunnerFlags adds --pods, --near, and the flags of the runners. cmd must already have --shard
 // and --merge. Flags that have no heading in the help yet get this one.
 func (f *searchSession) addRunnerFlags(cmd *cobra.Command, heading string) {
 	cmd.Flags().IntVar(&f.pods, "pods", 0, "`number` of pods to simulate in; takes the flags of --runner kubernetes")
-	f.real.addNear(cmd.Flags())
+	f.real.addNearFlag(cmd.Flags())
 	f.real.addFlags(cmd, heading)
 	cmdline.MoveFlags(cmd.Flags(), "on many machines", "shard", "merge", "pods")
 }
@@ -60,13 +63,14 @@ func (f *searchSession) checkRunner(cmd *cobra.Command) error {
 
 // readSuite parses a suite with these params for the chosen runner.
 func (f *searchSession) readSuite(
-	std cmdline.Stdio, apps []func() app.App, file string, set map[string]string,
+	std cmdline.Stdio, apps []func() app.App, file string, params map[string]string,
 ) (*suite.Suite, error) {
 	if f.real.isReal() {
-		return f.real.readSuite(std, apps, file, set)
+		return f.real.readSuite(std, apps, file, params)
 	}
+	// --near, the base directory of the suite's programs, is parsed into f.real for all runners.
 	f.setup.Suites.Near = f.real.Suites.Near
-	return f.readSimSuite(std, apps, file, set)
+	return f.readSimSuite(std, apps, file, params)
 }
 
 // specAndRunFunc returns the spec of a suite (all that a worker needs to run it), and the function
@@ -82,7 +86,7 @@ func (f *searchSession) specAndRunFunc(testSuite *suite.Suite) (sim.Spec, explor
 
 // specs returns the spec of the search, or those of all points of a study.
 func (f *searchSession) specs() (all []sim.Spec) {
-	if f.grid == nil {
+	if !f.isStudy() {
 		return []sim.Spec{f.explore.Spec}
 	}
 	for _, p := range f.grid.Points {
@@ -97,6 +101,8 @@ func (f *searchSession) specs() (all []sim.Spec) {
 func (f *searchSession) distinctBuilds() (distinct []sim.Spec, indexes []int) {
 	for _, spec := range f.specs() {
 		i := slices.IndexFunc(distinct, func(other sim.Spec) bool {
+			// Named lists the programs and files that the suite names. Unmodified programs are not
+			// rebuilt for the simulation.
 			return slices.Equal(other.Named, spec.Named) && reflect.DeepEqual(other.Unmodified, spec.Unmodified)
 		})
 		if i < 0 {
@@ -125,16 +131,18 @@ func (f *searchSession) runnerSetup() *lab.Setup {
 
 // withRunner prepares the chosen runner, and calls work with a context that ends at a signal. After a
 // signal, it returns the error for the signal instead of the result of work.
-func (f *searchSession) withRunner(ctx context.Context, std cmdline.Stdio, work func(context.Context) (bool, error)) error {
+func (f *searchSession) withRunner(
+	ctx context.Context, std cmdline.Stdio, work func(context.Context) (failed bool, err error),
+) error {
 	f.memoryNeeded.concurrentRuns, f.memoryNeeded.concurrencyFlag = f.explore.Jobs, "--jobs"
 	// No more runs are active at once than there are seeds.
-	if more := f.explore.Last - f.explore.First; more < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
-		f.memoryNeeded.concurrentRuns = int(more) + 1 //nolint:gosec // less than Jobs
+	if extraSeeds := f.explore.Last - f.explore.First; extraSeeds < uint64(f.explore.Jobs) { //nolint:gosec // it is positive
+		f.memoryNeeded.concurrentRuns = int(extraSeeds) + 1 //nolint:gosec // less than Jobs
 	}
 	if f.pods > 0 || f.merge != "" {
 		f.memoryNeeded.concurrentRuns = 1 // this machine only reruns seeds, to shrink them or for a report
 	}
-	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
+	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false) // no logs or secrets to reload, no prompt
 	defer stop()
 	f.line, f.std = newStatusLine(std) // the runner's remarks, too, must appear above the status line
 	if !f.real.isReal() {

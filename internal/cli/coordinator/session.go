@@ -96,7 +96,7 @@ func (f *runFlags) withSession(
 	if f.serveAfterRuns {
 		out = nil // keep serving even if the reader of the output exits
 	}
-	hasLineEditor := f.interactive.flag() != "" && f.interactive.usesLineEditor()
+	hasLineEditor := f.interactive.wantsPrompt() && f.interactive.usesLineEditor()
 	ctx, stop := cmdline.UntilSignal(ctx, out, logs, f.Security, hasLineEditor)
 	defer stop()
 	ctx, cancel := context.WithCancelCause(ctx)

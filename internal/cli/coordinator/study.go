@@ -28,7 +28,7 @@ import (
 // This file implements "peerlab study", which measures how a system behaves as parameters of its
 // suite change. Each --vary is an axis, and each combination of values is a point: "--vary n=10,20
 // --vary profile=lan,wan" has four points. The suite runs several times at each point, and all
-// points together are the grid.
+// points together are the grid. One run of each point, its sample, gets a full report.
 
 // studyCommand implements "peerlab study".
 type studyCommand struct {
@@ -49,7 +49,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 			"  peerlab study --fast --vary n=10,50,200 --vary profile=lan,wan --runs 5 examples/scale/scale.lab",
 		Args: cmdline.Operands(1, 1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := f.check(cmd, cmdline.NoticePrinter(std.Err)); err != nil {
+			if err := f.checkFlags(cmd, cmdline.NoticePrinter(std.Err)); err != nil {
 				return err
 			}
 			if err := f.prepare(std, apps, args[0]); err != nil {
@@ -79,7 +79,7 @@ func newStudy(std cmdline.Stdio, apps []func() app.App) *cobra.Command {
 // maxStudyRuns is the limit of --runs, as for --repeat.
 const maxStudyRuns = 1_000_000
 
-func (f *studyCommand) check(cmd *cobra.Command, say func(string, ...any)) (err error) {
+func (f *studyCommand) checkFlags(cmd *cobra.Command, say func(string, ...any)) (err error) {
 	g := f.grid
 	g.Axes, err = study.ReadAxes(f.vary, func(earlier, later string) { say("--vary %s replaces --vary %s", later, earlier) })
 	switch {
@@ -110,7 +110,7 @@ func (f *studyCommand) check(cmd *cobra.Command, say func(string, ...any)) (err 
 // prepare reads the suite for each point, so that a mistake shows before the first run.
 func (f *studyCommand) prepare(std cmdline.Stdio, apps []func() app.App, file string) error {
 	g := f.grid
-	f.setup.ReadsEvents = f.dir != ""
+	f.setup.ReadsEvents = f.dir != "" // --report saves the events
 	var runners []explore.Runner
 	for _, values := range study.Combinations(g.Axes) {
 		set := maps.Clone(f.set)
@@ -145,11 +145,12 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 	sampler := &sampleRuns{grid: f.grid, dir: f.dir, print: f.print, debug: f.debugHintAt, samples: map[int]explore.Summary{}}
 	remote := f.merge != "" || f.pods > 0
 	if !remote {
-		f.explore.Ran, f.resumed = sampler.addRun, sampler.resume
+		f.explore.Ran = sampler.addRun // called after each run
+		f.onResume = sampler.resume
 	}
 	stop := f.showProgress(ctx)
 	stopWriting := sleep.Repeat(ctx, time.Second, func(context.Context) { sampler.updateCSV() })
-	found, err := f.findFailures(ctx)
+	found, err := f.findFailures(ctx) // runs the whole study
 	stopWriting()
 	if found != nil && remote {
 		err = errors.Join(err, sampler.replayRemoteSamples(ctx, f.explore, found))
@@ -162,7 +163,7 @@ func (f *studyCommand) study(ctx context.Context) (failed bool, err error) {
 	s.Runner, s.Version, s.Settings = f.real.runnerName, daemon.VersionLine(), f.commonSettings()
 	s.Settings.Deterministic = s.Settings.Deterministic && !found.Totals.Nondeterministic()
 	if !f.real.isReal() {
-		s.Place = f.Latency
+		s.Place = f.Latency // the simulated network
 	}
 	if f.shard == "" && found.Runs > 0 { // a shard has too few runs for tables; --merge shows them
 		f.show(s)
@@ -254,6 +255,7 @@ func (f *studyCommand) write(s *report.Study) error {
 // summary prints the last line, with the verdict.
 func (f *studyCommand) summary(s *report.Study, found *explore.Findings, endedWithError bool) {
 	total, failed := len(s.Trials), len(s.Failures)
+	// The runs of a study are numbered from 1 to the size of the grid.
 	notRun := f.explore.Shard.Count(1, f.grid.Size()) - uint64(found.Runs) //nolint:gosec // not negative
 	word, missing := verdict(failed > 0 || endedWithError, notRun > 0), ""
 	if word == "PASS" && f.shard != "" { // one shard has only some runs, so only --merge may say PASS

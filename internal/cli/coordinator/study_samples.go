@@ -92,7 +92,8 @@ func (r *sampleRuns) prefers(s explore.Summary, soFar map[int]explore.Summary) b
 	point, seed := r.grid.Locate(s.Seed)
 	old := soFar[point]
 	if s.Failure == "" {
-		return old.Failure == "" && seed == r.grid.Seed
+		isFirstRun := seed == r.grid.Seed
+		return old.Failure == "" && isFirstRun
 	}
 	return old.Failure == "" || s.Seed < old.Seed
 }
@@ -104,7 +105,7 @@ func (r *sampleRuns) save(s explore.Summary, run *record.Run) {
 	}
 	whole := *run
 	whole.Title = run.Suite + ", " + r.grid.Name(s.Seed)
-	if s.Failure != "" && (run.OK() || !run.Over) {
+	if s.Failure != "" && (run.OK() || !run.Over) { // the record itself does not show the failure
 		withProblem(&whole, "the simulation aborted", errors.New(s.Failure))
 	}
 	point, _ := r.grid.Locate(s.Seed)
@@ -132,15 +133,16 @@ func (r *sampleRuns) replayRemoteSamples(ctx context.Context, search explore.Con
 	run, status := search.Run, search.Status
 	// Reuse the search to run the samples in parallel: its seed i stands for the sample of
 	// points[i-1].
+	runNumberOf := func(i uint64) uint64 { return wanted[points[i-1]].Seed }
 	search.Last = uint64(len(points))
 	search.Status = func(text string) { status("replaying one run per data point for the report: " + text) }
 	search.Run = func(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
-		return run(ctx, &sim.Spec{Seed: wanted[points[spec.Seed-1]].Seed})
+		return run(ctx, &sim.Spec{Seed: runNumberOf(spec.Seed)}) // a study's Run needs only the number
 	}
 	search.Ran = func(s explore.Summary, run *record.Run) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
-		s.Seed = wanted[points[s.Seed-1]].Seed
+		s.Seed = runNumberOf(s.Seed)
 		r.save(s, run)
 	}
 	if _, err := explore.Run(ctx, search); err != nil {

@@ -74,10 +74,11 @@ func watchSuites(ctx context.Context, std cmdline.Stdio, f *runFlags, apps []fun
 		cmdline.NoticePrinter(std.Err)("--watch cannot rebuild this program: %v", err)
 	}
 	err = f.withSession(ctx, std, apps, watch)
-	for errors.Is(err, errEdited) {
+	for errors.Is(err, errEdited) { // never if builds is nil: an empty h.Source does not change
 		var next *exec.Cmd
 		if next, err = f.nextVersion(ctx, std, builds); err == nil {
-			err = runInPlace(next, f.interactive.flag() != "" && f.interactive.usesLineEditor())
+			childHasPrompt := f.interactive.wantsPrompt() && f.interactive.usesLineEditor()
+			err = runInPlace(next, childHasPrompt)
 		}
 	}
 	return err
@@ -151,7 +152,7 @@ func awaitChange(ctx context.Context, std cmdline.Stdio, err error, changed func
 // nextVersion builds this program, and returns the command that continues the watch. After an error,
 // it waits for the next edit.
 func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *gobuild.Rebuilder) (*exec.Cmd, error) {
-	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false)
+	ctx, stop := cmdline.UntilSignal(ctx, std.Out, nil, nil, false) // no logs or secrets to reload, no prompt
 	defer stop()
 	cmd := &exec.Cmd{Args: os.Args, Stdin: os.Stdin, Stdout: os.Stdout, Stderr: os.Stderr}
 	for {
@@ -159,7 +160,8 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 		h := handover{Source: gobuild.Snapshot{}, UI: f.ui, Parent: os.Getpid()}
 		h.Source.Add(ctx, builds.Source)
 		err := builds.Build(ctx, func(file string) error {
-			if _, err := commandsOf(ctx, file); err != nil { // a panic at the start must not end the watch
+			// Try the new binary first, so that a panic at its start does not end the watch.
+			if _, err := commandsOf(ctx, file); err != nil {
 				return err
 			}
 			cmd.Path, cmd.Env = file, append(os.Environ(), handoverEnv+"="+file+".json")
@@ -169,6 +171,7 @@ func (f *runFlags) nextVersion(ctx context.Context, std cmdline.Stdio, builds *g
 		if err == nil && ctx.Err() == nil {
 			return cmd, nil
 		}
+		// No suite has run, so an old pass must not stay in the result files.
 		if !awaitChange(ctx, std, errors.Join(err, f.clearVerdicts()), h.Source.Changed) {
 			return nil, cmp.Or(cmdline.Interrupted(ctx), ctx.Err())
 		}
