@@ -18,7 +18,7 @@ import (
 // other typed line is a line of the suite language, such as "alice msg hello", which runs a command
 // at the peer alice.
 
-// commonBuiltins returns the builtins that every prompt has.
+// commonBuiltins returns the builtins that every prompt has. See the type builtin for the fields.
 func commonBuiltins() map[string]builtin {
 	return map[string]builtin{
 		"view": {
@@ -40,7 +40,8 @@ func commonBuiltins() map[string]builtin {
 				"--from begins at the latest line that starts with TEXT",
 		},
 		"help": {usage: "[WORD]", summary: "explains a keyword, such as lab or expect", takesArgs: true, run: (*Prompt).help},
-		"quit": {summary: "stops all peers, like Ctrl-D"}, "exit": {},
+		"quit": {summary: "stops all peers, like Ctrl-D"}, // without run, a builtin closes the prompt
+		"exit": {},
 	}
 }
 
@@ -53,7 +54,8 @@ func (p *Prompt) lookupBuiltin(line string) (cmd builtin, rest string, ok bool) 
 	if second, _, _ := strings.Cut(rest, " "); cmd.argsOptional && rest != "" && !strings.HasPrefix(rest, "--") {
 		// "logs = …" assigns a variable. Otherwise the line calls the builtin if no peer or group
 		// has its name. If one has, the second word must name peers too, as in "logs alice", and
-		// even then a builtin with yieldsToPeer loses to a valid command.
+		// even then a builtin with yieldsToPeer (only "reload") loses to a valid command for that
+		// peer.
 		firstIsPeer, secondIsPeer := p.namesPeers(first), p.namesPeers(second)
 		switch {
 		case second == "=":
@@ -128,8 +130,8 @@ func (p *Prompt) view(context.Context, string) (string, error) {
 		_, _ = fmt.Fprintln(t, viewer+"\t"+strings.Join(cells, "\t"))
 	}
 	_ = t.Flush() // writing to a Builder cannot fail
-	for _, rule := range h.Episodes().Rules() {
-		_, _ = fmt.Fprintln(&out, "fault: "+rule)
+	for _, fault := range h.Episodes().Rules() {
+		_, _ = fmt.Fprintln(&out, "fault: "+fault)
 	}
 	return regexp.MustCompile(` +\n`).ReplaceAllString(out.String(), "\n"), nil
 }

@@ -20,8 +20,8 @@ import (
 // with the prompt's own commands (builtins), and with the state of the run, such as its peers and
 // active faults.
 
-// completeWords completes head, the text before the cursor, unless that ends in source code. start
-// is the offset in head of the text that an offer replaces.
+// completeWords completes head, the text before the cursor. The caller handles a head that ends in
+// Go code, as after "alice eval". start is the offset in head of the text that an offer replaces.
 func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.Suggestion, start int) {
 	first, rest, hasSpace := strings.Cut(head, " ")
 	// At the prompt, "kill alice" is short for "lab kill alice". Complete the long form.
@@ -45,7 +45,7 @@ func (p *Prompt) completeWords(ctx context.Context, head string) (offers []app.S
 	offers, start = c.complete(lastLine)
 	if lastLine[:start] == "lab heal " {
 		for _, fault := range *p.faults.Load() {
-			rule, _ := network.ParseFault(fault) // other faults have no ID
+			rule, _ := network.ParseFault(fault) // only network faults have an ID
 			if rule.ID != "" && strings.HasPrefix(rule.ID, lastLine[start:]) {
 				offers = append(offers, app.Suggestion{Text: rule.ID, Description: fault})
 			}
@@ -71,11 +71,12 @@ func (p *Prompt) completer(ctx context.Context) completer {
 		states[l.Peer] = cmp.Or(string(l.State), "ended")
 	}
 	if m, is := p.runner.(*replayRunner); is {
-		run = m.run.Run // "next" also finds later events
+		run = m.run.Run // a replay knows the whole run, and its command "next" finds later events
 	}
 	c := newCompleter(p.suite)
 	c.state = func(peer string) string { return cmp.Or(states[peer], "not started") }
 	c.kinds = func() []app.Suggestion { return customKinds(run.Events) }
+	// Only a running peer can complete the arguments of its commands.
 	c.ask = func(peer, line string) ([]app.Suggestion, int) {
 		if p.peers == nil || p.cfg.Offers == nil || states[peer] != string(record.Up) {
 			return nil, 0

@@ -33,7 +33,7 @@ func parseEventFilter(run *record.Run, text string) (func(record.Event) bool, er
 	if err := l.Split(nil); err != nil {
 		return nil, err
 	}
-	want, err := expect.ReadEach(&expect.Env{Names: words.NewNames(run.Peers...)}, l.After(1))
+	want, err := expect.ReadEach(&expect.Env{Names: words.NewNames(run.Peers...)}, l.After(1)) // skip "event"
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +59,7 @@ func filterEvents(run *record.Run, match func(record.Event) bool) []record.Event
 // otherwise only added at the end of the run.
 func (p *Prompt) recordSoFar() *record.Run {
 	// In a replay, the whole run is already known. Hide the events after the current virtual time.
+	// This does not apply once the replay has diverged from the original run (forked).
 	if m, is := p.runner.(*replayRunner); is && !m.forked {
 		run := *m.run.Run
 		run.Events = filterEvents(&run, func(e record.Event) bool { return e.At <= m.run.Now })
@@ -82,7 +83,7 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	run := p.recordSoFar()
 	first, rest, _ := strings.Cut(text, " ")
 	peers, err := p.suite.Select(first)
-	if err == nil {
+	if err == nil { // otherwise, the first word names no peers, and belongs to the filter
 		text = strings.TrimSpace(rest)
 	}
 	// Without a filter, hide commands and traced events, which are too many, but show what routers
@@ -101,6 +102,7 @@ func (p *Prompt) events(_ context.Context, text string) (string, error) {
 	if p.piped() {
 		return p.list(run, phrase.Each(found, record.Event.String), "event"), nil
 	}
+	// A command that was polled gets one line, with a note such as "(12 times until 3.100 s)".
 	folded := phrase.Each(record.FoldPolling(found), func(e record.FoldedEvent) string { return e.String() + e.Repeats() })
 	return p.list(run, folded, "event"), nil
 }
@@ -130,7 +132,7 @@ func (p *Prompt) list(run *record.Run, found []string, noun string) string {
 		return strings.Join(found, "\n")
 	}
 	var lines []string
-	if earlier := len(found) - linesListed; earlier > 0 && p.out != nil {
+	if earlier := len(found) - linesListed; earlier > 0 && p.hasEditor() {
 		lines, found = []string{"… " + phrase.Counted(earlier, "earlier "+noun) + "; add | less to see all"}, found[earlier:]
 	}
 	lines = append(lines, found...)

@@ -23,7 +23,7 @@ var optionalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustC
 // placeholderForms returns the forms that a placeholder stands for, or nil.
 func placeholderForms(placeholder string) (forms []string) {
 	switch placeholder {
-	case "RULE":
+	case "RULE": // the VALUE of a rule gets a private name, so that it expands below and others do not
 		forms = phrase.Each(suite.RuleForms(), func(form string) string { return strings.Replace(form, "VALUE", "AGREED", 1) })
 	case "CONDITION":
 		forms = []string{"PREDICATE", "answer COMMAND"}
@@ -62,7 +62,7 @@ func expandForm(form string) (out []string) {
 }
 
 // literalPattern matches the parts of a form that are typed as they are, such as "partition" and
-// "full|ok".
+// "full|ok", or punctuation.
 var literalPattern = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^((--)?[a-z]+(\|[a-z]+)*|[^\w$"/…]+)$`) })
 
 // nextPart returns the part of a form that the next word must match, or "" if the typed words do
@@ -120,7 +120,7 @@ func withOptions(forms []suite.Form, typed []string) (out []suite.Form) {
 			continue
 		}
 		// Append each option that was already typed to head, and offer only the unused ones after
-		// it.
+		// it. With the options A and B, and A typed, "X OPTIONS" yields "X A", "X B" and "X A B".
 		unused := slices.Clone(f.Options)
 		for i := range len(typed) + 1 {
 			used, length := f.Options.First(line.After(i))

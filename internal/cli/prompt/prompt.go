@@ -33,9 +33,9 @@ type lineRunner interface {
 	Record() *record.Run
 	// Waiting returns what the running line waits for.
 	Waiting() []string
-	// Close waits for lines in the background, and reports whether they passed. If cut is set, it
-	// interrupts them.
-	Close(cut bool) bool
+	// Close waits for lines in the background, and reports whether they passed. If interrupt is
+	// set, it interrupts them.
+	Close(interrupt bool) bool
 }
 
 // Config says how a prompt talks to its user.
@@ -113,7 +113,8 @@ type builtin struct {
 	usage     string // the text that can follow, for help
 	takesArgs bool   // whether text can follow
 	// argsOptional is set if the arguments are optional, and begin with peers or a flag. A peer or
-	// a variable may have the same name as such a builtin, so the arguments decide which is meant.
+	// a variable may have the same name as such a builtin, so the arguments decide which is meant:
+	// "logs alice" is the builtin, but "logs = 1" is not.
 	argsOptional bool
 	// yieldsToPeer is set if a peer or group with this name wins whenever the line is a valid
 	// command for it.
@@ -137,9 +138,12 @@ func New(cfg Config, job *lab.Job) *Prompt {
 	return p
 }
 
+// hasEditor reports whether the prompt uses the line editor.
+func (p *Prompt) hasEditor() bool { return p.out != nil }
+
 // Failed reports whether a line has failed or a peer has crashed. With the line editor it is always
 // false, because the user has seen the failure.
-func (p *Prompt) Failed() bool { return p.anyFailed.Load() && p.out == nil }
+func (p *Prompt) Failed() bool { return p.anyFailed.Load() && !p.hasEditor() }
 
 // Close interrupts the lines that run in the background, and waits for them.
 func (p *Prompt) Close() {
@@ -154,19 +158,19 @@ func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 	p.mu.Lock()
 	p.open, p.notices.items = true, nil
 	p.mu.Unlock()
-	p.tracker.mark(p.runner.Record())
+	p.tracker.mark(p.runner.Record()) // "save" considers only what the peers observe from now on
 	p.refreshFaults()
 	p.refreshCommands(ctx)
 	defer func() {
 		if !p.cfg.Stepping {
 			// At the end of piped input, wait for lines in the background. Otherwise, interrupt
 			// them.
-			pipedInputEnded := p.out == nil && p.last == endOfInput
+			pipedInputEnded := !p.hasEditor() && p.last == endOfInput
 			p.runner.Close(!pipedInputEnded)
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
-		p.flushNotices(0)
+		p.flushNotices(0) // all of them, however recent
 		p.open = false
 	}()
 	defer sleep.Repeat(ctx, noticeBatchDelay, func(context.Context) {
@@ -175,7 +179,7 @@ func (p *Prompt) readLoop(ctx context.Context) (last string, err error) {
 		p.flushNotices(noticeBatchDelay)
 	})()
 	p.last = endOfInput
-	if p.out != nil {
+	if p.hasEditor() {
 		s := console.NewSession(console.SessionConfig{Output: p.out, Language: p, Interactive: true})
 		defer s.Close()
 		s.History = console.NewHistory("")
@@ -214,7 +218,7 @@ func (p *Prompt) Lacks(text string) bool {
 // prints its result. It implements console.Language.
 func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o command.Outcome) {
 	typed := p.applyCodeMode(strings.TrimSpace(text))
-	text, shellPipe := p.cutPipe(p.suite.WithLab(typed))
+	text, shellPipe := p.cutPipe(p.suite.WithLab(typed)) // "kill bob" becomes "lab kill bob"
 	cmd, rest, isBuiltin := p.lookupBuiltin(text)
 	switch {
 	case text == endOfInput || isBuiltin && cmd.run == nil:
@@ -271,7 +275,7 @@ func (p *Prompt) Execute(ctx context.Context, text string, _ io.Writer) (o comma
 
 // run runs a line of the suite language. After a while, it shows for whom the line waits.
 func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) {
-	if p.out != nil {
+	if p.hasEditor() {
 		t, began, shown := p.out.Terminal(), time.Now(), false
 		stop := sleep.Repeat(ctx, 200*time.Millisecond, func(context.Context) {
 			if took := time.Since(began); took > 500*time.Millisecond {
@@ -283,7 +287,7 @@ func (p *Prompt) run(ctx context.Context, text string) (passed bool, err error) 
 		defer func() {
 			stop()
 			if shown {
-				t.Block([]string{})
+				t.Block([]string{}) // erases the status line
 			}
 		}()
 	}

@@ -24,7 +24,8 @@ const (
 	evenSamples = 100
 )
 
-// noAnswer stands for the answer of a peer that is frozen, or down during chaos.
+// noAnswer stands for a command that did not finish while virtual time was paused. Its peer may be
+// frozen or down, or the command itself may need time to pass.
 const noAnswer = "no answer"
 
 // watch takes a line such as "alice member count", and lists how its answer changes in the whole
@@ -72,11 +73,12 @@ func (r *replayRunner) scan(ctx context.Context, peer, line string) (times []tim
 	return r.run.Scan(ctx, peer, command, maxSamples)
 }
 
-// eventTimes returns the first and the last moment of the run, and those after the events of a peer.
+// eventTimes returns the first and the last moment of the run, and those after the events of a
+// peer. It skips traced events, which are too many.
 func (r *replayRunner) eventTimes(peer string) []time.Duration {
 	times := []time.Duration{r.run.Run.Ready}
 	for _, e := range r.run.Run.Events {
-		t := e.At + eventRecordDelay
+		t := e.At + eventRecordDelay // when the event has reached the record
 		if e.GetNode() != peer || isTraced(e) || t <= times[0] || t >= r.run.End {
 			continue
 		}
@@ -97,7 +99,7 @@ func (r *replayRunner) sample(ctx context.Context, line string, times []time.Dur
 	}
 	for i, a := range answers {
 		text := noAnswer
-		for _, s := range a.Steps {
+		for _, s := range a.Steps { // the last step has the answer
 			text = strings.TrimSpace(strings.Join(append(s.Lines(), s.Err), "\n"))
 		}
 		seen[times[i]] = text

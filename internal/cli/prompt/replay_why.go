@@ -22,14 +22,14 @@ import (
 // why implements "why" in a replay. It explains the last failed check at the prompt, or else the
 // failures of the run, with timestamps to jump to.
 func (r *replayRunner) why(string) (string, error) {
-	run := r.run.Run
+	run := r.run.Run // the original run
 	failures := run.Failures()
 	r.prompt.mu.Lock()
-	typed := r.prompt.failure
+	promptFailure := r.prompt.failure
 	r.prompt.mu.Unlock()
 	checks := []record.StepKind{record.ExpectStep, record.RetryStep, record.WorkloadStep}
-	if typed != nil && slices.Contains(checks, typed.Kind) { // other lines fail for obvious reasons
-		run, failures = r.Record(), []record.Step{*typed}
+	if promptFailure != nil && slices.Contains(checks, promptFailure.Kind) { // other lines fail for obvious reasons
+		run, failures = r.Record(), []record.Step{*promptFailure} // this record has the typed lines
 	}
 	var out []string
 	for _, s := range failures {
@@ -51,7 +51,7 @@ func explain(run *record.Run, s record.Step) []string {
 		return fmt.Sprintf("%-12s %s", when, phrase.Clean(text))
 	}
 	failed := cmp.Or(s.Moment, s.Start+s.Duration)
-	s.Text = s.Name()
+	s.Text = s.Name() // so that Summary shows the step's name
 	out := []string{line(&failed, s.Summary())}
 	for _, p := range s.Parts {
 		out = append(out, line(p.At, "because "+p.Text))
@@ -88,12 +88,13 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 	}
 	peers, end, proof := failure.Peers, failure.Moment, cmp.Or(failure.Evidence, &record.Evidence{})
 	for _, e := range timeline.Faults {
-		add(e.From, "fault", e.Until(Seconds))
+		add(e.From, "fault", e.Until(Seconds)) // such as "loss 10% at bob, until 2.5000s"
 	}
 	for _, c := range timeline.Changes {
 		add(*c.At, "change", c.Text)
 	}
 	if failure.LastChange != nil {
+		// Focus is the time of that change, if it is known.
 		add(failure.Focus(), "last", "change: "+failure.LastChange.Text)
 	}
 	isGossip := gossipPacketFilter(run)
@@ -124,8 +125,8 @@ func failureTrail(run *record.Run, failure record.Explanation, timeline record.T
 }
 
 // gossipPacketFilter returns a predicate for the packets of peerlab's own gossip, which go to the
-// port of a member. An application's packets use that port too, but they have events of their own.
-// Drops by routers never match, because they always matter.
+// port of a member. An application's packets use that port and match too. That is harmless, because
+// they also have events of their own. Drops by routers never match, because they always matter.
 func gossipPacketFilter(run *record.Run) func(record.Event) bool {
 	ports := map[uint32]bool{}
 	for _, e := range run.Events {

@@ -42,7 +42,7 @@ type lineKind int
 const (
 	passedLine  lineKind = iota
 	failedLine           // it failed, and its text in the suite expects that failure
-	cutCodeLine          // its code had an error, and its text keeps only the statements before it
+	cutCodeLine          // the Go code of an "eval" had a mistake; text has the statements before it
 )
 
 // peerAnswer is the answer of a list of peers, as a comparison such as `= "red"`.
@@ -74,7 +74,7 @@ func (p *Prompt) addToHistory(lines ...string) {
 func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	line := savedLine{typed: text, text: text, declares: declaresName(text)}
 	lines := []savedLine{line}
-	if p.peers != nil && len(p.suite.Current().Steps) > 0 {
+	if p.peers != nil && len(p.suite.Current().Steps) > 0 { // it ran as a step on live peers
 		p.mu.Lock()
 		seen := *p.result
 		p.mu.Unlock()
@@ -82,7 +82,7 @@ func (p *Prompt) addResultToHistory(text string, passed bool, before []string) {
 	}
 	if slices.ContainsFunc(lines, func(l savedLine) bool { return l.text != "" }) {
 		p.addToHistory(before...)
-		p.tracker.mark(p.runner.Record())
+		p.tracker.mark(p.runner.Record()) // so that the next line does not repeat them
 	}
 	p.history = append(p.history, lines...)
 }
@@ -102,6 +102,7 @@ func declaresName(text string) bool {
 // linesFor returns the suite lines that reproduce the outcome of a typed line. step is its parsed
 // form, and seen is its result.
 func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen lineResult) []savedLine {
+	savable := passed
 	switch action := step.Action.(type) {
 	case *suite.Command, *suite.Capture:
 		m := commandLine.FindStringSubmatch(step.Text)
@@ -121,18 +122,18 @@ func (p *Prompt) linesFor(line savedLine, step *suite.Step, passed bool, seen li
 			timeout := cmp.Or(m[expectTimeout], "5s")
 			line.kind = failedLine
 			line.text = "expect " + m[expectWho] + " never " + timeout + " " + m[expectCondition]
-			passed = p.suite.Accepts(line.text)
+			savable = p.suite.Accepts(line.text)
 		}
 	}
-	if !passed {
-		line.text, line.note = "", cannotFail
+	if !savable {
+		line.text, line.note = "", unsavableFailure
 	} else if len(step.Body) > 0 {
 		line.note = "not checked: the answers in a block"
 	}
 	return []savedLine{line}
 }
 
-const cannotFail = "left out: a suite cannot expect this failure"
+const unsavableFailure = "left out: a suite cannot expect this failure"
 
 // failedCommand returns a line for the peers at which a command passed, and one for those where it
 // failed.
@@ -150,6 +151,7 @@ func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (
 		case o.TimedOut:
 			failed = append(failed, o.Peer)
 			typedTimeout := strings.TrimSpace(strings.TrimPrefix(within, "within"))
+			// A timeout is saved as "for 5s": the command must not succeed during that time.
 			limit = "for " + cmp.Or(typedTimeout, p.job.StepTimeout.String()) + " "
 		case o.Passed():
 			passed = append(passed, o.Peer)
@@ -158,14 +160,14 @@ func (p *Prompt) failedCommand(line savedLine, within string, seen lineResult) (
 		}
 	}
 	if len(passed) > 0 {
-		rest := savedLine{typed: line.typed, who: peerList(passed), command: line.command}
-		rest.text = rest.who + " " + within + line.command
-		p.recordAnswers(&rest, seen)
-		lines = append(lines, rest)
+		passing := savedLine{typed: line.typed, who: peerList(passed), command: line.command}
+		passing.text = passing.who + " " + within + line.command
+		p.recordAnswers(&passing, seen)
+		lines = append(lines, passing)
 	}
 	line.kind, line.text = failedLine, "! "+peerList(failed)+" "+limit+line.command
 	if len(failed) == 0 {
-		line.text, line.note = "", cannotFail
+		line.text, line.note = "", unsavableFailure
 	}
 	return append(lines, line)
 }
@@ -211,12 +213,12 @@ func (p *Prompt) recordAnswers(line *savedLine, seen lineResult) {
 		}
 		// The result of evaluated code may be a whole struct, whose unexported fields may be
 		// secret.
-		fields := seen.hasCode && (strings.Contains(result, `{"`) || structField.MatchString(text))
-		if line.variable != "" {
+		privateFields := seen.hasCode && (strings.Contains(result, `{"`) || structField.MatchString(text))
+		if line.variable != "" { // the suite then checks the variable, not the output
 			text = result
 		}
 		comparison, compared := comparisonWith(text)
-		if why := p.whyNotSavable(compared, line.typed, fields); why != "" {
+		if why := p.whyNotSavable(compared, line.typed, privateFields); why != "" {
 			line.note = "not checked: " + why
 			return
 		}

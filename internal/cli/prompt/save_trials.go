@@ -31,7 +31,7 @@ const (
 	repeatTrial
 	// finalTrial runs the file as it is saved.
 	finalTrial
-	// noAnswers is the suite without checks of answers.
+	// noAnswers is the suite without checks of answers, for "save --once".
 	noAnswers
 )
 
@@ -159,7 +159,7 @@ func (d *suiteDraft) runTrials(ctx context.Context) (last trialResult, err error
 		switch {
 		case !changed && kind == finalTrial:
 			return last, nil
-		case !changed || n == maxTrials-1:
+		case !changed || n == maxTrials-1: // the last trial must be a finalTrial
 			kind = finalTrial
 		default:
 			kind = repeatTrial
@@ -213,8 +213,8 @@ func (d *suiteDraft) runTrial(ctx context.Context, kind trialKind) (result trial
 
 // adjust changes the lines that have failed in a trial, and reports whether there were any to change.
 func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
-	// The suite did not start. A block may use a command that "reload" has removed, so omit the
-	// lines from before the reload.
+	// The suite did not start. A line in a typed block may use a command that "reload" has removed,
+	// so omit the lines from before the reload.
 	if result.run == nil {
 		for i := range d.lines {
 			if l := &d.lines[i]; l.oldBuild && l.text != "" && !l.declares {
@@ -249,16 +249,17 @@ func (d *suiteDraft) adjust(result trialResult, kind trialKind) (changed bool) {
 const fromOldBuild = `left out: it fails since "reload"`
 
 // weaken relaxes a line that failed in a trial by one step: it retries the command, drops the check
-// of its answer, or omits the line. It reports false if nothing is left to relax.
+// of its answer, or omits the line. It reports whether another trial could do better.
 func (d *suiteDraft) weaken(origin lineOrigin, kind trialKind) bool {
 	switch l := origin.line; {
 	case l.kind == cutCodeLine:
 		if l.text = d.prompt.withoutLastStatement(l.text); l.text == "" {
-			l.note = "" // nothing is left, so the line was only a typo
+			l.note = "" // nothing is left, so no statement had an effect, and no note is needed
 		}
 	case l.kind == passedLine && l.retry == mayRetry && d.retries(l, trialRetryTimeout) != nil:
 		l.retry = retried
-	case kind == slowTrial: // the added latency may be to blame, so try again without it
+	case kind == slowTrial:
+		return true // change nothing: the added latency may be to blame, so try again without it
 	// The command answers differently when repeated, so retrying it is not safe.
 	case origin.repeat:
 		l.retry = neverRetry

@@ -15,7 +15,8 @@ import (
 
 // This file prints the results of the lines typed at a prompt, as text or as JSON. A line runs as
 // one or more steps of a test suite, and the run reports its progress to Follow. A line that ends
-// with "&" runs in the background, so its result may arrive during a later line.
+// with "&" runs in the background, so its result may arrive during a later line. While Prompt.echo
+// is set, each step is also printed before its result.
 
 // lineResult is the result of a line. With Config.JSON, the prompt writes it as one object.
 type lineResult struct {
@@ -46,6 +47,7 @@ func (p *Prompt) printError(err error) {
 	}
 	for i, text := range texts {
 		if len(mistakes) > 0 && mistakes[i].Source != "" && (mistakes[i].Col > 1 || len(texts) > 1) {
+			// The excerpt would add nothing to a single mistake at the start of the line.
 			p.print(strings.Split(mistakes[i].Excerpt(), "\n")...)
 		}
 		p.print("error: " + text)
@@ -61,7 +63,7 @@ func (p *Prompt) print(lines ...string) {
 			p.result.Text = append(p.result.Text, line)
 		case p.cfg.JSON:
 			p.writeJSON(map[string]string{"text": line})
-		case p.out != nil:
+		case p.hasEditor():
 			_, _ = fmt.Fprintln(p.out.Command(), line)
 		default:
 			_, _ = fmt.Fprintln(p.cfg.Out, line)
@@ -131,8 +133,8 @@ func (p *Prompt) printStep(s record.Step) {
 	if !hasResult || !shown {
 		return
 	}
-	p.flushNotices(0) // what happened before the result comes first
-	if p.result != nil && p.result.pipe.captureOutput(s) {
+	p.flushNotices(0)                                      // what happened before the result comes first
+	if p.result != nil && p.result.pipe.captureOutput(s) { // the line's pipe, if any, takes the output
 		return
 	}
 	background := strings.HasSuffix(strings.Join(strings.Fields(s.Text), " "), " &")
@@ -162,7 +164,8 @@ func (p *Prompt) printStep(s record.Step) {
 		for _, line := range details {
 			p.print("      " + line)
 		}
-		if !p.closedByUser && len(s.Explained()) > len(s.Causes)+len(details) {
+		linesPrinted := len(s.Causes) + len(details)
+		if !p.closedByUser && len(s.Explained()) > linesPrinted {
 			p.print(`      "why" shows more`)
 		}
 	default:
