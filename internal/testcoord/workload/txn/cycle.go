@@ -9,8 +9,8 @@ import (
 // This file looks for cycles in the dependency graph of transactions. Each cycle is an anomaly, and
 // the kinds of its edges decide which isolation levels forbid it. The edges are Adya's: ww
 // (overwrote), wr (read from) and rw (missed a write), and also the order of real time and of a
-// client's session. A "set" is a strongly connected component, and a "state" is a node of the
-// search, which stands for one transaction.
+// client's session. A conflict edge is an rw edge between transactions that wrote the same key. A
+// "state" is a node of the search, which stands for one transaction.
 
 // Each transaction has two states: a normal one, and one for having been reached by an rw edge.
 func normalState(txn int) int  { return 2 * txn }
@@ -25,13 +25,13 @@ const noState = -1
 // level. It skips components that contain a transaction from a cycle of a weaker level.
 func (c *checker) findCycles(level Level) {
 	s := &cycleSearch{checker: c, level: level}
-	for _, set := range s.stronglyConnected() {
-		known := slices.ContainsFunc(set, func(state int) bool { return c.inCycle[txnOfState(state)] })
-		for _, state := range set {
+	for _, component := range s.stronglyConnected() {
+		known := slices.ContainsFunc(component, func(state int) bool { return c.inCycle[txnOfState(state)] })
+		for _, state := range component {
 			c.inCycle[txnOfState(state)] = true
 		}
 		if !known {
-			c.addCycle(level, s.shortest(set))
+			c.addCycle(level, s.shortest(component))
 		}
 	}
 }
@@ -46,14 +46,14 @@ func (c *checker) findOrderedCycles(strong []Model) {
 	done := map[modelRules]bool{}
 	for _, m := range strong {
 		r := m.rules()
-		if r.order == ww || done[r] { // ww, the zero value, means that the model adds no order
+		if !r.order.isTimeOrder() || done[r] {
 			continue
 		}
 		done[r] = true
 		s := &cycleSearch{checker: c, level: r.level, order: r.order}
 		kind := cycleKinds[r.level] + map[dependencyKind]string{session: "-process", realtime: "-realtime"}[r.order]
-		for _, set := range s.stronglyConnected() {
-			cycle := s.shortest(set)
+		for _, component := range s.stronglyConnected() {
+			cycle := s.shortest(component)
 			if slices.ContainsFunc(cycle, func(e edge) bool { return e.dependencyKind == r.order }) {
 				c.explainCycle(kind, cycle, noOrder)
 			}
@@ -77,6 +77,8 @@ func (c *checker) addCycle(level Level, cycle []edge) {
 	kind, conclusion := cycleKinds[level], noOrder
 	if level == SnapshotIsolation {
 		missed := count[rw] + count[conflict]
+		// G-single has one rw edge. In a cycle of two edges, a conflict edge can stand for the ww
+		// edge that must exist between the two writers of a key.
 		if len(cycle) == 2 || missed == 1 {
 			kind = "G-single"
 		}
@@ -103,15 +105,17 @@ func (c *checker) explainCycle(kind string, cycle []edge, conclusion string) {
 // level, an rw edge leads to a separate state, from which the search follows no further rw edge.
 type cycleSearch struct {
 	*checker
-	level Level
-	order dependencyKind // a kind of edge to follow besides those of the level
-	set   []int          // by state: the number of its set, or 0
+	level       Level
+	order       dependencyKind // a kind of edge to follow besides those of the level
+	componentOf []int          // by state: the number of its component, or 0
 }
 
-// follow returns the state to which an edge leads, or noState if the search must not follow it.
+// follow returns the state to which an edge leads, or noState if the search must not follow it. An
+// edge counts from the level of its kind upwards. Read-uncommitted orders only the writes of
+// transactions that are known to have committed.
 func (s *cycleSearch) follow(state int, e edge) int {
 	switch {
-	case reasons[e.dependencyKind].level > s.level && e.dependencyKind != s.order,
+	case dependencyRules[e.dependencyKind].level > s.level && e.dependencyKind != s.order,
 		s.level == ReadUncommitted && s.txns[e.to].Outcome != OK:
 		return noState
 	case s.level != SnapshotIsolation || e.dependencyKind != rw:
@@ -124,13 +128,13 @@ func (s *cycleSearch) follow(state int, e edge) int {
 
 // stronglyConnected returns the strongly connected components with two or more states, by Tarjan's
 // algorithm.
-func (s *cycleSearch) stronglyConnected() (sets [][]int) {
-	s.set = make([]int, 2*len(s.graph))
-	low := make([]int, len(s.set)) // the number of the earliest visit that is known to be in the same set
-	var open []int                 // visited states without a set
+func (s *cycleSearch) stronglyConnected() (components [][]int) {
+	s.componentOf = make([]int, 2*len(s.graph))
+	low := make([]int, len(s.componentOf)) // the earliest visit known to be in the same component
+	var open []int                         // visited states without a component
 	visits, closed := 0, 0
-	var visit func(state int)
-	visit = func(state int) {
+	var explore func(state int)
+	explore = func(state int) {
 		visits++
 		number, first := visits, len(open)
 		low[state] = number
@@ -138,9 +142,9 @@ func (s *cycleSearch) stronglyConnected() (sets [][]int) {
 		for _, e := range s.graph[txnOfState(state)] {
 			to := s.follow(state, e)
 			if to != noState && low[to] == 0 {
-				visit(to)
+				explore(to)
 			}
-			if to != noState && s.set[to] == 0 {
+			if to != noState && s.componentOf[to] == 0 {
 				low[state] = min(low[state], low[to])
 			}
 		}
@@ -149,36 +153,36 @@ func (s *cycleSearch) stronglyConnected() (sets [][]int) {
 		}
 		closed++
 		for _, member := range open[first:] {
-			s.set[member] = closed
+			s.componentOf[member] = closed
 		}
 		if len(open)-first > 1 {
-			sets = append(sets, slices.Clone(open[first:]))
+			components = append(components, slices.Clone(open[first:]))
 		}
 		open = open[:first]
 	}
-	for state := range s.set {
+	for state := range s.componentOf {
 		if low[state] == 0 {
-			visit(state)
+			explore(state)
 		}
 	}
-	return sets
+	return components
 }
 
-// shortest returns a short cycle in a set. It does not try all states of a large set.
-func (s *cycleSearch) shortest(set []int) (cycle []edge) {
+// shortest returns a short cycle in a component. It does not try all states of a large component.
+func (s *cycleSearch) shortest(component []int) (cycle []edge) {
 	const tries = 100
-	slices.Sort(set)
+	slices.Sort(component)
 	var last *visit
 	limit := math.MaxInt
-	for i := 0; i < len(set); i += 1 + len(set)/tries {
-		if v := s.cycle(set[i], limit); v != nil {
+	for i := 0; i < len(component); i += 1 + len(component)/tries {
+		if v := s.cycleThrough(component[i], limit); v != nil {
 			last, limit = v, v.length
 		}
 	}
 	for v := last; v.before != nil; v = v.before {
 		// Real-time and session order are transitive, so merge consecutive edges of the same such
 		// kind.
-		if n := len(cycle); n > 0 && v.dependencyKind >= realtime && cycle[n-1].dependencyKind == v.dependencyKind {
+		if n := len(cycle); n > 0 && v.isTimeOrder() && cycle[n-1].dependencyKind == v.dependencyKind {
 			cycle[n-1].from = v.from
 			continue
 		}
@@ -195,16 +199,16 @@ type visit struct {
 	edge                 // from the state before
 }
 
-// cycle returns the end of the shortest cycle through a state, or nil if it has limit edges or
-// more.
-func (s *cycleSearch) cycle(start, limit int) *visit {
+// cycleThrough returns the end of the shortest cycle through a state, or nil if it has limit edges
+// or more.
+func (s *cycleSearch) cycleThrough(start, limit int) *visit {
 	seen := map[int]bool{}
 	queue := []*visit{{state: start}}
 	for ; len(queue) > 0 && queue[0].length+1 < limit; queue = queue[1:] {
 		v := queue[0]
 		for _, e := range s.graph[txnOfState(v.state)] {
 			to := s.follow(v.state, e)
-			if to == noState || s.set[to] != s.set[start] || seen[to] {
+			if to == noState || s.componentOf[to] != s.componentOf[start] || seen[to] {
 				continue
 			}
 			seen[to] = true

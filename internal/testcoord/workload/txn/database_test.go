@@ -45,7 +45,7 @@ func (s *store) read(key string, at int64) []int {
 
 func (s *store) write(steps ...Step) {
 	for _, step := range steps {
-		if step.F != "r" {
+		if !step.isRead() {
 			value := apply(s.read(step.Key, s.now), step.Key, step)
 			s.versions[step.Key] = append(s.versions[step.Key], version{s.now, value})
 		}
@@ -116,7 +116,7 @@ func (s *store) commit(t *Txn, d database, succeeds bool) {
 	}
 	if d == snapshots && slices.ContainsFunc(t.Steps, func(step Step) bool {
 		v := s.versions[step.Key]
-		return step.F != "r" && len(v) > 0 && v[len(v)-1].since > t.Start
+		return !step.isRead() && len(v) > 0 && v[len(v)-1].since > t.Start
 	}) {
 		succeeds = false
 		if t.Outcome == OK {
@@ -158,7 +158,7 @@ func spoil(chance *rand.Rand, lists bool, txns []Txn) {
 		}
 		for j := range t.Steps {
 			s := &t.Steps[j]
-			if s.F != "r" || chance.IntN(3) > 0 {
+			if !s.isRead() || chance.IntN(3) > 0 {
 				continue
 			}
 			value := 1 + chance.IntN(2)

@@ -6,7 +6,9 @@ import (
 	"strings"
 )
 
-// Model is a name of a consistency model. Each model forbids the same anomalies as in Elle.
+// Model is the name of a consistency model. Each model forbids the same anomalies as in Elle,
+// Jepsen's checker for transactions. Names such as G0 and G1c are from Adya's thesis "Weak
+// Consistency", and the variable kinds has their meanings.
 type Model string
 
 // modelRules says which anomalies a model forbids.
@@ -14,10 +16,11 @@ type modelRules struct {
 	forbids   string // kinds of anomalies, with blanks between them
 	overlooks string // kinds that break the model's definition, but that Elle accepts
 	unchecked string // what the definition demands beyond these kinds
-	// A strong model also forbids the cycles of its level that include edges of the kind order,
-	// which is session or realtime. For other models, order has the zero value, ww.
+	// A model named "strong-…" also forbids the cycles of an isolation level that close only
+	// through the order of a session or of real time. So strong-session-serializable has the level
+	// Serializable and the order session. Other models leave both fields zero.
 	level Level
-	order dependencyKind // session or realtime; ww for other models
+	order dependencyKind // session or realtime
 }
 
 // The kinds of anomalies that several models forbid.
@@ -52,7 +55,7 @@ var models = map[Model]modelRules{
 	},
 	"snapshot-isolation":  {forbids: noSkew},
 	"serializable":        {forbids: noG2},
-	"strict-serializable": {forbids: noG2 + " realtime"},
+	"strict-serializable": {forbids: noG2 + " realtime"}, // its own Level already follows realtime edges
 
 	"strong-session-read-uncommitted": {forbids: noG0 + " G0-process", level: ReadUncommitted, order: session},
 	"strong-session-read-committed":   {forbids: noG1 + " G1c-process", level: ReadCommitted, order: session},

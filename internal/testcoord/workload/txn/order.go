@@ -11,7 +11,7 @@ import (
 type edge struct {
 	from, to int
 	dependencyKind
-	*write // the write of ww, wr, rw and conflict
+	*write // the write of ww, wr, rw and conflict; for other kinds, an empty one for String
 }
 
 // dependencyKind is how it is known that one transaction came before another.
@@ -21,14 +21,15 @@ const (
 	ww       dependencyKind = iota // the second wrote to a key after the first
 	wr                             // the second read a write of the first
 	rw                             // the first missed a write of the second
-	conflict                       // like rw, and there is a key to which both wrote
+	conflict                       // like rw, but both wrote to one key, so snapshot isolation forbids even two in a row
 	realtime                       // the first ended before the second began
 	session                        // like realtime, and both have the same client
 )
 
-// reasons has the weakest level that forbids cycles with each reason, and a text. The arguments of the
-// text are the two transactions, and the key and the value of the write.
-var reasons = [...]struct {
+// dependencyRules has, for each kind of edge, the weakest level at which it counts in a cycle, and
+// its explanation. The arguments of that text are the two transactions, and the key and the value
+// of the write.
+var dependencyRules = [...]struct {
 	level Level
 	text  string
 }{
@@ -40,17 +41,21 @@ var reasons = [...]struct {
 	session:  {StrictSerializable, "its client sent T%[2]d later"},
 }
 
+// isTimeOrder reports whether edges of this kind come from timing, and not from data.
+func (k dependencyKind) isTimeOrder() bool { return k == realtime || k == session }
+
 func (e edge) String() string {
-	return fmt.Sprintf("T%[1]d came before T%[2]d, because "+reasons[e.dependencyKind].text, e.from, e.to, e.Key, e.Value)
+	return fmt.Sprintf("T%[1]d came before T%[2]d, because "+dependencyRules[e.dependencyKind].text, e.from, e.to, e.Key, e.Value)
 }
 
-func (c *checker) addEdge(from, to int, r dependencyKind, w *write) {
+func (c *checker) addEdge(from, to int, kind dependencyKind, w *write) {
 	if from != to && from != nobody {
-		c.graph[from] = append(c.graph[from], edge{from, to, r, w})
+		c.graph[from] = append(c.graph[from], edge{from, to, kind, w})
 	}
 }
 
-// addWriteOrder notes that a write came after another one. before is nil for the time before all writes.
+// addWriteOrder notes that a write came after another one. before is nil for the time before all
+// writes.
 func (c *checker) addWriteOrder(k *key, before, w *write) {
 	k.next[before] = append(k.next[before], w)
 	if before != nil {
@@ -63,7 +68,9 @@ func (c *checker) addWriteOrder(k *key, before, w *write) {
 // state. Any further order comes from transactions that read it and then wrote it, which checkReads
 // has already added.
 func (c *checker) orderWrites(k *key) {
-	var last, lastOK *write // lastOK is for read-uncommitted, which ignores unknown outcomes
+	// Read-uncommitted drops transactions with an unknown outcome from the graph. An extra edge
+	// from lastOK, the last write that is known to have committed, bridges them.
+	var last, lastOK *write
 	follow := func(w *write) {
 		c.addWriteOrder(k, last, w)
 		if last != lastOK {
@@ -72,13 +79,7 @@ func (c *checker) orderWrites(k *key) {
 	}
 	if !k.register && k.longest != nil {
 		for _, w := range k.longest.saw {
-			for _, s := range c.txns[w.txn].Steps[:w.step] {
-				if s.F != "r" && s.Key == k.name && !k.writes[s.Value].placed {
-					c.add("incompatible-order", []int{w.txn, k.longest.txn},
-						"T%d appended %d and then %d to key %s, but T%d read %d without %d before it",
-						w.txn, s.Value, w.Value, k.name, k.longest.txn, w.Value, s.Value)
-				}
-			}
+			c.checkAppendOrder(k, w)
 			follow(w)
 			w.placed, last = true, w
 			if c.txns[w.txn].Outcome == OK {
@@ -89,6 +90,18 @@ func (c *checker) orderWrites(k *key) {
 	for _, value := range slices.Sorted(maps.Keys(k.writes)) {
 		if w := k.writes[value]; !w.placed {
 			follow(w)
+		}
+	}
+}
+
+// checkAppendOrder checks that the longest read of a list has, before w, all values that w's
+// transaction appended earlier. The writes before w in that read must be marked as placed.
+func (c *checker) checkAppendOrder(k *key, w *write) {
+	for _, s := range c.txns[w.txn].Steps[:w.step] {
+		if !s.isRead() && s.Key == k.name && !k.writes[s.Value].placed {
+			c.add("incompatible-order", []int{w.txn, k.longest.txn},
+				"T%d appended %d and then %d to key %s, but T%d read %d without %d before it",
+				w.txn, s.Value, w.Value, k.name, k.longest.txn, w.Value, s.Value)
 		}
 	}
 }
@@ -106,13 +119,13 @@ func (c *checker) orderReads(k *key) {
 		}
 		next := k.next[r.last()]
 		for _, w := range next[:min(len(next), most)] {
-			why := rw
+			kind := rw
 			if slices.ContainsFunc(c.txns[r.txn].Steps, func(s Step) bool {
-				return s.F != "r" && lastWrite(c.txns[w.txn].Steps, s.Key) >= 0
+				return !s.isRead() && lastWrite(c.txns[w.txn].Steps, s.Key) >= 0
 			}) {
-				why = conflict
+				kind = conflict
 			}
-			c.addEdge(r.txn, w.txn, why, w)
+			c.addEdge(r.txn, w.txn, kind, w)
 		}
 	}
 }

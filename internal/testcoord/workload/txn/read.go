@@ -20,7 +20,7 @@ func (c *checker) checkOwn(t int) {
 			now.value = append(slices.Clip(now.value), s.Value)
 		case "w":
 			now = state{[]int{s.Value}, true}
-		default:
+		default: // a read
 			prefixLen := len(s.Read) - len(now.value) // the values before those that are known
 			wrongLength := prefixLen < 0 || now.whole && prefixLen > 0
 			if wrongLength || !slices.Equal(s.Read[prefixLen:], now.value) {
@@ -37,11 +37,13 @@ func (c *checker) checkOwn(t int) {
 	}
 }
 
-// checkReads compares the reads of a transaction with the writes that they saw.
+// checkReads compares the reads of a transaction with the writes that they saw. It returns the
+// reads that imply edges, and adds them to k.reads and k.longest of their keys. For a register, it
+// also adds the order of writes that they show.
 func (c *checker) checkReads(t int) (reads []*read) {
 	steps := c.txns[t].Steps
 	for i, s := range steps {
-		if s.F != "r" {
+		if !s.isRead() {
 			continue
 		}
 		k := c.keys[s.Key]
@@ -50,19 +52,19 @@ func (c *checker) checkReads(t int) (reads []*read) {
 			c.checkValue(r, i, v)
 		}
 		if k.register && len(r.saw) < len(s.Read) {
-			continue // it is unknown when the key had this value
+			continue // the value is from a failed transaction, so it has no place in the order
 		}
 		last := r.last()
 		// If the last value comes from another transaction that wrote to the key again later, this
 		// read saw an intermediate state.
 		foreign := last != nil && last.txn != t && last.txn != nobody
 		intermediate := foreign && last.step != lastWrite(c.txns[last.txn].Steps, s.Key)
-		if intermediate {
+		if intermediate { // Adya calls an intermediate read G1b
 			c.add("G1b", []int{last.txn, t}, "T%d read %d from key %s, but T%d wrote another value there later",
 				t, last.Value, s.Key, last.txn)
 		}
 		if k.register && (intermediate || !firstUse(steps, i)) {
-			continue // as in Elle, such reads show no order
+			continue // as in Jepsen's checker Elle, such reads add no edges
 		}
 		reads = append(reads, r)
 		k.reads = append(k.reads, r)
@@ -88,7 +90,7 @@ func (c *checker) checkUpdates() {
 	first := map[version]int{} // the transaction that replaced it
 	for t, txn := range c.txns {
 		for i, s := range txn.Steps {
-			if txn.Outcome != OK || s.F != "r" || lastWrite(txn.Steps, s.Key) < i || !firstUse(txn.Steps, i) {
+			if txn.Outcome != OK || !s.isRead() || lastWrite(txn.Steps, s.Key) < i || !firstUse(txn.Steps, i) {
 				continue
 			}
 			v := version{s.Key, fmt.Sprint(s.Read)}
@@ -117,12 +119,12 @@ func (c *checker) checkValue(r *read, step, value int) {
 		}
 		return
 	}
-	if w.seen == r {
+	if w.seen == r { // this read has already had the value
 		c.add("duplicate-elements", []int{r.txn}, "T%d read %d twice in the list of key %s", r.txn, value, w.Key)
 		return
 	}
 	w.seen = r
-	if c.txns[w.txn].Outcome == Failed {
+	if c.txns[w.txn].Outcome == Failed { // an aborted read
 		c.add("G1a", []int{w.txn, r.txn}, "T%d read %d from key %s, but T%d, which wrote it, had failed",
 			r.txn, value, w.Key, w.txn)
 		return
@@ -145,7 +147,8 @@ func (c *checker) checkFractured(reads []*read) {
 		for _, b := range reads {
 			i := lastWrite(steps, b.key.name)
 			if a.key != b.key && i >= 0 && b.missed(b.key.writes[steps[i].Value]) {
-				c.add("fractured-read", []int{saw.txn, a.txn}, "T%d read the %d that T%d wrote to key %s, but missed that transaction's write of %d to key %s",
+				c.add("fractured-read", []int{saw.txn, a.txn},
+					"T%d read the %d that T%d wrote to key %s, but missed that transaction's write of %d to key %s",
 					a.txn, saw.Value, saw.txn, saw.Key, steps[i].Value, b.key.name)
 			}
 		}
