@@ -14,8 +14,8 @@ import (
 // suite may write to the same keys, and a read that returns their value must not count as a
 // violation. So this file finds such writes in the record, and adds them to the workload's history.
 
-// otherWrites returns the commands of the run that may write to a key during the workload, although they
-// are not its own. They ran beside it, or ran before it and have an unknown outcome.
+// otherWrites returns the commands of the run that may write to a key during the workload, although
+// they are not its own. They ran beside it, or ran before it and have an unknown outcome.
 func (w *commandRegister) otherWrites() (others []record.Operation) {
 	own := map[string]bool{} // by the text of the command
 	for _, o := range w.ops {

@@ -38,9 +38,9 @@ func (w *commandRegister) onceWrites() map[int]*operation {
 	return writes
 }
 
-// readWriteOnceKeys reads each write-once key at some peer. It sends the first unread key to all peers,
-// to find those that answer, and spreads the other keys over them. If no peer answers within the
-// recovery time, it returns the last reads.
+// readWriteOnceKeys reads each write-once key at some peer. It sends the first unread key to all
+// peers, to find those that answer, and spreads the other keys over them. If no peer answers within
+// the recovery time, it returns the last reads.
 func (w *commandRegister) readWriteOnceKeys(ctx context.Context) []*operation {
 	keys := slices.Sorted(maps.Keys(w.onceWrites()))
 	return w.probe(ctx, func() []*operation {
@@ -99,8 +99,8 @@ func (w *commandRegister) checkOnceKeys() (int, *record.Violation) {
 		case value == key:
 			intact[key] = true
 		default:
-			// CheckOrder describes the mismatch as a violation. It returns an error only if it gives
-			// up, which it never does on two operations.
+			// CheckOrder describes the mismatch as a violation. It returns an error only if it
+			// gives up, which it never does on two operations.
 			if wrong, _ := invariant.CheckOrder(registerOf([]*operation{writes[key], o}, nil)); wrong != nil {
 				return 0, wrong
 			}

@@ -51,7 +51,8 @@ func (w *counter) begin(context.Context) *record.Verdict {
 	return nil
 }
 
-// certainDelta returns what an addition has certainly added, and appends it to uncertain if that is unknown.
+// certainDelta returns what an addition has certainly added, and appends it to uncertain if that is
+// unknown.
 func certainDelta(o record.Operation, delta int, uncertain *[]int) int {
 	if o.Outcome == record.OutcomeUnknown {
 		*uncertain = append(*uncertain, delta)

@@ -97,7 +97,8 @@ func (h *history) unexcusedLosses(missing []trackedValue, reads []*operation) (l
 				lack = append(lack, o.Peer)
 			}
 		}
-		// Peers that were not read may pass on a value. If no read has it, only its source can still have it.
+		// Peers that were not read may pass on a value. If no read has it, only its source can
+		// still have it.
 		sources := phrase.Without(h.Peers, lack)
 		if len(lack) == len(reads) {
 			sources = phrase.Without([]string{v.add.Peer}, lack)

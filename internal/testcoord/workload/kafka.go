@@ -297,8 +297,8 @@ func (w *kafka) checkCommits(found mistakes) {
 	}
 }
 
-// checkMessages finds messages that were lost, or are in several places, or were read although sending
-// them had failed. It returns the messages of each key by their offsets.
+// checkMessages finds messages that were lost, or are in several places, or were read although
+// sending them had failed. It returns the messages of each key by their offsets.
 func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[string]map[int]string {
 	logs := map[string]map[int]string{}
 	offsetOf := map[message]int{}
@@ -310,10 +310,12 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 				logs[e.key] = map[int]string{}
 			}
 			if old, ok := logs[e.key][e.offset]; ok && old != e.msg {
-				found.add(o, "one offset for two messages", "offset %d of key %s has %s and, at %s, %s", e.offset, e.key, old, o.Peer, e.msg)
+				found.add(o, "one offset for two messages", "offset %d of key %s has %s and, at %s, %s",
+					e.offset, e.key, old, o.Peer, e.msg)
 			}
 			if old, ok := offsetOf[e.message]; ok && old != e.offset {
-				found.add(o, "one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d", e.msg, e.key, old, o.Peer, e.offset)
+				found.add(o, "one message at two offsets", "message %s of key %s is at the offsets %d and, at %s, %d",
+					e.msg, e.key, old, o.Peer, e.offset)
 			}
 			logs[e.key][e.offset], offsetOf[e.message] = e.msg, e.offset
 			if o.Type == "send" {
@@ -322,7 +324,8 @@ func (w *kafka) checkMessages(found mistakes, sent map[message]*operation) map[s
 			polled[e.message] = true
 			highestPolled[e.key] = max(highestPolled[e.key], e.offset)
 			if s := sent[e.message]; s == nil {
-				w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this", o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
+				w.wire.WarnOnce("%s returns %v; Maelstrom does not detect this",
+					o.Peer, maelstrom.SuchAs("messages that were never sent", e.msg))
 			} else if s.Outcome == record.OutcomeFailed {
 				found.add(o, "a message that was not sent", "%s returned message %s of key %s at %s",
 					o.Peer, e.msg, e.key, formatTime(o.Start))
@@ -373,7 +376,8 @@ func (w *kafka) checkOrder(found mistakes, logs map[string]map[int]string) {
 			switch skipped := to - from - 1; {
 			case !ok:
 			case skipped < 0 && o.Type == "send":
-				found.add(o, "nonmonotonic sends", "%s assigned a message of key %s offset %d after offset %d", o.Peer, e.key, e.offset, old)
+				found.add(o, "nonmonotonic sends", "%s assigned a message of key %s offset %d after offset %d",
+					o.Peer, e.key, e.offset, old)
 			case skipped < 0:
 				found.add(o, "nonmonotonic polls", "%s returned offset %d of key %s again at %s",
 					o.Peer, e.offset, e.key, formatTime(o.Start))

@@ -150,7 +150,8 @@ func (t *lostValueTrace) verdict(help string, lost []trackedValue, total int) re
 	}
 	found := failedVerdict(lostValues, help, details, "%d of %d values were lost", len(lost), total)
 	if t.behind != nil {
-		found = failedVerdict(replicaBehind, help, details, "%d of %d values have not reached %s", len(lost), total, phrase.Ranges(t.behind))
+		found = failedVerdict(replicaBehind, help, details,
+			"%d of %d values have not reached %s", len(lost), total, phrase.Ranges(t.behind))
 	}
 	found.At, found.Evidence = t.absent.End, &t.evidence
 	return found

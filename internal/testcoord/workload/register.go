@@ -101,7 +101,8 @@ func (w *register) histories() [][]invariant.Operation {
 func (w *register) check() record.Verdict {
 	histories, givenUp := w.histories(), 0
 	for i, all := range histories {
-		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything passes.
+		// Maelstrom ignores reads of a missing key or of null. So a node that forgets everything
+		// passes.
 		history := slices.DeleteFunc(slices.Clone(all), func(o invariant.Operation) bool {
 			return w.matchesMaelstrom() && !o.Write && o.Value == absent
 		})

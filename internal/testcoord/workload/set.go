@@ -53,7 +53,8 @@ func (w *set) read() *operation { return newRequestFor[[]int](w.list, "read", ni
 
 func (w *set) final(_ context.Context, c *client) { c.do(w.read()) }
 
-// finalReads returns the latest read of each node that has answered the latest round of final reads.
+// finalReads returns the latest read of each node that has answered the latest round of final
+// reads.
 func (w *set) finalReads() (reads []*operation) {
 	for _, id := range w.Peers {
 		if o := w.values.readers[id].latest; o != nil && slices.Contains(w.finalRound(), o) {
@@ -152,7 +153,8 @@ func (r *nodeRun) noteLargeValues() {
 		return
 	}
 	if !slices.ContainsFunc(r.values.all, func(v trackedValue) bool { return v.present != nil }) {
-		r.wire.WarnOnce("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer", r.firstValue())
+		r.wire.WarnOnce("no value was read back. Values start at %d here, and at 0 in Maelstrom; a node must accept any integer",
+			r.firstValue())
 	}
 }
 

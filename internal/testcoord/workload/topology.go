@@ -46,8 +46,8 @@ func (w *set) begin(ctx context.Context) *record.Verdict {
 	return nil
 }
 
-// resendTopology repeats the topology for nodes that did not answer it, but answered a final read. It
-// returns a verdict if one of them still does not accept it.
+// resendTopology repeats the topology for nodes that did not answer it, but answered a final read.
+// It returns a verdict if one of them still does not accept it.
 func (w *set) resendTopology(final []*operation) *record.Verdict {
 	if w.wire.Lenient {
 		return nil

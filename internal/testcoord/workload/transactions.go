@@ -63,9 +63,9 @@ func (w *transactions) perform(c *client, o *operation) {
 	o.value = &steps
 }
 
-// spreadFinalWrite writes to a new key, and reads it at each node until all show the value, or the time for
-// recovery is over. It returns a warning for those that do not, unless a fault excuses them. These transactions are
-// not part of the history.
+// spreadFinalWrite writes to a new key, and reads it at each node until all show the value, or the
+// time for recovery is over. It returns a warning for those that do not, unless a fault excuses
+// them. These transactions are not part of the history.
 func (w *transactions) spreadFinalWrite(ctx context.Context) []record.Warning {
 	if len(w.ops) == 0 {
 		return nil
