@@ -14,7 +14,7 @@ type service func(from string, request map[string]json.RawMessage) Body
 func newServices(chance *rand.Rand) map[string]service {
 	ts := -1
 	return map[string]service{
-		"lin-kv":  sequential(chance, 1), // a store that forgets old states is linearizable
+		"lin-kv":  sequential(chance, 1), // it keeps only the newest state, so it is linearizable
 		"seq-kv":  sequential(chance, 32),
 		"lww-kv":  lastWriteWins(chance),
 		"lin-tso": func(string, map[string]json.RawMessage) Body { ts++; return Body{"type": "ts_ok", "ts": ts} },
@@ -24,14 +24,13 @@ func newServices(chance *rand.Rand) map[string]service {
 // store has the values of keys. All are JSON.
 type store map[string]json.RawMessage
 
-// keyOf returns the key of a request. Fields that it lacks become null.
-func keyOf(request map[string]json.RawMessage) string {
+// fillNulls sets the fields that a request lacks to null, as apply expects.
+func fillNulls(request map[string]json.RawMessage) {
 	for _, field := range []string{"key", "value", "from", "to"} {
 		if request[field] == nil {
 			request[field] = json.RawMessage("null")
 		}
 	}
-	return Text(request["key"])
 }
 
 // apply executes a read, write or cas on a key whose value is old, or nil if the key does not
@@ -40,7 +39,7 @@ func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body
 	fail := func(code int, text string) (Body, json.RawMessage) {
 		return Body{"type": "error", "code": code, "text": text}, nil
 	}
-	switch exists := old != nil; Text(request["type"]) {
+	switch exists := old != nil; Text(request["type"]) { // Text returns JSON, so a string has quotes
 	case `"read"`:
 		if exists {
 			return Body{"type": "read_ok", "value": old}, nil
@@ -63,7 +62,7 @@ func apply(request map[string]json.RawMessage, old json.RawMessage) (answer Body
 // sequential returns a sequentially consistent store that remembers its latest states, as many as
 // kept says. It answers from a random one of them, but never from an older state than this node has
 // seen before. A request that would change the chosen state runs on the newest state instead. Any
-// other request runs on the chosen state, even if it is a write.
+// other request runs on the chosen state, as does a write of the value that the key has there.
 func sequential(chance *rand.Rand, kept int) service {
 	type write struct {
 		key string
@@ -74,9 +73,13 @@ func sequential(chance *rand.Rand, kept int) service {
 	first := 0               // the number of the first kept state
 	seen := map[string]int{} // the number of the newest state that each node has seen
 	return func(from string, request map[string]json.RawMessage) Body {
-		key, oldest := keyOf(request), max(seen[from]-first, 0)
+		fillNulls(request)
+		key := Text(request["key"])
+		// minIndex and at count from the first kept state.
+		minIndex := max(seen[from]-first, 0)
 		// Pick a state. The key's value there is the one that the next write to that key replaced.
-		at, old := oldest+chance.IntN(len(writes)+1-oldest), newest[key]
+		at := minIndex + chance.IntN(len(writes)+1-minIndex)
+		old := newest[key]
 		if i := slices.IndexFunc(writes[at:], func(w write) bool { return w.key == key }); i >= 0 {
 			old = writes[at+i].old
 		}
@@ -96,8 +99,8 @@ func sequential(chance *rand.Rand, kept int) service {
 	}
 }
 
-// lastWriteWins returns a store with two replicas, which exchange their values from time to time. The
-// newest value wins.
+// lastWriteWins returns a store with two replicas, which exchange their values from time to time.
+// The newest value wins.
 func lastWriteWins(chance *rand.Rand) service {
 	type replica struct {
 		clock  int
@@ -115,7 +118,9 @@ func lastWriteWins(chance *rand.Rand) service {
 			}
 			to.clock, from.unsent = max(to.clock, from.clock), nil
 		}
-		r, key := &replicas[chance.IntN(2)], keyOf(request)
+		r := &replicas[chance.IntN(2)]
+		fillNulls(request)
+		key := Text(request["key"])
 		answer, written := apply(request, r.values[key])
 		if written != nil {
 			r.values[key], r.times[key], r.unsent = written, r.clock, append(r.unsent, key)
