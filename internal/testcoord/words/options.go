@@ -31,15 +31,10 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 	rest.Words = nil
 	for len(l.Words) > 0 {
 		o, length := all.First(l)
-		keyword := l.First()
-		if _, err := l.Duration(0); err != nil && length > 0 {
-			// Unless the match begins with a duration, its keyword may be the name of a peer. The
-			// keyword need not be the first word: in "D into start", it is the second.
-			keyword = o.keyword()
-		}
+		keyword := o.possiblePeerName(l, length)
 		namesPeer := isName != nil && slices.Contains(all.Keywords(), keyword) && isName(keyword)
 		if all.valueBeginsOption(l, length) {
-			length = 0
+			length = 0 // o lacks its value, so it does not match after all
 		}
 		matched := length > 0
 		meansPeer := namesPeer && !o.winsOverPeerName(l, length)
@@ -57,6 +52,19 @@ func (all Options) Cut(l Line, isName func(string) bool) (rest Line, given Given
 		l = l.After(length)
 	}
 	return rest, given, nil
+}
+
+// possiblePeerName returns the word that may be a peer's name instead of a keyword, if the first
+// length words of l match o. For the form "D into start":
+//
+//   - In "a into start", it is the keyword "into".
+//   - In "1s into start", it is "1s", which is no keyword. After a duration, no peer is meant.
+func (o Option) possiblePeerName(l Line, length int) string {
+	const firstWord = 0
+	if _, err := l.Duration(firstWord); err != nil && length > 0 {
+		return o.keyword()
+	}
+	return l.First()
 }
 
 // valueBeginsOption reports whether the last of the first length words, which match an option,
@@ -81,7 +89,8 @@ func (all Options) Parse(l Line) (GivenOptions, error) {
 	return given, err
 }
 
-// First returns the option with which a line begins, and its number of words. That is 0 if there is none.
+// First returns the option with which a line begins, and its number of words. That is 0 if there is
+// none.
 func (all Options) First(l Line) (Option, int) {
 	for _, o := range all {
 		if n := o.length(l); n > 0 {
@@ -116,11 +125,11 @@ func (o Option) winsOverPeerName(l Line, n int) bool {
 	if strings.HasSuffix(o.Form, " D") {
 		return o.endsInDuration(l, n)
 	}
-	if n <= 1 { // no option matches, so Form is empty, or the option is only its keyword
+	if n <= 1 { // the option does not match, or it is only its keyword
 		return false
 	}
-	endsInValue := isValue(o.Form[len(o.Form)-1:])
-	return endsInValue && n == len(l.Words)
+	lastLetter := o.Form[len(o.Form)-1:] // it is a capital if the form ends in a placeholder
+	return isValue(lastLetter) && n == len(l.Words)
 }
 
 // endsInDuration reports whether the option ends in a duration, and the first n words do too.
@@ -128,7 +137,8 @@ func (o Option) endsInDuration(l Line, n int) bool {
 	if n == 0 || !strings.HasSuffix(o.Form, " D") {
 		return false
 	}
-	_, err := l.DurationFrom(n-1, 0)
+	const minDuration = 0
+	_, err := l.DurationFrom(n-1, minDuration)
 	return err == nil
 }
 
