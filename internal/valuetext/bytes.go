@@ -16,10 +16,12 @@ import (
 // also two binary bytes. The "exact" text can be parsed back, because it escapes bytes:
 //
 //   - bytes(hex:ff01) is for binary data.
-//   - bytes(blue) is for the four bytes of "blue" inside JSON, which would decode them as base64.
+//   - bytes(blue) is for the four bytes of "blue" inside JSON. That word happens to be valid base64,
+//     so a []byte field would otherwise decode it.
 //
 // Input is read as an escape only if its content needs one, so bytes(hex:41) and bytes(a b) are
-// plain text. A string that happens to look like a valid escape is itself escaped.
+// plain text: 41 is printable, and "a b" is not base64. A string that happens to look like a valid
+// escape is itself escaped.
 
 var escape = regexp.MustCompile(`bytes\([^()]+\)`)
 
@@ -34,6 +36,8 @@ func WithoutEscapes(text string) string {
 		if !isJSON {
 			return showBytes(Unescape(word))
 		}
+		// The word is a part of a JSON string. Decode it, and encode its replacement without the
+		// outer quotes.
 		inner, _ := unquote([]byte(`"` + word + `"`))
 		if plain := showBytes(Unescape(inner)); plain != inner {
 			quoted := ExactJSON(plain)
@@ -51,11 +55,12 @@ func showBytes(content string) string {
 	return hex.EncodeToString([]byte(content))
 }
 
+// hasBytes reports whether the elements of a slice or an array are bytes.
 func hasBytes(t reflect.Type) bool { return t.Elem() == reflect.TypeFor[byte]() }
 
 // convertString returns s, or its shown and exact texts if they differ.
 func (c *converter) convertString(s string) any {
-	if !utf8.ValidString(s) || Unescape(s) != s {
+	if !utf8.ValidString(s) || isEscape(s) {
 		return c.either(s, fmt.Sprintf("bytes(hex:%x)", s))
 	}
 	return s
@@ -92,8 +97,12 @@ func Unescape(word string) string {
 // NeedsEscape reports whether a command line cannot carry a string as it is.
 func NeedsEscape(s string) bool {
 	invisible := func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) }
-	return !utf8.ValidString(s) || strings.ContainsFunc(s, invisible) || Unescape(s) != s
+	return !utf8.ValidString(s) || strings.ContainsFunc(s, invisible) || isEscape(s)
 }
+
+// isEscape reports whether s is a valid escape. Unescape and NeedsEscape call each other through
+// it, each time with a shorter string.
+func isEscape(s string) bool { return Unescape(s) != s }
 
 func isBase64(s string) bool {
 	_, err := base64.StdEncoding.DecodeString(s)

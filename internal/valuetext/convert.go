@@ -27,8 +27,8 @@ const (
 	maxDepth  = 1000
 )
 
-// textPosition says where a value appears in the text, which determines how it will be parsed. Only
-// in the position inJSON is a string for bytes read as base64.
+// textPosition says where a value appears in the text, which determines how it will be parsed. For
+// example, the parser reads a string for a []byte as base64 only in the position inJSON.
 type textPosition int
 
 const (
@@ -40,13 +40,14 @@ const (
 	untyped
 )
 
-// valueContext describes the path from the top-level value to the one that is being converted.
+// valueContext describes the path from the top-level value to the one that is being converted. It
+// decides what is safe to read; see struct.go.
 type valueContext struct {
-	position textPosition
-	inField  bool // an exported field leads to it
-	private  bool // an unexported field leads to it
-	locked   bool // the converter holds the mutex of a struct around it
-	racy     bool // other goroutines may write its maps
+	position        textPosition
+	inExportedField bool // an exported field leads to it
+	private         bool // an unexported field leads to it
+	locked          bool // the converter holds the mutex of a struct around it
+	racy            bool // other goroutines may write its maps
 }
 
 // converter turns Go values into trees.
@@ -63,9 +64,9 @@ type converter struct {
 }
 
 type visitedRef struct {
-	of     reflect.Type
-	to     uintptr
-	length int
+	typ     reflect.Type
+	address uintptr
+	length  int
 }
 
 // either returns a leaf with these two texts, or a plain string if they are equal.
@@ -91,7 +92,7 @@ func (c *converter) convert(v reflect.Value, at valueContext) any {
 	}
 	kind := v.Kind()
 	if kind == reflect.Pointer || kind == reflect.Map || kind == reflect.Slice {
-		ref := visitedRef{of: v.Type(), to: v.Pointer()}
+		ref := visitedRef{typ: v.Type(), address: v.Pointer()}
 		if kind == reflect.Slice {
 			ref.length = v.Len()
 		}
@@ -164,7 +165,7 @@ func (c *converter) byMethod(v reflect.Value, at valueContext) (tree any, ok boo
 // convertLogged converts a slog.Value part by part, so that each part can redact itself.
 // slog.Value.String would print their secrets.
 func (c *converter) convertLogged(v slog.Value, at valueContext) any {
-	at.inField = true
+	at.inExportedField = true
 	v = v.Resolve()
 	if v.Kind() != slog.KindGroup {
 		return c.convert(reflect.ValueOf(v.Any()), at)
@@ -175,7 +176,9 @@ func (c *converter) convertLogged(v slog.Value, at valueContext) any {
 // byKind converts a value that has no method for showing itself.
 func (c *converter) byKind(v reflect.Value, at valueContext) any {
 	inner := at
-	inner.position = max(at.position, inJSON)
+	if at.position == asWord { // the parts of a value are always inside JSON
+		inner.position = inJSON
+	}
 	switch t, kind := v.Type(), v.Kind(); {
 	case kind == reflect.Struct:
 		return c.convertStruct(v, inner)
@@ -198,7 +201,7 @@ func (c *converter) byKind(v reflect.Value, at valueContext) any {
 		return c.convertString(v.String())
 	case isIterator(t) && at.position == asWord:
 		return c.convertIterator(v)
-	case !isData(t) && c.Shared:
+	case !isData(t) && c.Shared: // a channel, a function or an unsafe pointer
 		return notShownObject(v)
 	case !isData(t):
 		return t.String()
@@ -214,6 +217,7 @@ func (c *converter) convertMap(v reflect.Value, at valueContext) (object Object)
 	asKey.position = asWord
 	for key, value := range v.Seq2() {
 		tree := c.convert(key, asKey)
+		// Keys that lack a part cannot be told apart, so hide the whole map.
 		if _, isStruct := tree.(Object); isStruct && Incomplete(ExactJSON(tree)) {
 			return notShownObject(v)
 		}

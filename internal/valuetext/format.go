@@ -1,7 +1,7 @@
 // Package valuetext converts between Go values and the text that people read and type.
 //
-// A scalar is a bare word, such as blue, 1.5s or leader. Anything else is JSON whose leaves are such
-// words.
+// A scalar is a bare word, such as blue, 1.5s or leader. Anything else is JSON whose leaves are
+// such words.
 //
 // Each value has two texts. Results, checks and reports have the "shown" text. It can be ambiguous:
 // ff01 is a word, and also two binary bytes. So a variable that holds a result also keeps the
@@ -23,10 +23,11 @@ import (
 	"peerlab.example/peerlab/internal/lib/phrase"
 )
 
-// Object is a struct or a map in a tree.
+// Object is a struct or a map in a tree, which is a converted value; see [Result].
 type Object []Field
 
-// Field is a value of an Object. Its Name is a string, or an Either of strings.
+// Field is a member of an Object. Its Name is a string, or an [Either] if a map's key has two
+// texts.
 type Field struct{ Name, Value any }
 
 // Either is a part of a tree whose shown and exact forms differ.
@@ -52,7 +53,8 @@ type Options struct {
 	Unexported bool
 	// KeyText returns the shown text of a map's key.
 	KeyText func(tree any) string
-	// Custom, if not nil, converts the types that only the caller knows. It gets a pointer to each value.
+	// Custom, if not nil, converts the types that only the caller knows. It gets a pointer to each
+	// value, and can call convert to get the tree of a part.
 	Custom func(pointer any, convert func(any) any) (tree any, ok bool)
 }
 
@@ -62,12 +64,13 @@ type Result struct {
 	Tree any
 	// Ambiguous is set if the exact text differs from the shown one.
 	Ambiguous bool
-	// HidesFields is set if Tree lacks unexported fields, and HidesStruct if that leaves a struct empty.
+	// HidesFields is set if Tree lacks unexported fields, and HidesStruct if that leaves a struct
+	// empty.
 	HidesFields, HidesStruct bool
 }
 
-// Convert converts a value, or several into a list. It consumes iterators, and does not recover from
-// panics in methods.
+// Convert converts a value, or several into a list. It consumes iterators, and does not recover
+// from panics in methods.
 func Convert(values []reflect.Value, options Options) (Result, error) {
 	c := &converter{Options: options, path: map[visitedRef]bool{}, layouts: layoutCache{}, enums: enumCache{}}
 	trees := phrase.Each(values, func(v reflect.Value) any { return c.convert(v, valueContext{}) })
@@ -79,8 +82,8 @@ func Convert(values []reflect.Value, options Options) (Result, error) {
 }
 
 // ListenerKey is a context key for a func(shown any, Result). A command can return only the shown
-// form of its result. So it also passes the whole Result to this function, from which the caller
-// gets the exact text.
+// form of its result. A caller that also needs the exact text sets this key (package command), and
+// the command passes its whole Result to that function (package app).
 type ListenerKey struct{}
 
 // An exact text has one of two forms: an escape for bytes, such as bytes(hex:ff01), or any other
@@ -90,17 +93,19 @@ const bytesForm, valueForm = "bytes", "value"
 
 // FormOf returns the form of an exact text.
 func FormOf(text string) string {
-	if Unescape(text) != text {
+	if isEscape(text) {
 		return bytesForm
 	}
 	return valueForm
 }
 
-// FormFor returns the form that a parameter of type t takes, or "" if it needs the shown text.
+// FormFor returns the form that a parameter of type t takes, or "" if it needs the shown text. The
+// parameter can take an exact text if FormOf(text) == FormFor(t).
 func FormFor(t reflect.Type) string {
 	t = WithoutPointers(t)
 	switch {
 	case implements[encoding.TextUnmarshaler](t), t == reflect.TypeFor[time.Duration]():
+		return "" // these types parse their shown text
 	case t.Kind() == reflect.Slice && hasBytes(t):
 		return bytesForm
 	case t.Kind() != reflect.String && t.Kind() != reflect.Interface:

@@ -45,17 +45,17 @@ func newLayout(t reflect.Type) *structLayout {
 		return l
 	}
 	// VisibleFields also lists the fields inside an embedded struct. If that struct is kept as one
-	// field, they must be skipped. whole is the index of the latest field that was kept.
-	var whole []int
+	// field, they must be skipped. Their index paths begin with lastKept, the path of that field.
+	var lastKept []int
 	for _, f := range reflect.VisibleFields(t) {
 		base := WithoutPointers(f.Type)
 		l.printsItself = l.printsItself || f.Anonymous && printsItself(base)
-		inWhole := whole != nil && len(f.Index) > len(whole) && slices.Equal(f.Index[:len(whole)], whole)
+		insideLastKept := lastKept != nil && len(f.Index) > len(lastKept) && slices.Equal(f.Index[:len(lastKept)], lastKept)
 		replacedByFields := f.Anonymous && tagName(f) == "" && base.Kind() == reflect.Struct && !isLock(base)
-		if inWhole || replacedByFields {
+		if insideLastKept || replacedByFields {
 			continue
 		}
-		whole = f.Index
+		lastKept = f.Index
 		f.Name = cmp.Or(tagName(f), strings.ToLower(f.Name))
 		embeddedLock := f.Anonymous && isLock(base)
 		exported := f.IsExported() && !embeddedLock
@@ -84,13 +84,16 @@ func newLayout(t reflect.Type) *structLayout {
 // isConcurrent reports whether a struct contains or points to a channel, raw memory, or
 // synchronization other than its own mutex. Any of these suggests that other goroutines use it.
 func isConcurrent(root reflect.Type) bool {
-	isMutex := func(f reflect.StructField) bool { return isLock(WithoutPointers(f.Type)) }
-	// A part that points to its owner is often guarded by the owner's mutex.
+	isLockField := func(f reflect.StructField) bool { return isLock(WithoutPointers(f.Type)) }
+	// A part that points to another struct with a mutex is often guarded by that mutex, which the
+	// converter does not take. A pointer to root does not count, since it does take root's mutex.
 	pointsToOwner := func(f reflect.StructField) bool {
-		return f.Type.Kind() == reflect.Pointer && f.Type.Elem() != root && !isMutex(f) && hasField(f.Type.Elem(), isMutex)
+		return f.Type.Kind() == reflect.Pointer && f.Type.Elem() != root && !isLockField(f) && hasField(f.Type.Elem(), isLockField)
 	}
-	isValue := func(t reflect.Type) bool { return isLock(t) || hasCodec(t) || isProtobuf(t) }
-	return leadsTo(root, isValue, func(t reflect.Type) bool {
+	// Do not look inside these types. Locks are counted separately, and a type with a codec or a
+	// protobuf message is plain data, whatever its internal fields are.
+	skip := func(t reflect.Type) bool { return isLock(t) || hasCodec(t) || isProtobuf(t) }
+	return leadsTo(root, skip, func(t reflect.Type) bool {
 		synchronizes := t.PkgPath() == "sync" || t.PkgPath() == "sync/atomic" || t.Kind() == reflect.Chan
 		isRawMemory := t.Kind() == reflect.UnsafePointer || t.Kind() == reflect.Uintptr
 		return synchronizes || isRawMemory || hasField(t, pointsToOwner)

@@ -45,20 +45,29 @@ func setWord(v reflect.Value, word string) error {
 	}
 	v.SetZero()
 	// The usual syntax of the type has failed. The word may be the result of an earlier command, so
-	// try the other ways in which results are written. An empty case means success.
-	switch pointer, shown := v.Addr().Interface(), showBytes(Unescape(word)); {
-	case t.Kind() == reflect.Pointer && word == "null":
-	// The word is an escape for bytes, but the type wants their plain text, as an array wants a
-	// hash in hexadecimal.
-	case shown != word && set(v, shown) == nil:
-	// The type parses JSON itself. Try the word as JSON, and then as a JSON string.
-	case implements[json.Unmarshaler](t) && word != "null" && json.Unmarshal([]byte(word), pointer) == nil:
-	case implements[json.Unmarshaler](t) && json.Unmarshal([]byte(ExactJSON(word)), pointer) == nil:
-	// The only way left is to search for an integer whose String method returns the word. Give up
-	// if the type is not such an enum.
-	case !isInteger(v) || !implements[fmt.Stringer](t) || hasCodec(t) || t == reflect.TypeFor[time.Duration]():
+	// try the other ways in which results are written.
+	pointer := v.Addr().Interface()
+	if t.Kind() == reflect.Pointer && word == "null" {
+		return nil
+	}
+	// The type may want the shown text of an escape: a [2]byte takes bytes(hex:ff01) as ff01.
+	if shown := showBytes(Unescape(word)); shown != word && set(v, shown) == nil {
+		return nil
+	}
+	if implements[json.Unmarshaler](t) {
+		if word != "null" && json.Unmarshal([]byte(word), pointer) == nil {
+			return nil
+		}
+		if quoted := ExactJSON(word); json.Unmarshal([]byte(quoted), pointer) == nil {
+			return nil
+		}
+	}
+	// The only way left is to search for an integer whose String method returns the word.
+	isEnum := isInteger(v) && implements[fmt.Stringer](t) && !hasCodec(t) && t != reflect.TypeFor[time.Duration]()
+	if !isEnum {
 		return err
-	case !(enumCache{}).set(v, word):
+	}
+	if !(enumCache{}).set(v, word) { // a single lookup needs no shared cache
 		return fmt.Errorf("%w, nor the name of a %s", err, t)
 	}
 	return nil
@@ -67,7 +76,7 @@ func setWord(v reflect.Value, word string) error {
 // typeSyntax says how a user writes the values of a type. set parses a word into v. It is nil if
 // values of the type cannot be written as text.
 type typeSyntax struct {
-	set     func(v reflect.Value, word string) error // nil if they cannot
+	set     func(v reflect.Value, word string) error
 	example string
 }
 
@@ -151,8 +160,10 @@ func setUserinfo(v reflect.Value, word string) error {
 	return nil
 }
 
+// setDuration accepts Go's syntax, in which results are shown, and which may be negative. It also
+// accepts looser forms, such as "2 minutes" or a number of seconds, if they are not negative.
 func setDuration(v reflect.Value, word string) error {
-	d, err := time.ParseDuration(word) // it may be negative
+	d, err := time.ParseDuration(word)
 	if err != nil {
 		d, err = quantity.Duration(word)
 		if err != nil || d < 0 {

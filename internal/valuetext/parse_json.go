@@ -56,7 +56,7 @@ func (d decoder) decode(v reflect.Value, raw []byte) error {
 	switch {
 	// The first two cases are left to encoding/json, below the switch.
 	case string(raw) == "null", implements[json.Unmarshaler](t):
-	case implements[encoding.TextUnmarshaler](t) && (isString || hasCodec(t)):
+	case implements[encoding.TextUnmarshaler](t) && (isString || hasCodec(t)): // hasCodec: it also prints itself
 	case kind == reflect.Pointer:
 		return d.decode(allocate(v), raw)
 	case kind == reflect.Interface && t.NumMethod() == 0:
@@ -67,6 +67,7 @@ func (d decoder) decode(v reflect.Value, raw []byte) error {
 		return d.decodeMap(v, raw)
 	case raw[0] == '[' && (kind == reflect.Slice || kind == reflect.Array):
 		return d.decodeList(v, raw)
+	// decodeStandard only tests the string here. If it succeeds, it runs again below the switch.
 	case isString && (kind == reflect.String || decodeStandard(v, raw) != nil):
 		return setWord(v, word)
 	}
@@ -99,6 +100,8 @@ func numberType(number string) reflect.Type {
 	f, _ := strconv.ParseFloat(number, 64)
 	n, whole := new(big.Int).SetString(number, 10)
 	switch {
+	// The precision 0 gives the float's exact value, and -1 the shortest digits, which are the ones
+	// that get printed. Both must equal the number.
 	case !whole, strconv.FormatFloat(f, 'f', 0, 64) == number && strconv.FormatFloat(f, 'f', -1, 64) == number:
 		return reflect.TypeFor[float64]()
 	case n.IsInt64():
@@ -109,8 +112,8 @@ func numberType(number string) reflect.Type {
 	return reflect.TypeFor[*big.Int]()
 }
 
-// settable returns the fields that a user can set. The unexported fields of a concurrently used
-// struct are excluded.
+// settable returns the fields that a user can set. It leaves out the unexported ones if the type
+// looks as if other goroutines use it; see isConcurrent.
 func (l *structLayout) settable() []reflect.StructField {
 	if l.concurrent {
 		return l.public
@@ -121,6 +124,7 @@ func (l *structLayout) settable() []reflect.StructField {
 func (d decoder) decodeField(v reflect.Value, name string, raw []byte) error {
 	t := v.Type()
 	fields := d.layouts.of(t).settable()
+	// Prefer the exact name that encoding/json uses. f.Name is the name in text, in lower case.
 	i := slices.IndexFunc(fields, func(f reflect.StructField) bool {
 		return f.IsExported() && name == cmp.Or(tagName(f), t.FieldByIndex(f.Index).Name)
 	})

@@ -9,11 +9,13 @@ import (
 // This file converts a struct for the result of a command, while the program may still be using it.
 //
 // Unexported fields are private, as in encoding/json. They are shown only for a struct that has no
-// other fields, such as a vector clock, or with Options.Unexported. Two rules then protect the program:
+// other fields, such as a vector clock, or with Options.Unexported. Two rules then protect the
+// program:
 //
 //   - A type that prints itself never shows them, because its method may redact a secret.
-//   - An unexported map is read only under the struct's mutex, or if the struct only wraps the map. A
-//     copy of any other struct shares the map with the original, and a concurrent write is fatal.
+//   - An unexported map is read only under the struct's mutex, or if the struct only wraps the map,
+//     which is then like returning the map itself. Any other struct that a command returns by value
+//     still shares its maps with the program, and a write during our read would be fatal.
 
 // lockTimeout limits the wait for a struct's mutex, which the user at the prompt may hold.
 const lockTimeout = 100 * time.Millisecond
@@ -22,15 +24,18 @@ const lockTimeout = 100 * time.Millisecond
 // describes how v was reached from the top-level value.
 func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 	l := c.layouts.of(v.Type())
+	// The type looks as if other goroutines use it (see isConcurrent). Inside an unexported field,
+	// hide all of it. Elsewhere, its exported fields are still shown.
 	if l.concurrent && at.private {
 		return notShownObject(v)
 	}
 	inner := at
-	inner.inField = !at.private
-	// racy means that other goroutines may write the maps inside, so these must not be read.
+	inner.inExportedField = !at.private
 	othersMayUseIt := c.Shared || at.private
 	looksConcurrent := l.concurrent || len(l.locks) > 0
 	unguardedPrivate := at.private && !at.locked && l.hasSeveralFields()
+	// If other goroutines may write the maps in the exported fields, these must not be read.
+	// convertPrivate decides the same for the unexported fields.
 	inner.racy = at.racy || othersMayUseIt && looksConcurrent || unguardedPrivate
 	object := Object{}
 	for _, f := range l.public {
@@ -38,7 +43,7 @@ func (c *converter) convertStruct(v reflect.Value, at valueContext) Object {
 		object = append(object, Field{f.Name, c.convert(value, inner)})
 	}
 	// opaque means that the struct has no exported field.
-	showsPrivate := c.Unexported || l.opaque && !at.inField && !l.concurrent
+	showsPrivate := c.Unexported || l.opaque && !at.inExportedField && !l.concurrent
 	switch {
 	case len(l.private) == 0 || c.err != nil:
 		return object
@@ -69,7 +74,7 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 	}
 	// Without a mutex, a map is safe to read only if the struct does nothing but wrap it, and is
 	// not itself in an exported field.
-	inner.racy = !inner.locked && (at.racy || at.inField || l.hasSeveralFields())
+	inner.racy = !inner.locked && (at.racy || at.inExportedField || l.hasSeveralFields())
 	for _, f := range l.private {
 		value, err := v.FieldByIndexErr(f.Index)
 		if err == nil && (len(l.public) == 0 || !isEmpty(value)) {
@@ -85,8 +90,8 @@ func (c *converter) convertPrivate(v reflect.Value, l *structLayout, at valueCon
 	return object
 }
 
-// mayCall reports whether it is safe to call a method of an unexported field. The method could read a
-// map that another goroutine writes, or wait for the mutex that the converter holds.
+// mayCall reports whether it is safe to call a method of an unexported field. The method could read
+// a map that another goroutine writes, or wait for the mutex that the converter holds.
 func mayCall(t reflect.Type, at valueContext) bool {
 	return !leadsTo(t, nil, func(t reflect.Type) bool {
 		unknown := t.Kind() == reflect.Interface || t.Kind() == reflect.Func
@@ -121,7 +126,8 @@ func lock(v reflect.Value, f reflect.StructField) (mutex tryLocker, locked bool)
 	return nil, false
 }
 
-// accessible returns v, or a copy, with an address and without the restrictions of an unexported field.
+// accessible returns v, or a copy, with an address and without the restrictions of an unexported
+// field.
 func accessible(v reflect.Value) reflect.Value {
 	if v.CanAddr() {
 		return reflect.NewAt(v.Type(), v.Addr().UnsafePointer()).Elem()
