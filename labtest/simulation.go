@@ -26,9 +26,10 @@ type simulation struct {
 // newSetup returns the settings of all simulations.
 func newSetup() *lab.Setup { return &lab.Setup{Say: printProgress, Itself: cmdline.SelfCommand} }
 
-// load parses a suite for a simulation engine, and ends the test if the suite has errors. With
-// sim.OneProcess, the suite may instead ask for a simulated machine for each peer. replay is nil
-// unless the suite is a regression test that "peerlab explore" has written.
+// load parses a suite for a simulation engine, and ends the test if the suite has errors. The
+// engine decides which faults the suite may use. With sim.OneProcess, the simulator's parser also
+// lets the suite ask for a simulated machine for each peer. replay is nil unless the suite is a
+// regression test that "peerlab explore" has written.
 func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *suite.Replay) simulation {
 	t.Helper()
 	src, err := c.options.Read(file)
@@ -38,7 +39,7 @@ func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *su
 	simulator := c.simulators[engine]
 	parse, options := simulator.Parse, runnersim.With(c.options, simulator.About())
 	switch {
-	case engine == inTest:
+	case engine == inTest: // the peers run in this test's process, and use real disks
 		parse, options = suite.Parse, runnersim.WithRealDisks(c.options, inTestAbilities())
 	case engine == sim.WebAssembly && replay == nil:
 		options = runnersim.With(c.options, withoutTornWrites(simulator.About()))
@@ -48,24 +49,25 @@ func (c *testCall) load(t *testing.T, file string, engine sim.Engine, replay *su
 		t.Fatalf("errors in the suite:\n%v", err)
 	}
 	spec := simulator.Spec(newSetup(), parsed)
-	spec.Seed = cmp.Or(*seed, parsed.Seed, 1)
+	spec.Seed = cmp.Or(*seed, parsed.Seed, 1) // seed is the flag -labseed
 	if replay != nil {
 		spec.Latency = replay.Latency
 	}
 	return simulation{suite: parsed, spec: spec, simulator: simulator}
 }
 
-// withoutTornWrites removes torn disk writes from the random faults that a runner can inject. They
-// would fail users' searches that pass with earlier releases.
+// withoutTornWrites removes torn disk writes from the random faults that a runner can inject.
+// Earlier releases did not tear writes in WebAssembly, so they would fail searches that pass with
+// those. A regression test keeps them, because it must replay the faults that it was written with.
 func withoutTornWrites(r suite.Runner) suite.Runner {
 	r.Can = slices.DeleteFunc(r.Can, func(a suite.Ability) bool { return a == suite.CanTear })
 	r.Why[suite.CanTear] = "because go test tears writes only on native machines and in regression tests"
 	return r
 }
 
-// open builds what the runs need, and ends the test if that fails. There is one exception: if the
-// worker with the deterministic Go runtime cannot be built, the ordinary test binary runs the peers
-// instead, and open returns the reason.
+// open builds what the runs need, and ends the test if that fails. The peers normally run in a
+// worker, a separate build with a deterministic Go runtime. If only that cannot be built, the
+// ordinary test binary runs the peers instead, and open returns the reason.
 func (s simulation) open(t *testing.T) (notDeterministic error) {
 	t.Helper()
 	if err := s.simulator.Open(t.Context(), newSetup(), s.spec); err != nil {
@@ -98,6 +100,7 @@ func (s simulation) newBook(seed uint64) *record.Book {
 func (s simulation) run(ctx context.Context, spec *sim.Spec) (*record.Run, error) {
 	book := s.newBook(spec.Seed)
 	logs, err := s.simulator.Simulate(ctx, newSetup(), spec, book)
+	// A worker cannot fail this test directly, so it prints the marker failedInWorker.
 	if output := logs[record.OutputLog]; err == nil && strings.Contains(output, failedInWorker) {
 		err = fmt.Errorf("the worker's output with seed %d:\n%s", spec.Seed, output)
 	}
