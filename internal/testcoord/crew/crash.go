@@ -116,6 +116,7 @@ func lastMessage(output, peers []string) record.FailureKind {
 func reportAt(output []string, at int, peers []string) record.FailureKind {
 	line := output[at]
 	const message, location = 1, 2 // the groups of rustPanic
+	// Only the header of an old Rust has the message itself. In a newer one, that group is empty.
 	if header := rustPanic().FindStringSubmatch(line); header != nil {
 		return withLocation(Symptom("panic "+header[message], peers), header[location])
 	}

@@ -23,8 +23,8 @@ const killGrace = 2 * time.Second
 // endTimeout returns how long a peer may take to leave its group and end.
 func (c *Crew) endTimeout() time.Duration { return time.Duration(c.scale) * 10 * time.Second }
 
-// expectEnd records why a peer is about to exit, so that the exit is not reported as a crash. The
-// caller holds the lock.
+// expectEnd records why a peer is about to exit, so that the exit is not reported as a crash.
+// instance.endedBy lists the reasons. The caller holds the lock.
 func (i *instance) expectEnd(why string) {
 	if i.endedBy == "" && !isClosed(i.ended) {
 		i.endedBy = why
@@ -38,7 +38,8 @@ func (c *Crew) end(i *instance, why string) error {
 	c.endStalls(i)
 	c.mu.Lock()
 	i.expectEnd(why)
-	if i.stopAskedAt = c.Now(); i.State == record.Frozen {
+	i.stopAskedAt = c.Now()
+	if i.State == record.Frozen {
 		_ = c.setFrozen(i, false) // if this fails, the peer is killed below
 	}
 	session := i.session
@@ -246,7 +247,7 @@ func (c *Crew) warnOfAllMissed() {
 func (c *Crew) warnOfMissed(p *peer) {
 	at := []string{p.Name}
 	switch {
-	case p.dropped > 0:
+	case p.dropped > 0: // storing stopped at the limit, so counted is that limit
 		c.warn(record.Incomplete.At(at, "%s exceeded the event limit by %d (limit %d); raise --keep-events",
 			p.Name, p.dropped, p.counted()))
 	case p.lineEvents.neededBudget.refused > 0:

@@ -24,7 +24,8 @@ type addressState struct {
 	arriving      bool      // whether it is about to start at its address
 }
 
-// claimAddress keeps other peers from taking the address of one that starts.
+// claimAddress adds the address of a starting peer to its past addresses, and keeps other peers
+// from taking it.
 func (c *Crew) claimAddress(p *peer) {
 	c.moving.Lock()
 	defer c.moving.Unlock()

@@ -26,7 +26,8 @@ func (c *Crew) Query(ctx context.Context, name, question, unless string) (reply 
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if k.done == nil || k.err != nil && !errors.Is(k.err, ErrNotRun) {
+	hasResult := k.done != nil
+	if !hasResult || k.err != nil && !errors.Is(k.err, ErrNotRun) {
 		return reply, false
 	}
 	return record.Reply{
