@@ -44,8 +44,8 @@ func (h *runHistory) explainMissingState(peer string, names []string, want app.S
 	return append(out, h.explainView(peer, unexplained)...)
 }
 
-// explainView explains the states in which a peer sees others. States with the same root cause become
-// one reason. Correct states need no reason.
+// explainView explains the states in which a peer sees others. States with the same root cause
+// (reason.root) become one reason. Correct states need no reason.
 func (h *runHistory) explainView(peer string, names []string) []reason {
 	type sameCause struct {
 		record.Member

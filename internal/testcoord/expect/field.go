@@ -121,6 +121,8 @@ func operatorAndValue(text string) (op, value string, isTest bool) {
 // addTest parses a test, and appends it to tests. If the word has run-time variables, only the
 // Field of the new test is set.
 func (env *Env) addTest(tests []Test, w command.Word, s testSubject) ([]Test, error) {
+	// The first split finds the field. The errors of a split depend on whether the subject's fields
+	// are known, so a program's own field of a log line needs a second one.
 	t, err := splitTest(w, s)
 	ofLogLine := s.name == "log_line" && s.isEvent()
 	meansCount := t.Field == "x" && !w.Quoted
@@ -185,9 +187,10 @@ func splitTest(w command.Word, s testSubject) (t Test, err error) {
 		return t, words.ErrorAt(w.Col, "", "unsupported operator !~; exclude each value with %s!=value", t.Field)
 	case t.Field == "x" && s.isEvent() && s.hasKnownFields():
 		return t, words.ErrorAt(w.Col, "x "+t.Op+" "+t.Want, "missing spaces in the event count")
-	case t.Field == "x" && s.fields == nil && t.isOrdering() && !w.Quoted:
+	case t.Field == "x" && !s.hasKnownFields() && t.isOrdering() && !w.Quoted:
 		return t, words.ErrorAt(w.Col, "", `to count events, write x %s %s; to test a field, write "x"%[1]s%[2]s`, t.Op, t.Want)
-	// Accept the operators ==, !== and =~ of other languages.
+	// Accept the operators ==, !== and =~ of other languages. The split has left their last sign at
+	// the start of the value.
 	case (t.Op == "=" || t.Op == "!=") && begins("=") && !begins("=="):
 		t.Want = t.Want[1:]
 	case t.Op == "=" && begins("~"):

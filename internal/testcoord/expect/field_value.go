@@ -18,6 +18,8 @@ import (
 
 // This file validates and normalizes the value in a field test, such as level>=warn or ok=yes.
 
+// vias are the ways in which a traced message can be sent, and "" for a message that is not traced.
+// gossipWays are the two transports of the membership protocol.
 var (
 	levels       = []string{"trace", "debug", "info", "warn", "error"}
 	booleans     = []string{"true", "false"}
@@ -81,8 +83,8 @@ func (t *Test) normalize(s testSubject, col int) error {
 	case t.Op == "~":
 	case t.isOrdering() && builtIn && !mayHoldNumber:
 		return words.ErrorAt(col, "", "%s compares numbers, but the field %s is not numeric", t.Op, t.Field)
-	// Other fields may be compared with any quantity, such as 5s. Only a quantity has an order with
-	// itself.
+	// An integer field needs a plain number. Other fields also accept a quantity, such as 5s, and
+	// canCompare(t.Want) tests whether the value is one.
 	case t.isOrdering() && !isNumber(t.Want) && (integerField || !t.canCompare(t.Want)):
 		return words.ErrorAt(col, "", "%s compares numbers, and %q is not a number", t.Op, t.Want)
 	case t.isOrdering() || !integerField: // the value needs no conversion

@@ -54,7 +54,7 @@ func ReadDurations(env *Env, l words.Line) (*Measure, error) {
 	// readOptions stores "within" in Window. Without "per FIELD", it is the deadline of a duration.
 	case m.Field == "":
 		m.Within, m.Window = m.Window, 0
-	case m.Window > 0:
+	case m.Window > 0: // "per FIELD within D" follows each value of that field, its key, to the peers
 		m.Kind = SpreadMeasure
 	default:
 		return nil, words.ErrorAt(l.Col(len(l.Words)), "", "missing \"within\", the deadline for a key to arrive; example: %s", spreadUsage)

@@ -32,8 +32,8 @@ var (
 // AppRule returns the probe for a rule of an application. Its function gets each result as JSON.
 func AppRule(name string, rule app.Rule) Probe {
 	probe := ruleProbe(rule.Command, false)
-	// state yields the JSON that Check gets. Unlike wholeAnswer, it never takes printed text as
-	// JSON.
+	// state yields the JSON that Check gets. Unlike wholeAnswer, which the rules of a suite use, it
+	// never takes printed text as JSON.
 	probe.state = func(r record.Reply) string {
 		if r.Result == "" && r.Output != "" {
 			return quoteJSON(record.Plain("", r.Output))

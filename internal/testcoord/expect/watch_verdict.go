@@ -78,7 +78,8 @@ func (w *Watch) expire() record.Verdict {
 }
 
 // downPeersIfOthersPass returns the peers that are down because of a fault, provided that the
-// predicate is true at all other peers, and that at least one of those is running.
+// predicate is true at all other peers, and that at least one of those is running. It applies only
+// to "expect all within", which names no peer in particular.
 func (w *Watch) downPeersIfOthersPass() (names []string) {
 	if w.mustHoldThroughout() || !w.OfAll {
 		return nil
