@@ -92,7 +92,7 @@ func (c *churnRun) advance(a *absence) {
 // little later, as long as the absence lasts. Otherwise, it takes the peer down or counts the
 // departure as skipped, and schedules the peer's next absence.
 func (c *churnRun) begin(a *absence) {
-	switch free := c.step.claims.free(a.peer); {
+	switch free := c.step.claims.isFree(a.peer); {
 	case !free && a.from+departureRetryInterval < a.to:
 		a.from += departureRetryInterval
 		return

@@ -126,7 +126,8 @@ func (c *peerClaims) release(names []string) {
 }
 
 // want announces a fault at a peer. The caller must then call take, which blocks until the peer is
-// free. waits reports whether the peer is busy now.
+// free, and holds it for the fault until release is called. waits reports whether the peer is busy
+// now.
 func (c *peerClaims) want(name string) (take func(context.Context) (release func(), err error), waits bool) {
 	c.update(func() {
 		c.waitingFaults[name]++
@@ -152,8 +153,8 @@ func (c *peerClaims) reserve(name string) (release func()) {
 	return func() { c.update(func() { c.waitingFaults[name]-- }) }
 }
 
-// free reports whether no fault has a peer, or waits for it.
-func (c *peerClaims) free(name string) bool {
+// isFree reports whether no fault has a peer, or waits for it.
+func (c *peerClaims) isFree(name string) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return !c.heldByFault[name] && c.waitingFaults[name] == 0

@@ -37,7 +37,8 @@ func (t *Table) beginSyncFault(ctx context.Context, f chaos.Fault) (StepResult, 
 	return StepResult{Reached: func() []string { return t.reachedBy(l) }}, err
 }
 
-// playSyncFault makes disks fail or slow for the length of a fault.
+// playSyncFault is like beginSyncFault for a fault of chaos or a "faults" block. The fault has had
+// an effect only if it has hit a sync by its end.
 func (p *faultStep) playSyncFault(ctx context.Context, f chaos.Fault) {
 	p.recordFault(f)
 	p.awaitedSync = true

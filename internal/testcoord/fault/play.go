@@ -23,7 +23,7 @@ import (
 type Span struct {
 	record.Place
 	// Length is the time during which new faults may begin. If Gate is not nil, faults instead
-	// begin between other steps, until the gate is closed.
+	// begin between other steps ("lab chaos … between steps"), until the gate is closed.
 	Length time.Duration
 	Gate   *Gate
 	// Limits may be nil.

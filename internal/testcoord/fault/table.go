@@ -77,8 +77,8 @@ type Config struct {
 type Table struct {
 	crew   Crew
 	config Config
-	claims *peerClaims // lets steps and faults take turns at a peer
-	down   *downTracker
+	claims *peerClaims  // lets steps and faults take turns at a peer
+	down   *downTracker // knows which peers count as down for limits
 	// deciding is the lock for checking a fault against limits such as "at most 1 down". It is a
 	// channel, because the check may query peers, and waiting for a mutex would stop virtual time.
 	deciding        chan struct{}
@@ -96,7 +96,7 @@ type Table struct {
 	corrupted sync.Map // the peers at which a fault has damaged data
 
 	mu     sync.Mutex
-	stacks map[faultTarget]*faultStack    // guarded by mu
+	stacks map[faultTarget]*faultStack    // guarded by mu; the faults of disks, clocks and the bootstrap service
 	spent  map[record.Place]time.Duration // guarded by mu; how long Play has run for each line
 	rounds map[string]int                 // guarded by mu; how often the suite had each fault
 	limits []*Limits                      // guarded by mu; of the running calls of Play
@@ -270,11 +270,11 @@ func (t *Table) Free() map[chaos.Kind][]string {
 	only := func(of []string, keep func(name string) bool) []string {
 		return slices.DeleteFunc(slices.Clone(of), func(name string) bool { return !keep(name) })
 	}
-	awake := only(all, func(name string) bool { return t.crew.Awake(name) && t.claims.free(name) })
+	awake := only(all, func(name string) bool { return t.crew.Awake(name) && t.claims.isFree(name) })
 	free := map[chaos.Kind][]string{}
 	for _, k := range slices.Concat(chaos.All, chaos.DiskKinds) {
 		switch {
-		case k.OfNetwork() && t.activePlayed.Load() < maxActiveFaults, k == chaos.Bootstrap && t.claims.free(bootstrapClaim):
+		case k.OfNetwork() && t.activePlayed.Load() < maxActiveFaults, k == chaos.Bootstrap && t.claims.isFree(bootstrapClaim):
 			free[k] = all
 		case k == chaos.Router:
 			free[k] = t.config.Routed

@@ -11,7 +11,11 @@ import (
 // This file has the kills, stops and freezes of chaos, churn and "faults" blocks. Each takes a peer
 // down for the length of the fault, and then brings it back. It first waits until no step is
 // running a command at that peer, because the suite's commands are not written to survive a kill.
-// The bootstrap service is handled like a peer with the name bootstrapClaim.
+// peerClaims arranges these turns. The bootstrap service is handled like a peer with the name
+// bootstrapClaim.
+//
+// p.stepCtx ends when the step is cut short, and faults must be repaired early. The waits use it,
+// so that they end then.
 
 // takeDownWhenIdle takes each peer of a fault down as soon as no step uses it. The peers that need
 // not wait are recorded as one fault.
@@ -33,7 +37,7 @@ func (p *faultStep) takeDownWhenIdle(ctx context.Context, f chaos.Fault) {
 // stopBootstrap stops the bootstrap service for the length of a fault.
 func (p *faultStep) stopBootstrap(ctx context.Context, f chaos.Fault) {
 	atOnce := p.whenPeerIdle(f, bootstrapClaim, func() {
-		end, err := p.begin(ctx, f, true)
+		end, err := p.begin(ctx, f, true) // true: the fault comes from Play
 		p.failOnError(f, err)
 		_ = sleep.For(p.stepCtx, f.For) // if this is cut short, the service still restarts
 		p.failOnError(f, end())
@@ -131,8 +135,8 @@ func (p *faultStep) takeDownAndRestore(ctx context.Context, f chaos.Fault, name 
 	}
 	_ = sleep.For(p.stepCtx, pause) // bring it back in any case
 	defer p.countDowntime(began, f.For)
-	if f.AsNew {
-		p.Forget(chaos.Disk, f.Peers)
+	if f.AsNew { // the peer returns without its data
+		p.Forget(chaos.Disk, f.Peers) // the wipe also repairs the disk
 		if err := p.crew.Wipe(name); err != nil {
 			return err
 		}
