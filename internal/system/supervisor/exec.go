@@ -52,7 +52,7 @@ func (m *machine) Exec(stream supervisorv1.MachineService_ExecServer) error {
 	if err != nil {
 		return err
 	}
-	if err := m.snapshotUploads(); err != nil {
+	if err := m.snapshotUploads(); err != nil { // so that Wipe can undo what the program changes
 		return err
 	}
 	s := first.GetStart()

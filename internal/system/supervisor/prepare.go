@@ -44,8 +44,9 @@ func (m *machine) SetPeers(_ context.Context, r *supervisorv1.SetPeersRequest) (
 		RunsImage: r.GetImage() != nil, HasLinks: true, HasSocketErrors: true, Lacks: map[string]string{},
 	}
 	if kernelFaults {
-		kernel.UseCUBIC()                                 // the same TCP congestion control as in a simulation
-		m.device.Prepare(peers[m.Hello.GetName()].Addr()) // now, because it can lose packets
+		kernel.UseCUBIC() // the same TCP congestion control as in a simulation
+		// Prepare the network interface before there is traffic, because that can lose packets.
+		m.device.Prepare(peers[m.Hello.GetName()].Addr())
 		for kind, lack := range kernel.Probe() {
 			answer.Lacks[string(kind)] = lack.Error()
 		}

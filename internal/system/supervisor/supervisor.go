@@ -45,7 +45,7 @@ type Config struct {
 	// Own returns the arguments with which peerlab itself runs as the peer, given those that the
 	// coordinator asks for.
 	Own func(asked []string) []string
-	// Itself returns a command that runs this program.
+	// Itself returns a command that runs the supervisor's own executable, peerlab.
 	Itself func(args ...string) (*exec.Cmd, error)
 	// Log receives a copy of the output of the peer's program.
 	Log io.Writer
@@ -96,7 +96,8 @@ func Run(ctx context.Context, coordinator grpc.ClientConnInterface, c Config) er
 		return err
 	}
 	c.Hello.Os, c.Hello.Arch, c.Hello.Files = runtime.GOOS, runtime.GOARCH, c.files()
-	c.Hello.TakesCopies = !c.Hello.GetRestricted() // whether PutFile accepts copies for the peer
+	// A restricted supervisor runs only the program that its owner has named, and takes no files.
+	c.Hello.TakesCopies = !c.Hello.GetRestricted()
 	if c.Container {
 		c.Hello.Hostname, _ = os.Hostname() // "" after an error
 		c.Hello.OtherHosts = otherAddresses(c.Hello.GetHost())

@@ -68,8 +68,8 @@ func (s *snapshots) restore() error {
 	return errors.Join(s.image.Restore(), sent.Restore())
 }
 
-// Wipe implements MachineService. It keeps m.State, which has the supervisor's own files. Whole in
-// the response says that the rest of the container was restored too.
+// Wipe implements MachineService. It keeps the supervisor's own files in m.State, except for
+// m.Memory(). Whole in the response says that the rest of the container was restored too.
 func (m *machine) Wipe(context.Context, *supervisorv1.WipeRequest) (*supervisorv1.WipeResponse, error) {
 	m.mu.Lock()
 	saved, processTrees := m.snapshots, slices.Collect(maps.Values(m.trees))
