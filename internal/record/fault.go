@@ -128,8 +128,8 @@ func (h *History) Episodes() (out Faults) {
 		}
 	}
 	out = append(out, h.outages()...)
-	// A peer exits before it moves to another address. Both may have the same time, so sort the
-	// move last.
+	// A peer exits before it moves to another address, which is also an episode. Both may have the
+	// same time, so sort the move last. All other kinds have rank 0.
 	rank := map[string]int{event.Move: 1}
 	slices.SortStableFunc(out, func(a, b Episode) int { return cmp.Or(cmp.Compare(a.From, b.From), rank[a.Kind]-rank[b.Kind]) })
 	return out

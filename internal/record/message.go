@@ -57,7 +57,7 @@ type identicalPackets struct {
 // arrive returns the sent packet that matches an arrival. That is the newest packet in flight. If
 // none is in flight, the arrival is a duplicate of the previous one.
 func (p *identicalPackets) arrive(at time.Duration) *eventv1.Message {
-	const skew = time.Millisecond
+	const skew = time.Millisecond // by the clocks of two peers, an arrival may precede its sending
 	for len(p.sentLater) > 0 && p.sentLater[0].At <= at+skew {
 		p.inFlight, p.sentLater = append(p.inFlight, p.sentLater[0]), p.sentLater[1:]
 	}

@@ -85,8 +85,8 @@ func (r *Run) Timeline(failure Explanation) (out Timeline) {
 
 // selectShown returns the changes and the faults to show together. These are the faults since the
 // first change, or faults.Latest if that has at least as many. If there are too many faults, it
-// keeps only the latest, and drops changes from before those. Earlier corruptions are shown too,
-// because they are permanent.
+// keeps only the latest, and drops changes from before those. Corruptions are shown even if they
+// are older, because they are permanent.
 func selectShown(changes []Part, faults Faults) ([]Part, Faults) {
 	latest := faults.Latest()
 	between := slices.DeleteFunc(slices.Clone(faults), func(e Episode) bool { return len(changes) == 0 || e.To < *changes[0].At })
