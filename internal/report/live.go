@@ -153,7 +153,7 @@ func (p *LivePage) serveHTTP(w http.ResponseWriter, r *http.Request, path, up st
 		switch {
 		case p.done && strings.HasPrefix(r.URL.Path, "/runs/"):
 			status.Next = "" // no stream, because browsers open only six per host
-		case p.done:
+		case p.done: // only the messages that come later
 			status.Next = fmt.Sprintf("%s.%d", p.epoch, len(p.messages))
 		}
 		v := newRunPage(p.run, p.log, status)

@@ -13,7 +13,8 @@ import (
 // yield several measures. A spread measures how long each key, such as a message, takes to reach
 // each peer; it is recognized by its Window, the time that a key has to arrive. A graph is a
 // snapshot of the topology. Both come with parts: derived measures with names such as
-// "delay.reached" or "shape.degree".
+// "delay.reached" or "shape.degree". A spread of lookups gives each of its measures a record.Role,
+// and is shown only as a latency and a success rate.
 
 // These limits make the size of a page independent of the number of samples.
 const (

@@ -49,7 +49,7 @@ func subjectOf(name string, restless []string) pageSubject {
 // show.
 func restlessFieldsOf(states record.States) []string {
 	for _, r := range states.Latest {
-		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) {
+		if f := fieldsOf(r.Value); len(f) == 1 && slices.Contains(states.Restless, f[0][0]) { // f[0][0] is the field's name
 			return nil
 		}
 	}
@@ -198,7 +198,7 @@ func candidatesOf(states record.States, subject int, focus time.Duration) []*rea
 	next, nextMajor := map[string]time.Duration{}, map[string]time.Duration{}
 	for i, t := range slices.Backward(states.Transitions) {
 		t.Differences = states.Notable(t)
-		minor := t.Value != "" && !t.Fresh && len(t.Differences) == 0 // Fresh: it had no value before
+		minor := t.Value != "" && !t.Fresh && len(t.Differences) == 0 // Fresh: the previous reading had no value
 		until := next[t.Peer]
 		next[t.Peer] = t.At
 		if !minor {

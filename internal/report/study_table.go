@@ -16,7 +16,8 @@ import (
 // This file formats the results of a study as tables. A study runs a test suite several times at
 // each point, which is one combination of the values of some params. A Cell has the statistics of
 // one measure at one point. record.Never is an infinite value, such as the delay of a message that
-// never arrived. Theory is what a formula predicts.
+// never arrived. Missed counts such values. Theory is what a formula predicts. Gaps are warnings.
+// A run is Overloaded if the machine lacked CPU.
 
 // Table is a table of a study, for the terminal and the page. It has a row for each point.
 type Table struct {
