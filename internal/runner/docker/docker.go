@@ -122,7 +122,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 
 // run runs a suite on a network of its own.
 func (r *Runner) run(ctx context.Context, j *lab.Job, images map[string]lab.Image) (err error) {
-	c := newClaim(r.claims, r.engine.now())
+	c := newClaim(r.claims, r.engine.now()) // the run's name, which labels all its resources
 	defer func() { err = errors.Join(err, r.engine.remove(context.WithoutCancel(ctx), c)) }()
 	gateway, err := r.engine.createNetwork(ctx, c)
 	// If the engine's bridge is not visible here (there is no gateway), and this process runs in

@@ -101,7 +101,7 @@ func (j *job) livePodNames() (names []string) {
 // getPodsArgs returns the arguments with which kubectl lists the pods of the job.
 func (j *job) getPodsArgs() []string {
 	selector := "batch.kubernetes.io/controller-uid=" + j.uid
-	if j.jobPerPeer {
+	if j.jobPerPeer { // j stands for several Kubernetes Jobs
 		selector = runLabel + "=" + j.name
 	}
 	return []string{"get", "pods", "--selector=" + selector, "--output=json"}

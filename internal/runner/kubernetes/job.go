@@ -48,8 +48,8 @@ func createJob(ctx context.Context, c cluster, manifest *template.Template, run 
 	j := &job{
 		cluster:            c,
 		name:               run.Name,
-		privileged:         run.Server || len(run.images) > 0,
-		replacesFailedPods: run.Search,
+		privileged:         run.Server || len(run.images) > 0, // a supervisor needs root to become an image's USER
+		replacesFailedPods: run.Search,                        // such pods run simulations, and are not peers
 		jobPerPeer:         run.needsOwnJobs(manifest),
 	}
 	render := renderObjects

@@ -36,8 +36,9 @@ func (*Runner) About() suite.Runner {
 	return suite.Runner{
 		Name: "kubernetes", Can: supervised.Can,
 		Why: map[suite.Ability]string{
-			"":                 "because its peers run in pods", // the default reason
-			suite.CanSilence:   supervised.WhyNotSilent,
+			"":               "because its peers run in pods", // the default reason
+			suite.CanSilence: supervised.WhyNotSilent,
+			// This follows "cannot see the ENTRYPOINT and CMD of an image".
 			suite.CanReadImage: `so add a "program" line with both, such as: program docker-entrypoint.sh postgres`,
 		},
 	}
@@ -60,7 +61,8 @@ func (r *Runner) Flags(f *pflag.FlagSet) {
 // certificates for the run, and a token if the user has not set one.
 func (r *Runner) Check(s *lab.Setup) error { return r.check(s, "--runner kubernetes") }
 
-// check implements Check. flag is the flag that made this run use pods; error messages quote it.
+// check implements Check. flag is the flag that made this run use pods (--runner kubernetes or
+// --pods); error messages quote it.
 func (r *Runner) check(s *lab.Setup, flag string) error {
 	usage := func(text string) error { return &runner.UsageError{Err: errors.New(text)} }
 	switch {
@@ -123,7 +125,7 @@ func (r *Runner) Run(ctx context.Context, j *lab.Job) error {
 	l.Images = map[string]lab.Image{}
 	for _, s := range j.Suite.Program.All() {
 		if s.HasImage() {
-			l.Images[s.Image] = lab.Image{UserFile: userFile}
+			l.Images[s.Image] = lab.Image{UserFile: userFile} // the image's USER is known only inside the pod
 		}
 	}
 	supervised.NoteUnusedFlag(j, "--program-image", r.programImage)

@@ -138,8 +138,8 @@ func (m *machine) dir() string {
 func (m *machine) Addresses() crew.Addresses {
 	at := m.network.Addresses(m.name)
 	at.Dir = m.dir()
-	at.Memory = m.runDir.peerPath(m.name, "memory")
-	at.Logs = m.suiteDir
+	at.Memory = m.runDir.peerPath(m.name, "memory") // disk faults never reach it
+	at.Logs = m.suiteDir                            // where the command "log on" may write
 	at.Local = true
 	return at
 }

@@ -106,7 +106,7 @@ func (s *Simulator) openMachines(ctx context.Context, setup *lab.Setup, key buil
 		Native: key.native, Instrumented: key.runsPeers, Unmodified: key.unmodified,
 	})
 	if wrong := (*guest.FileError)(nil); errors.As(err, &wrong) {
-		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))}
+		err = &runner.UsageError{Err: fmt.Errorf("--guest %s: %w", s.guest, atomicfile.Reason(wrong.Err))} // Reason omits the path
 	}
 	if err != nil {
 		return workers{}, err

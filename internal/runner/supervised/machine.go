@@ -63,7 +63,8 @@ func (m *machine) Wipe() error {
 	}
 	// In a container, Wipe should also undo changes outside the peer's directory. If it has not,
 	// that is an error for a peer with its own image, and for a server whose older supervisor
-	// reports no host name. Otherwise it is a warning. Only the runners of containers have images.
+	// reports no host name. Otherwise it is a warning. Only the runners of containers have images,
+	// and only runs of servers have kernelFaults.
 	if m.all.images != nil && !answer.GetWhole() {
 		const why = "was not wiped outside $DIR: the supervisor is an older peerlab, or is not PID 1 in its container"
 		serverWithOldSupervisor := m.all.kernelFaults && m.hello.GetHostname() == ""

@@ -43,7 +43,7 @@ func (all *machines) prepare(ctx context.Context) error {
 				return err
 			}
 		}
-		m.noteMissingCopies()
+		m.noteMissingCopies() // warns if it cannot receive the files for the peer's directory
 		return all.files.send(ctx, m)
 	})
 }
@@ -118,7 +118,7 @@ func (all *machines) lacks(kind network.FaultKind) error {
 		answer := all.byName[name].prepared
 		why := answer.GetLacks()[string(kind)]
 		if suite.AbilityFor(kind) == suite.CanDelay {
-			why = cmp.Or(why, answer.GetCannotDelay())
+			why = cmp.Or(why, answer.GetCannotDelay()) // older supervisors set only this field
 		}
 		if all.kernelFaults && (kind == network.Unreachable || kind == network.Reset) && !answer.GetHasSocketErrors() {
 			why = "the supervisor of " + name + " is an older peerlab, which does not support this fault; upgrade it"
