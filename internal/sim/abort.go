@@ -116,8 +116,8 @@ var panicLine = regexp.MustCompile(`(?m)^((panic|fatal error): .*|` + raceLine +
 // The race detector begins its report with raceLine.
 const raceLine = "WARNING: DATA RACE"
 
-// RaceIn adds the name of a process to the first line of the race detector's report. The result
-// takes the place of the run's standard error.
+// RaceIn adds the name of a process to the first line of the race detector's report. The host
+// ends the run, and reports the result as the run's standard error.
 func RaceIn(process, report string) string {
 	return raceLine + " in " + process + strings.TrimPrefix(report, raceLine)
 }

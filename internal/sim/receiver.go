@@ -17,8 +17,9 @@ type Receiver struct {
 
 	// position is how far the output of the current attempt has been read.
 	position outputPosition
-	// firstAttemptEnd is set only while a seed is run a second time (see Pool.run). It becomes zero
-	// when the second attempt reaches the same position. If the attempts differ, it never does.
+	// firstAttemptEnd is set only while a seed is run a second time, with a real process for each
+	// guest (see Pool.run). It becomes zero when the second attempt reaches the same position. If
+	// the attempts differ, it never does.
 	firstAttemptEnd outputPosition
 }
 

@@ -79,8 +79,8 @@ func Work(in io.Reader, out io.Writer, run func(context.Context, *Task, Output) 
 	// As with all messages, an error only means that the pool is gone.
 	_, _ = io.WriteString(out, readyLine)
 	tasks, ended := make(chan *Task), make(chan struct{})
-	// All tasks run on this goroutine, so that one task can lock the thread for the later ones. It
-	// lives until the process ends.
+	// All tasks run on this goroutine, so that one task can lock the thread for the later ones, as
+	// ptrace requires for unmodified programs. It lives until the process ends.
 	go func() {
 		defer close(ended)
 		for t := range tasks {

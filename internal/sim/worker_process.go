@@ -51,7 +51,7 @@ func startWorker(newCommand func() (*exec.Cmd, error), env ...string) (*workerPr
 	if err != nil {
 		return nil, err
 	}
-	stdout, workerEnd, err := recordPipe()
+	stdout, workerEnd, err := recordPipe() // like os.Pipe, but cheaper for many short messages
 	if err != nil {
 		return nil, err
 	}

@@ -66,7 +66,7 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 		out = batch
 	}
 	s := newSimulation(w.task.Spec, w.apps)
-	s.tracesAlways = true
+	s.tracesAlways = true // even if nobody asks for events
 	// Each message updates the time that the hang detector sees. The heartbeat is too coarse: a
 	// thousand peers that join at once compute for a minute in one virtual millisecond.
 	s.sent = w.hangs.noteTime
@@ -74,8 +74,8 @@ func (w *worker) run(ctx context.Context, out io.Writer) (end *sim.TaskResult) {
 		s.follow = func(c record.Change) {
 			w.hangs.changes.Add(1)
 			if w.sends(c) {
-				// Use the coordinator's goroutines, so that the choice of output cannot affect
-				// peers.
+				// Use the coordinator's random numbers, so that the choice of output cannot affect
+				// those of a peer.
 				s.coordinatorGroup.Do(func() { follow(c) })
 			}
 		}

@@ -76,7 +76,7 @@ const (
 	DeferReturn = "runtime.deferreturn"
 	Sigpanic    = "runtime.sigpanic"
 	Goexit      = "runtime.goexit" // the outermost call of each goroutine
-	Start       = "runtime.rt0_go" // the only function with addresses of 32 bits
+	Start       = "runtime.rt0_go" // the only function whose code has addresses as 32-bit constants
 )
 
 // InRuntime reports whether the linker's name of a function belongs to the runtime.

@@ -34,11 +34,13 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/cgroup_linux.go", "func defaultGOMAXPROCS(ncpu int32) int32 {", "return 1;"),
 	after("runtime/mgcscavenge.go", "func (s *scavengerState) wake() {", "return;"),
 
-	// Calls from C back into Go are tracked. Debuggers cannot call functions, and there are no
-	// profiles.
+	// When C calls Go, the only thread may run other goroutines before that call returns. Their
+	// calls of C then need another system stack.
 	after("runtime/runtime2.go", "; seeded seededG", "; callbacks int32"),
 	before("runtime/cgocall.go", "\tcb(frame)", "defer nativeLeaveCallback(nativeEnterCallback());"),
 	after("runtime/cgocall.go", "\tKeepAlive(mp)", "; nativeBackFromC()"),
+
+	// Calls by a debugger, CPU profiles and execution traces are not supported.
 	after("runtime/debugcall.go", "func debugCallCheck(pc uintptr) string {", `return "a simulated machine cannot call functions";`),
 	after("runtime/pprof/pprof.go", "func StartCPUProfile(w io.Writer) error {", `return fmt.Errorf("`+needsThread+`");`),
 	after("runtime/trace.go", "func StartTrace() error {", `return errorString("`+needsThread+`");`),
@@ -48,20 +50,22 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/os_linux.go", "func osinit() {", "nativeOpen(); numCPUStartup = 1; return;"), // the rest asks the real kernel
 	before(proc, "\tlast := lastmoduledatap", "nativeStart();"),
 	before(proc, "\tfn := main_main", "nativeMain();"),
+	// After many turns in a row, the program's main loop (nativeLoop) gets the next one. It is the
+	// root goroutine of the synctest bubble in which the whole program runs.
 	after("runtime/seeded_turn.go", "func seededPickNext() seededEntry {",
 		"if nativeBusy() { return seededEntry{g: seededBubble.root.guintptr()} }"),
-	before("sync/seeded_lock.go", "runtime.SeededBeforeLock(", "runtime.NativeStallSite(0);"),
+	before("sync/seeded_lock.go", "runtime.SeededBeforeLock(", "runtime.NativeStallSite(0);"), // a goroutine may be stalled before a lock
 
 	// The clock is virtual and random numbers are fixed, also for the garbage collector. So even
 	// addresses are the same in each run.
-	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"),
+	change("runtime/seeded_clock.go", "seededClock.lead++", "nativeAdvance(1)"), // advance the time itself, and not an offset
 	change("runtime/time_nofake.go", "return nanotime1()", "return seededBubble.now"),
 	after("runtime/vdso_linux.go", "func vdsoauxv(tag, val uintptr) {", "nativeReadAuxv(tag, val); return;"),
 	change("runtime/rand.go", "globalRand.state.Init(*seed)", "globalRand.state.Init([32]byte{1})"),
 
 	// The host does the work of the network poller.
 	after(netpoll, "func netpollGenericInit() {", "return;"),
-	after(netpoll, "\tpd.self = pd", "; pd.rt.isFake, pd.wt.isFake = true, true"),
+	after(netpoll, "\tpd.self = pd", "; pd.rt.isFake, pd.wt.isFake = true, true"), // deadlines use virtual time
 	before(netpoll, "\t\tgopark(netpollblockcommit,", "nativeAwaitIO(pd, mode);"),
 	after(epoll, "func netpollopen(fd uintptr, pd *pollDesc) uintptr {", "return 0;"),
 	after(epoll, "func netpollclose(fd uintptr) uintptr {", "return 0;"),
@@ -79,10 +83,12 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/os_linux.go", "\tsigfillset(&sa.sa_mask)", "; sa.sa_mask &^= 1 << (_SIGSYS - 1)"),
 	before("runtime/time_nofake.go", "\treturn write1(fd, p, n)",
 		"if nativeHeaderAddr != 0 { return int32(nativeCallHost(nrWrite, &[6]uint64{uint64(fd), uint64(uintptr(p)), uint64(n)})) };"),
-	// The host does not support execve. The call only serves to get its error.
+	// A rebuilt program cannot start others. The host rejects this call, and notes it for the user.
 	after("syscall/exec_unix.go", "func forkExec(argv0 string, argv []string, attr *ProcAttr) (pid int, err error) {",
 		"_, _, err = RawSyscall(SYS_EXECVE, 0, 0, 0); return 0, err;"),
 	change("os/exec/lp_unix.go", "not found in $PATH", cannotStart),
+	// These two files come from the WebAssembly overlay (sharedOverlayFiles). The functions that
+	// they import from the host become system calls.
 	after(interfaces, `import "unsafe"`, `; import "syscall"`),
 	after(interfaces, "func hostAddress(addr unsafe.Pointer) int32", hostCall(wire.SysAddress, "addr", "0")),
 	change(interfaces, "var own hostAddr", "var own [4]byte"),
@@ -100,6 +106,7 @@ var nativeEdits = []stdlib.Edit{
 	after("runtime/mgcpacer.go", "\tc.setGCPercent(gcPercent)", "; c.heapMinimum = nativeHeapMinimum(c.heapMinimum)"),
 	change(proc, "malg(stackMin)", "malg(nativeStackSize())"),
 	before("runtime/mem_linux.go", "\t// Disable huge pages if the GODEBUG", `if vmaName == "heap" { nativeHeapGrew(v, n) }`),
+	// A sync.Pool has one stack of items, instead of one for each role as in package seeded.
 	change("sync/pool.go", "seeded [runtime.SeededRoleCount]poolChain", "native *poolChain"),
 	change("sync/seeded_pool.go", "return &p.seeded[runtime.SeededRole()]", "_ = runtime.SeededRole; return p.nativeStack()"),
 	change(coverage, "capturedOsArgs = captureOsArgs()", ""), // at a kill, reading them can be a data race

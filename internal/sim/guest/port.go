@@ -42,7 +42,8 @@ func (t *toolchain) build(ctx context.Context) error {
 			return err
 		}
 	}
-	// Some of the user's packages are ported even though they have not failed to build.
+	// Also port the user's packages whose Linux files should work here, even if they would build
+	// without them.
 	if err := p.preferLinux(); err != nil {
 		return err
 	}
@@ -90,7 +91,7 @@ func (p *wasmPort) useOwnReplacements() {
 var (
 	buildLine    = regexp.MustCompile(`(?m)^//(go:build| \+build) .*`)
 	packageLine  = regexp.MustCompile(`(?m)^package\s+\w+\s*(//.*)?$|\z`)
-	linuxSuffix  = regexp.MustCompile(`_(linux|arm64)\.go$`)
+	linuxSuffix  = regexp.MustCompile(`_(linux|arm64)\.go$`) // packages are listed for linux/arm64
 	missingCode  = regexp.MustCompile(`undefined|missing method|build constraints exclude`)
 	missingNames = regexp.MustCompile(`undefined: (\w+)\.\w+`)
 )

@@ -83,8 +83,9 @@ func BuildNear(ctx context.Context, file string) ([]byte, error) {
 	return wasm, nil
 }
 
-// Build returns the guest of the program with this import path, and does not cache it. The working directory
-// must be inside the program's module.
+// Build returns the guest of a program that contains peerlab, such as the one to embed in a
+// release. program is its import path. The working directory must be inside the program's module.
+// Build caches nothing.
 func Build(ctx context.Context, program string) (wasm []byte, err error) {
 	s, err := gobuild.Self().Source(ctx, program)
 	if err == nil {
