@@ -126,6 +126,7 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	distinctPeers := slices.Compact(slices.Sorted(slices.Values(peers)))
 	out := c.Facts(run, moment, distinctPeers)
 	out.Evidence, out.AboutMembers = fail.evidence, fail.topic.members
+	// If an acknowledged value is gone, show the faults around its loss.
 	if fail.evidence != nil && fail.evidence.Loss != nil && c.Missed() == 0 {
 		out.Faults = run.FaultsBefore(moment).LinesAround(*fail.evidence.Loss)
 	}
@@ -136,7 +137,7 @@ func (c *Coordinator) explain(fail failureInfo, peers []string) record.Explanati
 	if fail.topic.awaits && fail.violatedAt == 0 {
 		out.LastChange = run.LastChange(moment, fail.topic.members)
 	}
-	if fail.evidence != nil && fail.evidence.Subject != "" { // the check has polled a command or a metric
+	if fail.evidence != nil && fail.evidence.Subject != "" { // the check has sampled a state, such as a metric
 		c.addTimeline(&out, run)
 	}
 	if len(fail.unmet) > 0 && c.Missed() == 0 { // a missing event could be the cause

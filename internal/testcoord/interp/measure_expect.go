@@ -39,7 +39,8 @@ func (f *stepRunner) runExpectMeasure(ctx context.Context, a *suite.ExpectMeasur
 	if limitsDelay {
 		bound, _ = suite.Amount(a.Bound.V.Want, record.Nanoseconds, record.Nanoseconds) // amountFor reports a mistake
 	}
-	m, lost, err := f.measureForCheck(ctx, a.Measure, time.Duration(min(bound, record.Number(24*time.Hour))))
+	const longestWait = 24 * time.Hour // a huge bound would overflow a Duration
+	m, lost, err := f.measureForCheck(ctx, a.Measure, time.Duration(min(bound, record.Number(longestWait))))
 	if err != nil {
 		return err
 	}

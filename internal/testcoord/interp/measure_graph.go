@@ -58,7 +58,7 @@ func (f *stepRunner) runGraph(ctx context.Context, g *suite.Graph) error {
 	if len(overlay.Views) == 0 && !excusedByFaults {
 		return f.applyVerdict(record.InconclusiveVerdict("no peer is running"))
 	}
-	return f.warnOrFail(overlay.Warnings)
+	return f.warnOrFail(overlay.Warnings) // a missing view fails a strict suite
 }
 
 // runningLives maps each running peer to the number of times that it has started, so that comparing
@@ -118,7 +118,8 @@ func (r *viewReader) read(s expect.Sample) measure.View {
 
 // find translates the entries in a peer's list of neighbours, which may be addresses or IDs, to the
 // names of peers. It drops those that it cannot identify. A stale address or ID stays as it is: it
-// no longer reaches its peer, so the graph must treat it like a peer that is down.
+// no longer reaches its peer, so the graph must treat it like a peer that is down. An entry is
+// stale if its whole text, its host or its HOST:PORT is.
 func (r *viewReader) find(peer string, entries []string) []string {
 	found := phrase.Each(entries, r.directory.Find)
 	if i := slices.Index(found, ""); i >= 0 {

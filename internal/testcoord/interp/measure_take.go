@@ -35,11 +35,12 @@ type closedMeasure struct {
 }
 
 // measureEvents computes a measure from the events so far. lost counts the dropped events that it
-// may have needed. check says when a request without a reply counts as overdue.
+// may have needed. check says when a request without a reply counts as overdue: each gets at least
+// check.Bound, and the measure does not wait for those that began after check.Until.
 func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (t measure.Measurement, lost uint64) {
 	run := c.RecordForChecks()
-	run.Lives = c.UpLives(run.Duration)
-	var overflow []record.Event // the events that were kept beyond the limit; see retainEvents
+	run.Lives = c.UpLives(run.Duration) // when each process was ready, and when it ended
+	var overflow []record.Event         // the events that were kept beyond the limit; see retainEvents
 	if retained, ok := c.retained.Load(m.Name); ok {
 		overflow, lost = retained.(*crew.RetainedEvents).Events() //nolint:forcetypeassert // see retainEvents
 	}
@@ -49,8 +50,8 @@ func (c *Coordinator) measureEvents(m *expect.Measure, check measure.Requests) (
 	if len(overflow) > 0 {
 		run.Events = slices.Concat(run.Events, overflow)
 	}
-	// The cache cannot be used with retained events, to pair the sending of a traced message with
-	// its arrival, or to align real clocks. All of these need the events of the whole run.
+	// Three cases need the events of the whole run, and so bypass the cache: there is an overflow,
+	// traced messages must be paired with their arrivals, or real clocks must be aligned.
 	alignsClocks := c.opt.Clocks != crew.SimulatedClocks && m.Kind == expect.SpreadMeasure
 	if len(overflow) > 0 || m.UsesTraced() || alignsClocks {
 		return m.Compute(run, c.began, check), lost
@@ -79,6 +80,7 @@ func (c *Coordinator) measureNew(m *expect.Measure, run *record.Run, check measu
 	if !continued {
 		t = m.Compute(run, c.began, check)
 	}
+	// Continued merges only samples and counts, and takes the unit from the cached samples.
 	if first := t.Parts[0]; t.Closed && first.Count > 0 && len(first.Warnings) == 0 {
 		c.closedMeasures.Store(m.Name, closedMeasure{t, len(run.Events)})
 	}
@@ -168,7 +170,8 @@ func (c *Coordinator) takeMeasure(m *expect.Measure) {
 	case m.Kind == expect.StepMeasure:
 		c.rounds.complete(m, c.opt.Book)
 	case m.Kind != expect.SpreadPart:
-		for _, part := range c.withWarnings(c.measureEvents(m, measure.Requests{Until: -1})) {
+		waitForNone := measure.Requests{Until: -1}
+		for _, part := range c.withWarnings(c.measureEvents(m, waitForNone)) {
 			if part.Role == record.Detail && part.Count > mostDetails {
 				part.Samples = nil
 			}

@@ -60,7 +60,7 @@ func (f *stepRunner) takeValue(
 	m = measure.Values(measure.Scope{Name: v.Name, Peers: f.names}, record.Unitless, marks)
 	m.LeftOut.Add("peers that were down", len(f.names)-len(marks)-len(silent))
 	answered := phrase.Each(marks, func(mark measure.Mark) string { return mark.Peer })
-	asked := append(answered, phrase.Each(silent, peerOfSample)...)
+	asked := slices.Concat(answered, phrase.Each(silent, peerOfSample))
 	explainLack(&m, asked, silent)
 	if m.Count > 0 { // otherwise the step is inconclusive
 		m.Warnings = f.coord.warnOfMissingValues(m.Warnings, append(voidAnswers(answers, m), silent...), f.names)

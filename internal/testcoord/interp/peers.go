@@ -27,7 +27,7 @@ func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ [
 	if err != nil {
 		return nil, nil, err
 	}
-	if which.Nobody() {
+	if which.Nobody() { // as in "any 0"
 		f.lastPeers = []string{} // not nil, so that "others" means everyone
 		f.trace.Detail("\"any\" selected no peers")
 		return nil, func() {}, f.step.CheckNobody(0, which)
@@ -52,7 +52,7 @@ func (f *stepRunner) peers(ctx context.Context, p words.Value[words.Peers]) (_ [
 		return nil, nil, errors.New("\"others\" needs an earlier step that names peers")
 	case len(all) == 0 && len(which.Names) == 0 && !which.Others:
 		return nil, nil, errors.New("the suite has stopped all peers")
-	case len(out) == 0: // only "others" can still be empty here
+	case len(out) == 0: // "others", or the exceptions of the selection, have left no peer
 		return nil, nil, errors.New("\"others\" matches no peer")
 	case len(out) < which.Any:
 		return nil, nil, fmt.Errorf("\"any %d\" needs more peers: the suite has %s left", which.Any, phrase.Counted(len(out), "peer"))

@@ -42,7 +42,7 @@ func (f *stepRunner) end(ctx context.Context, err error) bool {
 	if v, ok := errors.AsType[*record.Verdict](err); ok {
 		f.verdict = *v
 	}
-	s.Set(f.verdict)
+	s.Set(f.verdict) // copies its result, details and warnings
 	if s.Status == record.Failed {
 		if errors.Is(ctx.Err(), context.DeadlineExceeded) && s.Result != record.CheckViolated {
 			s.FailureKind = timeLimit
@@ -86,7 +86,8 @@ func (f *stepRunner) skip(steps []*suite.Step) {
 	}
 }
 
-// skipStep records the current step or block as skipped. why may be empty.
+// skipStep records the current step or block as skipped. why may be empty. A block then gets no
+// entry of its own, but the steps in it do.
 func (f *stepRunner) skipStep(why string) {
 	f.rec.Err = why
 	if len(f.step.Body) == 0 {

@@ -96,7 +96,7 @@ func (f *stepRunner) runStep(ctx context.Context, s *suite.Step) bool {
 	if section, ok := s.Action.(*suite.Section); ok {
 		// The faults of "lab chaos … between steps" end at the last section.
 		if between := f.coord.between; between != nil && s == between.Last {
-			between.end(false)
+			between.end(false) // wait for them, and do not interrupt them
 		}
 		f.coord.beginSection(section.Title)
 		return true
@@ -133,7 +133,7 @@ func (f *stepRunner) runLine(ctx context.Context, s *suite.Step) bool {
 	if err := context.Cause(ctx); err != nil {
 		return f.end(ctx, err)
 	}
-	leave := f.coord.between.enter(ctx, s)
+	leave := f.coord.between.enter(ctx, s) // does nothing if between is nil
 	f.rec.Start, f.rec.Status = f.coord.Now(), record.Running
 	if s.Background {
 		f.background(ctx, leave)
@@ -170,7 +170,7 @@ func (f *stepRunner) runAction(ctx context.Context) (err error) {
 	}
 	if f.step.Is(suite.ChangesLab) && !f.step.Is(suite.OnlyWaits) {
 		// The step may take peers down or bring them back, so update the list of those that are
-		// down both before and after it.
+		// down both before and after it. With nil, no further peers count as down meanwhile.
 		defer f.coord.faults.Changing(nil)()
 	}
 	err = f.run(ctx, a)
@@ -195,7 +195,7 @@ func (f *stepRunner) pause(ctx context.Context) error {
 
 // forEachPeer calls a function once for each peer of the step, all at the same time. Each call gets
 // its own stepRunner. It returns the first error.
-func (f *stepRunner) forEachPeer(run func(at *stepRunner, i int) error) error {
+func (f *stepRunner) forEachPeer(run func(sub *stepRunner, i int) error) error {
 	runners, errs := make([]*stepRunner, len(f.names)), make([]error, len(f.names))
 	var running sync.WaitGroup
 	for i := range f.names {

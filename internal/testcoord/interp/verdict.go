@@ -14,7 +14,7 @@ import (
 // invariants.
 
 // applyVerdict makes a verdict the result of the current step. It returns nil if the check passed,
-// and otherwise the verdict as an error.
+// and otherwise the verdict as an error. In a strict suite, some warnings make the step fail.
 func (f *stepRunner) applyVerdict(v record.Verdict) error {
 	v = f.inconclusiveIfNoEffect(f.coord.applyStrict(v))
 	f.coord.endChecks.noteQuestion(v) // an unanswered command is sent again at the end of the run
