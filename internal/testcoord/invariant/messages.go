@@ -125,8 +125,9 @@ func noSilentLoss(h *record.History, within time.Duration) (out []record.Violati
 				checked++
 			} else if ranOn(from, to, e.At) && ranOn(to, from, e.At) {
 				proof := append([]record.Event{e}, newestEvents(h, to, 2)...)
-				out = append(out,
-					violation(0, proof, "message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
+				const unknownTime = 0 // only the end of the run shows the loss
+				out = append(out, violation(unknownTime, proof,
+					"message %d from %s never reached %s, and was not counted as dropped", m.GetSeq(), from, to))
 			}
 		}
 	}

@@ -75,7 +75,8 @@ func inOrder(ops []Operation, writes map[string]Operation) bool {
 
 // withoutInitialValue relaxes a history. The initial value of a register is unknown, and may equal
 // one that is written later. So it drops the reads that may have seen the initial value, and the
-// conditions of compare-and-sets that may have seen it.
+// conditions of compare-and-sets that may have seen it. A passed operation that saw a value which
+// nobody wrote stays, because that value can only be the initial one.
 func withoutInitialValue(ops []Operation, writes map[string]Operation) (rest []Operation) {
 	ended := slices.DeleteFunc(slices.Clone(ops), func(o Operation) bool { return !o.Passed() || o.noResult && !o.Write })
 	slices.SortFunc(ended, func(a, b Operation) int { return cmp.Compare(a.End, b.End) })
@@ -125,6 +126,7 @@ func effectiveValues(ops []Operation, writes map[string]Operation) map[string]bo
 	had := map[string]bool{}
 	for _, o := range ops {
 		provesValue := o.Passed() && (o.Write || !o.noResult)
+		// Follow the chain of compare-and-sets backwards.
 		for value, more := o.Value, provesValue; more && !had[value]; {
 			had[value] = true
 			value = writes[value].Old
