@@ -136,8 +136,8 @@ func (n *nodeProgram) sent(m maelstrom.Message, lost string) {
 	}
 }
 
-// dropped records the loss of a message that sent has already recorded. fault is "" if a
-// link had no room for it.
+// dropped records the loss of a message that is already recorded as sent. fault is "" if a link had
+// no room for it.
 func (n *nodeProgram) dropped(m maelstrom.Message, fault string) {
 	reason := cmp.Or(fault, "too many messages wait for a link")
 	n.print(m, reason)
@@ -166,7 +166,7 @@ func (n *nodeProgram) print(m maelstrom.Message, lost string) {
 
 // arrived records that a message has reached its destination. taken is false if the node could not
 // receive it. The event for the first copy has the whole body, so that suites can test it. Those
-// for duplicates and losses have only its start.
+// for duplicates, and for messages that were not taken, have only its start (event.View).
 func (n *nodeProgram) arrived(m maelstrom.Message, taken bool) {
 	switch {
 	case !n.betweenNodes(m):
