@@ -135,7 +135,7 @@ func (t *eventTally) add(peer string, e record.Event) {
 }
 
 // reached returns the events with which the predicate became true, for each peer and value of
-// Probe.Per.
+// Probe.Per. A rule about agreement has no such events.
 func (t *eventTally) reached() (out []record.Event) {
 	for _, g := range t.groups {
 		for _, peer := range t.peers {
@@ -289,7 +289,8 @@ func (t *eventTally) disagreement(g *eventGroup) string {
 // whyInconclusive returns why the events do not test the rule, or "" if they do. A step such as
 // "expect at most 1 of all event lost", without "per", needs no event in order to pass.
 func (t *eventTally) whyInconclusive() string {
-	needsEvents := t.Agree || t.Most > 0 && (t.isInvariant() || t.probe.Per != "")
+	forbidsEvent, isPlainStep := t.Most <= 0, !t.isInvariant() && t.probe.Per == ""
+	needsEvents := t.Agree || !forbidsEvent && !isPlainStep
 	switch {
 	case t.events == 0 && t.missingField != "":
 		return t.missingField

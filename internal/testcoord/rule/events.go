@@ -38,6 +38,7 @@ func (ev *Evaluator) awaitEvents(ctx context.Context, r *Rule) (found []string, 
 		return nil, t.violationVerdict()
 	case lost > 0 && (fragile || unmet != ""):
 		return nil, record.LostEvents(lost)
+	// With a minimum, the lack of events is a failure, which the next case reports.
 	case !r.Agree && r.Least == 0 && t.whyInconclusive() != "":
 		return nil, record.InconclusiveVerdict(t.whyInconclusive())
 	case unmet != "":

@@ -187,6 +187,7 @@ func (w *expectationRun) ask(ctx, untilDeadline context.Context, i int, name str
 	pauseForRetry := func() bool {
 		return time.Since(end) < questionTimeout && w.awaitsValue(i) && sleep.For(ctx, samplePause) == nil
 	}
+	// The loop sleeps in w.pause before the deadline, and in pauseForRetry after it.
 	for suspended := false; untilDeadline.Err() == nil || pauseForRetry(); suspended = w.pause(untilDeadline) {
 		number := w.evaluator.samples.Add(1)
 		questionCtx, stop := context.WithTimeout(ctx, questionTimeout)

@@ -61,7 +61,7 @@ func withoutAnswer(p *record.Peer) expect.Sample {
 	case p.Status.Up:
 		s.Presence, s.Seen = expect.Silent, "no response yet"
 	case p.Status.Wanted && !p.Status.Gone:
-		s.Presence = expect.Failed
+		s.Presence = expect.Failed // it is still starting
 	}
 	return s
 }

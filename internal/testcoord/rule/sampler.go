@@ -128,7 +128,8 @@ func (s *sampler) now() time.Duration { return s.evaluator.peers.Now() }
 // the next round asks all peers. run returns an error if the peers cannot run the command of the
 // rule.
 func (s *sampler) run(ctx context.Context, over <-chan struct{}, keepGoing func() bool) error {
-	// Without a question, a round costs nothing, so any event but a traced message may start one.
+	// Some rules send no command (the question), and use only what the coordinator already knows.
+	// Their rounds cost nothing, so any event but a traced message may start one.
 	free := s.rule.probe().Question == ""
 	news, stop := s.evaluator.peers.Listen(func(e record.Event) bool {
 		return free && event.TracedVia(e.Event) == "" || isNews(e)

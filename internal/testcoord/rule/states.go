@@ -137,7 +137,7 @@ func (ev *Evaluator) holdSamples(ctx context.Context, r *Rule, over <-chan struc
 		h.verdict = h.suspicions.longest
 	}
 	if ctx.Err() == nil {
-		r.missingValues = h.missingValues()
+		r.missingValues = h.missingValues() // for the warnings of the rule
 	}
 	v := h.conclude(cmp.Or(h.checker.err, err))
 	if h.verdict.Result != record.CheckViolated { // a real violation makes these warnings redundant
@@ -164,7 +164,7 @@ func (h *stateInvariant) conclude(err error) record.Verdict {
 		return h.noAnswerVerdict()
 	case len(h.failingPeers()) > 0 && (r.Agree || h.answered):
 		return h.noValueVerdict()
-	// Here nobody has answered, so faults of any kind are an excuse, not only those of the network.
+	// If nobody has answered, faults of any kind are an excuse, not only those of the network.
 	case len(h.unexplained(h.faults(), h.failingPeers())) > 0:
 		return h.noValueVerdict()
 	case h.testedRounds == 0:
@@ -182,11 +182,12 @@ func (h *stateInvariant) checkRound(ctx context.Context) {
 	samples, now, r := h.samples(), h.now(), h.rule
 	h.allAnswered = h.allAnswered || len(filter(samples, hasAnswered)) == len(samples)
 	_, met := r.met(samples)
-	exercised := r.isExercised(samples)
+	exercised := r.isExercised(samples) // the rule is not just vacuously true
 	if exercised {
 		h.bounds = r.Bounds
 	}
 	tested := !h.noteBlocked(samples) && (exercised || met && !r.isInvariant())
+	// A violation must have outlasted the tolerance, and have begun within the rule's period.
 	if against := h.confirm(ctx, min(now-h.tolerance, h.deadline)); against != nil {
 		h.verdict = h.violationVerdict(against, now, r.describe(against, now))
 		return
