@@ -142,6 +142,7 @@ func (p *parser) blockFault(l words.Line, given words.GivenOptions) (f chaos.Fau
 	switch {
 	case err != nil, f.Kind == chaos.Stop:
 		return f, err
+	// Apart from a stop, only the lines for the bootstrap service may yield no Fault.
 	case !ok || f.Kind == chaos.Bootstrap && step.Fault.V.State == chaos.Intact:
 		return f, words.ErrorAt(l.Col(1), "stop", "only \"stop\" is supported for the bootstrap service in this block")
 	case step.Fault.V.Rule.ID != "":

@@ -75,7 +75,7 @@ func (p *parser) change(l words.Line) (any, error) {
 // restartAs parses the peers of a restart, and the word after "as".
 func (p *parser) restartAs(who, as words.Line) (any, error) {
 	a, name := &Change{Verb: words.Known("restart")}, as.First()
-	if err := p.parseLabPeers(who); err != nil || as.Is(0, "new") {
+	if err := p.parseLabPeers(who); err != nil || as.Is(0, "new") { // after an error, the flags do not matter
 		a.AsNew, p.suite.Renews = true, true
 		return a, err
 	}
@@ -136,7 +136,7 @@ func (p *parser) kill(l words.Line) (any, error) {
 		}
 	}
 	p.suite.CutsPower = p.suite.CutsPower || !f.Process
-	p.suite.Silences = p.suite.Silences || f.Silent && !p.skipped()
+	p.suite.Silences = p.suite.Silences || f.Silent && !p.skipped() // skipped by a condition such as [sim]
 	return &Fault{words.Known(f), length}, cmp.Or(p.parseLabPeers(who), err)
 }
 

@@ -76,8 +76,7 @@ var wordsBeforeDurations = map[string]string{
 // It leaves the commands and the texts of a line alone.
 func (p *parser) joinUnits(l words.Line, keyword string) words.Line {
 	before := strings.Fields(wordsBeforeDurations[keyword])
-	// An operator is followed by text to compare with, but in these two lines options may follow
-	// it.
+	// After an operator comes text to compare with. Only "lab" and "measure" have options there.
 	stopsAtOperator := keyword != "lab" && keyword != "measure"
 	for i := 1; i < len(l.Words); i++ {
 		if stopsAtOperator && isComparing(l.Words[i]) {

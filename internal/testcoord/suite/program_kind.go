@@ -33,8 +33,7 @@ func (p *parser) chooseKind(l words.Line) error {
 	table, err := command.New(s.Specs()...)
 	if err != nil {
 		own := p.scope.spec
-		// The command that this line has added is wrong. Drop it, or later lines would report it
-		// too.
+		// This line has added a wrong command. Drop it, or later lines would report it too.
 		own.Commands = own.Commands[:len(own.Commands)-1]
 		return words.ErrorAt(l.Col(1), "", "%s", err)
 	}

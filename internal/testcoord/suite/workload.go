@@ -15,6 +15,7 @@ import (
 
 func init() {
 	kinds["workload"] = &lineKind{
+		// OnlyWaits lets the faults of "between steps" begin during the workload.
 		step: true, background: true, traits: SendsLoad | OnlyWaits, args: 1, needs: CanLoad, parse: (*parser).workload,
 		example: `workload register read "kv get" write "kv set" for 20s`, table: "programs", rows: []docRow{
 			{"workload NAME [SETTING VALUE]… [for D]", "sends requests to nodes, and checks the answers"},
@@ -27,7 +28,7 @@ func init() {
 // Workload is "workload NAME [SETTING VALUE]… [for D]".
 type Workload struct {
 	Settings words.Value[workload.Settings]
-	// Skipped is set if a condition such as [sim] is false in this run, which the parser knows.
+	// Skipped is set if a condition such as [sim] skips the step. The parser already knows that.
 	Skipped bool
 }
 
