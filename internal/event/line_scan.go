@@ -138,8 +138,8 @@ func (s *lineScanner) pair() bool {
 // afterLast returns what follows the last char in text, or all of text if it has none.
 func afterLast(text string, char byte) string { return text[strings.LastIndexByte(text, char)+1:] }
 
-// pythonText matches a text as Python's repr writes it. It stops at a further =', which begins the
-// value of another pair, so that an unclosed quote does not swallow that pair.
+// pythonText matches a text as Python's repr writes it. The closing quote must end a word, so an
+// unclosed quote does not swallow the next pair. A backslash right after "=" escapes nothing.
 var pythonText = regexp.MustCompile(`^'((?:[^'\\=]|\\.|=[^'])*=?)'(?: |$)`)
 
 // pairValue reads the value of a key=value pair, which usually ends at a space. Some loggers write

@@ -11,7 +11,8 @@ import (
 // This file measures the time from "start" events to "end" events, such as from a request to its
 // reply, if the suite says where or how soon each start must end. A Mark is one such event, and its
 // Text is its ID. An end that is overdue gives a sample with the value Never, an infinite delay. If
-// the event is a message, Mark.Remote is its other peer, at which it must then end.
+// the event is a message, Mark.Remote is its other peer. The end must occur there, unless Due is
+// AtOrigin.
 
 // Latency describes one such measurement.
 type Latency struct {

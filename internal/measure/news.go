@@ -48,8 +48,7 @@ func NewsOf(r *record.Run, events []record.Event) []News {
 	all = append(all, messageNews(events)...)
 	for _, n := range all {
 		for i, s := range n.Knew {
-			// So far, a sample has only To, when its peer learned the news. Add the start and
-			// value.
+			// So far, a sample has only its peer and To, when that peer learned the news.
 			n.Knew[i] = record.DurationSample(s.Peer, n.Knew[0].To, s.To)
 		}
 	}

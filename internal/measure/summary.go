@@ -85,8 +85,8 @@ func joinWarnings(earlier, later []record.Warning) []record.Warning {
 	return all
 }
 
-// Quantile returns the q-quantile of sorted values, by the nearest-rank method. For example, q =
-// 0.95 returns the 95th percentile. There must be at least one value.
+// Quantile returns the q-quantile of sorted values, by the nearest-rank method. For example, 0.95
+// gives the 95th percentile. There must be at least one value.
 func Quantile(sorted []record.Number, q float64) record.Number {
 	return sorted[rank(q, len(sorted))-1]
 }

@@ -75,7 +75,7 @@ func Values(s Scope, unit record.Unit, marks []Mark) record.Measure {
 			m.Warnings = []record.Warning{warning}
 		}
 	}
-	return Summed(m) // computes the statistics
+	return Summed(m) // adds the statistics of the samples
 }
 
 // largest limits values, so that their sum stays finite.

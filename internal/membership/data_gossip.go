@@ -153,7 +153,7 @@ func decodeEntry(p *membershipv1.Entry) (dataKey, app.Entry, error) {
 	if e.Stamp.Wall <= 0 {
 		errs = append(errs, errors.New("invalid timestamp"))
 	}
-	if len(e.Value) > app.MaxValue || e.Deleted && len(e.Value) > 0 { // a deletion may have no value at all
+	if len(e.Value) > app.MaxValue || e.Deleted && len(e.Value) > 0 { // a deletion must have no value
 		errs = append(errs, fmt.Errorf("value of %d bytes: %w", len(e.Value), ErrTooLarge))
 	}
 	return k, e, errors.Join(errs...)

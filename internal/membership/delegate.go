@@ -138,7 +138,7 @@ func (d delegate) NotifyMsg(b []byte) {
 
 func (d delegate) GetBroadcasts(overhead, limit int) [][]byte { return d.outbox.take(overhead, limit) }
 
-// LocalState returns this peer's part of a full sync. At a join, it has more leave messages.
+// LocalState returns this peer's part of a full sync. A periodic one has fewer leave messages.
 func (d delegate) LocalState(join bool) []byte {
 	if join {
 		return d.encodeSyncState(leavesAtJoin)

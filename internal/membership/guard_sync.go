@@ -107,6 +107,6 @@ func (g *guard) admitsNode(b []byte) bool {
 	_, id := splitNodeName(n.Name)
 	// If we know that this member has left, the sender does not. Mark its leave message as recent,
 	// so that our answer to this sync carries it.
-	g.leaves.hasLeft(id)
+	_ = g.leaves.hasLeft(id) // only for that side effect
 	return true
 }

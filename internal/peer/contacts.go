@@ -131,8 +131,8 @@ func (c *contacts) replace(others []app.Member) {
 }
 
 // setFromRoster makes the peers of a roster the members, in the order in which they arrived. Only
-// one peer finds itself first, even if many start at once, or their clocks differ. So the first
-// member can take a special role, such as founding a ring. If the roster lacks this peer, it comes
+// one peer finds itself first, even if many start at once, or their clocks differ. An
+// application can rely on that to single out one member. If the roster lacks this peer, it comes
 // last.
 func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 	c.mu.Lock()
@@ -143,8 +143,8 @@ func (c *contacts) setFromRoster(r *bootstrapv1.Roster) {
 		switch {
 		case idOf(e) == c.self.ID:
 			c.members, listed = append(c.members, c.self), true
-			// Take only peers without membership, and skip our own old entry.
 		case e.GetProtocol() == bootstrap.DirectProtocol && e.GetName() != c.self.Name:
+			// This is a peer without membership, and not our own old entry.
 			c.members = append(c.members, app.Member{
 				ID: idOf(e), Name: e.GetName(), RPCAddr: entryAddr(e), State: app.Alive, JoinedAt: startedAt(e), Apps: c.self.Apps,
 			})

@@ -75,8 +75,7 @@ func (p *Peer) refreshDNS(ctx context.Context) {
 }
 
 // pollDNS repeats the lookup until the peer closes, because members may get new addresses.
-// It only stores them in p.dns. Membership gets them from there as seeds, and dials the unknown
-// ones.
+// Membership gets them through seedsInDNS, and dials those that it does not know.
 func (p *Peer) pollDNS() {
 	var due time.Time // the next lookup; a peer that is alone does not wait for it
 	warned := make(map[string]time.Time)

@@ -180,7 +180,8 @@ func (h *host) serveMessages(ctx context.Context, c net.Conn, claim *appv1.Confi
 	if err == nil {
 		defer in.hangUp()
 		defer context.AfterFunc(in.connected, func() { _ = c.Close() })() // hangUp ends that context
-		err = in.receiveAll(&appv1.DeliverRequest{})                      // unlike with gRPC, no request has been read yet
+		// Unlike with gRPC, no request has been read yet, so begin with an empty one.
+		err = in.receiveAll(&appv1.DeliverRequest{})
 	}
 	if s := status.Convert(err); s.Code() != codes.OK {
 		_ = stream.Send(&appv1.DeliverResponse{Code: uint32(s.Code()), Reason: s.Message()}) // fails if the sender is gone

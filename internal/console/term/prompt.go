@@ -36,8 +36,9 @@ const (
 
 // read lets the user edit one line. It returns io.EOF if the user wants to quit.
 func (f *promptLoop) read(ctx context.Context) (string, error) {
-	f.screen.flush()                                                 // first show the output of the last command
-	f.editor = editor{Buffer: prompt.NewBuffer(), cut: f.editor.cut} // Ctrl-Y still pastes what was cut earlier
+	f.screen.flush() // first show the output of the last command
+	// Keep the text that was cut, so that Ctrl-Y can paste it into the new line.
+	f.editor = editor{Buffer: prompt.NewBuffer(), cut: f.editor.cut}
 	f.popup, f.recall, f.search, f.firstRow = popup{}, historyCursor{}, nil, 0
 	err := f.enterEditMode(ctx)
 	for err == nil && ctx.Err() == nil {

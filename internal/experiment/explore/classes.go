@@ -51,7 +51,7 @@ func (s *shrinker) classify(ctx context.Context) {
 		}
 	}
 	class := s.classOf(s.Faults)
-	// A silent kill takes down the whole machine, so it stays a power loss.
+	// A silent kill mutes the whole machine, which a process kill cannot, so it stays a power loss.
 	silent := slices.ContainsFunc(s.Faults, func(f record.TimedFault) bool { return f.Fault.Silent })
 	// This call matters for other classes too: it drops a needless line about power cuts from the
 	// suite.

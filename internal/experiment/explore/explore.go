@@ -144,7 +144,7 @@ func (e *explorer) finish(ctx context.Context, shrink bool) {
 		e.confirmAll(ctx) // counts how often each shrunk suite fails
 		return
 	}
-	e.repeatAll(ctx) // reruns each failure with real processes
+	e.repeatAll(ctx) // reruns failures with a separate process for each program
 	if e.cfg.Reread != nil && limit > 0 {
 		e.rereadAll(ctx) // see Config.Reread
 	}

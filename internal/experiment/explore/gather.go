@@ -102,7 +102,7 @@ func (g *Gathering) add(to *shardProgress, s *shardFile) error {
 		to.best = *s
 	}
 	for _, group := range s.Groups {
-		if group.Result != record.Inconclusive && g.known[group.Key] == 0 { // not reported yet
+		if group.Result != record.Inconclusive && g.known[group.Key] == 0 { // not reported yet; seeds begin at 1
 			g.known[group.Key] = group.Seeds[0]
 			cfg.Found(group.group())
 		}

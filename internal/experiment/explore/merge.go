@@ -216,7 +216,7 @@ func (m *shardMerger) addGroup(s shardGroup) {
 
 // addRun runs the smallest seed of a failure again, to get a full record for the report. Result
 // files hold no records, so a failure has one only if shrinking has made it. If the failure recurs,
-// that run becomes the group's Sample, and repeat checks it with real processes.
+// that run becomes the group's Sample, and repeat checks it as in a search.
 func (m *shardMerger) addRun(ctx context.Context, g *Group) {
 	if g.Run != nil || m.cfg.Study {
 		return

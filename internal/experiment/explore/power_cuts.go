@@ -52,6 +52,6 @@ func (s *shrinker) failsWithoutPowerCuts(ctx context.Context) bool {
 	s.omitPowerCutHeader = true
 	v := s.variant(s.Seed, s.Faults)
 	v.processKills = true
-	run, failure, _ := s.run(ctx, s.Seed, v, false)
+	run, failure, _ := s.run(ctx, s.Seed, v, gracefulEnd)
 	return s.group.reproducedBy(run, failure) && s.fails(ctx, s.Faults) // the new text must also fail as it is
 }

@@ -84,7 +84,7 @@ func (t *Task) explorer(jobs int, run Runner) *explorer {
 
 // probe returns a checksum of the run of the first seed, or "" if its simulation aborts.
 func (e *explorer) probe(ctx context.Context) (string, error) {
-	run, _, err := e.run(ctx, e.cfg.First, e.searchedVariant(), false)
+	run, _, err := e.run(ctx, e.cfg.First, e.searchedVariant(), gracefulEnd)
 	if err := cmp.Or(context.Cause(ctx), err); err != nil || run == nil || !run.Over {
 		return "", err
 	}

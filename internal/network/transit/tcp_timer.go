@@ -126,7 +126,7 @@ func (m *Model) timeOut(s *stream) {
 		s.probed = s.count + 1 // the number of the segment that is sent below
 	} else {
 		if s.tries == 0 && !s.inRecovery(s.firstUnacked()) {
-			s.shrink(s.next)
+			s.shrink(s.next) // congestion control reacts to the loss
 		}
 		s.size = 1          // the congestion window, in segments
 		s.reno = 0          // CUBIC's estimate of Reno's window; 0 restarts its curve

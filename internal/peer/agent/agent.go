@@ -253,7 +253,7 @@ func (a *agent) sendEvents() {
 	for ended := false; ; {
 		b := r.Take(maxBatch)
 		// Missed counts old events that the log has dropped, and is sent with the next event.
-		// LeftOut counts traces that had no room, and no event may follow them.
+		// LeftOut counts traces that had no room. It cannot wait, as there may be no next event.
 		if len(b.Events) > 0 || b.LeftOut > 0 {
 			send(&testcoordv1.Events{Missed: b.Missed, LeftOut: b.LeftOut, Events: b.Events})
 			continue
