@@ -20,17 +20,18 @@ import (
 type Call struct {
 	Trap  uint64 // the number of the system call
 	Began int64  // the time of its first attempt
-	// Interrupted is set by the caller for the last attempt, if a signal ends the wait.
+	// Interrupted is set by the package that runs the guest, for the last attempt, if a signal ends
+	// the wait.
 	Interrupted bool
 
 	// An attempt sets these.
-	Blocked     bool       // the caller must sleep, and then make another attempt
-	SignalMask  *uint64    // replaces the caller's mask while it waits, as in ppoll
-	BrokePipe   bool       // whether the caller gets SIGPIPE
-	PendingSync *SyncWrite // what the caller must do before a write returns
+	Blocked     bool       // the thread must sleep, and then make another attempt
+	SignalMask  *uint64    // replaces the thread's mask while it waits, as in ppoll
+	BrokePipe   bool       // whether the thread gets SIGPIPE
+	PendingSync *SyncWrite // what the thread must do before a write returns
 
 	done  uint64       // the bytes that earlier attempts have transferred
-	waits []handleWait // any of these ends the caller's sleep; each keeps its file open
+	waits []handleWait // any of these ends the thread's sleep; each keeps its file open
 	held  *heldFile    // nil unless the call waits for a single file
 }
 
@@ -72,10 +73,10 @@ func (p *Process) releaseAll(waits []handleWait) {
 // elapsed returns the nanoseconds since the first attempt of the current call.
 func (p *Process) elapsed() int64 { return p.Now() - p.Call.Began }
 
-// block ends the current attempt with a panic, so that the caller sleeps until one of the waits is
+// block ends the current attempt with a panic, so that the thread sleeps until one of the waits is
 // over. It returns only if the timeout has passed since the first attempt.
 func (p *Process) block(timeout int64, waits ...handleWait) {
-	sleep := int64(time.Hour)
+	sleep := int64(time.Hour) // a longer wait takes several attempts
 	if timeout != NoTimeout {
 		sleep = min(sleep, timeout-p.elapsed())
 	}
@@ -84,13 +85,13 @@ func (p *Process) block(timeout int64, waits ...handleWait) {
 	}
 	Require(!p.Call.Interrupted, unix.EINTR)
 	for _, w := range waits {
-		p.users[w.handle]++
+		p.users[w.handle]++ // keeps the file open until releaseAll
 	}
 	p.Call.waits = waits
 	panic(blockedCall(sleep))
 }
 
-// Block ends the current attempt, so that the caller sleeps for up to timeout. No file wakes it. It
+// Block ends the current attempt, so that the thread sleeps for up to timeout. No file wakes it. It
 // is for waits such as on a futex, whose end the calling package detects by itself. It returns only
 // if the timeout has passed since the first attempt.
 func (p *Process) Block(timeout int64) { p.block(timeout) }
@@ -108,11 +109,11 @@ func (p *Process) await(fd uint64, events machine.Events, flags uint64) {
 	timeout := f.options.timeout(events)
 	// As on Linux, SA_RESTART repeats an interrupted call only if its socket has no timeout.
 	Require(!c.Interrupted || timeout != NoTimeout, Restartable)
-	p.blockOn(fd, events, timeout)
+	p.blockOnFile(fd, events, timeout)
 }
 
-// blockOn is block for one descriptor. The call keeps using that file; see heldFile.
-func (p *Process) blockOn(fd uint64, events machine.Events, timeout int64) {
+// blockOnFile is block for one descriptor. The call keeps using that file; see heldFile.
+func (p *Process) blockOnFile(fd uint64, events machine.Events, timeout int64) {
 	handle := p.handle(fd)
 	p.Call.held = &heldFile{int32(fd), handle}
 	p.block(timeout, handleWait{handle, events})
@@ -125,7 +126,7 @@ func (p *Process) finishWrite(fd uint64, data iovecs, flags uint64, n int, errno
 		p.Call.done += uint64(n)
 	}
 	isShort := errno == 0 && p.Call.done < data.size()
-	mustContinue := isShort && !p.isRegular(fd) && p.openFileOf(fd).object == nil
+	mustContinue := isShort && !p.isRegular(fd) && p.openFileOf(fd).object == nil // not an eventfd or the like
 	if errno == machine.EAGAIN || mustContinue {
 		p.await(fd, machine.Writable, flags)
 	}
@@ -141,7 +142,8 @@ func (p *Process) transferred(errno machine.Errno) int64 {
 	return Status(errno)
 }
 
-// Retry makes the caller repeat its call soon. It is for waits that no descriptor ends, such as for a lock.
+// Retry makes the thread repeat its call soon. It is for waits that no descriptor ends, such as for
+// a lock.
 func (p *Process) Retry() int64 {
 	Require(!p.Call.Interrupted, Restartable)
 	panic(blockedCall(2 * time.Millisecond))

@@ -35,12 +35,14 @@ type epollEntry struct {
 	edges      machine.Edges  // its counts of arrivals and of refused writes at that check
 }
 
-// readyEvents returns the events that the entry would report now.
+// readyEvents returns the events that the entry would report now. With EPOLLET, it also records the
+// file's state, for the next check.
 func (e *epollEntry) readyEvents(p *Process) machine.Events {
 	if e.disabled || e.file.description.Closed() {
 		return 0
 	}
 	has := e.file.events(p)
+	// Paired exists only in the simulated kernel, so a program cannot ask for it.
 	wanted := machine.Events(e.event.Events)&^machine.Paired | alwaysPolled
 	if e.event.Events&unix.EPOLLET == 0 {
 		return has & wanted
@@ -53,6 +55,7 @@ func (e *epollEntry) readyEvents(p *Process) machine.Events {
 		newEvents |= has & machine.Writable
 	}
 	e.lastEvents, e.edges = has, edges
+	// A hangup changes the connection, so it is an edge even without EPOLLRDHUP.
 	hasNewEdge := newEvents&(wanted|machine.ReadHangup) != 0
 	isReady := has&wanted != 0
 	e.triggered = isReady && (e.triggered || hasNewEdge)
@@ -82,6 +85,7 @@ func (ep *epoll) edges() (sum machine.Edges) {
 	return sum
 }
 
+// clone returns an epoll that watches the copies of the files. It omits files without a copy.
 func (ep *epoll) clone(copies map[*openFile]*openFile) Object {
 	c := &epoll{}
 	for _, e := range ep.entries {
@@ -106,13 +110,14 @@ func (f *openFile) containsEpoll(ep *epoll) bool {
 // collect returns at most limit events. Their entries move to the end, so that none starves.
 func (ep *epoll) collect(p *Process, limit int) (events []unix.EpollEvent) {
 	var reported []*epollEntry
+	// Take out the entries that are reported, and those of closed files. Only the former return.
 	ep.entries = slices.DeleteFunc(ep.entries, func(e *epollEntry) bool {
 		if len(events) == limit {
 			return false
 		}
 		has := e.readyEvents(p)
 		if has == 0 {
-			return e.file.description.Closed() // drops the entries of closed files
+			return e.file.description.Closed()
 		}
 		event := e.event
 		event.Events = uint32(has)
@@ -154,7 +159,8 @@ func (p *Process) epollCtl(a Args) int64 {
 	case unix.EPOLL_CTL_ADD:
 		event := Load[unix.EpollEvent](p, eventAt)
 		// All waiters wake up, which EPOLLEXCLUSIVE allows.
-		const withExclusive = unix.EPOLLEXCLUSIVE | unix.EPOLLIN | unix.EPOLLOUT | unix.EPOLLERR | unix.EPOLLHUP | unix.EPOLLET | unix.EPOLLWAKEUP
+		const withExclusive = unix.EPOLLEXCLUSIVE | unix.EPOLLIN | unix.EPOLLOUT |
+			unix.EPOLLERR | unix.EPOLLHUP | unix.EPOLLET | unix.EPOLLWAKEUP
 		Require(event.Events&unix.EPOLLEXCLUSIVE == 0 || event.Events&^withExclusive == 0, unix.EINVAL)
 		Require(i < 0, unix.EEXIST)
 		Require(!f.containsEpoll(ep), unix.ELOOP)
@@ -192,7 +198,7 @@ func (p *Process) epollWithin(a Args, timeout int64) int64 {
 	p.useSignalMask(mask)
 	events := ObjectAt[*epoll](p, fd).collect(p, limit)
 	if len(events) == 0 {
-		p.blockOn(fd, machine.Readable, timeout)
+		p.blockOnFile(fd, machine.Readable, timeout)
 		return 0
 	}
 	p.Poke(out, BytesOfAll(events))

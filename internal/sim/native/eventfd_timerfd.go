@@ -60,7 +60,9 @@ func (c *eventCounter) Read(_ *Process, b []byte) (int, machine.Errno) {
 		taken = 1
 	}
 	c.count -= taken
-	c.changes.Refusals++ // with EPOLLET, each read is an edge for writers
+	// With EPOLLET, each read is an edge for writers. An epoll detects those by a change of
+	// Refusals.
+	c.changes.Refusals++
 	return copy(b, encode(taken)), 0
 }
 
@@ -86,7 +88,7 @@ type timerFile struct {
 	absolute bool  // whether next is a time on that clock; otherwise, a change of the wall clock does not matter
 	next     int64 // its first expiry that was not read yet, or 0 if it is disarmed
 	interval int64
-	settings uint32 // how often it was set
+	timesSet uint32 // a change tells an epoll with EPOLLET that the timer was set again
 }
 
 // timerSetting is struct itimerspec.
@@ -110,7 +112,7 @@ func (p *Process) timerfdSettime(a Args) int64 {
 	Store(p, oldAt, t.setting(p))
 	t.absolute = flags&unix.TFD_TIMER_ABSTIME != 0
 	t.next, t.interval = value, interval
-	t.settings++
+	t.timesSet++
 	if value != 0 && !t.absolute {
 		t.next += p.Now()
 	}
@@ -138,7 +140,7 @@ func (t *timerFile) setting(p *Process) timerSetting {
 	if disarmed || expired && t.interval == 0 {
 		left = 0
 	} else if expired {
-		left = t.interval + left%t.interval // the time until its next period ends
+		left = t.interval + left%t.interval // until the next expiry; the remainder is not positive
 	}
 	return timerSetting{unix.NsecToTimespec(t.interval), unix.NsecToTimespec(left)}
 }
@@ -174,5 +176,5 @@ func (t *timerFile) Read(p *Process, b []byte) (int, machine.Errno) {
 }
 
 func (*timerFile) Write(*Process, []byte) (int, machine.Errno) { return 0, machine.EINVAL }
-func (t *timerFile) edges() machine.Edges                      { return machine.Edges{Arrivals: t.settings} }
+func (t *timerFile) edges() machine.Edges                      { return machine.Edges{Arrivals: t.timesSet} }
 func (t *timerFile) clone(map[*openFile]*openFile) Object      { return new(*t) }

@@ -12,10 +12,15 @@ import (
 
 // This file implements the system calls that read, write and sync the open files of a simulated
 // program. A handler gets the raw arguments, and returns a result or a negative errno. Require ends
-// the call with an errno unless its condition holds.
+// the call with an errno unless its condition holds. So does FailOn if it gets an error, and Try
+// catches both. Lacks records an unsupported feature. If a call must wait, await does not return,
+// and the handler runs again later; see blocking.go.
 
 // A read or a write begins at the file's current position, or at an offset in its arguments.
 const atPosition, atOffset = false, true
+
+// noFlags is for a parameter with flags, such as those of send and recv.
+const noFlags = 0
 
 // fileCalls has the calls for open files. read and write also take sockets.
 var fileCalls = Table{
@@ -45,9 +50,9 @@ var fileCalls = Table{
 	unix.SYS_SYNC_FILE_RANGE: NoEffect(), // it promises nothing about a crash
 }
 
-// anyFile returns the open file of a descriptor, even if it was opened with O_PATH. It fails the
+// fileOrPath returns the open file of a descriptor, even if it was opened with O_PATH. It fails the
 // call for a socket.
-func (p *Process) anyFile(fd uint64) *machine.File {
+func (p *Process) fileOrPath(fd uint64) *machine.File {
 	f := p.File(p.handle(fd))
 	Require(f != nil, unix.ESPIPE)
 	return f
@@ -55,7 +60,7 @@ func (p *Process) anyFile(fd uint64) *machine.File {
 
 // file returns the open file of a descriptor. It fails the call for a socket, and for O_PATH.
 func (p *Process) file(fd uint64) *machine.File {
-	f := p.anyFile(fd)
+	f := p.fileOrPath(fd)
 	Require(f.Flags&machine.PathOnly == 0, unix.EBADF)
 	return f
 }
@@ -64,11 +69,11 @@ func (p *Process) file(fd uint64) *machine.File {
 // the program writes through mmap reaches the simulated disk only lazily, so this first stores
 // those pages.
 //
-// Copying the simulation stores the pages of all files, and must not change a run. So each call
-// must first store all pages that could affect its result. On a disk that is nearly full, those of
-// any file can.
+// A snapshot of the simulation stores the dirty pages of all files, and must not change the run. So
+// no result may depend on whether a page was stored yet. On a disk that is nearly full, the pages
+// of any file can affect the result, so then all are stored.
 func (p *Process) fileForIO(fd uint64) *machine.File {
-	const nearlyFull = 1 << 30 / machine.PageSize
+	const nearlyFull = (1 << 30) / machine.PageSize // 1 GiB
 	f := p.file(fd)
 	p.storeFile(f)
 	if len(p.windows) > 0 && f.FileSystem().FreeBlocks < nearlyFull { // a mapping may be dirty
@@ -120,9 +125,9 @@ func (p *Process) read(fd uint64, to iovecs, offset *int64) int64 {
 	f, b := p.fileForIO(fd), p.scratch(to.size())
 	checkAlignment(f, to)
 	n, errno := p.readFile(fd, f, b, offset)
-	to.each(b[:n], p.Poke)
+	p.scatter(to, b[:n])
 	if errno == machine.EAGAIN {
-		p.await(fd, machine.Readable, 0)
+		p.await(fd, machine.Readable, noFlags)
 	}
 	return result(n, errno)
 }
@@ -134,9 +139,9 @@ func (p *Process) write(fd uint64, from iovecs, offset *int64) int64 {
 	f := p.fileForIO(fd)
 	checkAlignment(f, from)
 	rest := from.after(p.Call.done) // skip what the call has written before it blocked
-	data := rest.each(p.scratch(rest.size()), p.Peek)
+	data := p.gather(rest, p.scratch(rest.size()))
 	n, errno := p.writeFile(fd, f, data, offset)
-	return p.finishWrite(fd, from, 0, n, errno)
+	return p.finishWrite(fd, from, noFlags, n, errno)
 }
 
 // SyncWrite is the pending sync of a write with O_SYNC. The caller sleeps for the time of a sync

@@ -12,7 +12,8 @@ import (
 
 // This file finds the pages that a simulated program (a guest) has written to a mapped file, so
 // that they can be stored on the simulated disk. The guest really maps a copy of the file, called
-// its "share", at ranges of addresses called "regions".
+// its "share", at ranges of addresses called "regions". All shares are parts of one SharedFile, and
+// are identified by their offsets in it.
 //
 // As in Linux, the real mapping is read-only, so the first write is a page fault. The simulator
 // then makes a small "window" around that address writable. A sync compares only the windows with
@@ -109,6 +110,7 @@ func (p *Process) protect(w writableWindow, protection uint64) {
 func (p *Process) storeWindow(w writableWindow) (changed bool) {
 	p.pages = slices.Grow(p.pages[:0], windowSize) // not p.scratch, which the current call may be using
 	m, share := p.mapping(w.share), int64(w.share)
+	// at and end are offsets in the SharedFile, not addresses.
 	for at, end := share+w.offsetOf(w.at), share+w.offsetOf(w.end); at < end; {
 		var err error
 		at, err = unix.Seek(p.Shared.FD, at, unix.SEEK_DATA)

@@ -16,7 +16,8 @@ import (
 //
 // If a call must wait, await ends the handler, which is later run again from its start. p.Call.done
 // then has the bytes that the call has transferred so far. Lacks and Ignores record an unsupported
-// feature for the user; the call then fails or succeeds, respectively.
+// feature for the user; the call then fails or succeeds, respectively. The method Status of a
+// socket returns its pending error, or 0.
 
 // outgoingMessage is what a program sends with one call.
 type outgoingMessage struct {
@@ -26,15 +27,15 @@ type outgoingMessage struct {
 }
 
 func (p *Process) send(s socket, m outgoingMessage, flags uint64) int64 {
-	lacked := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
+	ignored := flags & (unix.MSG_OOB | unix.MSG_FASTOPEN)
 	if s.Protocol() == machine.UDP {
-		lacked |= flags & unix.MSG_MORE // for UDP it joins packets; on a stream, it is only a hint
+		ignored |= flags & unix.MSG_MORE // for UDP it joins packets; on a stream, it is only a hint
 	}
-	if lacked != 0 {
-		p.Ignores(messageFlagNames.ofBits(lacked))
+	if ignored != 0 {
+		p.Ignores(messageFlagNames.ofBits(ignored))
 	}
 	if s.family == unix.AF_NETLINK {
-		return p.answerNetlink(s, m.data.each(p.scratch(m.data.size()), p.Peek))
+		return p.answerNetlink(s, p.gather(m.data, p.scratch(m.data.size())))
 	}
 	if s.family == unix.AF_UNIX {
 		return p.sendUnix(s, m, flags)
@@ -59,7 +60,7 @@ const maxSend = 256<<10 + 1
 // unsent returns the next bytes that the current call has to send.
 func (p *Process) unsent(data iovecs) []byte {
 	rest := data.after(p.Call.done)
-	return rest.each(p.scratch(min(rest.size(), maxSend)), p.Peek)
+	return p.gather(rest, p.scratch(min(rest.size(), maxSend)))
 }
 
 // sendPackets sends a packet, or its parts if the program has asked for UDP_SEGMENT.
@@ -133,7 +134,7 @@ func (p *Process) receivePacket(s socket, to iovecs, flags uint64) receiveResult
 		p.await(s.fd, machine.Readable, flags)
 	}
 	n := int(min(uint64(len(packet.Data)), to.size()))
-	to.each(packet.Data[:n], p.Poke)
+	p.scatter(to, packet.Data[:n])
 	cut := n < len(packet.Data)
 	if flags&unix.MSG_TRUNC != 0 {
 		n = len(packet.Data)
@@ -150,7 +151,7 @@ func (p *Process) receiveStream(s socket, to iovecs, flags uint64) receiveResult
 	b := p.scratch(rest.size())
 	n, m, errno := s.readStream(b, flags&unix.MSG_PEEK != 0)
 	if discards := flags&unix.MSG_TRUNC != 0 && s.Protocol() == machine.TCP; !discards {
-		rest.each(b[:n], p.Poke)
+		p.scatter(rest, b[:n])
 	}
 	cut := n < m.Size
 	if cut && flags&unix.MSG_TRUNC != 0 {
@@ -168,7 +169,7 @@ func (p *Process) receiveStream(s socket, to iovecs, flags uint64) receiveResult
 func (p *Process) writeSender(s socket, got receiveResult, addr, addrSizeAt uint64) {
 	if from := got.packet.From; from.IsValid() {
 		p.writeAddr(addr, addrSizeAt, s.family, from, "")
-	} else if got.message.Sender != "" {
+	} else if got.message.Sender != "" { // a Unix socket has a path, and no valid from
 		p.writeAddr(addr, addrSizeAt, s.family, from, got.message.Sender)
 	} else if addr != 0 && got.result >= 0 {
 		Store(p, addrSizeAt, uint32(0))

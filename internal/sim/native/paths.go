@@ -15,6 +15,7 @@ import (
 // This file implements the system calls that take a path, for simulated programs. In a handler, dir
 // is a descriptor or AT_FDCWD, and name is the address of a path in the program's memory. Require
 // and FailOn end the call with an errno. A handle is the simulated kernel's number of an open file.
+// A call that must wait ends in block, and its handler runs again later; see blocking.go.
 
 // atFDCWD is AT_FDCWD, which is negative, as an unsigned argument. It stands for the working
 // directory.
@@ -101,7 +102,7 @@ func (p *Process) namesDescriptor(dir, name, flags uint64) bool {
 func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	Require(uint32(flags)&^(unix.AT_EMPTY_PATH|unix.AT_SYMLINK_NOFOLLOW) == 0, unix.EINVAL)
 	if p.namesDescriptor(dir, name, flags) {
-		return p.anyFile(dir)
+		return p.fileOrPath(dir)
 	}
 	text, follow := ".", flags&unix.AT_SYMLINK_NOFOLLOW == 0
 	if !p.isEmptyPath(name, flags) {
@@ -111,7 +112,7 @@ func (p *Process) lookupFile(dir, name, flags uint64) *machine.File {
 	// process that has no /proc.
 	if number, ok := strings.CutPrefix(text, "/proc/self/fd/"); ok && follow && !p.SeesRealFiles {
 		if fd, err := strconv.ParseUint(number, 10, 31); err == nil {
-			return p.anyFile(fd)
+			return p.fileOrPath(fd)
 		}
 	}
 	f, errno := p.Find(p.pathOf(dir, text), follow)
@@ -129,8 +130,11 @@ func (p *Process) FileAt(name string) *machine.File {
 
 // The flags of open. The others have no effect on a machine, and Linux ignores unknown ones.
 var (
-	accessModes = []machine.Flags{unix.O_RDONLY: machine.Read, machine.Write, machine.Read | machine.Write, 0}
-	openFlags   = map[uint64]machine.Flags{
+	accessModes = []machine.Flags{
+		unix.O_RDONLY: machine.Read, unix.O_WRONLY: machine.Write,
+		unix.O_RDWR: machine.Read | machine.Write, unix.O_ACCMODE: 0,
+	}
+	openFlags = map[uint64]machine.Flags{
 		unix.O_APPEND: machine.Append, unix.O_DSYNC: machine.Synced, unix.O_DIRECT: machine.Direct,
 		unix.O_CREAT: machine.Create, unix.O_EXCL: machine.Exclusive, unix.O_TRUNC: machine.Truncate,
 		unix.O_DIRECTORY: machine.Directory, unix.O_NOFOLLOW: machine.NoFollow, unix.O_PATH: machine.PathOnly,
@@ -169,6 +173,7 @@ func (p *Process) openat(a Args) int64 {
 		return Status(errno)
 	}
 	if p.File(handle).Stat().Type == machine.TypePipe && how&machine.PathOnly == 0 {
+		// The wait for the other end needs an open file, before there is a descriptor.
 		p.open[handle] = &openFile{description: p.Description(handle)}
 		return p.openFIFO(handle, flags)
 	}
@@ -177,7 +182,7 @@ func (p *Process) openat(a Args) int64 {
 
 // openFIFO returns the descriptor for one end of a pipe, once the other end is open.
 func (p *Process) openFIFO(handle int32, flags uint64) int64 {
-	p.users[handle]++ // keeps the file open during this attempt
+	p.users[handle]++ // keeps the file open during this attempt; block does so until the next one
 	defer p.release(handle)
 	switch {
 	case p.events(handle, machine.Paired) != 0: // the other end is open
@@ -185,7 +190,7 @@ func (p *Process) openFIFO(handle int32, flags uint64) int64 {
 		Require(flags&unix.O_ACCMODE == unix.O_RDONLY, unix.ENXIO)
 	default:
 		Require(!p.Call.Interrupted, Restartable)
-		p.Call.held = &heldFile{-1, handle} // it has no descriptor yet
+		p.Call.held = &heldFile{fd: -1, handle: handle} // it has no descriptor yet
 		p.block(NoTimeout, handleWait{handle, machine.Paired})
 	}
 	return p.addNew(handle, openFile{}, flags)
@@ -297,7 +302,7 @@ func (p *Process) chdir(a Args) int64 {
 func (p *Process) fchdir(a Args) int64 {
 	fd := a[0]
 	Require(!p.isSocket(fd), unix.ENOTDIR)
-	return p.setWorkingDir(p.anyFile(fd))
+	return p.setWorkingDir(p.fileOrPath(fd))
 }
 
 // setWorkingDir sets the working directory.

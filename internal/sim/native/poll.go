@@ -22,7 +22,7 @@ var pollCalls = Table{
 	unix.SYS_EPOLL_CREATE:  Supported((*Process).epollCreate),
 	unix.SYS_EPOLL_CREATE1: Supported((*Process).epollCreate1),
 	unix.SYS_EPOLL_CTL:     Supported((*Process).epollCtl),
-	unix.SYS_EPOLL_WAIT:    Supported(withFlags(4, 0, (*Process).epollPwait)),
+	unix.SYS_EPOLL_WAIT:    Supported(withFlags(4, 0, (*Process).epollPwait)), // without a signal mask
 	unix.SYS_EPOLL_PWAIT:   Supported((*Process).epollPwait),
 	unix.SYS_EPOLL_PWAIT2:  Supported((*Process).epollPwait2),
 
@@ -46,8 +46,8 @@ func (p *Process) Ready(fd int32, read bool) bool {
 		return p.Process.Ready(fd, read)
 	}
 	switch handle := p.handles[fd]; {
-	case p.open[handle] == nil || p.open[handle].object == nil:
-		return p.Process.Ready(handle, read)
+	case p.open[handle] == nil || p.open[handle].object == nil: // not an epoll, eventfd or the like
+		return p.Process.Ready(handle, read) // package machine knows its state
 	case read:
 		return p.events(handle, machine.Readable) != 0
 	default:

@@ -84,7 +84,7 @@ func (p *Process) statOpen(fd uint64) unix.Stat_t {
 		s.Dev, s.Ino = socketDevice, uint64(p.socket(fd).Inode)
 		return s
 	}
-	return p.stat(p.anyFile(fd))
+	return p.stat(p.fileOrPath(fd))
 }
 
 func (p *Process) statAt(dir, name, flags uint64) unix.Stat_t {
@@ -229,7 +229,7 @@ func (p *Process) statfs(a Args) int64 {
 
 func (p *Process) fstatfs(a Args) int64 {
 	fd, out := a[0], a[1]
-	return Store(p, out, p.fileSystem(p.anyFile(fd)))
+	return Store(p, out, p.fileSystem(p.fileOrPath(fd)))
 }
 
 func (p *Process) fileSystem(f *machine.File) unix.Statfs_t {

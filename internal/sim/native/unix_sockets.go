@@ -10,7 +10,7 @@ import (
 
 // This file implements Unix domain sockets for simulated programs, including the passing of
 // descriptors. Package machine, the simulated kernel, calls them "local" sockets. If the other side
-// has no room, Retry makes the program repeat its call a little later.
+// has no room, a call waits, and its handler runs again; see blocking.go.
 
 // localType returns the type of a Unix socket, from the arguments of socket.
 func localType(kind, protocol uint64) machine.LocalType {
@@ -34,7 +34,8 @@ func (p *Process) socketpair(a Args) int64 {
 
 // findUnixSocket returns the socket at a struct sockaddr_un, and its name.
 func (p *Process) findUnixSocket(s socket, at, size uint64) (*machine.Socket, string) {
-	addr, name := p.readUnixAddr(at, size, false)
+	const create = false
+	addr, name := p.readUnixAddr(at, size, create)
 	found, errno := s.FindLocal(addr)
 	FailOn(errno)
 	return found, name
@@ -57,10 +58,11 @@ func (p *Process) sendUnix(s socket, m outgoingMessage, flags uint64) int64 {
 		to, _ = p.findUnixSocket(s, m.to.at, m.to.size)
 	}
 	message := machine.Message{PID: p.PID(), Sender: s.local}
-	if p.Call.done == 0 { // descriptors go with the first byte
+	if p.Call.done == 0 { // no earlier attempt has sent data; descriptors go with the first byte
 		message.Passed = p.passedDescriptors(m.control)
 	}
 	n, errno := s.SendLocal(to, p.unsent(m.data), message)
+	// finishWrite waits until s is writable, which says nothing about room at another address.
 	if errno == machine.EAGAIN && to != nil && !s.nonblock && flags&unix.MSG_DONTWAIT == 0 {
 		return p.Retry()
 	}
@@ -112,7 +114,8 @@ func (p *Process) unixControlMessages(s socket, m machine.Message, room, flags u
 	for _, passed := range m.Passed {
 		const fdSize = 4
 		fits := unix.CmsgLen(fdSize*(len(fds)+1)) <= left
-		if !fits || Try(func() { p.needDescriptors(1) }) != 0 { // or RLIMIT_NOFILE is reached
+		belowLimit := func() bool { return Try(func() { p.needDescriptors(1) }) == 0 } // RLIMIT_NOFILE
+		if !fits || !belowLimit() {
 			break
 		}
 		f, _ := passed.State.(*openFile)
