@@ -15,10 +15,11 @@ const (
 	mapsDir  = "internal/runtime/maps/"
 )
 
-// edits make Go's runtime deterministic. They insert calls to the files in the directory overlay,
-// which explain each function. An edit names a file of the standard library, a text in it, and the
-// code that goes before, after or in place of that text. The code stays on the same line, so that
-// line numbers in stack traces remain right.
+// edits make Go's runtime deterministic. They insert calls to the files in ./overlay, which explain
+// each function. An edit names a file of the standard library, a text in it, and the code that goes
+// before, after or in place of that text. The code stays on the same line, so that line numbers in
+// stack traces remain right. Times says how often the text must occur. Each goroutine belongs to a
+// group, which stands for a process.
 var edits = []stdlib.Edit{
 	// The whole program runs in one synctest bubble, which provides virtual time.
 	change(proc, "\tif gp.bubble != nil {\n\t\tsystemstack(", "\tif gp.bubble != nil && gp.bubble != &seededBubble {\n\t\tsystemstack("),
@@ -175,6 +176,7 @@ var workerEdits = []stdlib.Edit{
 	after("os/root_openat.go", "func (r *root) incref() error {", "if seededDiscards(r.name) { return ErrPermission }"),
 	after("os/file_posix.go", "func (f *File) chmod(mode FileMode) error {", "if f.seededDiscards() { return nil }"),
 	after("os/file_posix.go", "func chmod(name string, mode FileMode) error {", discardName),
+	// The next text matches both Link and Symlink.
 	after("os/file_unix.go", "ink(oldname, newname string) error {", "if seededDiscards(newname) { return nil }").Times(2),
 	after("os/file.go", "func Mkdir(name string, perm FileMode) error {", discardName),
 	after("os/file.go", "func Rename(oldpath, newpath string) error {", "if seededDiscards(oldpath) || seededDiscards(newpath) { return nil }"),
@@ -186,7 +188,7 @@ var workerEdits = []stdlib.Edit{
 	after("runtime/print.go", "func printlock() {", "if gp := getg(); gp.inRun() { seededBuiltinPrint.begin(sys.GetCallerPC()) }"),
 	after("runtime/print.go", "\t\tunlock(&debuglock)", "; if getg().seeded.inPrint { seededBuiltinPrint.end() }"),
 
-	// The time of a sync. Databases also use the system calls that package os lacks.
+	// A sync takes virtual time, also through the raw system calls that databases use.
 	after("os/file_posix.go", "func (f *File) Sync() error {", "runtime.SeededSync()"),
 	after("os/file.go", "\tf.appendMode = flag&O_APPEND != 0", "; f.seededSyncs = flag&O_SYNC != 0"),
 	after("syscall/syscall_linux.go", "func Syscall(trap, a1, a2, a3 uintptr) (r1, r2 uintptr, err Errno) {",

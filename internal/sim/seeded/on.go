@@ -25,7 +25,7 @@ func Suspend() (resume func()) {
 }
 
 // Run resumes a program that Suspend has stopped, and calls f in the group g and in virtual time.
-// It returns when f does.
+// It returns when f does, with a summary of the order in which goroutines ran.
 func Run(g Group, f func()) (o Order) {
 	o.Turns, o.Sum, o.Disturbed = runtime.SeededRun(g.state, f)
 	return o
@@ -71,8 +71,8 @@ func Network(seed uint64) Group {
 	return Group{&runtime.SeededGroup{Seed: seed, Period: int64(period), ExactClock: true}}
 }
 
-// Next returns the group for a peer that starts again, with s as its operating system. It continues
-// the random streams of g.
+// Next returns the group for a peer that starts again, with s to serve its calls to the operating
+// system. It continues the random streams of g.
 func (g Group) Next(s System) Group { return Group{g.state.Next(s)} }
 
 // SetSkew sets how far time.Now is ahead. Timers and the monotonic clock do not change.
