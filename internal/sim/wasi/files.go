@@ -34,8 +34,8 @@ var fileFunctions = map[string]hostFunction{
 type flagBits []machine.Flags
 
 var (
-	rights    = flagBits{1: machine.Read, 6: machine.Write}
-	fdFlags   = flagBits{machine.Append, machine.Synced, machine.Nonblock, 4: machine.Synced}
+	rights    = flagBits{1: machine.Read, 6: machine.Write}                                            // FD_READ, FD_WRITE
+	fdFlags   = flagBits{0: machine.Append, 1: machine.Synced, 2: machine.Nonblock, 4: machine.Synced} // 1 is DSYNC, 4 is SYNC
 	openFlags = flagBits{machine.Create, machine.Directory, machine.Exclusive, machine.Truncate}
 )
 
@@ -95,7 +95,8 @@ func (p *instance) fdClose(arg []uint64) uint64 {
 }
 
 // pendingSync and syncRange finish a write with O_SYNC. The program asks for the range that it has
-// just written, waits as long as a sync takes, and then syncs that range.
+// just written, waits as long as a sync takes, and then syncs that range. They are not part of
+// WASI; see runtimeFunctions.
 func (p *instance) pendingSync(f *machine.File, arg []uint64) uint64 {
 	out := arg[1]
 	from, to := f.TakePendingSync()
@@ -123,6 +124,7 @@ func (p *instance) fdReaddir(f *machine.File, arg []uint64) uint64 {
 	}
 	var list []byte
 	errno := p.ReadDir(f, func(name string, s machine.Stat, next int64) bool {
+		// A dirent has the next cookie, the inode, the length of the name (32 bits), and the type.
 		for _, v := range []uint64{uint64(next), s.Inode, uint64(len(name)) | fileTypes[s.Type]<<32} {
 			list = binary.LittleEndian.AppendUint64(list, v)
 		}
@@ -134,6 +136,7 @@ func (p *instance) fdReaddir(f *machine.File, arg []uint64) uint64 {
 
 func (p *instance) fdFdstatGet(f *machine.File, arg []uint64) uint64 {
 	out := arg[1]
+	// An fdstat has the type, the flags at byte 2, the rights, and the rights that are inherited.
 	return p.put(out, fileTypes[f.Stat().Type]|fdFlags.encode(f.Flags)<<16, rights.encode(f.Flags), rights.encode(f.Flags))
 }
 
@@ -160,7 +163,7 @@ func (p *instance) fdPrestatGet(arg []uint64) uint64 {
 	if fd != machine.RootFD {
 		return errnos[machine.EBADF]
 	}
-	return p.put(out, uint64(len("/"))<<32)
+	return p.put(out, uint64(len("/"))<<32) // a prestat: the tag 0 for a directory, and its name's length
 }
 
 func (p *instance) fdPrestatDirName(arg []uint64) uint64 {
@@ -173,6 +176,8 @@ func (p *instance) fdPrestatDirName(arg []uint64) uint64 {
 func (p *instance) stat(f *machine.File, out uint64) uint64 {
 	s := f.Stat()
 	accessed, modified, owner := uint64(s.Accessed), uint64(s.Modified), uint64(s.User)|uint64(s.Group)<<32
-	return p.put(out, 0, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, modified,
+	const device = 0
+	changed := modified
+	return p.put(out, device, s.Inode, fileTypes[s.Type], s.Links, uint64(s.Size), accessed, modified, changed,
 		s.Type|s.Mode, owner, uint64(s.Sectors))
 }

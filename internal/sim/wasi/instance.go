@@ -27,8 +27,8 @@ type instance struct {
 	// watched also has the module, for the method Stack, which another goroutine calls.
 	watched atomic.Value
 	called  bool // whether it has called the host; a module that has not may lack a memory
-	// parts are the functions that were compiled on demand for this process, by their number. The
-	// key restKey has the module that completes code which several versions of the program share.
+	// parts are the functions that were compiled on demand for this process, by their number. For
+	// the key restKey, see program.go.
 	parts map[int]api.Module
 }
 
@@ -38,13 +38,14 @@ type forkedState struct {
 	poll           [4]uint64        // the parameters of the current call of poll_oneoff
 	until          int64            // when that call ends; see wait
 	requestedSizes map[uint64]int64 // by the address of a mapping, the size that the program has asked for
-	sites          *siteCache       // nil until the first stall
+	sites          *siteCache       // where goroutines can be paused; nil until the first call of stall
 
 	// These are the addresses of variables that the program's runtime shares with the simulation,
-	// or 0: its scheduling seed, its clock, and its count of goroutines. randomRegions has its
-	// random state.
-	paceAt, clockAt, usageAt uint64
-	randomRegions            []region
+	// or 0.
+	schedulingAt  uint64   // see writeSchedulingState
+	clockAt       uint64   // see lendClock
+	usageAt       uint64   // its count of goroutines
+	randomRegions []region // its random state
 }
 
 // region is a part of a program's memory.
@@ -105,7 +106,9 @@ type limitedMemory struct {
 func (l limitedMemory) Reallocate(size uint64) []byte {
 	// The limit does not apply while the module is being set up or restored, because wazero cannot
 	// do without that memory.
-	if p := l.instance; !p.UseMemory(int64(size)) && p.module != nil && p.from == nil {
+	p := l.instance
+	withinLimit := p.UseMemory(int64(size))
+	if !withinLimit && p.module != nil && p.from == nil {
 		return nil
 	}
 	return l.LinearMemory.Reallocate(size)
@@ -124,7 +127,8 @@ func exitOf(err error) error {
 	return nil
 }
 
-// pollOneoff waits until a socket is ready or a timer ends. Only here do other processes run.
+// pollOneoff waits until a socket is ready or a timer ends. Only here do other processes run. A
+// fork continues in wait, so the state of the call is in the fields poll and until.
 func (p *instance) pollOneoff(arg []uint64) uint64 {
 	p.Usage.Memory = len(p.memory())
 	if p.usageAt != 0 {
@@ -178,6 +182,7 @@ func (p *instance) wait() bool {
 			return false
 		}
 	}
+	// Time has passed, so the guest's copies of this state may be out of date.
 	p.renewRandom()
 	p.writeSchedulingState()
 	p.put32(foundAt, found, 0)

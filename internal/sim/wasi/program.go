@@ -33,7 +33,7 @@ type Program struct {
 	since time.Time                     // guarded by mu; when coreTime began
 }
 
-// compiledModules has the compiled main module of a program. rest is nil unless that is a core.
+// compiledModules has the compiled main module of a program. rest is set only if module is a core.
 type compiledModules struct{ module, rest wazero.CompiledModule }
 
 // coreTime is how long a program uses a shared core, before it is compiled on its own. By then, the
@@ -47,18 +47,19 @@ func Compile(ctx context.Context, r wazero.Runtime, program []byte) (*Program, e
 	if err != nil {
 		return nil, err
 	}
-	return newProgram(ctx, r, source, source.With(source.Code(nil)), nil)
+	allCode := source.Code(nil) // without a Usage, no function becomes a stub
+	return newProgram(ctx, r, source, source.With(allCode), nil)
 }
 
 // CompileCached is like Compile, but functions that earlier versions of the program have not used
-// are compiled only at their first call. That changes nothing in a run. The directory own caches
-// files for this version of the program, and shared for all its versions.
-func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, own, shared string) (*Program, error) {
+// are compiled only at their first call. That changes nothing in a run. ownDir caches files for
+// this version of the program, and sharedDir for all its versions.
+func CompileCached(ctx context.Context, r wazero.Runtime, program []byte, ownDir, sharedDir string) (*Program, error) {
 	source, err := wasm.Parse(program)
 	if err != nil {
 		return nil, err
 	}
-	cache := wasm.OpenCache(source, own, shared)
+	cache := wasm.OpenCache(source, ownDir, sharedDir)
 	module, rest := cache.Module()
 	p, err := newProgram(ctx, r, source, module, rest)
 	// The cached core may be damaged, so try again without it.
@@ -147,7 +148,7 @@ func (p *Program) part(ctx context.Context, n int) (wazero.CompiledModule, error
 }
 
 // withUsageRecording returns a context for an instance. When the instance closes, the cache records
-// which functions have run.
+// which functions have run, from the marks that they have left in its memory.
 func (p *instance) withUsageRecording(ctx context.Context) context.Context {
 	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
 		p.program.mu.Lock()
@@ -174,7 +175,7 @@ func (p *instance) load(n int) {
 	})
 }
 
-// restKey stands for the rest of a core in instance.parts.
+// restKey is the key in instance.parts for compiledModules.rest.
 const restKey = -1
 
 // instantiatePart instantiates a part for an instance.

@@ -13,10 +13,11 @@ import (
 // runtimeFunctions has the host functions through which the simulation controls time, randomness
 // and scheduling in a guest, a simulated program with a modified Go runtime. With the first four,
 // the guest says where it keeps variables that the host reads or writes. "control" carries the
-// requests of the coordinator, the guest that runs the test (Process.Controls).
+// requests of the coordinator, the guest that runs the test (Process.Controls). A signature has a
+// letter for each parameter: i for 32 bits, and I for 64.
 var runtimeFunctions = map[string]hostFunction{
 	"random":  {"ii", (*instance).registerRandom},
-	"order":   {"i", (*instance).registerPace},
+	"order":   {"i", (*instance).registerSchedulingState},
 	"clock":   {"i", (*instance).registerClock},
 	"usage":   {"i", (*instance).registerUsage},
 	"weighed": {"I", (*instance).reportLiveHeap},
@@ -48,7 +49,7 @@ func (p *instance) clockTimeGet(arg []uint64) uint64 {
 }
 
 func (p *instance) registerClock(arg []uint64) uint64 {
-	if !p.Controls { // its reads take no time
+	if !p.Controls { // the coordinator's clock must not advance when it is read
 		p.clockAt = arg[0]
 	}
 	return 0
@@ -74,7 +75,7 @@ func (p *instance) takeClock() {
 
 func (p *instance) randomGet(arg []uint64) uint64 {
 	buffer, size := arg[0], arg[1]
-	if size == wasm.LoadSize { // a stub asks for its function, and passes the number as buffer
+	if size == wasm.LoadSize { // a request to compile the function with that number; see wasm.Usage
 		p.load(int(buffer))
 	} else {
 		p.Random(p.bytes(buffer, size))
@@ -97,8 +98,8 @@ func (p *instance) renewRandom() {
 	}
 }
 
-func (p *instance) registerPace(arg []uint64) uint64 {
-	p.paceAt = arg[0]
+func (p *instance) registerSchedulingState(arg []uint64) uint64 {
+	p.schedulingAt = arg[0]
 	p.writeSchedulingState()
 	return 0
 }
@@ -106,8 +107,8 @@ func (p *instance) registerPace(arg []uint64) uint64 {
 // writeSchedulingState gives the guest its scheduling seed (machine.Process.Pace), the number of
 // stalls that wait for a goroutine, and the delay of its disk.
 func (p *instance) writeSchedulingState() {
-	if p.paceAt != 0 {
-		p.put(p.paceAt, p.Pace(), p.Stalls().Count, uint64(p.Machine.Disk.Delay))
+	if p.schedulingAt != 0 {
+		p.put(p.schedulingAt, p.Pace(), p.Stalls().Count, uint64(p.Machine.Disk.Delay))
 	}
 }
 
@@ -135,19 +136,19 @@ type siteCache struct {
 }
 
 // siteOf returns the site for the return addresses of a goroutine.
-func (p *instance) siteOf(calls memoryView) machine.StallSite {
+func (p *instance) siteOf(returns memoryView) machine.StallSite {
 	if p.sites == nil {
 		p.sites = &siteCache{findFunctions(p.memory()), map[string]machine.StallSite{}}
 	}
-	at, ok := p.sites.byCalls[string(calls)]
+	at, ok := p.sites.byCalls[string(returns)]
 	if !ok {
 		table := functionsAt(p.memory(), p.sites.table)
 		var lines []string
-		for i := 0; i < len(calls); i += goabi.ReturnAddress {
-			lines = append(lines, table.line(calls.u64(i)-1))
+		for i := 0; i < len(returns); i += goabi.ReturnAddress {
+			lines = append(lines, table.line(returns.u64(i)-1))
 		}
 		at = machine.NewSite(lines)
-		p.sites.byCalls[string(calls)] = at
+		p.sites.byCalls[string(returns)] = at
 	}
 	return at
 }
@@ -160,9 +161,10 @@ func (p *instance) registerUsage(arg []uint64) uint64 {
 // beginHeapMeasurement runs in a temporary copy of a process that measures its heap. It ends the
 // copy's poll with no events, and sets the flag that tells its runtime to collect the garbage.
 func (p *instance) beginHeapMeasurement() {
-	foundAt := p.poll[3]
+	foundAt := p.poll[3] // the last parameter of poll_oneoff, for the number of events
 	p.put32(foundAt, 0, 0)
-	p.put(p.usageAt+8, 1)
+	collectFlagAt := p.usageAt + 8 // after the count of goroutines
+	p.put(collectFlagAt, 1)
 }
 
 // reportLiveHeap receives the size of the live heap from that copy, and ends it.

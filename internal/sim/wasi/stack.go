@@ -17,8 +17,8 @@ import (
 // This file reads the call stack of a simulated program from outside, for example to show where it
 // loops. Go's code for WebAssembly has no program counter that the host could read. But each call
 // puts its return address on the goroutine's stack in linear memory, and the runtime's table of
-// functions is in that memory, too. The high bits of an address are the number of a function, and
-// the low bits are a resume point in that function.
+// functions is in that memory, too. The high bits of a return address are the number of a function,
+// and the low bits are a resume point: the number of a place where that function can continue.
 
 const resumePointMask = 1<<goabi.PlaceBits - 1
 
@@ -28,7 +28,7 @@ const resumePointMask = 1<<goabi.PlaceBits - 1
 // The program may run meanwhile, and may even end and free its memory. So any read can fail.
 func (p *instance) Stack() (stack string) {
 	module, ok := p.watched.Load().(api.Module)
-	if !ok {
+	if !ok { // the process has not run yet
 		return ""
 	}
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
@@ -43,7 +43,8 @@ func (p *instance) Stack() (stack string) {
 		sp := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalSP)).Get()))
 		g := int(uint32(module.ExportedGlobal(wasm.GlobalName(goabi.GlobalG)).Get()))
 		end := mem.u64(g + goabi.StackEnd)
-		// The latest call of the running function has left its return address below the stack pointer.
+		// The latest call of the running function has left its return address below the stack
+		// pointer. Try each word from there on, until one begins a chain of return addresses.
 		for at := sp - goabi.ReturnAddress; at < min(end, sp+maxFrame); at += 8 {
 			calls, ok := table.unwind(mem, at, end)
 			if ok && len(calls) == 0 { // the goroutine is still in its first function
@@ -75,7 +76,7 @@ func (v *memoryView) number() int {
 // funcTable has the parts of the table that runtime.pcHeader describes.
 type funcTable struct {
 	count                             int
-	names, units, files, values, list memoryView
+	names, units, files, values, list memoryView // funcnametab, cutab, filetab, pctab, functab
 }
 
 // findFunctions returns the address of the table, or -1 if the memory has none in the format of Go 1.20
@@ -145,7 +146,8 @@ func (t funcTable) line(pc int) string {
 // unwind follows return addresses from at to the end of a stack, and returns the innermost calls. It
 // returns false if they do not lead there, which means that at has no return address.
 func (t funcTable) unwind(mem memoryView, at, end int) (calls []string, ok bool) {
-	const most, margin = 40, 64 // the stack begins a few words before its end
+	const maxCalls = 40
+	const margin = 64 // the outermost frame is at most this many bytes below the end of the stack
 	var returns []int
 	for at < end {
 		pc := mem.u64(at)
@@ -154,7 +156,7 @@ func (t funcTable) unwind(mem memoryView, at, end int) (calls []string, ok bool)
 			break
 		}
 		if t.names.text(f.u32(goabi.FuncName)) == goabi.Goexit && end-at <= margin {
-			for _, pc := range returns[:min(len(returns), most)] {
+			for _, pc := range returns[:min(len(returns), maxCalls)] {
 				calls = append(calls, t.describePC(pc-1))
 			}
 			return calls, true

@@ -52,7 +52,7 @@ func (p *instance) allocate(f *machine.File, arg []uint64) uint64 {
 }
 
 func (p *instance) statfs(f *machine.File, arg []uint64) uint64 {
-	out := arg[4]
+	out := arg[4] // onPath has used the first four
 	return p.fileSystem(f, out)
 }
 
@@ -64,12 +64,13 @@ func (p *instance) fstatfs(f *machine.File, arg []uint64) uint64 {
 // fileSystem fills a syscall.Statfs_t.
 func (p *instance) fileSystem(f *machine.File, out uint64) uint64 {
 	fs := f.FileSystem()
-	return p.put(out, fs.Blocks, fs.FreeBlocks, fs.FreeBlocks, fs.Blocks, fs.FreeInodes,
+	available, inodes := fs.FreeBlocks, fs.Blocks
+	return p.put(out, fs.Blocks, fs.FreeBlocks, available, inodes, fs.FreeInodes,
 		machine.PageSize, machine.PageSize, machine.MaxNameLength, fs.Flags)
 }
 
 func (*instance) chmod(f *machine.File, arg []uint64) uint64 {
-	mode := arg[4]
+	mode := arg[4] // onPath has used the first four
 	return errnos[f.Chmod(mode)]
 }
 
@@ -97,12 +98,12 @@ func (p *instance) pipe(arg []uint64) uint64 {
 }
 
 // mmap begins a mapping. The guest allocates the memory itself, and passes its address and size.
-// claimed is the size that the program has asked for, which may be larger.
+// requested is the size that the program has asked for, which may be larger.
 func (p *instance) mmap(f *machine.File, arg []uint64) uint64 {
-	at, size, claimed, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
+	at, size, requested, offset := arg[1], int64(arg[2]), int64(arg[3]), int64(arg[4])
 	errno := f.CheckMap()
 	if errno == 0 {
-		p.requestedSizes[at] = claimed
+		p.requestedSizes[at] = requested
 		p.Map(machine.Mapping{File: f, At: at, Offset: offset, Size: size})
 	}
 	return errnos[errno]
@@ -140,7 +141,8 @@ func (*instance) Flush() {}
 const toLinux, toWASI = 1, -1
 
 // rotateSignal converts the number of a signal between wasip1 and Linux. wasip1 lacks the signal 16
-// of Linux, so the next 15 have lower numbers.
+// of Linux, so the next 15 have lower numbers. For example, 17 on Linux is 16 in wasip1, and 16 on
+// Linux wraps around to 31.
 func rotateSignal(s, by int32) int32 {
 	if s < 16 || s >= 32 {
 		return s
